@@ -114,6 +114,27 @@ TEST_F(BatchExpiry, FreesTheIdOnTimeAlthoughTheRowIsStillThere) {
   EXPECT_FALSE(is_stored("shown"));
 }
 
+TEST_F(BatchExpiry, FreesTheIdOfAStageOnTimeUnlessALaterOneNeedsIt) {
+  base::WallTime expires;
+  for (const std::string id : {"planned", "plain", "needed"}) {
+    expires = run(id, job(month));
+    control::PlanBatch later = job(2 * month, id == "needed");
+    later.plan.after = {id};
+    (void)run("after-" + id, later);
+  }
+  world.run_for(2s);
+  set_calendars(expires);
+  control::SubmitBatch plain = job(month).part;
+  plain.to = "stampers";
+  plain.message = "Stamp";
+  EXPECT_FALSE(ask("planned", job(month)).value().was_over);
+  EXPECT_FALSE(ask("plain", plain).value().was_over);
+  EXPECT_TRUE(ask("needed", job(month)).value().was_over);
+  world.run_for(6s);
+  EXPECT_EQ(runs_, 8);
+  EXPECT_TRUE(is_stored("planned") && is_stored("plain") && is_stored("needed"));
+}
+
 TEST_F(BatchExpiry, GoesByTheCalendarOfTheHolder) {
   (void)run("kept", job(1h));
   const actors::ActorRef<actors::Protocol<control::Describe>> service{world.node("n1").control()};

@@ -61,8 +61,8 @@ BatchActor::BatchActor(std::shared_ptr<const BatchFences> fences)
               {[this] { return actors::AnyRef{find<actors::Protocol<>>(status_.to)}; },
                [this] { go_on(); }}),
       orders_(fields_, feeder_, system().core(), outbox(), [this] { go_on(); }),
-      behind_(followers_,
-              {std::bind_front(&BatchActor::tell_follower, this), [this] { go_on(); }}) {}
+      behind_(followers_, {std::bind_front(&BatchActor::tell_follower, this),
+                           [this] { on_followers_answered(); }}) {}
 
 void BatchActor::require(const std::string& to, const std::string& message) const {
   if (status_.id.empty()) {
@@ -132,7 +132,11 @@ void BatchActor::on_start() {
                status_.open() == fields_.stored_jobs() + outbox().load().all;
   // So a look at a batch that is over costs no save.
   reminded_at_ = behind_.are_told() ? status_.expires : std::nullopt;
+  const bool has_overslept = reminded_at_ && *reminded_at_ <= wall_now();
   go_on();
+  if (has_overslept && !behind_.are_told()) {
+    released_by_ = 0;
+  }
   // The node deletes batches some seconds late. A request must not find this one meanwhile: a
   // submit with its id would pass for a repeat, and never run. The next actor gets the request.
   erase_if_expired();
@@ -216,10 +220,19 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
 }
 
 control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
+  if (released_by_) {
+    (void)stash(part);  // takes the right to reply along
+    return {};
+  }
   return submit(part, {});
 }
 
-actors::Task<control::BatchSubmitted> BatchActor::on(control::PlanBatch m) {
+actors::Task<> BatchActor::on(control::PlanBatch m,
+                              actors::ReplyTo<control::BatchSubmitted> reply) {
+  if (released_by_) {
+    (void)stash(std::move(m), std::move(reply));
+    co_return;
+  }
   if (!m.part.after.empty()) {
     throw actors::Refusal{"only the first part of a batch has its plan",
                           base::Errc::invalid_argument};
@@ -241,7 +254,7 @@ actors::Task<control::BatchSubmitted> BatchActor::on(control::PlanBatch m) {
     auto following = follow_all(plan.after);
     before = co_await std::move(following);
   }
-  co_return submit(m.part, plan, before);
+  reply.send(submit(m.part, plan, before));
 }
 
 /// Each of them exists before this batch does, so there is no circle.
@@ -312,6 +325,21 @@ void BatchActor::tell_follower(const std::string& follower, const BatchStanding&
        [take = std::move(take)](const actors::AskResult<BatchNewsTaken>& answer) {
          take(answer.ok() ? std::optional{answer.value()} : std::nullopt);
        });
+}
+
+void BatchActor::on_followers_answered() {
+  go_on();
+  if (!released_by_) {
+    return;
+  }
+  if (followers_ && !behind_.are_told() && followers_->told > *released_by_) {
+    released_by_ = followers_->told;  // the next page of them is being asked
+    return;
+  }
+  // If one needs the batch or is silent, the submits are repeats. Else the next actor gets them.
+  released_by_.reset();
+  unstash_all();
+  erase_if_expired();
 }
 
 control::BatchStatus BatchActor::on(const control::ShowBatch& /*unused*/) {

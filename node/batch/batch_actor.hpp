@@ -57,7 +57,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   void on_start() override;
   void on_stop(actors::ExitReason /*reason*/) override { outbox().skip_comparison(); }
   control::BatchSubmitted on(const control::SubmitBatch& part);
-  actors::Task<control::BatchSubmitted> on(control::PlanBatch m);
+  actors::Task<> on(control::PlanBatch m, actors::ReplyTo<control::BatchSubmitted> reply);
   BatchStanding on(const SubmitOccurrence& m);
   BatchStanding on(const FollowBatch& m);
   BatchNewsTaken on(const BatchNews& m);
@@ -98,6 +98,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   void add_reader(ResultReaders::Reader reader);
   void tell_follower(const std::string& follower, const BatchStanding& standing,
                      Followers::OnAnswer take);
+  void on_followers_answered();
   void set_reminder();
   void go_on();
   void release_earlier_stages();
@@ -135,6 +136,9 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   std::string obstacle_;  ///< why jobs wait or are repeated
   base::TimePoint next_look_{};
   std::uint64_t begun_at_last_wake_ = 0;  ///< see JobLoad::begun
+  /// Set while a batch that has slept through its expiry asks its followers: so many have let it
+  /// go. Submits wait in the stash meanwhile.
+  std::optional<std::uint64_t> released_by_;
   bool wakes_readers_ = false;
   bool was_sound_ = true;  ///< when it was loaded
 };
