@@ -163,7 +163,7 @@ struct Node::Real {
                                                  .cluster_key = keys.cluster(),
                                                  .seed = seed,
                                                  .cores = actors::usable_cores(),
- .may_spin = may_spin},
+                                                 .may_spin = may_spin},
                                                 clock)),
         store({config.store, config.data, config.cluster, seed}, clock),
         memory(make_memory_meter(config.memory, MemoryLimits::of_this_process(), clock)) {

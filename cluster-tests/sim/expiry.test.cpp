@@ -1,5 +1,6 @@
 // The expiry of batches, on three nodes.
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include "cluster-tests/harness/fixture.hpp"

@@ -40,7 +40,8 @@ class ExpirerTest : public ::testing::Test, private Expirer::Host {
   std::function<bool()> judge_ = [] { return true; };
   int mark_changes_ = 0;
   bool is_backed_up_ = false;
-  Expirer expirer_{*this, clock_, [this](auto work) { calls_.emplace(clock_.now(), work); },
+  Expirer expirer_{*this, clock_,
+                   [this](auto work) { calls_.emplace(clock_.now(), std::move(work)); },
                    [this](base::ByteView, base::WallTime) { return judge_(); }};
 
  private:

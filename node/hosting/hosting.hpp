@@ -156,8 +156,8 @@ class Hosting {
   void set(registry::Settings change) {
     claims_.set(std::move(change), [](const base::Result<control::NameRow>& /*unused*/) {});
   }
-  /// See WaitingLists::size().
   [[nodiscard]] Expirer::Figures expiry() const { return waker_.expiry(); }
+  /// See WaitingLists::size().
   [[nodiscard]] std::size_t waiting_lists() const { return waker_.lists().size(); }
   /// See WakePacer::refusal().
   [[nodiscard]] std::string memory_refusal() const { return pacer_.refusal(); }

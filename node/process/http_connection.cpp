@@ -416,6 +416,7 @@ void HttpConnection::write() {
   writing_.swap(queued_);
   kept_for_writing_.swap(kept_);
   std::vector<net::const_buffer> buffers;
+  buffers.reserve(writing_.size());
   for (const auto& text : writing_) {
     buffers.emplace_back(text->data(), text->size());
   }
