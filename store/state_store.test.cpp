@@ -176,7 +176,8 @@ TEST_P(StateStoreSuite, ShowsTheFieldsOfAnExpiredStateOnlyIfNothingElseCounts) {
   const auto page = b_->list_expired(query).value();
   std::string shown;
   for (const ExpiredState& each : page) {
-    shown += each.due.name + "=" + std::string{base::as_text(each.fields)} + (each.has_marks ? "! " : " ");
+    shown += each.due.name + "=" + std::string{base::as_text(each.fields)} +
+             (each.has_marks ? "! " : " ");
   }
   EXPECT_EQ(shown, "answer= bare=b entry= few=v large= many= mark=m! set= ");
   query.after = page.at(0).due;

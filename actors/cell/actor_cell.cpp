@@ -742,7 +742,8 @@ void ActorCell::resume(std::uint64_t token) {
   parts_->is_resuming = parts_->stored != nullptr;
   {
     // Of several coroutines, it is not known which one runs.
-    const MessageType* const message = parts_->tasks.size() == 1 ? parts_->tasks[0].message : nullptr;
+    const MessageType* const message =
+        parts_->tasks.size() == 1 ? parts_->tasks[0].message : nullptr;
     const HandlerTimer::Scope timer{
         {type().kind, HandlerKey::Phase::resume, message != nullptr ? message->id : 0}};
     if (!parts_->suspended || !parts_->suspended->resume(token)) {

@@ -63,7 +63,8 @@ struct WorkerPool::Worker {
   bool has_taken_offer = false;
   /// Since its last search, it has called for help or has followed a call.
   bool expects_call = false;
-  /// The end of its offer, and how long each offered runnable would wait. Written by the owner alone.
+  /// The end of its offer, and how long each offered runnable would wait. Written by the owner
+  /// alone.
   std::atomic<std::uint64_t> offers_until_turn{0};
   std::atomic<base::Duration> offered_wait{base::Duration{}};
 

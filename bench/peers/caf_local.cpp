@@ -26,7 +26,8 @@ class FanOut : public caf::event_based_actor {
     return {[this](std::uint64_t) {
       if (++replies_ % receivers_.size() == 0) {
         times_.push_back(watch_.seconds() * 1e6);
-        times_.size() < rounds_ ? begin_round() : median_->set_value(troupe::bench::median_of(times_));
+        times_.size() < rounds_ ? begin_round()
+                                : median_->set_value(troupe::bench::median_of(times_));
       }
     }};
   }

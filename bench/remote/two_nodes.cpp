@@ -76,10 +76,11 @@ std::uint64_t used_time() {
 std::vector<actors::AnyRef> Host::on(const Make& m) {
   std::vector<actors::AnyRef> made;
   for (std::uint64_t i = 0; i < m.count; ++i) {
-    made.push_back(m.what == "sink"
-                       ? actors::AnyRef{spawn<Sink>({.mailbox_messages_max = 40'000}).value()}
-                   : m.what == "stuck" ? actors::AnyRef{spawn<Stuck>({}).value()}
-                                       : actors::AnyRef{spawn<Answerer>({.own_thread = m.what == "own-thread"}).value()});
+    made.push_back(
+        m.what == "sink" ? actors::AnyRef{spawn<Sink>({.mailbox_messages_max = 40'000}).value()}
+        : m.what == "stuck"
+            ? actors::AnyRef{spawn<Stuck>({}).value()}
+            : actors::AnyRef{spawn<Answerer>({.own_thread = m.what == "own-thread"}).value()});
   }
   return made;
 }

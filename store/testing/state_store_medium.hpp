@@ -60,7 +60,8 @@ class StoreProcess {
   }
   base::ExpiryStore& expiry() { return dynamic_cast<base::ExpiryStore&>(store()); }
   base::Result<std::vector<base::ExpiredState>> list_expired(const StateStore::DueQuery& query) {
-    return wait<std::vector<base::ExpiredState>>([&](auto done) { expiry().list_expired(query, done); });
+    return wait<std::vector<base::ExpiredState>>(
+        [&](auto done) { expiry().list_expired(query, done); });
   }
   base::Result<std::size_t> remove_unchanged(const std::vector<base::StateRemoval>& removals) {
     return wait<std::size_t>([&](auto done) { expiry().remove_unchanged(removals, done); });
