@@ -40,7 +40,10 @@ WORKS = [
     Work("durable jobs {store} {jobs} --skip-later", {"deliver() on one node": ""}),
     Work("durable renew {store} {tenth} --skip-later", {"saves and reminders": ""}),
     Work("steering throwing {store} {tenth} --skip-later", {"jobs of which some throw": ""}),
-    Work("client {store} {tenth}", {"a client's asks": ""}),
+    Work(
+        "client {store} {tenth}",
+        {"a client's asks": " 1 open: client +@", "a client's 64 asks": "64 open: client +@"},
+    ),
     Work("app.py --only asks --rounds 1", {"asks to 1,000 names": "# µs"}),
     Work(
         "isolation.py --scale 0.2 --rounds 1",
