@@ -317,8 +317,10 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
       const bool is_batch = event.what == "leaflet";
       const std::string name = is_batch ? event.actor : "order/" + std::to_string(event.id);
       const auto is_gone = [&, &states = machines.world.states()] { return !states.has_row(name); };
+      // Beside an old snapshot, nodes look for expired batches only every five minutes.
+      const bool is_rare = is_batch && !machines.world.states().old_snapshot.empty();
       if ((is_batch || event.what == "filed") &&
-          !machines.world.run_until(is_gone, std::chrono::minutes{4})) {
+          !machines.world.run_until(is_gone, std::chrono::minutes{is_rare ? 6 : 4})) {
         problems.push_back("broken: nothing is left of an erased state: " + name);
       }
     }
