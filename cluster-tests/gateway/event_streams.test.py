@@ -104,8 +104,17 @@ class EventStreamsTest(StoreTest):
 
     def test_a_stream_ends_with_an_error_however_soon_its_node_has_left(self):
         door = Door(self, "n1")
-        streams = [door.open(f"/v1/topics/room{i}") for i in range(9)]
+        streams = []
+
+        def are_all_open():
+            stream = door.open(f"/v1/topics/room{len(streams)}")
+            self.assertIn(stream.status, (200, 503, 504))  # a stalled machine begins no stream
+            streams.extend([stream] if stream.status == 200 else [])
+            return len(streams) == 9
+
+        eventually(are_all_open, "the streams")
         door.stop()
+        self.assertGreaterEqual(door.process.returncode, 0, "the node has crashed")
         for stream in streams:
             events = iter(lambda stream=stream: next_event(stream), None)
             self.assertEqual([(kind, body["status"]) for kind, body in events], [("error", 503)])
