@@ -61,7 +61,9 @@ class BatchExpiry : public WorldTest {
   base::WallTime run(const std::string& id, const control::PlanBatch& batch) {
     EXPECT_TRUE(ask(id, batch).ok());
     world.run_for(500ms);  // a reader that waits would keep the batch awake for a second
-    return ask(id, control::ShowBatch{}).value().expires.value();
+    const auto expires = ask(id, control::ShowBatch{}).value().expires;
+    EXPECT_TRUE(expires.has_value()) << id << " has not ended";
+    return expires.value_or(base::WallTime{});
   }
   bool is_stored(const std::string& id) {
     return world.states().has_row(control::batch_prefix + id);
