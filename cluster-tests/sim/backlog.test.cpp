@@ -236,8 +236,12 @@ TEST_F(Backlog, ReceiversStartAlthoughNoSenderMaySleep) {
 TEST_F(Backlog, AnOperatorReachesASenderThatSleeps) {
   yard_.is_bank_away = true;
   order(0, 100, {});
-  ASSERT_FALSE(n1().core().names().holder_here("shopper/0"));
-  const auto recalled = ask(control::actor_name, control::Recall{"shopper/0", "purse/nobody"});
+  std::string sleeper = "shopper/0";  // which ones sleep depends on the seed
+  for (int next = 1; next < 100 && n1().core().names().holder_here(sleeper); ++next) {
+    sleeper = "shopper/" + std::to_string(next);
+  }
+  ASSERT_FALSE(n1().core().names().holder_here(sleeper));
+  const auto recalled = ask(control::actor_name, control::Recall{sleeper, "purse/nobody"});
   EXPECT_NE(recalled.error().reason.find("has no delivery for"), std::string::npos)
       << recalled.error().reason;
 }
