@@ -5,7 +5,7 @@ endif()
 add_library(process-harness STATIC EXCLUDE_FROM_ALL
   harness/acts.cpp harness/asker.cpp harness/cluster.cpp harness/frames.cpp harness/network.cpp
   harness/process.cpp
-  harness/requests.cpp harness/tcp.cpp)
+  harness/requests.cpp harness/tcp.cpp harness/word_pipe.cpp)
 target_link_libraries(process-harness PUBLIC troupe::cli GTest::gmock)
 troupe_warnings(process-harness)
 
@@ -28,7 +28,7 @@ troupe_tests(process-tests
           fatal_handlers.test.cpp
           freeze.test.cpp jobs.test.cpp keys.test.cpp leave.test.cpp partition.test.cpp
           programs.test.cpp reset.test.cpp
-          stored_state.test.cpp strangers.test.cpp wire.test.cpp
+          stored_state.test.cpp strangers.test.cpp wire.test.cpp harness/word_pipe.test.cpp
   LINKS process-harness)
 
 add_test(NAME operating-commands COMMAND /usr/bin/python3

@@ -10,6 +10,7 @@
 #include <regex>
 
 #include "cluster-tests/process/harness/cluster.hpp"
+#include "cluster-tests/process/harness/word_pipe.hpp"
 
 namespace troupe::cluster_tests {
 namespace {
@@ -71,26 +72,24 @@ TEST_F(Crash, AnActorAnswersWithinFiveSecondsAfterEachOfTwentyKills) {
 
 TEST_F(Crash, RequestsThatMayRunTwiceGoOnAtTheSuccessor) {
   spawn("echo", "echo", "n3");
-  constexpr int count = 1500;
-  std::string lines;
-  for (int i = 0; i < count; ++i) {
-    lines += "{\"text\": \"word " + std::to_string(i) + "\"}\n";
-  }
-  const std::string file = cluster_.write_file("lines", lines);
+  WordPipe words{cluster_.folder() + "/words"};
+  WordPipe cut_off_words{cluster_.folder() + "/cut-off"};
   const auto stream = cluster_.begin({"-s", cluster_.address("n1"), "ask", "echo", "Say",
-                                      "@" + file, "--each-line", "--timeout", "10s"});
-  const auto cut_off = cluster_.begin(
-      {"-s", cluster_.address("n3"), "ask", "echo", "Say", "@" + file, "--each-line"});
+                                      "@" + words.path(), "--each-line", "--timeout", "10s"});
+  const auto cut_off = cluster_.begin({"-s", cluster_.address("n3"), "ask", "echo", "Say",
+                                       "@" + cut_off_words.path(), "--each-line"});
   ASSERT_TRUE(stream->wait_for_text(Stream::output, "word 50\n", seconds{20}));
   ASSERT_TRUE(cut_off->wait_for_text(Stream::output, "word 50\n", seconds{20}));
   cluster_.node("n3").signal(SIGKILL);
+  ASSERT_TRUE(cluster_.node("n3").wait(seconds{20}));
 
+  const std::string said = words.end();
   const Ran ran = Cluster::finish(*stream);
   EXPECT_EQ(ran.exit_code, 0) << ran.err;
-  EXPECT_EQ(std::count(ran.out.begin(), ran.out.end(), '\n'), count) << ran.err;
+  EXPECT_TRUE(ran.out == said) << "an answer is missing, doubled or out of order";
 
   const Ran alone = Cluster::finish(*cut_off);
-  EXPECT_EQ(alone.exit_code, 2) << alone.text();
+  EXPECT_EQ(alone.exit_code, 2) << alone.err;
   EXPECT_THAT(alone.err, HasSubstr("no node answers at"));
 }
 

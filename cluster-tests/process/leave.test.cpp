@@ -4,31 +4,16 @@
 #include <gtest/gtest.h>
 
 #include <csignal>
+#include <map>
 
 #include "cluster-tests/process/harness/cluster.hpp"
+#include "cluster-tests/process/harness/word_pipe.hpp"
 
 namespace troupe::cluster_tests {
 namespace {
 
 using std::chrono::seconds;
 using testing::HasSubstr;
-
-/// The answers of an echo to said_words(): a number a line.
-std::string words(int count) {
-  std::string text;
-  for (int i = 0; i < count; ++i) {
-    text += "word " + std::to_string(i) + "\n";
-  }
-  return text;
-}
-
-std::string said_words(int count) {
-  std::string lines;
-  for (int i = 0; i < count; ++i) {
-    lines += "{\"text\": \"word " + std::to_string(i) + "\"}\n";
-  }
-  return lines;
-}
 
 class Leave : public testing::Test {
  protected:
@@ -44,22 +29,22 @@ class Leave : public testing::Test {
 };
 
 TEST_F(Leave, ATerminatedNodeHandsOverWithoutLosingAnAsk) {
-  constexpr int count = 1200;
-  const std::string file = cluster_.write_file("lines", said_words(count));
-  std::vector<std::unique_ptr<Process>> streams;
+  std::map<std::string, WordPipe> words;
+  std::map<std::string, std::unique_ptr<Process>> streams;
   for (const std::string node : {"n1", "n2"}) {
-    streams.push_back(cluster_.begin({"-s", cluster_.address(node), "ask", "echo", "Say",
-                                      "@" + file, "--each-line", "--timeout", "20s"}));
-  }
-  for (const auto& stream : streams) {
-    ASSERT_TRUE(stream->wait_for_text(Stream::output, "word 100\n", seconds{20}));
+    const std::string path = cluster_.folder() + "/words-" + node;
+    words.emplace(node, path);
+    streams[node] = cluster_.begin({"-s", cluster_.address(node), "ask", "echo", "Say", "@" + path,
+                                    "--each-line", "--timeout", "20s"});
+    ASSERT_TRUE(streams[node]->wait_for_text(Stream::output, "word 100\n", seconds{20}));
   }
   cluster_.node("n3").signal(SIGTERM);
   EXPECT_EQ(cluster_.node("n3").wait(seconds{20}), 0);
-  for (const auto& stream : streams) {
+  for (const auto& [node, stream] : streams) {
+    const std::string said = words.at(node).end();
     const Ran ran = Cluster::finish(*stream);
     EXPECT_EQ(ran.exit_code, 0) << ran.err;
-    EXPECT_TRUE(ran.out == words(count)) << "an answer is missing, doubled or out of order";
+    EXPECT_TRUE(ran.out == said) << "an answer is missing, doubled or out of order";
   }
   for (const std::string name : {"echo", "echo2"}) {
     EXPECT_NE(cluster_.node_of(name), "n3");
@@ -168,10 +153,9 @@ TEST(LeaveOfTheLast, HappensWhenTheTerminalCloses) {
 }
 
 TEST_F(Leave, ARollingRestartLosesNoAsk) {
-  constexpr int count = 4000;
-  const std::string file = cluster_.write_file("lines", said_words(count));
+  WordPipe words{cluster_.folder() + "/words"};
   const auto stream = cluster_.begin({"-s", cluster_.address("n1"), "ask", "echo", "Say",
-                                      "@" + file, "--each-line", "--timeout", "20s"});
+                                      "@" + words.path(), "--each-line", "--timeout", "20s"});
   ASSERT_TRUE(stream->wait_for_text(Stream::output, "word 50\n", seconds{20}));
   for (const std::string name : {"n3", "n2"}) {
     cluster_.node(name).signal(SIGTERM);
@@ -181,9 +165,10 @@ TEST_F(Leave, ARollingRestartLosesNoAsk) {
         name, {"wait", "--for", "ready", "--for", "nodes=3", "--timeout", "30s"});
     ASSERT_EQ(joined.exit_code, 0) << joined.text();
   }
+  const std::string said = words.end();
   const Ran ran = Cluster::finish(*stream);
   EXPECT_EQ(ran.exit_code, 0) << ran.err;
-  EXPECT_TRUE(ran.out == words(count)) << "an answer is missing, doubled or out of order";
+  EXPECT_TRUE(ran.out == said) << "an answer is missing, doubled or out of order";
 }
 
 }  // namespace
