@@ -27,7 +27,7 @@ troupe_module(node
     routing/name_directory.hpp routing/name_index.hpp
     routing/name_sink.hpp routing/peer/open_asks.hpp routing/options_codec.hpp
     routing/peer/given_up_requests.hpp routing/peer/peer_replies.hpp routing/peer/rounded_values.hpp
-    routing/permissions.hpp routing/fresh_starts.hpp
+    routing/permissions.hpp routing/fresh_starts.hpp routing/unknown_names.hpp
     routing/peer/peer_watches.hpp routing/remote_sink.hpp routing/peer/room_waits.hpp
     routing/router.hpp
     watch/busy_sampler.hpp watch/load_book.hpp watch/merging.hpp
@@ -84,7 +84,7 @@ troupe_module(node
     routing/name_sink.cpp routing/peer/open_asks.cpp
     routing/peer/rounded_values.cpp
     routing/options_codec.cpp routing/peer/peer_replies.cpp routing/peer/peer_watches.cpp
-    routing/permissions.cpp routing/fresh_starts.cpp
+    routing/permissions.cpp routing/fresh_starts.cpp routing/unknown_names.cpp
     routing/remote_sink.cpp routing/peer/room_waits.cpp routing/router.cpp
     control/stream_relay.cpp
     watch/busy_sampler.cpp watch/load_book.cpp watch/merging.cpp

@@ -600,6 +600,10 @@ void Node::subscribe_any(const std::string& topic, actors::Subscription subscrip
   core_->topics().subscribe(topic, std::move(subscription));
 }
 
+void Node::unsubscribe_any(const std::string& topic, const actors::Subscription& subscription) {
+  core_->topics().unsubscribe(topic, subscription);
+}
+
 actors::AnyRef Node::find_as(const std::string& name, const Expected& as) {
   actors::AnyRef found = core_->names().known_ref(name);
   if (!found) {

@@ -88,7 +88,8 @@ class Node : public actors::Names {
   /// A hosted actor may stop() when it has nothing to do. The next message starts it again,
   /// and so do messages that it leaves behind.
   ///
-  /// Call it before start(). All nodes that host a name must do so with the same class. Throws
+  /// Call it before start(), and so before the first find() or spawn(): the log warns otherwise.
+  /// All nodes that host a name must do so with the same class. Throws
   /// WrongResult if this node hosts the same name or pattern already.
   ///
   /// With SpawnOptions::own_process, each worker runs main() again. There this call serves jobs, and
@@ -150,6 +151,7 @@ class Node : public actors::Names {
   [[nodiscard]] base::Outcome publish_any(const std::string& topic,
                                           actors::Envelope&& message) override;
   void subscribe_any(const std::string& topic, actors::Subscription subscription) override;
+  void unsubscribe_any(const std::string& topic, const actors::Subscription& subscription) override;
   [[nodiscard]] std::string key_of(const std::string& name) const override;
   [[nodiscard]] std::optional<bool> hosts_message(const std::string& name,
                                                   std::uint32_t type_id) const override;

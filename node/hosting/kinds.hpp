@@ -122,6 +122,8 @@ class Kinds {
   void set_isolation(std::function<void(Kind&)> isolate) { isolate_ = std::move(isolate); }
   /// New kinds may replace the present ones from now on.
   void let_all_give_way();
+  /// The node has told the cluster what it hosts. From now on add() warns that it comes too late.
+  void note_announced();
   [[nodiscard]] std::shared_ptr<const Kind> find(const std::string& kind) const;
   /// The one of all() that hosts a name, or null.
   [[nodiscard]] std::shared_ptr<const Kind> host_of(const std::string& name) const;
@@ -145,11 +147,14 @@ class Kinds {
     return entry;
   }
 
+  void warn_if_late(const std::string& kind);
+
   std::function<void(Kind&)> isolate_;
   mutable base::Mutex mutex_;
   std::map<std::string, std::shared_ptr<const Kind>> kinds_ TROUPE_GUARDED_BY(mutex_);
   std::set<std::string, std::less<>> names_ TROUPE_GUARDED_BY(mutex_);
   std::set<std::string> giving_way_ TROUPE_GUARDED_BY(mutex_);
+  int late_warnings_left_ TROUPE_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace troupe::node
