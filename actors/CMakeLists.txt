@@ -29,7 +29,7 @@ troupe_module(actors
     message/repeatable.hpp message/sink_memory.hpp
     patterns/ask_future.hpp patterns/asio_executor.hpp patterns/circuit_breaker.hpp
     patterns/gather.hpp patterns/pipeline.hpp patterns/reply_stream.hpp patterns/stream_inbox.hpp
-    patterns/topic_namesakes.hpp
+    patterns/asio_boost.hpp patterns/asio_operation.hpp patterns/topic_namesakes.hpp
     patterns/stream_source.hpp patterns/throttle.hpp patterns/topic.hpp patterns/topic_relay.hpp
     patterns/topic_history.hpp patterns/topic_protocol.hpp
     patterns/watchdog.hpp
