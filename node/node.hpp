@@ -121,6 +121,16 @@ class Node : public actors::Names {
   /// Hands over the names and leaves, but does not wait and stops no actors. Calls `done` on a
   /// worker.
   void leave(std::function<void(control::DrainReply)> done);
+  /// Begins a drain, as `troupe node drain` does, and does not wait. Afterwards run() returns.
+  /// Further calls have no effect. Must not be called in a signal handler.
+  void begin_leave();
+  /// Whether a drain is over, whoever began it. A program with its own loop then calls leave(),
+  /// which stops the remaining actors.
+  [[nodiscard]] bool has_left() const;
+  /// Calls `wake` once, when has_left() has become true: on a thread of the node, or in this call
+  /// if the node has left already. It should only wake the program's loop, and must not wait for the
+  /// node or destroy it. The destructor's drain calls it too. Exceptions are logged.
+  void when_left(std::function<void()> wake);
 
   /// Starts an actor on this node. If it has a name, the actor starts after the cluster has granted
   /// it (else already_exists). A name has 1 to 255 bytes without blanks and does not begin with
