@@ -17,7 +17,7 @@ troupe_module(actors
     cell/parts/interceptor.hpp cell/parts/late_work.hpp
     cell/parts/piped_replies.hpp cell/parts/stash.hpp
     cell/parts/suspended_coroutines.hpp cell/parts/watchers.hpp
-    message/sink_pointer.hpp
+    message/sink_pointer.hpp codec/codec.hpp codec/json.hpp
     message/atomic_ref.hpp scheduler/usable_cores.hpp
     coroutine/await_guard.hpp coroutine/channel.hpp coroutine/pause.hpp coroutine/suspension.hpp
     coroutine/task.hpp
@@ -123,6 +123,7 @@ troupe_module(actors
     mailbox/intake.test.cpp mailbox/mailbox.test.cpp mailbox/mailbox_policy.test.cpp
     mailbox/reservation.test.cpp mailbox/sender_index.test.cpp cell/parts/notice_queue.test.cpp
     message/block_pool.test.cpp message/chain.test.cpp message/message_of.test.cpp
+    codec/codec.test.cpp
     message/block_function.test.cpp message/readable_types.test.cpp
     patterns/asio_executor.test.cpp
     patterns/circuit_breaker.test.cpp patterns/pipeline.test.cpp patterns/reply_stream.test.cpp

@@ -197,14 +197,14 @@ class Actor {
   Actor& operator=(const Actor&) = delete;
 
   /// Called before the first message, and again after each restart.
-  virtual void on_start() {}
+  virtual void on_start() {}  // No coroutine. To await, call handle_first(): <troupe/sessions.hpp>
   /// Called after a crash, on the new object, before on_start(). `why` is the text of the
   /// exception.
-  virtual void on_restart(const std::string& why) { (void)why; }
+  virtual void on_restart(const std::string& why) { (void)why; }  // No coroutine; see on_start().
   /// Called before an object is destroyed in order: when the actor ends, or before a restart
   /// without a failure (`stopped`). Not called after a crash, if the actor was killed because it
   /// did not stop in time, or if another node has its name now.
-  virtual void on_stop(ExitReason) {}
+  virtual void on_stop(ExitReason) {}  // No coroutine: await in a handler, and call stop() there.
 
  protected:
   [[nodiscard]] ActorSystem& system() const;

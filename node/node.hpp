@@ -140,7 +140,7 @@ class Node : public actors::Names {
   base::Result<actors::ActorRef<A>> spawn(actors::SpawnOptions options = {}, Args... args) {
     auto spawned = spawn_named(
         actors::actor_type<A>(),
-        [args...]() -> std::unique_ptr<actors::Actor> { return std::make_unique<A>(args...); },
+        actors::detail::factory_of<A>(args...),
         std::move(options), sizeof...(Args) == 0);
     if (!spawned.ok()) {
       return spawned.error();

@@ -148,6 +148,18 @@ Object JsonSchemas::components() const {
 }
 
 Value JsonSchemas::define(const Struct& one, Way way) const {
+  if (base::detail::is_tuple_name(one.schema->name)) {
+    List items;
+    for (const base::FieldSchema& field : one.schema->fields) {
+      items.push_back(of(*one.kind, field.type, way));
+    }
+    const std::uint64_t count = items.size();
+    Object tuple{{"type", "array"}, {"minItems", count}, {"maxItems", count}};
+    if (count > 0) {  // JSON Schema forbids an empty list here
+      tuple.push_back({"prefixItems", std::move(items)});
+    }
+    return tuple;
+  }
   Object properties;
   List names;
   for (const base::FieldSchema& field : one.schema->fields) {

@@ -56,6 +56,32 @@ control::KindRow describe(std::string kind, const actors::ProtocolInfo& protocol
 
 }  // namespace detail
 
+Kind Kinds::describe(const std::string& kind, Class of, bool is_pool) {
+  actors::ProtocolInfo protocol = of.type->protocol();
+  if (is_pool) {
+    actors::detail::add_message_info<actors::Resize>(protocol);
+  }
+  Kind entry;
+  entry.name = kind;
+  entry.type = of.type;
+  entry.description = detail::describe(kind, protocol);
+  of.describe_repeating(entry.description);
+  return entry;
+}
+
+base::Result<void> Kinds::host_any(const std::string& names, Class of,
+                                   actors::SpawnOptions&& options,
+                                   const actors::ActorFactory& factory,
+                                   actors::MakerPtr (*shared_maker)()) {
+  Kind entry = describe(names, of, options.workers > 0);
+  entry.options = std::move(options);
+  entry.shared_maker = shared_maker;
+  entry.prepare = [factory](base::ByteView) -> base::Result<actors::ActorFactory> {
+    return factory;
+  };
+  return add(std::move(entry));
+}
+
 base::Result<void> Kinds::add(Kind kind) {
   const std::size_t star = kind.name.find('*');
   if (kind.name.empty() ||
