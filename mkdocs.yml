@@ -1,6 +1,6 @@
 # `docs/build` installs the tools and runs `mkdocs build --strict`.
 site_name: Troupe
-site_description: Background jobs and durable virtual actors for C++20
+site_description: Durable virtual actors and background jobs for C++20
 site_dir: build/site
 use_directory_urls: false  # so that the site also works from a folder
 hooks: [docs/tools/hooks.py]
@@ -26,12 +26,6 @@ markdown_extensions:
 nav:
   - What Troupe is: README.md
   - Install: install.md
-  - Learn jobs:
-      - tutorial/jobs-1-commands.md
-      - tutorial/jobs-2-worker.md
-      - tutorial/jobs-3-failures.md
-      - tutorial/jobs-4-stages.md
-      - tutorial/jobs-5-schedule.md
   - Learn actors:
       - tutorial/1-account.md
       - tutorial/2-durable-state.md
@@ -39,6 +33,19 @@ nav:
       - tutorial/4-transfer.md
       - tutorial/5-background-work.md
       - tutorial/6-testing.md
+  - Learn jobs:
+      - tutorial/jobs-1-commands.md
+      - tutorial/jobs-2-worker.md
+      - tutorial/jobs-3-failures.md
+      - tutorial/jobs-4-stages.md
+      - tutorial/jobs-5-schedule.md
+  - Actors:
+      - actor-life.md
+      - state.md
+      - messages.md
+      - sending.md
+      - durable-work.md
+      - supervision.md
   - Jobs:
       - Workers and batches: workers.md
       - retries.md
@@ -47,19 +54,13 @@ nav:
       - isolation.md
       - bad-jobs.md
       - history.md
-  - Actors:
-      - actor-life.md
-      - state.md
-      - messages.md
-      - sending.md
-      - durable-work.md
-      - supervision.md
   - Understand:
       - Guarantees: guarantees.md
       - Failure model: failure-model.md
       - Differences: differences.md
       - coming-from.md
   - Operate:
+      - three-machines.md
       - Deploy: deploy.md
       - operating.md
       - overload.md
