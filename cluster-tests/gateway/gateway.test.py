@@ -137,8 +137,14 @@ class GatewayTest(StoreTest):
             clients.append(self.begin_ask(door, "desk/a/Step", '{"takes": "1h"}'))
         for client in clients:
             client.close()
+
+        def has_dropped_an_ask():
+            # The last place may have been that of an earlier page, and so be free again.
+            self.begin_ask(door, "desk/a/Step", '{"takes": "1h"}').close()
+            return 'status="504"' in door.fetch("/metrics").text
+
+        eventually(has_dropped_an_ask, "the end of an ask")
         eventually(lambda: door.ask("desk/b/Note").status == 200, "a free place")
-        eventually(lambda: 'status="504"' in door.fetch("/metrics").text, "the end of its ask")
         door.kill()
 
     def test_all_threads_share_the_limits_and_leave_room_for_probes(self):
