@@ -23,6 +23,7 @@ constexpr std::size_t connections_for_probes = 32;
 /// connection a round, a probe behind a crowd of new clients would wait for seconds.
 constexpr int accepts_a_round = 256;
 constexpr std::chrono::seconds answer_time_at_stop{1};
+constexpr std::chrono::milliseconds last_event_time_at_stop{100};
 
 base::Errc code_of(const ErrorCode& failure) {
   if (failure == net::error::address_in_use) {
@@ -64,6 +65,8 @@ class HttpServer::Server {
   [[nodiscard]] Threads make_threads(bool is_loopback);
   void accept_after(base::Duration delay);
   void accept();
+  /// Ends the open streams, and waits at most `time` until all answers have left.
+  void drain(base::Duration time);
   /// Blocks until the thread has done all that it was given so far, and then `work`.
   static void await(HttpThread& thread, std::function<void()> work);
 
@@ -122,14 +125,20 @@ void HttpServer::Server::stop() {
     ErrorCode ignored;
     acceptor_.close(ignored);
   });
+  drain(answer_time_at_stop);
+  // An open request may have become a stream meanwhile. Without a last event it would seem whole.
+  drain(last_event_time_at_stop);
+  std::ranges::for_each(threads_, &HttpThread::stop);
+}
+
+void HttpServer::Server::drain(base::Duration time) {
   for (std::size_t number = 0; number < threads_.size(); ++number) {
     thread(number).begin_drain(callbacks_[number].last_event);
   }
   for (const auto& each : threads_) {
     await(*each, [] {});  // so that a thread that is behind also gets the whole time
   }
-  table_.drain(answer_time_at_stop);
-  std::ranges::for_each(threads_, &HttpThread::stop);
+  table_.drain(time);
 }
 
 void HttpServer::Server::await(HttpThread& thread, std::function<void()> work) {

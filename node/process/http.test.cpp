@@ -183,6 +183,37 @@ TEST_F(HttpServerTest, ServesConnectionsAtTheSameTime) {
   }
 }
 
+TEST_F(HttpServerTest, EndsAStreamThatBeginsWhileItStops) {
+  HttpServer own{"127.0.0.1:0", base::Random{1}};
+  std::vector<std::shared_ptr<HttpExchange>> requests;
+  std::latch both_have_come{1};
+  const std::function<void()> begin_second_after_first = [&] {
+    if (requests[0]->is_open()) {
+      own.on_thread(0)({}, begin_second_after_first);
+    } else {
+      requests[1]->begin_events("hello");
+    }
+  };
+  callbacks.last_event = "goodbye";
+  callbacks.request = [&](const std::shared_ptr<HttpExchange>& request) {
+    requests.push_back(request);
+    if (requests.size() == 2) {
+      requests[0]->begin_events("hello");
+      begin_second_after_first();
+      both_have_come.count_down();
+    }
+  };
+  ASSERT_TRUE(own.start({callbacks}).ok());
+  const auto follow = [&] {
+    EXPECT_EQ(body_of(Connection{own.address()}.talk("GET http://localhost/ HTTP/1.1\r\n\r\n")),
+              "5\r\nhello\r\n7\r\ngoodbye\r\n0\r\n\r\n");
+  };
+  const std::jthread one{follow};
+  const std::jthread other{follow};
+  both_have_come.wait();
+  own.stop();
+}
+
 TEST(HttpServerThreads, FollowTheCores) {
   const std::pair<std::size_t, std::size_t> rows[]{{1, 1}, {3, 1}, {4, 2}, {16, 8}, {192, 16}};
   for (const auto& [cores, threads] : rows) {
