@@ -85,6 +85,9 @@ void JsonSchemas::collect(const control::KindRow& kind, std::string_view type, W
   const auto [place, is_new] = places_.try_emplace(deep_shape(kind, *schema), structs_.size());
   if (is_new) {
     std::string plain = schema->name;
+    if (base::detail::is_tuple_name(plain)) {
+      plain = std::string{"Tuple"}.append(plain, base::detail::tuple_name.size());
+    }
     std::erase(plain, '#');  // the namesake Limits#2 is Limits2
     const std::string name = identifier_of(plain);
     structs_.push_back(
