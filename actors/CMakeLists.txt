@@ -144,7 +144,7 @@ troupe_module(actors
     ../store/testing/simulated_store.cpp ../store/testing/simulated_table.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe_cctz
-  TEST_LINKS troupe::store troupe::test_kit troupe_asio)
+  TEST_LINKS troupe::store troupe::test_kit troupe_asio troupe_json)
 if(NOT troupe_has_cctz)
   set_source_files_properties(calendar/time_zone.cpp PROPERTIES
     COMPILE_DEFINITIONS TROUPE_STANDARD_ZONES)
