@@ -128,6 +128,7 @@ troupe_module(actors
     patterns/asio_executor.test.cpp
     patterns/circuit_breaker.test.cpp patterns/pipeline.test.cpp patterns/reply_stream.test.cpp
     patterns/thrown_outside.test.cpp patterns/topic.test.cpp patterns/topic_history.test.cpp
+    sessions.test.cpp
     patterns/topic_namesakes.test.cpp patterns/topic_relay.test.cpp patterns/watchdog.test.cpp
     pool/pool.test.cpp pool/pool_deaths.test.cpp pool/room_index.test.cpp
     request/call_chain.test.cpp request/index_stack.test.cpp request/reply_slot.test.cpp

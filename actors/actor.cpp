@@ -38,7 +38,7 @@ Reminders& reminders_for(ActorCell& cell, const MessageBlock& message) {
 void warn_if_never_handled(ActorCell& cell, const MessageType& tick) {
   const ActorType& type = cell.type();
   if (type.unhandled == nullptr && !type.understands(tick.id) &&
-      cell.system().observer().is_new_mistake(type.name, "timer " + std::string{tick.name})) {
+      cell.system().observer().is_new_mistake(type.name, tick.name)) {
     base::log(base::LogLevel::warn, "actors",
               "'{0}' sets a timer whose message {1} will never be handled: add {1} to the Protocol "
               "of {2}",

@@ -30,6 +30,8 @@ example(chat)
 example_test(chat ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/chat.test.py
   $<TARGET_FILE:example-chat>)
 example(auction)
+example(rooms)  # cluster-tests/browser runs it
+target_link_libraries(example-rooms PRIVATE troupe_beast)
 example(bank)
 example(fleet)
 example(jobs)

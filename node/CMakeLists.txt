@@ -131,7 +131,7 @@ troupe_module(node
     routing/options_codec.test.cpp routing/lost_ask.test.cpp routing/failed_request.test.cpp
     routing/peer/rounded_values.test.cpp
     routing/peer/peer_replies.test.cpp routing/peer/peer_watches.test.cpp
-    routing/fresh_starts.test.cpp routing/permissions.test.cpp routing/remote_sink.test.cpp
+    routing/fresh_starts.test.cpp routing/unknown_names.test.cpp routing/permissions.test.cpp routing/remote_sink.test.cpp
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
     batch/paged_log.test.cpp batch/sparse_codec.test.cpp batch/submission.test.cpp
     batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/backoff_jobs.test.cpp
