@@ -19,11 +19,11 @@ troupe_module(base
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
   TESTS
     backoff.test.cpp clock.test.cpp cluster_release.test.cpp either.test.cpp errors.test.cpp
-    line_writer.test.cpp log.test.cpp mutex.test.cpp
+    line_writer.test.cpp log.test.cpp log_hook.test.cpp mutex.test.cpp
     number_map.test.cpp packed_entries.test.cpp text/suggest.test.cpp text/time_text.test.cpp
     wire/former_fields.test.cpp wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
     wire/field_types.test.cpp wire/listed_fields.test.cpp wire/schema.test.cpp wire/time_wire.test.cpp
     queue_mark.test.cpp thread_name.test.cpp transit_budget.test.cpp wake_signal.test.cpp
   LINKS fmt::fmt Threads::Threads
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog $<BUILD_INTERFACE:troupe_json>
-  TEST_LINKS troupe_msgpack)
+  TEST_LINKS spdlog::spdlog troupe_msgpack)

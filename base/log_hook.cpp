@@ -81,7 +81,9 @@ class LogHook::Queue {
     std::uint64_t dropped_after = 0;
   };
 
-  static std::size_t size_of(const LogLine& line) { return sizeof(Entry) + line.text.size(); }
+  static std::size_t size_of(const LogLine& line) {
+    return sizeof(Entry) + line.part.size() + line.text.size();
+  }
 
   static LogLine gap_after(const Entry& entry) {
     return {entry.line.time, LogLevel::warn, "log",
