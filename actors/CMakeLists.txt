@@ -172,6 +172,9 @@ if(TROUPE_TESTS)
       durable/failure_notes.test.cpp jobs/pool_rules.test.cpp observe/event_ring.test.cpp
       state/attempt_log.test.cpp
     LINKS troupe::actors)
+  # Apart from the others, because Beast takes long to compile.
+  troupe_tests(boost-tests SOURCES patterns/asio_boost.test.cpp
+    LINKS troupe::actors troupe::test_kit troupe_asio troupe_beast LONG *)
   troupe_tests(state-tests
     SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/state_fields.test.cpp state/stored_values.test.cpp
       cell/load_shedder.test.cpp cell/tagged_outbox.test.cpp
