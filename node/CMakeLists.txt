@@ -118,7 +118,7 @@ troupe_module(node
     batch/stranded_batches.cpp batch/mark_repair.cpp batch/batch_expiry.cpp hosting/expirer.cpp
     hosting/queued_senders.cpp hosting/sleeper_queues.cpp
   TESTS
-    cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
+    cluster_thread.test.cpp demo_actors.test.cpp embedding.test.cpp node.test.cpp
     config/config.test.cpp
     control/conditions.test.cpp control/why.test.cpp
     hosting/sleeping.test.cpp
