@@ -48,6 +48,8 @@ if(TARGET troupe)
     $<TARGET_FILE:example-worker> $<TARGET_FILE:troupe>)
 endif()
 
+add_subdirectory(twins)
+
 # Tests as a user writes them.
 foreach(name counter.test account.test)
   example(${name})
