@@ -49,7 +49,10 @@ class Lounge final : public actors::Actor {
       (void)publish(name(), Murmur{});
     }
   }
-  void on(const Murmur& /*unused*/) { history_.add({"lively", 0, 1, name()}); }
+  void on(const Murmur& /*unused*/) {
+    history_.add({"lively", 0, 1, name()});
+    erase_state();  // the simulation goes on for long, and its ticks would only cost time
+  }
 
  private:
   void listen() {
