@@ -1,8 +1,9 @@
 // A chat server with rooms and presence, over the WebSockets of Boost.Beast. Run three nodes:
 //
-//   rooms --name n1 --listen tcp://127.0.0.1:7401 --store rooms.store 9001
-//   rooms --name n2 --listen tcp://127.0.0.1:7402 --store rooms.store 9002
-//   rooms --name n3 --listen tcp://127.0.0.1:7403 --store rooms.store 9003
+//   export TROUPE_STORE=rooms.store TROUPE_SEEDS=tcp://127.0.0.1:7401,tcp://127.0.0.1:7402
+//   rooms --name n1 --listen tcp://127.0.0.1:7401 9001
+//   rooms --name n2 --listen tcp://127.0.0.1:7402 9002
+//   rooms --name n3 --listen tcp://127.0.0.1:7403 9003
 //
 // Then open the file rooms-page/index.html in some tabs, and kill a node. See docs/sessions.md.
 //
