@@ -218,6 +218,12 @@ class Batches(StoreTest):
         self.assertIn("--only-matching", node.command(*cancel, "--dry-run").stderr)
         done = node.command(*cancel, "--only-matching", "--batch=a")
         self.assertIn("cancelled 2 of 2", done.stdout, done.stderr)
+        cancel += ["-o", "json"]
+        eventually(
+            lambda: not json.loads(node.command(*cancel, "--dry-run").stdout)["matched"],
+            "that the running job alone is no match",
+        )
+        self.assertEqual(json.loads(node.command(*cancel).stdout)["changed"], 0)
         for job, is_refused in [("a/2", True), ("a/0", False)]:
             done = subprocess.run(
                 [PROGRAMS / "troupe", "-s", node.address(), *SQUARES, numbers(0, 1)],

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -19,6 +20,20 @@ constexpr base::Duration late_batches_interval = milliseconds{100};
 
 milliseconds quarter_of_wait(const ScanWork& request) {
   return milliseconds{request.wait_ms / 4};
+}
+
+void drop_running_batches(const control::RunningJobsReply& running,
+                          StoredBatches::Selection& selected) {
+  std::map<std::string, std::set<std::string>> jobs_of;
+  for (const control::RunningJob& run : running.jobs) {
+    if (const std::optional<WorkId> id = WorkId::parse(run.id); id && !run.is_stopping) {
+      jobs_of[id->sender].insert(run.id);
+    }
+  }
+  std::erase_if(selected.batches, [&](const StoredBatches::Selected& batch) {
+    const auto jobs = jobs_of.find(batch.name);
+    return jobs != jobs_of.end() && batch.count_matches() == 0 && jobs->second.size() >= batch.open;
+  });
 }
 
 }  // namespace
@@ -52,7 +67,14 @@ actors::Task<> BatchChanges::change_busy(ScanWork& request, control::WorkChanged
   }
   const StoredBatches batches{system_, view.store, now() + quarter_of_wait(request)};
   auto selecting = batches.select_due(selection.busy_batches_due(), selection);
-  const StoredBatches::Selection selected = co_await std::move(selecting);
+  StoredBatches::Selection selected = co_await std::move(selecting);
+  if (request.filter.waiting && request.verb == WorkVerb::cancel && !request.only_matching) {
+    // The store does not tell a running job from a waiting one. A batch whose jobs all run has
+    // nothing that matches, so it must not be cancelled.
+    auto asking = running_jobs();
+    const auto told = co_await std::move(asking);
+    drop_running_batches(told.value_or({}), selected);
+  }
   auto ordering = order(selected, request, result);
   co_await std::move(ordering);
 }
@@ -137,12 +159,14 @@ actors::Task<> BatchChanges::set_fence(FenceBatches fence) const {
   }
 }
 
+actors::Ask<control::RunningJobsReply> BatchChanges::running_jobs() const {
+  return actors::ActorRef<actors::Protocol<control::RunningJobs>>{desk_.view().own_control}.ask(
+      control::RunningJobs{{}, control::work_rows_max}, scan_answer_time);
+}
+
 /// Of the batches that the request skips.
 actors::Task<std::size_t> BatchChanges::count_stopping_jobs(const ScanWork& request) const {
-  const control::RunningJobs question{{}, control::work_rows_max};
-  auto asking =
-      actors::ActorRef<actors::Protocol<control::RunningJobs>>{desk_.view().own_control}.ask(
-          question, scan_answer_time);
+  auto asking = running_jobs();
   const auto told = co_await std::move(asking);
   const control::RunningJobsReply running = told.value_or({});
   std::set<std::string> stopping;
