@@ -43,7 +43,6 @@ void ActorSystem::abandon() {
 }
 
 ActorSystem::~ActorSystem() {
-  core().blocked_sends().close();
   abandon();
   if (const LedgerSnapshot books = ledger(); has_ended_ && !books.is_balanced()) {
 #ifdef NDEBUG

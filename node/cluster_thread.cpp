@@ -23,11 +23,7 @@ ClusterThread::~ClusterThread() {
 
 void ClusterThread::start() {
   TROUPE_CHECK(!thread_.joinable(), "the cluster thread was started twice");
-  thread_ = std::thread{[this] {
-    id_ = std::this_thread::get_id();
-    run();
-    id_ = std::thread::id{};
-  }};
+  thread_ = std::thread{[this] { run(); }};
 }
 
 void ClusterThread::stop() {
