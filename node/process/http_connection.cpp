@@ -221,10 +221,11 @@ bool HttpConnection::is_head() const {
 }
 
 void HttpConnection::enter(State state, std::chrono::seconds time, Activity activity) {
-  state_ = state;
+  // An idle connection that has just been used is the last to be evicted. A new one keeps the place
+  // of its arrival, however late its thread begins to read.
+  const bool was_used = std::exchange(state_, state) != state && activity == Activity::idle;
   time_left_ = time;
-  // An idle connection that has just been used is the last to be evicted.
-  if (std::exchange(activity_, activity) != activity || activity == Activity::idle) {
+  if (std::exchange(activity_, activity) != activity || was_used) {
     context_.table.set_activity(place_, activity);
   }
 }
