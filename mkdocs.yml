@@ -41,6 +41,7 @@ nav:
       - tutorial/jobs-5-schedule.md
   - Actors:
       - actor-life.md
+      - sessions.md
       - state.md
       - messages.md
       - sending.md

@@ -1,7 +1,7 @@
 troupe_module(actors
   HEADERS
     actor.hpp actor_ref.hpp actor_system.hpp ask.hpp reply_right.hpp send.hpp
-    names.hpp reporting.hpp spawn_options.hpp
+    names.hpp reporting.hpp sessions.hpp spawn_options.hpp
     calendar/cron_pattern.hpp calendar/cron_schedule.hpp calendar/cron_times.hpp
     calendar/time_zone.hpp calendar/zone_rule.hpp
     cell/observer.hpp cell/timed_handler.hpp message/kind_table.hpp message/trace_scope.hpp
@@ -17,7 +17,7 @@ troupe_module(actors
     cell/parts/interceptor.hpp cell/parts/late_work.hpp
     cell/parts/piped_replies.hpp cell/parts/stash.hpp
     cell/parts/suspended_coroutines.hpp cell/parts/watchers.hpp
-    message/sink_pointer.hpp
+    message/sink_pointer.hpp codec/codec.hpp codec/json.hpp
     message/atomic_ref.hpp scheduler/usable_cores.hpp
     coroutine/await_guard.hpp coroutine/channel.hpp coroutine/pause.hpp coroutine/suspension.hpp
     coroutine/task.hpp
@@ -29,7 +29,7 @@ troupe_module(actors
     message/repeatable.hpp message/sink_memory.hpp
     patterns/ask_future.hpp patterns/asio_executor.hpp patterns/circuit_breaker.hpp
     patterns/gather.hpp patterns/pipeline.hpp patterns/reply_stream.hpp patterns/stream_inbox.hpp
-    patterns/topic_namesakes.hpp
+    patterns/asio_boost.hpp patterns/asio_operation.hpp patterns/topic_namesakes.hpp
     patterns/stream_source.hpp patterns/throttle.hpp patterns/topic.hpp patterns/topic_relay.hpp
     patterns/topic_history.hpp patterns/topic_protocol.hpp
     patterns/watchdog.hpp
@@ -94,6 +94,7 @@ troupe_module(actors
     cell/job_run.cpp jobs/run_book.cpp jobs/run_outputs.cpp cell/runtime_requests.cpp jobs/offer_queue.cpp
     cell/absent_receivers.cpp state/job_context.cpp
     state/actor_state.cpp state/field_values.cpp state/map_entries.cpp state/unknown_fields.cpp
+    sessions.cpp
     reporting.cpp cell/observer.cpp cell/timed_handler.cpp message/kind_table.cpp
     observe/event_ring.cpp observe/own_metrics.cpp observe/span_book.cpp observe/work_book.cpp
     cell/cell_owner.cpp cell/stored_actor.cpp state/work_entries.cpp durable/answer_archive.cpp
@@ -122,10 +123,12 @@ troupe_module(actors
     mailbox/intake.test.cpp mailbox/mailbox.test.cpp mailbox/mailbox_policy.test.cpp
     mailbox/reservation.test.cpp mailbox/sender_index.test.cpp cell/parts/notice_queue.test.cpp
     message/block_pool.test.cpp message/chain.test.cpp message/message_of.test.cpp
+    codec/codec.test.cpp
     message/block_function.test.cpp message/readable_types.test.cpp
     patterns/asio_executor.test.cpp
     patterns/circuit_breaker.test.cpp patterns/pipeline.test.cpp patterns/reply_stream.test.cpp
     patterns/thrown_outside.test.cpp patterns/topic.test.cpp patterns/topic_history.test.cpp
+    sessions.test.cpp
     patterns/topic_namesakes.test.cpp patterns/topic_relay.test.cpp patterns/watchdog.test.cpp
     pool/pool.test.cpp pool/pool_deaths.test.cpp pool/room_index.test.cpp
     request/call_chain.test.cpp request/index_stack.test.cpp request/reply_slot.test.cpp
@@ -142,7 +145,7 @@ troupe_module(actors
     ../store/testing/simulated_store.cpp ../store/testing/simulated_table.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe_cctz
-  TEST_LINKS troupe::store troupe::test_kit troupe_asio)
+  TEST_LINKS troupe::store troupe::test_kit troupe_asio troupe_json)
 if(NOT troupe_has_cctz)
   set_source_files_properties(calendar/time_zone.cpp PROPERTIES
     COMPILE_DEFINITIONS TROUPE_STANDARD_ZONES)
@@ -169,6 +172,9 @@ if(TROUPE_TESTS)
       durable/failure_notes.test.cpp jobs/pool_rules.test.cpp observe/event_ring.test.cpp
       state/attempt_log.test.cpp
     LINKS troupe::actors)
+  # Apart from the others, because Beast takes long to compile.
+  troupe_tests(boost-tests SOURCES patterns/asio_boost.test.cpp
+    LINKS troupe::actors troupe::test_kit troupe_asio troupe_beast LONG *)
   troupe_tests(state-tests
     SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/state_fields.test.cpp state/stored_values.test.cpp
       cell/load_shedder.test.cpp cell/tagged_outbox.test.cpp

@@ -35,6 +35,17 @@ Reminders& reminders_for(ActorCell& cell, const MessageBlock& message) {
   return state.tables().get<Reminders>();
 }
 
+void warn_if_never_handled(ActorCell& cell, const MessageType& tick) {
+  const ActorType& type = cell.type();
+  if (type.unhandled == nullptr && !type.understands(tick.id) &&
+      cell.system().observer().is_new_mistake(type.name, tick.name)) {
+    base::log(base::LogLevel::warn, "actors",
+              "'{0}' sets a timer whose message {1} will never be handled: add {1} to the Protocol "
+              "of {2}",
+              cell.label(), tick.name, type.name);
+  }
+}
+
 }  // namespace
 
 const ActorType& as_kind(const ActorType& type, std::string_view kind) {
@@ -134,7 +145,10 @@ void Actor::unstash_all() {
   cell_->parts().use_stash().unstash_all();
 }
 void Actor::set_receive_timeout(base::WaitTime idle_max) {
-  cell_->parts().use_interceptor(*cell_).idle_timer().start(*this, idle_max);
+  set_receive_timeout(idle_max, {});
+}
+void Actor::set_receive_timeout(base::WaitTime idle_max, ReceiveTimeoutOptions options) {
+  cell_->parts().use_interceptor(*cell_).idle_timer().start(*this, idle_max, options);
 }
 base::Outcome Actor::stash_any(Envelope message) {
   return stash_any(std::move(message), cell_->take_reply_right());
@@ -220,14 +234,18 @@ void Actor::pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler) {
   cell_->parts().use_piped_replies().add(cell_->ref(), ask, std::move(handler));
 }
 
-Actor::TimerId Actor::add_timer(base::Duration delay, MessageMaker maker) {
+Actor::TimerId Actor::add_timer(base::Duration delay, const MessageType& message,
+                                MessageMaker maker) {
+  warn_if_never_handled(*cell_, message);
   return cell_->parts().use_timers(*cell_).add(delay, base::Duration{0}, std::move(maker));
 }
 
-Actor::TimerId Actor::add_repeated_timer(base::Duration interval, MessageMaker maker) {
+Actor::TimerId Actor::add_repeated_timer(base::Duration interval, const MessageType& message,
+                                         MessageMaker maker) {
   if (interval <= base::Duration{0}) {
     throw std::invalid_argument{"every() needs an interval longer than 0"};
   }
+  warn_if_never_handled(*cell_, message);
   return cell_->parts().use_timers(*cell_).add(interval, interval, std::move(maker));
 }
 

@@ -39,6 +39,11 @@ void cancel_deliveries(ActorCell& cell, const MessageType& message, std::string_
 /// Tells an actor that it has been idle; see set_receive_timeout().
 struct ReceiveTimeout {};
 
+struct ReceiveTimeoutOptions {
+  /// The actor counts as idle although it handles the messages of its own after() and every().
+  bool ignores_timers = false;
+};
+
 inline constexpr std::uint32_t stash_max_default = 1000;
 
 /// The notice that an actor has ended. A watcher gets one for each watch:
@@ -192,14 +197,14 @@ class Actor {
   Actor& operator=(const Actor&) = delete;
 
   /// Called before the first message, and again after each restart.
-  virtual void on_start() {}
+  virtual void on_start() {}  // No coroutine. To await, call handle_first(): <troupe/sessions.hpp>
   /// Called after a crash, on the new object, before on_start(). `why` is the text of the
   /// exception.
-  virtual void on_restart(const std::string& why) { (void)why; }
+  virtual void on_restart(const std::string& why) { (void)why; }  // No coroutine; see on_start().
   /// Called before an object is destroyed in order: when the actor ends, or before a restart
   /// without a failure (`stopped`). Not called after a crash, if the actor was killed because it
   /// did not stop in time, or if another node has its name now.
-  virtual void on_stop(ExitReason) {}
+  virtual void on_stop(ExitReason) {}  // No coroutine: await in a handler, and call stop() there.
 
  protected:
   [[nodiscard]] ActorSystem& system() const;
@@ -259,6 +264,7 @@ class Actor {
   /// - If it misses messages, for example because its mailbox is full, it gets one Missed before
   ///   the next message, if its protocol has that.
   /// - A second subscription to the topic has no effect.
+  /// - To leave the topic earlier, call unsubscribe() of <troupe/sessions.hpp>.
   ///
   /// Throws std::logic_error if the protocol lacks M, and Refusal unless the topic has 1 to 242 bytes.
   template <base::Message M>
@@ -399,7 +405,7 @@ class Actor {
   /// if its message is in the mailbox already. If the mailbox is full, it becomes a dead letter.
   template <base::Message M>
   TimerId after(base::WaitTime delay, M message) {
-    return add_timer(delay, message_maker(std::move(message)));
+    return add_timer(delay, message_type<M>, message_maker(std::move(message)));
   }
   /// Sends this actor a message at every multiple of `interval` from now on. While one of them
   /// waits in the mailbox, further ones are left out. If the mailbox is full, the message becomes a
@@ -407,7 +413,7 @@ class Actor {
   /// is positive.
   template <base::Message M>
   TimerId every(base::WaitTime interval, M message) {
-    return add_repeated_timer(interval, message_maker(std::move(message)));
+    return add_repeated_timer(interval, message_type<M>, message_maker(std::move(message)));
   }
   /// Stops a timer. A message that is already in the mailbox is still handled. Does nothing if the
   /// timer has fired, was cancelled, or never existed.
@@ -461,6 +467,8 @@ class Actor {
   /// in its mailbox, or while a coroutine holds the mailbox. Throws std::logic_error if the class
   /// has no such handler.
   void set_receive_timeout(base::WaitTime idle_max);
+  /// For an actor that ticks: `set_receive_timeout(1min, {.ignores_timers = true})`.
+  void set_receive_timeout(base::WaitTime idle_max, ReceiveTimeoutOptions options);
 
   [[nodiscard]] ActorCell& cell() const { return *cell_; }
 
@@ -477,8 +485,9 @@ class Actor {
       return Envelope::of(BlockKind::message, message_type<M>, M{message}, Answerable::yes);
     };
   }
-  TimerId add_timer(base::Duration delay, MessageMaker maker);
-  TimerId add_repeated_timer(base::Duration interval, MessageMaker maker);
+  TimerId add_timer(base::Duration delay, const MessageType& message, MessageMaker maker);
+  TimerId add_repeated_timer(base::Duration interval, const MessageType& message,
+                             MessageMaker maker);
   void give_order(Names::Order order, const std::string& name) const;
   void deliver_any(const AnyRef& to, const Envelope& message, const DeliveryOptions& options,
                    const DeliveryTraits& traits);

@@ -31,8 +31,14 @@ constexpr base::Duration coarse_timeout_min = std::chrono::seconds{1};
 
 [[gnu::noinline]] void reject_unsent(MessageSink& sink, const Envelope& message,
                                      base::Outcome outcome) {
-  sink.system().reject(message, outcome, receiver_behind(sink));
-  fail_unsent(message, outcome, "the message was not accepted");
+  const std::string receiver = receiver_behind(sink);
+  sink.system().reject(message, outcome, receiver);
+  RefResolver* const resolver = sink.system().resolver();
+  const bool is_unknown_name = outcome == base::Outcome::no_such_actor && resolver != nullptr &&
+                               !receiver.empty() && sink.address_of({}).node.name.empty();
+  const std::string why =
+      is_unknown_name ? resolver->report_unknown(receiver, static_cast<bool>(message->reply())) : "";
+  fail_unsent(message, outcome, why.empty() ? "the message was not accepted" : why.c_str());
 }
 
 /// Apart from post(), which then saves no registers.

@@ -137,7 +137,7 @@ class ActorRef : public AnyRef {
 
   /// Sends a message, and waits for room in the receiver's mailbox:
   /// `co_await ref.send<Order>("tea")` returns the outcome. It is `expired` if there was no room
-  /// within `timeout`.
+  /// within `timeout`. A plain thread calls `ref.send(order).get()`.
   ///
   /// Waiting senders are served first come, first served. While one waits, tell() to the same
   /// receiver returns `mailbox_full`. An actor that sends to itself also gets `mailbox_full`,

@@ -43,6 +43,7 @@ void ActorSystem::abandon() {
 }
 
 ActorSystem::~ActorSystem() {
+  core().blocked_sends().close();
   abandon();
   if (const LedgerSnapshot books = ledger(); has_ended_ && !books.is_balanced()) {
 #ifdef NDEBUG

@@ -145,6 +145,11 @@ class Names {
                                                           std::uint32_t /*type_id*/) const {
     return false;
   }
+  /// Ends the subscription of that `type`, or with `any_type` all that the actor has to the topic.
+  /// Calls `ready` when the topic puts nothing more into its mailbox.
+  virtual void unsubscribe_any(const std::string& /*topic*/, const Subscription& subscription) {
+    subscription.ready();
+  }
 
   /// The name of a class without its namespaces.
   template <class A>

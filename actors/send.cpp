@@ -1,6 +1,7 @@
 #include "actors/send.hpp"
 
 #include <algorithm>
+#include <condition_variable>
 #include <utility>
 
 #include "actors/ask.hpp"
@@ -41,14 +42,38 @@ WaitingSend::WaitingSend(MessageSink* to, Envelope message, base::TimePoint dead
 
 std::size_t WaitingSend::bytes() {
   base::MutexLock lock{mutex_};
-  return bytes_of(*message_);
+  return message_ ? bytes_of(*message_) : 0;  // the end of the node may have taken it
 }
 
-/// The coroutine waits from here on.
-void WaitingSend::begin(std::coroutine_handle<> sender) {
+struct WaitingSend::Thread {
+  std::condition_variable_any ended;
+};
+
+/// Uses nothing of the actor system, which may be destroyed meanwhile.
+void WaitingSend::block() {
+  Thread thread;
   base::MutexLock lock{mutex_};
-  sender_ = Suspension::of_current_actor(sender);
-  if (until_ == Until::receipt && to_->local_cell() == nullptr && message_->type != nullptr) {
+  thread_ = &thread;
+  while (!is_over_) {
+    thread.ended.wait(mutex_);
+  }
+  thread_ = nullptr;
+}
+
+void WaitingSend::wait_for_room() {
+  if (ActorCell* receiver = to_->local_cell()) {
+    receiver->wait_for_room(shared_from_this());
+  } else {
+    leave_node();
+  }
+}
+
+/// The sender waits from here on. It is empty for a plain thread.
+void WaitingSend::begin(Suspension sender) {
+  base::MutexLock lock{mutex_};
+  sender_ = sender;
+  if (!is_over_ && until_ == Until::receipt && to_->local_cell() == nullptr &&
+      message_->type != nullptr) {
     // Encoded once, because each attempt sends a copy.
     base::Bytes body;
     // A receiver with other fields needs their names. Only a readable type can get them later.
@@ -183,6 +208,9 @@ void WaitingSend::finish(base::Outcome outcome) {
   // The actor may have fallen asleep or moved meanwhile. Then the message follows its mailbox.
   if (outcome == base::Outcome::stopped && route_ != to_ && route_->exists()) {
     outcome = offer([this](Envelope&& message) {
+      if (!message) {
+        return base::Outcome::accepted;
+      }
       message->is_accepted = true;
       return route_->deliver(std::move(message));
     });
@@ -198,9 +226,16 @@ void WaitingSend::finish(base::Outcome outcome) {
     if (until_ == Until::room && outcome == base::Outcome::expired && !message_) {
       outcome = base::Outcome::accepted;
     }
+    // So may BlockedSends::close(), after the link or the mailbox.
+    if (thread_ != nullptr && outcome == base::Outcome::stopped && !message_) {
+      outcome = base::Outcome::accepted;
+    }
     outcome_ = outcome;
     unsent = std::move(message_);
     sender = sender_;
+    if (thread_ != nullptr) {
+      thread_->ended.notify_one();
+    }
   }
   if (outcome != base::Outcome::accepted && unsent && to_->exists()) {
     to_->system().reject(unsent, outcome, receiver_behind(*to_.get()));
@@ -216,6 +251,27 @@ bool WaitingSend::give_up() {
   const bool has_waited = !std::exchange(is_over_, true) && sender_;
   sender_ = {};
   return has_waited;
+}
+
+bool BlockedSends::add(const std::shared_ptr<WaitingSend>& send) {
+  const base::MutexLock lock{mutex_};
+  std::erase_if(sends_, [](const auto& earlier) { return earlier.expired(); });
+  sends_.push_back(send);
+  return !is_closed_;
+}
+
+void BlockedSends::close() {
+  std::vector<std::weak_ptr<WaitingSend>> sends;
+  {
+    const base::MutexLock lock{mutex_};
+    is_closed_ = true;
+    sends.swap(sends_);
+  }
+  for (const auto& blocked : sends) {
+    if (const std::shared_ptr<WaitingSend> send = blocked.lock()) {
+      send->finish(base::Outcome::stopped);
+    }
+  }
 }
 
 Send::Send(MessageSink* to, base::ActorId target, Envelope message, base::Duration timeout,
@@ -245,7 +301,7 @@ bool Send::await_suspend(std::coroutine_handle<> sender) {
   // An actor's message to itself has to see whether its own handler holds the mailbox.
   if (state != nullptr && waiting_ && waiting_->to_ != nullptr && waiting_->to_->exists() &&
       waiting_->to_.get() != &state->cell()) {
-    waiting_->begin(sender);
+    waiting_->begin(Suspension::of_current_actor(sender));
     state->keeper().call_when_stored([waiting = waiting_] { waiting->leave(); },
                             {*waiting_->to_.get(), waiting_->target_});
     return true;
@@ -255,18 +311,40 @@ bool Send::await_suspend(std::coroutine_handle<> sender) {
   }
   // The coroutine may continue and destroy this object before begin() returns.
   const std::shared_ptr<WaitingSend> waiting = waiting_;
-  waiting->begin(sender);
-  if (ActorCell* receiver = waiting->to_->local_cell()) {
-    receiver->wait_for_room(waiting);
-  } else {
-    waiting->leave_node();
-  }
+  waiting->begin(Suspension::of_current_actor(sender));
+  waiting->wait_for_room();
   return true;
+}
+
+base::Outcome Send::get() {
+  // Also if there is room, so that the mistake shows before the first overload.
+  Suspension::check_may_block("send().get()");
+  if (is_done_at_once()) {
+    return await_resume();
+  }
+  SystemCore& system = waiting_->to_->system();
+  const ActorCell* receiver = waiting_->to_->local_cell();
+  const bool can_get_room = receiver != nullptr
+                                ? receiver != ActorCell::current() && receiver->runs_by_itself()
+                                : system.scheduler().runs_by_itself();
+  if (!system.blocked_sends().add(waiting_)) {
+    waiting_->finish(base::Outcome::stopped);
+  } else if (can_get_room) {
+    waiting_->begin({});
+    waiting_->wait_for_room();
+    waiting_->block();
+  } else if (!waiting_->attempt_as_tell()) {
+    waiting_->finish(base::Outcome::mailbox_full);
+  }
+  return await_resume();
 }
 
 bool Send::is_done_at_once() {
   if (!waiting_) {
     return true;
+  }
+  if (const base::MutexLock lock{waiting_->mutex_}; waiting_->is_over_) {
+    return true;  // a second get()
   }
   MessageSink* to = waiting_->to_.get();
   if (to == nullptr || !to->exists()) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "actors/coroutine/suspension.hpp"
 #include "actors/message/envelope.hpp"
@@ -42,7 +43,10 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
 
  private:
   friend class Send;
-  void begin(std::coroutine_handle<> sender);
+  struct Thread;
+  void begin(Suspension sender);
+  void wait_for_room();
+  void block();
   void leave();
   void leave_node();
   [[nodiscard]] bool attempt_remote();
@@ -60,8 +64,24 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   base::Mutex mutex_;
   Envelope message_ TROUPE_GUARDED_BY(mutex_);
   Suspension sender_ TROUPE_GUARDED_BY(mutex_);
+  Thread* thread_ TROUPE_GUARDED_BY(mutex_) = nullptr;  ///< the sender, while it is blocked
   bool is_over_ TROUPE_GUARDED_BY(mutex_) = false;
   base::Outcome outcome_ TROUPE_GUARDED_BY(mutex_) = base::Outcome::accepted;
+};
+
+/// The sends for which threads are blocked. Once a node has stopped, no timer would end them.
+/// Thread-safe.
+class BlockedSends {
+ public:
+  /// Returns false after close().
+  [[nodiscard]] bool add(const std::shared_ptr<WaitingSend>& send);
+  /// Ends them as `stopped`.
+  void close();
+
+ private:
+  base::Mutex mutex_;
+  std::vector<std::weak_ptr<WaitingSend>> sends_ TROUPE_GUARDED_BY(mutex_);
+  bool is_closed_ TROUPE_GUARDED_BY(mutex_) = false;
 };
 
 /// The result of ActorRef::send() and tell_when_room(). `co_await` returns the outcome when the
@@ -77,6 +97,11 @@ class [[nodiscard]] Send {
   [[nodiscard]] bool await_ready() const { return false; }
   bool await_suspend(std::coroutine_handle<> sender);
   [[nodiscard]] base::Outcome await_resume();
+
+  /// Like `co_await`, but blocks this thread. Returns `stopped` if the node ends meanwhile, and
+  /// `mailbox_full` if nothing runs the actors, so that no room can come. Throws std::logic_error
+  /// in a handler, unless its actor has its own thread and no stored state.
+  [[nodiscard]] base::Outcome get();
 
  private:
   [[nodiscard]] bool is_done_at_once();

@@ -106,6 +106,11 @@ struct SpawnOptions {
   /// For a pool: it keeps jobs away from nodes that fail them or are about to restart, and from jobs
   /// that may end their process; see docs/bad-jobs.md. False: any job goes to any free worker.
   bool blame = true;
+  /// For Node::host() of a pattern whose class has TROUPE_STATE: the actors that are awake when
+  /// their node dies, freezes or drains begin again on another one, without a message. Sleeping ones
+  /// stay asleep. It costs a save at each start and each end. If the class has `restores_on_start`,
+  /// watches and a receive timeout do not keep it from moving either; see docs/sessions.md.
+  bool fails_over = false;
 
   static constexpr RestartPolicy restart_default{.restart = Restart::transient};
   static constexpr base::Duration stop_timeout_default = std::chrono::seconds{5};

@@ -1,7 +1,7 @@
 troupe_module(base
   HEADERS
     backoff.hpp bytes.hpp check.hpp clock.hpp driver.hpp either.hpp errors.hpp ids.hpp
-    line_writer.hpp log.hpp
+    blocked_signals.hpp line_writer.hpp log.hpp log_hook.hpp log_to_spdlog.hpp
     log_level.hpp mutex.hpp name_hash.hpp outcome.hpp process_death.hpp random.hpp state_store.hpp
     json/base64.hpp json/json.hpp json/json_payload.hpp json/type_text.hpp json/value.hpp
     text/characters.hpp text/percent_encoding.hpp text/suggest.hpp text/time_text.hpp
@@ -11,7 +11,7 @@ troupe_module(base
     cluster_release.hpp expiry_list.hpp queue_mark.hpp thread_name.hpp waiting_list.hpp wake_signal.hpp
     expiry_store.hpp
   SOURCES
-    backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp mutex.cpp name_hash.cpp
+    backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp log_hook.cpp mutex.cpp name_hash.cpp
     packed_entries.cpp queue_mark.cpp state_store.cpp thread_name.cpp transit_budget.cpp wake_signal.cpp
     text/characters.cpp text/suggest.cpp text/time_text.cpp histogram.cpp trace_context.cpp
     wire/field_types.cpp
@@ -19,11 +19,11 @@ troupe_module(base
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
   TESTS
     backoff.test.cpp clock.test.cpp cluster_release.test.cpp either.test.cpp errors.test.cpp
-    line_writer.test.cpp log.test.cpp mutex.test.cpp
+    line_writer.test.cpp log.test.cpp log_hook.test.cpp mutex.test.cpp
     number_map.test.cpp packed_entries.test.cpp text/suggest.test.cpp text/time_text.test.cpp
     wire/former_fields.test.cpp wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
     wire/field_types.test.cpp wire/listed_fields.test.cpp wire/schema.test.cpp wire/time_wire.test.cpp
     queue_mark.test.cpp thread_name.test.cpp transit_budget.test.cpp wake_signal.test.cpp
   LINKS fmt::fmt Threads::Threads
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog $<BUILD_INTERFACE:troupe_json>
-  TEST_LINKS troupe_msgpack)
+  TEST_LINKS spdlog::spdlog troupe_msgpack)

@@ -13,6 +13,8 @@
 #include <spdlog/spdlog.h>
 
 #include "base/line_writer.hpp"
+#include "base/log_hook.hpp"
+#include "base/log_to_spdlog.hpp"
 #include "base/mutex.hpp"
 #include "base/text/characters.hpp"
 
@@ -77,6 +79,7 @@ class JsonFormatter final : public spdlog::formatter {
 };
 
 std::atomic<LogLevel> current_level{LogLevel::info};
+std::atomic<bool> is_read_by_node{false};
 
 /// The text of an event, which may come from another node. It cannot look like a further event.
 class EventText final : public spdlog::custom_flag_formatter {
@@ -104,6 +107,18 @@ std::unique_ptr<spdlog::formatter> text_formatter(std::string_view node) {
   auto formatter = std::make_unique<spdlog::pattern_formatter>();
   formatter->add_flag<EventText>('*').set_pattern("%Y-%m-%d %H:%M:%S.%e %-5l " + name + "[%n] %*");
   return formatter;
+}
+
+void append_log_fields(spdlog::memory_buf_t& line, std::initializer_list<Log::Field> fields,
+                       bool is_json) {
+    for (const auto& [name, value] : fields) {
+      if (!value.empty()) {
+        const std::string lead =
+            is_json ? fmt::format(R"(,"{}":")", name) : fmt::format(R"( {}=")", name);
+        JsonFormatter::append_field(line, lead, escaped(value, "\n\t"));
+        line.push_back('"');
+      }
+    }
 }
 
 /// Standard error, one line at a time.
@@ -140,14 +155,7 @@ class Output {
     formatter_->format(message, line);
     const std::string_view end = is_json_ ? "}\n" : "\n";
     line.resize(line.size() - end.size());
-    for (const auto& [name, value] : fields) {
-      if (!value.empty()) {
-        const std::string lead =
-            is_json_ ? fmt::format(R"(,"{}":")", name) : fmt::format(R"( {}=")", name);
-        JsonFormatter::append_field(line, lead, escaped(value, "\n\t"));
-        line.push_back('"');
-      }
-    }
+    append_log_fields(line, fields, is_json_);
     line.append(end);
     return writer_.write({line.data(), line.size()});
   }
@@ -165,17 +173,6 @@ Output& output() {
   return *all;
 }
 
-spdlog::level::level_enum spdlog_level(LogLevel level) {
-  switch (level) {
-    case LogLevel::debug: return spdlog::level::debug;
-    case LogLevel::info: return spdlog::level::info;
-    case LogLevel::warn: return spdlog::level::warn;
-    case LogLevel::error: return spdlog::level::err;
-    case LogLevel::off: return spdlog::level::off;
-  }
-  return spdlog::level::info;
-}
-
 }  // namespace
 
 void Log::configure(LogLevel level, LogFormat format, std::string_view node) {
@@ -186,6 +183,7 @@ void Log::configure(LogLevel level, LogFormat format, std::string_view node) {
 }
 
 void Log::wait_for_reader() {
+  is_read_by_node = true;
   output().wait_for_reader();
 }
 
@@ -200,9 +198,22 @@ void Log::write(LogLevel level, std::string_view part, std::string_view message)
 void Log::write(LogLevel level, std::string_view part, std::string_view message,
                 std::initializer_list<Field> fields) {
   const spdlog::details::log_msg msg{
-      spdlog::string_view_t{part.data(), part.size()}, spdlog_level(level),
+      spdlog::string_view_t{part.data(), part.size()}, detail::spdlog_level(level),
       spdlog::string_view_t{message.data(), message.size()}};
-  output().write(msg, fields);
+  const bool is_taken = LogHook::offer([&] {
+    spdlog::memory_buf_t text;
+    EventText{}.format(msg, {}, text);
+    append_log_fields(text, fields, false);
+    return LogLine{msg.time, level, std::string{part}, {text.data(), text.size()}};
+  });
+  // The standard error of a worker's process is also the output of its job.
+  if (!is_taken || is_read_by_node) {
+    output().write(msg, fields);
+  }
+}
+
+void detail::log_to_standard_error(const LogLine& line) {
+  output().write({line.time, {}, line.part, spdlog_level(line.level), line.text}, {});
 }
 
 }  // namespace troupe::base

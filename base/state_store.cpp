@@ -4,6 +4,39 @@
 
 namespace troupe::base {
 
+void StateStore::State::apply(State save) {
+  version = save.version;
+  fields = std::move(save.fields);
+  packed = std::move(save.packed);
+  due = save.due;
+  is_gone = save.is_gone;
+  for (auto& [key, value] : save.entries) {
+    entries.insert_or_assign(key, std::move(value));
+  }
+}
+
+void StateStore::list_page(PageQuery query, Callback<Page> done) {
+  if (query.with_fields) {
+    done(Error{Errc::unavailable, "this store cannot list fields"});
+    return;
+  }
+  list(query.prefix, [after = query.after, done](Result<std::vector<Row>> all) {
+    if (!all) {
+      done(all.error());
+      return;
+    }
+    Page page{std::move(all).value()};
+    std::erase_if(page.rows, [&](const Row& row) { return row.name <= after || row.bytes == 0; });
+    done(std::move(page));
+  });
+}
+
+void StateStore::read_entries(EntryQuery query, Callback<EntryPage> done) {
+  read(std::move(query.name), [done](Result<State> state) {
+    done(state ? Result<EntryPage>{EntryPage{std::move(state).value()}} : state.error());
+  });
+}
+
 void StateStore::sum_marks(const Callback<MarkSums>& done) {
   done(MarkSums{});
 }

@@ -64,16 +64,7 @@ class StateStore {
     bool can_wait = false;
 
     /// Makes this the state after a later save.
-    void apply(State save) {
-      version = save.version;
-      fields = std::move(save.fields);
-      packed = std::move(save.packed);
-      due = save.due;
-      is_gone = save.is_gone;
-      for (auto& [key, value] : save.entries) {
-        entries.insert_or_assign(key, std::move(value));
-      }
-    }
+    void apply(State save);
   };
   /// One line of a list of what is stored.
   struct Row {
@@ -165,28 +156,10 @@ class StateStore {
 
   /// One page of the states with fields, in the order of their names. This function, the next one
   /// and list() hold up no save: they may call back on a second thread, and after later calls.
-  virtual void list_page(PageQuery query, Callback<Page> done) {
-    if (query.with_fields) {
-      done(Error{Errc::unavailable, "this store cannot list fields"});
-      return;
-    }
-    list(query.prefix, [after = query.after, done](Result<std::vector<Row>> all) {
-      if (!all) {
-        done(all.error());
-        return;
-      }
-      Page page{std::move(all).value()};
-      std::erase_if(page.rows, [&](const Row& row) { return row.name <= after || row.bytes == 0; });
-      done(std::move(page));
-    });
-  }
+  virtual void list_page(PageQuery query, Callback<Page> done);
 
   /// As read(), with one page of the entries. A store without this function shows none.
-  virtual void read_entries(EntryQuery query, Callback<EntryPage> done) {
-    read(std::move(query.name), [done](Result<State> state) {
-      done(state ? Result<EntryPage>{EntryPage{std::move(state).value()}} : state.error());
-    });
-  }
+  virtual void read_entries(EntryQuery query, Callback<EntryPage> done);
 
   /// Replaces the fields, also damaged ones, or makes a state. Entries and due time stay. If the
   /// holder still runs, its next save is refused. `refused`: as for erase().

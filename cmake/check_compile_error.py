@@ -5,7 +5,7 @@ SOURCE does not compile with the macro CASE. Its lines from `#ifdef CASE` to `#e
 all words, in this order, are part of the first line of the compiler's output that is an error; blanks do not count,
 because compilers differ in them. Where that names something deleted, the output also shows the comment behind
 `= delete;`, which says what to do. Each line that ends in `// refused` has an error of its own. An ignored result is
-an error.
+an error. After a line `// shows: TEXT`, the output has that text.
 """
 import os
 import re
@@ -37,6 +37,8 @@ def main():
         sys.exit(f"{case}: the error does not show what to do:\n{run.stderr[:4000]}")
     reported = {int(line) for line in re.findall(re.escape(source) + r":(\d+):\d+: error: ", run.stderr)}
     for number, line in enumerate(lines[begin:end], begin + 1):
+        if line.startswith("// shows: ") and line.removeprefix("// shows: ") not in run.stderr:
+            sys.exit(f"{source}:{number}: the output lacks this:\n{run.stderr[:4000]}")
         if line.endswith("// refused") and number not in reported:
             sys.exit(f"{source}:{number}: it compiles")
 

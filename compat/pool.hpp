@@ -147,8 +147,8 @@ template <class Worker, class Parent, class... Args>
   static const actors::ActorType type = detail::pool_type_for(actors::actor_type<Worker>());
   const auto board = std::make_shared<detail::PoolBoard>();
   const auto pool = detail::spawn_pool_of(
-      parent, {actors::actor_type<Worker>(), type,
-               [args...] { return std::make_unique<Worker>(args...); }, std::move(options), board});
+      parent, {actors::actor_type<Worker>(), type, actors::detail::factory_of<Worker>(args...),
+               std::move(options), board});
   if (!pool.ok()) {
     return pool.error();
   }

@@ -27,6 +27,9 @@ struct ChildSpec {
 template <class A, class... Args>
 [[nodiscard, deprecated("use spawn(), or start() with SpawnOptions::strategy")]] ChildSpec
 child_spec(actors::SpawnOptions options, Args... args) {
+  if constexpr (!actors::detail::Copyable<Args...>) {
+    (void)mistake::ArgumentCannotBeCopied<A, Args...>{};
+  }
   return {std::move(options), false, &actors::actor_type<A>(),
           [args...] { return actors::make_maker<A, Args...>(args...); }};
 }

@@ -30,6 +30,8 @@ example(chat)
 example_test(chat ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/chat.test.py
   $<TARGET_FILE:example-chat>)
 example(auction)
+example(rooms)  # cluster-tests/browser runs it
+target_link_libraries(example-rooms PRIVATE troupe_beast)
 example(bank)
 example(fleet)
 example(jobs)
@@ -45,6 +47,8 @@ if(TARGET troupe)
   example_test(worker ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/worker.test.py
     $<TARGET_FILE:example-worker> $<TARGET_FILE:troupe>)
 endif()
+
+add_subdirectory(twins)
 
 # Tests as a user writes them.
 foreach(name counter.test account.test)

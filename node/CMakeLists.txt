@@ -27,7 +27,7 @@ troupe_module(node
     routing/name_directory.hpp routing/name_index.hpp
     routing/name_sink.hpp routing/peer/open_asks.hpp routing/options_codec.hpp
     routing/peer/given_up_requests.hpp routing/peer/peer_replies.hpp routing/peer/rounded_values.hpp
-    routing/permissions.hpp routing/fresh_starts.hpp
+    routing/permissions.hpp routing/fresh_starts.hpp routing/unknown_names.hpp
     routing/peer/peer_watches.hpp routing/remote_sink.hpp routing/peer/room_waits.hpp
     routing/router.hpp
     watch/busy_sampler.hpp watch/load_book.hpp watch/merging.hpp
@@ -84,7 +84,7 @@ troupe_module(node
     routing/name_sink.cpp routing/peer/open_asks.cpp
     routing/peer/rounded_values.cpp
     routing/options_codec.cpp routing/peer/peer_replies.cpp routing/peer/peer_watches.cpp
-    routing/permissions.cpp routing/fresh_starts.cpp
+    routing/permissions.cpp routing/fresh_starts.cpp routing/unknown_names.cpp
     routing/remote_sink.cpp routing/peer/room_waits.cpp routing/router.cpp
     control/stream_relay.cpp
     watch/busy_sampler.cpp watch/load_book.cpp watch/merging.cpp
@@ -118,7 +118,7 @@ troupe_module(node
     batch/stranded_batches.cpp batch/mark_repair.cpp batch/batch_expiry.cpp hosting/expirer.cpp
     hosting/queued_senders.cpp hosting/sleeper_queues.cpp
   TESTS
-    cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
+    cluster_thread.test.cpp demo_actors.test.cpp embedding.test.cpp node.test.cpp
     config/config.test.cpp
     control/conditions.test.cpp control/why.test.cpp
     hosting/sleeping.test.cpp
@@ -131,7 +131,7 @@ troupe_module(node
     routing/options_codec.test.cpp routing/lost_ask.test.cpp routing/failed_request.test.cpp
     routing/peer/rounded_values.test.cpp
     routing/peer/peer_replies.test.cpp routing/peer/peer_watches.test.cpp
-    routing/fresh_starts.test.cpp routing/permissions.test.cpp routing/remote_sink.test.cpp
+    routing/fresh_starts.test.cpp routing/unknown_names.test.cpp routing/permissions.test.cpp routing/remote_sink.test.cpp
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
     batch/paged_log.test.cpp batch/sparse_codec.test.cpp batch/submission.test.cpp
     batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/backoff_jobs.test.cpp

@@ -23,7 +23,11 @@ ClusterThread::~ClusterThread() {
 
 void ClusterThread::start() {
   TROUPE_CHECK(!thread_.joinable(), "the cluster thread was started twice");
-  thread_ = std::thread{[this] { run(); }};
+  thread_ = std::thread{[this] {
+    id_ = std::this_thread::get_id();
+    run();
+    id_ = std::thread::id{};
+  }};
 }
 
 void ClusterThread::stop() {

@@ -31,6 +31,8 @@ class ClusterThread {
   /// again.
   void stop();
   void wake();
+  /// Whether the caller is inside a step. Thread-safe.
+  [[nodiscard]] bool is_current() const { return id_ == std::this_thread::get_id(); }
 
  private:
   void run();
@@ -39,6 +41,7 @@ class ClusterThread {
   const base::Clock& clock_;
   base::WakeSignal signal_;
   std::atomic<bool> is_stopping_ = false;
+  std::atomic<std::thread::id> id_{std::thread::id{}};
   std::thread thread_;
 };
 

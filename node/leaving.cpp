@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/cell/actor_cell.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
 #include "node/names/cluster_store.hpp"
@@ -221,13 +222,28 @@ void NodeCore::finish_leave() {
   has_left_ = true;
   tell_witness();
   hosting_.close();
+  std::vector<std::function<void()>> wakes;
   {
     base::MutexLock lock{mutex_};
     departure_ = reply;
+    wakes.swap(departure_wakes_);
   }
   for (const Left& done : std::exchange(left_, {})) {
     done(reply);
   }
+  // Last, so that `troupe node drain` has its answer before the program ends.
+  std::ranges::for_each(wakes, actors::ActorCell::call_outside);
+}
+
+void NodeCore::when_left(std::function<void()> wake) {
+  {
+    base::MutexLock lock{mutex_};
+    if (!departure_) {
+      departure_wakes_.push_back(std::move(wake));
+      return;
+    }
+  }
+  actors::ActorCell::call_outside(wake);
 }
 
 /// Counts which names of this node have new holders, and which have lost something.

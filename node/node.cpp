@@ -16,7 +16,9 @@
 #include "actors/scheduler/step_scheduler.hpp"
 #include "actors/scheduler/usable_cores.hpp"
 #include "actors/scheduler/worker_pool.hpp"
+#include "base/blocked_signals.hpp"
 #include "base/log.hpp"
+#include "base/log_hook.hpp"
 #include "base/mutex.hpp"
 #include "node/child/command_worker.hpp"
 #include "node/child/own_program.hpp"
@@ -66,6 +68,10 @@ class Arrival {
     base::MutexLock lock{mutex_};
     value_ = std::move(value);
     arrived_.notify_all();
+  }
+  void wait() {
+    base::MutexLock lock{mutex_};
+    arrived_.wait(mutex_, [this]() TROUPE_REQUIRES(mutex_) { return value_.has_value(); });
   }
   std::optional<T> wait_for(base::Duration timeout) {
     base::MutexLock lock{mutex_};
@@ -117,7 +123,7 @@ std::unique_ptr<DeathWatch> watch_deaths(NodeCore& core) {
   const auto pardon = [&core](const std::string& process) {
     core.loop().post([=, &core] { core.deaths().pardon(process); });
   };
-  return std::make_unique<DeathWatch>(DeathWatch::Parts{core.system().core(), record, pardon});
+  return std::make_unique<DeathWatch>(DeathWatch::Parts{core.system().core(), record, pardon, core.config().record_crashes});
 }
 
 void link_to_witness(NodeCore& core, const NodeKeys& keys, const DeathWatch& deaths) {
@@ -245,6 +251,7 @@ struct Node::Real {
                 "some actors did not stop within {} s; ending without them",
                 std::chrono::duration_cast<std::chrono::seconds>(stop_timeout).count());
     }
+    core.system().core().blocked_sends().close();
     core.stop_transport();
     thread->stop();
     seeds.reset();
@@ -254,6 +261,7 @@ struct Node::Real {
           return actor.kind != actors::BusyActor::Kind::endless;
         })) {
       base::log(LogLevel::error, "node", "ending although some handlers have not returned");
+      base::LogHook::flush_all();
       std::_Exit(2);
     }
     core.set_watchdog(nullptr);
@@ -293,6 +301,7 @@ Node::Node(Config config) {
   if (!incarnation.ok() && !incomplete_) {
     incomplete_ = incarnation.error();
   }
+  const base::BlockedSignals for_new_threads{!config.handle_signals};
   real_ = std::make_unique<Real>(config, incarnation.value_or(1));
   NodeParts parts{.clock = real_->clock,
                   .transport = *real_->transport,
@@ -419,6 +428,7 @@ base::Result<void> Node::start_now() {
 
 base::Result<void> Node::start_real() {
   Real& real = *real_;
+  const base::BlockedSignals for_new_threads{!core_->config().handle_signals};
   real.thread = std::make_unique<ClusterThread>([this] { return core_->step(); }, real.clock);
   set_waker([thread = real.thread.get()] { thread->wake(); });
   core_->set_end_request([this](const std::string& reason) {
@@ -476,7 +486,8 @@ base::Result<void> Node::start_real() {
 }
 
 int Node::run() {
-  if (real_) {
+  const bool handles_signals = core_->config().handle_signals;
+  if (real_ && handles_signals) {
     real_->catch_signals();  // before start(), so that no signal is lost
   }
   if (auto started = start(); !started.ok()) {
@@ -485,7 +496,14 @@ int Node::run() {
     return failure.exit_code;
   }
   real_->is_program = true;
-  real_->catch_signals().wait();
+  if (handles_signals) {
+    real_->catch_signals().wait();
+  } else {
+    const auto drain = std::make_shared<Arrival<bool>>();
+    when_left([drain] { drain->set(true); });
+    drain->wait();
+    real_->end_reason.set("drained");
+  }
   if (const auto reason = real_->end_reason.wait_for(base::Duration{0})) {
     base::log(LogLevel::info, "node", "ending: {}", *reason);
     end(false);
@@ -516,8 +534,23 @@ void Node::end(bool leaves) {
 
 control::DrainReply Node::leave() {
   TROUPE_CHECK(real_ != nullptr, "leave() waits: a node driven from outside uses its parts");
-  end(true);
+  // A callback of when_left() would wait for its own thread. The destructor does the rest.
+  if (real_->is_running.load(std::memory_order_acquire) && !real_->thread->is_current()) {
+    end(true);
+  }
   return core_->departure().value_or(control::DrainReply{.node = id().name});
+}
+
+void Node::begin_leave() {
+  core_->leave([core = core_.get()](const control::DrainReply&) { core->request_end("drained"); });
+}
+
+bool Node::has_left() const {
+  return core_->departure().has_value();
+}
+
+void Node::when_left(std::function<void()> wake) {
+  core_->when_left(std::move(wake));
 }
 
 base::Result<void> Node::wait_until_ready(base::WaitTime timeout) {
@@ -551,6 +584,7 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
     if (auto started = start(); !started.ok()) {
       return started.error();
     }
+    const base::BlockedSignals for_its_thread{options.own_thread && !core_->config().handle_signals};
     return system().spawn_any(type, std::move(factory), std::move(options), nullptr);
   }
   if (auto ready = wait_until_ready(start_timeout); !ready.ok()) {
@@ -598,6 +632,10 @@ base::Outcome Node::publish_any(const std::string& topic, actors::Envelope&& mes
 
 void Node::subscribe_any(const std::string& topic, actors::Subscription subscription) {
   core_->topics().subscribe(topic, std::move(subscription));
+}
+
+void Node::unsubscribe_any(const std::string& topic, const actors::Subscription& subscription) {
+  core_->topics().unsubscribe(topic, subscription);
 }
 
 actors::AnyRef Node::find_as(const std::string& name, const Expected& as) {

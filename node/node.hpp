@@ -88,7 +88,8 @@ class Node : public actors::Names {
   /// A hosted actor may stop() when it has nothing to do. The next message starts it again,
   /// and so do messages that it leaves behind.
   ///
-  /// Call it before start(). All nodes that host a name must do so with the same class. Throws
+  /// Call it before start(), and so before the first find() or spawn(): the log warns otherwise.
+  /// All nodes that host a name must do so with the same class. Throws
   /// WrongResult if this node hosts the same name or pattern already.
   ///
   /// With SpawnOptions::own_process, each worker runs main() again. There this call serves jobs, and
@@ -120,6 +121,16 @@ class Node : public actors::Names {
   /// Hands over the names and leaves, but does not wait and stops no actors. Calls `done` on a
   /// worker.
   void leave(std::function<void(control::DrainReply)> done);
+  /// Begins a drain, as `troupe node drain` does, and does not wait. Afterwards run() returns.
+  /// Further calls have no effect. Must not be called in a signal handler.
+  void begin_leave();
+  /// Whether a drain is over, whoever began it. A program with its own loop then calls leave(),
+  /// which stops the remaining actors.
+  [[nodiscard]] bool has_left() const;
+  /// Calls `wake` once, when has_left() has become true: on a thread of the node, or in this call
+  /// if the node has left already. It should only wake the program's loop, and must not wait for the
+  /// node or destroy it. The destructor's drain calls it too. Exceptions are logged.
+  void when_left(std::function<void()> wake);
 
   /// Starts an actor on this node. If it has a name, the actor starts after the cluster has granted
   /// it (else already_exists). A name has 1 to 255 bytes without blanks and does not begin with
@@ -129,7 +140,7 @@ class Node : public actors::Names {
   base::Result<actors::ActorRef<A>> spawn(actors::SpawnOptions options = {}, Args... args) {
     auto spawned = spawn_named(
         actors::actor_type<A>(),
-        [args...]() -> std::unique_ptr<actors::Actor> { return std::make_unique<A>(args...); },
+        actors::detail::factory_of<A>(args...),
         std::move(options), sizeof...(Args) == 0);
     if (!spawned.ok()) {
       return spawned.error();
@@ -150,6 +161,7 @@ class Node : public actors::Names {
   [[nodiscard]] base::Outcome publish_any(const std::string& topic,
                                           actors::Envelope&& message) override;
   void subscribe_any(const std::string& topic, actors::Subscription subscription) override;
+  void unsubscribe_any(const std::string& topic, const actors::Subscription& subscription) override;
   [[nodiscard]] std::string key_of(const std::string& name) const override;
   [[nodiscard]] std::optional<bool> hosts_message(const std::string& name,
                                                   std::uint32_t type_id) const override;

@@ -270,6 +270,7 @@ base::Result<void> NodeCore::start() {
     mark_repair_ = make_mark_repair();
     system_.core().set_keeps_history();
   }
+  kinds_.note_announced();
   cluster_.emplace(self(), cluster_options_, base::Random{system_.core().seed() ^ 0x5EED});
   loop_.post_first([this] {
     apply(cluster_->start(clock_.now()));

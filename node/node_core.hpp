@@ -66,6 +66,8 @@ class NodeCore final : public RouterListener {
   void leave(Left done);
   /// The result of leave(). Empty if the node has not left.
   [[nodiscard]] std::optional<control::DrainReply> departure() const;
+  /// See Node::when_left().
+  void when_left(std::function<void()> wake);
   /// Ends all waits for the cluster and for names, then all actors. Call it after leave(), or alone
   /// to end without leaving.
   void stop_actors(std::function<void()> done);
@@ -288,6 +290,7 @@ class NodeCore final : public RouterListener {
   std::condition_variable_any changed_;  ///< members_ or ready_
   bool leaving_ TROUPE_GUARDED_BY(mutex_) = false;
   std::optional<control::DrainReply> departure_ TROUPE_GUARDED_BY(mutex_);
+  std::vector<std::function<void()>> departure_wakes_ TROUPE_GUARDED_BY(mutex_);
   std::string not_ready_because_ TROUPE_GUARDED_BY(mutex_) = "not joined yet";
   std::uint32_t names_held_ TROUPE_GUARDED_BY(mutex_) = 0;
   Symptoms symptoms_ TROUPE_GUARDED_BY(mutex_);  ///< of the last note_conditions()

@@ -9,7 +9,7 @@ troupe_module(registry
     membership/detours.hpp membership/membership.hpp
     names/lives.hpp names/name_table.hpp names/names.hpp names/store_state.hpp
   SOURCES
-    cluster.cpp member.cpp messages.cpp placement.cpp slots.cpp tree.cpp names/tree_bytes.cpp names/settings.cpp
+    record.cpp cluster.cpp member.cpp messages.cpp placement.cpp slots.cpp tree.cpp names/tree_bytes.cpp names/settings.cpp
     membership/detours.cpp membership/membership.cpp membership/membership_news.cpp
     membership/membership_probe.cpp
     names/copy_check.cpp

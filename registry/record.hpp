@@ -73,9 +73,7 @@ using Settings = std::map<std::string, base::Bytes>;
 /// The record that has them in its `args`. To 0.2.0 it is a tree without names.
 inline constexpr const char* settings_record = "system/**";
 /// `record` is that one, or null.
-[[nodiscard]] inline Settings settings_in(const Record* record) {
-  return record != nullptr ? base::from_wire<Settings>(record->args).value_or({}) : Settings{};
-}
+[[nodiscard]] Settings settings_in(const Record* record);
 
 /// Record::text of a name that was moved for its load. It names the life, so it no longer counts
 /// once any node has placed the name anew.

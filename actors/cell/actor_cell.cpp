@@ -1,5 +1,7 @@
 #include "actors/cell/actor_cell.hpp"
 
+#include <cxxabi.h>
+
 #include <algorithm>
 #include <stdexcept>
 
@@ -715,6 +717,7 @@ void ActorCell::note_exception() {
     parts().use_rare().crash_text = std::string{"no sender waits, but "} + retry.what();
   } catch (...) {
     parts().use_rare().crash_text = detail::text_of_exception();
+    parts_->use_rare().thrown = abi::__cxa_current_exception_type();
   }
   crashed_ = true;
   parts_->use_rare().has_job_crashed = job_in_hand() != nullptr;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <typeinfo>
 #include <vector>
 
 #include "actors/cell/actor_cell.hpp"
@@ -68,6 +69,7 @@ struct ActorCell::Parts {
     std::optional<base::Random> random;
     std::string crash_text;
     std::uint32_t crashed_type = 0;  ///< of the message, until the failure is noted
+    const std::type_info* thrown = nullptr;  ///< likewise, the class of the exception
     /// The message that has failed is to blame, not the actor. Until the failure is answered.
     bool restarts_at_once = false;
     FailureCause failure_cause = FailureCause::itself;  ///< until the restart
@@ -131,6 +133,7 @@ struct ActorCell::Parts {
   bool sleeps : 1 = false;                ///< the actor ends because it is idle
   bool sleeps_while_waiting : 1 = false;  ///< on a waiting list, although memory is not short
   bool sleeps_with_others : 1 = false;    ///< see set_idle_time()
+  bool fails_over : 1 = false;            ///< see SpawnOptions
   /// Objects in a row that ended before their first message, up to 255.
   std::uint8_t failed_starts = 0;
   /// Counts the objects of this actor.

@@ -297,7 +297,7 @@ JobTraits job_traits_of(const MessageBlock& block, [[maybe_unused]] const void* 
       traits.key = std::hash<std::remove_cvref_t<decltype(key)>>{}(key);
     };
     if (block.type == &message_type<M>) {
-      take_key(*std::launder(static_cast<const M*>(block.value())));
+      take_key(*std::launder(value_in<M>(block.value())));
     } else {
       base::Bytes body;
       encode_body(block, body, true);

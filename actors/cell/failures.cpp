@@ -1,4 +1,8 @@
+#include <cxxabi.h>
+
 #include <algorithm>
+#include <cstdlib>
+#include <memory>
 #include <stdexcept>
 
 #include "actors/cell/actor_cell.hpp"
@@ -17,6 +21,26 @@ namespace {
 constexpr base::Duration refusal_interval = std::chrono::milliseconds{250};
 /// Between two pauses.
 constexpr std::uint32_t quick_restarts_max = 32;
+
+/// For the log: a text such as "map::at" tells neither what was thrown, nor where.
+std::string origin_of_crash(ActorCell& cell) {
+  ActorCell::Parts::Rare& rare = cell.parts().use_rare();
+  const std::type_info* const thrown = std::exchange(rare.thrown, nullptr);
+  if (thrown == nullptr) {
+    return {};
+  }
+  const std::unique_ptr<char, void (*)(void*)> demangled{
+      abi::__cxa_demangle(thrown->name(), nullptr, nullptr, nullptr), &std::free};
+  const std::string place = rare.crashed_type != 0 ? "its handler of " + message_name(rare.crashed_type)
+                            : cell.parts().failed_starts > 0 ? "its start"
+                                                             : "a callback or the handler of a notice";
+  const bool is_first = rare.crashed_type != 0 &&
+                        cell.system().observer().is_new_mistake(cell.type().name, "exception");
+  return fmt::format(" ({} threw {}{})", place, demangled ? demangled.get() : thrown->name(),
+                     is_first ? "; gdb's `catch throw` finds the line. To reject a message without "
+                                "a restart, throw troupe::Refusal"
+                              : "");
+}
 
 }  // namespace
 
@@ -57,9 +81,10 @@ void ActorCell::fail(ExitReason reason, std::string text) {
     const detail::JobState* const job = std::exchange(parts().use_rare().has_job_crashed, false)
                                             ? detail::state_of_job(parts_->rare().job)
                                             : nullptr;
+    const std::string origin = origin_of_crash(*this);  // a job's line names the job instead
     warn_about_job(job, "actors",
-                   fmt::format("actor '{}' {}: {}", system().observer().label_of(*this),
-                               to_string(reason), text));
+                   fmt::format("actor '{}' {}: {}{}", system().observer().label_of(*this),
+                               to_string(reason), text, job == nullptr ? origin : ""));
     system().observer().note_failure(*this, std::exchange(parts().use_rare().crashed_type, 0), text,
                                      job);
     if (system().tells_events()) {

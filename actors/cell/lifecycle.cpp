@@ -35,6 +35,7 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
     parts_->epoch = options.epoch;
     parts_->is_successor = options.is_successor;
     parts_->woken = options.woken;
+    parts_->fails_over = options.fails_over && options.store != nullptr;
     parts_->on_exit = std::move(options.on_exit);
     parts_->on_left = std::move(options.on_left);
     if (options.restart != SpawnOptions::restart_default) {
@@ -267,6 +268,9 @@ void ActorCell::create_actor() {
       }
       if (type().state != nullptr) {
         parts_->stored->keeper().restore(*actor_);
+        if (parts_->fails_over) {
+          parts_->stored->keeper().mark_awake();
+        }
       }
       if (is_restart) {
         actor_->on_restart(std::exchange(parts().use_rare().crash_text, {}));
@@ -415,6 +419,7 @@ void ActorCell::finish_stop() {
   std::vector<Envelope> own_messages;
   if (type().state != nullptr) {
     StateKeeper& keeper = parts_->stored->keeper();
+    parts_->stored->settle_awake_mark();
     keeper.finish(parts_->sleeps || parts_->woken == SpawnOptions::Woken::yes, parts_->sleeps);
     const StateKeeper::Status status = keeper.status();
     if (exit_reason() != ExitReason::killed && !status.is_stored) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/actor.hpp"
+#include "actors/message/mistakes.hpp"
 
 namespace troupe::actors {
 
@@ -44,6 +45,9 @@ using MakerPtr = std::unique_ptr<Maker, MakerRelease>;
 
 namespace detail {
 
+template <class... Args>
+concept Copyable = (std::is_copy_constructible_v<Args> && ...);
+
 /// Has no state, so that all actors of a class can share it.
 template <class A>
 class DefaultMaker final : public Maker {
@@ -62,7 +66,7 @@ class ArgumentsMaker final : public Maker {
   }
   void unmake(Actor* actor) noexcept override { actor->~Actor(); }
   [[nodiscard]] MakerPtr copy() const override {
-    if constexpr ((std::is_copy_constructible_v<Args> && ...)) {
+    if constexpr (Copyable<Args...>) {
       return MakerPtr{std::apply(
           [](const Args&... args) { return new ArgumentsMaker(args...); }, args_)};
     } else {
@@ -85,6 +89,17 @@ class FunctionMaker final : public Maker {
   ActorFactory factory_;
 };
 
+/// A function that makes objects of A from copies of the arguments.
+template <class A, class... Args>
+[[nodiscard]] ActorFactory factory_of(const Args&... args) {
+  if constexpr (Copyable<Args...>) {
+    return [args...]() -> std::unique_ptr<Actor> { return std::make_unique<A>(args...); };
+  } else {
+    (void)mistake::ArgumentCannotBeCopied<A, Args...>{};
+    return {};
+  }
+}
+
 }  // namespace detail
 
 /// Makes a maker from an actor class and its constructor's arguments, which are copied for each
@@ -94,6 +109,10 @@ template <class A, class... Args>
   if constexpr (sizeof...(Args) == 0) {
     static detail::DefaultMaker<A> shared;
     return MakerPtr{&shared};
+  } else if constexpr (!detail::Copyable<Args...> && !std::is_constructible_v<A, const Args&...>) {
+    // A constructor that only looks at such an argument leaves it for the next restart.
+    (void)mistake::ArgumentCannotBeCopied<A, Args...>{};
+    return nullptr;
   } else {
     return MakerPtr{new detail::ArgumentsMaker<A, Args...>(std::move(args)...)};
   }

@@ -36,14 +36,20 @@ Tie ActorCell::Parts::tie(bool is_restored, bool only_waits) const {
                           !rare().late_work.is_empty() || holds != 0;
   const bool has_timer = !is_restored && rare().timers && !rare().timers->is_empty();
   const Watchers& watchers = rare().watchers;
-  const bool has_watch = is_restored ? !watchers.is_only_subscribed() : !watchers.is_empty();
+  // Only an actor that fails over has promised that on_start() also sets its watches and its
+  // receive timeout again. Its watchers have to expect its end at any time.
+  const bool restores_all = is_restored && fails_over;
+  const bool has_watch =
+      !restores_all && (is_restored ? !watchers.is_only_subscribed() : !watchers.is_empty());
+  const bool has_behaviour =
+      interceptor && (restores_all ? interceptor->has_behaviour() : interceptor->is_in_use());
   const bool is_in_memory = stored->keeper().store() == nullptr && !state.is_empty;
-  return is_at_work                                ? Tie::work
-         : is_in_memory                            ? Tie::memory
-         : has_timer                               ? Tie::timer
-         : has_watch                               ? Tie::watch
-         : interceptor && interceptor->is_in_use() ? Tie::behaviour
-                                                   : Tie::none;
+  return is_at_work      ? Tie::work
+         : is_in_memory  ? Tie::memory
+         : has_timer     ? Tie::timer
+         : has_watch     ? Tie::watch
+         : has_behaviour ? Tie::behaviour
+                         : Tie::none;
 }
 
 std::shared_ptr<void> ActorCell::late_work(ReplyAddress asker, base::TimePoint deadline) {

@@ -70,6 +70,9 @@ void StoredActor::on_opened(base::Result<base::StateStore::State>& opened) {
   if (own.state_ != ActorCell::State::loading || !keeper_.load(opened)) {
     return;
   }
+  if (own.parts_->fails_over && keeper_.status().saved_due == base::StateStore::due_at_once) {
+    own.parts_->is_successor = true;  // its subscriptions have a gap (G16)
+  }
   if (needs_object()) {
     own.create_actor();
     return;
@@ -103,6 +106,22 @@ void StoredActor::commit() {
   own.guarded([&] { keeper_.note_changes(own.actor_, step); });
   if (!own.crashed_) {
     keeper_.commit();
+  }
+}
+
+void StoredActor::settle_awake_mark() {
+  ActorCell& own = cell();
+  const ActorCell::Parts& parts = *own.parts_;
+  // An earlier version of the program may have had the option. Its mark must not wake an actor
+  // again and again that stops by itself. A batch is also due for jobs that no table knows.
+  if (!parts.fails_over && (parts.epoch == 0 || parts.label.starts_with("system/") ||
+                            own.exit_reason() != ExitReason::stopped)) {
+    return;
+  }
+  ActorCell& root = own.system().root();
+  const bool node_ends = root.prospect(root.last_id()) != base::Outcome::accepted;
+  if (parts.sleeps || parts.is_stopped_by_name || !(own.goes_on_by_name() || node_ends)) {
+    keeper_.clear_awake_mark();
   }
 }
 

@@ -74,6 +74,7 @@ class SystemCore {
   [[nodiscard]] PendingRequests& requests() const { return *requests_; }
   /// Runs functions of users that belong to no actor.
   [[nodiscard]] Errands& errands() { return errands_; }
+  [[nodiscard]] BlockedSends& blocked_sends() { return blocked_sends_; }
 
   /// Of the actors that have a name in the cluster.
   [[nodiscard]] Lease& lease() { return lease_; }
@@ -199,6 +200,7 @@ class SystemCore {
   /// Asks point to it. Its memory stays readable after the system has ended.
   std::unique_ptr<PendingRequests> requests_;
   Errands errands_;
+  BlockedSends blocked_sends_;
   Suspects suspects_;
   std::unique_ptr<RunBook> runs_;
   AbsentReceivers absent_receivers_{clock_, timers_};

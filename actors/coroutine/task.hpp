@@ -19,8 +19,8 @@ namespace detail {
 
 class TaskPromiseBase {
  public:
-  static void* operator new(std::size_t bytes) { return allocate_block(bytes); }
-  static void operator delete(void* frame, std::size_t bytes) { free_block(frame, bytes); }
+  static void* operator new(std::size_t bytes) { return allocate_frame(bytes); }
+  static void operator delete(void* frame, std::size_t bytes) { free_frame(frame, bytes); }
 
   std::suspend_always initial_suspend() noexcept { return {}; }
 

@@ -188,6 +188,9 @@ void StateKeeper::leave_marks() {
 
 /// Waking too early does no harm. So renewing a reminder need not change the store's index.
 base::WallTime StateKeeper::due_to_save() const {
+  if (is_marked_awake_ && !has_erased_) {
+    return base::StateStore::due_at_once;
+  }
   const base::WallTime exact = due();
   const bool may_stay = !has_finished_ && exact != never_due && saved_due_ < exact &&
                         !base::WaitingList::holds(saved_due_) &&
@@ -277,6 +280,11 @@ void StateKeeper::begin() {
   has_begun_ = true;
 }
 
+void StateKeeper::clear_awake_mark() {
+  is_marked_awake_ = false;
+  has_stale_mark_ = saved_due_ == base::StateStore::due_at_once;
+}
+
 void StateKeeper::finish(bool may_forget, bool sleeps) {
   if (!has_finished_) {
     has_finished_ = true;
@@ -300,7 +308,7 @@ void StateKeeper::finish(bool may_forget, bool sleeps) {
     if (state_.is_loaded() && !state_.is_lost) {
       is_gone_ = (may_forget || has_erased_) && is_blank();
       // What has changed now is book-keeping, such as the failure that has ended the actor.
-      if (is_gone_ || (sleeps && due() != saved_due_) || needs().is_changed) {
+      if (is_gone_ || ((sleeps || has_stale_mark_) && due() != saved_due_) || needs().is_changed) {
         state_.add_version();
         save();
       }
@@ -393,6 +401,13 @@ void StateKeeper::note_changes(Actor* actor, const Step& step) {
   if (const WorkNeeds& all = needs(); all.is_changed && !has_changed_) {
     if (actor != nullptr && !has_erased_ && (all.needs_fields || !is_erased())) {
       values_.adopt();
+    }
+    has_changed_ = true;
+  }
+  if (is_marked_awake_ && !has_erased_ && actor != nullptr &&
+      saved_due_ != base::StateStore::due_at_once) {
+    if (values_.bytes().empty()) {
+      values_.adopt();  // a state without fields would pass for an erased one
     }
     has_changed_ = true;
   }

@@ -64,6 +64,11 @@ class StateKeeper final : public Committer {
   void restore(Actor& actor);
   /// The actor runs, maybe with a new object.
   void begin();
+  /// From the next commit on, the state is stored as due at once. So the next holder of the name
+  /// starts the actor, as it does for a delivery that waits.
+  void mark_awake() { is_marked_awake_ = true; }
+  /// Before finish(), whose save then has the true due time.
+  void clear_awake_mark();
   /// User code has run: notes what it has changed. Throws std::length_error if that is too much.
   /// `actor` is null while the cell is dormant.
   void note_changes(Actor* actor, const Step& step);
@@ -169,6 +174,8 @@ class StateKeeper final : public Committer {
   bool has_finished_ : 1 = false;
   bool is_gone_ : 1 = false;
   bool is_outdated_ : 1 = false;
+  bool is_marked_awake_ : 1 = false;
+  bool has_stale_mark_ : 1 = false;
   base::WallTime saved_due_ = base::StateStore::never_due;
   std::unique_ptr<Work> work_;
   std::unique_ptr<Backlog> backlog_;

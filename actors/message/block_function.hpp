@@ -47,9 +47,15 @@ class BlockFunction<void(Arguments...)> {
   };
   template <class Closure>
   struct Held final : Callable {
-    static_assert(alignof(Closure) <= __STDCPP_DEFAULT_NEW_ALIGNMENT__);
-    static void* operator new(std::size_t bytes) { return allocate_block(bytes); }
-    static void operator delete(void* memory) { free_block(memory, sizeof(Held)); }
+    static constexpr bool is_over_aligned = alignof(Closure) > __STDCPP_DEFAULT_NEW_ALIGNMENT__;
+    static void* operator new(std::size_t bytes) {
+      return is_over_aligned ? ::operator new(bytes, std::align_val_t{alignof(Closure)})
+                             : allocate_block(bytes);
+    }
+    static void operator delete(void* memory) {
+      is_over_aligned ? ::operator delete(memory, std::align_val_t{alignof(Closure)})
+                      : free_block(memory, sizeof(Held));
+    }
 
     explicit Held(const Closure& given) : closure(given) {}
     explicit Held(Closure&& given) : closure(std::move(given)) {}

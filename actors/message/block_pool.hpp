@@ -122,4 +122,22 @@ inline void free_block(void* memory, std::size_t bytes) {
   block_pool::give(memory, size_class);
 }
 
+/// Allocates the frame of a coroutine. Compilers do not tell its alignment, so it gets that of the
+/// pool's blocks, which is enough for the widest vector instructions.
+[[nodiscard]] inline void* allocate_frame(std::size_t bytes) {
+  if (block_pool::is_bypassed || bytes > block_pool::pooled_bytes_max) [[unlikely]] {
+    return ::operator new(bytes, std::align_val_t{block_pool::class_bytes});
+  }
+  return block_pool::take(block_pool::class_of(bytes));
+}
+
+/// Pass the same `bytes` as to allocate_frame().
+inline void free_frame(void* memory, std::size_t bytes) {
+  if (block_pool::is_bypassed || bytes > block_pool::pooled_bytes_max) [[unlikely]] {
+    ::operator delete(memory, std::align_val_t{block_pool::class_bytes});
+    return;
+  }
+  block_pool::give(memory, block_pool::class_of(bytes));
+}
+
 }  // namespace troupe::actors

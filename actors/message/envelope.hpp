@@ -53,7 +53,7 @@ enum class Answerable : bool { no, yes };
 ///
 /// An answerable message has its ReplyAddress before the header. So a message without one fits into
 /// one cache line with 16 bytes of value.
-struct alignas(16) MessageBlock {
+struct alignas(detail::room_alignment) MessageBlock {
   std::atomic<MessageBlock*> next{nullptr};
   const MessageType* type = nullptr;  ///< null if the value is encoded as MessagePack
   base::ActorId target;
@@ -124,11 +124,12 @@ struct alignas(16) MessageBlock {
     const auto* address = reinterpret_cast<const ReplyAddress*>(this) - 1;
     return std::launder(reinterpret_cast<const TraceHead*>(address) - 1);
   }
+  /// The room of the value; see detail::place_in().
   [[nodiscard]] void* value() { return this + 1; }
   [[nodiscard]] const void* value() const { return this + 1; }
   template <class T>
   [[nodiscard]] T& as() {
-    return *std::launder(static_cast<T*>(value()));
+    return *std::launder(detail::value_in<T>(value()));
   }
   [[nodiscard]] base::ByteView body() const {
     return {reinterpret_cast<const std::byte*>(encoded_head() + 1), encoded_head()->bytes};
@@ -213,10 +214,9 @@ class Envelope {
   static Envelope of(BlockKind kind, const MessageType& type, T&& value,
                      Answerable answerable = Answerable::no) {
     using Value = std::remove_cvref_t<T>;
-    static_assert(alignof(Value) <= alignof(MessageBlock));
-    MessageBlock* block = make_block(sizeof(Value), answerable);
+    MessageBlock* block = make_block(detail::room_for<Value>, answerable);
     Envelope envelope{block};
-    new (block->value()) Value(std::forward<T>(value));
+    new (detail::place_in<Value>(block->value())) Value(std::forward<T>(value));
     block->kind = kind;
     block->type = &type;
     block->type_id = type.id;

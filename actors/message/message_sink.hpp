@@ -138,6 +138,9 @@ class RefResolver {
   [[nodiscard]] virtual bool is_starting(const std::string& /*name*/) const { return false; }
   /// Calls Activations::note_stop() on the other nodes.
   virtual void announce_stop(base::ActorId /*actor*/) {}
+  /// A message to this name has ended as no_such_actor. May warn in the log. If `is_asked`, returns
+  /// the cause and the cure for the asker, if it knows them.
+  virtual std::string report_unknown(const std::string& /*name*/, bool /*is_asked*/) { return {}; }
 };
 
 }  // namespace troupe::actors

@@ -47,6 +47,31 @@ struct MessageType {
 
 namespace detail {
 
+/// The alignment of the room behind a MessageBlock.
+inline constexpr std::size_t room_alignment = 16;
+/// An over-aligned value gets more room, and lies at the first address in it that suits it.
+template <class T>
+inline constexpr std::size_t room_for =
+    sizeof(T) + (alignof(T) > room_alignment ? alignof(T) - room_alignment : 0);
+
+/// Where a T lies in its room. The address of a T itself stays as it is.
+template <class T>
+[[gnu::always_inline]] inline void* place_in(const void* room) {
+  auto* place = static_cast<char*>(const_cast<void*>(room));
+  if constexpr (alignof(T) > room_alignment) {
+    place += -reinterpret_cast<std::uintptr_t>(room) % alignof(T);
+  }
+  return place;
+}
+template <class T>
+[[gnu::always_inline]] inline T* value_in(void* room) {
+  return static_cast<T*>(place_in<T>(room));
+}
+template <class T>
+[[gnu::always_inline]] inline const T* value_in(const void* room) {
+  return static_cast<const T*>(place_in<T>(room));
+}
+
 template <class T>
 constexpr std::string_view value_name() {
   if constexpr (base::Message<T>) {
@@ -62,7 +87,7 @@ constexpr auto destroyer() {
   if constexpr (std::is_trivially_destructible_v<T>) {
     return Function{nullptr};
   } else {
-    return Function{[](void* value) { static_cast<T*>(value)->~T(); }};
+    return Function{[](void* value) { value_in<T>(value)->~T(); }};
   }
 }
 
@@ -70,7 +95,7 @@ template <class T>
 constexpr auto copier() {
   using Function = void (*)(void*, const void*);
   if constexpr (std::is_copy_constructible_v<T>) {
-    return Function{[](void* to, const void* from) { new (to) T(*static_cast<const T*>(from)); }};
+    return Function{[](void* to, const void* from) { new (place_in<T>(to)) T(*value_in<T>(from)); }};
   } else {
     return Function{nullptr};
   }
@@ -80,7 +105,7 @@ template <class T>
 constexpr auto repeater() {
   using Function = bool (*)(const void*);
   if constexpr (is_idempotent<T> || HandledOnce<T>) {
-    return Function{[](const void* value) { return may_repeat(*static_cast<const T*>(value)); }};
+    return Function{[](const void* value) { return may_repeat(*value_in<T>(value)); }};
   } else {
     return Function{nullptr};
   }
@@ -92,10 +117,17 @@ constexpr bool nests_within() {
   namespace wire = base::detail;
   if constexpr (levels <= 0) {
     return false;
-  } else if constexpr (base::HasWireCodec<T>) {
+  } else if constexpr (wire::HasForm<T>) {
+    return nests_within<typename base::CodecOf<T>::TroupeForm, levels>();
+  } else if constexpr (wire::HasParts<T>) {
+    constexpr bool fits = []<class... Parts>(wire::TypeList<Parts...>) {
+      return (nests_within<Parts, levels - 1>() && ...);
+    }(typename base::CodecOf<T>::TroupeParts{});
+    return fits;
+  } else if constexpr (base::HasCodec<T>) {
     return std::is_base_of_v<AnyRef, T> ||
-           std::is_base_of_v<wire::FarTimeCodec<true>, base::WireCodec<T>> ||
-           std::is_base_of_v<wire::FarTimeCodec<false>, base::WireCodec<T>>;
+           std::is_base_of_v<wire::FarTimeCodec<true>, base::CodecOf<T>> ||
+           std::is_base_of_v<wire::FarTimeCodec<false>, base::CodecOf<T>>;
   } else if constexpr (wire::MapLike<T>) {
     return nests_within<typename T::mapped_type, levels - 1>();
   } else if constexpr (wire::ListLike<T> || wire::IsArray<T>::value || wire::IsOptional<T>::value) {
@@ -124,15 +156,15 @@ inline constexpr MessageType message_type{
     detail::value_name<T>(), base::fnv1a(detail::value_name<T>()), &base::fingerprint_of<T>,
     detail::destroyer<T>(),
     [](base::WireWriter& out, const void* value) {
-      base::wire_encode(out, *static_cast<const T*>(value));
+      base::wire_encode(out, *detail::value_in<T>(value));
     },
     [](const void* value) {
-      return sizeof(T) + base::held_bytes(*static_cast<const T*>(value));
+      return sizeof(T) + base::held_bytes(*detail::value_in<T>(value));
     },
     detail::copier<T>(),
-    sizeof(T),
+    detail::room_for<T>,
     detail::repeater<T>(),
-    [](void* to, void* from) { new (to) T(std::move(*static_cast<T*>(from))); },
+    [](void* to, void* from) { new (detail::place_in<T>(to)) T(std::move(*detail::value_in<T>(from))); },
     HandledOnce<T>,
     &detail::may_be_too_deep<T>,
     &typeid(T)};

@@ -32,7 +32,7 @@ struct ReceiverNeedsState {
 
 template <class Message, class Protocol>
 struct MessageIsNotOne {
-  MessageIsNotOne() = delete;  // Put TROUPE_MESSAGE(Name, fields…) at the end of the struct.
+  MessageIsNotOne() = delete;  // Put TROUPE_MESSAGE(Name, fields…) at the end of the struct. Make a type of another library a field of such a struct.
 };
 
 template <class Message, class Protocol>
@@ -52,12 +52,12 @@ struct ProtocolRepeatsMessage {
 
 template <class Message, class Protocol, class Field>
 struct FieldCannotTravel {
-  FieldCannotTravel() = delete;  // Take a type that base/wire/field_types.hpp lists, make it a TROUPE_MESSAGE, or give it a base::WireCodec.
+  FieldCannotTravel() = delete;  // Give the type a TROUPE_MESSAGE, or include <troupe/json.hpp>, <troupe/protobuf.hpp>, or <troupe/codec.hpp> for variants, TROUPE_FIELDS and codecs; see docs/messages.md.
 };
 
 template <class Message, class Protocol, class Reply>
 struct ReplyCannotTravel {
-  ReplyCannotTravel() = delete;  // Take a type that base/wire/field_types.hpp lists, make it a TROUPE_MESSAGE, or give it a base::WireCodec.
+  ReplyCannotTravel() = delete;  // Give the type a TROUPE_MESSAGE, or include <troupe/json.hpp>, <troupe/protobuf.hpp>, or <troupe/codec.hpp> for variants, TROUPE_FIELDS and codecs; see docs/messages.md.
 };
 
 template <class Message>
@@ -68,6 +68,16 @@ struct MessageHasFewerFields {
 template <class Message, class Field, class Value>
 struct FieldTakesNoSuchValue {
   FieldTakesNoSuchValue() = delete;  // Give the fields in the order of TROUPE_MESSAGE, each by a value that can be assigned to it.
+};
+
+template <class Actor>
+struct ProtocolIsNotKnownYet {
+  ProtocolIsNotKnownYet() = delete;  // The actor needs a public `using Protocol` above this use. If it is defined below, write ActorRef<Protocol<Messages…>>: an ActorRef<Actor> converts to that.
+};
+
+template <class Actor, class... Arguments>
+struct ArgumentCannotBeCopied {
+  ArgumentCannotBeCopied() = delete;  // Each restart, worker and hosted name calls the constructor again, so none may take an argument away. Pass a std::shared_ptr, or std::ref.
 };
 // clang-format on
 

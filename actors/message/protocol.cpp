@@ -2,8 +2,18 @@
 
 namespace troupe::actors {
 
-void detail::add_drafts(ProtocolInfo& info, base::SchemaBuilder& builder,
-                        std::vector<MessageInfo> drafts) {
+ProtocolInfo detail::info_of_messages(std::initializer_list<DraftMessage> messages) {
+  ProtocolInfo info;
+  add_messages(info, messages);
+  return info;
+}
+
+void detail::add_messages(ProtocolInfo& info, std::initializer_list<DraftMessage> messages) {
+  base::SchemaBuilder builder{std::move(info.structs)};
+  std::vector<MessageInfo> drafts;
+  for (const DraftMessage draft : messages) {
+    drafts.push_back(draft(builder));
+  }
   // A message's name gives its number, so it keeps the bare name before any namesake inside.
   for (MessageInfo& message : drafts) {
     const std::string name = builder.name_of(message.name);

@@ -78,7 +78,11 @@ constexpr void check_fields(base::detail::TypeList<Fields...>);
 /// trees.
 template <class Protocol, class T, class... Outer>
 constexpr void check_inside() {
-  if constexpr (base::HasWireCodec<T>) {
+  if constexpr (base::detail::HasForm<T>) {
+    check_inside<Protocol, typename base::CodecOf<T>::TroupeForm, Outer...>();
+  } else if constexpr (base::detail::HasParts<T>) {
+    check_fields<Protocol, T, Outer...>(typename base::CodecOf<T>::TroupeParts{});
+  } else if constexpr (base::HasCodec<T>) {
     // A codec wins over the shape of its type.
   } else if constexpr (base::Message<T>) {
     if constexpr (!(std::is_same_v<T, Outer> || ...)) {
@@ -154,9 +158,18 @@ struct Protocol {
 namespace detail {
 
 template <class T>
-struct ProtocolTrait {
+struct ProtocolOfActor {
+  using Type = Protocol<>;
+  static_assert((mistake::ProtocolIsNotKnownYet<T>{}, true));
+};
+template <class T>
+requires requires { typename T::Protocol; }
+struct ProtocolOfActor<T> {
   using Type = typename T::Protocol;
 };
+/// Does not look into a Protocol, whose messages may still be incomplete.
+template <class T>
+struct ProtocolTrait : ProtocolOfActor<T> {};
 template <class... Messages>
 struct ProtocolTrait<Protocol<Messages...>> {
   using Type = Protocol<Messages...>;
@@ -182,8 +195,11 @@ struct ProtocolInfo {
 
 namespace detail {
 
-/// Adds messages whose types are drafts of `builder`, which knows the structs of `info`.
-void add_drafts(ProtocolInfo& info, base::SchemaBuilder& builder, std::vector<MessageInfo> drafts);
+/// Describes a message by drafts of `builder`.
+using DraftMessage = MessageInfo (*)(base::SchemaBuilder& builder);
+
+void add_messages(ProtocolInfo& info, std::initializer_list<DraftMessage> messages);
+[[nodiscard]] ProtocolInfo info_of_messages(std::initializer_list<DraftMessage> messages);
 
 template <class M>
 MessageInfo draft_of_message(base::SchemaBuilder& builder) {
@@ -197,15 +213,12 @@ MessageInfo draft_of_message(base::SchemaBuilder& builder) {
 
 template <class... Messages>
 void add_message_info(ProtocolInfo& info) {
-  base::SchemaBuilder builder{std::move(info.structs)};
-  add_drafts(info, builder, {draft_of_message<Messages>(builder)...});
+  add_messages(info, {&draft_of_message<Messages>...});
 }
 
 template <class... Messages>
 ProtocolInfo protocol_info(std::type_identity<Protocol<Messages...>>) {
-  ProtocolInfo info;
-  add_message_info<Messages...>(info);
-  return info;
+  return info_of_messages({&draft_of_message<Messages>...});
 }
 
 }  // namespace detail

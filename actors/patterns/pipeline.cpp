@@ -41,6 +41,11 @@ std::string PipelineState::error() const {
   return error_;
 }
 
+void SinkEnd::tell() {
+  (void)end_.try_send(PipelineEnd{count, state->error()});
+  end_.close();  // a second call of end() must not wait
+}
+
 base::Result<void> PipelinePlan::start() {
   for (auto starter = starters.rbegin(); starter != starters.rend(); ++starter) {
     auto started = (*starter)();

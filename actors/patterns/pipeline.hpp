@@ -285,10 +285,7 @@ class SinkEnd {
     state->fail("the sink was stopped");
     tell();
   }
-  void tell() {
-    (void)end_.try_send(PipelineEnd{count, state->error()});
-    end_.close();  // a second call of end() must not wait
-  }
+  void tell();
 
   const std::shared_ptr<PipelineState> state;
   std::uint64_t count = 0;

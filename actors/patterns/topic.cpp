@@ -288,4 +288,13 @@ void Topics::subscribe(const std::string& topic, Subscription subscription) {
   });
 }
 
+void Topics::unsubscribe(const std::string& topic, const Subscription& subscription) {
+  const auto leave = [place = place_, topic, subscription] {
+    (*place)->unsubscribe(topic, subscription);
+  };
+  if (const AnyRef to = relay(); !to || !system_.call(to, leave)) {
+    subscription.ready();
+  }
+}
+
 }  // namespace troupe::actors

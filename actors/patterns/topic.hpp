@@ -98,6 +98,8 @@ class Topics {
 
   [[nodiscard]] base::Outcome publish(const std::string& topic, Envelope&& message);
   void subscribe(const std::string& topic, Subscription subscription);
+  /// See Names::unsubscribe_any().
+  void unsubscribe(const std::string& topic, const Subscription& subscription);
   /// Answers a message when it has numbered it. Empty for a topic of this node.
   [[nodiscard]] AnyRef actor_of(const std::string& topic) const {
     return is_here(topic) ? AnyRef{} : find_(topic);

@@ -51,27 +51,61 @@ void TopicRelay::subscribe(const std::string& name, const Subscription& order) {
   }
 }
 
+void TopicRelay::unsubscribe(const std::string& name, const Subscription& order) {
+  if (const auto found = places_.find(order.subscriber.id()); found != places_.end()) {
+    auto& places = found->second;
+    for (auto at = places.lower_bound({name, 0}); at != places.end() && at->first.first == name;) {
+      if (order.type != Subscription::any_type && order.type != at->first.second) {
+        ++at;
+        continue;
+      }
+      if (remove(name, at->second)) {
+        // By name, like announce(). If the announcement of the next subscriber overtook this
+        // message, the topic would forget a relay that counts on it (G16).
+        say_gone(find_(name));
+      }
+      at = places.erase(at);
+    }
+    if (places.empty()) {
+      places_.erase(found);
+      unwatch(order.subscriber);  // so that it may sleep and move again
+    }
+  }
+  order.ready();
+}
+
 void TopicRelay::forget(const AnyRef& subscriber) {
   for (const auto& [subscription, place] : places_.at(subscriber.id())) {
-    const std::string& name = subscription.first;
-    Topic& topic = topics_.at(name);
-    // The last subscriber takes the place.
-    const Subscriber last = topic.subscribers.back();
-    topic.subscribers[place] = last;
-    places_.at(last.actor.id()).at({name, last.type}) = place;
-    topic.subscribers.pop_back();
-    if (topic.subscribers.empty()) {
-      if (topic.actor) {
-        unwatch(topic.actor);
-        (void)ActorRef<TopicActor>{topic.actor}.tell(
-            TopicRelayHere{.relay = self(), .is_gone = true});
-      }
-      set_actor(name, topic, {});
-      by_series_.erase(topic.series);
-      topics_.erase(name);
+    if (const AnyRef topic_actor = remove(subscription.first, place)) {
+      say_gone(topic_actor);
     }
   }
   places_.erase(subscriber.id());
+}
+
+AnyRef TopicRelay::remove(const std::string& name, std::size_t place) {
+  Topic& topic = topics_.at(name);
+  // The last subscriber takes the place.
+  const Subscriber last = topic.subscribers.back();
+  topic.subscribers[place] = last;
+  places_.at(last.actor.id()).at({name, last.type}) = place;
+  topic.subscribers.pop_back();
+  if (!topic.subscribers.empty()) {
+    return {};
+  }
+  AnyRef topic_actor = topic.actor;
+  if (topic_actor) {
+    unwatch(topic_actor);
+  }
+  let_go(topic);  // an actor that leaves before the topic has answered must not wait for ever
+  set_actor(name, topic, {});
+  by_series_.erase(topic.series);
+  topics_.erase(name);
+  return topic_actor;
+}
+
+void TopicRelay::say_gone(const AnyRef& topic_actor) {
+  (void)ActorRef<TopicActor>{topic_actor}.tell(TopicRelayHere{.relay = self(), .is_gone = true});
 }
 
 // The topic's actor.
@@ -126,7 +160,7 @@ void TopicRelay::on(const Again&) {
 void TopicRelay::on(const TopicJoined& m) {
   const auto found = topics_.find(m.topic);
   if (found == topics_.end()) {
-    (void)ActorRef<TopicActor>{m.actor}.tell(TopicRelayHere{.relay = self(), .is_gone = true});
+    say_gone(find_(m.topic));  // by name, as in unsubscribe()
     return;
   }
   Topic& topic = found->second;

@@ -37,6 +37,7 @@ class TopicRelay final : public Actor {
              std::shared_ptr<TopicNamesakes> namesakes = {});
 
   void subscribe(const std::string& name, const Subscription& order);
+  void unsubscribe(const std::string& name, const Subscription& order);
 
   void on(const TopicMessage& m);
   void on(const TopicJoined& m);
@@ -86,6 +87,9 @@ class TopicRelay final : public Actor {
   /// Null unless the message is of the series that this relay knows.
   [[nodiscard]] Topic* topic_of(const TopicMessage& m);
   void forget(const AnyRef& subscriber);
+  /// Returns the topic's actor if it has to be told that this node has no subscriber any more.
+  [[nodiscard]] AnyRef remove(const std::string& name, std::size_t place);
+  void say_gone(const AnyRef& topic_actor);
   void set_actor(const std::string& name, Topic& topic, const AnyRef& actor);
   void announce(const std::string& name, Topic& topic);
   [[nodiscard]] bool catch_up(Topic& topic, const std::vector<TopicLife>& lives);

@@ -35,9 +35,13 @@ struct SureCodec {};
 /// itself, or has a user's codec. `Outer` are the structs that it is inside of.
 template <class T, class... Outer>
 constexpr bool is_always_readable() {
-  if constexpr (base::HasWireCodec<T>) {
+  if constexpr (base::detail::HasParts<T>) {
+    return []<class... Parts>(base::detail::TypeList<Parts...>) {
+      return (is_always_readable<Parts, Outer...>() && ...);
+    }(typename base::CodecOf<T>::TroupeParts{});
+  } else if constexpr (base::HasCodec<T>) {
     return IsTime<T>::value || std::is_base_of_v<AnyRef, T> ||
-           std::is_base_of_v<SureCodec, base::WireCodec<T>>;
+           std::is_base_of_v<SureCodec, base::CodecOf<T>>;
   } else if constexpr ((std::is_same_v<T, Outer> || ...)) {
     return false;
   } else if constexpr (base::detail::IsVariant<T>::value) {

@@ -2,10 +2,12 @@
 // error. `ctest -R compile-error` tries them all, by cmake/check_compile_error.py.
 
 #include "actors/actor_system.hpp"
+#include "actors/codec/codec.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/patterns/circuit_breaker.hpp"
 #include "actors/patterns/gather.hpp"
 #include "actors/patterns/reply_stream.hpp"
+#include "actors/testing/test_system.hpp"
 
 using namespace troupe;
 using namespace troupe::actors;
@@ -154,7 +156,74 @@ void use(Cooking cook) {
 }
 #endif
 
+#ifdef FIELD_IN_A_PAIR_CANNOT_TRAVEL
+// error: FieldCannotTravel Item Protocol<Basket> void*
+struct Item {
+  void* where = nullptr;
+};
+TROUPE_FIELDS(Item, where)
+struct Basket {
+  std::pair<int, Item> first;
+  TROUPE_MESSAGE(Basket, first)
+};
+static_assert(sizeof(Protocol<Basket>) > 0);
+#endif
+
+#ifdef FOREIGN_FIELD_IS_LEFT_OUT
+// error: name all fields in TROUPE_FIELDS
+struct Item : Plain {
+  int count = 0;
+};
+TROUPE_FIELDS(Item, count)
+static_assert(base::Serialisable<Item>);
+#endif
+
+#ifdef ACTOR_IS_DEFINED_BELOW
+// error: ProtocolIsNotKnownYet Counter
+class Counter;
+struct Introduce {
+  ActorRef<Counter> other;
+};
+#endif
+
+// Arguments of constructors.
+
+struct Owner : Actor {
+  using Protocol = actors::Protocol<>;
+  explicit Owner(std::unique_ptr<int>) {}
+};
+/// This compiles, because the argument stays for the next restart.
+struct Borrower : Actor {
+  using Protocol = actors::Protocol<>;
+  explicit Borrower(const std::unique_ptr<int>&) {}
+};
+
+#ifdef CHILD_TAKES_ARGUMENT_AWAY
+// error: ArgumentCannotBeCopied Owner unique_ptr<int
+struct Parent : Actor {
+  void on_start() override {
+    (void)spawn<Borrower>({}, std::make_unique<int>());
+    (void)spawn<Owner>({}, std::make_unique<int>());
+  }
+};
+#endif
+
+#ifdef HOSTED_POOL_TAKES_ARGUMENT_AWAY
+// error: ArgumentCannotBeCopied Owner unique_ptr<int
+void use(testing::TestSystem& system) {
+  system.host<Owner>("owners", {.workers = 2}, std::make_unique<int>());
+}
+#endif
+
 // Handlers.
+
+#ifdef START_IS_A_COROUTINE
+// error: return type
+// shows: handle_first()
+struct Loader : Actor {
+  Task<> on_start() { co_await delay({}); }
+};
+#endif
 
 #ifdef PROTOCOL_REPEATS_MESSAGE
 // error: ProtocolRepeatsMessage Increment Protocol<Increment, Get, Increment>

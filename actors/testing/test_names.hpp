@@ -39,6 +39,10 @@ class TestNames final : public actors::Names, public actors::RefResolver {
   void subscribe_any(const std::string& topic, actors::Subscription subscription) override {
     topics_.subscribe(topic, std::move(subscription));
   }
+  void unsubscribe_any(const std::string& topic,
+                       const actors::Subscription& subscription) override {
+    topics_.unsubscribe(topic, subscription);
+  }
   /// For the references in stored states.
   [[nodiscard]] actors::MessageSink* sink_for(const actors::ActorAddress& address) override;
   /// The test ends: no hosted actor starts any more.

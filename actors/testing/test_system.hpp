@@ -59,7 +59,7 @@ class TestSystem {
   template <class A, class... Given>
   void host(const std::string& names, actors::SpawnOptions options = {}, Given... given) {
     names_.host(names, {&actors::actor_type<A>(), std::move(options),
-                        [given...] { return std::make_unique<A>(given...); }});
+                        actors::detail::factory_of<A>(given...)});
   }
   /// The actor or probe with this name, as the actors under test find it.
   template <class A, class... Key>

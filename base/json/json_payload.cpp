@@ -8,12 +8,12 @@
 #include <limits>
 #include <utility>
 
-#include "base/text/characters.hpp"
-#include "base/text/suggest.hpp"
-#include "base/text/time_text.hpp"
 #include "base/json/base64.hpp"
 #include "base/json/json.hpp"
 #include "base/json/type_text.hpp"
+#include "base/text/characters.hpp"
+#include "base/text/suggest.hpp"
+#include "base/text/time_text.hpp"
 
 namespace troupe::base::json {
 
@@ -66,8 +66,15 @@ class Encoder {
 
   bool structure(std::string_view name, const Value& value) {
     const auto* schema = find_struct(structs_, name);
+    if (schema == nullptr && name == "any") {
+      writer_.raw(encode_untyped(value));
+      return true;
+    }
     if (schema == nullptr) {
       return broken("no fields known of '" + std::string{name} + "'");
+    }
+    if (base::detail::is_tuple_name(name)) {
+      return tuple(*schema, value);
     }
     const auto* fields = value.object();
     if (fields == nullptr) {
@@ -83,14 +90,9 @@ class Encoder {
       if (known == schema->fields.end()) {
         return unknown_field(*schema, field.name);
       }
-      const auto type = parse_type(known->type);
-      if (!type.ok()) {
-        return broken(type.error().context);
-      }
       writer_.text(field.name);
-      is_far_ = known->is_far;
-      if (!this->value(*type, field.value)) {
-        return inside(field.name);
+      if (!member(*known, field.value)) {
+        return false;
       }
     }
     return true;
@@ -102,6 +104,30 @@ class Encoder {
   }
 
  private:
+  bool member(const base::FieldSchema& field, const Value& given) {
+    const auto type = parse_type(field.type);
+    if (!type.ok()) {
+      return broken(type.error().context);
+    }
+    is_far_ = field.is_far;
+    return value(*type, given) || inside(field.name);
+  }
+  /// Also takes an object with the keys "0", "1", and so on, which is all that 0.3.0 takes.
+  bool tuple(const base::StructSchema& schema, const Value& given) {
+    const std::size_t count = schema.fields.size();
+    const auto* elements = given.list();
+    bool fits = elements != nullptr ? elements->size() == count
+                                    : given.object() != nullptr && given.object()->size() == count;
+    writer_.array(count);
+    for (std::size_t i = 0; fits && i < count; ++i) {
+      const Value* one = elements != nullptr ? &(*elements)[i] : given.find(schema.fields[i].name);
+      fits = one != nullptr;
+      if (fits && !member(schema.fields[i], *one)) {
+        return false;
+      }
+    }
+    return fits || misfit(describe_struct(structs_, schema.name), given);
+  }
   bool value(const TypeText& type, const Value& given) {
     switch (type.kind) {
       case Kind::boolean: return boolean(given);
@@ -134,8 +160,8 @@ class Encoder {
     }
     // Nodes of earlier releases read only one number with one unit in ASCII.
     const std::string& written = *given.text();
-    const bool is_plain = written.find_first_not_of("nsumhd", written.find_first_not_of(
-                                                                  "-.0123456789")) == written.npos;
+    const bool is_plain = written.find_first_not_of(
+                              "nsumhd", written.find_first_not_of("-.0123456789")) == written.npos;
     writer_.text(is_plain ? written : base::exact_text(*read));
     return true;
   }
@@ -145,9 +171,9 @@ class Encoder {
     if (is_time && (is_far_ || base::parse_time(written))) {
       return text(given);
     }
-    return misfit(is_time ? "time between the years 1678 and 2261"
-                          : "time, such as \"2026-12-03T12:25:35Z\"",
-                  given);
+    return misfit(
+        is_time ? "time between the years 1678 and 2261" : "time, such as \"2026-12-03T12:25:35Z\"",
+        given);
   }
   bool boolean(const Value& given) {
     const auto* flag = std::get_if<bool>(&given.data);
@@ -366,12 +392,14 @@ bool read_map(base::WireReader& in, Value& value, MapKeys keys) {
   Value::Object fields;
   for (std::uint32_t i = 0; i < count; ++i) {
     auto& field = fields.emplace_back();
-    if (std::string_view name; keys == MapKeys::texts || in.peek() == base::WireReader::Kind::text) {
+    if (std::string_view name;
+        keys == MapKeys::texts || in.peek() == base::WireReader::Kind::text) {
       if (!in.text(name)) {
         return false;
       }
       field.name = name;
-    } else if (Value key; read_value(in, key, MapKeys::texts)) {  // or escapes would double at each level
+    } else if (Value key;
+               read_value(in, key, MapKeys::texts)) {  // or escapes would double at each level
       field.name = key.text() != nullptr ? *key.text() : to_json(key);
     } else {
       return false;
@@ -405,7 +433,8 @@ bool read_value(base::WireReader& in, Value& value, MapKeys keys) {
     case Wire::text:
       if (!in.text(text)) return false;
       // JSON has only one null for all levels of nested optionals.
-      value = text.starts_with(base::detail::inner_empty_prefix) ? Value{} : Value{std::string{text}};
+      value =
+          text.starts_with(base::detail::inner_empty_prefix) ? Value{} : Value{std::string{text}};
       return true;
     case Wire::binary:
       if (!in.binary(bytes)) return false;
@@ -440,6 +469,13 @@ std::string described(const Structs& structs, std::string_view name, int depth) 
   }
   if (schema == nullptr || depth == 0) {
     return std::string{name};
+  }
+  if (base::detail::is_tuple_name(name)) {
+    std::string list;
+    for (const auto& field : schema->fields) {
+      list.append(list.empty() ? "" : ", ").append(described(structs, field.type, depth - 1));
+    }
+    return fmt::format("[{}]", list);
   }
   const bool is_variant = name.find('|') != std::string_view::npos;
   std::string out = "{";
@@ -491,7 +527,8 @@ std::string_view field_type(const Structs& structs, std::string_view name, std::
 }
 
 bool is_stream(const Structs& structs, std::string_view reply) {
-  return reply.substr(0, reply.find('#')) == "Stream" && field_type(structs, reply, "source") == "ref";
+  return reply.substr(0, reply.find('#')) == "Stream" &&
+         field_type(structs, reply, "source") == "ref";
 }
 
 base::Bytes encode_untyped(const Value& payload) {

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "base/log.hpp"
+#include "base/wire/wire.hpp"
 
 namespace troupe::base::detail {
 
@@ -131,6 +132,44 @@ std::string VariantTags::text() const {
     text.append(text.empty() ? "" : "|").append(one.tag);
   }
   return text;
+}
+
+bool is_tuple_name(std::string_view name) {
+  return name.substr(0, name.find('#')) == tuple_name;
+}
+
+std::string TuplePlaces::operator[](std::size_t place) const {
+  return std::to_string(place);
+}
+
+bool read_tuple(WireReader& in, std::initializer_list<TupleElement> elements) {
+  // The command line and the gateway of 0.3.0 write each struct of a schema as a map.
+  const bool is_map = in.peek() == WireReader::Kind::map;
+  std::uint32_t count = 0;
+  if (!(is_map ? in.enter_map(count) : in.enter_array(count))) {
+    return false;
+  }
+  // Elements have no names, so a reader could not tell which one was added or dropped.
+  if (count != elements.size()) {
+    return in.fail(std::to_string(elements.size()) + " elements, got " + std::to_string(count));
+  }
+  std::vector<bool> were_read(is_map ? count : 0);
+  for (std::size_t i = 0; i < count; ++i) {
+    std::size_t place = i;
+    if (is_map) {
+      std::string_view key;
+      if (!in.text(key) || !read_key(key, place) || place >= count || were_read[place]) {
+        return in.fail("a list, or each of the keys 0 to " + std::to_string(count - 1));
+      }
+      were_read[place] = true;
+    }
+    const TupleElement& element = elements.begin()[place];
+    if (!element.read(in, element.value)) {
+      return in.fail_inside(std::to_string(place));
+    }
+  }
+  in.leave();
+  return true;
 }
 
 void warn_of_loss(const std::type_info& type, Loss loss, std::string_view field) {

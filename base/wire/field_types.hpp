@@ -15,6 +15,8 @@
 
 namespace troupe::base {
 
+class WireReader;
+
 /// A struct that names its fields with TROUPE_MESSAGE.
 template <class T>
 concept Message = requires(T& value) {
@@ -92,7 +94,7 @@ bool read_key(std::string_view text, Key& key) {
 
 }  // namespace detail
 
-/// Specialise this to make a type of another folder a field of messages:
+/// Specialise this to make a type a field of messages, replies and states; see docs/messages.md:
 ///   static std::string_view schema();
 ///   static void encode(WireWriter&, const T&);
 ///   static bool decode(WireReader&, T&);
@@ -104,11 +106,38 @@ struct WireCodec;
 template <class T>
 concept HasWireCodec = requires { WireCodec<T>::schema(); };
 
+namespace detail {
+
+/// Troupe's codecs for types of other libraries. They are no specialisations of WireCodec, because
+/// programs have their own for these types, which would then be redefined or ambiguous.
+template <class T>
+struct DefaultCodec;
+
+}  // namespace detail
+
+template <class T>
+concept HasCodec = HasWireCodec<T> || requires { detail::DefaultCodec<T>::schema(); };
+/// The program's codec wins, so its stored bytes and its shape numbers stay.
+template <class T>
+using CodecOf = std::conditional_t<HasWireCodec<T>, WireCodec<T>, detail::DefaultCodec<T>>;
+
+namespace detail {
+
+/// The codec writes a value of the type `TroupeForm`, and so has its schema.
+template <class T>
+concept HasForm = HasCodec<T> && requires { typename CodecOf<T>::TroupeForm; };
+/// The codec only puts one list or map around values of the types in `TroupeParts`, a TypeList.
+template <class T>
+concept HasParts = HasCodec<T> && requires { typename CodecOf<T>::TroupeParts; };
+
+}  // namespace detail
+
 /// The types that a field or a reply may have:
 ///
 /// - bool, integers, floats, enums, std::string and Bytes
 /// - std::chrono::duration, and time points of std::chrono::system_clock
 /// - std::optional, std::vector, std::array, std::deque, std::set and std::unordered_set of these
+/// - std::pair and std::tuple of these
 /// - std::map and std::unordered_map, with texts, integers or enums as keys
 /// - structs with TROUPE_MESSAGE, and std::variant of such structs
 /// - references to actors, and types with a WireCodec
@@ -140,7 +169,7 @@ struct HasKnownShape<std::variant<T...>> : std::bool_constant<(Message<T> && ...
 /// A codec wins, so nothing looks into a type that has one.
 template <class T>
 struct IsSerialisable
-    : std::conditional_t<HasWireCodec<T>, std::true_type, detail::HasKnownShape<T>> {};
+    : std::conditional_t<HasCodec<T>, std::true_type, detail::HasKnownShape<T>> {};
 
 template <class T>
 concept Serialisable = IsSerialisable<T>::value;
@@ -198,6 +227,26 @@ template <class Held, class... T>
 constexpr bool has_namesake(std::type_identity<std::variant<T...>>) {
   return (int{T::troupe_message_name() == Held::troupe_message_name()} + ...) > 1;
 }
+
+/// A schema describes a pair or a tuple as a struct with this name, and the fields "0", "1", and so
+/// on. Released clients understand that, because any struct may travel as a list.
+inline constexpr std::string_view tuple_name = "std::tuple";
+
+/// Whether a struct of a schema, such as "std::tuple#2", is a pair or a tuple.
+[[nodiscard]] bool is_tuple_name(std::string_view name);
+
+/// The names of a tuple's fields.
+struct TuplePlaces {
+  [[nodiscard]] std::string operator[](std::size_t place) const;
+};
+
+struct TupleElement {
+  void* value;
+  bool (*read)(WireReader& in, void* value);
+};
+
+/// Reads a list with exactly these elements, or a map of them by TuplePlaces.
+[[nodiscard]] bool read_tuple(WireReader& in, std::initializer_list<TupleElement> elements);
 
 /// Why a part of a value does not reach its reader. Released programs do these things, so each is
 /// a warning in the log, and no error.

@@ -81,8 +81,8 @@ bool follow_inherited_field(TypeList<Bases...>, std::string_view& key,
 /// The type of a field, as far as its encoded value shows it. That of an optional begins with "?".
 template <class T>
 std::string wire_kind() {
-  if constexpr (HasWireCodec<T>) {
-    return std::string{WireCodec<T>::schema()};
+  if constexpr (HasCodec<T>) {
+    return std::string{CodecOf<T>::schema()};
   } else if constexpr (IsOptional<T>::value) {
     return "?" + wire_kind<typename T::value_type>();
   } else {

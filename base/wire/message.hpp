@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -122,7 +123,11 @@ template <class T, class... Outer>
 constexpr bool can_travel() {
   if constexpr (std::is_const_v<T> || !Serialisable<std::remove_const_t<T>>) {
     return false;
-  } else if constexpr (HasWireCodec<T> || (std::is_same_v<T, Outer> || ...)) {
+  } else if constexpr (HasParts<T> && !(std::is_same_v<T, Outer> || ...)) {
+    return []<class... Parts>(TypeList<Parts...>) {
+      return (can_travel<Parts, T, Outer...>() && ...);
+    }(typename CodecOf<T>::TroupeParts{});
+  } else if constexpr (HasCodec<T> || (std::is_same_v<T, Outer> || ...)) {
     return true;
   } else if constexpr (IsVariant<T>::value) {
     return []<class... Held>(std::type_identity<std::variant<Held...>>) {
@@ -222,7 +227,7 @@ constexpr bool has_unlisted_field(TypeList<Fields...>, TypeList<Bases...>) {
 /// What every value of the type loses, apart from the losses of the types inside it.
 template <class T>
 constexpr Loss loss_of() {
-  if constexpr (HasWireCodec<T>) {
+  if constexpr (HasCodec<T>) {
     return Loss::none;
   } else if constexpr (ListLike<T> || MapLike<T>) {
     if constexpr (Message<T>) {
@@ -263,9 +268,9 @@ inline constexpr Loss type_loss = loss_of<T>();
 template <Serialisable T>
 [[nodiscard]] std::size_t held_bytes(const T& value) {
   std::size_t bytes = 0;
-  if constexpr (HasWireCodec<T>) {
-    if constexpr (requires { WireCodec<T>::held_bytes(value); }) {
-      bytes = WireCodec<T>::held_bytes(value);
+  if constexpr (HasCodec<T>) {
+    if constexpr (requires { CodecOf<T>::held_bytes(value); }) {
+      bytes = CodecOf<T>::held_bytes(value);
     }
   } else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, Bytes>) {
     bytes = value.size();
@@ -302,7 +307,7 @@ inline std::string inner_empty_text(unsigned levels) {
 /// How many optionals hold an empty one. 0 if there is a value inside.
 template <class T>
 unsigned levels_above_empty([[maybe_unused]] const T& value, [[maybe_unused]] unsigned above = 0) {
-  if constexpr (IsOptional<T>::value && !HasWireCodec<T>) {
+  if constexpr (IsOptional<T>::value && !HasCodec<T>) {
     return value ? levels_above_empty(*value, above + 1) : above;
   } else {
     return 0;
@@ -329,11 +334,11 @@ template <Serialisable T>
 void wire_encode(WireWriter& out, const T& value) {
   if constexpr (detail::type_loss<T> != detail::Loss::none) {
     detail::warn_once<T, detail::type_loss<T>>();
-  } else if constexpr (!HasWireCodec<T> && std::is_arithmetic_v<T> && sizeof(T) > 8) {
+  } else if constexpr (!HasCodec<T> && std::is_arithmetic_v<T> && sizeof(T) > 8) {
     detail::check_wide_number(value);
   }
-  if constexpr (HasWireCodec<T>) {
-    WireCodec<T>::encode(out, value);
+  if constexpr (HasCodec<T>) {
+    CodecOf<T>::encode(out, value);
   } else if constexpr (std::is_same_v<T, bool>) {
     out.boolean(value);
   } else if constexpr (std::is_enum_v<T>) {
@@ -358,7 +363,7 @@ void wire_encode(WireWriter& out, const T& value) {
     if (value) {
       [[maybe_unused]] const std::size_t begin = out.written().size();
       wire_encode(out, *value);
-      if constexpr (HasWireCodec<typename T::value_type>) {
+      if constexpr (HasCodec<typename T::value_type>) {
         if (out.written().size() == begin + 1 && out.written().back() == std::byte{0xC0}) {
           detail::warn_once<T, detail::Loss::empty_in_optional>();  // the codec has written nil
         }
@@ -553,8 +558,9 @@ bool decode_alternative(WireReader& in, Variant& value, std::size_t index,
 
 /// The alternative that a tag of namesakes means, or std::variant_npos. Changes `scratch`.
 template <class... T>
-std::size_t find_namesake(const WireReader& in, std::variant<T...>& scratch, std::string_view tag) {
-  auto found = tags_of(std::type_identity<std::variant<T...>>{}).find(tag);
+std::size_t find_namesake(const WireReader& in, std::variant<T...>& scratch, const VariantTags& tags,
+                          std::string_view tag) {
+  auto found = tags.find(tag);
   if (found.size() > 1) {
     // The writer had no namesakes, or could not tell them apart. The fields must leave no doubt.
     std::erase_if(found, [&](std::size_t index) {
@@ -581,7 +587,7 @@ bool decode_variant(WireReader& in, std::variant<T...>& value) {
   std::size_t index = 0;
   if (!(((has_own_name<T, Variant> && T::troupe_message_name() == name) || (++index, false)) ||
         ...)) {
-    index = find_namesake(in, value, name);
+    index = find_namesake(in, value, tags_of(std::type_identity<Variant>{}), name);
   }
   if (index == std::variant_npos) {
     return in.fail("one of " + tags_of(std::type_identity<Variant>{}).text());
@@ -591,12 +597,53 @@ bool decode_variant(WireReader& in, std::variant<T...>& value) {
   return ok || in.fail_inside(name);
 }
 
+/// A pair or a tuple is a list of its elements.
+template <class T, class... Elements>
+struct TupleCodec {
+  using TroupeParts = TypeList<Elements...>;
+
+  static std::string_view schema() { return "list"; }
+  template <class Builder>
+  static std::string describe(Builder& builder) {
+    return builder.add_struct(typeid(T), tuple_name, TuplePlaces{}, TroupeParts{});
+  }
+  static void encode(WireWriter& out, const T& value) {
+    out.array(sizeof...(Elements));
+    std::apply([&](const Elements&... all) { (base::wire_encode(out, all), ...); }, value);
+  }
+  static bool decode(WireReader& in, T& value) {
+    return std::apply(
+        [&](Elements&... all) {
+          return read_tuple(in, {TupleElement{std::addressof(all), &read<Elements>}...});
+        },
+        value);
+  }
+  static std::size_t held_bytes(const T& value) {
+    return std::apply(
+        [](const Elements&... all) { return (std::size_t{0} + ... + base::held_bytes(all)); }, value);
+  }
+
+ private:
+  template <class Element>
+  static bool read(WireReader& in, void* element) {
+    return base::wire_decode(in, *static_cast<Element*>(element));
+  }
+};
+
+template <class T>
+concept WritablePart = std::is_same_v<T, std::remove_cvref_t<T>> && Serialisable<T>;
+
+template <WritablePart A, WritablePart B>
+struct DefaultCodec<std::pair<A, B>> : TupleCodec<std::pair<A, B>, A, B> {};
+template <WritablePart... Elements>
+struct DefaultCodec<std::tuple<Elements...>> : TupleCodec<std::tuple<Elements...>, Elements...> {};
+
 }  // namespace detail
 
 template <Serialisable T>
 bool wire_decode(WireReader& in, T& value) {
-  if constexpr (HasWireCodec<T>) {
-    return WireCodec<T>::decode(in, value);
+  if constexpr (HasCodec<T>) {
+    return CodecOf<T>::decode(in, value);
   } else if constexpr (std::is_same_v<T, bool>) {
     return in.boolean(value);
   } else if constexpr (std::is_enum_v<T>) {

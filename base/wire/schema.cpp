@@ -69,14 +69,14 @@ std::string SchemaBuilder::draft_of(std::size_t entry) {
   return std::string{draft_sign}.append(std::to_string(entry));
 }
 
-std::pair<std::size_t, bool> SchemaBuilder::enter(const std::type_info& type, std::string name,
+std::pair<std::size_t, bool> SchemaBuilder::enter(const std::type_info& type, std::string_view name,
                                                   bool is_variant) {
   for (std::size_t i = 0; i < entries_.size(); ++i) {
     if (entries_[i].type == &type) {
       return {i, false};
     }
   }
-  entries_.push_back({&type, {std::move(name), {}, is_variant}});
+  entries_.push_back({&type, {std::string{name}, {}, is_variant}});
   return {entries_.size() - 1, true};
 }
 
@@ -156,6 +156,12 @@ std::uint32_t fingerprint(const std::vector<StructSchema>& structs, std::string_
     text += "}";
   }
   return fnv1a(text);
+}
+
+std::uint32_t detail::fingerprint_by(std::string (SchemaBuilder::*add)()) {
+  SchemaBuilder builder;
+  const std::string type = builder.name_of((builder.*add)());
+  return fingerprint(builder.structs(), type);
 }
 
 }  // namespace troupe::base

@@ -12,7 +12,7 @@ namespace troupe::base {
 /// "optional<T>", "map<T>" (keys are strings), "duration", "time", "ref" (an actor), or a struct's
 /// name. "int" and "float" have 64 bits; others are "int8" to "int32", "uint8" to "uint64", and
 /// "float32". Enums have the type of their numbers. Different structs with one name are "Limits",
-/// "Limits#2", and so on.
+/// "Limits#2", and so on. "any" is a document of any shape. For pairs, see detail::tuple_name.
 struct FieldSchema {
   std::string name;
   std::string type;
@@ -58,8 +58,10 @@ TypeList<T...> fields_of(std::type_identity<std::variant<T...>>) {
 
 template <class T>
 constexpr bool holds_far_times() {
-  if constexpr (HasWireCodec<T>) {
-    return std::is_base_of_v<FarTimeCodec<true>, WireCodec<T>>;
+  if constexpr (HasForm<T>) {
+    return holds_far_times<typename CodecOf<T>::TroupeForm>();
+  } else if constexpr (HasCodec<T>) {
+    return std::is_base_of_v<FarTimeCodec<true>, CodecOf<T>>;
   } else if constexpr (MapLike<T>) {
     return holds_far_times<typename T::mapped_type>();
   } else if constexpr (IsOptional<T>::value || ListLike<T> || IsArray<T>::value) {
@@ -81,6 +83,18 @@ class SchemaBuilder {
   /// Returns a draft of the type's name, for name_of().
   template <Serialisable T>
   std::string add();
+  /// The same for a type that is described as a struct. `names[i]` is the name of a field.
+  template <class Names, class... Fields>
+  std::string add_struct(const std::type_info& type, std::string_view name,
+                         [[maybe_unused]] const Names& names, detail::TypeList<Fields...>,
+                         bool is_variant = false) {
+    const auto entry = enter(type, name, is_variant);
+    if (entry.second) {
+      [[maybe_unused]] std::size_t i = 0;
+      (add_field(entry.first, names[i++], add<Fields>(), detail::holds_far_times<Fields>()), ...);
+    }
+    return draft_of(entry.first);
+  }
   /// The name of a type. Call it after the last add(). Of several namesakes, the first one that is
   /// asked for gets the bare name.
   [[nodiscard]] std::string name_of(const std::string& draft);
@@ -97,7 +111,8 @@ class SchemaBuilder {
 
   [[nodiscard]] static std::string draft_of(std::size_t entry);
   /// Returns the index of the type's entry, and whether that is new.
-  std::pair<std::size_t, bool> enter(const std::type_info& type, std::string name, bool is_variant);
+  std::pair<std::size_t, bool> enter(const std::type_info& type, std::string_view name,
+                                     bool is_variant);
   void add_field(std::size_t entry, std::string_view name, std::string draft, bool is_far);
   const std::string& name_at(std::size_t entry);
   [[nodiscard]] bool are_equal(std::size_t a, std::size_t b, Pairs& assumed) const;
@@ -110,8 +125,12 @@ std::string SchemaBuilder::add() {
   if constexpr (detail::type_loss<T> != detail::Loss::none) {
     detail::warn_once<T, detail::type_loss<T>>();  // so that a test on one node shows it too
   }
-  if constexpr (HasWireCodec<T>) {
-    return std::string{WireCodec<T>::schema()};
+  if constexpr (detail::HasForm<T>) {
+    return add<typename CodecOf<T>::TroupeForm>();
+  } else if constexpr (detail::HasParts<T>) {
+    return CodecOf<T>::describe(*this);
+  } else if constexpr (HasCodec<T>) {
+    return std::string{CodecOf<T>::schema()};
   } else if constexpr (std::is_same_v<T, bool>) {
     return "bool";
   } else if constexpr (std::is_enum_v<T>) {
@@ -132,16 +151,8 @@ std::string SchemaBuilder::add() {
     return "map<" + add<typename T::mapped_type>() + ">";
   } else {
     using Type = std::type_identity<T>;
-    const auto entry = enter(typeid(T), detail::struct_name(Type{}), detail::IsVariant<T>::value);
-    if (entry.second) {
-      [&]<class... Fields>(detail::TypeList<Fields...>) {
-        [[maybe_unused]] std::size_t i = 0;
-        (add_field(entry.first, detail::field_names(Type{})[i++], add<Fields>(),
-                   detail::holds_far_times<Fields>()),
-         ...);
-      }(detail::fields_of(Type{}));
-    }
-    return draft_of(entry.first);
+    return add_struct(typeid(T), detail::struct_name(Type{}), detail::field_names(Type{}),
+                      detail::fields_of(Type{}), detail::IsVariant<T>::value);
   }
 }
 
@@ -159,13 +170,13 @@ std::string schema_of(std::vector<StructSchema>& structs) {
 [[nodiscard]] std::uint32_t fingerprint(const std::vector<StructSchema>& structs,
                                         std::string_view type);
 
+namespace detail {
+[[nodiscard]] std::uint32_t fingerprint_by(std::string (SchemaBuilder::*add)());
+}
+
 template <Serialisable T>
 [[nodiscard]] std::uint32_t fingerprint_of() {
-  static const std::uint32_t value = [] {
-    std::vector<StructSchema> structs;
-    const std::string type = schema_of<T>(structs);
-    return fingerprint(structs, type);
-  }();
+  static const std::uint32_t value = detail::fingerprint_by(&SchemaBuilder::add<T>);
   return value;
 }
 

@@ -9,6 +9,7 @@
 #include "cluster-tests/all-features/crawls.hpp"
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/leaflets.hpp"
+#include "cluster-tests/all-features/lounges.hpp"
 #include "cluster-tests/all-features/mills.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
@@ -183,6 +184,7 @@ void host_application(node::Node& node, History& history) {
   host_mishaps(node, history, account);
   host_crawls(node, history);
   host_leaflets(node, history);
+  host_lounges(node, history, account);
   host_mills(node, history, account);
   host_tabs(node, history, account);
   host_visits(node, history, account);

@@ -61,6 +61,7 @@ class Audit {
     check_notes();
     check_crates();
     check_mill();
+    check_lounges();
     check_handlers();
     check_started_names();
     check_epochs();
@@ -96,6 +97,14 @@ class Audit {
     }
     for (const Event* job : all("leaflet_early")) {
       expect(options_.had_wrong_calendar, "no batch expires early, also after a retry", *job);
+    }
+  }
+
+  void check_lounges() {
+    for (const Event* lounge : all("furnished")) {
+      const auto is_its = [&](const Event* event) { return event->actor == lounge->actor; };
+      expect(std::ranges::any_of(all("lively"), is_its),
+             "an actor that fails over runs in the end, and hears its topic", *lounge);
     }
   }
 

@@ -12,6 +12,7 @@
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/leaflets.hpp"
 #include "cluster-tests/all-features/lookout.hpp"
+#include "cluster-tests/all-features/lounges.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
 #include "cluster-tests/all-features/serials.hpp"
@@ -62,6 +63,8 @@ class Client final : public actors::Actor {
     }
     if (ticks_ == 2) {
       history_.add({"listens", 0, 1, label()});
+      // Each process opens one of its own, to which nobody writes again.
+      (void)find<actors::Protocol<OpenLounge>>("lounge", options_.number).tell(OpenLounge{});
     }
     const bool is_new = std::exchange(phase_, phase) != phase;
     if (phase == Phase::load && !history_.is_in_long_outage) {

@@ -33,6 +33,10 @@ sleep 0.1; printf rendered
 
 def browse(script, node, **given):
     given["url"] = node.ready().says(r"serving (http://[\d.:]+)/")[1]
+    run_script(script, **given)
+
+
+def run_script(script, **given):
     variables = {**os.environ, "TROUPE_GIVEN": json.dumps(given)}
     command = ["node", "--test-reporter=spec", HERE / script]
     subprocess.run(command, env=variables, check=True, timeout=600)
@@ -106,6 +110,9 @@ class Browser(StoreTest):
 
     def test_plans(self):
         browse("plans.test.js", Node(self, "n1", "--store", "store", *HTTP))
+
+    def test_rooms(self):
+        run_script("rooms.test.js", program=str(PROGRAMS / "examples/rooms"))
 
     def test_auction(self):
         def start(name, *flags):

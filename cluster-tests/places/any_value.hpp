@@ -147,6 +147,8 @@ T draw(base::Random& random, int depth = 0) {
     }(value);
   } else if constexpr (wire::IsArray<T>::value) {
     value.back() = draw<typename T::value_type>(random, depth);
+  } else if constexpr (requires { std::tuple_size<T>::value; }) {
+    std::apply([&]<class... F>(F&... all) { ((all = draw<F>(random, depth)), ...); }, value);
   } else {
     for (auto count = depth < 4 ? random.below(4) : 0; count > 0; --count) {
       if constexpr (wire::IsOptional<T>::value) {

@@ -10,9 +10,33 @@
 #include <set>
 #include <unordered_map>
 
+#include "actors/codec/codec.hpp"
+#include "actors/codec/json.hpp"
 #include "base/log.hpp"
 #include "cluster-tests/places/value_ways.hpp"
 #include "node/child/own_program.hpp"
+
+namespace places_library {
+
+struct Fix {
+  double lat = 0;
+  std::string label;
+  bool operator==(const Fix&) const = default;
+};
+struct alignas(32) Quad {
+  std::array<double, 4> numbers{};
+  bool operator==(const Quad&) const = default;
+};
+
+}  // namespace places_library
+
+TROUPE_FIELDS(places_library::Fix, lat, label)
+
+template <>
+struct troupe::base::WireCodec<places_library::Quad> : troupe::EncodedAs<std::array<double, 4>> {
+  static std::array<double, 4> to(const places_library::Quad& quad) { return quad.numbers; }
+  static places_library::Quad from(const std::array<double, 4>& numbers) { return {numbers}; }
+};
 
 namespace troupe::places {
 namespace {
@@ -135,6 +159,15 @@ std::vector<Row> rows() {
       {"namesakes in a variant", any<std::variant<Stamped<int>, Stamped<std::string>>>()},
       {"base classes", any<Order>()},
       {"a codec against its shape", any<Stamped<Document>>()},
+      {"pairs and tuples",
+       any<std::vector<
+           std::pair<std::string, std::tuple<double, chrono::seconds, Stamped<int>>>>>()},
+      {"a variant of plain values", any<std::variant<std::int64_t, double, std::string>>()},
+      {"a foreign struct", just(std::optional{places_library::Fix{1.5, "van"}})},
+      {"an over-aligned type with a codec", just(std::optional{places_library::Quad{{1, 2.5}}})},
+      {"a document of JSON",
+       just(std::pair{1, nlohmann::json::parse(R"({"a":[1,-2,0.5,null,{"b":"ü"}],"c":{}})")})},
+      {"null of JSON", just(std::pair{1, nlohmann::json{}})},
       {"a picture",
        just(std::vector<std::uint8_t>(base::WireLimits{}.elements_max + 1, 7)),
        {},

@@ -89,6 +89,7 @@ separate_arguments(flags UNIX_COMMAND "${output}")
 must_run(${CXX} ${user}/main.cpp ${flags} -I${user}/own -o ${WORK}/by-pkg-config)
 must_answer(${WORK}/by-pkg-config)
 must_run(${CXX} -fsyntax-only -I${user}/own ${user}/main.cpp ${flags})
+must_run(${CXX} -fsyntax-only ${user}/qt_keywords.cpp ${flags})
 must_run(${CMAKE_COMMAND} -E env PKG_CONFIG_PATH=${pc_folder} ${pkg_config} --libs troupe-client)
 separate_arguments(flags UNIX_COMMAND "${output}")
 must_run(${CXX} ${WORK}/package/CMakeFiles/user-client.dir/client.cpp.o ${flags}

@@ -37,6 +37,7 @@ HEADERS = (
         "ClientBatch BatchOptions BatchResult node::control::BatchStatus StateScan ScannedState "
         "clients::ScheduleOptions clients::JobClient",
     ),
+    Header("sessions", "actors/sessions.hpp", "unsubscribe handle_first RefHash"),
     Header("program", "node/program.hpp"),
     Header("asio", "node/asio.hpp"),
     Header(
@@ -151,7 +152,8 @@ class Sources:
             self.elements[name].append(compound)
         for member in compound.findall("sectiondef/memberdef"):
             if compound.get("kind") == "namespace":
-                self.elements[f"{name}::{member.findtext('name')}"].append(member)
+                full_name = f"{name}::{member.findtext('name')}"
+                self.elements[full_name.removeprefix("troupe::")].append(member)
             elif member.get("kind") == "define":
                 self.elements[member.findtext("name", "")].append(member)
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -130,6 +131,10 @@ Config Config::from_command_line(int argc, const char* const* argv, Program whos
     std::exit(parsed.exit_code);
   }
   return *std::move(parsed.config);
+}
+
+Config Config::from_environment() {
+  return from_command_line(1, &program_invocation_short_name);
 }
 
 Config::Parsed Config::parse(const std::vector<std::string>& arguments,

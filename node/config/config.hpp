@@ -104,6 +104,12 @@ struct Config {
   /// The threads that serve `http`, at most 64. 0: one for each two cores, from 1 to 16. Fewer
   /// `workers` than cores count as fewer cores.
   std::uint32_t http_threads = 0;
+  /// False: the program keeps its signals. run() installs no handler, and returns when the node has
+  /// left. The node's threads block SIGTERM and the like, so only the program's threads get them.
+  bool handle_signals = true;
+  /// False: the node installs no handler for SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL and SIGTRAP.
+  /// It then cannot ban a message that crashes one node after the other (G17).
+  bool record_crashes = true;
 
   /// The program that reads its command line: `trouped`, or one with its own flags.
   enum class Program { trouped, users };
@@ -113,6 +119,8 @@ struct Config {
   /// --version it prints a text and ends the program with 0, 64 (usage) or 78 (configuration).
   [[nodiscard]] static Config from_command_line(int argc, const char* const* argv,
                                                 Program program = Program::users);
+  /// The same without flags, for a program that keeps its whole command line.
+  [[nodiscard]] static Config from_environment();
 
   struct Parsed;
   using Environment = std::function<const char*(const std::string& name)>;

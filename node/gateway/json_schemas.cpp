@@ -85,6 +85,9 @@ void JsonSchemas::collect(const control::KindRow& kind, std::string_view type, W
   const auto [place, is_new] = places_.try_emplace(deep_shape(kind, *schema), structs_.size());
   if (is_new) {
     std::string plain = schema->name;
+    if (base::detail::is_tuple_name(plain)) {
+      plain = std::string{"Tuple"}.append(plain, base::detail::tuple_name.size());
+    }
     std::erase(plain, '#');  // the namesake Limits#2 is Limits2
     const std::string name = identifier_of(plain);
     structs_.push_back(
@@ -148,6 +151,18 @@ Object JsonSchemas::components() const {
 }
 
 Value JsonSchemas::define(const Struct& one, Way way) const {
+  if (base::detail::is_tuple_name(one.schema->name)) {
+    List items;
+    for (const base::FieldSchema& field : one.schema->fields) {
+      items.push_back(of(*one.kind, field.type, way));
+    }
+    const std::uint64_t count = items.size();
+    Object tuple{{"type", "array"}, {"minItems", count}, {"maxItems", count}};
+    if (count > 0) {  // JSON Schema forbids an empty list here
+      tuple.push_back({"prefixItems", std::move(items)});
+    }
+    return tuple;
+  }
   Object properties;
   List names;
   for (const base::FieldSchema& field : one.schema->fields) {

@@ -35,6 +35,16 @@ TEST(OpenApi, RenamesOnlyTheOperationsThatCollide) {
   EXPECT_EQ(id_of("a_b/Get"), R"("ask_a_b_Get_3")");
 }
 
+TEST(OpenApi, DescribesATupleAsAListAndADocumentAsAnything) {
+  const std::vector<control::KindRow> kinds{
+      {.kind = "shop",
+       .messages = {{"Put"}},
+       .structs = {{"Put", {{"item", "std::tuple"}}},
+                   {"std::tuple", {{"0", "bool"}, {"1", "any"}}}}}};
+  EXPECT_EQ(at(kinds, {"components", "schemas", "Tuple"}),
+            R"({"type":"array","minItems":2,"maxItems":2,"prefixItems":[{"type":"boolean"},{}]})");
+}
+
 TEST(OpenApi, ClosesRequestsAndRequiresTheFieldsOfReplies) {
   const std::vector<control::KindRow> kinds{{.kind = "shop",
                                              .messages = {{"Put", "Receipt"}},

@@ -62,6 +62,17 @@ bool HostedKinds::contains(const std::string& kind) const {
   return kinds_.contains(kind);
 }
 
+std::vector<std::string> HostedKinds::all() const {
+  std::vector<std::string> kinds;
+  const base::MutexLock lock{own_stripe()};
+  for (const std::string& kind : kinds_) {
+    if (!kind.starts_with("system/")) {
+      kinds.push_back(kind);
+    }
+  }
+  return kinds;
+}
+
 std::string HostedKinds::host_of(const std::string& name) const {
   if (name.size() > base::record_name_bytes_max ||
       (name.starts_with("system/") && !name.starts_with(topic_prefix) &&

@@ -27,6 +27,8 @@ class HostedKinds {
   /// they wait for their node. contains() ignores it.
   void add_stored(const std::string& kind);
   [[nodiscard]] bool contains(const std::string& kind) const;
+  /// Sorted, without those that every node has.
+  [[nodiscard]] std::vector<std::string> all() const;
   /// The kind that hosts the name: its own, or the longest pattern. Empty if there is none.
   /// Callers on different threads do not wait for each other, up to 32 of them.
   [[nodiscard]] std::string host_of(const std::string& name) const;

@@ -57,6 +57,11 @@ void Hosting::spawn(OwnActor own, bool may_respawn, Done done) {
               "restarts_subtree of '{}' has no effect with spawn(): host() and start() it",
               own.options.name);
   }
+  if (std::exchange(own.options.fails_over, false)) {
+    base::log(base::LogLevel::warn, "node",
+              "fails_over of '{}' has no effect with spawn(): host() a pattern instead",
+              own.options.name);
+  }
   registry::Claim claim{.name = own.options.name, .placement = "local"};
   for (const auto& kind : parts_.kinds.all()) {
     if (may_respawn && kind->type == own.type && own.options.workers == 0) {

@@ -1,5 +1,6 @@
 #include "node/hosting/kinds.hpp"
 
+#include "base/log.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::node {
@@ -22,6 +23,23 @@ std::string why_no_own_process(const Kind& kind) {
              : "";
 }
 
+/// Empty if the kind can do what `fails_over` asks for.
+std::string why_no_failover(const Kind& kind) {
+  if (!kind.options.fails_over) {
+    return "";
+  }
+  if (!registry::is_pattern(kind.name) || kind.options.workers > 0) {
+    return "only the actors of a pattern such as room/* need .fails_over, and no pool or singleton: "
+           "remove it";
+  }
+  return kind.type->state == nullptr
+             ? ".fails_over notes in the store which actors are awake: add TROUPE_STATE() to the class"
+             : "";
+}
+
+/// A program may host its names in a loop.
+constexpr int late_warnings_max = 8;
+
 }  // namespace
 
 namespace detail {
@@ -38,6 +56,32 @@ control::KindRow describe(std::string kind, const actors::ProtocolInfo& protocol
 
 }  // namespace detail
 
+Kind Kinds::describe(const std::string& kind, Class of, bool is_pool) {
+  actors::ProtocolInfo protocol = of.type->protocol();
+  if (is_pool) {
+    actors::detail::add_message_info<actors::Resize>(protocol);
+  }
+  Kind entry;
+  entry.name = kind;
+  entry.type = of.type;
+  entry.description = detail::describe(kind, protocol);
+  of.describe_repeating(entry.description);
+  return entry;
+}
+
+base::Result<void> Kinds::host_any(const std::string& names, Class of,
+                                   actors::SpawnOptions&& options,
+                                   const actors::ActorFactory& factory,
+                                   actors::MakerPtr (*shared_maker)()) {
+  Kind entry = describe(names, of, options.workers > 0);
+  entry.options = std::move(options);
+  entry.shared_maker = shared_maker;
+  entry.prepare = [factory](base::ByteView) -> base::Result<actors::ActorFactory> {
+    return factory;
+  };
+  return add(std::move(entry));
+}
+
 base::Result<void> Kinds::add(Kind kind) {
   const std::size_t star = kind.name.find('*');
   if (kind.name.empty() ||
@@ -45,9 +89,13 @@ base::Result<void> Kinds::add(Kind kind) {
     return base::Error{base::Errc::invalid_argument,
                        "'" + kind.name + "' is neither a name nor a pattern such as account/*"};
   }
-  if (const std::string why = why_no_own_process(kind); !why.empty()) {
-    return base::Error{base::Errc::invalid_argument, "'" + kind.name + "' cannot be hosted: " + why};
+  for (const std::string& why : {why_no_own_process(kind), why_no_failover(kind)}) {
+    if (!why.empty()) {
+      return base::Error{base::Errc::invalid_argument,
+                         "'" + kind.name + "' cannot be hosted: " + why};
+    }
   }
+  warn_if_late(kind.name);
   if (std::exchange(kind.options.own_process, false)) {
     kind.options.own_thread = true;
     kind.has_own_processes = true;
@@ -66,6 +114,26 @@ base::Result<void> Kinds::add(Kind kind) {
   }
   kinds_[name] = std::make_shared<const Kind>(std::move(kind));
   return {};
+}
+
+void Kinds::note_announced() {
+  const base::MutexLock lock{mutex_};
+  late_warnings_left_ = late_warnings_max;
+}
+
+void Kinds::warn_if_late(const std::string& kind) {
+  {
+    const base::MutexLock lock{mutex_};
+    if (late_warnings_left_ == 0 || kinds_.contains(kind)) {
+      return;
+    }
+    --late_warnings_left_;
+  }
+  base::log(base::LogLevel::warn, "node",
+            "'{}' is hosted too late, so no message starts its actors here: the node has told the "
+            "cluster what it hosts. Call host() before the first find(), spawn(), publish() or "
+            "start()",
+            kind);
 }
 
 void Kinds::let_all_give_way() {

@@ -80,20 +80,17 @@ class Kinds {
   /// pattern, or if the class or the other options do not fit `own_process`.
   template <class A, class... Given>
   base::Result<void> host(const std::string& names, actors::SpawnOptions options, Given... given) {
-    Kind entry = describe<A>(names, options.workers > 0);
-    entry.options = std::move(options);
+    actors::MakerPtr (*shared_maker)() = nullptr;
     if constexpr (sizeof...(Given) == 0) {
-      entry.shared_maker = [] { return actors::make_maker<A>(); };
+      shared_maker = [] { return actors::make_maker<A>(); };
     }
-    entry.prepare = [given...](base::ByteView) -> base::Result<actors::ActorFactory> {
-      return actors::ActorFactory{[given...] { return std::make_unique<A>(given...); }};
-    };
-    return add(std::move(entry));
+    return host_any(names, class_of<A>(), std::move(options),
+                    actors::detail::factory_of<A>(given...), shared_maker);
   }
   /// Adds an actor class without arguments. Fails with already_exists.
   template <class A>
   base::Result<void> add(std::string kind) {
-    Kind entry = describe<A>(kind);
+    Kind entry = describe(kind, class_of<A>());
     entry.prepare = [](base::ByteView) -> base::Result<actors::ActorFactory> {
       return actors::ActorFactory{[] { return std::make_unique<A>(); }};
     };
@@ -103,7 +100,7 @@ class Kinds {
   /// Adds an actor class whose constructor takes a struct of arguments.
   template <class A, base::Message Args>
   base::Result<void> add(std::string kind) {
-    Kind entry = describe<A>(kind);
+    Kind entry = describe(kind, class_of<A>());
     entry.description.args = base::schema_of<Args>(entry.description.structs);
     entry.prepare = [](base::ByteView bytes) -> base::Result<actors::ActorFactory> {
       auto args = bytes.empty() ? base::Result<Args>{Args{}} : base::from_wire<Args>(bytes);
@@ -122,6 +119,8 @@ class Kinds {
   void set_isolation(std::function<void(Kind&)> isolate) { isolate_ = std::move(isolate); }
   /// New kinds may replace the present ones from now on.
   void let_all_give_way();
+  /// The node has told the cluster what it hosts. From now on add() warns that it comes too late.
+  void note_announced();
   [[nodiscard]] std::shared_ptr<const Kind> find(const std::string& kind) const;
   /// The one of all() that hosts a name, or null.
   [[nodiscard]] std::shared_ptr<const Kind> host_of(const std::string& name) const;
@@ -131,25 +130,30 @@ class Kinds {
   [[nodiscard]] std::vector<std::shared_ptr<const Kind>> stored_of_system() const;
 
  private:
+  /// What depends on an actor's class. The rest is no template, so that programs compile sooner.
+  struct Class {
+    const actors::ActorType* type;
+    void (*describe_repeating)(control::KindRow& row);
+  };
   template <class A>
-  static Kind describe(const std::string& kind, bool is_pool = false) {
-    actors::ProtocolInfo protocol = actors::protocol_info<A>();
-    if (is_pool) {
-      actors::detail::add_message_info<actors::Resize>(protocol);
-    }
-    Kind entry;
-    entry.name = kind;
-    entry.type = &actors::actor_type<A>();
-    entry.description = detail::describe(kind, protocol);
-    detail::describe_repeating(entry.description, std::type_identity<actors::ProtocolOf<A>>{});
-    return entry;
+  static Class class_of() {
+    return {&actors::actor_type<A>(), [](control::KindRow& row) {
+              detail::describe_repeating(row, std::type_identity<actors::ProtocolOf<A>>{});
+            }};
   }
+  static Kind describe(const std::string& kind, Class of, bool is_pool = false);
+  base::Result<void> host_any(const std::string& names, Class of, actors::SpawnOptions&& options,
+                              const actors::ActorFactory& factory,
+                              actors::MakerPtr (*shared_maker)());
+
+  void warn_if_late(const std::string& kind);
 
   std::function<void(Kind&)> isolate_;
   mutable base::Mutex mutex_;
   std::map<std::string, std::shared_ptr<const Kind>> kinds_ TROUPE_GUARDED_BY(mutex_);
   std::set<std::string, std::less<>> names_ TROUPE_GUARDED_BY(mutex_);
   std::set<std::string> giving_way_ TROUPE_GUARDED_BY(mutex_);
+  int late_warnings_left_ TROUPE_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace troupe::node

@@ -27,6 +27,7 @@ class Locator final : public NameStarter {
 
   [[nodiscard]] base::Outcome check_start(const std::string& name) const override;
   [[nodiscard]] std::string slot_of(const std::string& name) const override;
+  [[nodiscard]] std::vector<std::string> hosted() const override { return hosted_.all(); }
   void start_for_message(const std::string& name) override;
   void locate(const std::string& name, Found found) override;
 

@@ -31,8 +31,12 @@ constexpr base::Duration after_pinned = std::chrono::milliseconds{20};
 
 std::string_view remedy_for(actors::Tie tie) {
   switch (tie) {
-    case actors::Tie::timer:
     case actors::Tie::watch:
+      return "declare `static constexpr bool restores_on_start = true;` in a class whose "
+             "on_start() "
+             "sets its subscriptions and watches again; for watches, also host its pattern with "
+             "`.fails_over = true`";
+    case actors::Tie::timer:
       return "use remind() instead of a timer, or declare `static constexpr bool restores_on_start "
              "= true;` in a class whose on_start() sets its timers and subscriptions again";
     case actors::Tie::memory: return "give its class TROUPE_STATE, maybe an empty one";

@@ -11,6 +11,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "base/log.hpp"
+#include "base/log_hook.hpp"
 #include "base/thread_name.hpp"
 #include "node/control_protocol.hpp"
 #include "node/process/fatal_signals.hpp"
@@ -39,6 +40,9 @@ DeathWatch::DeathWatch(Parts parts)
       file_(process_ + DeathNote::file_ending) {
   ::sem_init(&wake_, 0, 0);
   thread_ = std::thread{[this] { run(); }};
+  if (!parts_.catches_signals) {
+    return;
+  }
   for (WatchPlace& place : watch_places) {
     if (DeathWatch* none = nullptr; place.watch.compare_exchange_strong(none, this)) {
       place.system = &parts_.system;
@@ -161,6 +165,7 @@ void DeathWatch::run() {
     const bool counts = counts_;
     base::log(base::LogLevel::error, "node", "{} ends this process: {}", actors::culprit_of(death),
               death.cause);
+    base::LogHook::flush_all(report_wait_max / 4);  // the rest of the time is for the store
     Stage noted = Stage::noted;
     if (stage_.compare_exchange_strong(noted, counts ? Stage::logged : Stage::done) && counts) {
       parts_.record(std::move(death), [this] {

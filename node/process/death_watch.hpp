@@ -24,6 +24,7 @@ class DeathWatch {
     /// These two are called on any thread, and must not wait. See DeathBook.
     std::function<void(base::ProcessDeath, std::function<void()> recorded)> record;
     std::function<void(const std::string& process)> pardon;
+    bool catches_signals = true;  ///< false: it learns of no end
   };
 
   explicit DeathWatch(Parts parts);

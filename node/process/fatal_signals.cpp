@@ -36,16 +36,18 @@ std::array<FatalSignal, 6> fatal_signals{{{SIGSEGV, "SIGSEGV"},
                                           {SIGTRAP, "SIGTRAP"}}};
 std::atomic<OnProcessEnd> on_process_end{nullptr};
 std::atomic<pid_t> catching_process{0};
-sigset_t blocked_at_start;
+constexpr std::array foreign_signals{SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM};
+/// By number: whether the threads of any node have begun with this signal blocked.
+std::array<std::atomic<bool>, NSIG> blocked_at_start{};
 /// The program's handler runs on this thread, for a fatal signal that came from outside.
 constinit thread_local bool is_passing_foreign_signal = false;
 
 /// A program may answer SIGTERM with exit() or abort(), on a thread that the kernel has chosen.
 /// While the handler of a signal runs, that signal is blocked.
 bool is_in_foreign_handler(const sigset_t& blocked) {
-  constexpr std::array foreign{SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM};
-  return std::ranges::any_of(foreign, [&](int signal) {
-    return ::sigismember(&blocked, signal) == 1 && ::sigismember(&blocked_at_start, signal) == 0;
+  return std::ranges::any_of(foreign_signals, [&](int signal) {
+    return ::sigismember(&blocked, signal) == 1 &&
+           !blocked_at_start[static_cast<std::size_t>(signal)];
   });
 }
 
@@ -161,10 +163,16 @@ void release_fatal_signals_in_child() {
 
 void catch_fatal_signals(OnProcessEnd report) {
   catching_process = ::getpid();
+  sigset_t blocked{};
+  ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
+  for (const int signal : foreign_signals) {
+    if (::sigismember(&blocked, signal) == 1) {
+      blocked_at_start[static_cast<std::size_t>(signal)] = true;
+    }
+  }
   static std::once_flag once;
   std::call_once(once, [report] {
     on_process_end = report;
-    ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked_at_start);
     (void)::pthread_atfork(nullptr, nullptr, &release_fatal_signals_in_child);
     actors::call_at_end_of_guarded_threads(&await_exit_status);
     (void)::on_exit(&report_failed_exit, nullptr);  // for the threads of the user's own schedulers

@@ -6,6 +6,7 @@
 
 #include "actors/cell/name_watch.hpp"
 #include "actors/cell/system_core.hpp"
+#include "base/log.hpp"
 #include "base/name_hash.hpp"
 #include "node/control_protocol.hpp"
 #include "node/routing/name_directory.hpp"
@@ -309,6 +310,19 @@ std::size_t NameDirectory::size() const {
     sum += part.sinks.size();
   }
   return sum;
+}
+
+std::string NameDirectory::report_unknown(const std::string& name, bool is_asked) {
+  if (starter_ == nullptr || name.starts_with("system/") ||
+      check_start(name) != base::Outcome::no_such_actor) {
+    return {};
+  }
+  const bool warns = unknown_.should_warn(name, system_.clock().now());
+  std::string why = warns || is_asked ? UnknownNames::explain(name, starter_->hosted()) : "";
+  if (warns) {
+    base::log(base::LogLevel::warn, "node", "{}", why);
+  }
+  return why;
 }
 
 }  // namespace troupe::node

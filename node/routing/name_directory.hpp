@@ -17,6 +17,7 @@
 #include "actors/message/block_allocator.hpp"
 #include "node/routing/fresh_starts.hpp"
 #include "node/routing/name_sink.hpp"
+#include "node/routing/unknown_names.hpp"
 
 namespace troupe::node {
 
@@ -104,6 +105,8 @@ class NameDirectory {
   [[nodiscard]] base::Outcome check_start(const std::string& name) const {
     return starter_ != nullptr ? starter_->check_start(name) : base::Outcome::no_such_actor;
   }
+  /// See actors::RefResolver.
+  std::string report_unknown(const std::string& name, bool is_asked);
 
  private:
   friend class NameSink;
@@ -150,6 +153,7 @@ class NameDirectory {
   actors::SystemCore& system_;
   NameStarter* starter_;
   FreshStarts fresh_starts_;
+  UnknownNames unknown_;
   /// Of the sinks. Each has one of them.
   std::array<base::Mutex, 64> sink_mutexes_;
   std::atomic<bool> is_closed_{false};

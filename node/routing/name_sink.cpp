@@ -451,10 +451,16 @@ void NameSink::release() {
     return;
   }
   for (Parked& each : ended) {
+    // The first messages of a program wait here until its node has joined.
+    const std::string unknown =
+        each.origin == Origin::sender && !actors::is_name_watch(*each.message)
+            ? directory_.report_unknown(std::string{name()}, is_request(*each.message))
+            : "";
     system().dead_letter(name(), std::move(each.message),
                          {AskError::Kind::not_run, start,
                           start == Outcome::stopped
                               ? "'" + std::string{name()} + "' rests until it is started again"
+                          : !unknown.empty() ? unknown
                           : !actors::broken_key_rule(name()).empty()
                               ? actors::broken_key_rule(name())
                               : "no actor holds the name '" + std::string{name()} + "' any more"});

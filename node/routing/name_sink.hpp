@@ -33,6 +33,8 @@ class NameStarter {
   [[nodiscard]] virtual base::Outcome check_start(const std::string& name) const = 0;
   /// The slot of a pattern to which the name belongs, or no text.
   [[nodiscard]] virtual std::string slot_of(const std::string& /*name*/) const { return {}; }
+  /// The names and patterns that the cluster hosts, for the text of an error.
+  [[nodiscard]] virtual std::vector<std::string> hosted() const { return {}; }
   /// A message waits for the name, which has no holder. Bind the name when its actor runs.
   virtual void start_for_message(const std::string& name) = 0;
   /// Finds the actor of a name that another node holds; see MessageSink::ask_for_reached().

@@ -135,6 +135,10 @@ bool Router::is_hosted(const std::string& name) const {
   return names_.check_start(name) != Outcome::no_such_actor;
 }
 
+std::string Router::report_unknown(const std::string& name, bool is_asked) {
+  return names_.report_unknown(name, is_asked);
+}
+
 void Router::announce_stop(base::ActorId actor) {
   std::vector<std::shared_ptr<RemoteSink>> peers;
   {

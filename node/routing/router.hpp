@@ -61,6 +61,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   [[nodiscard]] actors::MessageSink* sink_for(const actors::ActorAddress& address) override;
   [[nodiscard]] actors::AnyRef ref_for(const actors::ActorAddress& address) override;
   [[nodiscard]] bool is_hosted(const std::string& name) const override;
+  std::string report_unknown(const std::string& name, bool is_asked) override;
   [[nodiscard]] bool is_starting(const std::string& name) const override {
     return names_.fresh_starts().contains(name);
   }

@@ -15,6 +15,12 @@ std::uint64_t ActorTimers::add(base::Duration delay, base::Duration interval, Me
   return number;
 }
 
+void ActorTimers::mark(MessageBlock& message, InHand timer) const {
+  message.control = static_cast<std::uint8_t>(timer.source);
+  message.set_reply({nullptr, {timer.number}});
+  message.target = message.sender = actor_.id();
+}
+
 void ActorTimers::arm(std::uint64_t number, base::TimePoint due) {
   Timer& timer = timers_.at(number);
   timer.due = due;
@@ -32,10 +38,8 @@ void ActorTimers::send(std::uint64_t number) {
   // Otherwise an actor that is slower than its timer would never reach its other messages.
   if (!found->second.is_queued) {
     Envelope message = found->second.maker();
-    message->control = static_cast<std::uint8_t>(
-        found->second.interval > base::Duration{0} ? Source::every : Source::after);
-    message->set_reply({nullptr, {number}});
-    message->target = message->sender = actor_.id();
+    mark(*message,
+         {number, found->second.interval > base::Duration{0} ? Source::every : Source::after});
     // The first tick follows what a stored actor has told itself. Later ones do not wait for its
     // store, which would set their pace.
     const bool is_delivered = std::exchange(found->second.has_ticked, true) &&

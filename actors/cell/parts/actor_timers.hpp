@@ -46,6 +46,9 @@ class ActorTimers {
     Source source = Source::none;
   };
   void set_in_hand(InHand timer) { in_hand_ = timer; }
+  [[nodiscard]] bool has_one_in_hand() const { return in_hand_.number != 0; }
+  /// Lets a message of the actor to itself end with its object, as a tick does.
+  void mark_as_tick(MessageBlock& message) { mark(message, {++last_, Source::every}); }
   /// The running handler stashes its message. That of a timer still counts as queued.
   void mark_stashed(MessageBlock& message);
 
@@ -59,6 +62,7 @@ class ActorTimers {
     bool has_ticked = false;
   };
 
+  void mark(MessageBlock& message, InHand timer) const;
   void arm(std::uint64_t number, base::TimePoint due);
   void send(std::uint64_t number);
 

@@ -9,6 +9,7 @@ namespace troupe::actors {
 
 class Actor;
 class ActorCell;
+struct ReceiveTimeoutOptions;
 
 /// Tells an actor that no message has come for a while; see Actor::set_receive_timeout().
 ///
@@ -17,7 +18,7 @@ class IdleTimer {
  public:
   explicit IdleTimer(ActorCell& cell) : cell_(cell) {}
 
-  void start(Actor& actor, base::Duration idle_max);
+  void start(Actor& actor, base::Duration idle_max, ReceiveTimeoutOptions options);
   void stop();
   [[nodiscard]] bool is_set() const { return idle_max_ > base::Duration{0}; }
   /// To be called before each message.
@@ -28,6 +29,7 @@ class IdleTimer {
  private:
   void arm(base::Duration delay);
   void look();
+  void tell_if_idle();
 
   ActorCell& cell_;
   Actor* actor_ = nullptr;
@@ -39,6 +41,8 @@ class IdleTimer {
   std::uint64_t round_ = 0;
   /// The actor was told, and no message has come since.
   bool is_told_ = false;
+  bool ignores_timers_ = false;
+  bool is_last_message_ignored_ = false;
 };
 
 }  // namespace troupe::actors

@@ -23,6 +23,7 @@ class Interceptor {
   void set_behaviour(std::unique_ptr<BehaviourBase> behaviour);
 
   [[nodiscard]] bool is_in_use() const { return behaviour_ != nullptr || idle_timer_.is_set(); }
+  [[nodiscard]] bool has_behaviour() const { return behaviour_ != nullptr; }
   Handled dispatch(Actor& actor, MessageBlock& block);
   /// Forgets what belonged to the actor's object.
   void reset();

@@ -25,6 +25,8 @@ class NoticeQueue {
   /// `sender` is as in MessageBlock. Without one, the reply waits for no message.
   void add_reply(std::optional<base::ActorId> sender, MailboxEnd before, Notice notice);
   void add_end(base::ActorId sender, Notice notice);
+  /// The notice waits for as many messages as the mailbox has now, of any sender.
+  void add_behind_all(Notice notice);
   /// The actor will not take the messages of its mailbox, so nothing waits for them from now on.
   void stop_waiting() { waits_ = false; }
 

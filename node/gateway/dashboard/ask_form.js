@@ -20,6 +20,7 @@ function outline(type, kind) {
   if (outer) return outer === "list" ? `[${outline(inner, kind)}]` : `{"key": ${outline(inner, kind)}}`;
   const struct = kind.structs.find((one) => one.name === type);
   if (!struct) return type;
+  if (/^std::tuple(#|$)/.test(type)) return `[${struct.fields.map((field) => field.type).join(", ")}]`;
   const fields = struct.fields.map((field) => `"${field.name}": ${field.type}`);
   return `{${fields.join(struct.is_variant ? "} or {" : ", ")}}`;
 }

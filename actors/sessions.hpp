@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "actors/actor.hpp"
+
+// For actors that stand for a connection or a room; installed as <troupe/sessions.hpp>. `actor` is
+// always `*this`: each function throws std::logic_error unless that actor's own code calls it.
+
+namespace troupe {
+
+namespace actors::detail {
+void leave_topic(const Actor& actor, const std::string& topic, std::uint32_t type);
+void put_before_mailbox(const Actor& actor, Envelope message);
+}  // namespace actors::detail
+
+using actors::ReceiveTimeoutOptions;
+
+/// Ends the actor's subscriptions to a topic. Does nothing if it has none.
+///
+/// From the actor's next handler on, the topic puts nothing more into its mailbox. Messages that
+/// are there already are still handled. Like subscribe(), it is not undone if the handler throws.
+inline void unsubscribe(const actors::Actor& actor, const std::string& topic) {
+  actors::detail::leave_topic(actor, topic, actors::Subscription::any_type);
+}
+
+/// The same for the messages M only.
+template <base::Message M>
+void unsubscribe(const actors::Actor& actor, const std::string& topic) {
+  actors::detail::leave_topic(actor, topic, actors::message_type<M>.id);
+}
+
+/// Has the actor handle a message before all that wait in its mailbox or its stash. With it,
+/// on_start() can begin a coroutine, for which other messages wait unless the class is reentrant:
+///
+///   void on_start() override { troupe::handle_first(*this, Load{}); }
+///   troupe::Task<> on(Load) { prices_ = (co_await shop_.ask<GetPrices>()).value(); }
+///
+/// A restart drops the message, like that of a timer. Throws std::logic_error if the protocol lacks
+/// M.
+template <base::Message M>
+void handle_first(const actors::Actor& actor, M message) {
+  actors::detail::put_before_mailbox(
+      actor, actors::Envelope::of(actors::BlockKind::message, actors::message_type<M>,
+                                  std::move(message), actors::Answerable::yes));
+}
+
+/// Lets references be keys: `std::unordered_map<troupe::AnyRef, User, troupe::RefHash>`. The value
+/// of the hash differs from process to process.
+struct RefHash {
+  [[nodiscard]] std::size_t operator()(const actors::AnyRef& ref) const noexcept {
+    return ref.id().value * 0x9E3779B97F4A7C15U ^ reinterpret_cast<std::uintptr_t>(ref.sink());
+  }
+};
+
+}  // namespace troupe

@@ -1,0 +1,199 @@
+#include "actors/sessions.hpp"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <map>
+#include <stdexcept>
+#include <string>
+#include <unordered_set>
+
+#include "actors/testing/test_system.hpp"
+
+namespace troupe::actors::sessions_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Word {
+  std::string text;
+  base::Duration takes{};
+  TROUPE_MESSAGE(Word, text, takes)
+};
+struct Nod {
+  TROUPE_MESSAGE(Nod)
+};
+struct Cue {
+  TROUPE_MESSAGE(Cue)
+};
+struct Unlisted {
+  TROUPE_MESSAGE(Unlisted)
+};
+
+class Guest;
+using Deed = std::function<void(Guest&)>;
+struct Script {
+  Deed at_start = [](Guest& /*me*/) {};
+  Deed on_cue;
+  std::string heard;
+};
+
+class Guest : public Actor {
+ public:
+  using Protocol = actors::Protocol<Word, Nod, Cue>;
+  using Actor::after, Actor::every, Actor::set_receive_timeout, Actor::stash, Actor::subscribe;
+  explicit Guest(Script* script) : script_(*script) {}
+  void on_start() override { script_.at_start(*this); }
+  void on(const Cue& /*cue*/) { script_.on_cue(*this); }
+  void on(const Nod& /*nod*/) { script_.heard += "+"; }
+  void on(const ReceiveTimeout& /*timeout*/) { script_.heard += "!"; }
+  Task<> on(Word m) {
+    if (m.takes > 0s) {
+      co_await delay(m.takes);
+    }
+    script_.heard += m.text;
+  }
+
+ private:
+  Script& script_;
+};
+
+class SessionTools : public ::testing::Test {
+ protected:
+  bool act(Deed deed) {
+    script.on_cue = std::move(deed);
+    const bool is_done = test.ask(guest, Cue{}).ok();
+    test.run_until_idle();
+    return is_done;
+  }
+  std::string heard_after(base::Duration time) {
+    test.advance(time);
+    return std::exchange(script.heard, {});
+  }
+  std::string heard_of_topics() {
+    test.publish("a", Word{"a"});
+    test.publish("a", Nod{});
+    test.publish("ab", Word{"b"});
+    return heard_after(1s);
+  }
+  std::string log_of(const Deed& deed) {
+    ::testing::internal::CaptureStderr();
+    act(deed);
+    return ::testing::internal::GetCapturedStderr();
+  }
+
+  Script script;
+  Script other;
+  testing::TestSystem test;
+  ActorRef<Guest> guest = test.spawn<Guest>({}, &script);
+};
+
+TEST_F(SessionTools, UnsubscribeEndsOneTypeOrAllOfOneTopicAndOneActor) {
+  EXPECT_TRUE(act([](Guest& me) { unsubscribe(me, "before any subscription"); }));
+  other.at_start = [](Guest& me) {
+    me.subscribe<Word>("a");
+    me.subscribe<Nod>("a");
+    me.subscribe<Word>("ab");
+  };
+  act(other.at_start);
+  test.spawn<Guest>({}, &other);
+  act([](Guest& me) { unsubscribe<Word>(me, "a"); });
+  EXPECT_EQ(heard_of_topics(), "+b");
+  act(other.at_start);
+  EXPECT_EQ(heard_of_topics(), "a+b");
+  act([](Guest& me) { unsubscribe(me, "a"); });
+  EXPECT_EQ(heard_of_topics(), "b");
+  act([](Guest& me) { unsubscribe(me, "ab"); });
+  EXPECT_EQ(heard_of_topics(), "");
+  EXPECT_EQ(other.heard, "a+ba+ba+ba+b");
+}
+
+TEST_F(SessionTools, RefuseCallsFromOutsideAndForeignMessages) {
+  const Guest* object = nullptr;
+  act([&](Guest& me) {
+    object = &me;
+    EXPECT_THROW(handle_first(me, Unlisted{}), std::logic_error);
+  });
+  EXPECT_THROW(unsubscribe(*object, "a"), std::logic_error);
+  EXPECT_THROW(handle_first(*object, Nod{}), std::logic_error);
+}
+
+TEST_F(SessionTools, FirstMessageIsAwaitedOnceBeforeMailboxAndStash) {
+  int starts = 0;
+  script.at_start = [&](Guest& me) {
+    handle_first(me, Word{"load ", 1s});
+    if (++starts == 2) {
+      throw std::runtime_error{"a failed start"};
+    }
+  };
+  (void)guest.tell(Word{"mail"});
+  EXPECT_EQ(heard_after(2s), "load mail");
+  act([](Guest& me) {
+    (void)me.stash(Word{"stash"});
+    throw std::runtime_error{"a bug"};
+  });
+  EXPECT_EQ(heard_after(5s), "load stash");
+  EXPECT_EQ(starts, 3);
+}
+
+TEST_F(SessionTools, TicksKeepAPlainReceiveTimeoutAway) {
+  act([](Guest& me) {
+    me.every(100ms, Word{});
+    me.set_receive_timeout(1s);
+  });
+  EXPECT_EQ(heard_after(5s), "");
+}
+
+TEST_F(SessionTools, ReceiveTimeoutIgnoresQuickAndSlowTicks) {
+  for (const bool by_priority : {false, true}) {
+    for (const base::Duration takes : {0ms, 50ms, 150ms}) {
+      guest = test.spawn<Guest>({.mailbox_by_priority = by_priority}, &script);
+      act([takes](Guest& me) {
+        me.every(100ms, Word{"", takes});
+        me.after(500ms, Word{});
+        me.set_receive_timeout(1s, {.ignores_timers = true});
+      });
+      EXPECT_EQ(heard_after(999ms), "");
+      EXPECT_EQ(heard_after(400ms), "!");
+      EXPECT_EQ(heard_after(5s), "");
+      (void)guest.tell(Word{"long", 3s});
+      EXPECT_EQ(heard_after(3999ms), "long");
+      EXPECT_EQ(heard_after(700ms), "!");
+      test.stop(guest);
+    }
+  }
+}
+
+TEST_F(SessionTools, ReceiveTimeoutSeesAMessageBehindATick) {
+  act([](Guest& me) {
+    me.after(100ms, Word{"", 2s});
+    me.set_receive_timeout(1s, {.ignores_timers = true});
+  });
+  test.advance(500ms);
+  (void)guest.tell(Nod{});
+  EXPECT_EQ(heard_after(2500ms), "+");
+  EXPECT_EQ(heard_after(200ms), "!");
+}
+
+TEST_F(SessionTools, ReferencesAreKeys) {
+  const std::unordered_set<AnyRef, RefHash> all{guest, test.spawn<Guest>({}, &other), guest, {}};
+  EXPECT_EQ(all.size(), 3U);
+  EXPECT_TRUE(all.contains(guest));
+}
+
+TEST_F(SessionTools, TimerOutsideOfTheProtocolWarnsOnce) {
+  EXPECT_EQ(log_of([](Guest& me) { me.every(1h, Nod{}); }), "");
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "add Unlisted to the Protocol of Guest",
+                      log_of([](Guest& me) { me.every(1h, Unlisted{}); }));
+  EXPECT_EQ(log_of([](Guest& me) { me.after(1h, Unlisted{}); }), "");
+}
+
+TEST_F(SessionTools, CrashNamesMessageAndExceptionAndOnceTheCure) {
+  const Deed look_up = [](Guest& /*me*/) { (void)std::map<int, int>{}.at(1); };
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "throw troupe::Refusal", log_of(look_up));
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "(its handler of Cue threw std::out_of_range)",
+                      log_of(look_up));
+}
+
+}  // namespace
+}  // namespace troupe::actors::sessions_test

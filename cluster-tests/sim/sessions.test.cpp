@@ -1,0 +1,247 @@
+// Rooms that fail over and leave topics. No test sends a message to a room that has to wake.
+
+#include "actors/sessions.hpp"
+
+#include <functional>
+#include <map>
+#include <stdexcept>
+
+#include "base/log.hpp"
+#include "cluster-tests/harness/fixture.hpp"
+
+namespace troupe::harness::rooms {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Knock {
+  TROUPE_MESSAGE(Knock)
+};
+struct Rumour {
+  int number = 0;
+  TROUPE_MESSAGE(Rumour, number)
+};
+
+class Hall;
+using Deed = std::function<void(Hall&)>;
+struct HallBook {
+  struct Page {
+    int starts = 0;
+    int objects = 0;
+    int gaps = 0;
+    std::string node;
+    std::vector<int> rumours;
+  };
+  std::map<std::string, Page> pages;
+  Deed at_start = [](Hall& /*me*/) {};
+  Deed on_knock;
+};
+
+class Hall : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Knock, Rumour, actors::Missed>;
+  using Actor::erase_state, Actor::find, Actor::remind, Actor::set_receive_timeout, Actor::stop,
+      Actor::subscribe, Actor::watch;
+  static constexpr bool restores_on_start = true;
+
+  explicit Hall(HallBook* book) : book_(*book), page_(book->pages[name()]) {
+    ++page_.starts;
+    ++page_.objects;
+    page_.node = system().node().name;
+  }
+  ~Hall() override { --page_.objects; }
+  void on_start() override { book_.at_start(*this); }
+  void on(const Knock& /*knock*/) { book_.on_knock(*this); }
+  void on(const Rumour& m) { page_.rumours.push_back(m.number); }
+  void on(const actors::Missed& /*gap*/) { ++page_.gaps; }
+  void on(const actors::Terminated& /*end*/) {}
+  void on(const actors::ReceiveTimeout& /*timeout*/) {}
+
+ private:
+  HallBook& book_;
+  HallBook::Page& page_;
+  TROUPE_STATE()
+};
+
+class Rooms : protected HallBook, public WorldTest {
+ protected:
+  void SetUp() override {
+    world.prepare = [this](node::Node& node) {
+      node.host<Hall>("hall/*", {.idle = 30s, .fails_over = fails_over}, book);
+      node.host<Hall>("plain/*", {}, book);
+    };
+    ASSERT_TRUE(world.start_all()) << world.differences();
+  }
+  node::Node& any_node() { return world.node(world.running().front()); }
+  actors::AskResult<void> knock(const std::string& name, Deed deed = [](Hall& /*me*/) {}) {
+    on_knock = std::move(deed);
+    return world.finish(any_node().find<Hall>(name).ask(Knock{}));
+  }
+  void restart_all() {
+    for (const std::string& name : world.running()) {
+      world.crash(name);
+    }
+    ASSERT_TRUE(world.start_all()) << world.differences();
+    world.run_for(5s);
+  }
+  void spread(int number) {
+    EXPECT_EQ(any_node().publish("news", Rumour{number}), base::Outcome::accepted);
+  }
+  static void listen(Hall& me) { me.subscribe<Rumour>("news"); }
+  static void leave(Hall& me) { unsubscribe(me, "news"); }
+
+  HallBook* const book = this;
+  Page& hall = pages["hall/1"];
+  bool fails_over = true;
+};
+
+TEST_F(Rooms, BeginAgainAfterAFreezeAKillAndADrain) {
+  ASSERT_TRUE(knock("hall/1").ok());
+  for (const auto fault : {&World::freeze, &World::crash, &World::leave}) {
+    const std::string node = hall.node;
+    (world.*fault)(node);
+    EXPECT_TRUE(world.run_until([&] { return hall.node != node; }, 5s));
+    if (fault == &World::freeze) {
+      world.thaw(node);
+    }
+    world.run_for(10s);
+    EXPECT_EQ(hall.objects, 1);
+  }
+  world.leave(hall.node);  // the last node
+  ASSERT_TRUE(world.run_until([&] { return world.running().empty(); }, 40s));
+  restart_all();
+  EXPECT_EQ(hall.objects, 1);
+}
+
+TEST_F(Rooms, BeginAgainWhenTheStoreIsBackAndHearOfTheirGap) {
+  at_start = listen;
+  ASSERT_TRUE(knock("hall/1").ok());
+  world.run_for(3s);
+  EXPECT_EQ(hall.gaps, 0);
+  world.states().is_away = true;
+  world.crash(hall.node);
+  world.run_for(10s);
+  world.states().is_away = false;
+  world.run_for(15s);
+  EXPECT_EQ(hall.objects, 1);
+  EXPECT_EQ(hall.gaps, 1);
+}
+
+TEST_F(Rooms, ThatSleepOrHaveEndedStayAway) {
+  ASSERT_TRUE(knock("hall/sleeps").ok());
+  ASSERT_TRUE(knock("hall/reminded", [](Hall& me) { me.remind(70s, Rumour{7}); }).ok());
+  world.run_for(31s);
+  ASSERT_TRUE(knock("hall/stops", [](Hall& me) { me.stop(); }).ok());
+  ASSERT_TRUE(knock("hall/erases", [](Hall& me) { me.erase_state(); }).ok());
+  for (const char* name : {"hall/stopped", "plain/1", "hall/1"}) {
+    ASSERT_TRUE(knock(name).ok());
+  }
+  any_node().stop("hall/stopped");
+  world.run_for(12s);
+  restart_all();
+  for (const auto& [name, page] : pages) {
+    EXPECT_EQ(page.objects, name == "hall/1" ? 1 : 0) << name;
+    EXPECT_TRUE(name == "hall/1" || page.starts == 1) << name;
+  }
+  world.run_for(30s);
+  EXPECT_EQ(pages["hall/reminded"].rumours, std::vector{7});
+}
+
+TEST_F(Rooms, AreNotWokenForEverIfTheirStartFailsOrTheOptionIsGone) {
+  for (const bool keeps_option : {true, false}) {
+    at_start = listen;
+    ASSERT_TRUE(knock("hall/1").ok());
+    fails_over = keeps_option;
+    at_start = [=](Hall& me) { keeps_option ? throw std::runtime_error{"a bug"} : me.stop(); };
+    restart_all();
+    const int starts = hall.starts;
+    world.run_for(30s);
+    EXPECT_EQ(hall.starts, starts);
+  }
+}
+
+TEST_F(Rooms, MoveToANewNodeDespiteWatchesOnlyIfTheyFailOver) {
+  ASSERT_TRUE(knock("plain/watched").ok());
+  at_start = [](Hall& me) { me.watch(me.find<Hall>("plain/watched")); };
+  for (int i = 0; i < 30; ++i) {
+    ASSERT_TRUE(
+        knock("hall/" + std::to_string(i), [](Hall& me) { me.set_receive_timeout(1h); }).ok());
+    ASSERT_TRUE(knock("plain/" + std::to_string(i)).ok());
+  }
+  world.start("n4");
+  world.run_for(40s);
+  std::map<char, int> moved;
+  for (const auto& [name, page] : pages) {
+    moved[name[0]] += page.node == "n4" ? 1 : 0;
+    EXPECT_EQ(page.objects, 1) << name;
+  }
+  EXPECT_GT(moved['h'], 0);
+  EXPECT_EQ(moved['p'], 0);
+}
+
+TEST_F(Rooms, NeedAPatternAndAState) {
+  node::Kinds kinds;
+  EXPECT_FALSE(kinds.host<Hall>("single", {.fails_over = true}, book).ok());
+  EXPECT_FALSE(kinds.host<Hall>("pool/*", {.workers = 2, .fails_over = true}, book).ok());
+  EXPECT_FALSE(kinds.host<Moody>("stateless/*", {.fails_over = true}).ok());
+}
+
+TEST_F(Rooms, HearExactlyWhatIsPublishedWhileTheySubscribe) {
+  std::map<std::string, bool> listens;
+  std::map<std::string, std::vector<int>> expected;
+  for (int round = 0; round < 150; ++round) {
+    const std::string name = "hall/" + std::to_string(world.random().next() % 4);
+    const Deed come_and_go = [&](Hall& me) {
+      do {
+        listens[name] = world.random().chance(0.5);
+        listens[name] ? listen(me) : leave(me);
+      } while (world.random().chance(0.7));
+    };
+    ASSERT_TRUE(knock(name, come_and_go).ok());
+    ASSERT_TRUE(knock(name).ok());
+    spread(round);
+    world.run_for(50ms);
+    for (const auto& [each, does] : listens) {
+      if (does) {
+        expected[each].push_back(round);
+      }
+    }
+  }
+  for (const auto& [name, rumours] : expected) {
+    EXPECT_EQ(pages[name].rumours, rumours) << name;
+    EXPECT_EQ(pages[name].gaps, 0) << name;
+  }
+}
+
+TEST_F(Rooms, SleepWithTheirTopicAfterTheyHaveLeftIt) {
+  ASSERT_TRUE(knock("hall/1", listen).ok());
+  ASSERT_TRUE(knock("hall/1", leave).ok());
+  const auto topic_runs = [this] {
+    return std::ranges::any_of(world.running(), [this](const std::string& node) {
+      return static_cast<bool>(world.node(node).core().names().holder_here("system/topic/news"));
+    });
+  };
+  EXPECT_TRUE(topic_runs());
+  world.run_for(62s);
+  EXPECT_EQ(hall.objects, 0);
+  EXPECT_FALSE(topic_runs());
+}
+
+TEST_F(Rooms, WithAMistypedNameOrALateHostAreExplainedOnce) {
+  base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "");
+  ::testing::internal::CaptureStderr();
+  EXPECT_EQ(any_node().find<Hall>("hlal/1").tell(Knock{}), base::Outcome::no_such_actor);
+  const actors::AskError error = knock("hlal/2").error();
+  any_node().host<Hall>("late/*", {}, book);
+  const std::string log = ::testing::internal::GetCapturedStderr();
+  base::Log::configure(base::LogLevel::off, base::LogFormat::text, "");
+  EXPECT_EQ(std::ranges::count(log, '\n'), 2) << log;
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "'late/*' is hosted too late", log);
+  const auto before_joining = world.finish(world.start("n4").find<Hall>("hlal/3").ask(Knock{}));
+  for (const std::string& text : {log, error.reason, before_joining.error().reason}) {
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, "did you mean 'hall/*'?", text);
+  }
+}
+
+}  // namespace
+}  // namespace troupe::harness::rooms
