@@ -119,7 +119,7 @@ troupe_module(node
     hosting/queued_senders.cpp hosting/sleeper_queues.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp embedding.test.cpp node.test.cpp
-    config/config.test.cpp
+    config/config.test.cpp node_core.test.cpp
     control/conditions.test.cpp control/why.test.cpp
     hosting/sleeping.test.cpp
     names/cluster_store.test.cpp names/names_access.test.cpp names/shared_names.test.cpp

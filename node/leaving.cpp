@@ -265,7 +265,7 @@ control::DrainReply NodeCore::account() const {
     }
     if (held.remembers && !is_temporary(names_access_.store()) &&
         record->state == registry::NameState::unplaced) {
-      base::log(LogLevel::info, "node", "'{}' continues with its state on the next node{}",
+      base::log(LogLevel::info, "node", "'{}' is stored, and continues when a node hosts it{}",
                 held.first_names.front(),
                 held.actors > 1 ? fmt::format(", like {} more of its slot", held.actors - 1) : "");
       continue;

@@ -254,6 +254,14 @@ void NodeCore::note_member(const registry::Member& member, const char* news, std
 }
 
 base::Result<void> NodeCore::start() {
+  // Queued before the transport can queue its news, because the cluster counts its waits from its
+  // start. The loop runs only after this function, and finds no cluster if that has failed.
+  loop_.post_first([this] {
+    if (cluster_) {
+      apply(cluster_->start(clock_.now()));
+      sample_rate();
+    }
+  });
   auto started = transport_.start(
       {config_.cluster, id(), config_.advertise, types_for_hello(), config_.labels}, router_);
   if (!started.ok()) {
@@ -272,10 +280,6 @@ base::Result<void> NodeCore::start() {
   }
   kinds_.note_announced();
   cluster_.emplace(self(), cluster_options_, base::Random{system_.core().seed() ^ 0x5EED});
-  loop_.post_first([this] {
-    apply(cluster_->start(clock_.now()));
-    sample_rate();
-  });
   return {};
 }
 

@@ -222,7 +222,8 @@ void ClusterStore::remember(const LastStore& store) {
   last_ = store;
   if (is_temporary(store.id)) {
     base::log(base::LogLevel::warn, "node",
-              "using {}: all state is lost when the last node stops; keep it with --store or --data",
+              "using {}: all state is lost when the last node stops; keep it with --store or --data"
+              " (TROUPE_STORE or TROUPE_DATA)",
               store_text(store.id));
     return;
   }
