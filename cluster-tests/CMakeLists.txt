@@ -2,7 +2,7 @@
 foreach(folder harness sim places process all-features gateway fuzz releases stores watching)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
-    if(NOT folder MATCHES "^(harness|sim|places)$")
+    if(NOT folder MATCHES "^(harness|sim)$")
       set_property(DIRECTORY ${folder} APPEND PROPERTY LABELS long)  # for ./bootstrap test-long
     endif()
   endif()

@@ -23,6 +23,13 @@ else()
   include_directories(BEFORE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/include)
 endif()
 
+# Without optimisation, a library has a hundred thousand small functions. Their names take time.
+if(TROUPE_PRECOMPILE AND NOT TROUPE_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  add_compile_options(-fno-unique-section-names -fno-addrsig)
+  set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcs <TARGET> <OBJECTS>")
+  set(CMAKE_CXX_ARCHIVE_FINISH "")  # ranlib would write the same index again
+endif()
+
 if(TROUPE_SANITIZE)
   add_compile_options(-fsanitize=${TROUPE_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${TROUPE_SANITIZE})

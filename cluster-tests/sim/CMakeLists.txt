@@ -7,16 +7,16 @@ troupe_tests(sim-tests
           hosted_names.test.cpp keys.test.cpp leave.test.cpp many_names.test.cpp names.test.cpp pool.test.cpp
           random.test.cpp random_tree.test.cpp rebalancing.test.cpp repeated_asks.test.cpp
           stored_state.test.cpp topics.test.cpp workers.test.cpp tree.test.cpp
+          batch_model.test.cpp keyed_jobs.test.cpp long_jobs.test.cpp one_queue.test.cpp
+          expiry.test.cpp slow_drains.test.cpp open_runs.test.cpp
   LINKS cluster_harness
   LONG *)
 troupe_tests(lifecycle-tests
   SOURCES draining.test.cpp lifecycle.test.cpp operating.test.cpp waking.test.cpp capacity.test.cpp
-          bad_callers.test.cpp slow_drains.test.cpp
-          open_runs.test.cpp sessions.test.cpp
+          bad_callers.test.cpp sessions.test.cpp
   LINKS cluster_harness)
 troupe_tests(durable-tests SOURCES durable_work.test.cpp steered_jobs.test.cpp batches.test.cpp
-  backlog.test.cpp bad_jobs.test.cpp history.test.cpp planned_work.test.cpp batch_model.test.cpp
-  keyed_jobs.test.cpp long_jobs.test.cpp one_queue.test.cpp expiry.test.cpp
+  backlog.test.cpp bad_jobs.test.cpp history.test.cpp planned_work.test.cpp
   # These lie beside their classes, which need a node.
   ../../node/batch/job_orders.test.cpp ../../node/batch/submitter.test.cpp
   ../../node/batch/stranded_batches.test.cpp
