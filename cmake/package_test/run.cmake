@@ -47,6 +47,12 @@ endif()
 # Only what a public header reaches is installed. Users compile these files, so they stay few.
 file(GLOB_RECURSE installed ${prefix}/include/*.hpp)
 list(FILTER installed INCLUDE REGEX "/include/troupe-[0-9]+/troupe/")
+# Only a user who asks for one of these compiles it. That is checked below.
+string(JOIN "|" optional "(codec|json|protobuf|boost_asio|log_hook|spdlog|sessions)"
+  "actors/codec/(codec|json|protobuf)" "actors/patterns/asio_(operation|boost)" "actors/sessions"
+  "base/log_(hook|to_spdlog)")
+set(optional "/troupe/(${optional})\\.hpp")
+list(FILTER installed EXCLUDE REGEX "${optional}$")
 list(LENGTH installed count)
 if(count GREATER 180)
   message(FATAL_ERROR "${count} headers are installed below troupe/, and at most 180 may be. "
@@ -100,6 +106,12 @@ must_be_client("${flags}" ${WORK}/client-by-pkg-config)
 file(GLOB headers ${prefix}/include/troupe-*)
 must_run(${CXX} -std=c++20 -fsyntax-only -Wall -Wextra -Wconversion -Wshadow -Werror
   -I${user}/own -I${headers} ${user}/main.cpp)
+
+must_run(${CXX} -std=c++20 -M -I${user}/own -I${headers} ${user}/main.cpp)
+must_say("/troupe/actors/actor\\.hpp")
+if(output MATCHES "${optional}")
+  message(FATAL_ERROR "<troupe/troupe.hpp> reaches the optional header ${CMAKE_MATCH_0}")
+endif()
 
 # By add_subdirectory: the library alone is built, and each side gets its own base/clock.hpp.
 # `./bootstrap current` builds and runs all of it.
