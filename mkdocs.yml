@@ -26,6 +26,7 @@ markdown_extensions:
 nav:
   - What Troupe is: README.md
   - Install: install.md
+  - existing-program.md
   - Learn actors:
       - tutorial/1-account.md
       - tutorial/2-durable-state.md
