@@ -57,7 +57,9 @@ class Channel {
 
   /// Returns false if the channel is full or closed, and leaves the value untouched.
   [[nodiscard]] bool try_send(T&& value) const;
-  [[nodiscard]] bool try_send(const T& value) const { return try_send(T{value}); }
+  [[nodiscard]] bool try_send(const T& value) const {
+    return try_send(T(value));  // braces would put a JSON document into a list
+  }
   /// Returns nothing if no value is there now.
   [[nodiscard]] std::optional<T> try_receive() const;
 

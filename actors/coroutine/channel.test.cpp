@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <any>
 #include <deque>
 #include <exception>
 #include <memory>
@@ -291,6 +292,13 @@ TEST(Channel, MovesEveryValueOnceBetweenPlainThreads) {
     }
     EXPECT_EQ(times, std::vector<int>(2 * a_sender, 1));
   }
+}
+
+TEST(Channel, CopiesAValueThatCouldBeAnElementOfItself) {
+  const TestChannel<std::vector<std::any>> channel{1};
+  const std::vector<std::any> three(3);
+  ASSERT_TRUE(channel.try_send(three));
+  EXPECT_EQ(channel.try_receive().value().size(), 3U);
 }
 
 TEST(Channel, CloseWakesBlockedThreads) {
