@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/state/stored_value.hpp"
 #include "base/clock.hpp"
 #include "base/mutex.hpp"
 #include "base/wire/message.hpp"
@@ -152,7 +153,9 @@ class JobContext {
   /// no T, as after a change of the program.
   template <base::Serialisable T>
   [[nodiscard]] std::optional<T> last_checkpoint() const {
-    auto value = base::from_wire<T>(state_ ? state_->checkpoint().value : base::Bytes{});
+    const base::Bytes bytes = state_ ? state_->checkpoint().value : base::Bytes{};
+    base::WireReader in{bytes, nullptr, detail::stored_limits};  // it may be deeper than a message
+    auto value = base::detail::read_whole<T>(in);
     return value.ok() ? std::optional<T>{std::move(value).value()} : std::nullopt;
   }
 

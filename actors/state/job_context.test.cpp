@@ -26,6 +26,22 @@ TEST(JobContext, OfAMessageThatIsNoJobIsNeverStopped) {
   EXPECT_EQ(job.attempt(), 1U);
 }
 
+struct SearchStep {
+  std::vector<SearchStep> next;
+  TROUPE_MESSAGE(SearchStep, next)
+};
+
+TEST(JobContext, ReadsACheckpointThatIsDeeperThanAMessage) {
+  SearchStep first;
+  SearchStep* last = &first;
+  for (int i = 0; i < 20; ++i) {
+    last = &last->next.emplace_back();
+  }
+  const JobContext job{std::make_shared<detail::JobState>()};
+  job.checkpoint(first);
+  EXPECT_EQ(base::to_wire(job.last_checkpoint<SearchStep>().value()), base::to_wire(first));
+}
+
 TEST(DeliveryOptions, MayStillBeAConstant) {
   static constexpr DeliveryOptions options{.attempts = 3};
   EXPECT_EQ(options.attempts, 3U);
