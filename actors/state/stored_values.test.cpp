@@ -368,6 +368,29 @@ TEST_F(StoredValues, AStoredMapKeepsUnknownFieldsOfItsValues) {
   EXPECT_EQ(read<NewPeople>().at(key), (NewPerson{"b", "a@"}));
 }
 
+template <class T>
+struct Metered {
+  T amount{};
+  TROUPE_MESSAGE(Metered, amount)
+};
+struct MeterWithUnit {
+  std::variant<Metered<int>> last;
+  std::string unit;
+  TROUPE_MESSAGE(Meter, last, unit)
+};
+struct MeterWithNamesake {
+  std::variant<Metered<int>, Metered<std::string>> last;
+  TROUPE_MESSAGE(Meter, last)
+};
+
+TEST_F(StoredValues, AVariantGainsANamesakeBesideAnUnknownField) {
+  write(MeterWithUnit{Metered<int>{7}, "kWh"});
+  for (int life = 0; life < 2; ++life) {
+    EXPECT_EQ(std::get<0>(read<MeterWithNamesake>().last).amount, 7);
+  }
+  EXPECT_EQ(read<MeterWithUnit>().unit, "kWh");
+}
+
 struct Renamed : Actor {
   using Protocol = actors::Protocol<Use>;
   using Function = std::function<void(Texts&)>;

@@ -65,6 +65,13 @@ bool may_be_same_element(base::ByteView stored, base::ByteView before) {
   });
 }
 
+/// Whether the map is a variant whose alternative has its name in C++; see VariantTags.
+bool has_namesake_tag(const std::map<std::string_view, base::ByteView>& map) {
+  return map.size() == 1 && base::from_wire<std::string>(base::as_bytes(map.begin()->first))
+                                    .value_or("")
+                                    .find_first_of(":< ") != std::string::npos;
+}
+
 // NOLINTBEGIN(misc-no-recursion): as deep as the value, which the reader limits
 class FieldMerger {
  public:
@@ -96,8 +103,14 @@ class FieldMerger {
   }
 
   void write_map(const ValueChange& change, base::WireWriter& out) {
-    const auto stored = by_encoded_key(change.stored);
+    auto stored = by_encoded_key(change.stored);
     const auto before = by_encoded_key(change.before);
+    // An alternative changes its tag when it gains or loses a namesake. The old tag is no unknown
+    // field: no program could read a variant with both.
+    if (stored.size() == 1 && before.size() == 1 &&
+        (has_namesake_tag(stored) || has_namesake_tag(before))) {
+      stored = {{before.begin()->first, stored.begin()->second}};
+    }
     const std::vector<base::ByteView> after = members_of(change.after, ValueKind::map);
     auto unknown = stored;
     std::erase_if(unknown, [&](const auto& field) { return before.contains(field.first); });
