@@ -82,6 +82,12 @@ void WaitingSend::begin(Suspension sender) {
           return &one->type() == type;
         });
     encode_body(*message_, body, !is_readable);
+    // Nobody could decode these bytes. As an object, the message reaches a name that turns out to
+    // be on this node, and the link to another node refuses it.
+    if (message_->type->copy != nullptr && message_->type->may_exceed_limits(body.size()) &&
+        !base::exceeded_limit(body).empty()) {
+      return;
+    }
     Envelope encoded =
         Envelope::encoded(BlockKind::message, message_->type_id, message_->shape(), body);
     encoded->sender = message_->sender;
@@ -123,8 +129,9 @@ bool WaitingSend::attempt_remote() {
       system.requests().close(request);
       return true;
     }
-    copy = Envelope::encoded(BlockKind::message, message_->type_id, message_->shape(),
-                             message_->body());
+    copy = message_->type != nullptr ? copy_message(*message_, Answerable::yes)
+                                     : Envelope::encoded(BlockKind::message, message_->type_id,
+                                                         message_->shape(), message_->body());
     copy->sender = message_->sender;
     copy->target = message_->target;
     copy_trace(*message_, copy);
