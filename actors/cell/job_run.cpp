@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/dispatch.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/retry.hpp"
@@ -28,10 +29,17 @@ void answer_done(ReplyRight& asker) {
       [&] { asker.send(Envelope::of(BlockKind::reply, message_type<Done>, Done{})); });
 }
 
-RunReport report_of(const Envelope& reply, bool is_expected) {
+RunReport report_of(const Envelope& reply, const StoredDelivery& job) {
   if (reply->kind == BlockKind::reply) {
     RunReport report{RunReport::State::replied};
-    encode_body(*reply, report.reply, true);
+    try {
+      if (job.wants_reply) {
+        encode_body(*reply, report.reply, true);
+      }
+    } catch (...) {  // a field's codec: that uses an attempt, or the job would never end (G19)
+      return {RunReport::State::failed,
+              cut_reason("the reply could not be encoded: " + detail::text_of_exception())};
+    }
     return report;
   }
   const AskError error = detail::error_of(reply);
@@ -45,7 +53,7 @@ RunReport report_of(const Envelope& reply, bool is_expected) {
     // Any other error uses an attempt (G19). A sender of 0.2.0 would take its pause from the text.
     return {RunReport::State::failed, cut_reason(without_code(error.reason))};
   }
-  const bool is_final = error.kind == AskError::Kind::refusal || (is_strange && !is_expected);
+  const bool is_final = error.kind == AskError::Kind::refusal || (is_strange && !job.is_expected);
   return {.state = is_final ? RunReport::State::refused : RunReport::State::not_begun,
           .why = cut_reason(error.reason),
           .code = error.kind == AskError::Kind::refusal ? error.code : base::Errc::malformed};
@@ -133,11 +141,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       system.runs().limit_time(number_, offer_.terms.timeout, worker_);
     }
     system.requests().call_when_ready(request_, [run = shared_from_this()](Envelope&& reply) {
-      RunReport report = report_of(reply, run->offer_.job.is_expected);
-      if (!run->offer_.job.wants_reply) {
-        report.reply.clear();
-      }
-      run->end(std::move(report), true);
+      run->end(report_of(reply, run->offer_.job), true);
     });
     if (trace_) {
       add_trace(content, trace_, system.clock());

@@ -206,7 +206,16 @@ Envelope Deduplicator::take_urgent() {
 
 void Deduplicator::take_answer(OpenRequest& request, Envelope answer) {
   if (is_answer(answer) && context_.owner.has_object()) {
-    note_answer(request, *answer);
+    try {
+      note_answer(request, *answer);
+    } catch (const std::exception& error) {  // a field's codec
+      for (ReplyRight& asker : request.askers) {
+        asker.fail(
+            AskError::of_exception(AskError::Kind::may_have_run,
+                                   std::string{"the reply could not be encoded: "} + error.what()));
+      }
+      throw;  // rolls the handler back, because a repeat would find no answer and run again
+    }
   } else if (is_answer(answer)) {  // no commit follows, so nobody may rely on it
     answer = failure_envelope(
         {AskError::Kind::may_have_run, base::Outcome::stopped, "the actor ended or restarted"});

@@ -26,7 +26,7 @@ constexpr base::Duration before_wait = std::chrono::milliseconds{1'500};
 /// All topics share the relay. A copy that finds no room there costs its topic a timer and a turn.
 constexpr std::uint32_t relay_messages_max = 65'536;
 
-/// Which limit would keep all subscribers from decoding the message. Empty if there is none.
+/// Which limit or codec would keep the message from all subscribers. Empty if there is none.
 std::string limit_for_subscribers(const MessageBlock& message) try {
   if (message.type == nullptr ||
       !message.type->may_exceed_limits(sizeof message + message.type->bytes(message.value()))) {
@@ -35,8 +35,8 @@ std::string limit_for_subscribers(const MessageBlock& message) try {
   base::Bytes body;
   encode_body(message, body, true);
   return base::exceeded_limit(body);
-} catch (...) {  // a field's own codec: the next encoding reports that
-  return {};
+} catch (...) {  // a field's codec
+  return detail::text_of_exception();
 }
 
 }  // namespace

@@ -23,6 +23,11 @@ struct Fix {
   std::string label;
   bool operator==(const Fix&) const = default;
 };
+/// Its codec throws when no hop is left.
+struct Fuse {
+  int hops = 0;
+  bool operator==(const Fuse&) const = default;
+};
 struct alignas(32) Quad {
   std::array<double, 4> numbers{};
   bool operator==(const Quad&) const = default;
@@ -36,6 +41,14 @@ template <>
 struct troupe::base::WireCodec<places_library::Quad> : troupe::EncodedAs<std::array<double, 4>> {
   static std::array<double, 4> to(const places_library::Quad& quad) { return quad.numbers; }
   static places_library::Quad from(const std::array<double, 4>& numbers) { return {numbers}; }
+};
+
+template <>
+struct troupe::base::WireCodec<places_library::Fuse> : troupe::EncodedAs<int> {
+  static int to(places_library::Fuse fuse) {
+    return fuse.hops > 0 ? fuse.hops - 1 : throw std::domain_error{"blown"};
+  }
+  static places_library::Fuse from(int hops) { return {hops}; }
 };
 
 namespace troupe::places {
@@ -226,6 +239,50 @@ TEST(ValuesByWays, ArriveEqualThroughJson) {
   });
 }
 
+struct ParseOnce {
+  using Reply = nlohmann::json;
+  std::string text;
+  static constexpr auto once = &ParseOnce::text;
+  TROUPE_MESSAGE(ParseOnce, text)
+};
+struct SendDeep {
+  using Reply = base::Outcome;
+  TROUPE_MESSAGE(SendDeep)
+};
+struct Parser : actors::Actor {
+  using Protocol = actors::Protocol<ParseOnce, SendDeep>;
+  nlohmann::json on(const ParseOnce& m) {
+    return nlohmann::json::parse(m.text + std::to_string(++runs), nullptr, false);
+  }
+  actors::Task<base::Outcome> on(SendDeep /*m*/) {
+    const Parcel parcel{AnyValue::of(tree_of(9))};
+    const auto asleep = find<Courier>("courier/1");
+    co_return co_await asleep.send(parcel);
+  }
+  int runs = 0;
+  TROUPE_STATE(runs)
+};
+
+TEST(ValuesByWays, ThatCannotBeEncodedUndoARequestWithOnce) {
+  testing::Cluster cluster{1, [](node::Node& node) { node.host<Parser>("parser"); }, 1};
+  const auto parser = cluster.node("n1").find<Parser>("parser");
+  const std::string reason = cluster.ask(parser, ParseOnce{"{"}).error().reason;
+  EXPECT_NE(reason.find("is_discarded"), std::string::npos) << reason;
+  EXPECT_EQ(cluster.ask(parser, ParseOnce{"-"}).value().dump(), "-1");
+}
+
+TEST(ValuesByWays, BeyondTheLimitsAreSentToASleepingActorOfTheSameNode) {
+  Courier::Desk desk;
+  const auto prepare = [&](node::Node& node) {
+    node.host<Parser>("parser");
+    node.host<Courier>("courier/*", {}, &desk);
+  };
+  testing::Cluster cluster{1, prepare, 1};
+  EXPECT_EQ(cluster.ask(cluster.node("n1").find<Parser>("parser"), SendDeep{}).value(),
+            base::Outcome::accepted);
+  EXPECT_TRUE(cluster.run_until([&] { return desk.got.has_value(); }, chrono::seconds{30}));
+}
+
 /// A worker's process is this program again. It must serve jobs, and run no tests.
 struct WorkerProcess : ::testing::Environment {
   void SetUp() override {
@@ -245,6 +302,22 @@ TEST(ValuesByWays, ArriveEqualThroughClientsBatchesAndProcesses) {
     send_all_rows(seed, std::bind_front(&RealWays::send, &ways));
   });
   std::filesystem::remove_all(folder);
+}
+
+TEST(ValuesByWays, ThatCannotBeEncodedFailWithTheReason) {
+  const std::string folder = ::testing::TempDir() + "troupe-fuses-" + std::to_string(::getpid());
+  {
+    RealWays ways{folder};
+    ways.send(AnyValue::of(places_library::Fuse{1}), [](const auto& way, const Arrival& arrival) {
+      EXPECT_NE(arrival.error.find("the reply could not be encoded: blown"), std::string::npos)
+          << way << ": " << arrival.error;
+    });
+  }
+  std::filesystem::remove_all(folder);
+  SimulatedWays ways{1};
+  ways.send(AnyValue::of(places_library::Fuse{0}), [](const auto& way, const Arrival& arrival) {
+    EXPECT_EQ(arrival.error.empty(), way == "local") << way;
+  });
 }
 
 /// These differences stay, because released programs have stored such bytes, and their nodes could

@@ -8,6 +8,7 @@
 #include <map>
 #include <stdexcept>
 
+#include "actors/cell/dispatch.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "base/line_writer.hpp"
@@ -69,7 +70,12 @@ WorkerRequest request_for(const actors::MessageBlock& message, const actors::Job
   WorkerRequest request{.type_id = message.type_id,
                         .shape = message.shape(),
                         .is_stored = message.control == actors::MessageBlock::stored_mark};
-  actors::encode_body(message, request.body, false);
+  try {
+    actors::encode_body(message, request.body, false);
+  } catch (...) {  // a field's codec: the end of the message, not of the worker
+    throw actors::Refusal{"the message could not be encoded: " +
+                          actors::detail::text_of_exception()};
+  }
   if (const actors::detail::JobState* const state = actors::detail::state_of_job(job)) {
     request.attempt = job.attempt();
     request.key = job.key();

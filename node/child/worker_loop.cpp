@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/dispatch.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "base/json/json_payload.hpp"
@@ -117,7 +118,14 @@ WorkerNews news_of_answer(const actors::Envelope& answer) {
     return {.what = WorkerNews::What::failure, .error = actors::detail::error_of(answer)};
   }
   WorkerNews news{.what = WorkerNews::What::reply};
-  actors::encode_body(*answer, news.reply, true);
+  try {
+    actors::encode_body(*answer, news.reply, true);
+  } catch (...) {  // a field's codec: the end of the request, not of the process
+    return {.what = WorkerNews::What::failure,
+            .error = actors::AskError::of_exception(
+                actors::AskError::Kind::may_have_run,
+                "the reply could not be encoded: " + actors::detail::text_of_exception())};
+  }
   return news;
 }
 
