@@ -9,6 +9,7 @@
 
 #include <concepts>
 #include <cstddef>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -23,6 +24,7 @@ namespace troupe::base::detail {
 struct ProtobufCodec {
   static std::string_view schema() { return "bytes"; }
 
+  /// Throws std::invalid_argument for a message that protobuf writes, but does not read.
   static void encode(WireWriter& out, const google::protobuf::MessageLite& message) {
     std::string bytes;
     {
@@ -33,6 +35,14 @@ struct ProtobufCodec {
       if (!message.SerializePartialToCodedStream(&stream)) {
         throw std::length_error{std::string{message.GetTypeName()} + " is too large for protobuf"};
       }
+    }
+    // Otherwise a tell would be accepted and lost, and a delivery would wait for ever. A state is
+    // written after each handler, and the runtime reads it back only if it has changed.
+    if (!out.is_state && !std::unique_ptr<google::protobuf::MessageLite>(message.New())
+                              ->ParsePartialFromString(bytes)) {
+      throw std::invalid_argument{
+          "protobuf cannot read this " + std::string{message.GetTypeName()} +
+          ": it has over 100 nested levels, or a string that is no UTF-8. Use `bytes` for that"};
     }
     out.binary(base::as_bytes(bytes));
   }

@@ -48,6 +48,15 @@ TEST(ValuesByWays, OfProtobufArriveEqual) {
   }
 }
 
+TEST(ValuesByWays, ThatProtobufCannotReadFailAtTheirSender) {
+  Protos unreadable;
+  (*unreadable.maps.emplace_back().mutable_fields())["a"].set_string_value("\xFF");
+  SimulatedWays ways{1};
+  ways.send(AnyValue::of(unreadable), [](const std::string& way, const Arrival& arrival) {
+    EXPECT_EQ(arrival.error.empty(), way == "local") << way;
+  });
+}
+
 TEST(ProtobufCodec, WritesEqualMapsAsEqualBytes) {
   EXPECT_EQ(base::to_wire(map_by_steps_of(1)), base::to_wire(map_by_steps_of(37)));
 }
