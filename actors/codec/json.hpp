@@ -3,16 +3,17 @@
 // Makes nlohmann::json and ordered_json fields of messages, replies and states. Installed as
 // <troupe/json.hpp>.
 
-#include <array>
-#include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <span>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "actors/state/stored_value.hpp"
 #include "base/wire/message.hpp"
@@ -99,7 +100,7 @@ class JsonCodec {
     } else if (json.is_number_integer()) {
       out.signed_integer(json.template get<std::int64_t>());
     } else if (json.is_number_float()) {
-      write_float(out, json.template get<double>());
+      write_float64(out, json.template get<double>());
     } else if (json.is_string()) {
       out.text(text_of(json));
     } else if (json.is_binary() && !json.get_binary().has_subtype()) {
@@ -110,15 +111,6 @@ class JsonCodec {
               ? "a JSON document has bytes with a subtype; call clear_subtype()"
               : "a JSON document is the result of a failed parse; check is_discarded()"};
     }
-  }
-
-  /// WireWriter::floating() would make 1.0 an integer, and no schema could turn it back.
-  static void write_float(WireWriter& out, double number) {
-    std::array<std::byte, 9> float64{std::byte{0xCB}};
-    for (unsigned i = 1; i < float64.size(); ++i) {
-      float64[i] = static_cast<std::byte>(std::bit_cast<std::uint64_t>(number) >> (64 - 8 * i));
-    }
-    out.raw(float64);
   }
 
   template <class T>
@@ -167,16 +159,24 @@ class JsonCodec {
     if (!in.enter_map(count)) {
       return false;
     }
-    json = Json::object();
+    // An ordered_json would search all its members for each new one, and copy them when it grows.
+    std::vector<std::pair<std::string, Json>> members;
+    std::map<std::string_view, std::size_t> places;
     for (std::uint32_t i = 0; i < count; ++i) {
       std::string_view key;
       if (!in.text(key)) {
         return false;
       }
-      if (!decode(in, json[std::string{key}])) {
+      const auto [place, is_new] = places.try_emplace(key, members.size());
+      if (is_new) {
+        members.emplace_back(key, nullptr);
+      }
+      if (!decode(in, members[place->second].second)) {
         return in.fail_inside(key);
       }
     }
+    json = typename Json::object_t(std::make_move_iterator(members.begin()),
+                                   std::make_move_iterator(members.end()));
     in.leave();
     return true;
   }

@@ -59,6 +59,11 @@ std::string shown(const Value& value) {
   return text;
 }
 
+/// What becomes of 1.0. A field's type makes a float of it again, but a document has no types.
+enum class WholeFloats : std::uint8_t { as_integers, as_floats };
+
+void write_untyped(base::WireWriter& out, const Value& value, WholeFloats whole);
+
 /// Encodes one payload. Keeps the first mismatch as the error.
 class Encoder {
  public:
@@ -67,7 +72,7 @@ class Encoder {
   bool structure(std::string_view name, const Value& value) {
     const auto* schema = find_struct(structs_, name);
     if (schema == nullptr && name == "any") {
-      writer_.raw(encode_untyped(value));
+      write_untyped(writer_, value, WholeFloats::as_floats);
       return true;
     }
     if (schema == nullptr) {
@@ -310,7 +315,7 @@ class Encoder {
   std::string problem_;
 };
 
-void write_untyped(base::WireWriter& out, const Value& value) {
+void write_untyped(base::WireWriter& out, const Value& value, WholeFloats whole) {
   std::visit(
       [&](const auto& held) {
         using Held = std::remove_cvref_t<decltype(held)>;
@@ -323,19 +328,20 @@ void write_untyped(base::WireWriter& out, const Value& value) {
         } else if constexpr (std::is_same_v<Held, std::uint64_t>) {
           out.unsigned_integer(held);
         } else if constexpr (std::is_same_v<Held, double>) {
-          out.floating(held);
+          whole == WholeFloats::as_floats ? base::detail::write_float64(out, held)
+                                          : out.floating(held);
         } else if constexpr (std::is_same_v<Held, std::string>) {
           out.text(held);
         } else if constexpr (std::is_same_v<Held, Value::List>) {
           out.array(held.size());
           for (const auto& element : held) {
-            write_untyped(out, element);
+            write_untyped(out, element, whole);
           }
         } else {
           out.map(held.size());
           for (const auto& field : held) {
             out.text(field.name);
-            write_untyped(out, field.value);
+            write_untyped(out, field.value, whole);
           }
         }
       },
@@ -533,7 +539,7 @@ bool is_stream(const Structs& structs, std::string_view reply) {
 
 base::Bytes encode_untyped(const Value& payload) {
   base::WireWriter writer;
-  write_untyped(writer, payload);
+  write_untyped(writer, payload, WholeFloats::as_integers);
   return writer.take();
 }
 

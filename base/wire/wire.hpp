@@ -81,6 +81,11 @@ class WireWriter {
   std::byte* end_ = nullptr;
 };
 
+namespace detail {
+/// For documents. WireWriter::floating() makes 1.0 an integer, and only a type can turn it back.
+void write_float64(WireWriter& out, double value);
+}  // namespace detail
+
 /// The limits for one message.
 struct WireLimits {
   std::uint32_t depth_max = 16;          ///< nested arrays and maps

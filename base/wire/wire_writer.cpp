@@ -119,6 +119,14 @@ void WireWriter::floating(double value) {
   Packer{*this}.pack_double(value);
 }
 
+void detail::write_float64(WireWriter& out, double value) {
+  std::array<std::byte, 9> bytes{std::byte{0xCB}};
+  for (unsigned i = 1; i < bytes.size(); ++i) {
+    bytes[i] = static_cast<std::byte>(std::bit_cast<std::uint64_t>(value) >> (64 - 8 * i));
+  }
+  out.raw(bytes);
+}
+
 void WireWriter::text(std::string_view value) {
   reserve(header_bytes_max + value.size());
   if (value.size() < 0x20) {
