@@ -2,20 +2,30 @@
 
 // Makes types of other libraries travel; see docs/messages.md. Installed as <troupe/codec.hpp>.
 
+#include <algorithm>
+#include <array>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <exception>
+#include <functional>
+#include <map>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/wire/message.hpp"
 #include "base/wire/schema.hpp"
 
 namespace troupe {
+
+using base::Bytes;
 
 /// The base of a base::WireCodec that converts its type to a `Form`, which can travel:
 ///
@@ -80,10 +90,143 @@ constexpr std::string_view bare_name(std::string_view type) {
   return member_name(type.substr(0, end));
 }
 
+// NOLINTBEGIN(*-avoid-c-arrays): the structs of C libraries have them
+
+template <class T>
+inline constexpr std::size_t flat_size = 1;
+template <class T, std::size_t size>
+inline constexpr std::size_t flat_size<T[size]> = size * flat_size<T>;
+
+/// A C array travels as a std::array does.
+template <WritablePart T, std::size_t size>
+struct DefaultCodec<T[size]> {
+  using TroupeForm = std::array<T, size>;
+
+  static std::string_view schema() { return "list"; }
+  static void encode(WireWriter& out, const T (&all)[size]) {
+    out.array(size);
+    for (const T& element : all) {
+      base::wire_encode(out, element);
+    }
+  }
+  static bool decode(WireReader& in, T (&all)[size]) {
+    std::uint32_t count = 0;
+    if (!in.enter_array(count) || count > size) {
+      return in.fail("at most " + std::to_string(size) + " elements");
+    }
+    for (std::size_t i = 0; i < size; ++i) {
+      T element{};
+      if (i < count && !base::wire_decode(in, element)) {
+        return in.fail_inside(std::to_string(i));
+      }
+      std::swap(all[i], element);  // it may be an array, which cannot be assigned
+    }
+    in.leave();
+    return true;
+  }
+  static std::size_t held_bytes(const T (&all)[size]) {
+    std::size_t bytes = 0;
+    for (const T& element : all) {
+      bytes += base::held_bytes(element);
+    }
+    return bytes;
+  }
+};
+
+// NOLINTEND(*-avoid-c-arrays)
+
+/// The iterators of some maps, such as Qt's, give no keys. These need a codec of the program.
+template <class T>
+concept MapOfPairs = MapLike<T> && requires(const T& map) {
+  { map.begin()->first } -> std::convertible_to<typename T::key_type>;
+  { map.begin()->second } -> std::convertible_to<typename T::mapped_type>;
+};
+
+template <MapOfPairs T>
+std::size_t held_by_entries(const T& map) {
+  std::size_t bytes = map.size() * sizeof(*map.begin());
+  for (const auto& [key, value] : map) {
+    bytes += base::held_bytes(key) + base::held_bytes(value);
+  }
+  return bytes;
+}
+
+/// A text, an integer or an enum, or a type that EncodedAs converts to one, also in several steps.
+template <class T>
+inline constexpr bool is_simple_key = MapKey<T>;
+template <HasForm T>
+inline constexpr bool is_simple_key<T> =
+    MapKey<T> || is_simple_key<typename CodecOf<T>::TroupeForm>;
+template <class T>
+concept SimpleKey = is_simple_key<T>;
+
+/// A map whose keys have a codec travels as one with the forms of these keys.
+template <MapLike T>
+  requires(!MapKey<typename T::key_type> && SimpleKey<typename T::key_type> &&
+           WritablePart<typename T::mapped_type> && MapOfPairs<T>)
+struct DefaultCodec<T>
+    : EncodedAs<
+          std::map<typename CodecOf<typename T::key_type>::TroupeForm, typename T::mapped_type>> {
+  using KeyCodec = CodecOf<typename T::key_type>;
+  using Form = std::map<typename KeyCodec::TroupeForm, typename T::mapped_type>;
+
+  static Form to(const T& map) {
+    Form form;
+    for (const auto& [key, value] : map) {
+      if (!form.try_emplace(KeyCodec::to(key), value).second) {
+        throw std::invalid_argument{"the codec of " + qualified_name(typeid(key)) +
+                                    " makes two keys of a map equal, so one would be lost"};
+      }
+    }
+    return form;
+  }
+  static T from(Form form) {
+    T map;
+    for (auto& [key, value] : form) {
+      map[KeyCodec::from(typename Form::key_type(key))] = std::move(value);
+    }
+    return map;
+  }
+  static std::size_t held_bytes(const T& map) { return held_by_entries(map); }
+};
+
+template <class T>
+inline constexpr bool is_compound_key = false;
+template <SimpleKey A, SimpleKey B>
+inline constexpr bool is_compound_key<std::pair<A, B>> = true;
+template <SimpleKey... Parts>
+inline constexpr bool is_compound_key<std::tuple<Parts...>> = true;
+
+/// JSON has only texts as keys, so a map with pairs or tuples as keys is a list of its entries.
+template <MapLike T>
+  requires(is_compound_key<typename T::key_type> && !SimpleKey<typename T::key_type> &&
+           WritablePart<typename T::mapped_type> && MapOfPairs<T>)
+struct DefaultCodec<T>
+    : EncodedAs<std::vector<std::pair<typename T::key_type, typename T::mapped_type>>> {
+  using Entry = std::pair<typename T::key_type, typename T::mapped_type>;
+
+  static std::vector<Entry> to(const T& map) {
+    std::vector<Entry> entries(map.begin(), map.end());
+    // The unknown fields of a stored list belong to positions, which must not depend on a hash.
+    std::ranges::sort(entries, std::less<>{}, &Entry::first);
+    return entries;
+  }
+  static T from(std::vector<Entry> entries) {
+    T map;
+    for (Entry& entry : entries) {
+      map[std::move(entry.first)] = std::move(entry.second);
+    }
+    return map;
+  }
+  static std::size_t held_bytes(const T& map) { return held_by_entries(map); }
+};
+
 /// False for a class with constructors, where this cannot be known.
-template <class T, std::size_t listed>
-constexpr bool has_fields_beyond() {
-  if constexpr (std::is_aggregate_v<T>) {
+template <class T, class... Fields>
+constexpr bool has_fields_beyond(TypeList<Fields...> /*listed*/) {
+  // Each element of a C array takes an initialiser. Very many would cost the compiler seconds.
+  constexpr std::size_t listed = (flat_size<Fields> + ...);
+  if constexpr (std::is_aggregate_v<T> && listed <= 1'024) {
     return holds_more_fields_than<T>(std::make_index_sequence<listed>{});
   } else {
     return false;
@@ -95,7 +238,7 @@ template <class T>
 struct DefaultCodec<T> {
   using TroupeForm = FieldsView<T>;
   using TroupeParts = TypeList<FieldsView<T>>;
-  static_assert(!has_fields_beyond<T, TroupeForm::troupe_field_names().size()>(),
+  static_assert(!has_fields_beyond<T>(OwnFieldTypes<TroupeForm>{}),
                 "name all fields in TROUPE_FIELDS; to leave one out, write a codec with EncodedAs");
 
   static std::string_view schema() { return "map"; }

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
+#include <set>
+
 #include "actors/codec/json.hpp"
 #include "base/json/json.hpp"
 #include "base/json/json_payload.hpp"
@@ -19,13 +22,26 @@ struct Branch {
   std::vector<std::tuple<int, Branch>> branches;
   std::vector<std::variant<int, Branch>> leaves;
 };
+// NOLINTBEGIN(*-avoid-c-arrays)
+struct Frame {
+  char tag[2];
+  double pose[2][2];
+  Fix fixes[1];
+};
+// NOLINTEND(*-avoid-c-arrays)
+struct Rounded {
+  int number = 0;
+  auto operator<=>(const Rounded&) const = default;
+};
 struct Even {
   int number = 0;
+  auto operator<=>(const Even&) const = default;
 };
 
 }  // namespace codec_library
 
 TROUPE_FIELDS(codec_library::Fix, lat, object, take)
+TROUPE_FIELDS(codec_library::Frame, tag, pose, fixes)
 TROUPE_FIELDS(codec_library::Branch, branches, leaves)
 
 template <>
@@ -34,6 +50,12 @@ struct troupe::base::WireCodec<codec_library::Even> : troupe::EncodedAs<int> {
   static codec_library::Even from(int number) {
     return number % 2 == 0 ? codec_library::Even{number} : throw std::domain_error{"it is odd"};
   }
+};
+
+template <>
+struct troupe::base::WireCodec<codec_library::Rounded> : troupe::EncodedAs<codec_library::Even> {
+  static codec_library::Even to(codec_library::Rounded one) { return {one.number / 2 * 2}; }
+  static codec_library::Rounded from(codec_library::Even even) { return {even.number}; }
 };
 
 namespace troupe::base {
@@ -116,11 +138,44 @@ TEST(ForeignFields, MayHoldTheirOwnStruct) {
   static_assert(detail::can_travel<Branch>() && !actors::detail::is_always_readable<Branch>());
 }
 
+TEST(ForeignFields, MayBeArraysOfC) {
+  using codec_library::Frame;
+  const std::string frame = R"({"tag":[97,0],"pose":[[1,2],[3,4.5]],)"
+                            R"("fixes":[{"lat":1,"object":"a","take":"1970-01-01T00:00:00Z"}]})";
+  EXPECT_EQ(read_typed<Frame>(frame), frame);
+  EXPECT_EQ(read_untyped<Frame>(R"({"pose":[[1,2,3]]})"), "/pose/0: expected at most 2 elements");
+  Frame used{{'a', 'b'}, {}, {{{}, "van"}}};
+  EXPECT_EQ(held_bytes(used), 3U);
+  const Bytes shorter = to_wire(std::array{'c'});
+  WireReader in{shorter};
+  ASSERT_TRUE(wire_decode(in, used.tag));
+  EXPECT_STREQ(used.tag, "c");
+  static_assert(detail::can_travel<Frame>());
+  static_assert(detail::has_fields_beyond<Frame>(
+      detail::TypeList<decltype(Frame::tag), decltype(Frame::pose)>{}));
+}
+
+TEST(TupleCodec, MakesKeysOfMapsAndSets) {
+  using Backwards = std::map<Counted, double, std::greater<>>;
+  EXPECT_EQ(read_typed<Backwards>(R"([[[2,"a"],1],[[1,"b"],0.5]])"),
+            R"([[[1,"b"],0.5],[[2,"a"],1]])");
+  EXPECT_EQ(read_typed<std::set<Counted>>(R"([[2,"a"],[1,"b"]])"), R"([[1,"b"],[2,"a"]])");
+  EXPECT_GT(held_bytes(Backwards{{{1, std::string(500, 'a')}, 0}}), 500U);
+}
+
 TEST(EncodedAs, RejectsAValueWhoseConversionThrows) {
   using Evens = std::vector<codec_library::Even>;
   EXPECT_EQ(read_typed<Evens>("[2,4]"), "[2,4]");
   EXPECT_EQ(read_untyped<Evens>("[2,3]"), "/1: expected a valid value: it is odd");
   EXPECT_EQ(fingerprint_of<Evens>(), fingerprint_of<std::vector<int>>());
+}
+
+TEST(EncodedAs, MakesKeysOfMaps) {
+  using Map = std::map<codec_library::Rounded, nlohmann::json>;
+  EXPECT_EQ(read_typed<Map>(R"({"2":1,"4":[]})"), R"({"2":1,"4":[]})");
+  EXPECT_EQ(read_untyped<Map>(R"({"3":1})"), "expected a valid value: it is odd");
+  const Map colliding{{{2}, 1}, {{3}, 1}};
+  EXPECT_THROW((void)to_wire(colliding), std::invalid_argument);
 }
 
 TEST(VariantCodec, NamesItsAlternativesInAnyOrder) {
@@ -149,6 +204,15 @@ TEST(JsonCodec, AgreesWithTheLibrarysOwnMessagePack) {
   EXPECT_EQ(to_wire(read), to_wire(document));
   EXPECT_EQ(read_typed<nlohmann::ordered_json>(R"({"b":[null],"a":1.5})"),
             R"({"b":[null],"a":1.5})");
+}
+
+TEST(JsonCodec, KeepsWholeFloatsOfTheCommandLine) {
+  EXPECT_EQ(read_typed<nlohmann::json>(R"({"a":[1.0,1]})"), R"({"a":[1.0,1]})");
+}
+
+TEST(JsonCodec, TakesTheLastValueOfARepeatedKey) {
+  const auto read = from_wire<nlohmann::ordered_json>(as_bytes("\x83\xA1y\x01\xA1x\x02\xA1y\x03"));
+  EXPECT_EQ(read.value().dump(), R"({"y":3,"x":2})");
 }
 
 TEST(JsonCodec, RefusesWhatWouldNotArriveEqual) {
