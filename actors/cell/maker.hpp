@@ -1,12 +1,14 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <new>
 #include <stdexcept>
 #include <tuple>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "actors/actor.hpp"
 #include "actors/message/mistakes.hpp"
@@ -45,8 +47,17 @@ using MakerPtr = std::unique_ptr<Maker, MakerRelease>;
 
 namespace detail {
 
+/// A standard container declares a copy constructor even if its elements have none.
+template <class T>
+inline constexpr bool only_seems_copyable = false;
+template <class T>
+inline constexpr bool only_seems_copyable<std::vector<T>> =
+    !std::is_copy_constructible_v<T> || only_seems_copyable<T>;
+template <class Key, class T>
+inline constexpr bool only_seems_copyable<std::map<Key, T>> = only_seems_copyable<std::vector<T>>;
+
 template <class... Args>
-concept Copyable = (std::is_copy_constructible_v<Args> && ...);
+concept Copyable = ((std::is_copy_constructible_v<Args> && !only_seems_copyable<Args>) && ...);
 
 /// Has no state, so that all actors of a class can share it.
 template <class A>
@@ -109,8 +120,10 @@ template <class A, class... Args>
   if constexpr (sizeof...(Args) == 0) {
     static detail::DefaultMaker<A> shared;
     return MakerPtr{&shared};
-  } else if constexpr (!detail::Copyable<Args...> && !std::is_constructible_v<A, const Args&...>) {
-    // A constructor that only looks at such an argument leaves it for the next restart.
+  } else if constexpr (!detail::Copyable<Args...> && ((std::is_copy_constructible_v<Args> && ...) ||
+                                                     !std::is_constructible_v<A, const Args&...>)) {
+    // A constructor that only looks at such an argument leaves it for the next restart. That
+    // cannot be known of one that only seems copyable.
     (void)mistake::ArgumentCannotBeCopied<A, Args...>{};
     return nullptr;
   } else {

@@ -79,7 +79,8 @@ constexpr void check_fields(base::detail::TypeList<Fields...>);
 template <class Protocol, class T, class... Outer>
 constexpr void check_inside() {
   if constexpr (base::detail::HasForm<T>) {
-    check_inside<Protocol, typename base::CodecOf<T>::TroupeForm, Outer...>();
+    using Form = typename base::CodecOf<T>::TroupeForm;
+    check_fields<Protocol, T, Outer...>(base::detail::TypeList<Form>{});
   } else if constexpr (base::detail::HasParts<T>) {
     check_fields<Protocol, T, Outer...>(typename base::CodecOf<T>::TroupeParts{});
   } else if constexpr (base::HasCodec<T>) {

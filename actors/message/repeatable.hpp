@@ -75,7 +75,7 @@ template <class M>
   if constexpr (HandledOnce<M>) {
     using Id = std::remove_cvref_t<decltype(message.*M::once)>;
     static_assert(std::is_same_v<Id, std::string> || std::is_integral_v<Id>,
-                  "`once` names a std::string or an integer");
+                  "`once` names a std::string or an integer; send an id of another type as its text");
     const Id& id = message.*M::once;
     if (id == Id{}) {
       return {};
@@ -83,7 +83,7 @@ template <class M>
     const std::string type = std::string{M::troupe_message_name()} + '/';
     if constexpr (std::is_integral_v<Id>) {
       return type + std::to_string(id);
-    } else {
+    } else if constexpr (std::is_same_v<Id, std::string>) {
       return type + id;
     }
   } else {

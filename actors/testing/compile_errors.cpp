@@ -169,6 +169,18 @@ struct Basket {
 static_assert(sizeof(Protocol<Basket>) > 0);
 #endif
 
+#ifdef FORM_OF_A_CODEC_CANNOT_TRAVEL
+// error: FieldCannotTravel Item Protocol<Basket> void*
+struct Item {};
+template <>
+struct troupe::base::WireCodec<Item> : EncodedAs<void*> {};
+struct Basket {
+  Item first;
+  TROUPE_MESSAGE(Basket, first)
+};
+static_assert(sizeof(Protocol<Basket>) > 0);
+#endif
+
 #ifdef FOREIGN_FIELD_IS_LEFT_OUT
 // error: name all fields in TROUPE_FIELDS
 struct Item : Plain {
@@ -206,6 +218,17 @@ struct Parent : Actor {
     (void)spawn<Owner>({}, std::make_unique<int>());
   }
 };
+#endif
+
+#ifdef LIST_OF_ARGUMENTS_CANNOT_BE_COPIED
+// error: ArgumentCannotBeCopied Collector vector unique_ptr<int
+struct Collector : Actor {
+  using Protocol = actors::Protocol<>;
+  explicit Collector(std::vector<std::unique_ptr<int>>) {}
+};
+void use(ActorSystem& system) {
+  (void)system.spawn<Collector>({}, std::vector<std::unique_ptr<int>>{});
+}
 #endif
 
 #ifdef HOSTED_POOL_TAKES_ARGUMENT_AWAY
