@@ -8,6 +8,7 @@
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/buffers_to_string.hpp>
+#include <boost/beast/core/detect_ssl.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/websocket/stream.hpp>
 #include <boost/version.hpp>
@@ -158,6 +159,39 @@ TEST_F(BoostAsioTest, OperationOnAnExecutorBeginsOnlyIfItsActorStillWaits) {
   run_io();
   EXPECT_EQ(begun, 1);
   EXPECT_EQ(awaited.get().value(), "1");
+}
+
+TEST_F(BoostAsioTest, ExecutorThatRefusesAnOperationContinuesTheHandlerOnce) {
+  auto result = perform([&]() -> Task<std::string> {
+    auto operation = timer->async_wait(use_troupe.on(net::any_io_executor()));
+    try {
+      co_return word_for(co_await operation);
+    } catch (const net::execution::bad_executor&) {  // NOLINT(bugprone-empty-catch): expected
+    }
+    co_return co_await await_timer(timer);
+  });
+  EXPECT_FALSE(result.is_ready());
+  timer->cancel();
+  run_io();
+  EXPECT_EQ(result.get().value(), "aborted");
+}
+
+Task<std::string> detect_tls(std::shared_ptr<WebSocketEnd> end) {
+  auto detecting =
+      boost::beast::async_detect_ssl(end->stream.next_layer(), end->buffer, use_troupe);
+  const auto detected = co_await detecting;
+  co_return std::get<1>(detected) ? "TLS" : word_for(std::get<0>(detected));
+}
+
+// Like ssl_stream::async_handshake() and tcp_stream::async_connect().
+TEST_F(BoostAsioTest, AwaitsAFunctionThatDeclaresItsReturnType) {
+  const auto end = std::make_shared<WebSocketEnd>(io);
+  net::local::stream_protocol::socket browser{io};
+  net::local::connect_pair(end->stream.next_layer(), browser);
+  auto result = perform([&] { return detect_tls(end); });
+  browser.send(net::buffer("GET / HTTP/1.1"));
+  run_io();
+  EXPECT_EQ(result.get().value(), "Success");
 }
 
 TEST_F(BoostAsioTest, ExecutorRunsFunctionsInTheActor) {

@@ -197,12 +197,57 @@ struct AsioHandler {
 /// In the place of an executor: the operation begins in the handler.
 struct InHandler {};
 
-/// An operation that begins when it is awaited. Await it once, in an actor.
+/// How an operation begins.
+template <class Library, class... Args>
+class AsioStart {
+ public:
+  virtual ~AsioStart() = default;
+  /// The coroutine continues when the last owner lets go of `completion`.
+  virtual void start(std::shared_ptr<AsioCompletion<Library, Args...>> completion) = 0;
+};
+
 template <class Library, class Executor, class Launch, class... Args>
+class AsioStartOn final : public AsioStart<Library, Args...> {
+ public:
+  using Completion = AsioCompletion<Library, Args...>;
+
+  AsioStartOn(Executor executor, Launch launch)
+      : executor_(std::move(executor)), launch_(std::move(launch)) {}
+
+  void start(std::shared_ptr<Completion> completion) override {
+    if constexpr (std::is_same_v<Executor, InHandler>) {
+      begin(launch_, completion);
+    } else {
+      Library::post(executor_, [held = std::move(completion),
+                                launch = std::move(launch_)]() mutable { begin(launch, held); });
+    }
+  }
+
+ private:
+  static void begin(Launch& launch, const std::shared_ptr<Completion>& completion) {
+    AsioResult<Args...>& result = *completion->result;
+    const base::MutexLock lock{result.beginning};
+    if (!result.is_awaited.load(std::memory_order_acquire)) {
+      return;  // the I/O object may have ended with the actor
+    }
+    try {
+      launch(AsioHandler<Library, Args...>{completion});
+    } catch (...) {
+      result.failure = std::current_exception();
+    }
+  }
+
+  Executor executor_;
+  Launch launch_;
+};
+
+/// An operation that begins when it is awaited. Await it once, in an actor.
+template <class Library, class... Args>
 class [[nodiscard]] AsioOperation {
  public:
-  AsioOperation(Executor executor, Launch launch, std::shared_ptr<const void> kept)
-      : executor_(std::move(executor)), launch_(std::move(launch)), kept_(std::move(kept)) {}
+  AsioOperation(std::unique_ptr<AsioStart<Library, Args...>> start,
+                std::shared_ptr<const void> kept)
+      : start_(std::move(start)), kept_(std::move(kept)) {}
   AsioOperation(AsioOperation&&) noexcept = default;
   AsioOperation& operator=(AsioOperation&&) = delete;
   ~AsioOperation() {
@@ -216,12 +261,13 @@ class [[nodiscard]] AsioOperation {
   void await_suspend(std::coroutine_handle<> waiting) {
     result_ = std::make_shared<AsioResult<Args...>>();
     result_->waiting = Suspension::of_current_actor(waiting);
-    auto completion = std::make_shared<Completion>(result_, std::move(kept_));
-    if constexpr (std::is_same_v<Executor, InHandler>) {
-      begin(launch_, completion);
-    } else {
-      Library::post(executor_, [held = std::move(completion),
-                                launch = std::move(launch_)]() mutable { begin(launch, held); });
+    auto completion = std::make_shared<AsioCompletion<Library, Args...>>(result_, std::move(kept_));
+    try {
+      start_->start(std::move(completion));
+    } catch (...) {
+      // The executor has refused. The destroyed completion wakes the coroutine, so a throw from
+      // here would continue it twice.
+      result_->failure = std::current_exception();
     }
   }
   [[nodiscard]] auto await_resume() {
@@ -240,25 +286,7 @@ class [[nodiscard]] AsioOperation {
   }
 
  private:
-  using Completion = AsioCompletion<Library, Args...>;
-
-  /// The coroutine continues when the last owner lets go of `completion`, so not before this call
-  /// has returned.
-  static void begin(Launch& launch, const std::shared_ptr<Completion>& completion) {
-    AsioResult<Args...>& result = *completion->result;
-    const base::MutexLock lock{result.beginning};
-    if (!result.is_awaited.load(std::memory_order_acquire)) {
-      return;  // the I/O object may have ended with the actor
-    }
-    try {
-      launch(AsioHandler<Library, Args...>{completion});
-    } catch (...) {
-      result.failure = std::current_exception();
-    }
-  }
-
-  Executor executor_;
-  Launch launch_;
+  std::unique_ptr<AsioStart<Library, Args...>> start_;
   std::shared_ptr<const void> kept_;
   std::shared_ptr<AsioResult<Args...>> result_;
 };
@@ -267,8 +295,13 @@ class [[nodiscard]] AsioOperation {
 template <class Library, class... Args>
 class AsioInitiator {
  public:
+  /// Some functions declare their result by this name, such as those of Beast's ssl_stream. So the
+  /// type of an operation depends only on its signature.
+  using return_type = AsioOperation<Library, Args...>;  // NOLINT(readability-identifier-naming)
+
   template <class Initiation, class Token, class... InitArgs>
-  static auto initiate(Initiation&& initiation, const Token& token, InitArgs&&... init_args) {
+  static return_type initiate(Initiation&& initiation, const Token& token,
+                              InitArgs&&... init_args) {
     auto executor = executor_of(token, initiation, init_args...);
     auto launch = [start = std::decay_t<Initiation>(std::forward<Initiation>(initiation)),
                    arguments = std::make_tuple(std::forward<InitArgs>(init_args)...)](
@@ -277,8 +310,8 @@ class AsioInitiator {
           [&](auto&... argument) { std::move(start)(std::move(handler), std::move(argument)...); },
           arguments);
     };
-    return AsioOperation<Library, decltype(executor), decltype(launch), Args...>{
-        std::move(executor), std::move(launch), token.kept()};
+    using Start = AsioStartOn<Library, decltype(executor), decltype(launch), Args...>;
+    return {std::make_unique<Start>(std::move(executor), std::move(launch)), token.kept()};
   }
 
  private:
