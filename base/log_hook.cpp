@@ -24,10 +24,14 @@ namespace troupe::base {
 /// The lines of one hook, and the thread that writes them.
 class LogHook::Queue {
  public:
-  explicit Queue(Write write) : write_(std::move(write)) {
+  explicit Queue(Write write) : write_(std::move(write)) {}
+
+  static std::shared_ptr<Queue> start(Write write) {
+    auto queue = std::make_shared<Queue>(std::move(write));
     const BlockedSignals for_the_thread;
-    thread_ = std::thread{[this] { run(); }};
-    thread_id_ = thread_.get_id();
+    queue->thread_ = std::thread{[queue] { queue->run(); }};
+    queue->thread_id_ = queue->thread_.get_id();
+    return queue;
   }
 
   [[nodiscard]] bool is_writer() const { return std::this_thread::get_id() == thread_id_; }
@@ -65,16 +69,31 @@ class LogHook::Queue {
     }
   }
 
+  /// After a flush that has timed out, the last call may still run.
+  void await_call() {
+    const MutexLock lock{mutex_};
+    (void)changed_.wait_for(mutex_, last_call_timeout, [this]() TROUPE_REQUIRES(mutex_) {
+      return !is_calling_ || is_writer();
+    });
+  }
+
   void close() {
     {
       const MutexLock lock{mutex_};
       is_closed_ = true;
       changed_.notify_all();
     }
-    thread_.join();
+    // The function may destroy its own hook, as by calling exit() for a fatal line.
+    if (is_writer()) {
+      thread_.detach();
+    } else {
+      thread_.join();
+    }
   }
 
  private:
+  static constexpr std::chrono::seconds last_call_timeout{1};
+
   struct Entry {
     LogLine line;
     std::uint64_t number = 0;
@@ -97,6 +116,9 @@ class LogHook::Queue {
     name_this_thread("troupe-log");
     while (const std::optional<Entry> entry = await_first()) {
       write(entry->line);
+      if (entry->number == 1) {
+        end_all_at_exit();  // many loggers create their static objects in their first call
+      }
       remove(entry->number);
     }
   }
@@ -106,11 +128,14 @@ class LogHook::Queue {
     while (waiting_.empty() && !is_closed_) {
       changed_.wait(mutex_);
     }
+    is_calling_ = !waiting_.empty();
     return waiting_.empty() ? std::nullopt : std::optional{waiting_.front()};
   }
 
   void remove(std::uint64_t number) {
     const MutexLock lock{mutex_};
+    is_calling_ = false;
+    changed_.notify_all();
     if (waiting_.empty() || waiting_.front().number != number) {
       return;  // flush() has taken it
     }
@@ -121,7 +146,6 @@ class LogHook::Queue {
       bytes_ += size_of(first.line);
     } else {
       waiting_.pop_front();
-      changed_.notify_all();
     }
   }
 
@@ -149,6 +173,7 @@ class LogHook::Queue {
   std::deque<Entry> waiting_ TROUPE_GUARDED_BY(mutex_);
   std::size_t bytes_ TROUPE_GUARDED_BY(mutex_) = 0;
   std::uint64_t pushed_ TROUPE_GUARDED_BY(mutex_) = 0;
+  bool is_calling_ TROUPE_GUARDED_BY(mutex_) = false;
   bool is_closed_ TROUPE_GUARDED_BY(mutex_) = false;
   std::thread thread_;
   std::thread::id thread_id_;
@@ -170,6 +195,7 @@ struct LogHook::Registry {
   const Registry* const inherited;  ///< keeps the queues of the parent process, which cannot end
   Mutex mutex;
   std::vector<std::shared_ptr<Queue>> queues TROUPE_GUARDED_BY(mutex);
+  bool is_exiting TROUPE_GUARDED_BY(mutex) = false;
 };
 
 namespace {
@@ -182,12 +208,34 @@ LogHook::LogHook(Write write) {
     throw std::invalid_argument{"a LogHook needs a function, and this one is empty"};
   }
   Registry& registry = Registry::get();
-  queue_ = std::make_shared<Queue>(std::move(write));
-  if (!has_had_log_hook.exchange(true)) {
-    (void)std::atexit([] { flush_all(); });  // exit() destroys no hook on a stack
-  }
+  queue_ = Queue::start(std::move(write));
+  has_had_log_hook = true;
+  end_all_at_exit();
+  // exit() runs the destructors of its thread first, and then the newest function of atexit(). So
+  // if this thread exits, the hooks end before all static objects, however late those were created.
+  struct AtThreadEnd {
+    ~AtThreadEnd() { end_all_at_exit(); }
+  };
+  static thread_local const AtThreadEnd at_thread_end;
   const MutexLock lock{registry.mutex};
   registry.queues.push_back(queue_);
+}
+
+void LogHook::end_all_at_exit() {
+  (void)std::atexit([] {
+    Registry& registry = Registry::get();
+    std::vector<std::shared_ptr<Queue>> queues;
+    {
+      const MutexLock lock{registry.mutex};
+      if (!std::exchange(registry.is_exiting, true)) {
+        queues = registry.queues;
+      }
+    }
+    for (const auto& queue : queues) {
+      queue->flush(flush_timeout);
+      queue->await_call();
+    }
+  });
 }
 
 LogHook::~LogHook() {
@@ -221,7 +269,8 @@ bool LogHook::offer(const std::function<LogLine()>& make_line) {
   Registry& registry = Registry::get();
   const MutexLock lock{registry.mutex};
   // A logger that writes into Troupe's log would feed itself for ever.
-  if (registry.queues.empty() || std::ranges::any_of(registry.queues, &Queue::is_writer)) {
+  if (registry.is_exiting || registry.queues.empty() ||
+      std::ranges::any_of(registry.queues, &Queue::is_writer)) {
     return false;
   }
   const LogLine line = make_line();

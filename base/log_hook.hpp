@@ -26,6 +26,8 @@ struct LogLine {
 /// The function runs on the hook's own thread, one line at a time, so a slow logger delays no node.
 /// Beyond `waiting_bytes_max`, lines are dropped, and a later line counts them. If the function
 /// throws, its line goes to standard error. So do the lines of a child that fork() has made.
+/// When the program exits, the hook is flushed before the logger's static objects are destroyed.
+/// Later lines go to standard error.
 class LogHook {
  public:
   using Write = std::function<void(const LogLine&)>;
@@ -39,7 +41,7 @@ class LogHook {
   LogHook& operator=(const LogHook&) = delete;
 
   /// Waits until the hooks have written the lines that wait now. What is left after `timeout` goes
-  /// to standard error. exit() calls it. Thread-safe.
+  /// to standard error. Thread-safe.
   static void flush_all(std::chrono::nanoseconds timeout = flush_timeout);
 
  private:
@@ -50,8 +52,10 @@ class LogHook {
 
   /// Returns false, and makes no line, if no hook takes it.
   static bool offer(const std::function<LogLine()>& make_line);
+  /// Has exit() end all hooks before it destroys any static object that exists now.
+  static void end_all_at_exit();
 
-  std::shared_ptr<Queue> queue_;  ///< shared with those who flush it
+  std::shared_ptr<Queue> queue_;  ///< shared with its thread, and with those who flush it
 };
 
 namespace detail {

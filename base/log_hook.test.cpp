@@ -7,7 +7,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <future>
+#include <iostream>
 #include <vector>
 
 #include "base/log.hpp"
@@ -154,6 +156,54 @@ TEST_F(LogHookTest, ChildProcessLogsToStandardError) {
   hook.reset();
   EXPECT_EQ(status, 0);
   expect_on_standard_error({"of the child"});
+}
+
+/// A logger's singleton. Its destructor stands for a node that logs while the program exits.
+struct StaticLogger {
+  static void write(const LogLine& line) {
+    static const StaticLogger logger;
+    std::cerr << "hook: " + line.text + '\n';
+  }
+  ~StaticLogger() {
+    log(LogLevel::error, "a", "late");
+    LogHook::flush_all(1h);
+    std::_Exit(3);
+  }
+};
+
+[[noreturn]] void exit_with_a_static_logger() {
+  const LogHook hook{[](const LogLine& line) {
+    if (line.level == LogLevel::error) {
+      StaticLogger::write(line);
+    }
+  }};
+  log(LogLevel::warn, "a", "skipped");
+  log(LogLevel::error, "a", "early");
+  LogHook::flush_all(1h);
+  std::exit(0);  // NOLINT(concurrency-mt-unsafe): the subject of the test
+}
+
+TEST(LogHookDeathTest, ExitEndsTheHookBeforeTheLoggersStaticObjects) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  EXPECT_EXIT(exit_with_a_static_logger(), ::testing::ExitedWithCode(3), "hook: early.*a. late");
+}
+
+[[noreturn]] void destroy_hook_in_its_function() {
+  std::promise<void> destroyed;
+  const auto done = destroyed.get_future();
+  std::unique_ptr<LogHook> hook;
+  hook = std::make_unique<LogHook>([&](const LogLine&) {
+    hook.reset();
+    destroyed.set_value();
+  });
+  log(LogLevel::error, "a", "fatal");
+  done.wait();
+  std::_Exit(3);
+}
+
+TEST(LogHookDeathTest, FunctionMayDestroyItsHook) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  EXPECT_EXIT(destroy_hook_in_its_function(), ::testing::ExitedWithCode(3), "fatal");
 }
 
 }  // namespace
