@@ -38,7 +38,8 @@ troupe_module(actors
     request/pending_requests.hpp request/reply_slot.hpp
     rules/exit_reason.hpp rules/rate_limiter.hpp rules/routing.hpp rules/supervision.hpp
     rules/after_exit.hpp rules/name_rule.hpp rules/tie.hpp cell/exit_report.hpp
-    scheduler/atomics.hpp scheduler/own_thread.hpp scheduler/run_queue.hpp scheduler/run_ring.hpp
+    scheduler/atomics.hpp scheduler/no_waiting.hpp
+    scheduler/own_thread.hpp scheduler/run_queue.hpp scheduler/run_ring.hpp
     scheduler/run_slot.hpp scheduler/scheduler.hpp scheduler/step_scheduler.hpp
     scheduler/thread_number.hpp scheduler/timer_thread.hpp scheduler/timers.hpp
     scheduler/worker.hpp scheduler/worker_pool.hpp

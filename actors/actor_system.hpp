@@ -128,6 +128,7 @@ class ActorSystem {
   [[nodiscard]] Scheduler& scheduler() { return core_.scheduler(); }
   /// The threads of actors with SpawnOptions::own_thread.
   [[nodiscard]] const OwnThreads& own_threads() const { return *own_threads_; }
+  [[nodiscard]] OwnThreads& own_threads() { return *own_threads_; }
   [[nodiscard]] PendingRequests& requests() { return core_.requests(); }
   [[nodiscard]] const PendingRequests& requests() const { return core_.requests(); }
   /// For sinks that carry messages to other nodes.

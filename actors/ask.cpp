@@ -7,6 +7,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/parts/ask_rings.hpp"
+#include "actors/scheduler/no_waiting.hpp"
 
 namespace troupe::actors {
 
@@ -71,6 +72,14 @@ void OpenAsk::wait() {
         AskError{AskError::Kind::may_have_run, base::Outcome::refused,
                  "get() would wait for ever, because nothing runs the actors: start() the node "
                  "first; in a test, use TestSystem::ask()"});
+    return;
+  }
+  if (NoWaiting::is_active()) {
+    give_up();
+    failure_ = std::make_unique<AskError>(
+        AskError{AskError::Kind::may_have_run, base::Outcome::refused,
+                 "get() in a callback of when_left() could wait for ever, because it blocks the "
+                 "node's timers: wake your loop, and ask from there"});
     return;
   }
   // The actor asks itself.

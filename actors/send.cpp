@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <stdexcept>
 #include <utility>
 
 #include "actors/ask.hpp"
@@ -11,6 +12,8 @@
 #include "actors/cell/system_core.hpp"
 #include "actors/mailbox/mailbox_policy.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/scheduler/no_waiting.hpp"
+#include "actors/scheduler/worker_pool.hpp"
 
 namespace troupe::actors {
 
@@ -39,6 +42,10 @@ WaitingSend::WaitingSend(MessageSink* to, Envelope message, base::TimePoint dead
       target_(message->target),
       until_(until),
       message_(std::move(message)) {}
+
+bool WaitingSend::is_local() const {
+  return to_->local_cell() != nullptr;
+}
 
 std::size_t WaitingSend::bytes() {
   base::MutexLock lock{mutex_};
@@ -264,18 +271,31 @@ bool BlockedSends::add(const std::shared_ptr<WaitingSend>& send) {
   const base::MutexLock lock{mutex_};
   std::erase_if(sends_, [](const auto& earlier) { return earlier.expired(); });
   sends_.push_back(send);
-  return !is_closed_;
+  return !is_closed_for(*send);
+}
+
+bool BlockedSends::is_closed_for(const WaitingSend& send) const {
+  return is_closed_ || (is_remote_closed_ && !send.is_local());
 }
 
 void BlockedSends::close() {
+  is_closed_ = true;
+  finish_closed();
+}
+
+void BlockedSends::close_remote() {
+  is_remote_closed_ = true;
+  finish_closed();
+}
+
+void BlockedSends::finish_closed() {
   std::vector<std::weak_ptr<WaitingSend>> sends;
   {
     const base::MutexLock lock{mutex_};
-    is_closed_ = true;
-    sends.swap(sends_);
+    sends = sends_;
   }
   for (const auto& blocked : sends) {
-    if (const std::shared_ptr<WaitingSend> send = blocked.lock()) {
+    if (const std::shared_ptr<WaitingSend> send = blocked.lock(); send && is_closed_for(*send)) {
       send->finish(base::Outcome::stopped);
     }
   }
@@ -326,6 +346,17 @@ bool Send::await_suspend(std::coroutine_handle<> sender) {
 base::Outcome Send::get() {
   // Also if there is room, so that the mistake shows before the first overload.
   Suspension::check_may_block("send().get()");
+  const bool is_on_worker = WorkerPool::current_worker() != WorkerPool::no_worker;
+  if (ActorCell::current() == nullptr && (is_on_worker || NoWaiting::is_active())) {
+    throw std::logic_error{
+        "send().get() in a callback would block a thread that the node needs to make room: use "
+        "tell(), or pass the message to a thread of your own"};
+  }
+  // A link would still accept the message, but the others drop what a departed node sends.
+  if (waiting_ && waiting_->to_ != nullptr && waiting_->to_->exists() &&
+      waiting_->to_->system().blocked_sends().is_closed_for(*waiting_)) {
+    waiting_->finish(base::Outcome::stopped);
+  }
   if (is_done_at_once()) {
     return await_resume();
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <coroutine>
 #include <cstddef>
 #include <cstdint>
@@ -29,6 +30,8 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
 
   [[nodiscard]] base::TimePoint deadline() const { return deadline_; }
   [[nodiscard]] base::ActorId sender() const { return sender_id_; }
+  /// Whether the message goes straight into a mailbox of this node.
+  [[nodiscard]] bool is_local() const;
   /// The size of the message, which has not been taken yet.
   [[nodiscard]] std::size_t bytes();
   /// Offers the message to `deliver`, which works like MessageSink::deliver(). If the send has
@@ -73,15 +76,21 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
 /// Thread-safe.
 class BlockedSends {
  public:
-  /// Returns false after close().
+  /// Returns false if the send is one of those that were closed.
   [[nodiscard]] bool add(const std::shared_ptr<WaitingSend>& send);
   /// Ends them as `stopped`.
   void close();
+  /// Ends those that need the cluster, which the node has left. Its unnamed actors still run.
+  void close_remote();
+  [[nodiscard]] bool is_closed_for(const WaitingSend& send) const;
 
  private:
+  void finish_closed();
+
   base::Mutex mutex_;
   std::vector<std::weak_ptr<WaitingSend>> sends_ TROUPE_GUARDED_BY(mutex_);
-  bool is_closed_ TROUPE_GUARDED_BY(mutex_) = false;
+  std::atomic<bool> is_closed_{false};
+  std::atomic<bool> is_remote_closed_{false};
 };
 
 /// The result of ActorRef::send() and tell_when_room(). `co_await` returns the outcome when the
@@ -100,7 +109,8 @@ class [[nodiscard]] Send {
 
   /// Like `co_await`, but blocks this thread. Returns `stopped` if the node ends meanwhile, and
   /// `mailbox_full` if nothing runs the actors, so that no room can come. Throws std::logic_error
-  /// in a handler, unless its actor has its own thread and no stored state.
+  /// in a callback on a thread of the node, and in a handler, unless its actor has its own thread
+  /// and no stored state.
   [[nodiscard]] base::Outcome get();
 
  private:

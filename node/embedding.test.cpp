@@ -53,6 +53,13 @@ class Caller : public actors::Actor {
   std::function<void()> function_;
 };
 
+void await_drain(Node& node) {
+  const auto left = std::make_shared<std::promise<void>>();
+  const auto done = left->get_future();
+  node.when_left([left] { left->set_value(); });
+  done.wait();
+}
+
 enum class Way { local, by_name, remote };
 
 class BlockingSend : public ::testing::TestWithParam<Way> {
@@ -138,6 +145,19 @@ TEST_P(BlockingSend, EndsWithItsNode) {
   EXPECT_NE(to.send(Add{}, 24h).get(), Outcome::accepted);
 }
 
+TEST_P(BlockingSend, OutlastsADrainOnlyIfItNeedsNoCluster) {
+  auto result = flood(24h);
+  EXPECT_EQ(result.wait_for(20ms), std::future_status::timeout);
+  sender().begin_leave();
+  await_drain(sender());
+  if (GetParam() == Way::local) {
+    EXPECT_EQ(result.wait_for(20ms), std::future_status::timeout);
+    first.system().stop(actor);
+  }
+  EXPECT_NE(result.get(), Outcome::expired);
+  EXPECT_NE(to.tell_when_room(Add{}, 24h).get(), Outcome::accepted);
+}
+
 INSTANTIATE_TEST_SUITE_P(Ways, BlockingSend,
                          ::testing::Values(Way::local, Way::by_name, Way::remote));
 
@@ -159,9 +179,30 @@ TEST(Embedding, SendBlocksOnlyAHandlerWithItsOwnThread) {
   EXPECT_TRUE(node.spawn<Caller>({.own_thread = true}, send).value().ask(Note{}, 5min).get().ok());
 }
 
+TEST(Embedding, CallbacksOnTheThreadsOfTheNodeDoNotBlock) {
+  std::promise<void> on_worker;
+  std::promise<Outcome> asked;
+  Node node{embedded()};
+  const auto narrow = node.spawn<Narrow>().value();
+  const auto send = [narrow] { EXPECT_THROW((void)narrow.send(Add{}).get(), std::logic_error); };
+  node.when_left(send);
+  node.when_left([&asked, narrow] { asked.set_value(narrow.ask(Wait{}).get().error().outcome); });
+  node.leave([&on_worker, send](const control::DrainReply&) {
+    send();
+    on_worker.set_value();
+  });
+  on_worker.get_future().wait();
+  EXPECT_EQ(asked.get_future().get(), Outcome::refused);
+  node.system().stop(narrow);
+}
+
 TEST(Embedding, ProgramLearnsOfEachKindOfDrain) {
   const std::vector<std::function<void(Node&)>> drains{
       [](Node& node) { node.begin_leave(); }, [](Node& node) { (void)node.leave(); },
+      [](Node& node) {
+        const auto caller = node.spawn<Caller>({}, [&node] { (void)node.leave(); }).value();
+        EXPECT_TRUE(caller.ask(Note{}, 5min).get().ok());
+      },
       [](Node& node) {
         const actors::ActorRef<actors::Protocol<control::Drain>> control{node.control()};
         EXPECT_TRUE(control.ask(control::Drain{}, 5min).get().ok());
@@ -227,6 +268,7 @@ int threads_that_take(int signal) {
   Node node{config};
   const auto caller = node.spawn<Caller>({.own_thread = true}, [] {}).value();
   (void)caller.ask(Note{}, 5min).get();
+  (void)node.system().spawn<Narrow>({.own_thread = true}).value().ask(Get{}, 5min).get();
   (void)node.wait_until_ready(5min);
   std::cerr << "threads: " << threads_that_take(SIGTERM);
   node.begin_leave();

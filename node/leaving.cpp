@@ -5,6 +5,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/scheduler/no_waiting.hpp"
 #include "base/log.hpp"
 #include "node/names/cluster_store.hpp"
 #include "node/node_core.hpp"
@@ -222,6 +223,8 @@ void NodeCore::finish_leave() {
   has_left_ = true;
   tell_witness();
   hosting_.close();
+  // A program may join its sending threads before it calls leave().
+  system_.core().blocked_sends().close_remote();
   std::vector<std::function<void()>> wakes;
   {
     base::MutexLock lock{mutex_};
@@ -232,6 +235,7 @@ void NodeCore::finish_leave() {
     done(reply);
   }
   // Last, so that `troupe node drain` has its answer before the program ends.
+  const actors::NoWaiting on_the_timers_thread;
   std::ranges::for_each(wakes, actors::ActorCell::call_outside);
 }
 

@@ -13,6 +13,7 @@
 
 #include "actors/jobs/run_book.hpp"
 #include "actors/patterns/watchdog.hpp"
+#include "actors/scheduler/own_thread.hpp"
 #include "actors/scheduler/step_scheduler.hpp"
 #include "actors/scheduler/usable_cores.hpp"
 #include "actors/scheduler/worker_pool.hpp"
@@ -335,6 +336,9 @@ Node::Node(Config config) {
   parts.open_states = [&store](const auto& of) { return store.open_states(of); };
   core_ = std::make_unique<NodeCore>(std::move(config), std::move(parts));
   system().set_names(this);
+  if (!core_->config().handle_signals) {
+    system().own_threads().block_signals();
+  }
   kinds().set_isolation([this, log_format](Kind& kind) {
     ProcessWorker::take_over(kind, {.pool = kind.name, .node = id().name, .log_format = log_format},
                              real_->child_stop.get_token());
@@ -375,7 +379,7 @@ Node::Node(Config config, NodeParts parts) {
 
 Node::~Node() {
   if (real_) {
-    (void)leave();
+    end(true);
   }
 }
 
@@ -534,8 +538,15 @@ void Node::end(bool leaves) {
 
 control::DrainReply Node::leave() {
   TROUPE_CHECK(real_ != nullptr, "leave() waits: a node driven from outside uses its parts");
-  // A callback of when_left() would wait for its own thread. The destructor does the rest.
-  if (real_->is_running.load(std::memory_order_acquire) && !real_->thread->is_current()) {
+  // A handler or a callback would wait for its own thread. The destructor does the rest.
+  if (real_->workers.is_current()) {
+    if (!has_left()) {
+      base::log(LogLevel::warn, "node",
+                "leave() cannot wait in a handler or a callback, so it only begins the drain: "
+                "call begin_leave() there");
+      begin_leave();
+    }
+  } else if (real_->is_running.load(std::memory_order_acquire) && !real_->thread->is_current()) {
     end(true);
   }
   return core_->departure().value_or(control::DrainReply{.node = id().name});
@@ -584,7 +595,6 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
     if (auto started = start(); !started.ok()) {
       return started.error();
     }
-    const base::BlockedSignals for_its_thread{options.own_thread && !core_->config().handle_signals};
     return system().spawn_any(type, std::move(factory), std::move(options), nullptr);
   }
   if (auto ready = wait_until_ready(start_timeout); !ready.ok()) {

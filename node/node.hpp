@@ -116,7 +116,8 @@ class Node : public actors::Names {
   /// if this node cannot start.
   bool wait_for_nodes(std::size_t count, base::WaitTime timeout);
   /// Hands over the names, leaves the cluster and stops all actors. Waits for at most
-  /// `drain_timeout` and 15 s. No effect if the node has left or was not started.
+  /// `drain_timeout` and 15 s. No effect if the node has left or was not started. On a worker,
+  /// as in a handler, it cannot wait, and acts like begin_leave().
   control::DrainReply leave();
   /// Hands over the names and leaves, but does not wait and stops no actors. Calls `done` on a
   /// worker.

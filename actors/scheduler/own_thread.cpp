@@ -4,6 +4,7 @@
 #include <system_error>
 
 #include "actors/scheduler/thread_guard.hpp"
+#include "base/blocked_signals.hpp"
 #include "base/thread_name.hpp"
 
 namespace troupe::actors {
@@ -103,7 +104,13 @@ OwnThread* OwnThreads::take() {
   OwnThread& thread =
       free != threads_.end() ? **free : *threads_.emplace_back(std::make_unique<OwnThread>(rest_));
   thread.join();
+  const base::BlockedSignals for_the_thread{blocks_signals_};
   return thread.begin() ? &thread : nullptr;
+}
+
+void OwnThreads::block_signals() {
+  base::MutexLock lock{mutex_};
+  blocks_signals_ = true;
 }
 
 std::vector<CurrentTurn> OwnThreads::current_turns() const {

@@ -60,6 +60,8 @@ class OwnThreads {
   /// Returns a scheduler with a running thread. Null after stop(), or if the system cannot create a
   /// thread.
   [[nodiscard]] OwnThread* take();
+  /// Later threads block the signals of base::BlockedSignals, whichever thread spawns their actor.
+  void block_signals();
   /// The current turn of each thread. A thread keeps its index.
   [[nodiscard]] std::vector<CurrentTurn> current_turns() const;
   void stop();
@@ -68,6 +70,7 @@ class OwnThreads {
   Scheduler& rest_;
   mutable base::Mutex mutex_;
   std::vector<std::unique_ptr<OwnThread>> threads_ TROUPE_GUARDED_BY(mutex_);
+  bool blocks_signals_ TROUPE_GUARDED_BY(mutex_) = false;
   bool is_stopped_ TROUPE_GUARDED_BY(mutex_) = false;
 };
 

@@ -103,6 +103,10 @@ bool WorkerPool::runs_by_itself() const {
   return is_started_ && !is_stopping_.load(std::memory_order_relaxed);
 }
 
+bool WorkerPool::is_current() const {
+  return this_pool == this;
+}
+
 void WorkerPool::stop() {
   TROUPE_CHECK(this_pool != this, "a worker cannot stop its own pool");
   // 1. From here on, no worker parks.

@@ -80,6 +80,8 @@ class WorkerPool final : public Scheduler {
 
   /// The number of the worker that calls, from 0, in whichever pool. no_worker on other threads.
   [[nodiscard]] static std::uint32_t current_worker() { return this_index; }
+  /// Whether the caller is a worker of this pool.
+  [[nodiscard]] bool is_current() const;
 
  private:
   static inline constinit thread_local std::uint32_t this_index = no_worker;
