@@ -19,12 +19,13 @@ constexpr std::size_t outbox_reads_max = 2;
 
 /// Whether it is certain that the outbox holds nothing for the receiver up to this delivery.
 bool is_settled(const base::Result<base::StateStore::EntryPage>& outbox,
-                const std::string& receiver, const RequestKey& last) {
+                const std::string& receiver, const RequestKey& last, bool shows_all) {
   if (!outbox.ok()) {
     return outbox.error().code == base::Errc::not_found;
   }
-  if (outbox->state.entries.empty()) {  // or the store cannot show them
-    return !base::may_have_outbox(outbox->state.due);
+  if (outbox->state.entries.empty()) {
+    // An actor that fails over is due at once for as long as it is awake.
+    return shows_all || !base::may_have_outbox(outbox->state.due);
   }
   return outbox->next.empty() && std::ranges::all_of(outbox->state.entries, [&](const auto& entry) {
            const auto head = base::from_wire<ForeignOutboxEntry>(entry.second);
@@ -105,13 +106,16 @@ void Sweeper::read_next() {
   for (; !round_->unread.empty() && round_->reading < outbox_reads_max; round_->unread.pop_back()) {
     ++round_->reading;
     const RequestKey& last = round_->unread.back();
+    // A program's own store may show no entries, and a batch keeps jobs outside of its outbox
+    // (G15).
+    const bool shows_all =
+        context_.committer.store()->reads_marks() && !last.text.starts_with("system/");
     context_.committer.store()->read_entries(
         {.name = last.text, .prefix = std::string{OutboxEntry::prefix}},
-        [this, last, port = owner.port(),
+        [this, last, shows_all, port = owner.port(),
          receiver = std::string{owner.label()}](const auto& outbox) {
-          port.post(InTurn::always, [this, last, is_free = is_settled(outbox, receiver, last)] {
-            on_read(last, is_free);
-          });
+          const bool is_free = is_settled(outbox, receiver, last, shows_all);
+          port.post(InTurn::always, [this, last, is_free] { on_read(last, is_free); });
         });
   }
   if (round_->reading == 0) {
