@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/cell/observer.hpp"
 #include "actors/state/delivery.hpp"
+#include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
 
@@ -17,6 +19,8 @@ namespace {
 constexpr base::Duration claim_interval = std::chrono::milliseconds{300};
 /// The same if no node could make the actor.
 constexpr base::Duration failed_claim_interval = std::chrono::seconds{2};
+/// Nodes that start together have met by then, and an ask with the default deadline still waits.
+constexpr base::Duration host_patience = std::chrono::seconds{1};
 
 bool is_stored_delivery(const actors::MessageBlock& request) {
   return request.type_id == actors::message_type<actors::StoredDelivery>.id ||
@@ -26,6 +30,24 @@ bool is_stored_delivery(const actors::MessageBlock& request) {
 bool waits_for_store(const control::Condition& condition) {
   return condition.code == "store_slow" || condition.code == "store_failing" ||
          condition.code == "paused";
+}
+
+/// Messages for a kind that only the store knows wait for its host, which may never come.
+void warn_if_no_host_comes(actors::ActorSystem& system, const HostedKinds& hosted,
+                           NameDirectory& names, const std::string& name) {
+  const std::string kind = hosted.host_of(name);
+  if (kind.empty() || kind.starts_with("system/") || hosted.contains(kind)) {
+    return;
+  }
+  run_after(system, host_patience, [&system, &hosted, &names, name, kind] {
+    if (!hosted.contains(kind) && names.parked_for(name) > 0 &&
+        system.core().observer().is_new_mistake(kind, "no host")) {
+      base::log(base::LogLevel::warn, "node",
+                "messages for '{}' wait: the store knows '{}' from an earlier run, but no node "
+                "hosts it now. Start a node that calls host() for it",
+                name, kind);
+    }
+  });
 }
 
 }  // namespace
@@ -70,6 +92,9 @@ void Locator::reach(const std::string& name) {
     return;  // an actor that ends sees that a message waits
   }
   const registry::Record* record = claims_.cluster().find(place.slot);
+  if (record == nullptr || record->state != NameState::bound) {
+    warn_if_no_host_comes(system_, hosted_, names_, name);
+  }
   if (record == nullptr) {
     claim(place);
   } else if (record->holder == system_.node()) {
@@ -185,6 +210,7 @@ void Locator::follow(const registry::Record& slot, bool is_news) {
       names_.release(name);  // starts the actor if messages wait
     } else {
       names_.expect(name);
+      warn_if_no_host_comes(system_, hosted_, names_, name);
     }
   }
 }
