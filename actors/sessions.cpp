@@ -1,6 +1,7 @@
 #include "actors/sessions.hpp"
 
 #include <stdexcept>
+#include <vector>
 
 #include "actors/cell/cell_parts.hpp"
 
@@ -34,8 +35,17 @@ void detail::put_before_mailbox(const Actor& actor, Envelope message) {
     throw std::logic_error{"handle_first() wants " + std::string{message->type->name} +
                            " in the Protocol of " + std::string{cell.type().name}};
   }
-  cell.parts().use_timers(cell).mark_as_tick(*message);
-  cell.parts().use_stash().put_first(std::move(message));
+  cell.parts().use_timers(cell).mark_as_first(*message);
+  Stash& stash = cell.parts().use_stash();
+  // Those of earlier calls stay in front.
+  std::vector<Envelope> firsts;
+  while (cell.parts().has_first_message()) {
+    firsts.push_back(stash.take_next());
+  }
+  firsts.push_back(std::move(message));
+  for (; !firsts.empty(); firsts.pop_back()) {
+    stash.put_first(std::move(firsts.back()));
+  }
 }
 
 }  // namespace troupe::actors

@@ -39,8 +39,9 @@ void unsubscribe(const actors::Actor& actor, const std::string& topic) {
 ///   void on_start() override { troupe::handle_first(*this, Load{}); }
 ///   troupe::Task<> on(Load) { prices_ = (co_await shop_.ask<GetPrices>()).value(); }
 ///
-/// A restart drops the message, like that of a timer. Throws std::logic_error if the protocol lacks
-/// M.
+/// Several calls keep their order. The message ends with the actor's object. If on_start() has
+/// called this, and the handler throws or stops the actor, then the start has failed. Throws
+/// std::logic_error if the protocol lacks M.
 template <base::Message M>
 void handle_first(const actors::Actor& actor, M message) {
   actors::detail::put_before_mailbox(

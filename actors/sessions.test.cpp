@@ -58,6 +58,16 @@ class Guest : public Actor {
   Script& script_;
 };
 
+class Hoarder : public Actor {
+ public:
+  using Protocol = actors::Protocol<Cue>;
+  void on(const Cue& /*cue*/) { hoard_.resize(detail::stored_bytes_max + 1); }
+
+ private:
+  std::string hoard_;
+  TROUPE_STATE(hoard_)
+};
+
 class SessionTools : public ::testing::Test {
  protected:
   bool act(Deed deed) {
@@ -175,6 +185,16 @@ TEST_F(SessionTools, ReceiveTimeoutSeesAMessageBehindATick) {
   EXPECT_EQ(heard_after(200ms), "!");
 }
 
+TEST_F(SessionTools, ReceiveTimeoutMayBeSetByATick) {
+  act([](Guest& me) {
+    me.set_receive_timeout(1h, {.ignores_timers = true});
+    me.after(1s, Cue{});
+  });
+  script.on_cue = [](Guest& me) { me.set_receive_timeout(1s, {.ignores_timers = true}); };
+  EXPECT_EQ(heard_after(1999ms), "");
+  EXPECT_EQ(heard_after(2ms), "!");
+}
+
 TEST_F(SessionTools, ReferencesAreKeys) {
   const std::unordered_set<AnyRef, RefHash> all{guest, test.spawn<Guest>({}, &other), guest, {}};
   EXPECT_EQ(all.size(), 3U);
@@ -186,6 +206,12 @@ TEST_F(SessionTools, TimerOutsideOfTheProtocolWarnsOnce) {
   EXPECT_PRED_FORMAT2(::testing::IsSubstring, "add Unlisted to the Protocol of Guest",
                       log_of([](Guest& me) { me.every(1h, Unlisted{}); }));
   EXPECT_EQ(log_of([](Guest& me) { me.after(1h, Unlisted{}); }), "");
+}
+
+TEST_F(SessionTools, CrashNamesAFailedSave) {
+  const ActorRef<Hoarder> hoarder = test.spawn<Hoarder>({});
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "(saving its state threw std::length_error)",
+                      log_of([&](Guest& /*me*/) { (void)hoarder.tell(Cue{}); }));
 }
 
 TEST_F(SessionTools, CrashNamesMessageAndExceptionAndOnceTheCure) {

@@ -419,14 +419,15 @@ bool ActorCell::handle_tick(MessageInHand& message) {
   if (number == 0) {
     return false;
   }
-  if (!parts().use_timers(*this).note_taken(number)) {
+  if (parts().use_timers(*this).note_taken(number)) {
+    parts_->use_timers(*this).set_in_hand({number, source});
+    handle_message(message);
+  } else {
     make_dead_letter(message, base::Outcome::stopped, "a restart has ended its timer");
-    return true;
   }
-  parts_->use_timers(*this).set_in_hand({number, source});
-  handle_message(message);
   if (parts_) {  // else the actor has ended
     parts_->use_timers(*this).set_in_hand({});
+    parts_->close_start_if_done(type().is_reentrant);
   }
   return true;
 }
@@ -486,7 +487,8 @@ void ActorCell::handle_put_aside() {
     create_actor();
     return;
   }
-  const bool is_urgent = parts_->stored && parts_->stored->has_urgent();
+  const bool is_urgent =
+      parts_->stored && parts_->stored->has_urgent() && !parts_->has_first_message();
   const bool is_stashed = parts_->stash && parts_->stash->has_next();
   // The last message of an actor that has ended may be among the unstashed ones (G8).
   if (!is_urgent && parts_->notices && parts_->notices->has_next() &&
@@ -613,7 +615,8 @@ void ActorCell::take_offer(Envelope offer) {
 /// Returns false if no offer waits.
 bool ActorCell::begin_next_job() {
   Dispatcher* const offers = parts_->rare().offers.get();
-  if (offers == nullptr || offers->is_empty() || !is_running() || has_lease_run_out()) {
+  if (offers == nullptr || offers->is_empty() || !is_running() || has_lease_run_out() ||
+      parts_->has_first_message()) {
     return false;
   }
   const bool has_rate = offers->limits().has_rate();
@@ -706,8 +709,12 @@ void ActorCell::note_exception() {
   try {
     throw;
   } catch (const Refusal& refusal) {
-    take_reply_right().fail(refusal.error());
-    return;
+    // As in on_start(): an actor whose start was refused must not go on as if it had started.
+    if (!parts_ || !parts_->rare().open_start || asker_ == nullptr) {
+      take_reply_right().fail(refusal.error());
+      return;
+    }
+    parts_->use_rare().crash_text = refusal.what();
   } catch (const RetryAfter& retry) {
     // Nobody would send a tell again, so that must not pass in silence.
     if (is_asked()) {
@@ -756,6 +763,9 @@ void ActorCell::resume(std::uint64_t token) {
   }
   collect_finished_tasks();
   after_user_code();
+  if (parts_ && parts_->rare_part) {
+    parts_->close_start_if_done(type().is_reentrant);
+  }
   if (state_ == State::running && parts_ && parts_->interceptor && !type().is_reentrant) {
     parts_->interceptor->idle_timer().handler_ended();
   }
@@ -808,6 +818,13 @@ void ActorCell::collect_finished_tasks() {
 void ActorCell::act_on_user_code() {
   if (with_state_ != nullptr && parts_ && parts_->stored) [[unlikely]] {
     parts_->stored->commit();
+  }
+  if (parts_ && parts_->rare_part && parts_->rare_part->open_start) [[unlikely]] {
+    // The message that waits would start the next actor, which would end in the same way.
+    const Parts::OpenStart start = *parts_->rare_part->open_start;
+    if (crashed_ || stop_requested_ || (start.is_blank && parts_->stored->keeper().has_erased())) {
+      parts_->failed_starts = start.failed_starts;
+    }
   }
   if (std::exchange(crashed_, false)) {
     // Watchers must hear of the failure, even if the handler has called stop().

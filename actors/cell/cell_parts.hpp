@@ -53,6 +53,16 @@ struct ActorCell::Parts {
   /// neither do the messages in its outbox.
   [[nodiscard]] Tie tie(bool is_restored, bool only_waits = false) const;
 
+  /// Whether a message of handle_first() is to be handled next.
+  [[nodiscard]] bool has_first_message() const;
+  /// Ends the open start, if the actor's other messages need not wait for it any more.
+  void close_start_if_done(bool is_reentrant);
+  /// A start that goes on after on_start(), in the handlers of handle_first().
+  struct OpenStart {
+    std::uint8_t failed_starts = 0;  ///< the count if it fails
+    bool is_blank = false;           ///< it has found no stored state
+  };
+
   /// What most named actors never need.
   struct Rare {
     Rare();
@@ -70,6 +80,8 @@ struct ActorCell::Parts {
     std::string crash_text;
     std::uint32_t crashed_type = 0;  ///< of the message, until the failure is noted
     const std::type_info* thrown = nullptr;  ///< likewise, the class of the exception
+    bool has_save_thrown = false;            ///< likewise
+    std::optional<OpenStart> open_start;
     /// The message that has failed is to blame, not the actor. Until the failure is answered.
     bool restarts_at_once = false;
     FailureCause failure_cause = FailureCause::itself;  ///< until the restart
@@ -120,7 +132,7 @@ struct ActorCell::Parts {
   SpawnOptions::Woken woken = SpawnOptions::Woken::no;
   // These are bits, because one more byte would cost each named actor 16.
   bool keep_mailbox : 1 = true;
-  /// See SpawnOptions. Until on_start() has returned.
+  /// See SpawnOptions. Until the start is done; see OpenStart.
   bool is_successor : 1 = false;
   /// Somebody has called stop(name). The messages of its timers must not start the next actor.
   bool is_stopped_by_name : 1 = false;

@@ -26,15 +26,17 @@ constexpr std::uint32_t quick_restarts_max = 32;
 std::string origin_of_crash(ActorCell& cell) {
   ActorCell::Parts::Rare& rare = cell.parts().use_rare();
   const std::type_info* const thrown = std::exchange(rare.thrown, nullptr);
+  const bool has_save_thrown = std::exchange(rare.has_save_thrown, false);
   if (thrown == nullptr) {
     return {};
   }
   const std::unique_ptr<char, void (*)(void*)> demangled{
       abi::__cxa_demangle(thrown->name(), nullptr, nullptr, nullptr), &std::free};
   const std::string place = rare.crashed_type != 0 ? "its handler of " + message_name(rare.crashed_type)
+                            : has_save_thrown ? "saving its state"
                             : cell.parts().failed_starts > 0 ? "its start"
-                                                             : "a callback or the handler of a notice";
-  const bool is_first = rare.crashed_type != 0 &&
+                                                             : "a callback, a notice or on_unhandled()";
+  const bool is_first = rare.crashed_type != 0 && cell.parts().failed_starts == 0 &&
                         cell.system().observer().is_new_mistake(cell.type().name, "exception");
   return fmt::format(" ({} threw {}{})", place, demangled ? demangled.get() : thrown->name(),
                      is_first ? "; gdb's `catch throw` finds the line. To reject a message without "

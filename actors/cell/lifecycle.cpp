@@ -276,7 +276,7 @@ void ActorCell::create_actor() {
         actor_->on_restart(std::exchange(parts().use_rare().crash_text, {}));
       }
       actor_->on_start();
-      if (parts_) {
+      if (parts_ && !parts_->has_first_message()) {
         parts_->is_successor = false;
       }
     } catch (const Refusal& refusal) {
@@ -287,8 +287,13 @@ void ActorCell::create_actor() {
   if (parts_) {
     const bool would_end_again = stop_requested_ ||
                                  (parts_->stored && parts_->stored->keeper().status().has_erased_nothing);
-    parts_->failed_starts = static_cast<std::uint8_t>(
-        crashed_ || would_end_again ? std::min(parts_->failed_starts + 1, 255) : 0);
+    const auto if_failed = static_cast<std::uint8_t>(std::min(parts_->failed_starts + 1, 255));
+    parts_->failed_starts = crashed_ || would_end_again ? if_failed : std::uint8_t{0};
+    if (parts_->has_first_message()) {
+      const bool is_blank = parts_->stored && (parts_->stored->keeper().version() == 0 ||
+                                               parts_->stored->keeper().is_erased());
+      parts_->use_rare().open_start = Parts::OpenStart{if_failed, is_blank};
+    }
   }
   if (parts_ && parts_->stored) {
     parts_->stored->keeper().begin();
@@ -307,6 +312,19 @@ void ActorCell::create_actor() {
     for (const Ending& ending : parts_->use_rare().watchers.take_kept()) {
       watched_actor_ended(ending);
     }
+  }
+}
+
+bool ActorCell::Parts::has_first_message() const {
+  return stash && stash->has_next() &&
+         ActorTimers::source_of(stash->front()) == ActorTimers::Source::first;
+}
+
+void ActorCell::Parts::close_start_if_done(bool is_reentrant) {
+  if (rare_part && rare_part->open_start && !has_first_message() &&
+      (is_reentrant || tasks.empty())) {
+    rare_part->open_start.reset();
+    is_successor = false;
   }
 }
 
@@ -360,6 +378,8 @@ void ActorCell::end_object(ExitReason reason) {
     base::log(base::LogLevel::warn, "actors", "on_stop of actor '{}' threw: {}", label(),
               std::exchange(parts().use_rare().crash_text, {}));
     parts_->use_rare().restarts_at_once = false;
+    parts_->use_rare().thrown = nullptr;
+    parts_->use_rare().has_save_thrown = false;
   }
   stop_requested_ = false;
 }
@@ -419,7 +439,9 @@ void ActorCell::finish_stop() {
   std::vector<Envelope> own_messages;
   if (type().state != nullptr) {
     StateKeeper& keeper = parts_->stored->keeper();
-    parts_->stored->settle_awake_mark();
+    if (!parts_->stored->settle_awake_mark()) {
+      return;  // called again when the state is here
+    }
     keeper.finish(parts_->sleeps || parts_->woken == SpawnOptions::Woken::yes, parts_->sleeps);
     const StateKeeper::Status status = keeper.status();
     if (exit_reason() != ExitReason::killed && !status.is_stored) {
@@ -511,6 +533,7 @@ void ActorCell::destroy_tasks(base::Outcome outcome, const char* why) {
   }
   if (parts_->rare().timers) {
     parts_->use_rare().timers->cancel_all();
+    parts_->use_rare().open_start.reset();
   }
   ++parts_->object;
   parts_->holds = 0;
@@ -557,7 +580,8 @@ void ActorCell::pass_on(Envelope message) {
   const ActorTimers::Source timer = ActorTimers::source_of(*message);
   const std::uint64_t number = ActorTimers::take_number(*message);
   const bool goes_on =
-      parts_ && (number == 0 || parts_->use_timers(*this).note_taken(number)) &&
+      parts_ && timer != ActorTimers::Source::first &&
+      (number == 0 || parts_->use_timers(*this).note_taken(number)) &&
       (parts_->epoch == 0 || timer == ActorTimers::Source::none ||
        (goes_on_by_name() && !parts_->rare().is_ended_by_tree)) &&
       !(parts_->epoch != 0 && parts_->was_waiting && timer == ActorTimers::Source::every);

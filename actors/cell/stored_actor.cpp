@@ -66,6 +66,13 @@ void StoredActor::open() {
 void StoredActor::on_opened(base::Result<base::StateStore::State>& opened) {
   ActorCell& own = cell();
   end_loading();
+  if (own.state_ == ActorCell::State::stopping && own.parts_->fails_over) {
+    if (keeper_.load(opened)) {  // see settle_awake_mark()
+      keeper_.begin();
+      own.go_on_stopping();
+    }
+    return;
+  }
   // Otherwise it was stopped before it began.
   if (own.state_ != ActorCell::State::loading || !keeper_.load(opened)) {
     return;
@@ -104,25 +111,33 @@ void StoredActor::commit() {
     return;
   }
   own.guarded([&] { keeper_.note_changes(own.actor_, step); });
-  if (!own.crashed_) {
+  if (own.crashed_) {
+    own.parts_->use_rare().has_save_thrown = true;
+  } else {
     keeper_.commit();
   }
 }
 
-void StoredActor::settle_awake_mark() {
+bool StoredActor::settle_awake_mark() {
   ActorCell& own = cell();
   const ActorCell::Parts& parts = *own.parts_;
   // An earlier version of the program may have had the option. Its mark must not wake an actor
   // again and again that stops by itself. A batch is also due for jobs that no table knows.
   if (!parts.fails_over && (parts.epoch == 0 || parts.label.starts_with("system/") ||
                             own.exit_reason() != ExitReason::stopped)) {
-    return;
+    return true;
+  }
+  // The stored mark would start an actor again that was stopped before it could begin.
+  if (parts.fails_over && parts.is_stopped_by_name && is_loading_ &&
+      own.exit_reason() != ExitReason::killed) {
+    return false;
   }
   ActorCell& root = own.system().root();
   const bool node_ends = root.prospect(root.last_id()) != base::Outcome::accepted;
   if (parts.sleeps || parts.is_stopped_by_name || !(own.goes_on_by_name() || node_ends)) {
     keeper_.clear_awake_mark();
   }
+  return true;
 }
 
 bool StoredActor::roll_back(const AskError& error) {

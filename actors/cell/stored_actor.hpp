@@ -28,7 +28,8 @@ class StoredActor {
   /// User code has run: saves what it has changed, unless the actor has crashed.
   void commit();
   /// Before the last save: decides whether the actor begins again; see SpawnOptions::fails_over.
-  void settle_awake_mark();
+  /// Returns false if the actor's end has to wait until its state is loaded.
+  [[nodiscard]] bool settle_awake_mark();
   /// The running handler has thrown. Returns whether it was at work for a delivery, a reminder or
   /// a notice.
   [[nodiscard]] bool roll_back(const AskError& error);

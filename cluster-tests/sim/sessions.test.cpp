@@ -17,6 +17,9 @@ using namespace std::chrono_literals;
 struct Knock {
   TROUPE_MESSAGE(Knock)
 };
+struct Unlock {
+  TROUPE_MESSAGE(Unlock)
+};
 struct Rumour {
   int number = 0;
   TROUPE_MESSAGE(Rumour, number)
@@ -35,13 +38,14 @@ struct HallBook {
   std::map<std::string, Page> pages;
   Deed at_start = [](Hall& /*me*/) {};
   Deed on_knock;
+  Deed on_unlock;
 };
 
 class Hall : public actors::Actor {
  public:
-  using Protocol = actors::Protocol<Knock, Rumour, actors::Missed>;
-  using Actor::erase_state, Actor::find, Actor::remind, Actor::set_receive_timeout, Actor::stop,
-      Actor::subscribe, Actor::watch;
+  using Protocol = actors::Protocol<Knock, Unlock, Rumour, actors::Missed>;
+  using Actor::deliver, Actor::erase_state, Actor::find, Actor::remind, Actor::set_receive_timeout,
+      Actor::stop, Actor::subscribe, Actor::watch;
   static constexpr bool restores_on_start = true;
 
   explicit Hall(HallBook* book) : book_(*book), page_(book->pages[name()]) {
@@ -52,8 +56,13 @@ class Hall : public actors::Actor {
   ~Hall() override { --page_.objects; }
   void on_start() override { book_.at_start(*this); }
   void on(const Knock& /*knock*/) { book_.on_knock(*this); }
+  actors::Task<> on(Unlock /*unlock*/) {
+    co_await delay(10ms);
+    book_.on_unlock(*this);
+  }
   void on(const Rumour& m) { page_.rumours.push_back(m.number); }
   void on(const actors::Missed& /*gap*/) { ++page_.gaps; }
+  void on(const actors::Undelivered& /*notice*/) {}
   void on(const actors::Terminated& /*end*/) {}
   void on(const actors::ReceiveTimeout& /*timeout*/) {}
 
@@ -88,6 +97,7 @@ class Rooms : protected HallBook, public WorldTest {
     EXPECT_EQ(any_node().publish("news", Rumour{number}), base::Outcome::accepted);
   }
   static void listen(Hall& me) { me.subscribe<Rumour>("news"); }
+  static void unlock_first(Hall& me) { handle_first(me, Unlock{}); }
   static void leave(Hall& me) { unsubscribe(me, "news"); }
 
   HallBook* const book = this;
@@ -179,6 +189,164 @@ TEST_F(Rooms, MoveToANewNodeDespiteWatchesOnlyIfTheyFailOver) {
   EXPECT_EQ(moved['p'], 0);
 }
 
+TEST_F(Rooms, AllBeginAgainAfterTwoDeathsAndADrainBesideABadStore) {
+  constexpr int count = 600;  // more than a page of the Waker
+  on_knock = [](Hall& /*me*/) {};
+  at_start = [](Hall& me) { me.set_receive_timeout(1h); };
+  for (int i = 0; i < count; ++i) {
+    (void)any_node().find<Hall>("hall/" + std::to_string(i)).tell(Knock{});
+  }
+  const auto awake = [this] {
+    world.run_for(12s);
+    return std::ranges::count(pages, 1, [](const auto& page) { return page.second.objects; });
+  };
+  world.start("n4");
+  ASSERT_EQ(awake(), count);
+  world.states().failing = world.states().losing_answers = 0.1;
+  world.states().time_a_save = 1ms;
+  world.crash("n1");
+  world.run_for(world.random().next() % 1000 * 1ms);
+  world.crash("n2");
+  EXPECT_EQ(awake(), count);
+  world.leave("n3");
+  EXPECT_EQ(awake(), count);
+}
+
+TEST_F(Rooms, StayAwayIfStoppedAtAnyMomentOfAFailover) {
+  constexpr int count = 60;
+  at_start = [](Hall& me) { me.set_receive_timeout(1h); };
+  for (const auto& [fault, lost] : {std::pair{&World::crash, "n3"}, {&World::leave, "n2"}}) {
+    for (int i = 0; i < count; ++i) {
+      ASSERT_TRUE(knock("hall/" + std::to_string(i)).ok());
+    }
+    (world.*fault)(lost);
+    for (int i = 0; i < count; ++i) {
+      world.node("n1").stop("hall/" + std::to_string(i));
+      world.run_for(i * 500us);
+    }
+    world.run_for(20s);
+    for (const auto& [name, page] : pages) {
+      EXPECT_EQ(page.objects, 0) << name << " after the end of " << lost;
+    }
+  }
+}
+
+TEST_F(Rooms, StayAwayIfStoppedWhileTheStoreIsAwayAndKeepTheirReminders) {
+  ASSERT_TRUE(knock("hall/1", [](Hall& me) { me.remind(40s, Rumour{7}); }).ok());
+  world.states().is_away = true;
+  world.crash(hall.node);
+  world.run_for(5s);
+  any_node().stop("hall/1");
+  any_node().stop("hall/never");
+  world.run_for(2s);
+  world.states().is_away = false;
+  world.run_for(20s);
+  EXPECT_EQ(hall.starts, 1);
+  EXPECT_FALSE(pages.contains("hall/never"));
+  EXPECT_FALSE(world.states().has_row("hall/never"));
+  world.run_for(20s);
+  EXPECT_EQ(hall.rumours, std::vector{7});
+}
+
+TEST_F(Rooms, AreForgottenByTheirReceiversWhileTheyStayAwake) {
+  const Deed send = [](Hall& me) {
+    me.set_receive_timeout(1h);
+    me.deliver(me.find<Hall>("plain/1"), Rumour{1});
+  };
+  ASSERT_TRUE(knock("hall/1", send).ok());
+  world.run_for(5s);
+  ASSERT_EQ(pages["plain/1"].rumours, std::vector{1});
+  ASSERT_TRUE(knock("plain/1", [](Hall& me) { me.erase_state(); }).ok());
+  EXPECT_TRUE(world.run_until([this] { return !world.states().has_row("plain/1"); }, 7min));
+}
+
+TEST_F(Rooms, BackOffAndTellTheirAskersIfTheirFirstHandlerEndsThem) {
+  at_start = unlock_first;
+  const std::map<std::string, Deed> ends{
+      {"stops", [](Hall& me) { me.stop(); }},
+      {"erases", [](Hall& me) { me.erase_state(); }},
+      {"refuses", [](Hall& /*me*/) { throw actors::Refusal{"no key"}; }},
+      {"throws", [](Hall& /*me*/) { throw std::runtime_error{"no key"}; }}};
+  for (const auto& [key, end] : ends) {
+    const std::string name = "hall/" + key;
+    on_unlock = end;
+    (void)any_node().find<Hall>(name).tell(Rumour{1});
+    const auto answer = knock(name);
+    ASSERT_FALSE(answer.ok());
+    EXPECT_EQ(answer.error().kind, actors::AskError::Kind::not_run) << answer.error().text();
+    world.run_for(2s);
+    EXPECT_LT(pages[name].starts, 20) << name;
+    on_unlock = [](Hall& /*me*/) {};
+    world.run_for(10s);
+    EXPECT_EQ(pages[name].rumours, std::vector{1}) << name;
+    // A later end is no failed start, so the next ask is served.
+    EXPECT_TRUE(knock(name, [](Hall& me) { me.stop(); }).ok());
+    EXPECT_TRUE(knock(name).ok());
+  }
+}
+
+TEST_F(Rooms, HearOfTheirGapIfTheirFirstHandlerSubscribes) {
+  at_start = unlock_first;
+  on_unlock = listen;
+  ASSERT_TRUE(knock("hall/1").ok());
+  world.crash(hall.node);
+  world.run_for(10s);
+  EXPECT_EQ(hall.gaps, 1);
+}
+
+TEST_F(Rooms, HandleTheirFirstMessagesInTheOrderOfTheCalls) {
+  at_start = [](Hall& me) {
+    for (const int number : {1, 2, 3}) {
+      handle_first(me, Rumour{number});
+    }
+  };
+  (void)any_node().find<Hall>("hall/1").tell(Rumour{4});
+  world.run_for(1s);
+  EXPECT_EQ(hall.rumours, (std::vector{1, 2, 3, 4}));
+}
+
+TEST_F(Rooms, HandleTheirFirstMessageBeforeADeliveryThatPassesTheMailbox) {
+  at_start = [](Hall& me) { handle_first(me, Rumour{1}); };
+  const actors::UrgentDelivery urgent{{.key = {"plain/1", 1, 1},
+                                       .type_id = actors::message_type<Rumour>.id,
+                                       .body = base::to_wire(Rumour{2})}};
+  const actors::AnyRef any = any_node().find<Hall>("hall/1");
+  const actors::ActorRef<actors::Protocol<actors::UrgentDelivery>> room{any};
+  (void)world.finish(room.ask(urgent));
+  EXPECT_EQ(hall.rumours, (std::vector{1, 2}));
+}
+
+TEST_F(Rooms, LoseNoMessageByAStopWhileTheyMove) {
+  constexpr int count = 20;
+  for (int i = 0; i < count; ++i) {
+    ASSERT_TRUE(knock("hall/" + std::to_string(i)).ok());
+  }
+  world.leave("n2");
+  std::vector<int> sent;
+  for (int round = 0; round < count; ++round) {
+    world.node("n1").stop("hall/" + std::to_string(round));
+    for (const auto& [name, page] : pages) {
+      ASSERT_EQ(world.node("n1").find<Hall>(name).tell(Rumour{round}), base::Outcome::accepted);
+    }
+    sent.push_back(round);
+    world.run_for(2ms);
+  }
+  world.run_for(5s);
+  EXPECT_FALSE(world.is_running("n2"));
+  for (const auto& [name, page] : pages) {
+    EXPECT_EQ(page.rumours, sent) << name;
+  }
+}
+
+TEST_F(Rooms, TellAnOperatorThatTheyFailOver) {
+  for (const std::string name : {"hall/1", "plain/1"}) {
+    ASSERT_TRUE(knock(name).ok());
+    const actors::ActorRef<actors::Protocol<node::control::Why>> control{any_node().control()};
+    const std::string verdict = world.finish(control.ask(node::control::Why{name})).value().verdict;
+    EXPECT_EQ(verdict.find("fails over") != std::string::npos, name == "hall/1") << verdict;
+  }
+}
+
 TEST_F(Rooms, NeedAPatternAndAState) {
   node::Kinds kinds;
   EXPECT_FALSE(kinds.host<Hall>("single", {.fails_over = true}, book).ok());
@@ -225,6 +393,22 @@ TEST_F(Rooms, SleepWithTheirTopicAfterTheyHaveLeftIt) {
   world.run_for(62s);
   EXPECT_EQ(hall.objects, 0);
   EXPECT_FALSE(topic_runs());
+}
+
+TEST_F(Rooms, ThatOnlyTheStoreKnowsAreExplainedOnce) {
+  ASSERT_TRUE(knock("hall/1").ok());
+  world.prepare = [](node::Node& /*node*/) {};
+  restart_all();
+  base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "");
+  ::testing::internal::CaptureStderr();
+  EXPECT_FALSE(knock("hall/1").ok());
+  EXPECT_FALSE(knock("hall/2").ok());
+  EXPECT_FALSE(world.finish(world.start("n4").find<Hall>("hall/3").ask(Knock{})).ok());
+  const std::string log = ::testing::internal::GetCapturedStderr();
+  base::Log::configure(base::LogLevel::off, base::LogFormat::text, "");
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "'hall/1' wait: the store knows 'hall/*'", log);
+  EXPECT_PRED_FORMAT2(::testing::IsNotSubstring, "'hall/2' wait", log);
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "'hall/3' wait", log);
 }
 
 TEST_F(Rooms, WithAMistypedNameOrALateHostAreExplainedOnce) {

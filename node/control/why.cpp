@@ -186,6 +186,10 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
     reply.state = "paused";
     reply.verdict = pause->text;
   }
+  if (const auto kind = core.kinds().host_of(where.name); kind && kind->options.fails_over) {
+    reply.verdict += actor ? "; it fails over: if its node ends, it begins again without a message"
+                           : "; it fails over: if it was awake when its node ended, it begins soon";
+  }
   for (const actors::Ban& ban : core.system().core().suspects().bans_of(where.name)) {
     reply.verdict += "; " + ban.text();
   }

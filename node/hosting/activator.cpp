@@ -50,6 +50,11 @@ bool Activator::is_stored(const std::string& kind) const {
   return found != nullptr && found->type->state != nullptr;
 }
 
+bool Activator::fails_over(const std::string& kind) const {
+  const auto found = kinds_.find(kind);
+  return found != nullptr && found->options.fails_over;
+}
+
 base::Result<OwnActor> Activator::actor_of_kind(const Order& order) const {
   const auto kind = kinds_.find(order.kind);
   if (kind == nullptr) {

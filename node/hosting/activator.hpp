@@ -61,6 +61,8 @@ class Activator {
 
   /// Whether the actors of this kind have TROUPE_STATE.
   [[nodiscard]] bool is_stored(const std::string& kind) const;
+  /// Whether this node hosts the kind with SpawnOptions::fails_over.
+  [[nodiscard]] bool fails_over(const std::string& kind) const;
 
  private:
   [[nodiscard]] base::Result<OwnActor> actor_of_kind(const Order& order) const;

@@ -393,19 +393,41 @@ Catalog::End::Origin Catalog::origin_of(const Slot& slot, const std::string& nam
 // The end of an activation.
 
 bool Catalog::stop(const std::string& name) {
-  note_stop_by_name(system_, actor_of(name));
+  const bool was_active = activations_.contains(name);
+  stop_actor(name);
   if (const auto slot = slots_.find(claims_.place_of(name).slot); slot != slots_.end()) {
-    slot->second.resumed.erase(name);
-    if (stays_open_) {
-      slot->second.stopped.insert(name);
+    Slot& held = slot->second;
+    const bool has_marks = fails_over(held.kind) && !supervision_.supervises(name);
+    held.resumed.erase(name);
+    if (stays_open_ || (has_marks && held.state != Slot::State::open)) {
+      held.stopped.insert(name);
+    }
+    if (has_marks && !was_active && !held.is_arriving && !claims_.is_closed()) {
+      clear_awake_mark(std::string{slot->first}, name);
     }
   }
+  return was_active;
+}
+
+bool Catalog::can_stop_in(const std::string& slot) const {
+  const Slot* held = find_slot(slot);
+  return held != nullptr && !(held->is_arriving && fails_over(held->kind));
+}
+
+void Catalog::stop_actor(const std::string& name) {
+  note_stop_by_name(system_, actor_of(name));
   const auto found = activations_.find(name);
   if (found != activations_.end() && found->second.state == Activation::State::running) {
     found->second.state = Activation::State::stopping;
     system_.stop(system_.ref_of(found->second.actor));
   }
-  return found != activations_.end();
+}
+
+/// The store may say that a name without an actor is awake, and only an activation can save.
+void Catalog::clear_awake_mark(const std::string& slot, const std::string& name) {
+  slots_.at(slot).continued.erase(name);
+  begin(slot, name, {.is_on_demand = true});
+  stop_actor(name);
 }
 
 void Catalog::hand_over(const std::string& name) {
@@ -476,6 +498,9 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
   }
   if (const auto work = wanted_locks_.extract(name)) {
     run_locked(slot, name, work.mapped());
+  } else if (exit.is_handed_over && held.stopped.contains(name) && fails_over(held.kind) &&
+             verdict == Verdict::in_no_tree) {
+    clear_awake_mark(slot, name);  // stop(name) may have come after its last save
   } else if (!is_open) {
     if (exit.was_waiting && !held.is_single && held.kind != topic_pattern &&
         !held.stopped.contains(name)) {

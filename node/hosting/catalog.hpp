@@ -60,7 +60,7 @@ class Catalog {
     std::set<std::string> kept{};       ///< see registry::kept_names()
     std::set<std::string> resumed{};    ///< see registry::Record
     std::set<std::string> continued{};  ///< they ran on the last holder, and not yet here
-    std::set<std::string> stopped{};    ///< by name, during a drain: they are not resumed
+    std::set<std::string> stopped{};    ///< by name, in a drain or move: not resumed
     std::string why_closed{};
     base::NodeId relief{};     ///< while it moves for its load: the node that gets it
     std::uint32_t actors = 0;  ///< how many of `names` have one
@@ -141,6 +141,11 @@ class Catalog {
                          const std::function<void(base::ActorId)>& prepare);
   /// For stop(name). Returns false if the name has no activation.
   bool stop(const std::string& name);
+  /// Whether the slot is here, so that stop() also keeps its names from starting by themselves.
+  [[nodiscard]] bool can_stop_in(const std::string& slot) const;
+  [[nodiscard]] bool fails_over(const std::string& kind) const {
+    return activator_.fails_over(kind);
+  }
   /// Ends the actor. Its messages wait for the next one.
   void hand_over(const std::string& name);
   /// Calls `work` once the name, in an open slot of this node, has no actor. None starts before
@@ -193,6 +198,8 @@ class Catalog {
   [[nodiscard]] bool passes_gate(const std::string& slot, const std::string& name,
                                  bool is_on_demand);
   void begin(const std::string& slot, const std::string& name, const Start& start);
+  void stop_actor(const std::string& name);
+  void clear_awake_mark(const std::string& slot, const std::string& name);
   void on_spawn_failed(const std::string& slot, const std::string& name, const base::Error& error);
   void on_exit(const std::string& name, const actors::ExitReport& exit,
                const std::function<void()>& proceed);

@@ -156,8 +156,17 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
       finish(row.name, Error{Errc::not_found, "'" + row.name + "' does not run"});
     }
   };
-  if (is_held && slot->holder == system_.node() && catalog_.find_slot(place.slot) == nullptr) {
+  if (is_held && slot->holder == system_.node() && !catalog_.can_stop_in(place.slot)) {
     finish(name, Error{Errc::unavailable, "its slot moves"});  // and may resume it elsewhere
+    return;
+  }
+  if (!is_held && catalog_.fails_over(place.kind) &&
+      registry::is_placeable(claims_.cluster().self())) {
+    // The store may say that the name is awake, and only a holder can change that.
+    claims_.claim_slot(place, "spread", [this, name](const auto& result) {
+      const bool has_holder = result.ok() || result.error().code == Errc::already_exists;
+      finish(name, has_holder ? Error{Errc::unavailable, "its slot is new"} : result.error());
+    });
     return;
   }
   if (!is_held || slot->holder == system_.node()) {
@@ -183,7 +192,7 @@ void Orders::on(const EndActivation& request, base::TimePoint end,
                 const std::function<void(bool)>& reply) {
   const registry::Record* slot = claims_.record_of(request.name);
   if (slot != nullptr && slot->revision >= request.revision) {
-    if (catalog_.find_slot(slot->name) != nullptr) {
+    if (catalog_.can_stop_in(slot->name)) {
       reply(catalog_.stop(request.name));
     }
   } else if (system_.clock().now() < end) {

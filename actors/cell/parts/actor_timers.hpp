@@ -35,10 +35,11 @@ class ActorTimers {
   }
   [[nodiscard]] bool is_empty() const { return timers_.empty(); }
   /// Which timer of this process has sent a message. Kept in the byte of system messages.
-  enum class Source : std::uint8_t { none, after, every };
+  /// `first` stands for handle_first().
+  enum class Source : std::uint8_t { none, after, every, first };
   [[nodiscard]] static Source source_of(const MessageBlock& message) {
     const auto source = static_cast<Source>(message.control);
-    return source <= Source::every ? source : Source::none;
+    return source <= Source::first ? source : Source::none;
   }
   /// The timer whose message the running handler has. Otherwise its number is 0.
   struct InHand {
@@ -47,8 +48,8 @@ class ActorTimers {
   };
   void set_in_hand(InHand timer) { in_hand_ = timer; }
   [[nodiscard]] bool has_one_in_hand() const { return in_hand_.number != 0; }
-  /// Lets a message of the actor to itself end with its object, as a tick does.
-  void mark_as_tick(MessageBlock& message) { mark(message, {++last_, Source::every}); }
+  /// Lets a message of handle_first() end with its object, as a tick does.
+  void mark_as_first(MessageBlock& message) { mark(message, {++last_, Source::first}); }
   /// The running handler stashes its message. That of a timer still counts as queued.
   void mark_stashed(MessageBlock& message);
 
