@@ -265,6 +265,8 @@ def main() -> int:
     runs = gathered(checks)
     if "clang-tidy" in programs:
         prepare("cmake", "--preset", "lint")
+        if any(name.startswith("examples/twins/") for name in selected):  # protoc writes a header
+            prepare("cmake", "--build", str(BUILD), "--target", "examples/twins/telemetry.pb.h")
         runs = batched(runs)
 
     findings = set()

@@ -20,7 +20,8 @@ void StateStore::list_page(PageQuery query, Callback<Page> done) {
     done(Error{Errc::unavailable, "this store cannot list fields"});
     return;
   }
-  list(query.prefix, [after = query.after, done](Result<std::vector<Row>> all) {
+  list(query.prefix, [after = std::move(query.after),
+                      done = std::move(done)](Result<std::vector<Row>> all) {
     if (!all) {
       done(all.error());
       return;
@@ -32,7 +33,7 @@ void StateStore::list_page(PageQuery query, Callback<Page> done) {
 }
 
 void StateStore::read_entries(EntryQuery query, Callback<EntryPage> done) {
-  read(std::move(query.name), [done](Result<State> state) {
+  read(std::move(query.name), [done = std::move(done)](Result<State> state) {
     done(state ? Result<EntryPage>{EntryPage{std::move(state).value()}} : state.error());
   });
 }

@@ -177,7 +177,7 @@ class Session : public troupe::Actor {
     (void)co_await writing;  // after an error, the reader ends too
   }
   // If this node was frozen or cut off, the room has taken this session for dead.
-  troupe::Task<> on(troupe::Missed) { return join(); }
+  troupe::Task<> on(troupe::Missed) { co_await join(); }
 
  private:
   troupe::Task<> change_room(std::string room) {

@@ -143,13 +143,13 @@ TEST_F(BoostAsioTest, OperationFromBeforeARestartDoesNotWakeTheNewObject) {
 }
 
 TEST_F(BoostAsioTest, OperationThatIsNeverCompletedIsAborted) {
-  EXPECT_EQ(perform([] { return await_initiation([](auto) {}, use_troupe); }).get().value(),
+  EXPECT_EQ(perform([] { return await_initiation([](const auto&) {}, use_troupe); }).get().value(),
             "aborted");
 }
 
 TEST_F(BoostAsioTest, OperationOnAnExecutorBeginsOnlyIfItsActorStillWaits) {
   int begun = 0;
-  const auto stumble = [&](auto) { throw std::runtime_error{std::to_string(++begun)}; };
+  const auto stumble = [&](const auto&) { throw std::runtime_error{std::to_string(++begun)}; };
   const Script script = [&] { return await_initiation(stumble, use_troupe.on(io.get_executor())); };
   auto awaited = perform(script);
   auto abandoned = perform(script);
@@ -199,7 +199,7 @@ TEST_F(BoostAsioTest, ExecutorRunsFunctionsInTheActor) {
   auto result = perform([&] {
     net::post(io, net::bind_executor(BoostActorExecutor::of_current_actor(),
                                      [&] { ran_in = ActorCell::current()->id(); }));
-    return await_initiation([](auto) {}, use_troupe);
+    return await_initiation([](const auto&) {}, use_troupe);
   });
   run_io();
   EXPECT_EQ(ran_in, actor.id());

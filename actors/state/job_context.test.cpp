@@ -39,7 +39,8 @@ TEST(JobContext, ReadsACheckpointThatIsDeeperThanAMessage) {
   }
   const JobContext job{std::make_shared<detail::JobState>()};
   job.checkpoint(first);
-  EXPECT_EQ(base::to_wire(job.last_checkpoint<SearchStep>().value()), base::to_wire(first));
+  EXPECT_EQ(base::to_wire(job.last_checkpoint<SearchStep>().value_or(SearchStep{})),
+            base::to_wire(first));
 }
 
 TEST(DeliveryOptions, MayStillBeAConstant) {
