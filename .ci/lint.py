@@ -79,9 +79,15 @@ def find_program(tool: str) -> str:
 
 
 def included_by(selected: list[str]) -> set[str]:
-    sources = [ROOT / name for name in selected if language_of(ROOT / name) == "c++"]
+    """An include names a header from the root or, in the examples, from its own folder."""
+    sources = [Path(name) for name in selected if language_of(ROOT / name) == "c++"]
     pattern = re.compile(r'^#include "(.+\.hpp)"', re.MULTILINE)
-    return {name for path in sources for name in pattern.findall(path.read_text(errors="replace"))}
+    return {
+        str(folder / name)
+        for path in sources
+        for name in pattern.findall((ROOT / path).read_text(errors="replace"))
+        for folder in (Path(), path.parent)
+    }
 
 
 def checks_of(name: str, included: set[str], reformat: bool) -> Iterator[Check]:

@@ -45,15 +45,15 @@ function connect(attempt) {
   };
 }
 
-join.onsubmit = (event) => {
+join.addEventListener("submit", (event) => {
   event.preventDefault();
   me = Object.fromEntries(new FormData(join));
   lines.replaceChildren();
   enter();
-};
-say.onsubmit = (event) => {
+});
+say.addEventListener("submit", (event) => {
   event.preventDefault();
   socket.send(`say ${new FormData(say).get("text")}`);
   say.reset();
-};
+});
 connect(0);
