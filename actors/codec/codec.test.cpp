@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <list>
 #include <map>
 #include <set>
 
@@ -19,7 +20,7 @@ struct Fix final : Place {
   std::chrono::sys_days take{};
 };
 struct Branch {
-  std::vector<std::tuple<int, Branch>> branches;
+  std::list<std::tuple<int, Branch>> branches;  // Clang 19 compiles no such vector
   std::vector<std::variant<int, Branch>> leaves;
 };
 // NOLINTBEGIN(*-avoid-c-arrays)
