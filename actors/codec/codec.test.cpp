@@ -74,6 +74,7 @@ struct EditedFix {
   TROUPE_MESSAGE(Fix, lat, object, take)
 };
 
+/// A whole float is 1 or 1.0, by the version of msgpack-cxx. So the tests print fractions.
 template <class T>
 std::string printed(const Result<T>& read) {
   return read.ok() ? json::to_json(json::decode_reply(to_wire_by_name(*read)).value())
@@ -127,8 +128,8 @@ TEST(ForeignFields, TravelLikeThoseOfAMessage) {
   EXPECT_EQ(to_wire_by_name(fix), to_wire_by_name(edited));
   EXPECT_EQ(fingerprint_of<codec_library::Fix>(), fingerprint_of<EditedFix>());
   EXPECT_EQ(held_bytes(fix), 3U);
-  EXPECT_EQ(read_untyped<codec_library::Fix>(R"({"object":"van","added":1})"),
-            R"({"lat":0,"object":"van","take":"1970-01-01T00:00:00Z"})");
+  EXPECT_EQ(read_untyped<codec_library::Fix>(R"({"object":"van","added":1,"lat":0.5})"),
+            R"({"lat":0.5,"object":"van","take":"1970-01-01T00:00:00Z"})");
 }
 
 TEST(ForeignFields, MayHoldTheirOwnStruct) {
@@ -141,8 +142,8 @@ TEST(ForeignFields, MayHoldTheirOwnStruct) {
 
 TEST(ForeignFields, MayBeArraysOfC) {
   using codec_library::Frame;
-  const std::string frame = R"({"tag":[97,0],"pose":[[1,2],[3,4.5]],)"
-                            R"("fixes":[{"lat":1,"object":"a","take":"1970-01-01T00:00:00Z"}]})";
+  const std::string frame = R"({"tag":[97,0],"pose":[[1.5,2.5],[3.5,4.5]],)"
+                            R"("fixes":[{"lat":1.5,"object":"a","take":"1970-01-01T00:00:00Z"}]})";
   EXPECT_EQ(read_typed<Frame>(frame), frame);
   EXPECT_EQ(read_untyped<Frame>(R"({"pose":[[1,2,3]]})"), "/pose/0: expected at most 2 elements");
   Frame used{{'a', 'b'}, {}, {{{}, "van"}}};
@@ -158,8 +159,8 @@ TEST(ForeignFields, MayBeArraysOfC) {
 
 TEST(TupleCodec, MakesKeysOfMapsAndSets) {
   using Backwards = std::map<Counted, double, std::greater<>>;
-  EXPECT_EQ(read_typed<Backwards>(R"([[[2,"a"],1],[[1,"b"],0.5]])"),
-            R"([[[1,"b"],0.5],[[2,"a"],1]])");
+  EXPECT_EQ(read_typed<Backwards>(R"([[[2,"a"],1.5],[[1,"b"],0.5]])"),
+            R"([[[1,"b"],0.5],[[2,"a"],1.5]])");
   EXPECT_EQ(read_typed<std::set<Counted>>(R"([[2,"a"],[1,"b"]])"), R"([[1,"b"],[2,"a"]])");
   EXPECT_GT(held_bytes(Backwards{{{1, std::string(500, 'a')}, 0}}), 500U);
 }
@@ -182,9 +183,10 @@ TEST(EncodedAs, MakesKeysOfMaps) {
 TEST(VariantCodec, NamesItsAlternativesInAnyOrder) {
   using Cell = std::variant<std::monostate, int, double, codec_library::Fix, Counted>;
   for (const char* text :
-       {R"({"none":{}})", R"({"int":1})", R"({"float":1})", R"({"list":[1,"a"]})"}) {
+       {R"({"none":{}})", R"({"int":1})", R"({"float":1.5})", R"({"list":[1,"a"]})"}) {
     EXPECT_EQ(read_typed<Cell>(text), text);
   }
+  EXPECT_EQ(from_wire<Cell>(to_wire(Cell{1.0})).value().index(), 2U);
   EXPECT_EQ(read_untyped<Cell>("{}"), "expected one of none|int|float|Fix|list");
   EXPECT_EQ(from_wire<Cell>(to_wire(std::variant<EditedFix>{})).value().index(), 3U);
   using Turned = std::variant<long, int>;
