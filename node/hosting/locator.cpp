@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/cell/observer.hpp"
+#include "actors/message/kind_table.hpp"
 #include "actors/state/delivery.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
@@ -40,8 +41,12 @@ void warn_if_no_host_comes(actors::ActorSystem& system, const HostedKinds& hoste
     return;
   }
   run_after(system, host_patience, [&system, &hosted, &names, name, kind] {
-    if (!hosted.contains(kind) && names.parked_for(name) > 0 &&
-        system.core().observer().is_new_mistake(kind, "no host")) {
+    if (hosted.contains(kind) || names.parked_for(name) == 0) {
+      return;
+    }
+    // The observer keeps the view, so it gets the table's text, which lives forever.
+    const std::string_view lasting = actors::kind_name(actors::kind_id(kind));
+    if (system.core().observer().is_new_mistake(lasting, "no host")) {
       base::log(base::LogLevel::warn, "node",
                 "messages for '{}' wait: the store knows '{}' from an earlier run, but no node "
                 "hosts it now. Start a node that calls host() for it",
