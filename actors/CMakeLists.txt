@@ -171,7 +171,7 @@ if(TROUPE_TESTS)
       durable/job_offers.test.cpp durable/run_notes.test.cpp durable/start_deadlines.test.cpp
       durable/setbacks.test.cpp jobs/busy_keys.test.cpp jobs/blame.test.cpp jobs/site.test.cpp jobs/quarantine.test.cpp
       durable/failure_notes.test.cpp jobs/pool_rules.test.cpp observe/event_ring.test.cpp
-      state/attempt_log.test.cpp
+      state/attempt_log.test.cpp state/unknown_fields.test.cpp scheduler/no_waiting.test.cpp
     LINKS troupe::actors)
   # Apart from the others, because Beast takes long to compile.
   troupe_tests(boost-tests SOURCES patterns/asio_boost.test.cpp

@@ -1,12 +1,15 @@
 #include "actors/state/unknown_fields.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <unordered_map>
 
 #include "actors/state/stored_value.hpp"
+#include "base/random.hpp"
 
 namespace troupe::actors {
 
@@ -73,6 +76,90 @@ bool has_namesake_tag(const std::map<std::string_view, base::ByteView>& map) {
 }
 
 // NOLINTBEGIN(misc-no-recursion): as deep as the value, which the reader limits
+
+/// Whether the positions in the lists inside an element count. They do in a pair, but not in a set.
+enum class InnerOrder : std::uint8_t { counts, is_ignored };
+
+std::uint64_t hash_with(std::uint64_t hash, std::uint64_t more) {
+  return base::Random{base::Random{hash}.next() ^ more}.next();
+}
+
+/// Gets a hash of the path to a number or a text, and one of both the path and the value.
+using TakeScalar = std::function<void(std::uint64_t path, std::uint64_t hash)>;
+
+void for_each_scalar(base::ByteView value, std::uint64_t path, InnerOrder order,
+                     const TakeScalar& take) {
+  const std::hash<std::string_view> hash;
+  if (!is_container(value)) {
+    take(path, hash_with(path, hash(base::as_text(value))));
+    return;
+  }
+  const ValueKind kind = kind_of_value(value);
+  const std::vector<base::ByteView> members = members_of(value, kind);
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    std::uint64_t step = order == InnerOrder::counts ? i : 0;
+    if (kind == ValueKind::map) {
+      step = hash(base::as_text(members[i++]));
+    }
+    for_each_scalar(members[i], hash_with(path, step), order, take);
+  }
+}
+
+/// For each element that was read, its place among the stored ones. Empty if one is not found.
+std::vector<std::size_t> places_in_store(const std::vector<base::ByteView>& stored,
+                                         const std::vector<base::ByteView>& read,
+                                         InnerOrder order) {
+  // Only a path with the same values in both lists can identify an element. That leaves out the
+  // fields that one version lacks, or writes in another way.
+  std::unordered_map<std::uint64_t, std::uint64_t> surplus;
+  const auto walk = [order](base::ByteView element, const TakeScalar& take) {
+    for_each_scalar(element, 0, InnerOrder::is_ignored, take);
+    if (order == InnerOrder::counts) {
+      for_each_scalar(element, 1, order, take);
+    }
+  };
+  for (std::size_t i = 0; i < stored.size(); ++i) {
+    walk(stored[i], [&](auto path, auto hash) { surplus[path] += hash; });
+    walk(read[i], [&](auto path, auto hash) { surplus[path] -= hash; });
+  }
+  const auto identity_of = [&](base::ByteView element) {
+    std::uint64_t sum = 0;
+    walk(element, [&](auto path, auto hash) { sum += surplus[path] == 0 ? hash : 0; });
+    return sum;
+  };
+  std::multimap<std::uint64_t, std::size_t> unclaimed;
+  for (std::size_t i = 0; i < stored.size(); ++i) {
+    unclaimed.emplace(identity_of(stored[i]), i);
+  }
+  std::vector<std::size_t> places;
+  for (const base::ByteView element : read) {
+    const auto [first, end] = unclaimed.equal_range(identity_of(element));
+    if (first == end) {
+      return {};
+    }
+    places.push_back(unclaimed.extract(first).mapped());
+  }
+  return places;
+}
+
+/// A set may list its elements in another order than the one in which it has read them.
+std::vector<base::ByteView> in_order_of(const std::vector<base::ByteView>& read,
+                                        const std::vector<base::ByteView>& stored) {
+  if (stored.size() != read.size()) {
+    return stored;
+  }
+  const auto rough = places_in_store(stored, read, InnerOrder::is_ignored);
+  if (std::ranges::is_sorted(rough)) {
+    return stored;  // a list keeps its order, whatever the sets inside its elements do
+  }
+  const auto exact = places_in_store(stored, read, InnerOrder::counts);
+  std::vector<base::ByteView> ordered;
+  for (const std::size_t place : exact.empty() ? rough : exact) {
+    ordered.push_back(stored[place]);
+  }
+  return ordered;
+}
+
 class FieldMerger {
  public:
   explicit FieldMerger(std::string_view place) : place_(place) {}
@@ -137,16 +224,17 @@ class FieldMerger {
   }
 
   void write_list(const ValueChange& change, base::WireWriter& out) {
-    const auto stored = members_of(change.stored, ValueKind::array);
+    auto stored = members_of(change.stored, ValueKind::array);
     const auto before = members_of(change.before, ValueKind::array);
     const auto after = members_of(change.after, ValueKind::array);
     if (after.empty() || std::ranges::none_of(stored, is_container)) {
       out.raw(change.after);
       return;
     }
+    stored = in_order_of(before, stored);
     if (stored.size() > before.size() ||
         !std::equal(stored.begin(), stored.end(), before.begin(), may_be_same_element)) {
-      // A set, which has put its elements into another order.
+      // A set that has dropped duplicates, or whose elements this version writes in another way.
       if (is_same_value(change.before, change.after)) {
         out.raw(change.stored);
       } else {

@@ -1,0 +1,86 @@
+#include "actors/state/unknown_fields.hpp"
+
+#include <gtest/gtest.h>
+
+#include <array>
+#include <stdexcept>
+#include <utility>
+#include <vector>
+
+#include "base/random.hpp"
+#include "base/wire/message.hpp"
+
+namespace troupe::actors {
+namespace {
+
+struct OldTile {
+  std::array<int, 2> place{};
+  TROUPE_MESSAGE(OldTile, place)
+};
+struct NewTile {
+  std::array<int, 2> place{};
+  int height = 0;
+  bool operator==(const NewTile&) const = default;
+  TROUPE_MESSAGE(NewTile, place, height)
+};
+
+template <class T>
+base::Bytes as_stored(const T& value) {
+  base::WireWriter out;
+  out.by_name = true;
+  base::wire_encode(out, value);
+  return out.take();
+}
+
+/// An unordered set lists its elements in another order after each load, and after a rehash.
+template <class Old, class New>
+void expect_a_set_to_survive(const std::vector<New>& stored) {
+  const auto as_old = [](const std::vector<New>& all) {
+    return as_stored(base::from_wire<std::vector<Old>>(as_stored(all)).value());
+  };
+  base::Random random{1};
+  const auto shuffled = [&random](std::vector<New> all) {
+    for (New& one : all) {
+      std::swap(one, all[random.below(all.size())]);
+    }
+    return all;
+  };
+  for (std::size_t kept = 0; kept <= stored.size(); ++kept) {
+    std::vector<New> after = shuffled(stored);
+    after.resize(kept);
+    const base::Bytes merged =
+        keep_unknown_fields({as_stored(stored), as_old(shuffled(stored)), as_old(after)});
+    ASSERT_TRUE(base::from_wire<std::vector<New>>(merged).value() == after) << kept;
+  }
+}
+
+TEST(UnknownFields, StayWithTheElementsOfAnUnorderedSet) {
+  std::vector<NewTile> tiles;
+  std::vector<std::pair<NewTile, int>> pairs;
+  for (int i = 0; i < 16; ++i) {
+    tiles.push_back({{i / 4, i % 4}, 100 + i});
+    pairs.emplace_back(NewTile{{i / 2, 0}, 100 + i}, i % 2);
+  }
+  expect_a_set_to_survive<OldTile>(tiles);
+  expect_a_set_to_survive<std::pair<OldTile, int>>(pairs);
+  // Here only another field of the state has unknown ones.
+  expect_a_set_to_survive<std::pair<NewTile, int>>(pairs);
+  expect_a_set_to_survive<NewTile>(tiles);
+}
+
+TEST(UnknownFields, KeepTheirPlacesInAListWhoseInnerSetsHaveAnotherOrder) {
+  const base::Bytes stored = as_stored(std::vector<NewTile>{{{1, 2}, 7}, {{2, 1}, 8}});
+  const base::Bytes read = as_stored(std::vector<OldTile>{{{2, 1}}, {{1, 2}}});
+  EXPECT_TRUE(keep_unknown_fields({stored, read, read}) ==
+              as_stored(std::vector<NewTile>{{{2, 1}, 7}, {{1, 2}, 8}}));
+}
+
+TEST(UnknownFields, ForbidToReplaceAnElementOfASet) {
+  const base::Bytes stored = as_stored(std::vector<NewTile>{{{1, 1}, 7}, {{2, 2}, 8}});
+  const base::Bytes before = as_stored(std::vector<OldTile>{{{2, 2}}, {{1, 1}}});
+  const base::Bytes after = as_stored(std::vector<OldTile>{{{3, 3}}, {{1, 1}}});
+  EXPECT_THROW((void)keep_unknown_fields({stored, before, after}), std::runtime_error);
+}
+
+}  // namespace
+}  // namespace troupe::actors
