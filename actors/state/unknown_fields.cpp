@@ -84,16 +84,21 @@ std::uint64_t hash_with(std::uint64_t hash, std::uint64_t more) {
   return base::Random{base::Random{hash}.next() ^ more}.next();
 }
 
-/// Gets a hash of the path to a number or a text, and one of both the path and the value.
-using TakeScalar = std::function<void(std::uint64_t path, std::uint64_t hash)>;
+/// Gets a hash of the path to a part of a value, and one of both the path and that part. Returns
+/// whether the part helps to identify the value.
+using PartFilter = std::function<bool(std::uint64_t path, std::uint64_t hash)>;
 
-void for_each_scalar(base::ByteView value, std::uint64_t path, InnerOrder order,
-                     const TakeScalar& take) {
+/// A hash of the parts that `admits` lets pass, and of how they are nested. 0 if there are none.
+std::uint64_t hash_of_parts(base::ByteView value, std::uint64_t path, InnerOrder order,
+                            const PartFilter& admits) {
   const std::hash<std::string_view> hash;
   if (!is_container(value)) {
-    take(path, hash_with(path, hash(base::as_text(value))));
-    return;
+    const std::uint64_t part = hash_with(path, hash(base::as_text(value)));
+    return admits(path, part) ? part : 0;
   }
+  // Even an empty container is a part: it may be a variant's alternative, or the value of a key.
+  const std::uint64_t presence = hash_with(~path, 0);
+  std::uint64_t sum = admits(~path, presence) ? presence : 0;
   const ValueKind kind = kind_of_value(value);
   const std::vector<base::ByteView> members = members_of(value, kind);
   for (std::size_t i = 0; i < members.size(); ++i) {
@@ -101,8 +106,9 @@ void for_each_scalar(base::ByteView value, std::uint64_t path, InnerOrder order,
     if (kind == ValueKind::map) {
       step = hash(base::as_text(members[i++]));
     }
-    for_each_scalar(members[i], hash_with(path, step), order, take);
+    sum += hash_of_parts(members[i], hash_with(path, step), order, admits);
   }
+  return sum == 0 ? 0 : hash_with(path, sum);
 }
 
 /// For each element that was read, its place among the stored ones. Empty if one is not found.
@@ -112,20 +118,22 @@ std::vector<std::size_t> places_in_store(const std::vector<base::ByteView>& stor
   // Only a path with the same values in both lists can identify an element. That leaves out the
   // fields that one version lacks, or writes in another way.
   std::unordered_map<std::uint64_t, std::uint64_t> surplus;
-  const auto walk = [order](base::ByteView element, const TakeScalar& take) {
-    for_each_scalar(element, 0, InnerOrder::is_ignored, take);
-    if (order == InnerOrder::counts) {
-      for_each_scalar(element, 1, order, take);
-    }
+  const auto walk = [order](base::ByteView element, const PartFilter& admits) {
+    const std::uint64_t rough = hash_of_parts(element, 0, InnerOrder::is_ignored, admits);
+    return order == InnerOrder::counts ? rough + hash_of_parts(element, 1, order, admits) : rough;
   };
   for (std::size_t i = 0; i < stored.size(); ++i) {
-    walk(stored[i], [&](auto path, auto hash) { surplus[path] += hash; });
-    walk(read[i], [&](auto path, auto hash) { surplus[path] -= hash; });
+    walk(stored[i], [&](auto path, auto hash) {
+      surplus[path] += hash;
+      return false;
+    });
+    walk(read[i], [&](auto path, auto hash) {
+      surplus[path] -= hash;
+      return false;
+    });
   }
   const auto identity_of = [&](base::ByteView element) {
-    std::uint64_t sum = 0;
-    walk(element, [&](auto path, auto hash) { sum += surplus[path] == 0 ? hash : 0; });
-    return sum;
+    return walk(element, [&](auto path, auto /*hash*/) { return surplus[path] == 0; });
   };
   std::multimap<std::uint64_t, std::size_t> unclaimed;
   for (std::size_t i = 0; i < stored.size(); ++i) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <map>
 #include <stdexcept>
 #include <utility>
 #include <vector>
@@ -66,6 +67,17 @@ TEST(UnknownFields, StayWithTheElementsOfAnUnorderedSet) {
   // Here only another field of the state has unknown ones.
   expect_a_set_to_survive<std::pair<NewTile, int>>(pairs);
   expect_a_set_to_survive<NewTile>(tiles);
+}
+
+TEST(UnknownFields, StayWithElementsThatDifferOnlyInEmptyContainers) {
+  using Lists = std::map<int, std::vector<int>>;  // shaped like a variant of empty structs
+  expect_a_set_to_survive<std::pair<OldTile, Lists>>(std::vector<std::pair<NewTile, Lists>>{
+      {{{}, 7}, {{1, {}}}}, {{{}, 8}, {{2, {}}}}, {{{}, 9}, {{3, {}}}}});
+}
+
+TEST(UnknownFields, StayWithElementsThatGroupTheSameNumbersInAnotherWay) {
+  expect_a_set_to_survive<std::pair<OldTile, OldTile>>(std::vector<std::pair<NewTile, NewTile>>{
+      {{{1, 2}, 5}, {{3, 4}, 6}}, {{{1, 3}, 7}, {{2, 4}, 8}}, {{{1, 4}, 9}, {{2, 3}, 10}}});
 }
 
 TEST(UnknownFields, KeepTheirPlacesInAListWhoseInnerSetsHaveAnotherOrder) {
