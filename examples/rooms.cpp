@@ -49,6 +49,9 @@ struct Tick {
 struct Begin {
   TROUPE_MESSAGE(Begin)
 };
+struct Rejoin {
+  TROUPE_MESSAGE(Rejoin)
+};
 
 // Knows who is present, and publishes that to the topic of its name.
 class Room : public troupe::Actor {
@@ -140,7 +143,7 @@ class Reader : public troupe::Actor {
 // One browser. Its mailbox is the queue of what has to be written.
 class Session : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Begin, Command, Show, troupe::Missed>;
+  using Protocol = troupe::Protocol<Begin, Command, Show, Rejoin>;
   explicit Session(std::shared_ptr<Connection> connection) : connection_(std::move(connection)) {}
   ~Session() override {
     net::post(connection_->stream.get_executor(),
@@ -154,9 +157,17 @@ class Session : public troupe::Actor {
     if (error) {
       co_return stop();
     }
-    watch(spawn<Reader>({}, connection_, Reader::Owner{self()}).value());
+    reader_ = spawn<Reader>({}, connection_, Reader::Owner{self()}).value();
+    watch(reader_);
   }
-  void on(const troupe::Terminated&) { stop(); }
+  void on(const troupe::Terminated& m) {
+    if (m.actor == reader_) {
+      stop();
+    } else {  // the room is lost, so it may have taken this session for dead too
+      troupe::handle_first(*this, Rejoin{});
+    }
+  }
+  troupe::Task<> on(Rejoin) { co_await join(); }
 
   troupe::Task<> on(Command m) {
     const bool is_word = !m.rest.empty() && m.rest.size() <= 100 && m.rest.find(' ') == m.rest.npos;
@@ -176,27 +187,29 @@ class Session : public troupe::Actor {
                                                    troupe::use_troupe.keeping(connection_));
     (void)co_await writing;  // after an error, the reader ends too
   }
-  // If this node was frozen or cut off, the room has taken this session for dead.
-  troupe::Task<> on(troupe::Missed) { co_await join(); }
 
  private:
-  troupe::Task<> change_room(std::string room) {
+  troupe::ActorRef<Room> room() { return find<Room>("room", room_); }
+  troupe::Task<> change_room(std::string next) {
     if (!room_.empty()) {
       troupe::unsubscribe(*this, "room/" + room_);
+      unwatch(room());
       const Leave leave{self()};
-      (co_await find<Room>("room", room_).ask(leave, 20s)).value();
+      (co_await room().ask(leave, 20s)).value();
     }
-    room_ = std::move(room);
+    room_ = std::move(next);
     subscribe<Show>("room/" + room_);
     co_await join();
   }
   // value() throws if the room cannot be reached. The session then ends, and the page reconnects.
   troupe::Task<> join() {
-    const Join me{user_, self()};
-    (co_await find<Room>("room", room_).ask(me, 20s)).value();
+    auto joining = room().ask(Join{user_, self()}, 20s);
+    watch(room());  // behind the ask, which wakes the room
+    (co_await joining).value();
   }
 
   std::shared_ptr<Connection> connection_;
+  troupe::AnyRef reader_;
   std::string user_ = "guest";
   std::string room_;
 };

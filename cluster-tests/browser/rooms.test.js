@@ -92,6 +92,9 @@ inBrowser("The chat's page", {
       await seeEachOther(users);
     }
 
+    // A new topic keeps its messages for a while. So these users miss none during the freeze.
+    await Promise.all(users.slice(3).map((user) => join(user, "blue")));
+    await seeEachOther(users);
     await measure("n2 froze", notOn("n2"), () => nodes.get("n2").child.kill("SIGSTOP"));
     await measure("n2 thawed", users, () => nodes.get("n2").child.kill("SIGCONT"));
 
