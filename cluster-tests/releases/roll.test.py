@@ -455,12 +455,12 @@ class BesideAnOldNode(StoreTest):
 
 
 class BetweenReleases(StoreTest):
-    """A Visitor and a Partner of roll_node.cpp, each on a node of the given build."""
+    """The actors of roll_node.cpp, on one node of each build."""
 
     def setUp(self):
         super().setUp()
-        old = Node(self, "n1", "--store", "s", OLD, program=NODES[OLD]).ready()
-        flags = ["--store", "s", "--seeds", old.address()]
+        self.old = Node(self, "n1", "--store", "s", OLD, program=NODES[OLD]).ready()
+        flags = ["--store", "s", "--seeds", self.old.address()]
         self.new = Node(self, "n2", *flags, NEW, program=NODES[NEW]).ready()
         self.client = self.enterContext(troupe.Client(self.new.address()))
 
@@ -519,6 +519,42 @@ class BetweenReleases(StoreTest):
                 eventually(lambda v=visitor: self.ask(v, "GetEnds"), f"the notice of {visitor}")
         self.assertEqual({visitor: self.ask(visitor, "GetEnds") for visitor in wanted}, wanted)
         self.assertNotIn('"part":"wire"', self.new.log())  # no type of Troupe's own loses data
+
+    def open_rooms(self):
+        """Returns the key of a room on n1, and of one on n2."""
+        keys = {}
+        for number in range(100):
+            self.ask(f"room/r{number}", "SetSize", size=304)
+            keys[Path(f"r{number}").read_text().split()[-1]] = f"r{number}"
+            if len(keys) == 2:
+                break
+        return keys["n1"], keys["n2"]
+
+    def test_a_state_with_a_codec_of_the_program_opens(self):
+        key, _ = self.open_rooms()
+        self.old.stop()
+        self.assertEqual(self.ask(f"room/{key}", "SetSize"), [3, 4])
+
+    def test_an_actor_fails_over_to_the_old_node(self):
+        _, key = self.open_rooms()
+        self.new.kill()
+        eventually(lambda: Path(key).read_text().endswith("n1\n"), "a start without a message")
+        with troupe.Client(self.old.address()) as client:
+            self.assertEqual(client.ask(f"room/{key}", "SetSize", {}, WAIT_SECONDS), [3, 4])
+
+    def test_an_actor_leaves_a_topic_and_comes_back(self):
+        def sees(room, numbers):
+            eventually(lambda: self.ask(room, "GetSeen") == numbers, f"{numbers} in {room}")
+
+        for topic in "abcdef":  # some of them fall to each node
+            stays, leaves = f"room-old/{topic}", f"room-new/{topic}"
+            self.ask(stays, "Listen", listens=True)
+            for number, wanted in enumerate([[0], [0], [0, 2]]):
+                self.ask(leaves, "Listen", listens=number in wanted)
+                self.ask(leaves, "GetSeen")  # waits until that is in effect
+                self.ask(stays, "Say", number=number)
+                sees(stays, [*range(number + 1)])
+                sees(leaves, wanted)
 
 
 unittest.main()

@@ -1,6 +1,6 @@
 // The node of roll.test.py: a bank, workers whose jobs end in every way, and actors that exchange
 // values and watches. It is compiled with today's library and with the last release, so it uses
-// only what both have.
+// only what both have, or asks whether it is there.
 //   roll-node BUILD [flags of a node]    BUILD is "old" or "new"
 #include <chrono>
 #include <cstdint>
@@ -11,8 +11,27 @@
 #include <stop_token>
 #include <string>
 #include <troupe/troupe.hpp>
+#include <utility>
 #include <variant>
 #include <vector>
+#if __has_include(<troupe/sessions.hpp>)
+#include <troupe/sessions.hpp>
+#endif
+
+/// 0.3.0 has no codec for pairs. This one writes other bytes than that of later releases.
+template <>
+struct troupe::base::WireCodec<std::pair<int, int>> {
+  static std::string_view schema() { return "int"; }
+  static void encode(WireWriter& out, const std::pair<int, int>& value) {
+    wire_encode(out, (value.first * 100) + value.second);
+  }
+  static bool decode(WireReader& in, std::pair<int, int>& value) {
+    int both = 0;
+    const bool ok = wire_decode(in, both);
+    value = {both / 100, both % 100};
+    return ok;
+  }
+};
 
 namespace {
 
@@ -235,6 +254,54 @@ class Visitor : public troupe::Actor {
   TROUPE_STATE(ends_)
 };
 
+struct Line {
+  int number = 0;
+  TROUPE_MESSAGE(Line, number)
+};
+struct Say {
+  int number = 0;
+  TROUPE_MESSAGE(Say, number)
+};
+struct Listen {
+  bool listens = true;
+  TROUPE_MESSAGE(Listen, listens)
+};
+/// Returns the size that the room had before.
+struct SetSize {
+  using Reply = std::vector<int>;
+  std::pair<int, int> size{};
+  TROUPE_MESSAGE(SetSize, size)
+};
+
+/// Its key names its topic, and a file that lists the nodes on which it has started.
+class Room : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Line, Say, Listen, SetSize, GetSeen>;
+
+  void on_start() override { std::ofstream{key(), std::ios::app} << system().node().name << '\n'; }
+  void on(const Line& m) { seen_.push_back(m.number); }
+  void on(const Say& m) { (void)publish(key(), Line{m.number}); }
+  void on(const Listen& m) {
+    if (m.listens) {
+      subscribe<Line>(key());
+      return;
+    }
+#if __has_include(<troupe/sessions.hpp>)
+    troupe::unsubscribe(*this, key());
+#endif
+  }
+  std::vector<int> on(const SetSize& m) {
+    const auto [width, depth] = std::exchange(size_, m.size);
+    return {width, depth};
+  }
+  std::vector<std::int64_t> on(const GetSeen& /*unused*/) { return seen_; }
+
+ private:
+  std::pair<int, int> size_;
+  std::vector<std::int64_t> seen_;
+  TROUPE_STATE(size_, seen_)
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -247,5 +314,11 @@ int main(int argc, char** argv) {
   node.host<Partner>("partner-" + config.arguments.at(0) + "/*");
   node.host<Partner>("singleton-" + config.arguments.at(0));
   node.host<Visitor>("visitor-" + config.arguments.at(0) + "/*");
+  node.host<Room>("room-" + config.arguments.at(0) + "/*");
+#if __has_include(<troupe/sessions.hpp>)
+  node.host<Room>("room/*", {.fails_over = true});
+#else
+  node.host<Room>("room/*");
+#endif
   return node.run();
 }
