@@ -1,5 +1,6 @@
 // Work that begins later, after other work, or on a schedule. Results in order, and checkpoints.
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
