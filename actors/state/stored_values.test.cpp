@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "actors/testing/memory_store.hpp"
 #include "actors/testing/test_system.hpp"
@@ -255,6 +256,34 @@ TEST_F(StoredValues, AnOlderProgramDoesNotGuessWhichElementHasChanged) {
   EXPECT_PRED2(has, with<OldTeam>([](auto& team) { team.queue[2].name = "c"; }), "/value/queue");
   EXPECT_NE(with<OldTeam>([](auto& team) { team.queue.erase(team.queue.begin()); }), "");
   EXPECT_EQ(read<NewTeam>(), twins);
+}
+
+struct ByName {
+  std::size_t operator()(const auto& person) const { return std::hash<std::string>{}(person.name); }
+  bool operator()(const auto& a, const auto& b) const { return a.name == b.name; }
+};
+
+TEST_F(StoredValues, AnOlderProgramKeepsTheUnknownFieldsOfAnUnorderedSet) {
+  using OldSet = std::unordered_set<OldPerson, ByName, ByName>;
+  using NewSet = std::unordered_set<NewPerson, ByName, ByName>;
+  NewSet model;
+  for (int i = 0; i < 20; ++i) {
+    model.insert({std::to_string(i), std::to_string(i) + "@"});
+  }
+  write(model);
+  base::Random random{1};
+  for (int life = 0; life < 30; ++life) {
+    const auto toggle = [name = std::to_string(random.below(40))]<class Set>(Set& all) {
+      typename Set::value_type person;
+      person.name = name;
+      if (all.erase(person) == 0) {
+        all.insert(person);
+      }
+    };
+    toggle(model);
+    ASSERT_EQ(with<OldSet>(toggle), "");
+    ASSERT_TRUE(read<NewSet>() == model) << life;
+  }
 }
 
 /// Has renamed `uses`, and made `value` a text.

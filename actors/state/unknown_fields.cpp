@@ -150,6 +150,23 @@ std::vector<std::size_t> places_in_store(const std::vector<base::ByteView>& stor
   return places;
 }
 
+/// Whether two elements have the same values at each path that both have, in whatever order.
+bool agree_in_shared_parts(base::ByteView stored, base::ByteView read) {
+  const auto sums_of = [](base::ByteView element) {
+    std::unordered_map<std::uint64_t, std::uint64_t> sums;
+    hash_of_parts(element, 0, InnerOrder::is_ignored, [&](auto path, auto hash) {
+      sums[path] += hash;
+      return false;
+    });
+    return sums;
+  };
+  const auto known = sums_of(read);
+  return std::ranges::all_of(sums_of(stored), [&](const auto& sum) {
+    const auto other = known.find(sum.first);
+    return other == known.end() || other->second == sum.second;
+  });
+}
+
 /// A set may list its elements in another order than the one in which it has read them.
 std::vector<base::ByteView> in_order_of(const std::vector<base::ByteView>& read,
                                         const std::vector<base::ByteView>& stored) {
@@ -157,7 +174,8 @@ std::vector<base::ByteView> in_order_of(const std::vector<base::ByteView>& read,
     return stored;
   }
   const auto rough = places_in_store(stored, read, InnerOrder::is_ignored);
-  if (std::ranges::is_sorted(rough)) {
+  const bool may_be_list = std::ranges::is_sorted(rough);
+  if (may_be_list && std::ranges::equal(stored, read, agree_in_shared_parts)) {
     return stored;  // a list keeps its order, whatever the sets inside its elements do
   }
   const auto exact = places_in_store(stored, read, InnerOrder::counts);
@@ -165,7 +183,9 @@ std::vector<base::ByteView> in_order_of(const std::vector<base::ByteView>& read,
   for (const std::size_t place : exact.empty() ? rough : exact) {
     ordered.push_back(stored[place]);
   }
-  return ordered;
+  // A field that only some stored elements have identifies none, but can disprove their order.
+  return !may_be_list || std::ranges::equal(ordered, read, agree_in_shared_parts) ? ordered
+                                                                                  : stored;
 }
 
 class FieldMerger {

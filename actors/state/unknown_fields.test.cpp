@@ -5,6 +5,7 @@
 #include <array>
 #include <map>
 #include <stdexcept>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -85,6 +86,19 @@ TEST(UnknownFields, KeepTheirPlacesInAListWhoseInnerSetsHaveAnotherOrder) {
   const base::Bytes read = as_stored(std::vector<OldTile>{{{2, 1}}, {{1, 2}}});
   EXPECT_TRUE(keep_unknown_fields({stored, read, read}) ==
               as_stored(std::vector<NewTile>{{{2, 1}, 7}, {{1, 2}, 8}}));
+}
+
+TEST(UnknownFields, StayWithMirroredElementsThatTwoVersionsHaveAddedToASet) {
+  using Tile = std::map<std::string, int>;
+  using Pair = std::pair<Tile, Tile>;
+  const Pair ours{{{"id", 2}, {"ours", 5}}, {{"id", 1}, {"ours", 6}}};
+  const Pair theirs{{{"id", 1}, {"theirs", 7}}, {{"id", 2}, {"theirs", 8}}};
+  Pair known{{{"id", 1}, {"ours", 0}}, {{"id", 2}, {"ours", 0}}};
+  const base::Bytes read = as_stored(std::vector{ours, known});
+  known.first["theirs"] = 7;
+  known.second["theirs"] = 8;
+  EXPECT_TRUE(keep_unknown_fields({as_stored(std::vector{theirs, ours}), read, read}) ==
+              as_stored(std::vector{ours, known}));
 }
 
 TEST(UnknownFields, ForbidToReplaceAnElementOfASet) {
