@@ -231,6 +231,45 @@ TEST_F(Rooms, StayAwayIfStoppedAtAnyMomentOfAFailover) {
   }
 }
 
+TEST_F(Rooms, StayAwayIfStoppedWhileTheirFirstHostJoins) {
+  constexpr int count = 10;
+  at_start = [](Hall& me) { me.set_receive_timeout(1h); };
+  world.prepare = [host = world.prepare](node::Node& node) {
+    if (node.system().node().name != "n1") {
+      host(node);
+    }
+  };
+  // Only in some rounds does a stop come before its slot has a holder.
+  for (int round = 0; round < 16; ++round) {
+    const bool is_store_away = round == 0;
+    for (int i = 0; i <= count; ++i) {
+      ASSERT_TRUE(knock("hall/" + std::to_string(i)).ok());
+    }
+    for (const std::string& name : world.running()) {
+      world.leave(name);
+    }
+    ASSERT_TRUE(world.run_until([&] { return world.running().empty(); }, 60s));
+    world.states().is_away = is_store_away;
+    world.start("n1");
+    world.run_for(5s);
+    const std::string first = "n" + std::to_string(2 + round);
+    world.start(first);
+    ASSERT_TRUE(world.run_until([&] { return world.node("n1").members().size() == 2; }, 5s));
+    // Without its store, a host does not offer the pattern, so only it knows that a stop must wait.
+    node::Node& stopper = world.node(is_store_away ? first : "n1");
+    for (int i = 1; i <= count; ++i) {
+      stopper.stop("hall/" + std::to_string(i));
+      world.run_for(i * 20us);
+    }
+    world.run_for(2s);
+    world.states().is_away = false;
+    world.run_for(12s);
+    for (const auto& [name, page] : pages) {
+      EXPECT_EQ(page.objects, name == "hall/0" ? 1 : 0) << name << " in round " << round;
+    }
+  }
+}
+
 TEST_F(Rooms, StayAwayIfStoppedWhileTheStoreIsAwayAndKeepTheirReminders) {
   ASSERT_TRUE(knock("hall/1", [](Hall& me) { me.remind(40s, Rumour{7}); }).ok());
   world.states().is_away = true;

@@ -1,5 +1,6 @@
 #include "node/hosting/orders.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/log.hpp"
@@ -15,6 +16,20 @@ namespace {
 
 constexpr base::Duration order_interval = std::chrono::milliseconds{300};
 constexpr base::Duration record_poll = std::chrono::milliseconds{2};
+
+/// Whether a stop has to wait until its slot has a holder. The store may say that the name is
+/// awake, and only a holder can change that.
+bool stop_needs_holder(const registry::Cluster& cluster, const std::string& kind, bool fails_over) {
+  if (fails_over && registry::is_placeable(cluster.self())) {
+    return true;
+  }
+  // Only a host knows the options of a kind. With no host in sight, a wait might never end.
+  const bool may_fail_over = fails_over || !registry::does_host(cluster.self(), kind);
+  return may_fail_over && std::ranges::any_of(cluster.members(), [&kind](const auto& member) {
+           return registry::is_placeable(member) && registry::does_host(member, kind) &&
+                  registry::release_of(member) >= base::Release::v0_4;
+         });
+}
 
 }  // namespace
 
@@ -160,10 +175,14 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
     finish(name, Error{Errc::unavailable, "its slot moves"});  // and may resume it elsewhere
     return;
   }
-  if (!is_held && catalog_.fails_over(place.kind) &&
-      registry::is_placeable(claims_.cluster().self())) {
-    // The store may say that the name is awake, and only a holder can change that.
-    claims_.claim_slot(place, "spread", [this, name](const auto& result) {
+  if (!is_held &&
+      stop_needs_holder(claims_.cluster(), place.kind, catalog_.fails_over(place.kind))) {
+    claims_.claim_slot(place, "spread", [this, name, was_kept](const auto& result) {
+      if (const auto* now = claims_.record_of(name);
+          now != nullptr && registry::is_held(now->state)) {
+        end_activation(name, was_kept);
+        return;
+      }
       const bool has_holder = result.ok() || result.error().code == Errc::already_exists;
       finish(name, has_holder ? Error{Errc::unavailable, "its slot is new"} : result.error());
     });
