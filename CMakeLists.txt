@@ -13,6 +13,7 @@ string(COMPARE NOTEQUAL "${PROJECT_SOURCE_DIR}" "${CMAKE_SOURCE_DIR}" is_subproj
 option(TROUPE_UNITY "Compile a library's sources in batches: faster from nothing" ${is_subproject})
 option(TROUPE_PRECOMPILE "Precompile headers for tests and examples: faster from nothing" OFF)
 option(TROUPE_LEAVE_TESTS_TO_ASAN "Leave out tests that the preset asan runs in full" OFF)
+set(TROUPE_ONLY_TESTS "" CACHE STRING "Compile only these test files: their paths, or `quick`")
 set(TROUPE_TEST_PREFIX "" CACHE STRING "What the names of this build's tests begin with")
 
 list(PREPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)

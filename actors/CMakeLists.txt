@@ -175,7 +175,7 @@ if(TROUPE_TESTS)
     LINKS troupe::actors)
   # Apart from the others, because Beast takes long to compile.
   troupe_tests(boost-tests SOURCES patterns/asio_boost.test.cpp
-    LINKS troupe::actors troupe::test_kit troupe_asio troupe_beast LONG *)
+    LINKS troupe::actors troupe::test_kit troupe_asio troupe_beast)
   troupe_tests(state-tests
     SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/state_fields.test.cpp state/stored_values.test.cpp
       cell/load_shedder.test.cpp cell/tagged_outbox.test.cpp
@@ -196,8 +196,7 @@ if(TROUPE_TESTS AND NOT TROUPE_SANITIZE STREQUAL "thread")
       scheduler/run_queue.model.test.cpp scheduler/run_ring.model.test.cpp
       scheduler/help_call.model.test.cpp scheduler/run_slot.model.test.cpp
       testing/model/explorer.test.cpp
-    LINKS troupe::actors troupe::model_checker troupe::test_kit
-    LONG *Model.*)
+    LINKS troupe::actors troupe::model_checker troupe::test_kit)
   # They run millions of schedules, which takes longer than to optimise them.
   target_compile_options(model-tests PRIVATE -O1)
   target_compile_options(troupe_model_checker PRIVATE -O1)

@@ -27,6 +27,7 @@ TOOLS = {
     "ninja": "",
     "cmake": """echo "cmake $*" >>calls
         [[ $1 == --build ]] || exit 0
+        [[ ${*: -1} != old-node ]] || install -D "$2/roll_node.cpp" "$2/bin/old-node"
         for step in {1..40}; do echo "[$step/40] Building"; done
         [[ ! -e broken ]] || { echo "a.cpp:1:1: error: no good"; exit 1; }""",
     "ctest": 'echo "ctest $*" >>calls',
@@ -58,7 +59,7 @@ class Bootstrap(unittest.TestCase):
 
     def bootstrap(self, *arguments, code=0, **variables):
         env = {**os.environ, "PATH": f"{self.root}/tools:{os.environ['PATH']}"}
-        env.update(DPKG_ROOT=str(self.root), **variables)
+        env.update(DPKG_ROOT=str(self.root), XDG_CACHE_HOME=f"{self.root}/cache", **variables)
         command = [self.root / "bootstrap", *arguments]
         result = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
         self.assertEqual(result.returncode, code, result.stderr)
@@ -149,6 +150,29 @@ class Bootstrap(unittest.TestCase):
         self.bootstrap("test", "-R", "fuzz")
         self.assertRegex(self.calls(), r"--target all\nctest .* -j \d+ -R fuzz\n")
 
+    def test_a_file_chooses_the_test_beside_it_and_each_program_runs(self):
+        (self.root / "build/edit/bin").mkdir(parents=True)
+        self.write("build/edit/chosen-tests.txt", "a\nb\n")
+        for name, code in (("a", 1), ("b", 0)):
+            self.write(f"{name}.test.cpp", "")
+            program = f"build/edit/bin/{name}"
+            self.write(program, f'#!/bin/sh\necho "{name} $2" >>../../calls; exit {code}')
+            (self.root / program).chmod(0o755)
+        self.bootstrap("test", "./a.hpp", f"{self.root}/b.test.cpp", "--gtest_repeat=2", code=1)
+        self.assertIn("--preset edit -DTROUPE_ONLY_TESTS=a.test.cpp;b.test.cpp\n", self.calls())
+        self.assertIn("chosen-tests\na --gtest_repeat=2\nb --gtest_repeat=2\n", self.calls())
+        self.assertIn("there is no 'c.test.cpp'", self.bootstrap("test", "c.cpp", code=1))
+
+    def test_the_tutorial_installs_the_build_of_the_demo(self):
+        output = self.bootstrap("tutorial")
+        self.assertRegex(output, r"export PATH=\S+/build/tutorial/bin:\$PATH\n$")
+        self.assertRegex(self.calls(), r"--preset demo\n.*\ncmake --install build/demo ")
+
+    def test_builds_only_the_programs_for_an_image(self):
+        self.assertIn("use release, or demo", self.bootstrap("programs", "fast", code=1))
+        self.bootstrap("programs", "release")
+        self.assertRegex(self.calls(), r"^cmake --preset release\n.*target trouped troupe manual\n$")
+
     def prepare_roll(self):
         for folder in ("cluster-tests/releases", "history/base"):
             (self.root / folder).mkdir(parents=True)
@@ -162,8 +186,17 @@ class Bootstrap(unittest.TestCase):
     def test_rolls_from_the_last_release_which_is_built_as_the_demo_is(self):
         self.prepare_roll()
         self.assertNotIn("WARNING", self.bootstrap("roll", CI="true"))
-        self.assertRegex(self.calls(), r"-S \S+/build/release-\w+ --preset demo .*\n.* old-node\n")
-        self.assertRegex(self.calls(), r"build/dev .* roll-node\nroll \S+/demo/bin/old-node\n")
+        self.assertRegex(self.calls(), r"-S \S+/cache/troupe/\S+ --preset demo .*\n.* old-node\n")
+        self.assertRegex(self.calls(), r"build/dev .* roll-node\nroll \S+/build/old-node\n")
+
+    def test_another_checkout_finds_the_last_release_and_links_its_own_program(self):
+        self.prepare_roll()
+        self.bootstrap("roll")
+        for folder in ("build", "history"):
+            shutil.rmtree(self.root / folder)
+        self.write("cluster-tests/releases/roll_node.cpp", "another program")
+        self.bootstrap("roll", CI="")
+        self.assertEqual((self.root / "build/old-node").read_text(), "another program")
 
     def test_a_roll_without_history_fails_and_in_ci_says_what_it_has_left_out(self):
         self.prepare_roll()

@@ -13,6 +13,7 @@ house_test(lint-selection ${Python3_EXECUTABLE} -B .ci/lint.test.py Selection)
 house_test(skips-check ${Python3_EXECUTABLE} .ci/check_skips.test.py)
 house_test(ci-steps ${Python3_EXECUTABLE} -B .ci/run.test.py)
 house_test(version ${Python3_EXECUTABLE} -B cmake/version.test.py)
+house_test(quick-selection ${Python3_EXECUTABLE} -B cmake/quick_tests.test.py)
 house_test(bootstrap ${Python3_EXECUTABLE} -B cmake/bootstrap.test.py)
 
 # Each header alone is a translation unit of this target.

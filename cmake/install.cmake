@@ -10,6 +10,8 @@ if(TARGET troupe_troupe)
   install(TARGETS ${libraries} ${faces} EXPORT troupe-targets
     ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library
     INCLUDES DESTINATION ${TROUPE_INCLUDE})
+  add_custom_target(installed-libraries)
+  add_dependencies(installed-libraries ${libraries})
   get_property(face_headers GLOBAL PROPERTY TROUPE_FACE_HEADERS)
   configure_file(cmake/install_headers.cmake.in ${PROJECT_BINARY_DIR}/install_headers.cmake @ONLY)
   install(SCRIPT ${PROJECT_BINARY_DIR}/install_headers.cmake COMPONENT library)

@@ -23,3 +23,20 @@ endfunction()
 
 add_custom_target(quick-tests)
 troupe_quick_targets(${PROJECT_SOURCE_DIR})
+
+# The target chosen-tests builds the programs with the files of TROUPE_ONLY_TESTS, and
+# chosen-tests.txt names them.
+if(TROUPE_ONLY_TESTS MATCHES "\\.cpp$")
+  get_property(found GLOBAL PROPERTY TROUPE_CHOSEN_FILES)
+  foreach(path ${TROUPE_ONLY_TESTS})
+    if(NOT path IN_LIST found)
+      message(FATAL_ERROR "No troupe_module() or troupe_tests() lists ${path}. Add it to the "
+        "CMakeLists.txt of its folder. If it is a program of its own, use ./bootstrap test -R NAME.")
+    endif()
+  endforeach()
+  get_property(programs GLOBAL PROPERTY TROUPE_CHOSEN_PROGRAMS)
+  add_custom_target(chosen-tests)
+  add_dependencies(chosen-tests ${programs})
+  list(JOIN programs "\n" programs)
+  file(WRITE ${PROJECT_BINARY_DIR}/chosen-tests.txt "${programs}\n")
+endif()

@@ -1,15 +1,19 @@
 # troupe_module(NAME [INTERNAL] [HEADERS …] [SOURCES …] [TESTS …] [LINKS …] [TEST_LINKS …]
-#               [PRIVATE_LINKS …] [LONG filter])
+#               [PRIVATE_LINKS …])
 #
 # Declares the library troupe::NAME of the folder that calls it, proves that its headers compile
 # alone, and builds its tests into the program NAME-tests, whose cases ctest finds. A header with a
 # source of the same name needs no proof of its own, because that source includes it first.
 # The library is installed, unless the module is INTERNAL. public_headers.cmake chooses the headers.
 include(GoogleTest)
+include(test_selection)
 
 # Each batch instantiates the same templates again. So where only a build from nothing counts, Clang
 # gets a whole library at once, and needs less than half the time. GCC gets large batches.
-if(TROUPE_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+if(TROUPE_ONLY_TESTS MATCHES "\\.cpp$")
+  set(troupe_sources_a_batch 12)  # somebody edits these files, and waits for each batch
+  set(troupe_tests_a_batch 1)
+elseif(TROUPE_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(troupe_sources_a_batch 0)
   set(troupe_tests_a_batch 32)
 elseif(TROUPE_PRECOMPILE)
@@ -41,7 +45,7 @@ function(troupe_warnings target)
 endfunction()
 
 function(troupe_module name)
-  cmake_parse_arguments(ARG "INTERNAL" "LONG" "HEADERS;SOURCES;TESTS;LINKS;PRIVATE_LINKS;TEST_LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "INTERNAL" "" "HEADERS;SOURCES;TESTS;LINKS;PRIVATE_LINKS;TEST_LINKS" ${ARGN})
   set(target troupe_${name})
   add_library(${target} STATIC ${ARG_SOURCES})
   add_library(troupe::${name} ALIAS ${target})
@@ -80,8 +84,7 @@ function(troupe_module name)
     target_compile_options(${target} PRIVATE -fno-semantic-interposition -ftls-model=initial-exec)
   endif()
   if(TROUPE_TESTS AND ARG_TESTS)
-    troupe_tests(${name}-tests SOURCES ${ARG_TESTS} LINKS troupe::${name} ${ARG_TEST_LINKS}
-      LONG "${ARG_LONG}")
+    troupe_tests(${name}-tests SOURCES ${ARG_TESTS} LINKS troupe::${name} ${ARG_TEST_LINKS})
   endif()
 endfunction()
 
@@ -106,45 +109,10 @@ function(troupe_batches variable name)
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
-# Removes the files of one_thread_tests.txt from a list of sources.
-function(troupe_leave_out_one_thread_tests variable)
-  file(STRINGS ${PROJECT_SOURCE_DIR}/cmake/one_thread_tests.txt listed REGEX "^[^#]")
-  set(kept)
-  foreach(source ${${variable}})
-    cmake_path(ABSOLUTE_PATH source NORMALIZE OUTPUT_VARIABLE path)
-    file(STRINGS ${path} threads REGEX "std::j?thread|WorkerPool")
-    cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-    if(threads OR NOT path IN_LIST listed)
-      list(APPEND kept ${source})
-    endif()
-  endforeach()
-  set(${variable} ${kept} PARENT_SCOPE)
-endfunction()
-
-# troupe_leave_tests_to_asan(VARIABLE [PATTERN…]): removes the test files from a list of sources to
-# which a second compiler adds nothing. These stay: those that a sanitizer skips or shortens, those
-# that have a pattern, and those of Result and the wire. If no test stays, neither do the helpers.
-function(troupe_leave_tests_to_asan variable)
-  string(JOIN "|" pattern "__SANITIZE_|_sanitizer\\)|sanitizer_share" ${ARGN})
-  set(kept)
-  foreach(source ${${variable}})
-    cmake_path(ABSOLUTE_PATH source NORMALIZE OUTPUT_VARIABLE path)
-    file(STRINGS ${path} reasons REGEX "${pattern}")
-    cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-    if(reasons OR path MATCHES "^base/(either\\.|errors\\.|wire/)" OR NOT path MATCHES "\\.test\\.cpp$")
-      list(APPEND kept ${source})
-    endif()
-  endforeach()
-  if(NOT kept MATCHES "\\.test\\.cpp")
-    set(kept "")
-  endif()
-  set(${variable} "${kept}" PARENT_SCOPE)
-endfunction()
-
-# troupe_tests(NAME SOURCES … LINKS … [LONG filter]): a GoogleTest program whose cases ctest finds.
-# The cases that match GoogleTest's filter get the label `long`.
+# troupe_tests(NAME SOURCES … LINKS …): a GoogleTest program whose cases ctest finds.
+# The cases that quick_tests.txt does not list get the label `long`.
 function(troupe_tests name)
-  cmake_parse_arguments(ARG "" "LONG" "SOURCES;LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;LINKS" ${ARGN})
   if(TROUPE_SANITIZE STREQUAL "thread")
     troupe_leave_out_one_thread_tests(ARG_SOURCES)
   elseif(TROUPE_LEAVE_TESTS_TO_ASAN
@@ -158,7 +126,14 @@ function(troupe_tests name)
   if(NOT ARG_SOURCES)
     return()
   endif()
-  if(TROUPE_UNITY)
+  troupe_chosen_tests(chosen ${ARG_SOURCES})
+  if(chosen)
+    list(FILTER ARG_SOURCES EXCLUDE REGEX "\\.test\\.cpp$")
+    list(APPEND ARG_SOURCES ${chosen})
+    set_property(GLOBAL APPEND PROPERTY TROUPE_CHOSEN_PROGRAMS ${name})
+  endif()
+  troupe_quick_filter(quick ${ARG_SOURCES})
+  if(TROUPE_UNITY AND troupe_tests_a_batch GREATER 1)
     troupe_batches(ARG_SOURCES ${name} ${ARG_SOURCES})
   endif()
   add_executable(${name} ${ARG_SOURCES})
@@ -173,13 +148,11 @@ function(troupe_tests name)
     set(prefix TEST_PREFIX ${TROUPE_TEST_PREFIX})
   endif()
   set(options ${prefix} DISCOVERY_TIMEOUT 120 PROPERTIES TIMEOUT 900)
-  if(ARG_LONG STREQUAL "*")
+  if(quick)
+    gtest_discover_tests(${name} TEST_FILTER "${quick}" ${options})
+    gtest_discover_tests(${name} TEST_FILTER "-${quick}" ${options} LABELS long)
+  else()
     gtest_discover_tests(${name} ${options} LABELS long)
     set_target_properties(${name} PROPERTIES LABELS long)
-  elseif(ARG_LONG)
-    gtest_discover_tests(${name} TEST_FILTER "${ARG_LONG}" ${options} LABELS long)
-    gtest_discover_tests(${name} TEST_FILTER "-${ARG_LONG}" ${options})
-  else()
-    gtest_discover_tests(${name} ${options})
   endif()
 endfunction()

@@ -10,21 +10,25 @@ set_target_properties(${programs} PROPERTIES
 foreach(program ${programs})
   troupe_warnings(${program})
 endforeach()
+# The quick tests type only the README, which has real nodes and a kill.
+set_target_properties(bank1 bank2 bank4 bank5 bank-test PROPERTIES LABELS long)
 
+# page_test(NAME PAGE [LABEL])
 function(page_test name page)
   add_test(NAME ${TROUPE_TEST_PREFIX}manual.${name}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tools/run_page.py
       ${CMAKE_CURRENT_SOURCE_DIR}/${page} $<TARGET_FILE_DIR:troupe> $<TARGET_FILE_DIR:bank1>)
-  set_tests_properties(${TROUPE_TEST_PREFIX}manual.${name} PROPERTIES LABELS examples TIMEOUT 180)
+  set_tests_properties(${TROUPE_TEST_PREFIX}manual.${name} PROPERTIES LABELS "examples;${ARGN}"
+    TIMEOUT 180)
 endfunction()
 
 page_test(readme ../README.md)
 foreach(chapter 1-account 2-durable-state 3-three-nodes 4-transfer 5-background-work 6-testing
     jobs-1-commands jobs-2-worker jobs-3-failures jobs-4-stages jobs-5-schedule)
-  page_test(${chapter} tutorial/${chapter}.md)
+  page_test(${chapter} tutorial/${chapter}.md long)
 endforeach()
 foreach(page retries schedules stages)
-  page_test(${page} ${page}.md)
+  page_test(${page} ${page}.md long)
 endforeach()
 
 add_test(NAME ${TROUPE_TEST_PREFIX}manual.tools

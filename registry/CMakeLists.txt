@@ -22,5 +22,4 @@ troupe_module(registry
     names/names.test.cpp names/store_state.test.cpp names/settings.test.cpp
     testing/simulation.cpp testing/simulation_actors.cpp testing/simulation_links.cpp
     testing/simulation_random.cpp
-  LINKS troupe::base
-  LONG *DuringRandomFaults*)
+  LINKS troupe::base)

@@ -10,9 +10,9 @@ target_compile_definitions(places-tests PRIVATE
 # The system's protobuf is built without sanitizers, and its headers differ with them.
 find_package(Protobuf QUIET)
 if(TARGET protobuf::libprotobuf AND NOT TROUPE_SANITIZE)
-  troupe_tests(protobuf-tests SOURCES protobuf.test.cpp LONG "*"
+  troupe_tests(protobuf-tests SOURCES protobuf.test.cpp
     LINKS cluster_harness troupe::client protobuf::libprotobuf)
   # A program of its own, because its codecs replace Troupe's in the whole program.
-  troupe_tests(own-codecs-tests SOURCES own_codecs.test.cpp LONG "*"
+  troupe_tests(own-codecs-tests SOURCES own_codecs.test.cpp
     LINKS troupe::actors troupe_json protobuf::libprotobuf)
 endif()
