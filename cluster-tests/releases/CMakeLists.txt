@@ -3,6 +3,9 @@ if(NOT TARGET troupe_node OR TROUPE_SANITIZE)
   return()
 endif()
 
+find_package(Protobuf QUIET)
+find_package(Eigen3 QUIET NO_MODULE)
+
 function(release_test name)
   add_test(NAME release.${name} COMMAND ${ARGN})
   set_tests_properties(release.${name} PROPERTIES LABELS releases TIMEOUT 300)
@@ -91,6 +94,8 @@ function(release_example variable release name)
   target_compile_options(${target} PRIVATE -Wno-deprecated-declarations)
   if(name STREQUAL "asio")
     target_link_libraries(${target} PRIVATE troupe::asio)
+  elseif(name STREQUAL "rooms")
+    target_link_libraries(${target} PRIVATE troupe_beast)
   elseif(name STREQUAL "sql_table")
     target_link_libraries(${target} PRIVATE troupe_sqlite)
   endif()
@@ -98,15 +103,62 @@ function(release_example variable release name)
     target_link_libraries(${target} PRIVATE troupe::testing GTest::gtest_main)
     release_test(${release}.${name} ${target})
   elseif(NOT name MATCHES
-      "^(auction|bank|chat|compute|fleet|jobs|kmeans|media|orders|plugin|senders|sql_table|tiles|worker|tutorial-.*)$")
+      "^(auction|bank|chat|compute|fleet|jobs|kmeans|media|orders|plugin|rooms|senders|sql_table|tiles|worker|tutorial-.*)$")
     # The others do not end by themselves.
     release_test(${release}.${name} ${target} --name ${name} --listen tcp://127.0.0.1:0)
   endif()
   set(${variable} ${target} PARENT_SCOPE)
 endfunction()
 
+# The same for the example twins, which has several files. Like today's, it is left out where
+# protobuf or Eigen is missing.
+function(release_twins release)
+  set(folder ${CMAKE_CURRENT_BINARY_DIR}/${release})
+  file(STRINGS ${folder}/SHA256SUMS frozen_sums REGEX " examples/twins/")
+  if(NOT frozen_sums OR NOT TARGET protobuf::libprotobuf-lite
+      OR NOT EXISTS "${Protobuf_PROTOC_EXECUTABLE}" OR NOT TARGET Eigen3::Eigen)
+    return()
+  endif()
+  list(TRANSFORM frozen_sums REPLACE "^[^ ]+  " "" OUTPUT_VARIABLE names)
+  set(today_sums "")
+  foreach(name ${names})
+    if(EXISTS ${PROJECT_SOURCE_DIR}/${name})
+      set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${name})
+      file(SHA256 ${PROJECT_SOURCE_DIR}/${name} hash)
+      list(APPEND today_sums "${hash}  ${name}")
+    endif()
+  endforeach()
+
+  string(SHA256 frozen_hash "${frozen_sums}")
+  get_property(target DIRECTORY PROPERTY built_${frozen_hash})
+  if(frozen_sums STREQUAL today_sums)
+    set(target example-twins)
+  elseif(NOT target)
+    set(target release-${release}-twins)
+    set_property(DIRECTORY PROPERTY built_${frozen_hash} ${target})
+    set(twins ${folder}/examples/twins)
+    add_custom_command(OUTPUT ${twins}/telemetry.pb.cc ${twins}/telemetry.pb.h
+      COMMAND ${Protobuf_PROTOC_EXECUTABLE} --cpp_out=. telemetry.proto WORKING_DIRECTORY ${twins}
+      DEPENDS ${Protobuf_PROTOC_EXECUTABLE})
+    list(TRANSFORM names PREPEND ${folder}/)
+    add_executable(${target} ${names} ${twins}/telemetry.pb.cc)
+    target_include_directories(${target} PRIVATE ${twins})
+    target_compile_options(${target} PRIVATE -Wno-deprecated-declarations)
+    target_link_libraries(${target} PRIVATE troupe::troupe protobuf::libprotobuf-lite Eigen3::Eigen
+      spdlog::spdlog troupe_json troupe_sqlite)
+  endif()
+  add_dependencies(release-${release} ${target})
+endfunction()
+
 # The lists fixture_RELEASE_STORE have what a fixture takes behind its word `check`.
 function(release_stores release folder)
+  file(STRINGS ${folder}/fixture.cpp needs_protobuf REGEX "^#include <troupe/protobuf.hpp>")
+  if(needs_protobuf AND NOT TARGET protobuf::libprotobuf)
+    release_test(${release}.stores ${CMAKE_COMMAND} -E echo "skipped: protobuf is not installed")
+    set_tests_properties(release.${release}.stores PROPERTIES SKIP_REGULAR_EXPRESSION skipped)
+    return()
+  endif()
+
   set(fixture release-${release}-fixture)
   add_executable(${fixture} ${folder}/fixture.cpp)
   link_released_program(${fixture} ${folder}/fixture.cpp)
@@ -138,11 +190,13 @@ function(pin_release release hash)
   endif()
 
   file(STRINGS ${folder}/SHA256SUMS examples REGEX " examples/.*\\.cpp$")
+  list(FILTER examples EXCLUDE REGEX " examples/twins/")
   list(TRANSFORM examples REPLACE ".* examples/(.+)\\.cpp" "\\1")
   foreach(name ${examples})
     release_example(target ${release} ${name})
     add_dependencies(release-${release} ${target})
   endforeach()
+  release_twins(${release})
   release_test(${release}.programs
     ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target release-${release})
   set_tests_properties(release.${release}.programs PROPERTIES RESOURCE_LOCK build)
@@ -177,13 +231,22 @@ pin_release(dc6bdce 2ba9d4eab46b705a9cb1e831eb4111f2ff36d67a4218c07ec38a3c18b9b3
 release_test(dc6bdce.interface ${CMAKE_CURRENT_SOURCE_DIR}/open_store empty
   ${CMAKE_CURRENT_BINARY_DIR}/dc6bdce $<TARGET_FILE:release-dc6bdce-fixture> $<TARGET_FILE:troupe>)
 
+pin_release(63890d6 8f90f4438a1dfdf48edbb490a888921438d3e87b51824e17508917201d34601b)
+if(TARGET release-63890d6-fixture)
+  target_link_libraries(release-63890d6-fixture PRIVATE troupe_json protobuf::libprotobuf)
+  set_tests_properties(release.63890d6.folder release.63890d6.postgres release.63890d6.export
+    PROPERTIES ENVIRONMENT SECOND_TASK=again)
+  release_test(63890d6.interface ${CMAKE_CURRENT_SOURCE_DIR}/open_store empty
+    ${CMAKE_CURRENT_BINARY_DIR}/63890d6 $<TARGET_FILE:release-63890d6-fixture> $<TARGET_FILE:troupe>)
+endif()
+
 function(release_python name package program)
   release_test(${name} /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/python_package.test.py
     ${package} ${program})
   set_tests_properties(release.${name} PROPERTIES ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/cluster-tests/stores;TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
 endfunction()
-foreach(release 40a0e1f dc6bdce)
+foreach(release 40a0e1f dc6bdce 63890d6)
   set(folder ${CMAKE_CURRENT_BINARY_DIR}/${release})
   release_python(${release}.python ${PROJECT_SOURCE_DIR}/clients/python ${folder}/fixture.py)
   release_python(${release}.python-client ${folder}/python ${folder}/fixture.py)

@@ -76,17 +76,14 @@ class Cluster:
 
         eventually(are_all_up, f"the nodes {self.versions}")
 
-    def warns_only_if_mixed(self):
+    def conditions(self):
         rows = self.ask("system/control", "Status")["members"]
-        codes = {condition["code"] for row in rows for condition in row["conditions"]}
-        return ("old_member" in codes) == (len(set(self.versions.values())) > 1)
+        return {condition["code"] for row in rows for condition in row["conditions"]}
 
-    def is_partial_only_if_mixed(self):
-        with troupe.Client(ADDRESSES[self.node_of(NEW)]) as client:
+    def gaps_in_counts(self, name):
+        with troupe.Client(ADDRESSES[name]) as client:
             gaps = client.ask("system/control", "WorkLoad", {}, WAIT_SECONDS)["partial"]
-        return any(gap["code"] == "upgrade" for gap in gaps) == (
-            len(set(self.versions.values())) > 1
-        )
+        return {gap["code"] for gap in gaps}
 
     def forget(self, name):
         del self.versions[name], self.builds[name]
@@ -360,9 +357,11 @@ class Promises:
                         bank.serves()
                     if name == "n2":  # one node of one build, two of the other
                         work.check_each_pair_of_builds()
-                    eventually(cluster.warns_only_if_mixed, "the condition old_member")
-                    if build == NEW:
-                        eventually(cluster.is_partial_only_if_mixed, "the end of the marks' pass")
+                    # Only a node before 0.4.0 causes these.
+                    self.assertNotIn("old_member", cluster.conditions())
+                    eventually(
+                        lambda n=name: "upgrade" not in cluster.gaps_in_counts(n), "whole counts"
+                    )
 
     def test_outlives_a_kill_of_each_of_one_old_and_two_new_nodes(self):
         builds = [OLD, NEW, NEW]
@@ -388,7 +387,7 @@ class Promises:
             old = Node(self, "n1", *flags, OLD, program=NODES[OLD]).ready()
             with troupe.Client(old.address()) as client:
                 submit = functools.partial(client.submit, "nobody", "Run", allow_unhosted=True)
-                if turn:  # their marks stay behind
+                if turn:  # the new build has counted these
                     client.batch("delayed0").cancel()
                     client.batch("failed0").retry()
                 submit(jobs, id=f"delayed{turn}", delay=3600)
@@ -426,13 +425,13 @@ class OnPostgres(Promises, StoreTest):
 
 
 class BesideAnOldNode(StoreTest):
-    def test_the_shell_and_http_take_delays_and_schedules(self):
+    def test_the_shell_and_http_take_delays_schedules_and_free_stops(self):
         old = Node(self, "n1", "--store", "s", OLD, program=NODES[OLD]).ready()
         flags = ["--store", "s", "--seeds", old.address(), "--http", "127.0.0.1:0"]
         new = Node(self, "n2", *flags, NEW, program=NODES[NEW]).ready()
         door = new.says(r"serving (http://[0-9.:]+)/")[1]
-        jobs = {"pool": "performers", "message": "Perform", "messages": [{}]}
-        words = ["performers", "Perform", "{}"]
+        jobs = {"pool": "performers", "message": "Perform", "messages": [{}], "free_stops": True}
+        words = ["performers", "Perform", "{}", "--free-stops"]
         # Some of these names fall to each node.
         for name in "abcdef":
             for node, line in itertools.product(
@@ -470,28 +469,18 @@ class BetweenReleases(StoreTest):
     def exchange(self, sender, receiver, how):
         return self.ask(f"visitor-{sender}/1", "Exchange", to=f"partner-{receiver}/{how}", how=how)
 
-    def test_values_are_as_exact_as_their_releases_allow(self):
-        # 0.3.0 reads far times and nested optionals, but writes none, and ignores base classes.
-        rounds = version_of(NODES[OLD]) == "0.3.0"
-        terms = {NEW: [9999, 100, 1, 0], OLD: [2262, 100, 0, 0] if rounds else [9999, 100, 1, 0]}
+    def test_values_arrive_exactly(self):
+        terms, order = [9999, 100, 1, 0], [9999, 7, 3, 4, 0]
         for sender, receiver in (OLD, NEW), (NEW, OLD):
-            self.assertEqual(self.exchange(sender, receiver, "terms"), terms[sender])
-            self.assertEqual(self.exchange(sender, receiver, "self"), terms[sender])
-            self.assertEqual(self.exchange(sender, receiver, "reply"), terms[receiver])
-            order = [terms[sender][0], 0 if rounds else 7, 3, 4, 0]
+            for how in "terms", "self", "reply":
+                self.assertEqual(self.exchange(sender, receiver, how), terms, how)
             self.assertEqual(self.exchange(sender, receiver, "order"), order)
             self.exchange(sender, receiver, "deliver")
             partner = f"partner-{receiver}/deliver"
             seen = eventually(lambda p=partner: self.ask(p, "GetSeen"), "the delivery")
             self.assertEqual(seen, order)
-            if rounds and receiver == OLD:
-                with self.assertRaisesRegex(troupe.TroupeError, "other node could not decode"):
-                    self.exchange(sender, receiver, "picture")
-                with self.assertRaisesRegex(troupe.TroupeError, "expected one of"):
-                    self.exchange(sender, receiver, "namesake")
-            else:
-                self.assertEqual(self.exchange(sender, receiver, "picture")[-1], 1_300_000)
-                self.assertEqual(self.exchange(sender, receiver, "namesake")[-1], 2)
+            self.assertEqual(self.exchange(sender, receiver, "picture")[-1], 1_300_000)
+            self.assertEqual(self.exchange(sender, receiver, "namesake")[-1], 2)
 
     def test_clients_of_both_releases_get_texts_for_far_times(self):
         terms = self.ask("partner-new/1", "GetTerms")
@@ -535,19 +524,28 @@ class BetweenReleases(StoreTest):
         self.old.stop()
         self.assertEqual(self.ask(f"room/{key}", "SetSize"), [3, 4])
 
+    def check_failover(self, key, victim, heir):
+        starts = Path(key).read_text()
+        victim.kill()
+        eventually(lambda: Path(key).read_text() != starts, "a start without a message")
+        with troupe.Client(heir.address()) as client:
+            self.assertEqual(client.ask(f"room/{key}", "SetSize", {}, WAIT_SECONDS), [3, 4])
+
     def test_an_actor_fails_over_to_the_old_node(self):
         _, key = self.open_rooms()
-        self.new.kill()
-        eventually(lambda: Path(key).read_text().endswith("n1\n"), "a start without a message")
-        with troupe.Client(self.old.address()) as client:
-            self.assertEqual(client.ask(f"room/{key}", "SetSize", {}, WAIT_SECONDS), [3, 4])
+        self.check_failover(key, victim=self.new, heir=self.old)
+
+    def test_an_actor_fails_over_to_the_new_node(self):
+        key, _ = self.open_rooms()
+        self.check_failover(key, victim=self.old, heir=self.new)
 
     def test_an_actor_leaves_a_topic_and_comes_back(self):
         def sees(room, numbers):
             eventually(lambda: self.ask(room, "GetSeen") == numbers, f"{numbers} in {room}")
 
-        for topic in "abcdef":  # some of them fall to each node
-            stays, leaves = f"room-old/{topic}", f"room-new/{topic}"
+        # Some of these topics fall to each node.
+        for letter, builds in itertools.product("abcdef", ((OLD, NEW), (NEW, OLD))):
+            stays, leaves = (f"room-{build}/{letter}-{builds[0]}" for build in builds)
             self.ask(stays, "Listen", listens=True)
             for number, wanted in enumerate([[0], [0], [0, 2]]):
                 self.ask(leaves, "Listen", listens=number in wanted)

@@ -1,6 +1,6 @@
 // The node of roll.test.py: a bank, workers whose jobs end in every way, and actors that exchange
 // values and watches. It is compiled with today's library and with the last release, so it uses
-// only what both have, or asks whether it is there.
+// only what both have.
 //   roll-node BUILD [flags of a node]    BUILD is "old" or "new"
 #include <chrono>
 #include <cstdint>
@@ -10,15 +10,13 @@
 #include <stdexcept>
 #include <stop_token>
 #include <string>
+#include <troupe/sessions.hpp>
 #include <troupe/troupe.hpp>
 #include <utility>
 #include <variant>
 #include <vector>
-#if __has_include(<troupe/sessions.hpp>)
-#include <troupe/sessions.hpp>
-#endif
 
-/// 0.3.0 has no codec for pairs. This one writes other bytes than that of later releases.
+/// Writes other bytes than Troupe's own codec for pairs.
 template <>
 struct troupe::base::WireCodec<std::pair<int, int>> {
   static std::string_view schema() { return "int"; }
@@ -121,7 +119,6 @@ struct Header {
   int tenant = 0;
   TROUPE_MESSAGE(Header, tenant)
 };
-/// Has the same shape number in both releases, so it travels by position.
 struct Terms {
   using Reply = std::vector<std::int64_t>;
   std::chrono::sys_days until{};
@@ -130,7 +127,7 @@ struct Terms {
   std::vector<std::uint8_t> picture{};
   TROUPE_MESSAGE(Terms, until, frames, discount, picture)
 };
-/// Has a base class and namesakes, so it travels by name between the releases.
+/// Has a base class, and fields whose different types have the same name.
 struct Order : Header {
   using Reply = std::vector<std::int64_t>;
   Terms terms{};
@@ -237,7 +234,6 @@ class Visitor : public troupe::Actor {
     const auto partner = find<Partner>(m.to);
     (void)co_await partner.ask(GetSeen{}, 30s);
     watch(partner);
-    co_await delay(1s);  // in 0.3.0, a message can overtake a watch
     if (m.unwatches) {
       unwatch(partner);
     }
@@ -286,9 +282,7 @@ class Room : public troupe::Actor {
       subscribe<Line>(key());
       return;
     }
-#if __has_include(<troupe/sessions.hpp>)
     troupe::unsubscribe(*this, key());
-#endif
   }
   std::vector<int> on(const SetSize& m) {
     const auto [width, depth] = std::exchange(size_, m.size);
@@ -315,10 +309,6 @@ int main(int argc, char** argv) {
   node.host<Partner>("singleton-" + config.arguments.at(0));
   node.host<Visitor>("visitor-" + config.arguments.at(0) + "/*");
   node.host<Room>("room-" + config.arguments.at(0) + "/*");
-#if __has_include(<troupe/sessions.hpp>)
   node.host<Room>("room/*", {.fails_over = true});
-#else
-  node.host<Room>("room/*");
-#endif
   return node.run();
 }

@@ -1,0 +1,280 @@
+"""Runs the handlers of `work` in an event loop."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import contextlib
+import contextvars
+import inspect
+import itertools
+import math
+import threading
+import time
+from typing import TYPE_CHECKING, Any
+
+from troupe import handler_tasks, protocol, termination
+from troupe.arguments import deadline_after
+from troupe.errors import TroupeError
+from troupe.exchange import TICK_S, Exchange, Request
+from troupe.failure_texts import HandlerExit
+from troupe.servers import Servers
+from troupe.work_plan import (
+    ANSWER_S,
+    HANDOVER_S,
+    LEFT_MAX,
+    PROMPT_S,
+    REPORT_S,
+    SIGN_S,
+    WORK_S,
+    Fields,
+    Requests,
+    Run,
+    WorkPlan,
+    is_large,
+    left_runs,
+    log,
+)
+
+if TYPE_CHECKING:
+    from troupe.job_clients import JobClients
+
+
+async def call_in_thread(run: Run) -> Any:
+    """Cannot be cancelled, so that a thread which goes on counts as left."""
+    outcome: concurrent.futures.Future[Any] = concurrent.futures.Future()
+
+    def call() -> None:
+        try:
+            outcome.set_result(run.call())
+        except StopIteration as error:  # which no future of asyncio takes
+            outcome.set_exception(RuntimeError(repr(error)).with_traceback(error.__traceback__))
+        except Exception as error:
+            outcome.set_exception(error)
+        except BaseException as error:  # which asyncio would take for an end of its own
+            outcome.set_exception(HandlerExit(error).with_traceback(error.__traceback__))
+
+    threading.Thread(target=contextvars.copy_context().run, args=[call], daemon=True).start()
+    ended = asyncio.wrap_future(outcome)
+    try:
+        return await asyncio.shield(ended)
+    except asyncio.CancelledError:
+        if not run.context.stop_requested:
+            raise
+        return await ended
+
+
+async def call(run: Run) -> Any:
+    handler_tasks.current_run.set(run)
+    return await handler_tasks.contained(run, reply_of(run))
+
+
+async def reply_of(run: Run) -> Any:
+    reply = run.call() if run.is_async else await call_in_thread(run)
+    return await reply if inspect.isawaitable(reply) else reply
+
+
+class SignAlarm:
+    """Tells when the next sign of a run is due, which a checkpoint brings forward."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._loop = loop
+        self._news: asyncio.Future[bool] = loop.create_future()
+
+    def ring(self) -> None:
+        """Any thread may call it."""
+        with contextlib.suppress(RuntimeError):  # a thread of the handler has outlived the loop
+            self._loop.call_soon_threadsafe(self._note_news)
+
+    async def wait(self, task: asyncio.Task[Any]) -> bool:
+        """Returns whether the handler's task still runs."""
+        began = time.monotonic()
+        await asyncio.wait([task, self._news], timeout=SIGN_S, return_when=asyncio.FIRST_COMPLETED)
+        if self._news.done() and not task.done():
+            await asyncio.wait([task], timeout=began + PROMPT_S - time.monotonic())
+            self._news = self._loop.create_future()
+        return not task.done()
+
+    def _note_news(self) -> None:
+        if not self._news.done():
+            self._news.set_result(True)
+
+
+class AsyncWorker:
+    """Has `concurrency` places on one connection, each of which handles one message at a time.
+
+    Nodes that know no places take a request for work as the loss of the connection's other jobs.
+    So only the first place asks, until an answer repeats its number. Belongs to one event loop.
+    """
+
+    def __init__(self, servers: Servers, plan: WorkPlan, clients: JobClients) -> None:
+        self._servers = servers.copy()
+        self._clients = clients
+        self._plan = plan
+        self._numbers = itertools.count(1)
+        self._left: set[asyncio.Task[Any]] = set()
+        self._blocked_since: dict[int, float] = {}  # by place: it waits for a left handler
+        self._has_warned = False
+        self._has_ended = False
+        self._requests = {1 + i: Requests() for i in range(plan.concurrency)}  # by place
+
+    async def run(self) -> None:
+        async with self._clients:
+            await self._keep_places()
+
+    async def _keep_places(self) -> None:
+        self._exchange = Exchange(self._servers, self._plan.question)
+        self._finishing: asyncio.Future[None] = self._exchange.loop.create_future()
+        self._has_places = asyncio.Event()
+        containing = handler_tasks.containing(self._exchange.loop)
+        with termination.handled(), termination.awaited(), containing:
+            places = [
+                asyncio.create_task(self._serve(1 + i)) for i in range(self._plan.concurrency)
+            ]
+            ended = asyncio.gather(*places)
+            try:
+                while not ended.done():
+                    if self._plan.is_finishing() and not self._finishing.done():
+                        self._finishing.set_result(None)
+                        self._has_places.set()
+                    if self._is_full():
+                        self._end_left_tasks()
+                        raise self._plan.full_error(len(self._left))
+                    await asyncio.wait([ended], timeout=TICK_S)
+                ended.result()
+            finally:
+                self._has_ended = True
+                for task in [*places, *self._left]:
+                    task.cancel()
+                await asyncio.gather(ended, *places, return_exceptions=True)
+                await self._exchange.close()
+
+    def _is_full(self) -> bool:
+        places = self._requests if self._has_places.is_set() else [1]
+        since = max(self._blocked_since.get(place, math.inf) for place in places)
+        return time.monotonic() > since + self._plan.stuck_s and not self._finishing.done()
+
+    def _end_left_tasks(self) -> None:
+        """They ignore a cancel, so asyncio.run() would wait for them instead of raising."""
+        for task in self._left:
+            task.add_done_callback(lambda done: done.cancelled() or done.exception())
+            work: Any = task.get_coro()
+            with contextlib.suppress(Exception):  # from a handler that ignores even this
+                work.close()
+
+    def _ask(self, fields: Fields, timeout: float) -> asyncio.Future[Any]:
+        number, deadline = next(self._numbers), deadline_after(timeout)
+        records = protocol.request(number, protocol.CONTROL, "Work", fields, int(deadline * 1e6))
+        request = Request(number, records, deadline, self._exchange.loop.create_future())
+        self._exchange.submit(request)
+        return request.answer
+
+    async def _serve(self, place: int) -> None:
+        result: Fields = {}
+        while not self._plan.is_finishing():
+            if place == 1 or self._has_places.is_set():
+                job = await self._fetch(place, result)
+                result = await self._handle(place, job) if job.get("number") else {}
+            elif result:
+                await self._report(place, result)
+                result = {}
+            else:
+                await self._has_places.wait()
+        await self._report(place, result)
+
+    async def _fetch(self, place: int, result: Fields) -> Fields:
+        """The next job, if one comes. Either way, the result has been told."""
+        if not is_large(result):
+            asked_at = time.monotonic()
+            requests = self._requests[place]
+            answer = self._ask(self._plan.request(place, {**result, **requests.begin()}), WORK_S)
+            try:
+                await asyncio.wait([answer, self._finishing], return_when=asyncio.FIRST_COMPLETED)
+                if not answer.done():
+                    await asyncio.wait([answer], timeout=asked_at + HANDOVER_S - time.monotonic())
+                if answer.done():
+                    self._notice_places(answer.result())
+                    requests.note_answer()
+                    return answer.result()
+            except TroupeError as error:
+                if not self._finishing.done() and time.monotonic() < asked_at + WORK_S / 2:
+                    await asyncio.sleep(self._plan.trouble.note(error))
+            finally:
+                answer.cancel()
+        await self._report(place, result)
+        return {}
+
+    def _notice_places(self, job: Fields) -> None:
+        if job.get("place") or self._finishing.done():
+            self._has_places.set()
+            return
+        self._has_places.clear()
+        if job["number"] and self._plan.concurrency > 1 and not self._has_warned:
+            self._has_warned = True
+            log.warning(
+                "the worker of '%s' handles one message at a time until its nodes are upgraded",
+                self._plan.name,
+            )
+
+    async def _report(self, place: int, result: Fields) -> None:
+        """Tries until a node answers. A worker that finishes gives up after a while."""
+        end = math.inf
+        while True:
+            if self._plan.is_finishing():
+                end = min(end, time.monotonic() + (REPORT_S if result else 0))
+            try:
+                fields = {**result, **self._requests[place].unanswered()}
+                await self._ask(self._plan.report(place, fields), REPORT_S if result else ANSWER_S)
+                self._plan.trouble.end()
+                return
+            except TroupeError as error:
+                if time.monotonic() >= end:
+                    if result:
+                        self._plan.trouble.lose_result(result, error)
+                    return
+                await asyncio.sleep(self._plan.trouble.note(error))
+
+    async def _handle(self, place: int, job: Fields) -> Fields:
+        run = self._plan.begin(job)
+        alarm = SignAlarm(self._exchange.loop)
+        run.checkpoints.on_news = alarm.ring
+        task = asyncio.create_task(call(run))
+        try:
+            while await alarm.wait(task):
+                if run.must_leave(self._plan.is_finishing()):
+                    return await self._leave(place, run, task)
+                if run.stop_if_overdue(self._plan.is_overdue()):  # also while no node answers
+                    task.cancel()
+                # The next sign may find a node, and the next request for work raises a refusal.
+                with contextlib.suppress(TroupeError):
+                    answer = await self._ask(self._plan.request(place, run.sign()), ANSWER_S)
+                    if run.take_answer(answer):
+                        task.cancel()
+        except asyncio.CancelledError:
+            run.context.request_stop()
+            task.cancel()
+            raise
+        return (
+            run.failure("its task was cancelled") if task.cancelled() else run.result(task.result)
+        )
+
+    async def _leave(self, place: int, run: Run, task: asyncio.Task[Any]) -> Fields:
+        """Returns when the place may take the next message."""
+        self._left.add(task)
+        left_runs.add(run.number)
+        task.add_done_callback(lambda _: self._note_return(run, task))
+        await self._report(place, run.leave(self._plan.name, len(self._left)))
+        self._blocked_since[place] = time.monotonic()
+        while len(self._left) >= LEFT_MAX and not self._finishing.done():
+            await asyncio.wait([*self._left, self._finishing], return_when=asyncio.FIRST_COMPLETED)
+        del self._blocked_since[place]
+        return {}
+
+    def _note_return(self, run: Run, task: asyncio.Task[Any]) -> None:
+        """Its job may wait for the left handler. Any later request says the same."""
+        self._left.discard(task)
+        left_runs.discard(run.number)
+        if self._has_places.is_set() and not self._has_ended:
+            spare_place = self._plan.concurrency + 1  # a word of another one would end its job
+            answer = self._ask(self._plan.report(spare_place, {}), ANSWER_S)
+            answer.add_done_callback(lambda done: done.cancelled() or done.exception())

@@ -1,0 +1,173 @@
+"""The open requests of an asyncio client."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from typing import Any, NamedTuple
+
+from troupe import protocol
+from troupe.connection import IDLE_S, Connection
+from troupe.conversions import Convert, unchanged
+from troupe.errors import MayHaveRun, NotConnected, NotRun, TroupeError
+from troupe.scout import HEALTH, Question, Scout
+from troupe.servers import DIAL_STEP_S, Servers
+
+TICK_S = 0.1  # between two looks at the deadlines and at the node's signs of life
+STAY_S = 2  # for which written asks keep other requests at a node that does not serve
+
+
+class Request(NamedTuple):
+    number: int
+    records: bytes
+    deadline: float
+    answer: asyncio.Future[Any]
+    convert: Convert = unchanged  # the reply
+
+    def is_for_service(self) -> bool:
+        """Then its caller repeats it at the next node."""
+        return self.records.startswith(b"system/", protocol.TO_NAME_START.size)
+
+    def fail(self, error: Exception) -> None:
+        if not self.answer.done():
+            self.answer.set_exception(error)
+
+
+class Exchange:
+    """Writes the requests of one turn of the loop together, and gives each its answer.
+
+    Belongs to one event loop. A request waits until a node has shown that it is there. If that
+    node is lost, written requests end as MayHaveRun, and waiting ones go to the next node.
+    """
+
+    def __init__(self, servers: Servers, question: Question = HEALTH) -> None:
+        self._question = question
+        self._scout: Scout | None = None
+        self.loop = asyncio.get_running_loop()
+        self._servers = servers
+        self._connection: Connection | None = None
+        self._dialing: asyncio.Task[None] | None = None
+        self._tick: asyncio.TimerHandle | None = None
+        self._step: asyncio.TimerHandle | None = None  # of a check for which requests wait
+        self._waiting: list[Request] = []
+        self._written: dict[int, Request] = {}
+
+    def submit(self, request: Request) -> None:
+        if not self._waiting:
+            self.loop.call_soon(self._advance)
+        self._waiting.append(request)
+
+    def next_server(self) -> int:
+        """Leaves the present node, and fails written requests. Returns the number of servers."""
+        count = self._servers.pass_over(self._connection)
+        self._leave("the client went to another node")
+        return count
+
+    async def close(self) -> None:
+        self._leave("the client was closed")
+        self._fail_waiting(NotRun, "the client was closed")
+        if self._dialing and self._dialing.cancel():
+            await asyncio.wait([self._dialing])
+
+    def _advance(self) -> None:
+        connection, scout = self._connection, self._scout
+        if connection and not self._written and time.monotonic() > connection.said_at + IDLE_S:
+            self._leave("the connection was idle")
+        elif connection and scout:
+            if self._waiting or self._written:
+                connection.probe()
+            self._read(connection, scout)
+            if (self._waiting or self._written) and scout.advance():
+                self._read(connection, scout)
+            is_held = scout.reason_to_leave or scout.holds_requests()
+            if self._waiting and connection.is_fresh() and not is_held:
+                self._write(connection)
+                self._read(connection, scout)
+            if scout.holds_requests() and not self._step:
+                self._step = self.loop.call_later(DIAL_STEP_S, self._take_step)
+            if reason := self._servers.reason_to_leave(connection, bool(self._written)):
+                self._leave(reason)
+            elif scout.reason_to_leave and self._may_move(scout.found_at):
+                self._leave(scout.reason_to_leave)
+        is_dialing = self._dialing and not self._dialing.done()
+        if self._waiting and not self._connection and not is_dialing:
+            self._dialing = self.loop.create_task(self._dial())
+        if not self._tick and (self._waiting or self._written):
+            self._tick = self.loop.call_later(TICK_S, self._expire)
+
+    def _take_step(self) -> None:
+        self._step = None
+        if self._waiting:
+            self._advance()
+
+    def _may_move(self, wanted_since: float) -> bool:
+        """The node may yet answer an ask. So that ends as MayHaveRun only if it holds up others."""
+        for_services = [request.is_for_service() for request in self._written.values()]
+        is_wanted = bool(self._waiting) or any(for_services)
+        return all(for_services) or (is_wanted and time.monotonic() > wanted_since + STAY_S)
+
+    def _open_bytes(self) -> int:
+        return sum(len(request.records) for request in self._written.values())
+
+    def _write(self, connection: Connection) -> None:
+        wanted = [request for request in self._waiting if not request.answer.done()]
+        self._waiting.clear()
+        self._written.update({request.number: request for request in wanted})
+        connection.write([request.records for request in wanted])
+
+    def _read(self, connection: Connection, scout: Scout) -> None:
+        for kind, content in connection.read():
+            request = self._written.pop(protocol.answered_request(kind, content), None)
+            if request is None:
+                scout.note_record(kind, content)
+            elif not request.answer.done():
+                try:
+                    request.answer.set_result(request.convert(protocol.read_answer(kind, content)))
+                except (TroupeError, ValueError) as error:
+                    scout.note_error(error)
+                    request.fail(error)
+
+    def _expire(self) -> None:
+        self._tick = None
+        now = time.monotonic()
+        for request in self._waiting:
+            if request.deadline <= now:
+                request.fail(NotConnected("no node answered in time"))
+        self._waiting = [request for request in self._waiting if not request.answer.done()]
+        self._advance()
+        for request in [one for one in self._written.values() if one.deadline <= now]:
+            error = MayHaveRun("no answer came in time")
+            self._written.pop(request.number).fail(error)
+            if self._scout:
+                self._scout.note_error(error)
+
+    async def _dial(self) -> None:
+        try:
+            with contextlib.closing(self._servers.dial()) as dial:
+                while (connection := next(dial)) is None:
+                    await asyncio.sleep(DIAL_STEP_S)
+        except Exception as error:  # nobody awaits this task, so the requests must tell
+            self._fail_waiting(NotConnected, str(error))
+        else:
+            self._connection = connection
+            self._scout = Scout(self._servers, connection, self._question, self._open_bytes)
+            self.loop.add_reader(connection.socket.fileno(), self._advance)
+            self.loop.call_soon(self._advance)
+
+    def _leave(self, reason: str) -> None:
+        if self._connection:
+            self.loop.remove_reader(self._connection.socket.fileno())
+            self._connection.close()
+            self._connection = None
+        if self._scout:
+            self._scout.close()
+            self._scout = None
+        for request in self._written.values():
+            request.fail(MayHaveRun(reason))
+        self._written.clear()
+
+    def _fail_waiting(self, error: type[NotRun], reason: str) -> None:
+        for request in self._waiting:
+            request.fail(error(reason))
+        self._waiting.clear()

@@ -1,0 +1,133 @@
+"""Checks the options of a batch or of a schedule, and gives them their form on the wire."""
+
+from __future__ import annotations
+
+import reprlib
+import time
+from collections.abc import Iterable, Set
+from datetime import datetime, timedelta
+from typing import Any
+
+from troupe.batches import BatchReader, actor_of
+from troupe.job_status import UTC
+from troupe.jobs import SECONDS_MAX, seconds_of
+from troupe.wire_forms import check_zone
+
+EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+
+
+def whole_number(value: object, option: str, least: int, most: int) -> int:
+    if not isinstance(value, int) or not least <= value <= most:
+        raise ValueError(f"{option} is a whole number from {least} to {most}, not {value!r}")
+    return int(value)
+
+
+def flag(value: object, option: str) -> bool:
+    if not isinstance(value, bool):
+        raise TypeError(f"{option} is True or False, not {reprlib.repr(value)}")
+    return value
+
+
+def duration(value: float | timedelta, option: str) -> int:
+    seconds = seconds_of(value, option)
+    if (value.total_seconds() if isinstance(value, timedelta) else value) < 0:
+        raise ValueError(f"{option} cannot be negative, as {value!r} is")
+    return int(seconds * 1e9)
+
+
+def terms_of(
+    attempts: int,
+    backoff: float | timedelta,
+    timeout: float | timedelta,
+    priority: int,
+    key: str,
+    retention: float | timedelta,
+    free_stops: bool = False,
+) -> dict[str, Any]:
+    """The options as fields of `SubmitBatch`."""
+    if not isinstance(key, str):
+        raise TypeError(f"key is a text, not {reprlib.repr(key)}")
+    return {
+        "attempts": whole_number(attempts, "attempts", 0, 2**32 - 1),
+        "backoff": duration(backoff, "backoff"),
+        "timeout": duration(timeout, "timeout"),
+        "priority": whole_number(priority, "priority", -128, 127),
+        "key": key,
+        "retention": duration(retention, "retention"),
+        **({"free_stops": True} if flag(free_stops, "free_stops") else {}),
+    }
+
+
+def span(value: float | timedelta, option: str) -> int:
+    """Like `duration`, but a time that is too long is an error: a job must never begin early."""
+    if isinstance(value, bool):
+        raise TypeError(f"{option} is a number of seconds or a timedelta, not {value!r}")
+    nanoseconds = duration(value, option)
+    if (value.total_seconds() if isinstance(value, timedelta) else value) > SECONDS_MAX:
+        raise ValueError(f"{option} is at most 10 years, in seconds or a timedelta, not {value!r}")
+    return nanoseconds
+
+
+def patience_of(value: float | timedelta | None) -> float | None:
+    if isinstance(value, bool):
+        raise TypeError(f"patience is a number of seconds or a timedelta, not {value!r}")
+    seconds = None if value is None else duration(value, "patience") / 1e9
+    if seconds == 0:
+        raise ValueError("patience is above 0 seconds, or math.inf for no limit")
+    return seconds
+
+
+def start_time(value: object) -> int:
+    """Nanoseconds since 1970."""
+    if not isinstance(value, datetime):
+        raise TypeError(f"start_at is a datetime with a time zone, not {reprlib.repr(value)}")
+    check_zone(value)
+    if not 0 < value.timestamp() <= time.time() + SECONDS_MAX:
+        raise ValueError(f"start_at lies between 1970 and 10 years from now, but {value} does not")
+    return (value - EPOCH) // timedelta(microseconds=1) * 1000
+
+
+def ids_of(after: object) -> list[str]:
+    if after is None:
+        return []
+    # A batch is iterable too, but over its results.
+    is_one = isinstance(after, (str, bytes, BatchReader)) or not isinstance(after, Iterable)
+    given: Any = [after] if is_one else after
+    ids = [one.id if isinstance(one, BatchReader) else one for one in given]
+    for one in ids:
+        actor_of(one)
+    # Each process iterates a set in its own order, but a repeated submit must have the same plan.
+    return sorted(ids) if isinstance(after, Set) else ids
+
+
+def limits_of(start_within: float | timedelta | None, running_max: int) -> dict[str, Any]:
+    """The fields that `BatchPlan` and `ScheduleOptions` share."""
+    within = 0 if start_within is None else span(start_within, "start_within")
+    # On the wire 0 means no limit, which is the opposite of a time that has run out.
+    if start_within is not None and within == 0:
+        raise ValueError(f"start_within is above 0, or None for no limit, not {start_within!r}")
+    if isinstance(running_max, bool):
+        raise TypeError(f"running_max is a whole number, not {running_max!r}")
+    return {
+        "start_within": within,
+        "running_max": whole_number(running_max, "running_max", 0, 2**32 - 1),
+    }
+
+
+def plan_of(
+    delay: float | timedelta,
+    start_at: datetime | None,
+    start_within: float | timedelta | None,
+    running_max: int,
+    after: object,
+) -> dict[str, Any]:
+    """The fields of `BatchPlan` that are set. Empty if the batch has no plan."""
+    plan = {
+        "delay": span(delay, "delay"),
+        "start_at": None if start_at is None else start_time(start_at),
+        "after": ids_of(after),
+        **limits_of(start_within, running_max),
+    }
+    if plan["delay"] and plan["start_at"]:
+        raise ValueError("give delay or start_at, not both")
+    return {name: value for name, value in plan.items() if value}
