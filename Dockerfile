@@ -5,9 +5,20 @@ FROM $BASE AS build
 WORKDIR /troupe
 # Packages first: this layer stays as long as the list in ./bootstrap does.
 COPY bootstrap ./
-RUN ./bootstrap packages build
+# release is optimised. demo compiles several times faster, and runs slower.
+ARG TROUPE_BUILD=release
+# cpack needs dpkg-dev and file to find the shared libraries of the programs.
+RUN case "$TROUPE_BUILD" in \
+      release) ./bootstrap packages build ;; \
+      demo) ./bootstrap packages demo \
+        && apt-get install -y -qq --no-install-recommends dpkg-dev file ;; \
+      *) echo "error: TROUPE_BUILD is '$TROUPE_BUILD', but must be release or demo" >&2; exit 64 ;; \
+    esac
 COPY . .
-RUN ./bootstrap build && cpack --config build/release/CPackConfig.cmake -B /packages
+# Unoptimised object files are large, and Docker would take long to store them.
+RUN ./bootstrap programs "$TROUPE_BUILD" \
+    && cpack --config "build/$TROUPE_BUILD/CPackConfig.cmake" -D CPACK_COMPONENTS_ALL=programs -B /packages \
+    && rm -rf build/demo /packages/_CPack_Packages
 
 FROM $BASE
 COPY --from=build /packages/troupe_*.deb /tmp/

@@ -1,4 +1,6 @@
-# docker-compose up --build               three nodes, one cluster
+# TROUPE_BUILD=demo docker-compose up --build
+#                                         three nodes, one cluster; not optimised, so it is built sooner
+# docker-compose up --build               the same, optimised
 # docker-compose up -d --scale node=5     five
 # docker-compose run --rm troupe status   the command line
 # seq 100000 | sed 's/.*/{"number": &}/' | docker-compose run --rm -T troupe work submit squares Square --each-line --wait
@@ -24,7 +26,9 @@ services:
   # Makes the keys of the cluster at the first start.
   keys:
     <<: *troupe
-    build: {context: ., args: {PACKAGES: "${PACKAGES-}"}}
+    build:
+      context: .
+      args: {TROUPE_BUILD: "${TROUPE_BUILD:-release}", PACKAGES: "${PACKAGES-}"}
     entrypoint: [troupe, keys, init]
     volumes: ["keys:/keys"]
 

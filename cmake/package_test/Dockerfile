@@ -3,6 +3,8 @@
 ARG BASE
 ARG PACKAGES
 FROM $PACKAGES AS packages
+# The image of a node has needed only the programs.
+RUN ./bootstrap build && cpack --config build/release/CPackConfig.cmake -B /packages
 
 FROM $BASE
 COPY --from=packages /packages/*.deb /packages/
@@ -13,5 +15,5 @@ RUN cmake -S /user -B /build -DBANK=/user/bank.cpp && cmake --build /build
 RUN /build/user-test && test "$(/build/user --listen tcp://127.0.0.1:0)" = 42
 RUN python3 /user/bank.test.py /build/bank troupe
 WORKDIR /user
-RUN for page in docs/tutorial/*.md; do sh -exc "$(./shell_lines "$page")" || exit; done \
+RUN for page in docs/tutorial/*.md; do sh -exc "$(./shell_lines "$page" cmake)" || exit; done \
     && build/tutorial/bank-test && build/tutorial/wordcount --version
