@@ -1,9 +1,10 @@
 """new_project.test.py TROUPE BUILD: writes a project, builds it against the installed library, runs
-its test, and runs it with `troupe dev`."""
+its test, runs it with `troupe dev`, and packs the library for its image."""
 
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -23,13 +24,16 @@ def run(*words):
 
 
 def build():
-    run("cmake", "--install", BUILD, "--component", "library", "--prefix", "prefix")
-    prefix = Path("prefix").resolve()
+    run("cmake", "--install", BUILD, "--prefix", "a prefix")
+    os.environ["PATH"] = f"{Path('a prefix/bin').resolve()}:{os.environ['PATH']}"
     run(TROUPE, "new", "shop")
     os.chdir("shop")
     strict = "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Wconversion -Wshadow -Werror"
-    run("cmake", "-B", "build", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={prefix}", strict)
-    run("cmake", "--build", "build", "-j2")
+    run("cmake", "-B", "build", "-G", "Ninja", strict)
+    commands = run("cmake", "--build", "build", "-j2", "--verbose")
+    # With -Werror, a header that the compiler cannot use has failed the build.
+    for source in ("main.cpp", "actors.test.cpp"):
+        assert re.search(rf"-Winvalid-pch .*cmake_pch.*/{source}", commands), commands
     run("ctest", "--test-dir", "build", "--output-on-failure", "--no-tests=error")
 
 
@@ -66,8 +70,26 @@ def refuse_what_is_no_node():
     assert done.returncode == 78 and "Config::from_command_line" in done.stderr, done
 
 
+def prepare() -> list[bytes]:
+    run("./prepare")
+    files = ("packages/troupe.deb", "packages/libtroupe-dev.deb", "secrets/db_password", ".env")
+    return [Path(file).read_bytes() for file in files]
+
+
+def pack_for_the_image() -> None:
+    Path("../a prefix/bin/stranger").touch()
+    first = prepare()
+    assert "libzmq5" in run("dpkg-deb", "--field", "packages/troupe.deb", "Depends")
+    assert "libzmq3-dev" in run("dpkg-deb", "--field", "packages/libtroupe-dev.deb", "Depends")
+    assert "stranger" not in run("dpkg-deb", "--contents", "packages/troupe.deb")
+    Path("../a prefix/bin/troupe").touch()
+    assert prepare() == first, "Docker would install the packages again"
+
+
 with tempfile.TemporaryDirectory() as folder:
     os.chdir(folder)
     build()
     develop()
     refuse_what_is_no_node()
+    if shutil.which("dpkg-deb"):
+        pack_for_the_image()

@@ -16,8 +16,17 @@ FROM runtime AS build
 COPY packages/libtroupe-dev.deb /packages/
 RUN apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends /packages/libtroupe-dev.deb g++ cmake make
+# Docker keeps the layers above when a source or TROUPE_BUILD changes.
 COPY . /source
-RUN cmake -S /source -B /build -DCMAKE_BUILD_TYPE=Release \
+# release is optimised. demo compiles faster, and runs slower.
+ARG TROUPE_BUILD=release
+# A precompiled header does not pay for a single source that is compiled once.
+RUN case "$TROUPE_BUILD" in \
+      release) type=Release ;; \
+      demo) type=None ;; \
+      *) echo "error: TROUPE_BUILD is '$TROUPE_BUILD', but must be release or demo" >&2; exit 64 ;; \
+    esac \
+    && cmake -S /source -B /build -DCMAKE_BUILD_TYPE=$type -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON \
     && cmake --build /build --target @NAME@
 
 FROM runtime

@@ -3,7 +3,6 @@
 #include "actors.hpp"
 
 #include <iostream>
-#include <source_location>
 #include <troupe/cluster_testing.hpp>
 
 #include "host_actors.hpp"
@@ -12,9 +11,9 @@ using namespace std::chrono_literals;
 
 template <class Reply, class Wanted>
 void expect(const troupe::AskResult<Reply>& got, const Wanted& wanted,
-            std::source_location place = std::source_location::current()) {
+            int line = __builtin_LINE()) {
   if (!got.ok() || got.value() != wanted) {
-    throw troupe::testing::Failure{"line " + std::to_string(place.line()) + ": " +
+    throw troupe::testing::Failure{"line " + std::to_string(line) + ": " +
                                    (got.ok() ? "the reply is wrong" : got.error().text())};
   }
 }

@@ -52,6 +52,9 @@ services:
   node2: {<<: *node, hostname: node2, ports: ["127.0.0.1:${PORT_2-8401}:8400"]}
   node3: {<<: *node, hostname: node3, ports: ["127.0.0.1:${PORT_3-8402}:8400"]}
 
+  # Further nodes, each named after its container: docker-compose up -d --scale worker=4
+  worker: {<<: *node, deploy: {replicas: 0}}
+
   db:
     image: ${POSTGRES_IMAGE:-postgres:17}
     environment:
@@ -70,7 +73,12 @@ services:
   # docker-compose run --rm keys add grafana observe
   keys:
     <<: *troupe
-    build: {context: ., args: {BASE: "${BASE:?run ./prepare first}", PACKAGES: "${PACKAGES-}"}}
+    build:
+      context: .
+      args:
+        BASE: "${BASE:?run ./prepare first}"
+        PACKAGES: "${PACKAGES-}"
+        TROUPE_BUILD: "${TROUPE_BUILD:-release}"  # demo: without optimisation
     entrypoint: [troupe, keys]
     command: [init]
     volumes: ["keys:/keys"]
