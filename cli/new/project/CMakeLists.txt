@@ -16,11 +16,7 @@ target_link_libraries(@NAME@-test PRIVATE troupe::troupe troupe::testing)
 target_compile_definitions(@NAME@-test PRIVATE TROUPE_NO_GOOGLETEST)
 add_test(NAME actors COMMAND @NAME@-test)
 
-# The program and its test share Troupe's precompiled header, so they need the same compiler options.
-# Set those for all targets, with add_compile_options() or add_compile_definitions() at the top.
-file(CONFIGURE OUTPUT header.cpp CONTENT "")
-add_library(@NAME@-header OBJECT ${PROJECT_BINARY_DIR}/header.cpp)
-target_link_libraries(@NAME@-header PRIVATE troupe::troupe)
-target_precompile_headers(@NAME@-header PRIVATE <troupe/troupe.hpp>)
-target_precompile_headers(@NAME@ REUSE_FROM @NAME@-header)
-target_precompile_headers(@NAME@-test REUSE_FROM @NAME@-header)
+# Troupe's header is compiled once for each of these, and not again after an edit.
+# After an upgrade of Troupe, delete the build folder.
+target_precompile_headers(@NAME@ PRIVATE <troupe/troupe.hpp>)
+target_precompile_headers(@NAME@-test PRIVATE <troupe/troupe.hpp>)
