@@ -187,6 +187,17 @@ def batched(checks: list[Check]) -> list[Check]:
     return runs
 
 
+def parts_of(batch: Check, output: str) -> list[Check]:
+    """Splits a failed batch: each source with an error runs alone, and the rest stays together."""
+    names = (batch.file, *batch.other_files)
+    failed = [name for name in names if re.search(rf"{re.escape(name)}:\d+:\d+: error", output)]
+    rest = [name for name in names if name not in failed]
+    if not failed:  # the error is in a header, which any of them may include
+        failed, rest = rest, []
+    groups = [[name] for name in failed] + ([rest] if rest else [])
+    return [Check(batch.tool, first, batch.flags, tuple(others)) for first, *others in groups]
+
+
 def findings_of(check: Check, program: str, selected: list[str]) -> list[str]:
     if check.tool == "clang-tidy" and check.other_files:
         others = [f"--extra-arg=-include{path_for_batch(name)}" for name in check.other_files]
@@ -194,8 +205,8 @@ def findings_of(check: Check, program: str, selected: list[str]) -> list[str]:
         if result.returncode != 0:  # an error, or two of the sources have a name in common
             why = re.findall(r".*error: .*", result.stdout)[:1]
             print(f"lint: the batch of {check.file} falls apart: {why}", file=sys.stderr)
-            singles = [Check(check.tool, n, check.flags) for n in (check.file, *check.other_files)]
-            return [text for single in singles for text in findings_of(single, program, selected)]
+            parts = parts_of(check, result.stdout)
+            return [text for part in parts for text in findings_of(part, program, selected)]
     elif check.tool == "mypy":  # without a cache, most of its time goes into the standard library
         cache = BUILD / "mypy" / threading.current_thread().name
         result = run(program, *check.flags, f"--cache-dir={cache}", check.file, *check.other_files)

@@ -247,6 +247,12 @@ class Findings(Project):
         self.assertIn("b.cpp:2:10: warning", findings)
         self.assertIn("1 findings", findings)
 
+    def test_checks_the_rest_of_a_batch_after_a_source_with_an_error(self):
+        self.write_library(a="int wrong = missing;\n", b="int right;\n", c=NULL_AS_ZERO)
+        findings = self.lint(code=1)
+        self.assertIn("base/a.cpp: clang-tidy failed", findings)
+        self.assertIn("c.cpp:2:10: warning", findings)
+
     def test_old_headers_and_the_types_of_tests_do_not_count(self):
         self.write("base/a.cpp", '#include "base/old.hpp"\n')
         self.write("a.test.py", 'number: int = ""\n')

@@ -10,14 +10,17 @@ import tempfile
 import unittest
 from pathlib import Path
 
-SUITES = ["test", "test-long", "sanitize"]
-BUILDS = [f"{suite} --show-only" for suite in SUITES]
-STEPS = [*SUITES, *BUILDS, "--build", "roll", "browser", "build", "lint"]
+LONG = ["test-long -LE cluster", "test-long -L cluster"]
+SUITES = ["test", *LONG, "sanitize -L simulated", "sanitize -LE simulated"]
+BUILDS = {suite: f"{suite.split()[0]} --show-only" for suite in SUITES}
+STEPS = [*SUITES, *set(BUILDS.values()), "roll", "browser", "build", "lint"]
 # It notes its call, and fails if that is the one in FAILING. A suite has tests of 1 to 15 s.
 STEP = """#!/usr/bin/env bash
+LAST_RELEASE=release
 step="${1:-build}"
 [[ "${2:-}" != --show-only ]] || step+=" $2"
-[[ "$step" != --preset && "$step" != build/dev ]] || { echo "$*" >>configured; exit; }
+[[ "${2:-}" != -L* ]] || { step+=" $2 $3"; set -- "$1" "${@:4}"; }
+[[ "$step" != --preset && "$step" != build/* ]] || { echo "$*" >>configured; exit; }
 echo "$step" >>calls
 echo "$TROUPE_CI_CACHED" >>cached
 echo "output of $step" >&2
@@ -32,13 +35,20 @@ while time.process_time() < 1.1: pass"
 """
 TOOLS = {
     "cmake": STEP,
+    # SAME is the one commit from which no input differs.
+    "git": """#!/bin/sh
+case $1 in diff) [ "$3" = "$SAME^{commit}" ] ;; rev-parse) echo today ;; esac
+""",
     "chrt": "#!/bin/sh\n",  # stand-ins take no time, but on a busy machine an idle one gets none
     "python3": f'#!/bin/sh\n[ "$2" != .ci/times.py ] || exec {shlex.quote(sys.executable)} "$@"\n',
 }
 
 
 class Run(unittest.TestCase):
-    def run_ci(self, failing="", busy="", ci=""):
+    def setUp(self):
+        self.cache = self.enterContext(tempfile.TemporaryDirectory())
+
+    def run_ci(self, failing="", busy="", ci="", same="none", flags=()):
         # After a failure, the idle jobs may still write while they are ended.
         folder = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
         root = self.root = Path(self.enterContext(folder))
@@ -52,7 +62,8 @@ class Run(unittest.TestCase):
             shutil.copy(Path(__file__).parent / name, root / ".ci")
         env = {**os.environ, "PATH": f"{root}/tools:{os.environ['PATH']}"}
         env.update(FAILING=failing, BUSY=busy, PYTHON=sys.executable, CI=ci, TROUPE_CI_CACHED="")
-        done = subprocess.run([root / ".ci/run"], env=env, capture_output=True, check=False)
+        env.update(SAME=same, XDG_CACHE_HOME=self.cache)
+        done = subprocess.run([root / ".ci/run", *flags], env=env, capture_output=True, check=False)
         output = (done.stdout + done.stderr).decode()
         return done.returncode, output, (root / "calls").read_text().splitlines()
 
@@ -60,8 +71,22 @@ class Run(unittest.TestCase):
         code, _, calls = self.run_ci()
         self.assertEqual(code, 0)
         self.assertCountEqual(calls, ["packages", *STEPS])
-        for suite, build in zip(SUITES, BUILDS, strict=True):
+        for suite, build in BUILDS.items():
             self.assertLess(calls.index(build), calls.index(suite))
+        self.assertLess(calls.index("lint"), calls.index(BUILDS["test"]))
+
+    def dear_checks(self, **how):
+        self.run_ci(**how)
+        calls = (self.root / "configured").read_text()
+        return re.findall(r"--preset.*_(?:BENCH|TSAN_NODE)=(\w+)", calls)
+
+    def test_leaves_dear_checks_out_only_if_their_inputs_have_passed(self):
+        self.assertEqual(self.dear_checks(same="today", failing="roll"), ["ON", "ON"])
+        self.assertEqual(self.dear_checks(same="today"), ["ON", "ON"])
+        self.assertEqual(self.dear_checks(same="today"), ["OFF", "OFF"])
+        self.assertEqual(self.dear_checks(same="release"), ["OFF", "OFF"])
+        self.assertEqual(self.dear_checks(same="release", flags=["--all"], ci="1"), ["ON", "ON"])
+        self.assertEqual(self.dear_checks(), ["ON", "ON"])
 
     def test_shares_the_compiler_cache_only_in_a_checkout_of_ci(self):
         for ci, cached in [("", ""), ("true", "1")]:
@@ -73,7 +98,10 @@ class Run(unittest.TestCase):
 
     def test_fails_with_the_output_of_any_step_that_fails(self):
         for step in STEPS:
-            code, output, _ = self.run_ci(step)
+            code, output, calls = self.run_ci(step)
+            possible = [other for other in STEPS if BUILDS.get(other) != step]
+            self.assertCountEqual(calls, ["packages", *possible])
+            self.assertIn("\nci: FAILED: ", output)
             self.assertNotEqual(code, 0, step)
             self.assertIn(f"output of {step}\n", output)
             self.assertIn("all; steps overlap\n", output)
@@ -82,11 +110,11 @@ class Run(unittest.TestCase):
         _, output, _ = self.run_ci(busy="roll")
         rows = re.findall(r"(?m)^ +(\d+) +(\d+)  (.+)$", output)
         times = {name: (int(wall), int(processor)) for wall, processor, name in rows}
-        self.assertLessEqual({"build: asan", "build: tsan", "suite: test-long"}, set(times))
+        self.assertLessEqual({"lint", "build: sanitize", "suite: test"}, set(times))
         self.assertGreaterEqual(min(times["build and suite: roll"]), 1)
         self.assertEqual(times["suite: browser"][1], 0)
         tests = re.findall(r"(?m)^ +([\d.]+)  \S+\.case\d+$", output)
-        self.assertEqual((len(tests), tests[0], tests[-1]), (20, "15.0", "9.0"))
+        self.assertEqual((len(tests), tests[0], tests[-1]), (20, "15.0", "12.0"))
 
     def test_prints_the_times_of_a_suite_that_has_failed(self):
         _, output, _ = self.run_ci("test")

@@ -27,7 +27,9 @@ def main() -> None:
     seconds, listing, *reports = sys.argv[1:]
     rows = (line.split(maxsplit=2) for line in Path(listing).read_text().splitlines())
     steps = [(float(wall), float(processor), name) for wall, processor, name in rows]
-    steps.append((float(seconds), sum(step[1] for step in steps), "all; steps overlap"))
+    # The step "lint" includes the line of each linter.
+    total = sum(processor for _, processor, name in steps if not name.startswith("lint: "))
+    steps.append((float(seconds), total, "all; steps overlap"))
     print(f"\n{'wall s':>8}{'processor s':>13}  step")
     for wall, processor, name in steps:
         print(f"{wall:8.0f}{processor:13.0f}  {name}")

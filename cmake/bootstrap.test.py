@@ -153,15 +153,21 @@ class Bootstrap(unittest.TestCase):
     def test_a_file_chooses_the_test_beside_it_and_each_program_runs(self):
         (self.root / "build/edit/bin").mkdir(parents=True)
         self.write("build/edit/chosen-tests.txt", "a\nb\n")
+        self.write("cases", "Suite.\n  Case\n")
+        listing = 'LOG=../../calls; case "$*" in *list_tests) exec cat cases ;; esac'
         for name, code in (("a", 1), ("b", 0)):
             self.write(f"{name}.test.cpp", "")
             program = f"build/edit/bin/{name}"
-            self.write(program, f'#!/bin/sh\necho "{name} $2" >>../../calls; exit {code}')
+            self.write(program, f'#!/bin/sh\n{listing}\necho "{name} $2" >>$LOG; exit {code}')
             (self.root / program).chmod(0o755)
         self.bootstrap("test", "./a.hpp", f"{self.root}/b.test.cpp", "--gtest_repeat=2", code=1)
         self.assertIn("--preset edit -DTROUPE_ONLY_TESTS=a.test.cpp;b.test.cpp\n", self.calls())
         self.assertIn("chosen-tests\na --gtest_repeat=2\nb --gtest_repeat=2\n", self.calls())
         self.assertIn("there is no 'c.test.cpp'", self.bootstrap("test", "c.cpp", code=1))
+        self.write("build/edit/chosen-tests.txt", "b\n")
+        self.bootstrap("test", "b.cpp")
+        self.write("cases", "")
+        self.assertIn("no test of b.test.cpp matches", self.bootstrap("test", "b.cpp", code=1))
 
     def test_the_tutorial_installs_the_build_of_the_demo(self):
         output = self.bootstrap("tutorial")
@@ -171,7 +177,7 @@ class Bootstrap(unittest.TestCase):
     def test_builds_only_the_programs_for_an_image(self):
         self.assertIn("use release, or demo", self.bootstrap("programs", "fast", code=1))
         self.bootstrap("programs", "release")
-        self.assertRegex(self.calls(), r"^cmake --preset release\n.*target trouped troupe manual\n$")
+        self.assertRegex(self.calls(), r"^cmake --preset release\n.* trouped troupe manual\n$")
 
     def prepare_roll(self):
         for folder in ("cluster-tests/releases", "history/base"):

@@ -26,6 +26,7 @@ house_test(compose-context cluster-tests/compose/check_context)
 # What a user sees first: the walk-through, and the containers (skipped where no engine answers).
 if(TARGET trouped AND TARGET troupe)
   house_test(demo examples/demo $<TARGET_FILE_DIR:trouped>)
+  set_tests_properties(demo PROPERTIES ${troupe_waiting_cluster})
   house_test(completion ${Python3_EXECUTABLE} cmake/check_completion.py $<TARGET_FILE_DIR:troupe>)
   house_test(compose cluster-tests/compose/run)
   set_tests_properties(compose PROPERTIES LABELS "compose;long" SKIP_RETURN_CODE 77 TIMEOUT 1800

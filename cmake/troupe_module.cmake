@@ -109,6 +109,24 @@ function(troupe_batches variable name)
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
+# ctest begins with the highest cost. So tests with real clusters come before those that keep a core
+# busy, and not beside them. Most only wait, and get one core each. Those that put load on their
+# nodes, or judge by the wall clock, get two.
+set(troupe_waiting_cluster COST 10000)
+set(troupe_busy_cluster COST 20000 PROCESSORS 2)
+
+# troupe_cluster_tests([BUSY test…]): says that the tests of add_test() so far in this folder start
+# real nodes.
+function(troupe_cluster_tests)
+  cmake_parse_arguments(ARG "" "" "BUSY" ${ARGN})
+  get_property(tests DIRECTORY PROPERTY TESTS)
+  set_property(TEST ${tests} APPEND PROPERTY LABELS cluster)
+  set_tests_properties(${tests} PROPERTIES ${troupe_waiting_cluster})
+  if(ARG_BUSY)
+    set_tests_properties(${ARG_BUSY} PROPERTIES ${troupe_busy_cluster})
+  endif()
+endfunction()
+
 # troupe_tests(NAME SOURCES … LINKS …): a GoogleTest program whose cases ctest finds.
 # The cases that quick_tests.txt does not list get the label `long`.
 function(troupe_tests name)
@@ -148,6 +166,11 @@ function(troupe_tests name)
     set(prefix TEST_PREFIX ${TROUPE_TEST_PREFIX})
   endif()
   set(options ${prefix} DISCOVERY_TIMEOUT 120 PROPERTIES TIMEOUT 900)
+  if(name MATCHES "process-tests$")
+    list(APPEND options LABELS cluster ${troupe_busy_cluster})
+  elseif(name MATCHES "^(sim|lifecycle|durable|all-features|hosting|registry|model)-tests$")
+    list(APPEND options LABELS simulated)  # no real clock, so they may run while a core is idle
+  endif()
   if(quick)
     gtest_discover_tests(${name} TEST_FILTER "${quick}" ${options})
     gtest_discover_tests(${name} TEST_FILTER "-${quick}" ${options} LABELS long)

@@ -30,6 +30,7 @@ endforeach()
 foreach(page retries schedules stages)
   page_test(${page} ${page}.md long)
 endforeach()
+troupe_cluster_tests()
 
 add_test(NAME ${TROUPE_TEST_PREFIX}manual.tools
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tools/tools.test.py)

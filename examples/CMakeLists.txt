@@ -68,3 +68,4 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/plugin.cpp)
   example_test(plugin-in-python ${Python3_EXECUTABLE} -c
     "__import__('ctypes').CDLL('$<TARGET_FILE:example-plugin>')")
 endif()
+troupe_cluster_tests()

@@ -12,3 +12,4 @@ set_tests_properties(python-client PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300
 add_test(NAME python-package COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/package.test.py)
 set_tests_properties(python-package PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300)
 set_property(DIRECTORY APPEND PROPERTY LABELS long)
+troupe_cluster_tests()

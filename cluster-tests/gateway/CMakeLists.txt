@@ -28,3 +28,4 @@ foreach(name ${names})
   set_tests_properties(${TROUPE_TEST_PREFIX}gateway.${name} PROPERTIES TIMEOUT 600
     ENVIRONMENT "${environment}")
 endforeach()
+troupe_cluster_tests(BUSY ${TROUPE_TEST_PREFIX}gateway.event_streams)

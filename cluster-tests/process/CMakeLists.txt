@@ -73,4 +73,6 @@ troupe_warnings(endurance-tests)
 add_executable(cpp-client-tests client.test.cpp harness/process.cpp)
 target_link_libraries(cpp-client-tests PRIVATE troupe::troupe GTest::gmock)
 troupe_warnings(cpp-client-tests)
-gtest_discover_tests(cpp-client-tests DISCOVERY_TIMEOUT 120 PROPERTIES TIMEOUT 300)
+gtest_discover_tests(cpp-client-tests DISCOVERY_TIMEOUT 120 PROPERTIES TIMEOUT 300
+  LABELS cluster ${troupe_waiting_cluster})
+troupe_cluster_tests()

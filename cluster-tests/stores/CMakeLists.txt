@@ -10,3 +10,4 @@ foreach(name applications backup deployment failover full_disk going_back identi
   set_tests_properties(stores.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600 ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/clients/python;TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
 endforeach()
+troupe_cluster_tests(BUSY stores.applications stores.deployment stores.failover stores.witness)

@@ -23,3 +23,4 @@ foreach(name incidents alerts traces batches work_alerts)
   set_tests_properties(watching.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600 ENVIRONMENT
     "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/../stores;TROUPE_BIN=$<TARGET_FILE_DIR:troupe>")
 endforeach()
+troupe_cluster_tests(BUSY watching.incidents)

@@ -21,3 +21,4 @@ if(TARGET troupe)
   example_test(twins ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/twins.test.py
     $<TARGET_FILE:example-twins> $<TARGET_FILE:troupe>)
 endif()
+troupe_cluster_tests()
