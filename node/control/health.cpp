@@ -10,6 +10,8 @@
 #include "base/version.hpp"
 #include "node/node_core.hpp"
 #include "node/schedule/schedule_watch.hpp"
+#include "node/watch/node_watch.hpp"
+#include "node/work/queue_counts.hpp"
 
 // What a node tells of itself: its health, its figures, and why its named actors pause.
 
