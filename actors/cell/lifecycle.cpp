@@ -565,6 +565,14 @@ void ActorCell::flush_mailbox(std::uint32_t count_max) {
 }
 
 void ActorCell::pass_on(Envelope message) {
+  // The next actor may run on another node. It gets the notice, then the message (G16).
+  if (MessagePair::in(*message) != nullptr) {
+    auto& pair = message->as<MessagePair>();
+    system().count_sent();  // the two were counted as one
+    pass_on(std::move(pair.first));
+    pass_on(std::move(pair.second));
+    return;
+  }
   // Stored work comes again by itself, and must not come twice.
   if (const ReplyAddress asker = message->reply();
       message->type_id == message_type<JobOffer>.id ||

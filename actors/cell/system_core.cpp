@@ -66,6 +66,12 @@ void SystemCore::note_dead(const MessageBlock& message, base::Outcome reason,
     ledger_.count_delivered();
     return;
   }
+  if (const MessagePair* const pair = MessagePair::in(message)) {
+    ledger_.count_sent();  // the two were counted as one
+    note_dead(*pair->first, reason, receiver, cause, is_told);
+    note_dead(*pair->second, reason, receiver, std::move(cause), is_told);
+    return;
+  }
   DeadLetter letter{content_name(message), message.target,       message.sender, reason,
                     std::move(cause),      std::string{receiver}};
   observer_->note_dead_letter(letter);

@@ -6,6 +6,10 @@
 namespace troupe::actors {
 
 std::size_t bytes_of(const MessageBlock& block) {
+  // The notice is free. Otherwise a message that just fits would be refused after each gap.
+  if (const MessagePair* const pair = MessagePair::in(block)) {
+    return bytes_of(*pair->second);
+  }
   const std::size_t header =
       sizeof(MessageBlock) + (block.is_answerable ? sizeof(ReplyAddress) : 0);
   if (block.type == nullptr) {
@@ -122,7 +126,11 @@ bool PolicyLane::push_reserved(MessageBlock* block, std::uint32_t reserved,
 }
 
 int PolicyLane::priority(const MessageBlock& block) const {
-  return priority_of_ != nullptr ? priority_of_(block.type_id) : 0;
+  if (priority_of_ == nullptr) {
+    return 0;
+  }
+  const MessagePair* const pair = MessagePair::in(block);
+  return priority_of_(pair != nullptr ? pair->second->type_id : block.type_id);
 }
 
 void PolicyLane::add(MessageBlock* block, std::size_t bytes) {

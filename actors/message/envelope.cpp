@@ -68,6 +68,12 @@ Envelope Envelope::encoded(BlockKind kind, std::uint32_t type_id, std::uint32_t 
   return Envelope{block};
 }
 
+const MessagePair* MessagePair::in(const MessageBlock& message) {
+  return message.type == &local_type<MessagePair>
+             ? std::launder(detail::value_in<MessagePair>(message.value()))
+             : nullptr;
+}
+
 void encode_body(const MessageBlock& block, base::Bytes& out, bool by_name) {
   if (block.type == nullptr) {
     base::append(out, block.body());

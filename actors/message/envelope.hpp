@@ -244,9 +244,15 @@ class Envelope {
 };
 
 /// Two messages that take one place in a mailbox. They are handled one after the other.
+///
+/// A pair has the size and the priority of its second message. It has no codec, so it is split when
+/// it leaves its actor.
 struct MessagePair {
   Envelope first;
   Envelope second;
+
+  /// Null if it is another message.
+  [[nodiscard]] static const MessagePair* in(const MessageBlock& message);
 };
 
 /// Appends the value, encoded as MessagePack.

@@ -196,6 +196,111 @@ TEST_F(TopicTest, TellsOfAGapInThePlaceOfTheNextMessage) {
   EXPECT_EQ(seen->missed[0].count, 3U);
 }
 
+struct Headline {
+  static constexpr int priority = 5;
+  std::int64_t number = 0;
+  std::string text;
+  TROUPE_MESSAGE(Headline, number, text)
+};
+
+/// Takes 100 ms for each headline. Notes its number, and the count of a gap below 0.
+class NewsReader : public Actor {
+ public:
+  using Protocol = actors::Protocol<Headline, Missed>;
+  explicit NewsReader(std::vector<std::int64_t>* lines) : lines_(lines) {}
+  void on_start() override { subscribe<Headline>("news"); }
+  Task<> on(Headline m) {
+    lines_->push_back(m.number);
+    co_await delay(100ms);
+    if (m.text == "bad") {
+      throw std::runtime_error{"bad news"};
+    }
+  }
+  void on(const Missed& m) { lines_->push_back(-static_cast<std::int64_t>(m.count)); }
+
+ private:
+  std::vector<std::int64_t>* lines_;
+};
+
+class MessageAfterAGap : public ::testing::Test {
+ protected:
+  using Lines = std::vector<std::int64_t>;
+  using Texts = std::vector<std::string>;
+
+  void publish(int count, const std::string& text = {}) {
+    for (; count > 0; --count) {
+      world.run_until_idle();
+      world.publish("news", Headline{++last, text});
+    }
+    world.run_until_idle();
+  }
+  /// The reader handles 3, which has this text. It has missed 4 and 5, and 6 is in its mailbox.
+  AnyRef lagging_reader(SpawnOptions options, const std::string& text = {}) {
+    options.mailbox_messages_max = 2;
+    AnyRef reader = world.spawn<NewsReader>(std::move(options), &lines);
+    publish(2);
+    publish(3, text);
+    world.advance(250ms);
+    publish(1);
+    return reader;
+  }
+  Texts dead_letters(base::Outcome reason) {
+    Texts names;
+    for (const DeadLetter& letter : world.system().recent_dead_letters()) {
+      if (letter.reason == reason) {
+        names.push_back(letter.message);
+      }
+    }
+    return names;
+  }
+
+  std::int64_t last = 0;
+  Lines lines;
+  testing::TestSystem world;
+};
+
+TEST_F(MessageAfterAGap, KeepsItsPriority) {
+  lagging_reader({.mailbox_by_priority = true});
+  publish(1);
+  world.advance(5s);
+  EXPECT_EQ(lines, (Lines{1, 2, 3, -2, 6, 7}));
+}
+
+TEST_F(MessageAfterAGap, KeepsItsSize) {
+  world.spawn<NewsReader>({.mailbox_bytes_max = 15'000}, &lines);
+  publish(10, std::string(10'000, 'x'));
+  world.advance(5s);
+  EXPECT_EQ(lines, (Lines{1, 2, -8}));
+}
+
+TEST_F(MessageAfterAGap, SurvivesARestart) {
+  lagging_reader({}, "bad");
+  world.advance(5s);
+  EXPECT_EQ(lines, (Lines{1, 2, 3, -2, 6}));
+}
+
+TEST_F(MessageAfterAGap, IsADeadLetterByItsNameAfterARestartWithoutTheMailbox) {
+  lagging_reader({.keep_mailbox = false}, "bad");
+  world.advance(5s);
+  EXPECT_EQ(dead_letters(base::Outcome::stopped), (Texts{"Missed", "Headline"}));
+}
+
+TEST_F(MessageAfterAGap, IsADeadLetterByItsNameIfItMakesRoom) {
+  world.spawn<NewsReader>({.mailbox_bytes_max = 15'000, .overflow = Overflow::drop_oldest}, &lines);
+  publish(1);
+  publish(1, std::string(20'000, 'x'));
+  publish(2, std::string(10'000, 'x'));
+  EXPECT_EQ(dead_letters(base::Outcome::mailbox_full), (Texts{"Headline", "Missed", "Headline"}));
+}
+
+TEST_F(MessageAfterAGap, IsLeftBehindItsNotice) {
+  std::vector<std::uint32_t> left;
+  world.stop(
+      lagging_reader({.on_left = [&](Envelope&& message) { left.push_back(message->type_id); }}));
+  world.run_until_idle();
+  EXPECT_EQ(left, (std::vector{message_type<Missed>.id, message_type<Headline>.id}));
+}
+
 TEST_F(TopicTest, ForgetsSubscribersThatEnd) {
   const auto listener = world.spawn<Listener>({}, seen);
   world.run_until_idle();

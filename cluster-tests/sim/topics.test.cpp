@@ -284,6 +284,98 @@ TEST(TopicMoves, LoseNothingIfTheStoreIsAwayRightAfterOne) {
   EXPECT_EQ(diary->lines, said) << diary->text();
 }
 
+/// A hosted subscriber that is slow, but whose handlers end in time for a move.
+class Screen : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Said, actors::Missed, Greet>;
+  static constexpr bool restores_on_start = true;
+  Screen(std::map<std::string, Diary>* diaries, std::string node)
+      : diaries_(diaries), node_(std::move(node)) {}
+  void on_start() override {
+    diary().node = node_;
+    subscribe<Said>(general);
+  }
+  actors::Task<> on(Said m) {
+    diary().lines.push_back(m.number);
+    co_await delay(milliseconds{m.number == 1 ? 1000 : 400});
+  }
+  void on(const actors::Missed& m) {
+    if (m.count != 0) {  // each move adds a gap of unknown size
+      diary().lines.push_back(-static_cast<std::int64_t>(m.count));
+    }
+  }
+  void on(const Greet&) {}
+
+ private:
+  Diary& diary() { return (*diaries_)[std::string{name()}]; }
+
+  std::map<std::string, Diary>* diaries_;
+  std::string node_;
+  TROUPE_STATE()
+};
+
+/// Screens on n2 and n3 are 24 s behind. A notice and a message end each mailbox.
+class LaggingSubscribers : public Topics {
+ protected:
+  static constexpr std::uint32_t room = 60;
+
+  void SetUp() override {
+    world.prepare = [this](node::Node& node) {
+      if (node.id().name != "n1") {
+        node.host<Screen>("screen/*", {.mailbox_messages_max = room}, &diaries, node.id().name);
+      }
+    };
+    Topics::SetUp();
+    for (int i = 0; i < 12; ++i) {
+      const auto screen = world.node("n1").find<Screen>("screen/" + std::to_string(i));
+      ASSERT_TRUE(world.finish(screen.ask(Greet{})).ok());
+    }
+    for (std::int64_t number = 1; number <= room + 1; ++number) {
+      say("n1", number);
+      expected.push_back(number);
+      world.run_for(milliseconds{10});
+    }
+    world.run_for(milliseconds{300});
+    say("n1", room + 2);
+    say("n1", room + 3);
+    world.run_for(milliseconds{200});  // the first handler ends
+    say("n1", room + 4);
+    expected.insert(expected.end(), {-2, room + 4});
+    world.run_for(milliseconds{100});
+    at_first = diaries;
+  }
+  void expect_moves_without_loss() {
+    const auto moved = [this](const auto& at) { return at.second.node != at_first[at.first].node; };
+    EXPECT_TRUE(world.run_until([&] { return std::ranges::any_of(diaries, moved); }, seconds{20}));
+    world.run_for(seconds{40});
+    for (const auto& [name, diary] : diaries) {
+      EXPECT_EQ(diary.lines, expected) << name << " on " << diary.text();
+    }
+    world.check_ledgers();
+  }
+
+  std::map<std::string, Diary> diaries;
+  std::map<std::string, Diary> at_first;
+  std::vector<std::int64_t> expected;
+};
+
+TEST_F(LaggingSubscribers, KeepTheirNoticesInADrain) {
+  world.leave("n2");
+  expect_moves_without_loss();
+}
+
+TEST_F(LaggingSubscribers, KeepTheirNoticesWhenANodeJoins) {
+  world.start("n4");
+  expect_moves_without_loss();
+}
+
+TEST_F(LaggingSubscribers, KeepTheirNoticesAtTheEndOfAFreeze) {
+  world.freeze("n2");
+  world.run_for(seconds{10});
+  world.thaw("n2");
+  expect_moves_without_loss();
+}
+
 TEST_F(Topics, TellOfNodesThatComeAndGo) {
   const auto diary = read_at(world, "n1");
   world.run_for(seconds{1});

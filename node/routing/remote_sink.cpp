@@ -216,6 +216,9 @@ Envelope RemoteSink::with_names(Envelope&& reply) const {
 
 Outcome RemoteSink::send_message(Envelope&& envelope, transport::Link& link,
                                  std::string_view name) {
+  if (envelope->type != nullptr && envelope->type->encode == nullptr) [[unlikely]] {
+    return refuse(std::move(envelope), "its type has no codec, so it cannot leave this process");
+  }
   const bool by_name = needs_names(*envelope);
   // A node before 0.4.0 would take it for a message, and start the actor.
   if (by_name && actors::is_name_watch(*envelope)) {

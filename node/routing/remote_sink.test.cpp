@@ -97,6 +97,15 @@ TEST_F(RemoteSinkTest, PassesAMessageOnToANodeWithOtherFields) {
   expect_readable();
 }
 
+TEST_F(RemoteSinkTest, RefusesAMessageWithoutACodec) {
+  const auto local = [] {
+    return actors::Envelope::of(actors::BlockKind::message, actors::local_type<int>, 7);
+  };
+  EXPECT_EQ(sink.deliver(local()), Outcome::refused);
+  EXPECT_EQ(sink.deliver_to("shop", local()), Outcome::refused);
+  EXPECT_TRUE(link->body.empty());
+}
+
 TEST_F(RemoteSinkTest, PassesAReplyOnToANodeWithOtherFields) {
   EXPECT_EQ(sink.deliver(passed_on(actors::BlockKind::reply, 0)), Outcome::accepted);
   expect_readable();
