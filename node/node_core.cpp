@@ -753,6 +753,11 @@ void NodeCore::sample_rate() {
   }
   if (knows_names_ && left_.empty()) {
     follow_marks();
+    // The registry forgets a dead member without an event.
+    if (std::ranges::count_if(cluster_->members(), registry::is_dead) <
+        std::ranges::count_if(members(), registry::is_dead)) {
+      publish_view();
+    }
   }
   const bool is_store_away =
       (has_joined_ ? !knows_names_ || cluster_->acts_until() <= clock_.now()

@@ -210,5 +210,20 @@ TEST_F(Leave, AMemberThatDiesWhileItLeavesIsReplaced) {
   EXPECT_TRUE(world.finish(world.node("n1").find<Tally>("hits").ask(Put{1, 1})).ok());
 }
 
+TEST(NodeThatHasLeft, IsForgottenAfterAnHour) {
+  WorldOptions options;
+  options.skips_time = true;
+  World world{1, options};
+  ASSERT_TRUE(world.start_all());
+  world.leave("n3");
+  world.run_for(std::chrono::seconds{20});
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_EQ(world.node("n1").core().members().size(), 3U);
+    world.skip(std::chrono::minutes{20});
+    world.run_for(std::chrono::seconds{10});
+  }
+  EXPECT_EQ(world.node("n1").core().members().size(), 2U);
+}
+
 }  // namespace
 }  // namespace troupe::harness

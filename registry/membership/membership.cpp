@@ -171,7 +171,7 @@ void Membership::on_link_down(const base::NodeId& peer, Now now, Outbox& out) {
 void Membership::send_state(const base::NodeId& to, Outbox& out) const {
   State state{.sender = self_, .ready = ready_, .members = {}, .store = store_};
   for (const auto& [name, entry] : entries_) {
-    if (entry.member.state != MemberState::joining) {
+    if (entry.member.state != MemberState::joining && entry.is_shared) {
       state.members.push_back(entry.member);
     }
   }

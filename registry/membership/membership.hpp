@@ -23,6 +23,7 @@ namespace troupe::registry {
 ///
 /// Not thread-safe. Part of a Cluster, which calls begin() before and end() after each input.
 /// Remembers at most members_max nodes. Forgets dead ones first, and after dead_kept.
+/// Tells others only of dead nodes that it knew alive, and only for half of dead_kept.
 ///
 /// A node that does not answer is only silent(). It is declared down once the store has ended its
 /// life; see declare_down().
@@ -114,6 +115,7 @@ class Membership {
   struct Entry {
     Member member;
     bool linked = false;
+    bool is_shared = true;  ///< send_state() includes it; false only for a dead one
     base::TimePoint known_since;
     base::TimePoint slow_at;  ///< when it was new, or has last refuted a suspicion
     base::TimePoint last_contact;

@@ -289,6 +289,67 @@ TEST(Membership, RemembersDeadNodesOnAMachineThatRunsForLong) {
   }));
 }
 
+/// n3 has just died. The dead are kept for two minutes.
+class DeadMember : public ::testing::Test {
+ protected:
+  DeadMember() {
+    for (const char* const name : {"n1", "n2", "n3"}) {
+      simulation_.start_node(name);
+    }
+    simulation_.run_for(seconds{3});
+    simulation_.crash("n3", false);
+  }
+  static ClusterOptions options() {
+    ClusterOptions options = three_seeds();
+    options.membership.dead_kept = seconds{120};
+    return options;
+  }
+  bool is_listed_at(const std::string& name) {
+    return std::ranges::any_of(simulation_.cluster(name).members(), is_dead);
+  }
+
+  Simulation simulation_{1, options()};
+};
+
+TEST_F(DeadMember, IsToldToANewNodeWhichDoesNotTellItBack) {
+  simulation_.run_for(seconds{50});
+  simulation_.start_node("n4");
+  simulation_.run_for(seconds{65});
+  EXPECT_TRUE(is_listed_at("n1") && is_listed_at("n2") && is_listed_at("n4"));
+  simulation_.run_for(seconds{45});
+  EXPECT_FALSE(is_listed_at("n1") || is_listed_at("n2"));
+  simulation_.run_for(seconds{20});
+  EXPECT_FALSE(is_listed_at("n4"));
+}
+
+TEST_F(DeadMember, IsNotToldShortlyBeforeItIsForgotten) {
+  simulation_.run_for(seconds{110});
+  simulation_.start_node("n4");
+  simulation_.run_for(seconds{15});
+  EXPECT_FALSE(is_listed_at("n1") || is_listed_at("n2") || is_listed_at("n4"));
+}
+
+// Nodes up to 0.4.0 tell of the dead for ever.
+TEST(Membership, NeitherSpreadsNorMakesRoomForDeadNodesThatItNeverKnew) {
+  const base::TimePoint now{std::chrono::hours{1}};
+  ClusterOptions options;
+  options.membership.members_max = 2;
+  Cluster n1({{"n1", 1}, "tcp://n1", {}}, options, base::Random{1});
+  (void)n1.start(now);
+  const base::NodeId n2{"n2", 2};
+  (void)n1.on_link_up(n2, "tcp://n2", now);
+  const auto hear = [&](const base::NodeId& id, MemberState state) {
+    const Member member{.id = id, .address = "tcp://" + id.name, .labels = {}, .state = state};
+    return n1.on_message(n2, encode_message(News{{member}}), now);
+  };
+  (void)hear(n2, MemberState::up);
+  EXPECT_TRUE(hear({"n3", 3}, MemberState::down).sends.empty());
+  EXPECT_TRUE(hear({"n4", 4}, MemberState::left).sends.empty());
+  EXPECT_EQ(n1.members().back().id.name, "n3");
+  (void)hear({"n5", 5}, MemberState::up);
+  EXPECT_EQ(n1.members().back().id.name, "n5");
+}
+
 TEST(Membership, SpeaksAgainToANewNodeWhoseConnectionWasLost) {
   base::TimePoint now{std::chrono::hours{1}};
   Cluster n1({{"n1", 1}, "tcp://n1", {}}, {}, base::Random{1});

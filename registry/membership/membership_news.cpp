@@ -104,7 +104,10 @@ void Membership::hear(const Member& said, const base::NodeId& by, Now now, Outbo
   }
   const auto at = entries_.find(said.id.name);
   if (at == entries_.end()) {
-    add(said, by, now, out);
+    // In a full list, dead nodes would evict each other with each exchange.
+    if (!is_dead(said) || entries_.size() < options_.members_max) {
+      add(said, by, now, out);
+    }
     return;
   }
   Entry& known = at->second;
@@ -161,10 +164,13 @@ void Membership::add(const Member& said, const base::NodeId& by, Now now, Outbox
   if (said.state == MemberState::joining) {
     return;
   }
-  tell(entry.member);
   if (is_dead(said)) {
+    // This node must refuse that incarnation too, but does not know how old the news is. If it
+    // passed the news on, members that have forgotten the node would learn it again, for ever.
+    entry.is_shared = false;
     return;
   }
+  tell(entry.member);
   next_dial_ = std::min(next_dial_, now);
   entry.member.state = said.leaving ? MemberState::leaving : MemberState::up;
   out.event(MemberUp{entry.member});
@@ -289,6 +295,10 @@ void Membership::forget_the_lost(Now now, Outbox& out) {
     return is_dead(at.second.member) && at.second.lost_at + options_.dead_kept <= now;
   });
   for (auto& [name, entry] : entries_) {
+    // Members forget a node at different times. The last one must not teach it to the first.
+    if (is_dead(entry.member) && entry.lost_at + options_.dead_kept / 2 <= now) {
+      entry.is_shared = false;
+    }
     if (entry.member.state == MemberState::joining && !entry.linked &&
         entry.lost_at + options_.newcomer_kept <= now) {
       bury(entry, MemberState::down, "it never became a member", now, out);
