@@ -485,6 +485,12 @@ base::Result<void> Node::start_real() {
   base::log(LogLevel::info, "node", "{} listens on {}; other nodes connect to {}", id().text(),
             core_->config().listen, address());
   log_bound_of_memory(real.memory.get(), core_->config());
+  if (!is_library_optimised()) {
+    // Not a warning: the demo and the tutorial use such a build on purpose.
+    base::log(LogLevel::info, "node",
+              "Troupe was compiled without optimisation, so this node is slow; to measure or "
+              "deploy, use ./bootstrap build or -DCMAKE_BUILD_TYPE=Release");
+  }
   real.is_running.store(true, std::memory_order_release);
   return {};
 }

@@ -10,6 +10,7 @@
 
 #include "actors/testing/test_actors.hpp"
 #include "node/node_core.hpp"
+#include "node/process/build_id.hpp"
 
 namespace troupe::node {
 namespace {
@@ -127,6 +128,20 @@ TEST(Node, EndsWithoutComplaintWhileANameIsBeingStarted) {
   }
   const std::string log = ::testing::internal::GetCapturedStderr();
   EXPECT_EQ(log.find("could not be started"), std::string::npos) << log;
+}
+
+TEST(Node, SaysOnceIfItWasCompiledWithoutOptimisation) {
+  ::testing::internal::CaptureStderr();
+  {
+    Config config = alone();
+    config.log_level = base::LogLevel::info;
+    Node node{std::move(config)};
+    EXPECT_TRUE(node.wait_until_ready(10s).ok());
+  }
+  const std::string log = ::testing::internal::GetCapturedStderr();
+  const std::size_t first = log.find("without optimisation");
+  EXPECT_EQ(first, log.rfind("without optimisation")) << log;
+  EXPECT_EQ(first == std::string::npos, is_library_optimised()) << log;
 }
 
 TEST(Node, EndsWaitsForNamesWhenItEnds) {

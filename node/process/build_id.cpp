@@ -77,4 +77,12 @@ std::string build_id(const std::vector<std::string>& plugins) {
   return search.id;
 }
 
+bool is_library_optimised() {
+#ifdef __OPTIMIZE__
+  return true;
+#else
+  return false;
+#endif
+}
+
 }  // namespace troupe::node
