@@ -140,7 +140,7 @@ def needs_own_run(text: str) -> bool:
         if not re.search(rf"(?<![:\w.>]){using[1]}\b", code[using.end() :]):
             return True
     # Such a program cannot be put into another namespace.
-    is_inside = re.search(r'^namespace troupe|^#include "', text, re.MULTILINE)
+    is_inside = re.search(r'^(namespace|struct) troupe|^#include "', text, re.MULTILINE)
     return is_program(text) and bool(is_inside)
 
 
@@ -201,7 +201,7 @@ def parts_of(batch: Check, output: str) -> list[Check]:
 def findings_of(check: Check, program: str, selected: list[str]) -> list[str]:
     if check.tool == "clang-tidy" and check.other_files:
         others = [f"--extra-arg=-include{path_for_batch(name)}" for name in check.other_files]
-        result = run(program, *check.flags, *others, check.file)
+        result = run(program, *check.flags, "--extra-arg=-ferror-limit=0", *others, check.file)
         if result.returncode != 0:  # an error, or two of the sources have a name in common
             why = re.findall(r".*error: .*", result.stdout)[:1]
             print(f"lint: the batch of {check.file} falls apart: {why}", file=sys.stderr)

@@ -27,7 +27,7 @@ class TestWorld : public World {
 };
 
 /// A test with a simulated world. Prints its problems and its seed at the end.
-class WorldTest : public testing::Test {
+class WorldTest : public ::testing::Test {
  protected:
   explicit WorldTest(WorldOptions options = {})
       : seed_(seed(1)), world(seed_, std::move(options)) {}

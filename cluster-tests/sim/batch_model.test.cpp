@@ -121,11 +121,11 @@ class Trial {
 
   void run() {
     ASSERT_TRUE(world_.start_all());
-    for (int order = 0; order < 24 && !testing::Test::HasFailure(); ++order) {
+    for (int order = 0; order < 24 && !::testing::Test::HasFailure(); ++order) {
       give_order(below(2) == 0 ? 0 : below(3));
       compare();
     }
-    for (std::size_t at = 0; at < 3 && !testing::Test::HasFailure(); ++at) {
+    for (std::size_t at = 0; at < 3 && !::testing::Test::HasFailure(); ++at) {
       mend(at);
     }
     EXPECT_EQ(world_.problems(), Names{});
@@ -489,8 +489,8 @@ void try_orders(Placement placement) {
   for (const std::uint64_t number : seeds(8)) {
     Trial trial{offset + number, placement};
     EXPECT_NO_THROW(trial.run());
-    ASSERT_FALSE(testing::Test::HasFailure()) << "replay: TROUPE_SEED=" << offset + number << "\n"
-                                              << trial.story();
+    ASSERT_FALSE(::testing::Test::HasFailure()) << "replay: TROUPE_SEED=" << offset + number << "\n"
+                                                << trial.story();
   }
 }
 

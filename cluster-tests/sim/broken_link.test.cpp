@@ -64,12 +64,12 @@ class BrokenLink : public WorldTest {
 
 class AnyBrokenLink
     : public BrokenLink,
-      public testing::WithParamInterface<std::tuple<int, std::pair<int, int>, bool>> {};
+      public ::testing::WithParamInterface<std::tuple<int, std::pair<int, int>, bool>> {};
 INSTANTIATE_TEST_SUITE_P(NodesEndsOneWay, AnyBrokenLink,
-                         testing::Combine(testing::Values(3, 4, 7),
-                                          testing::Values(std::pair{1, 2}, std::pair{3, 1},
-                                                          std::pair{2, 3}),
-                                          testing::Bool()));
+                         ::testing::Combine(::testing::Values(3, 4, 7),
+                                            ::testing::Values(std::pair{1, 2}, std::pair{3, 1},
+                                                              std::pair{2, 3}),
+                                            ::testing::Bool()));
 
 TEST_P(AnyBrokenLink, KeepsItsYoungerEndOutUntilItIsMended) {
   const auto [nodes, ends, is_one_way] = GetParam();

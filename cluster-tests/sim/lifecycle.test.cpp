@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 using Origin = actors::ActivationEnd::Origin;
 
 class Lifecycle : public ClerkTest,
-                  public testing::WithParamInterface<std::tuple<Origin, bool, bool>> {
+                  public ::testing::WithParamInterface<std::tuple<Origin, bool, bool>> {
  protected:
   void SetUp() override {
     ClerkTest::SetUp();
@@ -43,9 +43,9 @@ class Lifecycle : public ClerkTest,
 };
 
 INSTANTIATE_TEST_SUITE_P(Forms, Lifecycle,
-                         testing::Combine(testing::Values(Origin::message, Origin::start,
-                                                          Origin::tree),
-                                          testing::Bool(), testing::Bool()),
+                         ::testing::Combine(::testing::Values(Origin::message, Origin::start,
+                                                              Origin::tree),
+                                            ::testing::Bool(), ::testing::Bool()),
                          [](const auto& form) {
                            const Origin origin = std::get<0>(form.param);
                            return std::string{origin == Origin::message ? "Message"

@@ -33,7 +33,7 @@ class Depot : public actors::Actor {
 };
 
 /// n1 sends to an actor on n2, which can move only to n3.
-class SlowDrain : public WorldTest, public testing::WithParamInterface<const char*> {
+class SlowDrain : public WorldTest, public ::testing::WithParamInterface<const char*> {
  protected:
   static constexpr std::size_t bytes_a_second = 100'000;
 
@@ -75,7 +75,7 @@ class SlowDrain : public WorldTest, public testing::WithParamInterface<const cha
   void expect_no_loss() {
     world.run_for(2s);
     EXPECT_FALSE(reply.node.empty()) << "the drain has not ended";
-    EXPECT_EQ(reply.lost, 0U) << testing::PrintToString(reply.names_left);
+    EXPECT_EQ(reply.lost, 0U) << ::testing::PrintToString(reply.names_left);
     EXPECT_EQ(arrived, accepted);
   }
 
@@ -188,7 +188,7 @@ TEST_P(SlowDrain, DoesNotWaitLongForADeadNode) {
   expect_no_loss();
 }
 
-INSTANTIATE_TEST_SUITE_P(Names, SlowDrain, testing::Values("depot", "depot/7"));
+INSTANTIATE_TEST_SUITE_P(Names, SlowDrain, ::testing::Values("depot", "depot/7"));
 
 TEST(SlowRebalancing, KeepsTheOrderForLongerThanADrainMayTake) {
   constexpr int depots = 12;
