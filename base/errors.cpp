@@ -6,13 +6,15 @@
 #include <cstdlib>
 
 #include "base/line_writer.hpp"
+#include "base/log_journal.hpp"
 
 namespace troupe::base {
 
 void check_failed(const char* condition, const char* file, int line, std::string_view message) {
   // Never waits for a reader of standard error: the program has to end.
   (void)LineWriter{STDERR_FILENO}.write(
-      fmt::format("troupe: bug: {} ({}) at {}:{}\n", message, condition, file, line));
+      fmt::format("{}troupe: bug: {} ({}) at {}:{}\n", journal_prefix(LogLevel::error), message,
+                  condition, file, line));
   std::abort();
 }
 

@@ -14,6 +14,7 @@
 
 #include "base/line_writer.hpp"
 #include "base/log_hook.hpp"
+#include "base/log_journal.hpp"
 #include "base/log_to_spdlog.hpp"
 #include "base/mutex.hpp"
 #include "base/text/characters.hpp"
@@ -157,7 +158,11 @@ class Output {
     line.resize(line.size() - end.size());
     append_log_fields(line, fields, is_json_);
     line.append(end);
-    return writer_.write({line.data(), line.size()});
+    const std::string_view text{line.data(), line.size()};
+    const LogLevel level = level_of_log_line(text);
+    // Most lines need no prefix, and so no copy.
+    return journal_prefix(level).empty() ? writer_.write(text)
+                                         : writer_.write(with_journal_prefix(level, text));
   }
 
   Mutex mutex_;

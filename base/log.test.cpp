@@ -8,6 +8,8 @@
 #include <array>
 #include <string>
 
+#include "base/log_journal.hpp"
+
 namespace troupe::base {
 namespace {
 
@@ -56,6 +58,18 @@ TEST_F(LogInAPipe, CountsTheLinesItDropped) {
             std::string::npos)
       << end;
   EXPECT_NE(end.find("[test] the last one\n"), std::string::npos) << end;
+}
+
+TEST_F(LogInAPipe, WritesLinesWhoseLevelCanBeReadBack) {
+  for (const LogFormat format : {LogFormat::json, LogFormat::text}) {
+    Log::configure(LogLevel::info, format, "");
+    for (const auto level : {LogLevel::debug, LogLevel::info, LogLevel::warn, LogLevel::error}) {
+      Log::write(level, "test", "error");
+      EXPECT_EQ(level_of_log_line(read()), level);
+    }
+  }
+  EXPECT_EQ(level_of_log_line("a program has found one error"), LogLevel::info);
+  EXPECT_EQ(level_of_log_line(""), LogLevel::info);
 }
 
 TEST_F(LogInAPipe, AnEventCannotLookLikeTwo) {
