@@ -79,6 +79,21 @@ base::Result<Address> parse_address(std::string_view text) {
   return address;
 }
 
+base::Result<std::string> parse_node_address(std::string_view text) {
+  constexpr std::string_view scheme = "tcp://";
+  std::string full = (text.starts_with(scheme) ? "" : std::string{scheme}) + std::string{text};
+  const bool has_port = full.find(':', scheme.size()) != std::string::npos && !full.ends_with(']');
+  if (!has_port) {
+    full += ":7400";
+  }
+  const auto address = parse_address(full);
+  if (!address.ok() || address->is_wildcard() || address->port == 0) {
+    return base::Error{base::Errc::invalid_argument,
+                       "'" + std::string{text} + "' is not HOST or HOST:PORT"};
+  }
+  return address->text();
+}
+
 bool is_valid_name(std::string_view name) {
   return !name.empty() && name.size() <= 64 && std::all_of(name.begin(), name.end(), is_name_char);
 }

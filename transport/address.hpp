@@ -24,6 +24,10 @@ struct Address {
 /// Fails with invalid_argument. The context shows an example of an address.
 [[nodiscard]] base::Result<Address> parse_address(std::string_view text);
 
+/// Reads a node's address as users write it, where "tcp://" and the port 7400 may be left out.
+/// Returns tcp://HOST:PORT. Fails with invalid_argument, also for a wildcard and for port 0.
+[[nodiscard]] base::Result<std::string> parse_node_address(std::string_view text);
+
 /// Whether a host is an IPv4 address, or an IPv6 address in brackets. Other hosts need a DNS
 /// lookup.
 [[nodiscard]] bool is_numeric(const std::string& host);

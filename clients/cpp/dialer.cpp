@@ -18,21 +18,6 @@ namespace {
 /// For a server with others behind it.
 constexpr base::Duration greeting_max = std::chrono::seconds{2};
 
-base::Result<std::string> parse_server(std::string_view text) {
-  constexpr std::string_view scheme = "tcp://";
-  std::string full = (text.starts_with(scheme) ? "" : std::string{scheme}) + std::string{text};
-  const bool has_port = full.find(':', scheme.size()) != std::string::npos && !full.ends_with(']');
-  if (!has_port) {
-    full += ":7400";
-  }
-  const auto address = transport::parse_address(full);
-  if (!address.ok() || address->is_wildcard() || address->port == 0) {
-    return base::Error{base::Errc::invalid_argument,
-                       "'" + std::string{text} + "' is not HOST or HOST:PORT"};
-  }
-  return address->text();
-}
-
 /// A node's folder need not have cluster.pub, and the node may get a key of its own at any time.
 base::Result<transport::ConnectionKeys> read_keys_of_node(const std::filesystem::path& file) {
   using transport::KeyFolder;
@@ -59,7 +44,7 @@ base::Result<std::vector<std::string>> parse_servers(std::string_view list) {
   std::vector<std::string> servers;
   while (true) {
     const auto comma = list.find(',');
-    const auto server = parse_server(list.substr(0, comma));
+    const auto server = transport::parse_node_address(list.substr(0, comma));
     if (!server.ok()) {
       return server.error();
     }

@@ -260,8 +260,11 @@ base::Result<Keys> KeyFolder::keys_of_node(const std::string& name) const {
 
 base::Result<ConnectionKeys> read_client_keys(const std::string& path) {
   namespace fs = std::filesystem;
-  std::error_code ignored;
-  const bool is_folder = fs::is_directory(path, ignored);
+  std::error_code failure;
+  const bool is_folder = fs::is_directory(path, failure);
+  if (failure == std::errc::permission_denied) {
+    return Error{Errc::refused, "cannot read " + path + ": " + failure.message()};
+  }
   const fs::path file{path};
   if (!is_folder && file.extension() != secret_suffix) {
     return Error{Errc::not_found, path + " is neither a folder nor a file NAME.key"};
@@ -282,6 +285,23 @@ base::Result<ConnectionKeys> read_client_keys(const std::string& path) {
     return other.error();
   }
   return ConnectionKeys{std::move(*cluster), std::move(*own), std::move(*other)};
+}
+
+std::string advice_for_keys(const Error& error, const std::string& otherwise) {
+  const auto is_caused_by = [&error](int number) {
+    return error.context.ends_with(std::generic_category().message(number));
+  };
+  if (is_caused_by(EACCES)) {
+    return "run this program as the owner of the keys, or give them to its user (uid " +
+           std::to_string(::geteuid()) + ") with chown; that user must also reach their folder";
+  }
+  if (is_caused_by(ENOTDIR)) {
+    return "give --keys the folder of the keys, not a file";
+  }
+  if (error.context.starts_with("other users can ")) {
+    return "run that chmod; for a mounted secret, set the mode in its volume";
+  }
+  return otherwise;
 }
 
 }  // namespace troupe::transport

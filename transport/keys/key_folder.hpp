@@ -72,4 +72,8 @@ class KeyFolder {
 /// The keys of a client. `path` is the folder, with the key `admin`, or the path of a key in it.
 [[nodiscard]] base::Result<ConnectionKeys> read_client_keys(const std::string& path);
 
+/// What the user can do about an error of reading keys, or `otherwise`. It goes by the context,
+/// because a client reports all these errors with one code.
+[[nodiscard]] std::string advice_for_keys(const base::Error& error, const std::string& otherwise);
+
 }  // namespace troupe::transport
