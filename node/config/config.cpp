@@ -9,7 +9,10 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <iterator>
+#include <utility>
 
+#include "base/log_journal.hpp"
 #include "base/text/time_text.hpp"
 #include "node/config/config_sources.hpp"
 #include "node/config/pool_settings.hpp"
@@ -93,7 +96,8 @@ Config::Parsed parse_as(const std::string& program, const std::vector<std::strin
     if (const auto line = in_file.find(key); line != in_file.end()) {
       sources.push_back(line->second);
     }
-    if (const auto value = variable(environment, detail::variable_of(key))) {
+    if (const auto value = variable(environment, detail::variable_of(key));
+        value && !detail::is_foreign_value(key, *value)) {
       sources.push_back({{*value}, Source::environment, detail::variable_of(key)});
     }
     if (const auto flag = flags->given.find(key); flag != flags->given.end()) {
@@ -127,6 +131,9 @@ Config Config::from_command_line(int argc, const char* const* argv, Program whos
   };
   Parsed parsed = parse_as(program, arguments, environment, whose);
   if (!parsed.config) {
+    if (parsed.exit_code != 0) {
+      parsed.text = base::with_journal_prefix(base::LogLevel::error, parsed.text);
+    }
     std::fputs(parsed.text.c_str(), parsed.exit_code == 0 ? stdout : stderr);
     std::exit(parsed.exit_code);
   }
@@ -151,6 +158,9 @@ base::Result<void> Config::complete() {
     listen = is_closed                    ? "tcp://127.0.0.1:7400"
              : transport::has_only_ipv6() ? "tcp://[::]:7400"
                                           : "tcp://0.0.0.0:7400";
+  }
+  for (const std::string& list : std::exchange(seeds, {})) {
+    std::ranges::move(detail::full_seeds(list), std::back_inserter(seeds));
   }
   const auto refuse = [](const Mistake& mistake) {
     return base::Error{base::Errc::invalid_argument, mistake.text()};

@@ -273,7 +273,11 @@ TEST(Config, RefusesBadFlagsAsUsage) {
            Case{{"--listen", "tcp://127.0.0.1:70000"}, "try: --listen tcp://127.0.0.1:7400"},
            Case{{"--advertise", "tcp://0.0.0.0:7400"}, "stands for all interfaces"},
            Case{{"--advertise", "tcp://10.0.0.1:0"}, "port 0"},
-           Case{{"--seeds", "tcp://a:1,b:2"}, "--seeds: 'b:2' is not allowed"},
+           Case{{"--seeds", "tcp://a:1,b:x"}, "--seeds: 'b:x' is not allowed"},
+           Case{{"--seeds", "a:7401,7402"}, "a port needs its host"},
+           Case{{"--seeds", "0.0.0.0"}, "of one machine"},
+           Case{{"--seeds", "fd00::1"}, "[IPV6]:PORT"},
+           Case{{"--discovery", "dns"}, "store or seeds"},
            Case{{"--seeds", "dns://b"}, "has no port"},
            Case{{"--seeds", "file://"}, "needs the path"},
            Case{{"--workers", "two"}, "workers must be a whole number from 0 to 1024"},
@@ -383,6 +387,42 @@ TEST(Config, ListensForOtherMachinesOnceTheyMayConnect) {
   EXPECT_EQ(good({"--keys", "/k"}).listen, "tcp://0.0.0.0:7400");
 }
 
+TEST(Config, TakesShortSeedsFromEverySource) {
+  const std::string list = "m1,m2:1,tcp://m3,[fd00::1],[::1]:2";
+  const Arguments full{"tcp://m1:7400", "tcp://m2:1", "tcp://m3:7400", "tcp://[fd00::1]:7400",
+                       "tcp://[::1]:2"};
+  const File file{"seeds = '" + list + "'"};
+  EXPECT_EQ(good({"--insecure", "--seeds", list}).seeds, full);
+  EXPECT_EQ(good({"--insecure"}, {{"TROUPE_SEEDS", list}}).seeds, full);
+  EXPECT_EQ(good({"--insecure", "--config", file.path()}).seeds, full);
+  Config config;
+  config.seeds = {list};
+  EXPECT_FALSE(config.complete().ok()) << "other machines need keys";
+  config.insecure = true;
+  EXPECT_TRUE(config.complete().ok());
+  EXPECT_EQ(config.seeds, full);
+  config.seeds = {"file:///a,b "};
+  EXPECT_TRUE(config.complete().ok());
+  EXPECT_EQ(config.seeds, Arguments{"file:///a,b "});
+}
+
+TEST(Config, TakesDiscoveryButLeavesAProgramItsOwn) {
+  EXPECT_TRUE(good({}).discovers_by_store);
+  EXPECT_FALSE(good({"--discovery", "seeds"}).discovers_by_store);
+  const File file{"discovery = 'seeds'"};
+  EXPECT_TRUE(good({"--config", file.path()}, {{"TROUPE_DISCOVERY", "store"}}).discovers_by_store);
+  EXPECT_FALSE(good({"--config", file.path()}, {{"TROUPE_DISCOVERY", "etcd"}}).discovers_by_store);
+  const auto foreign = [](const std::string& name) {
+    return name == "TROUPE_DISCOVERY" ? "etcd" : nullptr;
+  };
+  EXPECT_EQ(detail::ignored_variables(foreign).size(), 1U);
+  const Config own =
+      parse({"--troupe-discovery", "seeds", "--discovery", "store"}, {}, Config::Program::users)
+          .config.value_or(Config{});
+  EXPECT_FALSE(own.discovers_by_store);
+  EXPECT_EQ(own.arguments, (Arguments{"--discovery", "store"}));
+}
+
 TEST(Config, RefusesSeedsThatCouldNotConnectBack) {
   const auto refused = parse({"--seeds", "tcp://127.0.0.1:7401,tcp://node:7400"});
   EXPECT_EQ(refused.exit_code, 78);
@@ -398,11 +438,11 @@ TEST(Config, IsCheckedIfAProgramFillsItIn) {
   EXPECT_TRUE(config.complete().ok());
   EXPECT_FALSE(config.name.empty());
   EXPECT_TRUE(config.complete().ok());
-  config.seeds = {"nowhere"};
+  config.seeds = {"no where"};
   const auto refused = config.complete();
   ASSERT_FALSE(refused.ok());
   EXPECT_EQ(refused.error().code, base::Errc::invalid_argument);
-  EXPECT_NE(refused.error().context.find("a seed begins with tcp://"), std::string::npos);
+  EXPECT_NE(refused.error().context.find("begins with tcp://"), std::string::npos);
 }
 
 TEST(Config, HasAHelpText) {

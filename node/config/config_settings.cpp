@@ -71,6 +71,7 @@ constexpr Word<base::LogLevel> log_levels[] = {{"debug", base::LogLevel::debug},
 constexpr Word<base::LogFormat> log_formats[] = {{"text", base::LogFormat::text},
                                                  {"json", base::LogFormat::json}};
 constexpr Word<bool> rebalancings[] = {{"load", true}, {"slots", false}};
+constexpr Word<bool> discoveries[] = {{"store", true}, {"seeds", false}};
 constexpr Word<bool> spin_modes[] = {{"auto", true}, {"off", false}};
 constexpr Word<bool> booleans[] = {{"true", true},   {"1", true},  {"yes", true},
                                    {"false", false}, {"0", false}, {"no", false}};
@@ -141,6 +142,7 @@ Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "listen") return take_checked(why_not_listen(value), config.listen, value);
   if (key == "advertise") return take_checked(why_not_advertise(value), config.advertise, value);
   if (key == "seeds") return take_checked(why_not_seed(value), config.seeds.emplace_back(), value);
+  if (key == "discovery") return take_word(discoveries, config.discovers_by_store, value);
   if (key == "data") return take_checked({}, config.data, value);
   if (key == "store") return take_checked({}, config.store, value);
   if (key == "keys") return take_checked({}, config.keys, value);
@@ -226,11 +228,13 @@ const std::vector<Setting>& settings() {
       {"advertise", Kind::text, "ADDRESS", "tcp://HOST:PORT that the other nodes reach",
        "tcp://10.0.0.7:7400", "address that other nodes use for this one [derived from --listen]"},
       {"seeds", Kind::list, "ADDRESSES",
-       "a list with commas of tcp://HOST:PORT, dns://HOST:PORT or file://PATH",
+       "a list with commas of HOST, HOST:PORT, tcp://HOST:PORT, dns://HOST:PORT or file://PATH",
        "tcp://127.0.0.1:7401,tcp://127.0.0.1:7402",
-       "nodes to contact first: tcp://HOST:PORT, dns://HOST:PORT (all its addresses), file://PATH "
-       "(one a "
-       "line)"},
+       "nodes to contact first: HOST (port 7400), HOST:PORT, tcp://HOST:PORT, dns://HOST:PORT (all "
+       "its addresses), file://PATH (one a line)"},
+      {"discovery", Kind::text, "BY", "store or seeds", "seeds",
+       "store: nodes find each other through their store and their seeds, and form no second "
+       "cluster on one store; seeds: only the seeds count [store]"},
       {"data", Kind::text, "DIR", "a folder", "/var/lib/troupe",
        "folder for what must survive a restart [none]"},
       {"store", Kind::text, "DIR", "a folder, or postgresql://USER@HOST/DATABASE",
@@ -329,6 +333,25 @@ std::string variable_of(std::string_view key) {
     name += c == '-' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
   }
   return name;
+}
+
+bool is_foreign_value(std::string_view key, const std::string& value) {
+  bool unused = false;
+  return key == "discovery" && take_word(discoveries, unused, value).has_value();
+}
+
+std::vector<std::string> ignored_variables(const Config::Environment& environment) {
+  std::vector<std::string> warnings = ignored_pool_variables(environment);
+  for (const Setting& setting : settings()) {
+    const char* const value = environment(variable_of(setting.key));
+    if (value != nullptr && *value != '\0' && is_foreign_value(setting.key, value)) {
+      warnings.push_back(
+          fmt::format("the node ignores {}, because it is not {}. If the variable is your own, "
+                      "give it a name that does not begin with TROUPE_",
+                      variable_of(setting.key), setting.allowed));
+    }
+  }
+  return warnings;
 }
 
 std::string example(const Setting& setting, Source source) {
@@ -434,10 +457,30 @@ std::string why_not_seed(const std::string& seed) {
   if (seed.starts_with("dns://")) {
     return why_not_address("tcp://" + seed.substr("dns://"sv.size()), true);
   }
+  if (!seed.empty() && seed.find_first_not_of("0123456789") == std::string::npos) {
+    return "a port needs its host, as in 127.0.0.1:7400";
+  }
+  if (transport::parse_node_address(seed).ok()) {
+    return {};
+  }
   if (seed.starts_with("tcp://")) {
     return why_not_address(seed, true);
   }
-  return "a seed begins with tcp://, dns:// or file://";
+  return "a seed is HOST, HOST:PORT or [IPV6]:PORT of one machine, or begins with tcp://, dns:// "
+         "or file://";
+}
+
+std::vector<std::string> full_seeds(const std::string& list) {
+  std::vector<std::string> seeds = split(list);
+  if (seeds.empty() || list.starts_with("file://")) {  // a path may have commas
+    return {list};
+  }
+  for (std::string& seed : seeds) {
+    if (why_not_seed(seed).empty() && !transport::parse_address(seed).ok()) {
+      seed = transport::parse_node_address(seed).value_or(seed);
+    }
+  }
+  return seeds;
 }
 
 std::string why_not_http(const std::string& address) {

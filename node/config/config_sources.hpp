@@ -43,6 +43,11 @@ enum class Source { flag, environment, file };
 
 /// "TROUPE_LOG_LEVEL" for "log-level".
 [[nodiscard]] std::string variable_of(std::string_view key);
+/// Whether the setting's variable counts as not set, because a program that is older than the
+/// setting may have this value for its own use.
+[[nodiscard]] bool is_foreign_value(std::string_view key, const std::string& value);
+/// A warning for each variable, or line of one, that the node leaves to the program.
+[[nodiscard]] std::vector<std::string> ignored_variables(const Config::Environment& environment);
 /// An example of the setting, in the form of that source.
 [[nodiscard]] std::string example(const Setting& setting, Source source);
 
@@ -90,6 +95,8 @@ inline constexpr std::size_t file_bytes_max = 1U << 20U;
 
 /// The parts of "a,b,c", without empty ones.
 [[nodiscard]] std::vector<std::string> split(std::string_view list, char separator = ',');
+/// The seeds of "m1,m2:7401", each with its scheme and its port. A wrong one stays as it is.
+[[nodiscard]] std::vector<std::string> full_seeds(const std::string& list);
 /// "512M", "1.5 GiB", "2gb", or bytes. The units are powers of 1024, as for Docker and systemd.
 [[nodiscard]] std::optional<std::uint64_t> parse_size(const std::string& text);
 

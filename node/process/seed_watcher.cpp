@@ -8,6 +8,8 @@
 
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
+#include "node/config/config_sources.hpp"
+#include "transport/address.hpp"
 
 namespace troupe::node {
 
@@ -35,6 +37,26 @@ HostAndPort split_dns(const std::string& seed) {
   return {seed.substr(dns_scheme.size(), colon - dns_scheme.size()), seed.substr(colon + 1)};
 }
 
+base::Result<Addresses> addresses_in_line(std::string line) {
+  std::ranges::replace(line, '\t', ' ');
+  Addresses addresses = detail::full_seeds(line);
+  if (std::ranges::all_of(addresses,
+                          [](const auto& one) { return transport::parse_address(one).ok(); })) {
+    return addresses;
+  }
+  std::string compact = line;
+  std::erase(compact, ' ');
+  if (compact.empty()) {
+    return Addresses{};
+  }
+  // Such a line may have blanks anywhere, and a mistake in it does not cost the other lines.
+  if (compact.starts_with("tcp://")) {
+    return Addresses{compact};
+  }
+  return Error{Errc::invalid_argument,
+               "'" + base::abridged(line) + "' is not HOST, HOST:PORT or tcp://HOST:PORT"};
+}
+
 base::Result<Addresses> read_file(const std::string& path) {
   std::ifstream file{path};
   if (!file) {
@@ -50,13 +72,11 @@ base::Result<Addresses> read_file(const std::string& path) {
   Addresses addresses;
   std::istringstream lines{text};
   for (std::string line; std::getline(lines, line);) {
-    line = std::string{base::without_bom(line.substr(0, line.find('#')))};
-    std::erase_if(line, [](char c) { return c == ' ' || c == '\t'; });
-    if (line.starts_with("tcp://")) {
-      addresses.push_back(line);
-    } else if (!line.empty()) {
-      return Error{Errc::invalid_argument, "'" + base::abridged(line) + "' is not tcp://HOST:PORT"};
+    auto found = addresses_in_line(std::string{base::without_bom(line.substr(0, line.find('#')))});
+    if (!found.ok()) {
+      return found;
     }
+    addresses.insert(addresses.end(), found->begin(), found->end());
   }
   if (addresses.empty()) {
     return Error{Errc::not_found, "the file has no address"};

@@ -54,6 +54,13 @@ TEST_F(SeedWatcherTest, ReadsLinesThatEndInCrButNoEndlessFile) {
                      {"tcp://a:1", "tcp://b:1", "file://" + path, "file:///dev/zero"}}));
 }
 
+TEST_F(SeedWatcherTest, ReadsShortAddresses) {
+  write("a\n\tb:1, tcp://c  # two\n[::1]\ntcp://d : 1\n");
+  watch({"file://" + path});
+  EXPECT_EQ(all, (std::vector<Addresses>{{"tcp://a:7400", "tcp://b:1", "tcp://c:7400",
+                                          "tcp://[::1]:7400", "tcp://d:1", "file://" + path}}));
+}
+
 // A node that knew only its own address would form a cluster alone.
 TEST_F(SeedWatcherTest, NeverDropsASeedThatItCannotRead) {
   watch({"tcp://me:1", "file://" + path, "dns://name.invalid:1"});
@@ -65,7 +72,7 @@ TEST_F(SeedWatcherTest, KeepsTheLastAddressesOfAFileThatCannotBeRead) {
   watch({"file://" + path});
   std::filesystem::remove(path);
   pass_interval();
-  for (const std::string text : {"", "# none\n", "a:1\n"}) {
+  for (const std::string text : {"", "# none\n", "b:1 c:1\n", "b c\n", "7400\n", "dns://b:1\n"}) {
     write(text);
     pass_interval();
   }
