@@ -118,6 +118,7 @@ std::string ChildProcess::End::text() const {
   }
   std::string how = signal != 0 ? "was ended by " + name_of_signal(signal)
                                 : "exited with " + std::to_string(exit_code);
+  how += is_oom_kill ? base::OomWatch::explanation : "";
   if (cut_off == CutOff::group) {
     how += ", but processes that it had started were killed after the grace of ";
   } else if (cut_off == CutOff::output) {
@@ -233,10 +234,11 @@ ChildProcess::Event ChildProcess::wait(base::TimePoint until, int descriptor, sh
   while (!has_ended_) {
     keep_limits(now, first_memory_look);
     look_at_processor(now);
+    oom_.look(id_, now);
     const bool is_running = stage_ == Stage::running;
     const base::TimePoint wake_at =
         std::min({until, kill_at_, processor_look_at_, std::max(memory_look_at_, first_memory_look),
-                  next_end_look(now)});
+                  next_end_look(now), oom_.next_look()});
     std::array<pollfd, 5> polled{{{streams_[0].number(), POLLIN, 0},
                                   {streams_[1].number(), POLLIN, 0},
                                   {descriptor, events, 0},
@@ -277,11 +279,13 @@ base::TimePoint ChildProcess::next_end_look(base::TimePoint now) const {
 
 void ChildProcess::on_leader_ended() {
   last_change_at_ = clock_.now();
+  const bool is_own_kill = stage_ == Stage::killed;
   // After a stop the others keep their grace, though a shell above them ends at once.
   if (stage_ == Stage::running && rest_ == Rest::is_killed) {
     kill_group();
   }
-  reap_leader();
+  const int status = reap_leader();
+  end_.is_oom_kill = !is_own_kill && oom_.explains(status, last_change_at_);
   if (stage_ == Stage::running && rest_ == Rest::gets_grace) {
     end_.grace = reap_groups().empty() ? std::max(grace_, output_grace_min) : grace_;
     kill_at_ = last_change_at_ + end_.grace;
@@ -446,9 +450,10 @@ bool ChildProcess::has_leader_ended() const {
          info.si_pid != 0;
 }
 
-void ChildProcess::reap_leader() {
+/// Returns the status of waitpid(), or 0 if there is none.
+int ChildProcess::reap_leader() {
   if (std::exchange(is_reaped_, true)) {
-    return;
+    return 0;
   }
   process_.close();
   int status = 0;
@@ -462,6 +467,7 @@ void ChildProcess::reap_leader() {
     end_.passed_memory_bytes = 0;  // it was done before the signal came
   }
   end_.start_error = place_->start_error;
+  return status;
 }
 
 /// Returns the groups that still have a process, or a zombie.

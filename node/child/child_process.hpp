@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "actors/state/job_context.hpp"
+#include "base/cgroup.hpp"
 #include "base/clock.hpp"
 #include "base/errors.hpp"
 #include "node/child/descriptor.hpp"
@@ -63,6 +64,7 @@ class ChildProcess {
     /// What was still at work when the grace after the leader's exit was over.
     enum class CutOff : std::uint8_t { nothing, group, output } cut_off = CutOff::nothing;
     base::Duration grace{};
+    bool is_oom_kill = false;  ///< the kernel has killed it for lack of memory
 
     /// Whether the program never began, because the system had no room for it.
     [[nodiscard]] bool is_shortage() const;
@@ -157,7 +159,7 @@ class ChildProcess {
   void kill_group();
   void read_output(Stream stream);
   [[nodiscard]] bool has_leader_ended() const;
-  void reap_leader();
+  int reap_leader();
   [[nodiscard]] bool is_group_over();
   [[nodiscard]] std::vector<pid_t> reap_groups();
   void finish();
@@ -187,6 +189,7 @@ class ChildProcess {
   base::TimePoint last_change_at_{};  ///< after which an end is likely
   base::TimePoint kill_at_ = base::time_never;
   base::TimePoint memory_look_at_ = base::time_never;
+  base::OomWatch oom_;
   End end_;
 };
 

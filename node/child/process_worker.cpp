@@ -13,6 +13,7 @@
 #include "actors/jobs/run_book.hpp"
 #include "base/line_writer.hpp"
 #include "base/log.hpp"
+#include "base/log_journal.hpp"
 #include "base/traceparent.hpp"
 
 namespace troupe::node {
@@ -36,7 +37,7 @@ constexpr std::string_view replaced_for_jobs = "jobs";
 /// those of several workers and of the log do not mix.
 class LineRelay {
  public:
-  explicit LineRelay(int descriptor) : writer_(descriptor) {}
+  explicit LineRelay(int descriptor) : writer_(descriptor), is_log_(descriptor == STDERR_FILENO) {}
   ~LineRelay() { end_line(); }
   LineRelay(const LineRelay&) = delete;
   LineRelay& operator=(const LineRelay&) = delete;
@@ -45,6 +46,9 @@ class LineRelay {
     for (std::size_t end = 0; (end = part.find('\n')) != std::string_view::npos;) {
       line_ += part.substr(0, end + 1);
       part.remove_prefix(end + 1);
+      if (is_log_) {  // the worker writes to a pipe, so it has added no prefix itself
+        line_.insert(0, base::journal_prefix(base::level_of_log_line(line_)));
+      }
       (void)writer_.write(std::exchange(line_, {}));
     }
     line_ += part;
@@ -63,6 +67,7 @@ class LineRelay {
   }
 
   base::LineWriter writer_;
+  const bool is_log_;
   std::string line_;
 };
 

@@ -15,10 +15,14 @@ NodeKeys::NodeKeys(const std::string& folder, std::string node)
   auto cluster = folder_.read_key(transport::KeyFolder::cluster);
   auto keys = cluster.ok() ? read_keys(*cluster) : cluster.error();
   if (!keys.ok()) {
-    const std::string todo = keys.error().code == base::Errc::not_found
-                                 ? "; 'troupe keys init --keys " + folder + "' makes new keys"
-                                 : "";
-    usable_ = base::Error{base::Errc::invalid_argument, keys.error().context + todo};
+    const std::string todo = transport::advice_for_keys(
+        keys.error(), keys.error().code == base::Errc::not_found
+                          ? "copy the cluster's keys there; for a new cluster, 'troupe keys init "
+                            "--keys " + folder + "' makes new keys"
+                          : "correct that file, or copy it again from where the keys were made");
+    usable_ = base::Error{base::Errc::invalid_argument,
+                          "the keys in " + folder + " cannot be used\n  why: " +
+                              keys.error().context + "\n  try: " + todo};
     return;
   }
   cluster_ = std::move(*cluster);

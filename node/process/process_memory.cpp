@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <string_view>
 
+#include "base/cgroup.hpp"
 #include "node/process/heap.hpp"
 
 namespace troupe::node {
@@ -175,30 +175,13 @@ MemoryLimits MemoryLimits::of_this_process() {
 }
 
 std::uint64_t cgroup_memory_limit(const std::string& root) {
-  namespace fs = std::filesystem;
   std::uint64_t lowest = 0;
-  std::ifstream groups{fs::path{root} / "proc/self/cgroup"};
-  for (std::string line; std::getline(groups, line);) {  // NUMBER:CONTROLLERS:PATH
-    const std::size_t first = line.find(':');
-    const std::size_t second = line.find(':', first + 1);
-    const std::string controllers = line.substr(first + 1, second - first - 1);
-    const bool is_version_2 = controllers.empty();
-    if (second == std::string::npos || !(is_version_2 || controllers == "memory")) {
-      continue;
-    }
-    const fs::path mount = fs::path{root} / "sys/fs/cgroup" / controllers;
-    // A container may see only the lower end of the path, as the root of the mount.
-    for (fs::path group = fs::path{line.substr(second + 1)}.relative_path();;
-         group = group.parent_path()) {
-      // Above memory.high the kernel kills nothing, but slows the process almost to a stop.
-      for (const char* file : {"memory.max", "memory.high", "memory.limit_in_bytes"}) {
-        std::uint64_t limit = 0;
-        std::ifstream{mount / group / file} >> limit;
-        lowest = lower_memory_limit(lowest, limit);
-      }
-      if (group.empty()) {
-        break;
-      }
+  for (const std::string& folder : base::memory_cgroups(root)) {
+    // Above memory.high the kernel kills nothing, but slows the process almost to a stop.
+    for (const char* file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+      std::uint64_t limit = 0;
+      std::ifstream{folder + file} >> limit;
+      lowest = lower_memory_limit(lowest, limit);
     }
   }
   return lowest;

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "base/errors.hpp"
+#include "base/log_journal.hpp"
 
 namespace troupe::node {
 
@@ -16,6 +17,12 @@ struct StartFailure {
   /// 78 does the systemd unit not start the node again.
   int exit_code = 78;
   std::string text;  ///< three lines: what is wrong, why, and what to do
+
+  /// The lines for standard error.
+  [[nodiscard]] std::string report(const std::string& program) const {
+    return base::with_journal_prefix(base::LogLevel::error,
+                                     program + ": cannot start: " + text + "\n");
+  }
 };
 
 /// Whether the same start may succeed later.
@@ -45,7 +52,11 @@ struct StartFailure {
                           "start it again when the disk has room and the network is up; if they "
                           "are, correct the setting")};
   }
-  return {78, explained(std::string{base::to_string(error.code)},
+  if (error.context.find(std::generic_category().message(EACCES)) != std::string::npos) {
+    return {78, explained("the user that runs the node lacks this permission",
+                          "give it to that user, or correct the setting")};
+  }
+  return {78, explained("the node cannot run as it is set up, and a restart does not change that",
                         "correct the setting; `trouped --help` shows them all")};
 }
 
