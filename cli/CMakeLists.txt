@@ -39,7 +39,7 @@ troupe_module(cli INTERNAL
     payload/cell_parser.cpp payload/input_form.cpp payload/json_splitter.cpp
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
     payload/text_encoding.cpp payload/utf8_buffer.cpp commands/batch_jobs.cpp
-    payload/table_header.cpp
+    payload/table_header.cpp store/node_settings.cpp commands/command_ids.cpp
   TESTS
     arguments.test.cpp completion.test.cpp help.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp
@@ -54,7 +54,7 @@ troupe_module(cli INTERNAL
     payload/utf8_buffer.test.cpp store/release_check.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe::client troupe::registry troupe::store troupe::transport
-    nlohmann_json::nlohmann_json CLI11::CLI11 troupe_asio)
+    nlohmann_json::nlohmann_json CLI11::CLI11 troupe_asio troupe_toml)
 include(new/sources.cmake)
 
 add_executable(troupe main.cpp)

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <iostream>
 
+#include "base/log_journal.hpp"
 #include "cli/cluster/client_channel.hpp"
 #include "cli/dev/dev_command.hpp"
 #include "cli/run.hpp"
@@ -43,7 +44,8 @@ int main(int argc, char** argv) try {
                          .data = std::cout,
                          .notes = std::cerr,
                          .data_is_terminal = isatty(STDOUT_FILENO) != 0,
-                         .notes_are_terminal = isatty(STDERR_FILENO) != 0};
+                         .notes_are_terminal = isatty(STDERR_FILENO) != 0,
+                         .error_prefix = base::journal_prefix(base::LogLevel::error)};
   return static_cast<int>(cli::run({argv + 1, argv + argc}, world));
 } catch (const std::exception& error) {
   std::cerr << "error: troupe itself failed\n  why: " << error.what()

@@ -170,16 +170,16 @@ void Output::note(std::string_view text) {
 void Output::problem(const Problem& problem, std::string_view place) {
   data_.flush();
   const bool colored = options_.has_colored_notes;
-  notes_ << (colored ? red : "") << "error: " << (colored ? plain : "");
+  notes_ << options_.error_prefix << (colored ? red : "") << "error: " << (colored ? plain : "");
   if (!place.empty()) {
     notes_ << place << ": ";
   }
   notes_ << printable(problem.what) << '\n';
   if (!problem.why.empty()) {
-    notes_ << "  why: " << printable(problem.why) << '\n';
+    notes_ << options_.error_prefix << "  why: " << printable(problem.why) << '\n';
   }
   if (!problem.todo.empty()) {
-    notes_ << "  try: " << printable(problem.todo) << '\n';
+    notes_ << options_.error_prefix << "  try: " << printable(problem.todo) << '\n';
   }
   notes_.flush();
 }

@@ -44,6 +44,7 @@ struct OutputOptions {
   bool notes_are_terminal = false;
 
   [[nodiscard]] bool has_tables() const { return format == Format::table || format == Format::wide; }
+  std::string_view error_prefix{};  ///< before each line of a problem, for systemd's journal
 };
 
 /// Writes results to one stream and all else to the other. Not thread-safe. The streams outlive it.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "transport/keys/key_folder.hpp"
+
 namespace troupe::cli {
 
 namespace {
@@ -119,7 +121,8 @@ Problem problem_of_connection(const base::Error& error, std::string_view servers
               "ask the administrator of the cluster"};
     case Errc::not_found:
       return {ExitCode::configuration, "the key of this program cannot be used", error.context,
-              "name the folder of your keys with --keys or TROUPE_KEYS"};
+              transport::advice_for_keys(
+                  error, "name the folder of your keys with --keys or TROUPE_KEYS")};
     case Errc::version_mismatch:
       return {ExitCode::version, "the node at " + where + " speaks another protocol version",
               error.context, todo_of(error.code)};

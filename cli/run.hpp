@@ -4,6 +4,7 @@
 #include <iosfwd>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cli/commands/commands.hpp"
@@ -22,6 +23,7 @@ struct World {
   std::ostream& notes;
   bool data_is_terminal = false;
   bool notes_are_terminal = false;
+  std::string_view error_prefix{};  ///< see OutputOptions
 };
 
 /// The whole program: runs the command line and returns the exit code.

@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <map>
 #include <utility>
 
+#include "cli/commands/command_ids.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/pool_rules.hpp"
 #include "cli/payload/duration.hpp"
@@ -16,8 +18,10 @@ namespace {
 
 constexpr base::Duration drain_default = std::chrono::minutes{2};
 
-Report member_report(const control::StatusReply& status, bool shows_versions) {
+Report member_report(control::StatusReply status, bool shows_versions) {
   Report report;
+  report.remarks = troubles_of(status);
+  std::ranges::move(take_command_differences(status), std::back_inserter(report.remarks));
   report.columns = {{"NODE"},        {"STATE"},      {"ADDRESS"},  {"ACTORS", true},
                     {"MSG/S", true}, {"MBOX", true}, {"UP", true}, {"INCARNATION", true, true}};
   for (const auto& member : status.members) {
@@ -119,7 +123,6 @@ Done run_command(const StatusCommand&, Context& context) {
     return status.error();
   }
   Report report = member_report(*status, false);
-  report.remarks = troubles_of(*status);
   add_pool_rules(report, context);
   report.headline = fmt::format("cluster {}   {}   {}/{} nodes   epoch {}", status->cluster,
                                 status->ready ? "ready" : "not ready", count_up(*status),
@@ -137,10 +140,11 @@ Done run_command(const NodeListCommand&, Context& context) {
     return status.error();
   }
   Report report = member_report(*status, true);
+  const std::vector<std::string> notes = std::exchange(report.remarks, {});
   report.value = Value{*report.value.find("members")};
   context.output.report(report);
   context.output.flush();
-  for (const std::string& line : troubles_of(*status)) {
+  for (const std::string& line : notes) {
     context.output.note(line);
   }
   return ExitCode::done;

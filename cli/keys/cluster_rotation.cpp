@@ -74,7 +74,8 @@ Problem problem_of_keys(const base::Error& error) {
   return {is_missing ? ExitCode::input_file : ExitCode::configuration,
           error.context,
           {},
-          is_missing ? "'troupe keys init' makes the keys of a new cluster" : ""};
+          is_missing ? "'troupe keys init' makes the keys of a new cluster"
+                     : transport::advice_for_keys(error, "")};
 }
 
 bool is_step_of_rotation(const KeysCommand& command, const KeyFolder& folder) {

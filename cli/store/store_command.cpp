@@ -12,6 +12,7 @@
 
 #include "cli/store/export_file.hpp"
 #include "cli/store/export_reader.hpp"
+#include "cli/store/node_settings.hpp"
 #include "cli/store/release_check.hpp"
 #include "store/copy/folder_export.hpp"
 #include "store/copy/folder_import.hpp"
@@ -43,8 +44,8 @@ class ExportEnded : public std::runtime_error {
 };
 
 /// A node may have joined a cluster with another store than that in its own folder.
-Checked<StorePlace> place_in_data(const StoreCommand& command, const std::string& cluster) {
-  const std::filesystem::path data{command.data};
+Checked<StorePlace> place_in_data(const StoreCommand& command, const std::filesystem::path& data,
+                                  const std::string& cluster) {
   std::string folder = "store";
   if (std::ifstream last{data / "last-store"};
       last && command.what != StoreCommand::What::import_lines) {
@@ -57,30 +58,47 @@ Checked<StorePlace> place_in_data(const StoreCommand& command, const std::string
   return StorePlace{cluster, (data / folder).string(), {}};
 }
 
-Checked<StorePlace> find_place(StoreCommand command, const Settings& settings, const World& world) {
-  if (command.store.empty() && command.data.empty()) {
-    command.store = world.environment("TROUPE_STORE").value_or("");
-    command.data = world.environment("TROUPE_DATA").value_or("");
+/// The first source that names a store or a data folder decides: flags, variables, or the file.
+/// The file's cluster belongs to the file's store, so it does not apply to another one.
+Checked<NodeSettings> find_node_settings(const StoreCommand& command, const Settings& settings,
+                                         const World& world) {
+  NodeSettings given{settings.cluster, command.store, command.data};
+  if (given.store.empty() && given.data.empty()) {
+    given.store = world.environment("TROUPE_STORE").value_or("");
+    given.data = world.environment("TROUPE_DATA").value_or("");
   }
+  const std::string path = world.environment("TROUPE_CONFIG").value_or("");
+  if (!given.store.empty() || !given.data.empty() || path.empty()) {
+    return given;
+  }
+  auto in_file = read_node_settings(path);
+  if (in_file && !given.cluster.empty()) {
+    in_file->cluster = given.cluster;
+  }
+  return in_file;
+}
+
+Checked<StorePlace> find_place(const StoreCommand& command, const NodeSettings& settings) {
   const std::string cluster = settings.cluster.empty() ? "troupe" : settings.cluster;
   if (!transport::is_valid_name(cluster)) {
     return Problem{ExitCode::usage, "no cluster can be called '" + cluster + "'", {}, as_the_nodes};
   }
-  if (command.store.empty() && command.data.empty()) {
+  if (settings.store.empty() && settings.data.empty()) {
     return Problem{ExitCode::usage, "no store is given",
-                   "this command opens the store itself, and asks no node", as_the_nodes};
+                   "this command opens the store itself, and asks no node",
+                   std::string{as_the_nodes} + ", or name their file in TROUPE_CONFIG"};
   }
-  if (command.store.empty()) {
-    return place_in_data(command, cluster);
+  if (settings.store.empty()) {
+    return place_in_data(command, settings.data, cluster);
   }
-  if (const auto good = store::check_store_text(command.store); !good) {
+  if (const auto good = store::check_store_text(settings.store); !good) {
     return Problem{ExitCode::usage, "wrong value for --store",
                    good.error().context.substr(0, good.error().context.find('\n')),
                    "write postgresql://USER@HOST/DATABASE; for a folder, put ./ before it"};
   }
-  return store::is_database_url(command.store)
-             ? StorePlace{cluster, {}, command.store}
-             : StorePlace{cluster, (std::filesystem::path{command.store} / cluster).string(), {}};
+  return store::is_database_url(settings.store)
+             ? StorePlace{cluster, {}, settings.store}
+             : StorePlace{cluster, (std::filesystem::path{settings.store} / cluster).string(), {}};
 }
 
 Problem problem_of_store(const std::string& what, const base::Error& error) {
@@ -285,11 +303,15 @@ void StoreRun::report(const char* verb, const ExportCounts& counts) {
 
 Done run_store(const StoreCommand& command, const Settings& settings, const World& world,
                Output& output) {
-  auto place = find_place(command, settings, world);
+  const auto of_nodes = find_node_settings(command, settings, world);
+  if (!of_nodes) {
+    return of_nodes.error();
+  }
+  auto place = find_place(command, *of_nodes);
   if (!place) {
     return place.error();
   }
-  place->is_cluster_given = !settings.cluster.empty();
+  place->is_cluster_given = !of_nodes->cluster.empty();
   StoreRun run{command, std::move(place).value(), world, output};
   switch (command.what) {
     case StoreCommand::What::export_lines: return run.export_lines();

@@ -3,6 +3,7 @@
 #include <fstream>
 #include <list>
 
+#include "base/log_journal.hpp"
 #include "cli/witness/witness.hpp"
 #include "clients/cpp/connection.hpp"
 #include "node/control_protocol.hpp"
@@ -66,7 +67,7 @@ Checked<ExitCode> run_witnessed(const RunCommand& command, const base::Clock& cl
                    "troupe run -- trouped --config trouped.toml"};
   }
   const auto tell = [&output](const std::string& text) {
-    output.note("troupe run: " + text);
+    output.note(std::string{base::journal_prefix(base::LogLevel::warn)} + "troupe run: " + text);
     output.flush();
   };
   Witness witness{tell};
@@ -76,7 +77,7 @@ Checked<ExitCode> run_witnessed(const RunCommand& command, const base::Clock& cl
                    "'" + command.words.front() + "' cannot be run", started.error().context,
                    "name a program in PATH, or give its path, such as ./build/node"};
   }
-  const int code = witness.wait();
+  const int code = witness.wait(clock);
   for (const auto& [name, note] : witness.notes()) {
     if (note.members.empty()) {
       continue;  // it has left, or was alone
@@ -86,6 +87,10 @@ Checked<ExitCode> run_witnessed(const RunCommand& command, const base::Clock& cl
          (reported.ok() ? "; the cluster knows it"
                         : "; no member could be told, so they wait for the end of its lease: " +
                               reported.error().context));
+  }
+  if (witness.is_oom_kill()) {
+    tell(command.words.front() + " was killed" + base::OomWatch::explanation +
+         "; raise its memory limit, or lower the node's setting `memory`");
   }
   return static_cast<ExitCode>(code);
 }

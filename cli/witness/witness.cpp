@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -104,18 +105,23 @@ base::Result<void> Witness::start(const std::vector<std::string>& words) {
   return {};
 }
 
-int Witness::wait() {
+int Witness::wait(const base::Clock& clock) {
   for (;;) {
     int status = 0;
     // As process 1, this one also gets the orphans of others.
     for (pid_t ended = 0; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
       if (ended == child_) {
         read_notes();
+        is_oom_kill_ = oom_.explains(status, clock.now());
         return WIFEXITED(status) ? WEXITSTATUS(status) : killed_exit_code + WTERMSIG(status);
       }
     }
     std::array<pollfd, 2> sources{{{signals_, POLLIN, 0}, {socket_, POLLIN, 0}}};
-    poll(sources.data(), sources.size(), -1);
+    const base::TimePoint now = clock.now();
+    oom_.look(child_, now);
+    const auto pause = std::chrono::ceil<std::chrono::milliseconds>(
+        std::min<base::Duration>(oom_.next_look() - now, std::chrono::hours{1}));
+    poll(sources.data(), sources.size(), static_cast<int>(pause.count()));
     read_notes();
     pass_signals_on();
   }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cgroup.hpp"
 #include "base/errors.hpp"
 #include "node/witness_protocol.hpp"
 
@@ -28,7 +29,9 @@ class Witness {
   /// Searches the first word in PATH. Fails with not_found, or with refused if it cannot be run.
   base::Result<void> start(const std::vector<std::string>& words);
   /// Returns when no thread of the child is left: its exit code, or 128 and its signal.
-  int wait();
+  int wait(const base::Clock& clock);
+  /// After wait(): whether the kernel has killed the child for lack of memory.
+  [[nodiscard]] bool is_oom_kill() const { return is_oom_kill_; }
   /// The last note of each node of the child.
   [[nodiscard]] const std::map<std::string, node::control::WitnessNote>& notes() const {
     return notes_;
@@ -45,6 +48,8 @@ class Witness {
   pid_t child_ = 0;
   std::map<std::string, node::control::WitnessNote> notes_;
   bool has_warned_ = false;
+  base::OomWatch oom_;
+  bool is_oom_kill_ = false;
 };
 
 }  // namespace troupe::cli

@@ -57,7 +57,7 @@ add_library(isolated-plugin MODULE $<TARGET_OBJECTS:isolated-workers>)
 set_target_properties(isolated-plugin PROPERTIES PREFIX "" LINKER_LANGUAGE CXX
   LIBRARY_OUTPUT_DIRECTORY $<TARGET_FILE_DIR:trouped>)
 target_link_libraries(isolated-plugin PRIVATE fmt::fmt)
-foreach(name own_process command_pools job_output shell_scripts)
+foreach(name own_process command_pools job_output shell_scripts service)
   add_test(NAME isolation.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(isolation.${name} PROPERTIES TIMEOUT 600 ENVIRONMENT
     "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/../stores;TROUPE_BIN=$<TARGET_FILE_DIR:troupe>")

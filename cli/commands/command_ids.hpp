@@ -1,0 +1,14 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/control_protocol.hpp"
+
+namespace troupe::cli {
+
+/// Removes the " POOL=HASH" that follow each member's build. Returns a sentence for each pool whose
+/// command differs between members. Nodes up to 0.4.0 send no hashes, and are not compared.
+[[nodiscard]] std::vector<std::string> take_command_differences(node::control::StatusReply& status);
+
+}  // namespace troupe::cli
