@@ -244,6 +244,15 @@ class Chart(StoreTest):
         self.assertEqual(pods_after_upgrade("--force-conflicts", **stopped), 0)
         self.assertEqual(output("kubectl", "get", "hpa", "-oname"), "")
 
+    def test_an_upgrade_recovers_from_kubectl_scale(self) -> None:
+        self.start_api_server()
+        helm("install", "shop").check_returncode()
+        output("kubectl", "scale", "statefulset", "shop", "--replicas=7")
+        self.assertIn(".spec.replicas", helm("upgrade", "shop", "--reuse-values").stderr)
+        for flags, pods in (["--force-conflicts"], 5), ([], 4):
+            helm("upgrade", "shop", "--reuse-values", *flags, replicas=pods).check_returncode()
+            self.assertEqual(read_object("statefulset", "shop")["spec"]["replicas"], pods)
+
     def test_an_upgrade_that_reuses_older_values_gets_defaults_and_takes_new_values(self) -> None:
         def pod_after_upgrade(**values: object) -> dict:
             done = helm("upgrade", "shop", "--reuse-values", **values)

@@ -12,6 +12,7 @@ keyFiles: []
 # A Secret whose key `password` has that of the database.
 passwordSecret: ""
 
+# Scale with `--set replicas=N`. After `kubectl scale`, Helm 4 refuses to upgrade.
 replicas: 3
 # Adds pods to `replicas` for the jobs of a pool: {pool: renderers, jobsPerPod: 20, replicasMax: 30}.
 # It needs prometheus-adapter with the values of prometheus-adapter.yaml.
