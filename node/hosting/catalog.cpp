@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/cell/cell_parts.hpp"
+#include "base/check.hpp"
 #include "base/expiry_list.hpp"
 #include "base/log.hpp"
 #include "node/batch_protocol.hpp"
@@ -31,6 +32,16 @@ void note_stop_by_name(actors::ActorSystem& system, base::ActorId actor) {
     system.run_in_turn(actor,
                        [] { actors::ActorCell::current()->parts().is_stopped_by_name = true; });
   }
+}
+
+bool has_actor(Catalog::Activation::State state) {
+  using State = Catalog::Activation::State;
+  return state == State::running || state == State::stopping;
+}
+
+bool has_timer(Catalog::Activation::State state) {
+  using State = Catalog::Activation::State;
+  return state == State::pausing || state == State::backing_off;
 }
 
 auto range_of(const Catalog::Slot& slot, const std::string& name) {
@@ -116,6 +127,7 @@ void Catalog::on_settled(const registry::Record& record) {
 }
 
 void Catalog::begin_move(const std::string& slot, base::NodeId relief) {
+  TROUPE_CHECK(epoch_of(slot) != 0, "only an open slot begins to move");
   slots_.at(slot).relief = std::move(relief);
   shut(slots_.at(slot), Slot::State::moving);
   for (const auto& [name, actor] : actors_in(slot)) {
@@ -192,6 +204,9 @@ void Catalog::begin_drain(std::function<bool(const std::string&)> stays_open,
 
 /// Ends the pauses. The next holder finds in the stores what has to run.
 void Catalog::shut(Slot& slot, Slot::State state) {
+  TROUPE_CHECK(state != Slot::State::open, "only call_off_move() opens a slot again");
+  TROUPE_CHECK(slot.state != Slot::State::closing || state == Slot::State::closing,
+               "a slot that closes neither moves nor drains");
   slot.state = state;
   std::vector<std::string> paused;
   std::ranges::copy_if(slot.names, std::back_inserter(paused), [this](const std::string& name) {
@@ -224,7 +239,11 @@ void Catalog::finish_if_empty(const std::string& slot) {
 }
 
 Catalog::Slot Catalog::take(const std::string& slot) {
-  Slot taken = std::move(slots_.extract(slot).mapped());
+  auto held = slots_.extract(slot);
+  TROUPE_CHECK(!held.empty(), "a slot ends only once");
+  Slot taken = std::move(held.mapped());
+  TROUPE_CHECK(taken.names.empty(), "a slot ends after its activations");
+  TROUPE_CHECK(!taken.is_single || singles_ > 0, "each slot with one name is counted");
   singles_ -= taken.is_single ? 1 : 0;
   forget_later(taken.last_actor, slot);
   return taken;
@@ -445,6 +464,7 @@ void Catalog::on_exit(const std::string& name, const actors::ExitReport& exit,
     return;
   }
   const Activation ended = activations_.at(name);
+  TROUPE_CHECK(has_actor(ended.state), "only an activation that runs or stops can exit");
   remove(name);
   const Slot& slot = slots_.at(*ended.slot);
   const bool is_alone = slot.is_single;
@@ -580,6 +600,7 @@ void Catalog::wait_in(const std::string& slot, const std::string& name, Activati
   run_after(system_, time, [this, name, timer = last_timer_, then = std::move(then)] {
     const auto found = activations_.find(name);
     if (found != activations_.end() && found->second.timer == timer) {
+      TROUPE_CHECK(has_timer(found->second.state), "a timer ends only a pause or a back-off");
       remove(name);
       then();
     }
@@ -632,8 +653,14 @@ void Catalog::run_locked(const std::string& slot, const std::string& name, const
 }
 
 void Catalog::set(const std::string& slot, const std::string& name, Activation activation) {
+  TROUPE_CHECK(has_actor(activation.state) == static_cast<bool>(activation.actor),
+               "an activation has an actor exactly while it runs or stops");
+  TROUPE_CHECK(has_timer(activation.state) == (activation.timer != 0),
+               "an activation has a timer exactly while it pauses or backs off");
   remove(name);
-  auto& [key, held] = *slots_.find(slot);
+  const auto found = slots_.find(slot);
+  TROUPE_CHECK(found != slots_.end(), "an activation needs a slot of this node");
+  auto& [key, held] = *found;
   activation.slot = &key;
   held.actors += activation.actor ? 1 : 0;
   held.names.insert(range_of(held, name).first,
