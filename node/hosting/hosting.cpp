@@ -355,6 +355,9 @@ void Hosting::on_event(const registry::Event& event) {
       (void)handover_.heard_members();  // its silence counts from now, so a later drain waits less
     }
     tell_pools_of_hosts();
+  } else if (std::holds_alternative<registry::MemberDown>(event) ||
+             std::holds_alternative<registry::MemberLeft>(event)) {
+    (void)handover_.heard_members();  // forgets its silence, while it is still among the members
   } else if (std::holds_alternative<registry::SettingsChanged>(event)) {
     rules_.follow();
   }

@@ -15,6 +15,7 @@
 #include "actors/state/job_id.hpp"
 #include "actors/state/job_messages.hpp"
 #include "node/routing/name_directory.hpp"
+#include "node/routing/peer_sink.hpp"
 #include "node/routing/remote_sink.hpp"
 
 namespace troupe::node {
@@ -36,7 +37,7 @@ bool is_request(const actors::MessageBlock& message) {
 /// Whether a link has refused a message that it, or the link to the next holder, may take later.
 bool is_link_busy(const actors::AnyRef& to, Outcome outcome) {
   return (outcome == Outcome::mailbox_full || outcome == Outcome::node_lost) &&
-         dynamic_cast<const RemoteSink*>(to.sink()) != nullptr;
+         dynamic_cast<const PeerSink*>(to.sink()) != nullptr;
 }
 
 }  // namespace
@@ -84,7 +85,7 @@ actors::AnyRef NameSink::direct() const {
     return {};
   }
   if ((direct & is_remote) != 0) {
-    return {*reinterpret_cast<RemoteSink*>(direct & ~is_remote), {}};
+    return {*reinterpret_cast<PeerSink*>(direct & ~is_remote), {}};
   }
   return here(direct);
 }
@@ -102,7 +103,7 @@ std::uint64_t NameSink::as_direct(const actors::AnyRef& holder) {
   if (holder.sink()->local_cell() != nullptr) {
     return holder.id().value;
   }
-  auto* const remote = dynamic_cast<RemoteSink*>(holder.sink());
+  auto* const remote = dynamic_cast<PeerSink*>(holder.sink());
   return remote != nullptr && !holder.id() ? reinterpret_cast<std::uint64_t>(remote) | is_remote
                                            : 0;
 }
@@ -167,7 +168,7 @@ bool NameSink::can_pass() const {
   if (!to) {
     return false;
   }
-  const auto* remote = dynamic_cast<const RemoteSink*>(to.sink());
+  auto* const remote = dynamic_cast<PeerSink*>(to.sink());
   return remote == nullptr || remote->is_connected();
 }
 
@@ -206,12 +207,10 @@ bool NameSink::call_when_room(base::ActorId, std::function<bool()> retry) {
     base::MutexLock lock{mutex()};
     to = holder();
   }
-  auto* const remote = to ? dynamic_cast<RemoteSink*>(to.sink()) : nullptr;
-  if (remote == nullptr) {
-    return false;
-  }
-  remote->waits().add(to.id() ? to.id().value : base::flow_of_name(name()), std::move(retry));
-  return true;
+  auto* const remote = to ? dynamic_cast<PeerSink*>(to.sink()) : nullptr;
+  return remote != nullptr &&
+         remote->call_when_room({to.id() ? to.id().value : base::flow_of_name(name())},
+                                std::move(retry));
 }
 
 // Messages.
@@ -233,10 +232,12 @@ Outcome NameSink::deliver_elsewhere(Envelope&& envelope) {
   {
     const NameDirectory::User sending{*this};  // first: see NameDirectory::is_sending()
     const std::uint64_t direct = direct_.load();
-    auto* const remote = reinterpret_cast<RemoteSink*>(direct & ~is_remote);
-    if ((direct & is_remote) != 0 && remote->is_connected()) {
-      envelope->target = {};
-      return remote->deliver_to(name(), std::move(envelope));
+    if ((direct & is_remote) != 0) {
+      const PeerSink::Pin remote{*reinterpret_cast<PeerSink*>(direct & ~is_remote)};
+      if (remote && remote->is_connected()) {
+        envelope->target = {};
+        return remote->deliver_to(name(), std::move(envelope));
+      }
     }
   }
   return deliver_or_park(std::move(envelope), Origin::sender);
@@ -246,8 +247,9 @@ Outcome NameSink::deliver_elsewhere(Envelope&& envelope) {
 Outcome NameSink::give(const actors::AnyRef& to, Envelope& envelope) {
   envelope->target = to.id();
   if (to.sink()->local_cell() == nullptr) {
-    if (auto* remote = dynamic_cast<RemoteSink*>(to.sink())) {
-      return remote->deliver_to(name(), std::move(envelope));
+    if (auto* peer = dynamic_cast<PeerSink*>(to.sink())) {
+      const PeerSink::Pin remote{*peer};
+      return remote ? remote->deliver_to(name(), std::move(envelope)) : Outcome::node_lost;
     }
   }
   return to.sink()->deliver(std::move(envelope));

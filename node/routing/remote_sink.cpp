@@ -80,12 +80,13 @@ Outcome encode_and_send(const actors::MessageBlock& message, EncodeOptions optio
 
 }  // namespace
 
-// The highest bit marks senders of other nodes. It is never set for actors of this node.
-RemoteSink::RemoteSink(actors::SystemCore& system, NameDirectory& names, base::NodeId peer)
+RemoteSink::RemoteSink(actors::SystemCore& system, NameDirectory& names, base::NodeId peer,
+                       actors::MessageSink* front)
     : MessageSink(system, true),
       names_(names),
+      front_(front != nullptr ? *front : *this),
       peer_(std::move(peer)),
-      sender_bits_((0x8000U | (std::hash<base::NodeId>{}(peer_)&0x7FFFU)) << 48U),
+      senders_(peer_),
       inflow_(std::make_shared<Inflow>(
           system, names, [this](const base::Credit& credit) { tell_credit(credit); })) {}
 
@@ -115,8 +116,7 @@ actors::ActorAddress RemoteSink::address_of(base::ActorId actor) const {
 }
 
 base::ActorId RemoteSink::number_of_sender(base::ActorId theirs) const {
-  return theirs ? base::ActorId{sender_bits_ | (theirs.value & ~(std::uint64_t{0xFFFF} << 48U))}
-                : theirs;
+  return senders_.of(theirs);
 }
 
 void RemoteSink::set_link(std::shared_ptr<transport::Link> link) {
@@ -508,7 +508,7 @@ void RemoteSink::lose(const std::string& reason) {
     if (actors::MessageSink* watcher = system().sink_of(watch.watcher)) {
       (void)watcher->deliver(actors::control_envelope(
           Control::terminated, watch.watcher,
-          actors::Ending{{*this, watch.watched}, actors::ExitReason::node_lost, reason}));
+          actors::Ending{{front_, watch.watched}, actors::ExitReason::node_lost, reason}));
     }
   }
 }

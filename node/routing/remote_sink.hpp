@@ -26,10 +26,26 @@ class Inflow;
 class NameDirectory;
 struct Undelivered;
 
+/// Distinguishes the senders of a peer from actors of this node, which may have the same numbers.
+class SenderNumbers {
+ public:
+  // The highest bit marks senders of other nodes. It is never set for actors of this node.
+  explicit SenderNumbers(const base::NodeId& peer)
+      : bits_((0x8000U | (std::hash<base::NodeId>{}(peer)&0x7FFFU)) << 48U) {}
+
+  /// 0 stays 0.
+  [[nodiscard]] base::ActorId of(base::ActorId theirs) const {
+    return theirs ? base::ActorId{bits_ | (theirs.value & ~(std::uint64_t{0xFFFF} << 48U))} : theirs;
+  }
+
+ private:
+  std::uint64_t bits_;
+};
+
 /// Sends envelopes to the actors of one incarnation of another node. Encodes them on the sender's
 /// thread.
 ///
-/// Thread-safe. Lives as long as the node if a reference points to it. After the peer was lost,
+/// Thread-safe. PeerTable owns it, and references point to its PeerSink. After the peer was lost,
 /// every send ends as node_lost. Keeps the open asks and watches, so that all of them end when the
 /// peer is lost. Answers and watches are never refused because of a full link.
 ///
@@ -41,8 +57,9 @@ class RemoteSink final : public actors::MessageSink,
   /// The bytes of replies that may wait besides those in the link.
   static constexpr std::size_t replies_bytes_max = std::size_t{256} << 20U;
 
-  /// `names` outlives the sink.
-  RemoteSink(actors::SystemCore& system, NameDirectory& names, base::NodeId peer);
+  /// `names` outlives the sink. References point to `front`; without one, to this sink.
+  RemoteSink(actors::SystemCore& system, NameDirectory& names, base::NodeId peer,
+             actors::MessageSink* front = nullptr);
   ~RemoteSink() override;
 
   base::Outcome deliver(actors::Envelope&& envelope) override;
@@ -59,8 +76,11 @@ class RemoteSink final : public actors::MessageSink,
   [[nodiscard]] bool is_connected() const { return connected_.load(std::memory_order_acquire); }
   [[nodiscard]] bool is_lost() const { return lost_.load(std::memory_order_acquire); }
 
-  /// A reference to this sink exists from now on.
-  void refer() { referred_.store(true, std::memory_order_relaxed); }
+  /// The sink for a reference. From now on it lives as long as the node.
+  [[nodiscard]] actors::MessageSink& refer() {
+    referred_.store(true, std::memory_order_relaxed);
+    return front_;
+  }
   [[nodiscard]] bool is_referred() const { return referred_.load(std::memory_order_relaxed); }
 
   // For the router.
@@ -82,8 +102,6 @@ class RemoteSink final : public actors::MessageSink,
   [[nodiscard]] transport::LinkProgress progress() const;
   /// The number of answers that wait for room in the link.
   [[nodiscard]] std::size_t waiting_answers() const { return replies_.waiting(); }
-  /// A number that distinguishes a sender of the peer from actors of this node, which may have the
-  /// same number. 0 stays 0.
   [[nodiscard]] base::ActorId number_of_sender(base::ActorId theirs) const override;
   [[nodiscard]] PeerWatches& watches() { return watches_; }
   [[nodiscard]] GivenUpRequests& given_up() { return given_up_; }
@@ -122,6 +140,7 @@ class RemoteSink final : public actors::MessageSink,
   }
 
   NameDirectory& names_;
+  actors::MessageSink& front_;
   const base::NodeId peer_;
   std::atomic<bool> connected_{false};
   std::atomic<bool> lost_{false};
@@ -130,7 +149,7 @@ class RemoteSink final : public actors::MessageSink,
   std::shared_ptr<transport::Link> owned_link_;
   std::atomic<transport::Link*> link_{nullptr};
   KnownTypes known_types_;
-  const std::uint64_t sender_bits_;
+  const SenderNumbers senders_;
   OpenAsks asks_;
   std::atomic<bool> watches_askers_{false};
   GivenUpRequests given_up_;

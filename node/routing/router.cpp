@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <utility>
 
 #include "actors/cell/activations.hpp"
@@ -13,6 +12,7 @@
 #include "node/control_protocol.hpp"
 #include "node/routing/envelope_codec.hpp"
 #include "node/routing/peer/inflow.hpp"
+#include "node/routing/peer_table.hpp"
 #include "node/routing/permissions.hpp"
 #include "node/stream_protocol.hpp"
 
@@ -62,39 +62,18 @@ Router::Router(actors::SystemCore& system, NameDirectory& names, RouterListener&
       names_(names),
       listener_(listener),
       lost_(std::make_unique<LostSink>(system)),
-      successors_(std::make_unique<SuccessorSink>(*this)) {}
+      successors_(std::make_unique<SuccessorSink>(*this)),
+      peers_(std::make_unique<PeerTable>(system, names)) {}
 
 Router::~Router() = default;
 
 std::shared_ptr<RemoteSink> Router::find(const base::NodeId& node) const {
-  base::MutexLock lock{mutex_};
-  const auto found = remotes_.find(node);
-  return found == remotes_.end() ? nullptr : found->second;
-}
-
-/// A lost node may return with the same incarnation, if this process has joined again, or if both
-/// sides have forgotten each other. Old references to it stay lost.
-std::shared_ptr<RemoteSink>& Router::entry_of(const base::NodeId& node) {
-  std::shared_ptr<RemoteSink>& sink = remotes_[node];
-  if (sink == nullptr || sink->is_lost()) {
-    if (sink != nullptr && sink->is_referred()) {
-      lost_remotes_.push_back(std::move(sink));
-    }
-    // Not make_shared: the memory has to outlive the sink.
-    sink.reset(new RemoteSink{system_, names_, node});
-    ++strangers_;
-  }
-  return sink;
+  return peers_->find(node);
 }
 
 actors::MessageSink* Router::referred(const base::NodeId& node) {
-  base::MutexLock lock{mutex_};
-  if (strangers_ >= strangers_max && !remotes_.contains(node)) {
-    return lost_.get();
-  }
-  const std::shared_ptr<RemoteSink>& sink = entry_of(node);
-  sink->refer();
-  return sink.get();
+  actors::MessageSink* const sink = peers_->refer(node);
+  return sink != nullptr ? sink : lost_.get();
 }
 
 actors::AnyRef Router::ref(const base::NodeId& node, base::ActorId actor) {
@@ -107,8 +86,7 @@ void Router::add_own(const base::NodeId& earlier) {
 }
 
 bool Router::has_returned(const base::NodeId& node) const {
-  base::MutexLock lock{mutex_};
-  return std::ranges::any_of(lost_remotes_, [&](const auto& sink) { return sink->peer() == node; });
+  return peers_->has_returned(node);
 }
 
 actors::AnyRef Router::ref_for(const actors::ActorAddress& address) {
@@ -144,8 +122,8 @@ void Router::announce_stop(base::ActorId actor) {
   {
     base::MutexLock lock{mutex_};
     for (const base::NodeId& node : readers_of_stops_) {
-      if (const auto at = remotes_.find(node); at != remotes_.end() && !at->second->is_lost()) {
-        peers.push_back(at->second);
+      if (auto peer = find(node)) {
+        peers.push_back(std::move(peer));
       }
     }
   }
@@ -159,13 +137,6 @@ void Router::set_readers_of_stops(std::vector<base::NodeId> peers) {
   readers_of_stops_ = std::move(peers);
 }
 
-std::shared_ptr<RemoteSink> Router::link_up(const base::NodeId& node) {
-  base::MutexLock lock{mutex_};
-  const std::shared_ptr<RemoteSink> sink = entry_of(node);
-  --strangers_;
-  return sink;
-}
-
 void Router::on_peer_up(const std::shared_ptr<transport::Link>& link) {
   const transport::PeerInfo& peer = link->peer();
   if (peer.is_client) {
@@ -174,7 +145,7 @@ void Router::on_peer_up(const std::shared_ptr<transport::Link>& link) {
     base::log(LogLevel::debug, "node", "client {} connected", peer.id.text());
     return;
   }
-  link_up(peer.id)->set_link(link);
+  peers_->link_up(peer.id)->set_link(link);
   listener_.on_link_up(peer.id, peer.address);
   names_.flush();
 }
@@ -209,29 +180,20 @@ void Router::on_peer_down(const transport::Link& link, const std::string& reason
   }
   if (const std::shared_ptr<RemoteSink> sink = find(peer)) {
     sink->lose(reason);
-    base::MutexLock lock{mutex_};
-    // The node may have returned meanwhile, and have a new sink.
-    const auto known = remotes_.find(peer);
-    if (known != remotes_.end() && known->second == sink && !sink->is_referred()) {
-      remotes_.erase(known);
-    }
+    sink->inflow().clear();
+    end_watches_of(*sink);
+    peers_->link_down(peer);
   }
   once_connected_.erase(peer);
-  clear_inflows(peer);
   listener_.on_link_down(peer);
 }
 
-/// The sinks of a lost node stay for their references, but need no flows.
-void Router::clear_inflows(const base::NodeId& peer) {
-  std::vector<std::shared_ptr<RemoteSink>> sinks{find(peer)};
-  {
-    base::MutexLock lock{mutex_};
-    std::ranges::copy_if(lost_remotes_, std::back_inserter(sinks),
-                         [&](const auto& sink) { return sink->peer() == peer; });
-  }
-  for (const std::shared_ptr<RemoteSink>& sink : sinks) {
-    if (sink != nullptr && sink->is_lost()) {
-      sink->inflow().clear();
+/// Otherwise an actor that runs for long would keep the watchers of every dead node.
+void Router::end_watches_of(RemoteSink& lost) {
+  for (const auto& [watcher, watched] : lost.watches().take_theirs()) {
+    if (actors::MessageSink* const sink = system_.sink_of(watched)) {
+      (void)sink->deliver(actors::control_envelope(Control::unwatch, watched,
+                                                   actors::WatchOrder{{lost.refer(), watcher}}));
     }
   }
 }
@@ -389,8 +351,7 @@ actors::ReplyAddress Router::reply_address(const Source& from, const Recipient& 
     return {};
   }
   if (from.sink != nullptr) {
-    from.sink->refer();
-    return {from.sink.get(), {number}};
+    return {&from.sink->refer(), {number}};
   }
   if (deadline == base::time_never) {
     deadline = system_.clock().now() + client_timeout_default;
@@ -486,12 +447,13 @@ bool Router::on_watch(const Source& from, base::Record record) {
   if (!record.take(ours.value) || !record.take(watcher.value)) {
     return false;
   }
-  from.sink->refer();
-  const actors::AnyRef theirs{*from.sink, watcher};
+  const actors::AnyRef theirs{from.sink->refer(), watcher};
   actors::MessageSink* sink = system_.sink_of(ours);
   const bool is_here = sink != nullptr && sink->local_cell() != nullptr;
   if (record.kind == RecordKind::unwatch) {
     from.sink->watches().unwatched({theirs.id(), ours});
+  } else if (is_here) {
+    from.sink->watches().watched({theirs.id(), ours});
   }
   if (is_here) {
     const Control order = record.kind == RecordKind::watch ? Control::watch : Control::unwatch;
@@ -521,7 +483,7 @@ bool Router::on_terminated(const Source& from, base::Record record) {
   if (watcher != nullptr && watcher->local_cell() != nullptr) {
     (void)watcher->deliver(actors::control_envelope(
         Control::terminated, ours,
-        actors::Ending{{*from.sink, theirs}, static_cast<actors::ExitReason>(body->reason),
+        actors::Ending{{from.sink->refer(), theirs}, static_cast<actors::ExitReason>(body->reason),
                        body->text, {}, body->restarting_parent}));
   }
   return true;
@@ -543,18 +505,15 @@ void Router::on_undelivered(const transport::Link& link, Lane, base::ByteView re
 }
 
 std::size_t Router::open_requests() const {
-  base::MutexLock lock{mutex_};
   std::size_t sum = 0;
-  for (const auto& [node, sink] : remotes_) {
+  for (const auto& sink : peers_->all()) {
     sum += sink->open_requests();
   }
   return sum;
 }
 
 bool Router::has_unacknowledged() const {
-  base::MutexLock lock{mutex_};
-  return std::ranges::any_of(remotes_,
-                             [](const auto& remote) { return remote.second->has_unacknowledged(); });
+  return std::ranges::any_of(peers_->all(), &RemoteSink::has_unacknowledged);
 }
 
 actors::AnyRef Router::successor_of(base::ActorId actor, const std::string& name) {

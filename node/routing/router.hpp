@@ -20,6 +20,8 @@
 
 namespace troupe::node {
 
+class PeerTable;
+
 /// Receives the events of links. Called by the transport, on one thread at a time.
 class RouterListener {
  public:
@@ -30,6 +32,7 @@ class RouterListener {
   virtual void on_link_down(const base::NodeId& peer) = 0;
   virtual void on_cluster_message(const base::NodeId& from, base::Bytes body) = 0;
   virtual void on_unreachable(const std::string& address, const base::Error& error) = 0;
+  virtual void on_reached(const std::string& /*address*/) {}
   virtual void on_own_address(const std::string& address) = 0;
   virtual void on_stale(const transport::StaleRefusal& refusal) = 0;
 };
@@ -54,6 +57,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   void on_undelivered(const transport::Link& link, transport::Lane lane,
                       base::ByteView records) override;
   void on_unreachable(const std::string& address, const base::Error& error) override;
+  void on_reached(const std::string& address) override { listener_.on_reached(address); }
   void on_own_address(const std::string& address) override { listener_.on_own_address(address); }
   void on_stale(const transport::StaleRefusal& refusal) override { listener_.on_stale(refusal); }
 
@@ -69,8 +73,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   /// announce_stop() tells only these peers. One whose release is unknown may not know the record.
   void set_readers_of_stops(std::vector<base::NodeId> peers);
 
-  /// The sink of a node that is or was linked, or null. Do not keep it: a lost node without
-  /// references is forgotten.
+  /// See PeerTable::find(). Make no reference to this sink: use ref().
   [[nodiscard]] std::shared_ptr<RemoteSink> find(const base::NodeId& node) const;
   /// A reference to an actor of another node.
   [[nodiscard]] actors::AnyRef ref(const base::NodeId& node, base::ActorId actor);
@@ -111,14 +114,10 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
     std::shared_ptr<RemoteSink> sink;    ///< null for a client
     std::shared_ptr<ClientAsks> asks{};  ///< null for a node
   };
-  /// The number of unknown nodes that references in messages may name.
-  static constexpr std::size_t strangers_max = 65'536;
 
   /// A sink that can be kept: it lives as long as the node.
   [[nodiscard]] actors::MessageSink* referred(const base::NodeId& node);
-  [[nodiscard]] std::shared_ptr<RemoteSink> link_up(const base::NodeId& node);
-  std::shared_ptr<RemoteSink>& entry_of(const base::NodeId& node) TROUPE_REQUIRES(mutex_);
-  void clear_inflows(const base::NodeId& peer);
+  void end_watches_of(RemoteSink& lost);
   // They return false if the record is malformed.
   bool on_record(const Source& from, const base::Record& record);
   bool on_message(const Source& from, const Recipient& recipient, const base::Record& record,
@@ -143,16 +142,13 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   Counters counters_;
   std::unique_ptr<LostSink> lost_;
   std::unique_ptr<SuccessorSink> successors_;
+  std::unique_ptr<PeerTable> peers_;
   // For the functions of FrameSink.
   Source last_;
   std::map<base::NodeId, std::shared_ptr<ClientAsks>> clients_;
   std::set<base::NodeId> once_connected_;
   mutable base::Mutex mutex_;
-  std::map<base::NodeId, std::shared_ptr<RemoteSink>> remotes_ TROUPE_GUARDED_BY(mutex_);
   std::vector<base::NodeId> readers_of_stops_ TROUPE_GUARDED_BY(mutex_);
-  /// Lost nodes to which references may exist.
-  std::vector<std::shared_ptr<RemoteSink>> lost_remotes_ TROUPE_GUARDED_BY(mutex_);
-  std::size_t strangers_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< neither linked nor lost
   std::vector<base::NodeId> own_ TROUPE_GUARDED_BY(mutex_);
   // No hash table: while one with a million names grows, all messages would wait.
   std::map<std::uint64_t, std::string> moved_ TROUPE_GUARDED_BY(mutex_);

@@ -91,6 +91,7 @@ void PeerWatches::tell_end(const Pair& pair, actors::ExitReason reason, const st
   base::Bytes record;
   base::append_record(record, RecordKind::terminated, body, pair.watcher.value, pair.watched.value);
   base::MutexLock lock{mutex_};
+  theirs_.erase(pair);
   if (!lost_ && link.send_notice(record) == Outcome::mailbox_full) {
     ends_.try_emplace(pair, std::move(record));
   }
@@ -109,9 +110,15 @@ bool PeerWatches::end(const Pair& pair) {
   return is_wanted;
 }
 
+void PeerWatches::watched(const Pair& pair) {
+  base::MutexLock lock{mutex_};
+  theirs_.insert(pair);
+}
+
 void PeerWatches::unwatched(const Pair& pair) {
   base::MutexLock lock{mutex_};
   ends_.erase(pair);
+  theirs_.erase(pair);
 }
 
 void PeerWatches::say_waiting(transport::Link& link) {
@@ -145,6 +152,11 @@ std::vector<PeerWatches::Pair> PeerWatches::lose() {
   waiting_.clear();
   ends_.clear();
   return ours;
+}
+
+std::set<PeerWatches::Pair> PeerWatches::take_theirs() {
+  base::MutexLock lock{mutex_};
+  return std::exchange(theirs_, {});
 }
 
 std::size_t PeerWatches::waiting() const {

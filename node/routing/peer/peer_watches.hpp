@@ -19,7 +19,7 @@ namespace troupe::node {
 ///
 /// Thread-safe. Keeps for each pair of actors whether a watch is wanted and what the peer was told.
 /// So at most one change for each pair waits for a full link. Holds its lock while it calls the
-/// link, so that records stay in order. Keeps nothing once the peer is lost.
+/// link, so that records stay in order. Keeps nothing after lose() and take_theirs().
 class PeerWatches {
  public:
   struct Pair {
@@ -42,6 +42,8 @@ class PeerWatches {
 
   /// The peer reports that its actor has ended. Returns false if no actor here watches it.
   [[nodiscard]] bool end(const Pair& pair) TROUPE_EXCLUDES(mutex_);
+  /// The peer reports that its actor watches one of this node.
+  void watched(const Pair& pair) TROUPE_EXCLUDES(mutex_);
   /// The peer reports that its actor has stopped watching.
   void unwatched(const Pair& pair) TROUPE_EXCLUDES(mutex_);
 
@@ -49,6 +51,8 @@ class PeerWatches {
   void say_waiting(transport::Link& link) TROUPE_EXCLUDES(mutex_);
   /// The peer was lost. Returns the watches whose watchers need a notice, in order.
   [[nodiscard]] std::vector<Pair> lose() TROUPE_EXCLUDES(mutex_);
+  /// The open watches of the peer's actors. A lost peer never ends them.
+  [[nodiscard]] std::set<Pair> take_theirs() TROUPE_EXCLUDES(mutex_);
   /// The number of pairs with a waiting record.
   [[nodiscard]] std::size_t waiting() const TROUPE_EXCLUDES(mutex_);
 
@@ -70,6 +74,7 @@ class PeerWatches {
   std::set<Pair> waiting_ TROUPE_GUARDED_BY(mutex_);
   /// Waiting records of ended actors.
   std::map<Pair, base::Bytes> ends_ TROUPE_GUARDED_BY(mutex_);
+  std::set<Pair> theirs_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::node

@@ -24,6 +24,11 @@ class RoomWaits {
   void serve(std::uint64_t flow) TROUPE_EXCLUDES(mutex_);
   void serve_all() TROUPE_EXCLUDES(mutex_);
 
+  [[nodiscard]] bool is_empty() const TROUPE_EXCLUDES(mutex_) {
+    const base::MutexLock lock{mutex_};
+    return lines_.empty();
+  }
+
  private:
   struct Line {
     std::deque<Retry> retries;
@@ -31,7 +36,7 @@ class RoomWaits {
     bool is_missed = false;  ///< room came meanwhile
   };
 
-  base::Mutex mutex_;
+  mutable base::Mutex mutex_;
   std::unordered_map<std::uint64_t, Line> lines_ TROUPE_GUARDED_BY(mutex_);
 };
 
