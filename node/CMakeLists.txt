@@ -29,6 +29,7 @@ troupe_module(node
     routing/peer/given_up_requests.hpp routing/peer/peer_replies.hpp routing/peer/rounded_values.hpp
     routing/permissions.hpp routing/fresh_starts.hpp routing/unknown_names.hpp
     routing/peer/peer_watches.hpp routing/remote_sink.hpp routing/peer/room_waits.hpp
+    routing/peer_sink.hpp routing/peer_table.hpp
     routing/router.hpp
     watch/busy_sampler.hpp watch/load_book.hpp watch/merging.hpp
     watch/node_watch.hpp watch/queues.hpp watch/topic_clients.hpp
@@ -86,6 +87,7 @@ troupe_module(node
     routing/options_codec.cpp routing/peer/peer_replies.cpp routing/peer/peer_watches.cpp
     routing/permissions.cpp routing/fresh_starts.cpp routing/unknown_names.cpp
     routing/remote_sink.cpp routing/peer/room_waits.cpp routing/router.cpp
+    routing/peer_sink.cpp routing/peer_table.cpp
     control/stream_relay.cpp
     watch/busy_sampler.cpp watch/load_book.cpp watch/merging.cpp
     watch/node_watch.cpp watch/queues.cpp watch/topic_clients.cpp
@@ -132,6 +134,7 @@ troupe_module(node
     routing/peer/rounded_values.test.cpp
     routing/peer/peer_replies.test.cpp routing/peer/peer_watches.test.cpp
     routing/fresh_starts.test.cpp routing/unknown_names.test.cpp routing/permissions.test.cpp routing/remote_sink.test.cpp
+    routing/peer_table.test.cpp
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
     batch/paged_log.test.cpp batch/sparse_codec.test.cpp batch/submission.test.cpp
     batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/backoff_jobs.test.cpp
