@@ -53,9 +53,10 @@ struct MemberRow {
   std::uint32_t workers = 0;
   std::uint32_t weight = 1;
   bool takes_load = false;  ///< from an overloaded node
+  std::vector<std::string> commands{};  ///< POOL=HASH for each pool of commands
   TROUPE_MESSAGE(MemberRow, name, incarnation, state, address, actors, messages_per_second,
                  mailbox_messages, uptime_ms, conditions, version, build, labels, load_percent,
-                 workers, weight, takes_load)
+                 workers, weight, takes_load, commands)
 };
 struct StatusReply {
   std::string cluster;

@@ -18,10 +18,10 @@ namespace {
 
 constexpr base::Duration drain_default = std::chrono::minutes{2};
 
-Report member_report(control::StatusReply status, bool shows_versions) {
+Report member_report(const control::StatusReply& status, bool shows_versions) {
   Report report;
   report.remarks = troubles_of(status);
-  std::ranges::move(take_command_differences(status), std::back_inserter(report.remarks));
+  std::ranges::move(command_differences(status), std::back_inserter(report.remarks));
   report.columns = {{"NODE"},        {"STATE"},      {"ADDRESS"},  {"ACTORS", true},
                     {"MSG/S", true}, {"MBOX", true}, {"UP", true}, {"INCARNATION", true, true}};
   for (const auto& member : status.members) {

@@ -5,24 +5,16 @@
 
 #include <algorithm>
 #include <map>
-#include <sstream>
 
 namespace troupe::cli {
 
-std::vector<std::string> take_command_differences(node::control::StatusReply& status) {
+std::vector<std::string> command_differences(const node::control::StatusReply& status) {
   using NodesByHash = std::map<std::string, std::vector<std::string>>;
   std::map<std::string, NodesByHash> pools;
-  for (auto& member : status.members) {
-    // The label `version`, before the slash, may have blanks too.
-    const std::size_t start = member.build.find(' ', member.build.rfind('/') + 1);
-    if (start == std::string::npos) {
-      continue;
-    }
-    std::istringstream ids{member.build.substr(start)};
-    for (std::string id; ids >> id;) {
+  for (const auto& member : status.members) {
+    for (const std::string& id : member.commands) {
       pools[id.substr(0, id.find('='))][id].push_back(member.name);
     }
-    member.build.resize(start);
   }
   std::vector<std::string> sentences;
   for (const auto& [pool, hashes] : pools) {

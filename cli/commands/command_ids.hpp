@@ -7,8 +7,9 @@
 
 namespace troupe::cli {
 
-/// Removes the " POOL=HASH" that follow each member's build. Returns a sentence for each pool whose
-/// command differs between members. Nodes up to 0.4.0 send no hashes, and are not compared.
-[[nodiscard]] std::vector<std::string> take_command_differences(node::control::StatusReply& status);
+/// A sentence for each pool whose command differs between members. Nodes up to 0.4.0 send no
+/// hashes, and are not compared.
+[[nodiscard]] std::vector<std::string> command_differences(
+    const node::control::StatusReply& status);
 
 }  // namespace troupe::cli

@@ -9,7 +9,6 @@
 #include <string_view>
 
 #include "base/wire/message.hpp"
-#include "node/config/config.hpp"
 
 namespace troupe::node {
 
@@ -76,18 +75,6 @@ std::string build_id(const std::vector<std::string>& plugins) {
       },
       &search);
   return search.id;
-}
-
-std::string command_ids(const Config& config) {
-  std::string ids;
-  for (const auto& [name, pool] : config.pools) {
-    std::string words;
-    for (const std::string& word : pool.command) {
-      words += word + '\0';
-    }
-    ids += fmt::format(" {}={:08x}", name, base::fnv1a(words));
-  }
-  return ids;
 }
 
 bool is_library_optimised() {
