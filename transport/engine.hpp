@@ -52,6 +52,10 @@ class Carrier {
   virtual void set_own_key(const KeyPair& key) = 0;
   /// Later connections also accept a node that listens with this key; see Keys::other_cluster.
   virtual void set_other_cluster_key(const std::string& /*key*/) {}
+  /// Another node of this cluster has answered on the channel.
+  virtual void note_welcome(Channel /*channel*/) {}
+  /// Such a node has then failed to connect to this one. Its channel is still open.
+  virtual void note_no_way_back() {}
 };
 
 struct EngineOptions {

@@ -208,6 +208,12 @@ void Engine::channel_frame(Channel channel, base::ByteView frame, base::TimePoin
   if (error.code == base::Errc::malformed) {
     count(counters_.frames_malformed);
   }
+  // A node that has welcomed this one refuses it later only if it cannot reach it.
+  const Dial& dial = *place->dial;
+  if (error.code == base::Errc::refused && place->lane == 0 &&
+      (dial.lines[0].state == LineState::established || !dial.claimed.name.empty())) {
+    carrier_.note_no_way_back();
+  }
   fail_line(*place->dial, place->lane, error, now);
   if (error.code == base::Errc::stale_incarnation) {
     sink_->on_stale(stale);
@@ -247,6 +253,7 @@ void Engine::on_welcome(Place place, base::ByteView frame, base::TimePoint now) 
     fail_line(*place.dial, place.lane, *error, now);
     return;
   }
+  carrier_.note_welcome(place.dial->lines[place.lane].channel);
   if (allowed_ && (peer == nullptr || !peer->has_shown_key)) {
     // All nodes have the cluster's key, so each could answer under any name. The own key of this one
     // comes with its hello.
@@ -290,6 +297,9 @@ bool Engine::settle_if_redundant(Peer& peer, Dial& dial) {
 
 void Engine::establish(Peer& peer, Place place, base::TimePoint now) {
   Dial& dial = *place.dial;
+  if (place.lane == 0) {
+    sink_->on_reached(dial.address);
+  }
   if (settle_if_redundant(peer, dial)) {
     return;
   }
@@ -354,6 +364,9 @@ void Engine::tick_dials(base::TimePoint now) {
                                 : dial.claimed.name.empty()
                                     ? "connected, but no welcome came"
                                     : dial.claimed.name + " answered, but did not connect in turn"};
+        if (line.state == LineState::greeting && !dial.claimed.name.empty()) {
+          carrier_.note_no_way_back();
+        }
         fail_line(dial, lane, error, now);
       } else {
         wake_at(silent_at);

@@ -6,6 +6,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -90,6 +91,28 @@ std::vector<InterfaceAddress> interface_addresses() {
 bool has_only_ipv6() {
   const std::vector<InterfaceAddress> all = interface_addresses();
   return !all.empty() && all.front().host.starts_with('[');
+}
+
+std::string source_towards(const std::string& host) {
+  addrinfo hints{};
+  hints.ai_flags = AI_NUMERICHOST;
+  hints.ai_socktype = SOCK_DGRAM;
+  addrinfo* target = nullptr;
+  const std::string bare = host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+  if (::getaddrinfo(bare.c_str(), "7400", &hints, &target) != 0) {
+    return {};
+  }
+  sockaddr_storage storage{};
+  auto* const source = reinterpret_cast<sockaddr*>(&storage);
+  socklen_t bytes = sizeof storage;
+  const int socket = ::socket(target->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  const bool is_routed = socket >= 0 && ::connect(socket, target->ai_addr, target->ai_addrlen) == 0 &&
+                         ::getsockname(socket, source, &bytes) == 0;
+  ::freeaddrinfo(target);
+  if (socket >= 0) {
+    ::close(socket);
+  }
+  return is_routed ? to_text(source, bytes) : "";
 }
 
 Resolver::~Resolver() {

@@ -30,6 +30,9 @@ struct InterfaceAddress {
 [[nodiscard]] std::vector<InterfaceAddress> interface_addresses();
 /// Whether the best of these is of IPv6.
 [[nodiscard]] bool has_only_ipv6();
+/// The address of this machine from which it reaches a numeric host. Empty if there is no route.
+/// Sends nothing.
+[[nodiscard]] std::string source_towards(const std::string& host);
 
 /// Resolves host names on its own thread, because the system's resolver may take seconds. The first
 /// name starts the thread.

@@ -151,6 +151,8 @@ class FrameSink {
   /// An address given to connect() cannot be reached, or refuses this node. Called at the first
   /// failure and when the reason changes. The transport goes on trying.
   virtual void on_unreachable(const std::string& address, const base::Error& error) = 0;
+  /// A node has answered at this address, so an earlier failure there is over.
+  virtual void on_reached(const std::string& /*address*/) {}
   /// An address given to connect() leads to this node itself. Called once for each.
   virtual void on_own_address(const std::string& address) = 0;
   /// Called at every such refusal. Any program can listen at an address, so believe only members.
@@ -197,8 +199,14 @@ class Transport {
   /// The address of this node for others. Valid after start(); rejoin() may change it. Thread-safe.
   [[nodiscard]] virtual std::string address() const = 0;
   /// The address that rejoin() would take now. It differs from address() if that was found among
-  /// the machine's interfaces, and these have changed. Thread-safe.
+  /// the machine's interfaces, and these have changed, or is_address_wrong(). Thread-safe.
   [[nodiscard]] virtual std::string next_address() const { return address(); }
+  /// Whether other nodes cannot connect back to address(), and this one reaches them through
+  /// another network card. Thread-safe.
+  [[nodiscard]] virtual bool is_address_wrong() const { return false; }
+  /// The addresses at which other nodes may try this one, one for each network card. Empty if a node
+  /// has just answered it. Thread-safe.
+  [[nodiscard]] virtual std::vector<std::string> callbacks() const { return {}; }
   /// Tries to connect to this address for the next 30 s, with backoff. A peer that answers is kept.
   /// No effect for this node's own address.
   virtual void connect(const std::string& address) = 0;

@@ -122,6 +122,12 @@ base::Result<ZmqListener> listen(zmq::context_t& context, const ZmqTransportOpti
   if (!bound) {
     return bound.error();
   }
+  if (bound->is_loopback() && !wanted->is_loopback()) {
+    base::log(base::LogLevel::warn, "transport",
+              "other machines cannot reach {}, because that name means {} here; listen on "
+              "tcp://0.0.0.0:{}",
+              options.listen, bound->host, bound->port);
+  }
   if (wanted->port == 0) {
     wanted->port = bound->port;
   }

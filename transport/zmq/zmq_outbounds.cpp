@@ -74,6 +74,23 @@ void ZmqOutbounds::remove_from_epoll(ZmqDealer& dealer) {
   epoll_.remove(dealer.monitor().get(zmq::sockopt::fd));
 }
 
+void ZmqOutbounds::note_welcome(Channel channel) {
+  if (const auto found = outbounds_.find(channel); found != outbounds_.end()) {
+    found->second->is_welcomed = true;
+  }
+}
+
+std::set<std::string> ZmqOutbounds::sources() const {
+  std::set<std::string> sources;
+  for (const auto& [channel, outbound] : outbounds_) {
+    const std::string source = outbound->is_welcomed ? source_towards(outbound->host) : "";
+    if (!source.empty() && source != outbound->host && !Address{source}.is_loopback()) {
+      sources.insert(source);
+    }
+  }
+  return sources;
+}
+
 void ZmqOutbounds::take_answers() {
   for (const Resolver::Answer& answer : resolver_.take_answers()) {
     const auto found = outbounds_.find(answer.request);

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,6 +47,9 @@ class ZmqOutbounds {
   void open(Channel channel, const std::string& address);
   void close(Channel channel, int linger_ms);
   Carrier::Write write(Channel channel, const Frame& frame);
+  void note_welcome(Channel channel);
+  /// The addresses of this machine from which it is connected to the nodes of other machines.
+  [[nodiscard]] std::set<std::string> sources() const;
 
   void take_answers();
   /// A socket has an event.
@@ -65,6 +69,7 @@ class ZmqOutbounds {
     std::string address;
     std::string host;                   // numeric
     bool tries_other_key = false;
+    bool is_welcomed = false;
     std::unique_ptr<ZmqDealer> dealer;  // none while the name is being resolved
     std::string failure;                // why the attempt could not start; not reported yet
     bool is_blocked = false;

@@ -55,6 +55,11 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   [[nodiscard]] std::string next_address() const override {
     return own_address().followed().text();
   }
+  [[nodiscard]] bool is_address_wrong() const override { return own_address().is_wrong(); }
+  [[nodiscard]] std::vector<std::string> callbacks() const override {
+    const bool is_answered = clock_.now() < welcomed_at_.load() + 2 * options_.engine.connect_timeout;
+    return is_answered ? std::vector<std::string>{} : own_address().candidates(interface_addresses());
+  }
   void connect(const std::string& address) override { doorbell_->post(ConnectCommand{address}); }
   void disconnect(const base::NodeId& peer, const std::string& reason) override {
     doorbell_->post(DisconnectCommand{peer, reason});
@@ -99,6 +104,15 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
     }
   }
   void set_other_cluster_key(const std::string& key) override { outbounds_.set_other_cluster(key); }
+  void note_welcome(Channel channel) override {
+    welcomed_at_ = clock_.now();
+    outbounds_.note_welcome(channel);
+  }
+  void note_no_way_back() override {
+    const std::set<std::string> sources = outbounds_.sources();
+    const base::MutexLock lock{address_mutex_};
+    address_.doubt(sources, clock_.now());
+  }
 
   [[nodiscard]] OwnAddress own_address() const TROUPE_EXCLUDES(address_mutex_) {
     const base::MutexLock lock{address_mutex_};
@@ -132,6 +146,7 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   Spinner spinner_{clock_};
   mutable base::Mutex address_mutex_;
   OwnAddress address_ TROUPE_GUARDED_BY(address_mutex_);
+  std::atomic<base::TimePoint> welcomed_at_{};
   std::thread thread_;
   std::atomic<bool> stopping_ = false;
   std::atomic<std::uint32_t> linger_ms_ = 0;

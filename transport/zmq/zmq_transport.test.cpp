@@ -300,6 +300,23 @@ TEST(OwnAddress, ChangesOnlyIfItMustAndReturnsToItsInterface) {
   EXPECT_EQ(OwnAddress(Address{"given", 1}).followed({one}).text(), "tcp://given:1");
 }
 
+TEST(OwnAddress, TakesTheCardOfAllItsPeersAfterTwoFailures) {
+  const std::vector<InterfaceAddress> cards{{"wan", "192.0.2.1"}, {"lan", "10.0.0.1"}};
+  OwnAddress own = OwnAddress{Address{"*", 1}}.followed(cards);
+  OwnAddress given{Address{"192.0.2.1", 1}};
+  const base::TimePoint later{std::chrono::minutes{1}};
+  own.doubt({"10.0.0.1"}, {});
+  own.doubt({"10.0.0.1"}, later);
+  own.doubt({"10.0.0.1", "192.0.2.1"}, later);
+  EXPECT_FALSE(own.is_wrong());
+  own.doubt({"10.0.0.1"}, later);
+  EXPECT_EQ(own.followed(cards).followed(cards).text(), "tcp://10.0.0.1:1");
+  EXPECT_FALSE(own.followed(cards).is_wrong());
+  given.doubt({"10.0.0.1"}, later);
+  given.doubt({"10.0.0.1"}, later);
+  EXPECT_FALSE(given.is_wrong());
+}
+
 TEST(ZmqTransport, AdvertisesAnAddressThatOthersCanReach) {
   const Node all{"a", {.listen = "tcp://*:0", .advertise = "tcp://127.0.0.1:0"}};
   EXPECT_TRUE(all.transport->address().starts_with("tcp://127.0.0.1:"));
