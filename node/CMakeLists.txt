@@ -18,7 +18,7 @@ troupe_module(node
     external/count_frames.hpp
     external/place_index.hpp external/unheard_runs.hpp external/worker_roster.hpp external/worker_runs.hpp
     external/worker_sites.hpp
-    names/death_book.hpp names/store_identity.hpp
+    names/death_book.hpp names/join_report.hpp names/store_identity.hpp
     process/http.hpp process/incarnation.hpp process/metrics.hpp process/node_keys.hpp
     process/http_exchange.hpp process/plugin.hpp stream_protocol.hpp
     process/seed_watcher.hpp process/signals.hpp process/start_failure.hpp
@@ -76,6 +76,7 @@ troupe_module(node
     hosting/pools.cpp hosting/rebalancer.cpp hosting/tree_supervisor.cpp hosting/waker.cpp
     external/unheard_runs.cpp external/worker_roster.cpp external/worker_runs.cpp external/worker_sites.cpp
     names/cluster_store.cpp names/names_access.cpp names/shared_names.cpp names/store_identity.cpp
+    names/join_report.cpp
     names/death_book.cpp names/death_note.cpp process/death_watch.cpp process/fatal_signals.cpp
     process/incarnation.cpp process/metrics.cpp process/node_keys.cpp
     process/plugin.cpp
@@ -124,6 +125,7 @@ troupe_module(node
     config/config.test.cpp node_core.test.cpp
     control/conditions.test.cpp control/why.test.cpp
     hosting/sleeping.test.cpp
+    names/join_report.test.cpp
     names/cluster_store.test.cpp names/names_access.test.cpp names/shared_names.test.cpp
     process/http.test.cpp process/incarnation.test.cpp process/metrics.test.cpp
     process/node_keys.test.cpp

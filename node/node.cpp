@@ -295,7 +295,7 @@ Node::Node(Config config) {
     base::log(LogLevel::warn, "node", "{}", warning);
   }
   const auto variable = [](const std::string& name) { return std::getenv(name.c_str()); };
-  for (const std::string& warning : detail::ignored_pool_variables(variable)) {
+  for (const std::string& warning : detail::ignored_variables(variable)) {
     base::log(LogLevel::warn, "node", "{}", warning);
   }
   const auto incarnation = next_incarnation(config.data, base::wall_clock_ms());
@@ -333,6 +333,7 @@ Node::Node(Config config) {
     watch->set_folder(store.locks_of(of));
     return names;
   };
+  parts.remember_store = [&store](const auto& of) { store.remember(of); };
   parts.open_states = [&store](const auto& of) { return store.open_states(of); };
   core_ = std::make_unique<NodeCore>(std::move(config), std::move(parts));
   system().set_names(this);
@@ -502,7 +503,7 @@ int Node::run() {
   }
   if (auto started = start(); !started.ok()) {
     const StartFailure failure = failure_of_start(started.error());
-    std::cerr << program_invocation_short_name << ": cannot start: " << failure.text << '\n';
+    std::cerr << failure.report(program_invocation_short_name);
     return failure.exit_code;
   }
   real_->is_program = true;

@@ -58,6 +58,9 @@ struct NodeParts {
   /// False: `scheduler` also runs the actors that ask for a thread, so nothing races with a
   /// simulated clock.
   bool own_threads = true;
+  /// Called when the node has become a member of a cluster with this store. `open_names` may be
+  /// called earlier, only to look.
+  std::function<void(const registry::StoreId&)> remember_store = [](const registry::StoreId&) {};
 };
 
 /// One process of a cluster. It runs actors and connects them with other nodes.

@@ -93,6 +93,7 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       cluster_options_(std::move(parts.cluster)),
       own_store_(std::move(parts.own_store)),
       keeps_store_(parts.keeps_store),
+      remember_store_(std::move(parts.remember_store)),
       names_access_({loop_, std::move(parts.open_names), [this] { return other_controls(); },
                      [this](const registry::StoreAnswer& answer) {
                        deaths_.on_answer(answer);
@@ -101,6 +102,7 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       next_incarnation_(std::move(parts.next_incarnation)),
       started_at_(parts.clock.now()),
       watch_(make_watch()) {
+  cluster_options_.discovers_by_store = config_.discovers_by_store;
   if (config_.lease != registry::lease_default) {
     cluster_options_.names = cluster_options_.names.with_lease(config_.lease);
     told_lease_ = registry::lease_default;
@@ -352,11 +354,18 @@ void NodeCore::set_store(base::Result<registry::StoreId> store) {
 }
 
 void NodeCore::note_refused_store() {
-  if (const auto& other = cluster_->refused_store()) {
+  if (cluster_options_.store_tie == registry::StoreTie::own_copy) {
+    return;
+  }
+  const std::optional<registry::StoreId> other = cluster_->refused_store();
+  if (std::exchange(has_met_other_store_, other.has_value()) && !other) {
+    stay_outside({});
+  }
+  if (other) {
     stay_outside("the cluster uses " + store_text(*other) + ", but this node " +
                  store_text(own_store_) +
-                 ". Stop the nodes with the wrong store, give all the same --store, and start "
-                 "this node again" +
+                 ". Stop the nodes with the wrong store, and give all the same --store; a folder "
+                 "serves only one machine, and several need PostgreSQL" +
                  how_to_change_store(config_.data));
   } else if (!has_joined_ && !self_down_ && own_store_ != registry::StoreId{} &&
              cluster_options_.store_tie == registry::StoreTie::joins_only) {
@@ -370,12 +379,16 @@ void NodeCore::stay_outside(std::string why) {
     return;
   }
   store_refusal_ = std::move(why);
-  const std::string text = "not joined yet" + (store_refusal_.empty() ? "" : "; " + store_refusal_);
   if (!store_refusal_.empty()) {
-    base::log(LogLevel::warn, "node", "{}", text);
+    base::log(LogLevel::warn, "node", "not joined yet; {}", store_refusal_);
   }
-  base::MutexLock lock{mutex_};
-  not_ready_because_ = text;
+  note_why_not_ready();
+}
+
+bool NodeCore::is_forming() const {
+  return cluster_->hindrance() == registry::Hindrance::unread_store &&
+         std::ranges::all_of(cluster_options_.seeds,
+                             [this](const std::string& seed) { return seed == address(); });
 }
 
 void NodeCore::take_seeds(std::vector<std::string> seeds) {
@@ -440,17 +453,20 @@ void NodeCore::on_unreachable(const std::string& address, const Error& error) {
     apply(cluster_->on_refusal(address, refuses, clock_.now()));
     base::log(LogLevel::warn, "node", "{} cannot be reached, trying again: {}", address,
               error.text());
-    base::MutexLock lock{mutex_};
-    if (!ready_ && cluster_->awaited().empty() && store_refusal_.empty()) {
-      not_ready_because_ = "not joined yet; " + address + " cannot be reached: " + error.text();
-    }
+    joins_.note_failure(address, error);
+    note_why_not_ready();
   });
+}
+
+void NodeCore::on_reached(const std::string& address) {
+  loop_.post_first([=, this] { joins_.note_success(address); });
 }
 
 /// A seed may name this node by its host's name. The registry knows it by its address only.
 void NodeCore::on_own_address(const std::string& address) {
   loop_.post_first([=, this] {
     own_addresses_.insert(address);
+    joins_.note_success(address);
     take_seeds(cluster_options_.seeds);
   });
 }
@@ -480,12 +496,15 @@ void NodeCore::apply(registry::Effects effects) {
       }
     }
     for (const std::string& address : next.connects) {
+      joins_.note_dial(address);
       transport_.connect(address);
     }
     for (const registry::Event& event : next.events) {
       carry_out(event);
     }
-    if (next.store) {
+    if (next.store && next.store->is_look()) {
+      look_at_store(std::move(*next.store));
+    } else if (next.store) {
       deaths_.add_to(id(), *next.store);
       names_access_.ask(*next.store);
     }
@@ -495,6 +514,17 @@ void NodeCore::apply(registry::Effects effects) {
   if (has_joined_ && !knows_names_ && cluster_->has_table()) {
     become_ready();
   }
+}
+
+void NodeCore::look_at_store(registry::StoreRequest look) {
+  if (look.reports_waiting()) {
+    look.presence.callbacks = transport_.callbacks();
+  }
+  names_access_.look(own_store_, id(), std::move(look), [this](const registry::StoreAnswer& answer) {
+    if (!ending_) {
+      apply(cluster_->on_store(answer, clock_.now()));
+    }
+  });
 }
 
 /// Waits for the table of names. Until then an unknown name may have a holder.
@@ -574,6 +604,7 @@ void NodeCore::on_ready(const registry::Ready& ready) {
     states_.reset();
   }
   store_refusal_.clear();
+  remember_store_(ready.store);
   const bool is_reached = names_access_.enter(ready.store, id());
   const bool is_kept = keeps_store_ && !is_temporary(ready.store);
   if (is_reached || is_kept) {
@@ -589,14 +620,23 @@ void NodeCore::on_ready(const registry::Ready& ready) {
 /// Actors with TROUPE_STATE must not come to a node that cannot open their store.
 void NodeCore::host_only_what_can_start() {
   std::vector<std::string> hosts = self().hosts;
-  std::erase_if(hosts, [this](const std::string& name) {
+  const std::size_t offered = hosts.size();
+  std::string why;
+  std::erase_if(hosts, [&](const std::string& name) {
     const auto kind = kinds_.find(name);
     if (kind == nullptr || kind->type->state == nullptr) {
       return false;
     }
     const auto store = states();
-    return !store.ok() && store.error().code == Errc::unavailable;
+    if (store.ok() || store.error().code != Errc::unavailable) {
+      return false;
+    }
+    why = "'" + name + "': " + store.error().context;
+    return true;
   });
+  if (!why.empty() && cluster_->self().hosts.size() == offered) {
+    base::log(LogLevel::warn, "node", "this node hosts stored actors that it cannot run, such as {}", why);
+  }
   apply(cluster_->set_hosts(std::move(hosts), clock_.now()));
 }
 
@@ -733,6 +773,7 @@ void NodeCore::sample_rate() {
     names_held_ = static_cast<std::uint32_t>(hosting_.names_held());
   }
   follow_address();
+  joins_.forget_old_dials();
   tell_witness();
   note_conditions();
   const control::HealthReply present = health();
@@ -761,7 +802,8 @@ void NodeCore::sample_rate() {
   }
   const bool is_store_away =
       (has_joined_ ? !knows_names_ || cluster_->acts_until() <= clock_.now()
-                   : store_refusal_.starts_with(unopened_store)) ||
+                   : store_refusal_.starts_with(unopened_store) ||
+                         cluster_->hindrance() == registry::Hindrance::unread_store) ||
       !store_health().problem.empty();
   if (is_store_away || !left_.empty() || cluster_->awaits_long_lease()) {
     names_.extend_waits();

@@ -24,6 +24,7 @@
 #include "node/hosting/hosting.hpp"
 #include "node/hosting/kinds.hpp"
 #include "node/names/death_book.hpp"
+#include "node/names/join_report.hpp"
 #include "node/names/names_access.hpp"
 #include "node/node.hpp"
 #include "node/process/metrics.hpp"
@@ -137,6 +138,8 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] const std::shared_ptr<BatchFences>& batch_fences() const { return batch_fences_; }
   /// Whether this node is a member of a cluster.
   [[nodiscard]] bool has_joined() const { return has_joined_; }
+  /// Whether it needs no seed, and only waits for its first look at the store.
+  [[nodiscard]] bool is_forming() const;
   /// Whether this node has joined and knows the names of the cluster.
   [[nodiscard]] bool knows_names() const { return knows_names_; }
   /// The name that an actor of this node holds in the cluster, or empty.
@@ -157,12 +160,14 @@ class NodeCore final : public RouterListener {
   void on_link_down(const base::NodeId& peer) override;
   void on_cluster_message(const base::NodeId& from, base::Bytes body) override;
   void on_unreachable(const std::string& address, const base::Error& error) override;
+  void on_reached(const std::string& address) override;
   void on_own_address(const std::string& address) override;
   void on_stale(const transport::StaleRefusal& refusal) override;
 
   // Cluster thread: carrying out
   void take_seeds(std::vector<std::string> seeds);
   void apply(registry::Effects effects);
+  void look_at_store(registry::StoreRequest look);
   void on_ready(const registry::Ready& ready);
   void host_only_what_can_start();
   [[nodiscard]] std::vector<actors::AnyRef> other_controls();
@@ -187,6 +192,9 @@ class NodeCore final : public RouterListener {
   void become_ready();
   void note_refused_store();
   void stay_outside(std::string why);
+  [[nodiscard]] JoinReport::View join_view() const;
+  [[nodiscard]] std::string why_not_ready() const;
+  void note_why_not_ready();
   void publish_view();
   /// To this node's own topic "system/nodes".
   template <base::Message M>
@@ -239,6 +247,10 @@ class NodeCore final : public RouterListener {
   registry::StoreId own_store_;
   const bool keeps_store_;
   std::string store_refusal_;  ///< not empty: why its store keeps this node from joining
+  bool has_met_other_store_ = false;  ///< that is the cause of store_refusal_
+  std::string last_end_;              ///< why the last life has ended
+  JoinReport joins_{clock_};
+  const std::function<void(const registry::StoreId&)> remember_store_;
   NamesAccess names_access_;
   DeathBook deaths_{system_.core().suspects(),
                     [this] { apply(cluster_->refresh_all(clock_.now())); }};

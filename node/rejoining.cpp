@@ -34,8 +34,9 @@ void NodeCore::follow_address() {
   };
   const std::string present = transport_.address();
   const auto parsed = transport::parse_address(present);
-  if (has_joined_ && ((parsed.ok() && parsed->is_loopback()) ||
-                      std::ranges::none_of(cluster_->members(), needs_address))) {
+  const bool is_needed = std::ranges::any_of(cluster_->members(), needs_address) ||
+                         transport_.is_address_wrong() || !cluster_->strangers().empty();
+  if (has_joined_ && ((parsed.ok() && parsed->is_loopback()) || !is_needed)) {
     return;
   }
   if (const std::string next = transport_.next_address(); next != present) {
@@ -59,17 +60,20 @@ void NodeCore::on_self_down(const registry::SelfDown& down) {
   const std::vector<std::string> held = hosting_.held_names();
   const std::string what = down.cause == registry::SelfDown::Cause::new_address
                                ? "this node began a new life"
+                           : down.cause == registry::SelfDown::Cause::gave_way
+                               ? "this node gave way"
                                : "the cluster declared this node down";
   base::log(LogLevel::warn, "node", "{} ({}); joining again{}{}", what, down.reason,
             held.empty() ? "" : "; stopping its named actors: ", fmt::join(held, ", "));
   self_down_ = down;
+  last_end_ = what + ": " + down.reason;
   system_.core().lease().end_life();
   has_joined_ = false;
   knows_names_ = false;
   {
     base::MutexLock lock{mutex_};
     ready_ = false;
-    not_ready_because_ = "not joined yet; " + what + ": " + down.reason;
+    not_ready_because_ = "not joined yet; " + last_end_;
   }
   names_.expect_all();
   (void)system_.timers().add(clock_.now() + stop_wait_max, [this, down] {
@@ -104,9 +108,13 @@ void NodeCore::join_again() {
   // A seed that named this node still does, so that it may form a cluster as before.
   std::ranges::replace(cluster_options_.seeds, address_before, transport_.address());
   if (down.cause == registry::SelfDown::Cause::copy_of_store) {
-    stay_outside(down.reason + ": " + store_text(std::exchange(own_store_, {})) +
+    stay_outside(down.reason + ": " + store_text(own_store_) +
                  ". Let --store lead all nodes to one copy, and start this node again");
-    cluster_options_.store_tie = registry::StoreTie::joins_only;
+    // It may be the right node, and have met a wrong one before its own cluster.
+    const bool may_return = config_.discovers_by_store && !is_temporary(own_store_) &&
+                            cluster_options_.store_tie == registry::StoreTie::bound;
+    cluster_options_.store_tie = may_return ? registry::StoreTie::own_copy : registry::StoreTie::joins_only;
+    own_store_ = may_return ? own_store_ : registry::StoreId{};
   }
   registry::ClusterOptions options = cluster_options_;
   options.contacts = down.contacts;

@@ -48,7 +48,7 @@ struct Cluster::Parts {
                    options.membership, random),
         names(self.id, options.names) {
     membership.await(std::move(options.awaited));
-    membership.tie_to_store(options.store_tie);
+    membership.tie_to_store(options.store_tie, options.discovers_by_store);
   }
 
   /// Handles one input and all messages that this node sends to itself because of it.
@@ -64,6 +64,9 @@ struct Cluster::Parts {
     effects.have_members_changed = membership.has_changed();
     settle(now, out);
     membership.end(out);
+    if (effects.store && !effects.store->is_look()) {
+      membership.add_presence(*effects.store);
+    }
     return effects;
   }
 
@@ -216,7 +219,9 @@ Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
   }
   return parts_->step(now, [&](Outbox& out) {
     const std::uint64_t boot = parts_->names.boot();
-    if (answer.ended != 0 && boot != 0 && boot != answer.boot) {
+    if (answer.number == 0) {
+      parts_->membership.on_look(answer, now, out);
+    } else if (answer.ended != 0 && boot != 0 && boot != answer.boot) {
       parts_->membership.end_life("the store went back to an earlier state", answer.ended, {}, out,
                                   SelfDown::Cause::store_went_back);
     } else if (answer.ended != 0) {
@@ -229,6 +234,12 @@ Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
       parts_->membership.end_life("it uses another copy of the store than " + member->name, 0, {},
                                   out, SelfDown::Cause::copy_of_store);
     } else {
+      if (parts_->names.awaits(answer)) {
+        parts_->membership.on_renewal(answer, now);
+        if (answer.number == 1) {
+          parts_->names.note_unrenewed(parts_->membership.strangers().unrenewed());
+        }
+      }
       parts_->names.on_store(answer, now, out);
       parts_->copies.on_answer(answer, store(), out);
       parts_->membership.check_links(answer.lives, now, out);
@@ -362,7 +373,13 @@ std::vector<Member> Cluster::members() const {
 Member Cluster::self() const {
   return parts_->membership.self();
 }
-const std::optional<StoreId>& Cluster::refused_store() const {
+Hindrance Cluster::hindrance() const {
+  return parts_->membership.hindrance();
+}
+std::vector<Stranger> Cluster::strangers() const {
+  return parts_->membership.strangers().all();
+}
+std::optional<StoreId> Cluster::refused_store() const {
   return parts_->membership.refused_store();
 }
 

@@ -17,6 +17,7 @@
 #include "registry/options.hpp"
 #include "registry/placement.hpp"
 #include "registry/record.hpp"
+#include "registry/stranger.hpp"
 
 namespace troupe::registry {
 
@@ -148,8 +149,12 @@ class Cluster {
   [[nodiscard]] bool awaits_long_lease() const;
   /// The store of this node's cluster. Its own one before Ready.
   [[nodiscard]] const StoreId& store() const;
-  /// The store of a cluster that this node has met and must not join. It forms no second one then.
-  [[nodiscard]] const std::optional<StoreId>& refused_store() const;
+  /// The store of a running cluster that this node has met and must not join.
+  [[nodiscard]] std::optional<StoreId> refused_store() const;
+  /// Before Ready.
+  [[nodiscard]] Hindrance hindrance() const;
+  /// Empty without ClusterOptions::discovers_by_store.
+  [[nodiscard]] std::vector<Stranger> strangers() const;
 
   /// All known nodes, sorted by name. Includes this node, and dead ones for a while.
   [[nodiscard]] std::vector<Member> members() const;

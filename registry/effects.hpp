@@ -63,6 +63,7 @@ struct SelfDown {
     store_went_back,  ///< all lives have ended, so no member is left to join
     copy_of_store,    ///< this node does not reach the same copy as an older member: do not join
     new_address,      ///< the other members cannot reach the address of this life
+    gave_way,         ///< to another cluster
   };
   Cause cause = Cause::other;
 };

@@ -39,7 +39,9 @@ struct State {
   std::vector<Member> members;  ///< without the sender
   StoreId store;                ///< of the sender's cluster
   bool wants_state = false;     ///< the sender has ignored the last one
-  TROUPE_MESSAGE(State, sender, ready, members, store, wants_state)
+  /// The sender does not give way to a lone node with another store, unless it is alone too.
+  bool counts_nodes = false;
+  TROUPE_MESSAGE(State, sender, ready, members, store, wants_state, counts_nodes)
 };
 
 struct Ping {

@@ -66,6 +66,8 @@ struct MembershipOptions {
   base::Duration newcomer_kept = std::chrono::seconds{10};
   /// If two members reach each other only through others for this time, one of them leaves.
   base::Duration detour_max = std::chrono::seconds{10};
+  /// If two clusters on one store have not merged after this time, the smaller one gives way.
+  base::Duration split_after = std::chrono::seconds{10};
 };
 
 struct NamesOptions {
@@ -109,6 +111,7 @@ enum class StoreTie : std::uint8_t {
   none,        ///< it takes the store of the cluster that it meets
   bound,       ///< it joins no cluster with another store
   joins_only,  ///< the same, but it cannot reach its store, and so forms no cluster
+  own_copy,    ///< it has met another copy of its store, and joins only nodes that renew in its own
 };
 
 struct ClusterOptions {
@@ -122,6 +125,9 @@ struct ClusterOptions {
   /// The name of a node. While that is a member and does not answer, this node does not join.
   std::string awaited{};
   StoreTie store_tie = StoreTie::none;
+  /// Whether nodes find each other through a kept store, and form only one cluster on it. The caller
+  /// then also carries out looks; see StoreRequest::is_look().
+  bool discovers_by_store = false;
 };
 
 }  // namespace troupe::registry

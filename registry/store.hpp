@@ -33,6 +33,21 @@ struct StoreId {
   TROUPE_MESSAGE(StoreId, founded, number, machine, folder)
 };
 
+inline constexpr const char* temporary_store_prefix = "troupe-store-";
+/// Whether the last process that uses the store deletes it.
+[[nodiscard]] bool is_temporary(const StoreId& store);
+
+/// What a node tells the store, so that other nodes find it. All is empty from a node of 0.4.0, and
+/// from one without ClusterOptions::discovers_by_store.
+struct Presence {
+  std::string address{};
+  std::uint32_t members = 0;  ///< that it hears, with itself
+  bool is_leaving = false;
+  /// Of a waiting node that reaches nobody: its address on each network card.
+  std::vector<std::string> callbacks{};
+  TROUPE_MESSAGE(Presence, address, members, is_leaving, callbacks)
+};
+
 /// Writes a name. Refused if the name has changed since the request's `seen`. A record with epoch 0
 /// gets a new epoch. As long as the life that holds a name has not ended, others can change only
 /// the record's state, not its holder.
@@ -59,7 +74,7 @@ struct Ending {
 /// One transaction. It also renews the lease of its sender. The sender repeats it, with the same
 /// number, until it is answered. The store carries it out once.
 struct StoreRequest {
-  std::uint64_t number = 0;  ///< counts the requests of this life, from 1
+  std::uint64_t number = 0;  ///< counts the requests of this life, from 1; 0: see is_look()
   std::uint64_t seen = 0;    ///< the revision that the sender knows
   std::uint64_t boot = 0;    ///< of the last answer; 0 in the first request
   std::vector<Put> puts;
@@ -78,8 +93,15 @@ struct StoreRequest {
   bool only_reads = false;
   /// Its sender keeps the marks of states up to date, as nodes do from 0.4.0 on.
   bool keeps_marks = false;
+  Presence presence{};
   TROUPE_MESSAGE(StoreRequest, number, seen, boot, puts, endings, silent, deaths, pardons,
-                 epoch_min, lease, lease_wanted, only_reads, keeps_marks)
+                 epoch_min, lease, lease_wanted, only_reads, keeps_marks, presence)
+
+  /// A look asks who uses the store, and begins no life. It has `only_reads`.
+  [[nodiscard]] bool is_look() const { return number == 0 && only_reads; }
+  /// A look with an address reports that its sender waits outside. The log gets it, and nodes of
+  /// earlier releases skip it.
+  [[nodiscard]] bool reports_waiting() const { return is_look() && !presence.address.empty(); }
 };
 
 /// A life that has not ended.
@@ -90,7 +112,8 @@ struct Life {
   /// not.
   base::Duration lease = lease_default;
   base::Duration lease_wanted = lease_default;  ///< its setting
-  TROUPE_MESSAGE(Life, id, renewals, lease, lease_wanted)
+  Presence presence{};
+  TROUPE_MESSAGE(Life, id, renewals, lease, lease_wanted, presence)
 };
 
 /// Requests and answers get no more records once they are this large. A record is never larger.
@@ -113,8 +136,13 @@ struct StoreAnswer {
   /// The last revision at which a life without StoreRequest::keeps_marks may have acted. 0: none
   /// ever has. Empty from a node of 0.3.0.
   std::optional<std::uint64_t> unmarked_at{};
+  /// The last nodes that have reported that they wait. `renewals` changes with each report.
+  std::vector<Life> waiting{};
+  /// Only for a look: those of `lives` that will never renew, and whether the store has ever had one.
+  std::vector<base::NodeId> gone{};
+  bool was_used = false;
   TROUPE_MESSAGE(StoreAnswer, life, number, ended, boot, revision, more, written, lives, changed,
-                 deaths, unmarked_at)
+                 deaths, unmarked_at, waiting, gone, was_used)
 };
 
 }  // namespace troupe::registry

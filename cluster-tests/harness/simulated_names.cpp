@@ -79,9 +79,7 @@ void SimulatedNames::ask(std::uint64_t store, const base::NodeId& life,
       return;
     }
     std::erase_if(request.endings, [this](const Ending& ending) {
-      const auto process = alive_.find(ending.life);
-      const bool is_dead = proves_deaths && process != alive_.end() && !process->second;
-      return ending.how == Ending::How::if_dead && !is_dead;
+      return ending.how == Ending::How::if_dead && !is_proven_dead(ending.life);
     });
     Store& own = stores_[store];
     if (clock_.now() >= own.synced_at + std::chrono::seconds{1}) {
@@ -92,9 +90,20 @@ void SimulatedNames::ask(std::uint64_t store, const base::NodeId& life,
     const bool waits_for_sync =
         own.has_failed_sync || request.number == 1 || own.state.has_outrun(own.synced_revision);
     if (!waits_for_sync || sync_now(own)) {
-      add([done, answer = own.state.answer(life, request)] { done(answer); });
+      registry::StoreAnswer answer = own.state.answer(life, request);
+      for (const registry::Life& other : answer.lives) {
+        if (request.is_look() && is_proven_dead(other.id)) {
+          answer.gone.push_back(other.id);
+        }
+      }
+      add([done, answer = std::move(answer)] { done(answer); });
     }
   });
+}
+
+bool SimulatedNames::is_proven_dead(const base::NodeId& life) const {
+  const auto process = alive_.find(life);
+  return proves_deaths && process != alive_.end() && !process->second;
 }
 
 bool SimulatedNames::sync_now(Store& store) const {

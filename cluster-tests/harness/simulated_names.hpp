@@ -53,6 +53,7 @@ class SimulatedNames {
   };
 
   class Access;
+  [[nodiscard]] bool is_proven_dead(const base::NodeId& life) const;
   bool sync_now(Store& store) const;
   void sync(std::uint64_t store, const node::NamesStore::Synced& done);
   void add(std::function<void()> event);

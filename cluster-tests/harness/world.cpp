@@ -113,7 +113,9 @@ node::Node& World::start(const std::string& name, StartOptions options) {
       random_.split(), key, options.address.empty() ? "tcp://" + name + ":7400" : options.address);
   Life& life = *owned;
   life.transport = network_.make_transport(life.address, clock_);
-  if (options_.allowed) {
+  if (options.keys) {
+    life.transport->set_keys(*options.keys);
+  } else if (options_.allowed) {
     life.transport->set_keys({{name, ""}, *options_.allowed});
   }
 
@@ -124,11 +126,12 @@ node::Node& World::start(const std::string& name, StartOptions options) {
   config.demo = options_.demo;
   config.weight = options.weight;
   config.rebalance_by_load = options.rebalance_by_load;
+  config.discovers_by_store = options.discovers_by_store;
   life.megabytes = options.megabytes;
   if (!options_.leases.empty()) {
     config.lease = options_.leases[random_.below(options_.leases.size())];
   }
-  life.node = std::make_unique<node::Node>(std::move(config), parts_of(name, life));
+  life.node = std::make_unique<node::Node>(std::move(config), parts_of(name, life, options));
   life.node->set_waker([&life] { life.is_woken = true; });
   life.node->core().set_end_request(
       [&life](const std::string& reason) { life.end_reason = reason; });
@@ -191,7 +194,7 @@ void World::allow(transport::AllowList allowed) {
   }
 }
 
-node::NodeParts World::parts_of(const std::string& name, Life& life) {
+node::NodeParts World::parts_of(const std::string& name, Life& life, const StartOptions& options) {
   node::NodeParts parts{.clock = machine_clocks_.try_emplace(name, *this).first->second,
                         .transport = *life.transport,
                         .scheduler = life.scheduler,
@@ -210,6 +213,7 @@ node::NodeParts World::parts_of(const std::string& name, Life& life) {
   for (const std::string& seed_name : options_.seeds) {
     parts.cluster.seeds.push_back("tcp://" + seed_name + ":7400");
   }
+  parts.cluster.seeds = options.seeds.value_or(parts.cluster.seeds);
   const registry::StoreId fresh{.founded = last_incarnation_,
                                 .number = last_incarnation_,
                                 .machine = name,
@@ -217,8 +221,19 @@ node::NodeParts World::parts_of(const std::string& name, Life& life) {
   const bool is_given = options_.shares_store && !last_stores_.empty();
   parts.own_store =
       last_stores_.try_emplace(name, is_given ? last_stores_.begin()->second : fresh).first->second;
-  parts.open_names = [this, name](const registry::StoreId& store, const base::NodeId& owner) {
-    last_stores_[name] = store;
+  if (options.store == 0U) {
+    parts.own_store = fresh;
+    parts.own_store.number = ~fresh.number;
+    parts.own_store.folder = registry::temporary_store_prefix;
+  } else if (options.store) {
+    parts.own_store = {.founded = *options.store, .number = *options.store, .folder = "/names"};
+  }
+  parts.keeps_store = options.store.has_value();
+  if (options.store ? *options.store != 0 : options_.shares_store) {
+    parts.cluster.store_tie = registry::StoreTie::bound;
+  }
+  parts.remember_store = [this, name](const registry::StoreId& store) { last_stores_[name] = store; };
+  parts.open_names = [this](const registry::StoreId& store, const base::NodeId& owner) {
     return names_.open(store, owner);
   };
   parts.open_states = [this,

@@ -52,6 +52,13 @@ struct StartOptions {
   bool rebalance_by_load = true;
   /// The bound of its memory, in which each actor takes a megabyte. 0: none.
   std::uint64_t megabytes = 0;
+  /// Addresses, in place of WorldOptions::seeds.
+  std::optional<std::vector<std::string>> seeds{};
+  /// The number of its --store, of which a lower one is older. 0: it has only a temporary store.
+  std::optional<std::uint64_t> store{};
+  /// In place of WorldOptions::allowed.
+  std::optional<transport::Keys> keys{};
+  bool discovers_by_store = true;
 };
 
 /// An ask. Its asker may die before it ends.
@@ -206,7 +213,8 @@ class World {
   void destroy(const std::string& name);
   void check_names(Life& life);
   [[nodiscard]] Life& life(const std::string& name);
-  [[nodiscard]] node::NodeParts parts_of(const std::string& name, Life& life);
+  [[nodiscard]] node::NodeParts parts_of(const std::string& name, Life& life,
+                                         const StartOptions& options);
 
   const std::uint64_t seed_;
   WorldOptions options_;

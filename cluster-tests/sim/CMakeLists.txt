@@ -8,7 +8,7 @@ troupe_tests(sim-tests
           random.test.cpp random_tree.test.cpp rebalancing.test.cpp repeated_asks.test.cpp
           stored_state.test.cpp topics.test.cpp workers.test.cpp tree.test.cpp
           batch_model.test.cpp keyed_jobs.test.cpp long_jobs.test.cpp one_queue.test.cpp
-          expiry.test.cpp slow_drains.test.cpp open_runs.test.cpp
+          expiry.test.cpp slow_drains.test.cpp open_runs.test.cpp one_store.test.cpp aging.test.cpp
   LINKS cluster_harness)
 troupe_tests(lifecycle-tests
   SOURCES draining.test.cpp lifecycle.test.cpp operating.test.cpp waking.test.cpp capacity.test.cpp

@@ -4,7 +4,7 @@ if(NOT TARGET trouped OR NOT TARGET troupe OR TROUPE_SANITIZE)
 endif()
 
 # Debian's own Python, for which the packages of the client are.
-foreach(name applications backup deployment failover full_disk going_back identity postgres_settings postgres_faults promotions stages witness)
+foreach(name applications backup deployment failover full_disk going_back identity machines postgres_settings postgres_faults promotions stages witness)
   add_test(NAME stores.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
   set_tests_properties(stores.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600 ENVIRONMENT

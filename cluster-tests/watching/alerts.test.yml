@@ -7,6 +7,7 @@ tests:
       - { series: 'troupe_condition{code="paused"}', values: 0 1 0x80 }
       - { series: 'troupe_condition{code="store_slow"}', values: 0 1 1 0x80 }
       - { series: 'troupe_condition{code="workers_stuck"}', values: 0 1 0x80 }
+      - { series: 'troupe_condition{code="split"}', values: 0 1 1 0x80 }
       - { series: troupe_ready, values: 0x8 1x80 }
       - { series: 'troupe_overloaded{cause="store"}', values: 1x8 0x80 }
       - { series: 'troupe_failures_total{kind="a"}', values: 0x8 3x80 }
@@ -24,6 +25,7 @@ tests:
       - { series: 'troupe_condition{code="store_slow"}', values: 1x80 }
       - { series: 'troupe_condition{code="store_damaged"}', values: 1x80 }
       - { series: 'troupe_condition{code="hanging"}', values: 1x80 }
+      - { series: 'troupe_condition{code="split"}', values: 1x80 }
       - { series: troupe_ready, values: 0x80 }
       - { series: 'troupe_overloaded{cause="store"}', values: 1x80 }
       - { series: 'troupe_failures_total{kind="a"}', values: 0+2x80 }
@@ -38,6 +40,7 @@ tests:
           - { labels: '{alertname="TroupeStoreSlow"}', value: 1 }
           - { labels: '{alertname="TroupeStoreDamaged"}', value: 1 }
           - { labels: '{alertname="TroupeWorkersStuck"}', value: 1 }
+          - { labels: '{alertname="TroupeSplit"}', value: 1 }
           - { labels: '{alertname="TroupeNodeNotReady"}', value: 1 }
           - { labels: '{alertname="TroupeOverloaded"}', value: 1 }
           - { labels: '{alertname="TroupeCrashLoop"}', value: 1 }

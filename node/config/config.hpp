@@ -110,6 +110,9 @@ struct Config {
   /// False: the node installs no handler for SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL and SIGTRAP.
   /// It then cannot ban a message that crashes one node after the other (G17).
   bool record_crashes = true;
+  /// Whether this node finds the others through its store, and stays outside if it cannot join them.
+  /// False: only `seeds` count, so one store may get several clusters that cannot reach each other.
+  bool discovers_by_store = true;
 
   /// The program that reads its command line: `trouped`, or one with its own flags.
   enum class Program { trouped, users };

@@ -16,10 +16,11 @@ namespace troupe::node {
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 15> condition_codes{
+constexpr std::array<std::string_view, 17> condition_codes{
     "hanging",       "leaving",       "joining",    "paused",           "store_failing",
     "workers_stuck", "store_damaged", "store_slow", "pinned",           "jobs_stuck",
-    "overloaded",    "old_snapshot",  "quarantine", "process_shortage", "old_member"};
+    "overloaded",    "old_snapshot",  "quarantine", "process_shortage", "old_member",
+    "split",         "foreign_seed"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));
@@ -41,6 +42,8 @@ base::LogLevel level_of(Conditions::Code code) {
     case Conditions::Code::quarantine:
     case Conditions::Code::process_shortage:
     case Conditions::Code::old_member:
+    case Conditions::Code::split:
+    case Conditions::Code::foreign_seed:
     case Conditions::Code::pinned: return base::LogLevel::warn;
     default: return base::LogLevel::error;
   }
@@ -69,6 +72,9 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
                                   "(ulimit -n, ulimit -u, TasksMax), or give it fewer workers"});
   }
   add_old_members(symptoms.old_members);
+  // The registry ends the lives of the side that has to give way. The other side goes on serving.
+  add(Code::split, {now, symptoms.split});
+  add(Code::foreign_seed, {now, symptoms.foreign_seed});
   add(Code::pinned, {now, symptoms.pins});
   // It stays ready: a balancer would only send the same requests by way of another node. But a
   // node that stays stuck at its bound should take on no clients. It stays live, because a restart

@@ -35,6 +35,8 @@ struct Symptoms {
   std::map<std::string, std::vector<std::string>> quarantined{};
   std::string shortage{};                              ///< see RunBook::shortage()
   std::map<std::string, base::Release> old_members{};  ///< by name
+  std::string split{};                                 ///< see JoinReport
+  std::string foreign_seed{};
 };
 
 /// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
@@ -57,6 +59,8 @@ class Conditions {
     quarantine,
     process_shortage,
     old_member,
+    split,
+    foreign_seed,
   };
   struct Condition {
     base::TimePoint since{};

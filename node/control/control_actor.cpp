@@ -301,7 +301,8 @@ Task<control::DescribeReply> ControlActor::on(control::Describe message) {
 
 void ControlActor::on(const control::Spawn& message, actors::ReplyTo<control::NameRow> reply) {
   // Only a member can ask the cluster about a name.
-  if (!core_->has_joined() && is_refused(reply, [this] { check_joined(); })) {
+  if (!core_->has_joined() && !core_->is_forming() &&
+      is_refused(reply, [this] { check_joined(); })) {
     return;
   }
   auto shared = std::make_shared<actors::ReplyTo<control::NameRow>>(std::move(reply));

@@ -124,6 +124,43 @@ CapacityFigures NodeCore::note_capacity() {
   return figures;
 }
 
+JoinReport::View NodeCore::join_view() const {
+  return {transport_.address(), has_joined_, cluster_->hindrance(), cluster_->strangers(),
+          cluster_options_.seeds};
+}
+
+std::string NodeCore::why_not_ready() const {
+  const auto not_joined = [](const std::string& why) {
+    return "not joined yet" + (why.empty() ? "" : "; " + why);
+  };
+  const JoinReport::View view = join_view();
+  if (const std::string& node = cluster_->awaited(); !node.empty()) {
+    const bool shares_address =
+        std::ranges::count(view.strangers, view.address, &registry::Stranger::address) != 0;
+    return "it has no connection to the member " + node + ", and joins again when it has; " +
+           (shares_address ? "several nodes tell " + view.address + ", so give each its own --advertise"
+                           : "check the network between the two");
+  }
+  if (!store_refusal_.empty()) {
+    return not_joined(store_refusal_);
+  }
+  if (has_joined_ || view.hindrance == registry::Hindrance::unread_store) {
+    if (const std::string problem = names_access_.problem(); !problem.empty()) {
+      return "the store of names does not answer: " + problem;
+    }
+  }
+  const std::string reason = has_joined_ || self_down_ ? "" : joins_.reason(view);
+  return not_joined(reason.empty() ? last_end_ : reason);
+}
+
+void NodeCore::note_why_not_ready() {
+  if (!knows_names_) {
+    std::string why = why_not_ready();
+    const base::MutexLock lock{mutex_};
+    not_ready_because_ = std::move(why);
+  }
+}
+
 void NodeCore::note_conditions() {
   CapacityFigures capacity = note_capacity();
   Symptoms symptoms{.pause = pause(),
@@ -146,19 +183,17 @@ void NodeCore::note_conditions() {
     symptoms.busy = watchdog_->busy();
     symptoms.workers = watchdog_->workers();
   }
-  const std::string problem = has_joined_ && !knows_names_ ? names_access_.problem() : "";
+  if (!self_down_ && left_.empty()) {
+    const JoinReport::View view = join_view();
+    symptoms.split = joins_.split(view);
+    symptoms.foreign_seed = joins_.foreign_seed(view);
+  }
+  note_why_not_ready();
   const bool is_stuck = hosting_.evictor().is_stuck();
   {
     base::MutexLock lock{mutex_};
     if (is_stuck) {
       symptoms.stuck_since = std::min(symptoms_.stuck_since, clock_.now());
-    }
-    if (!problem.empty()) {
-      not_ready_because_ = "the store of names does not answer: " + problem;
-    }
-    if (const std::string& node = cluster_->awaited(); !node.empty()) {
-      not_ready_because_ = "it has no connection to the member " + node +
-                           ", and joins again when it has; check the network between the two";
     }
     symptoms_ = std::move(symptoms);
     capacity_ = std::move(capacity);
@@ -262,6 +297,14 @@ control::MemberRow NodeCore::own_row() const {
   row.version = base::version;
   const auto label = config_.labels.find("version");
   row.build = label == config_.labels.end() ? build_ : label->second + "/" + build_;
+  for (const auto& [name, pool] : config_.pools) {
+    // Options such as `workers` may differ between nodes, so they do not count.
+    std::string words;
+    for (const std::string& word : pool.command) {
+      words += word + '\0';
+    }
+    row.commands.push_back(name + "=" + std::to_string(base::fnv1a(words)));
+  }
   for (const auto& [key, value] : config_.labels) {
     row.labels.push_back(key + "=" + value);
   }

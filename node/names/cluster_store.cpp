@@ -55,7 +55,7 @@ void remove_if_unused(const std::string& folder) {
 void remove_abandoned_stores() {
   std::error_code ignored;
   for (const auto& each : fs::directory_iterator{temporary(""), ignored}) {
-    if (is_temporary({.folder = each.path()}) && is_own_folder(each.path()) &&
+    if (registry::is_temporary({.folder = each.path()}) && is_own_folder(each.path()) &&
         fs::exists(each.path() / "format", ignored) &&
         fs::exists(each.path() / "founder.lock", ignored)) {
       remove_if_unused(each.path());
@@ -133,7 +133,7 @@ base::Result<void> ClusterStore::open_own() {
     return open_folder(fs::absolute(options_.data, ignored) / "store");
   }
   remove_abandoned_stores();
-  return open_folder(temporary(temporary_store_prefix + std::to_string(options_.seed)));
+  return open_folder(temporary(registry::temporary_store_prefix + std::to_string(options_.seed)));
 }
 
 base::Result<void> ClusterStore::open_folder(const std::string& folder) {
@@ -152,6 +152,7 @@ base::Result<void> ClusterStore::open_folder(const std::string& folder) {
     return id.error();
   }
   own_ = std::move(id).value();
+  is_own_new_ = !store::has_names(folder);
   use_folder(folder);
   if (auto checked = check_cluster_of(own_, options_.cluster); !checked) {
     return checked;
@@ -161,7 +162,7 @@ base::Result<void> ClusterStore::open_folder(const std::string& folder) {
 
 /// The lock keeps other processes from removing a temporary store, also between two lives.
 void ClusterStore::use_folder(const std::string& folder) {
-  if (options_.where.empty() && is_temporary({.folder = folder}) &&
+  if (options_.where.empty() && registry::is_temporary({.folder = folder}) &&
       !temporary_folders_.contains(folder)) {
     const std::string user = folder == own_.folder ? "founder" : std::to_string(options_.seed);
     temporary_folders_.emplace(folder, store::ProcessLock::take(folder + "/" + user + ".lock"));
@@ -180,7 +181,7 @@ std::unique_ptr<store::PostgresFinder> ClusterStore::find_database(
       store::PostgresPlace{options_.where, options_.cluster, last_ ? last_->id.number : 0}, spare_,
       [this, advice, found = std::move(found)](const base::Result<store::PostgresIdentity>& id) {
         if (id) {
-          is_new_database_ = id->is_new;
+          is_own_new_ = id->is_new;
           found(StoreId{.founded = id->founded, .number = id->number, .folder = own_.folder});
         } else {
           const Error& error = id.error();
@@ -214,8 +215,8 @@ std::string ClusterStore::locks_of(const StoreId& store) const {
   return folder.empty() ? "" : folder + "/names";
 }
 
-/// Says in the log, and in --data, which store this node uses.
-void ClusterStore::remember(const LastStore& store) {
+void ClusterStore::remember(const StoreId& id) {
+  const LastStore store{id, is_database() ? "" : folder_of(id)};
   if (std::exchange(has_entered_, true) && last_->id == store.id) {
     return;
   }
@@ -227,8 +228,7 @@ void ClusterStore::remember(const LastStore& store) {
               store_text(store.id));
     return;
   }
-  const bool is_new =
-      store.folder.empty() ? is_new_database_.load() : !store::has_names(store.folder);
+  const bool is_new = is_own_new_ && (is_database() || id == own_);
   base::log(base::LogLevel::info, "node", "using {}{}", store_text(store.id),
             is_new ? ", which is new" : "");
   if (options_.data.empty()) {
@@ -244,7 +244,6 @@ std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
                                                      const base::NodeId& life) {
   base::Random random{options_.seed ^ life.incarnation};
   const std::string folder = is_database() ? "" : folder_of(store);
-  remember({store, folder});
   if (is_database()) {
     // Here, the processes of this machine prove that they are dead.
     const std::string locks = locks_of(store);

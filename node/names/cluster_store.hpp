@@ -54,6 +54,8 @@ class ClusterStore {
   /// Why the own store cannot be used, if it cannot.
   [[nodiscard]] const base::Result<void>& usable() const { return usable_; }
 
+  /// Says in the log, and in --data, that this node has joined a cluster with this store.
+  void remember(const registry::StoreId& id);
   /// The names, for one life of this node. Null if this process cannot reach the store.
   [[nodiscard]] std::unique_ptr<NamesStore> open_names(const registry::StoreId& store,
                                                        const base::NodeId& life);
@@ -68,7 +70,6 @@ class ClusterStore {
   base::Result<void> open_own();
   base::Result<void> open_folder(const std::string& folder);
   void use_folder(const std::string& folder);
-  void remember(const LastStore& store);
   [[nodiscard]] std::string folder_of(const registry::StoreId& store) const;
 
   const Options options_;
@@ -78,7 +79,7 @@ class ClusterStore {
   registry::StoreTie tie_ = registry::StoreTie::none;
   std::optional<LastStore> last_;
   bool has_entered_ = false;
-  std::atomic<bool> is_new_database_{false};
+  std::atomic<bool> is_own_new_{false};
   std::map<std::string, base::Result<store::ProcessLock>> temporary_folders_;
   /// Shared by the logs and the table of a database.
   const std::shared_ptr<store::PostgresWriter> writer_ = std::make_shared<store::PostgresWriter>();

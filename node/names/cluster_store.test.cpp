@@ -36,6 +36,7 @@ class ClusterStoreTest : public ::testing::Test {
         clock);
   }
   static bool reaches(ClusterStore& process, const registry::StoreId& store) {
+    process.remember(store);
     return process.open_names(store, {"n", 1}) != nullptr && process.open_states(store).ok();
   }
 

@@ -14,10 +14,28 @@ constexpr base::Duration answer_wait_max = std::chrono::seconds{1};
 
 }  // namespace
 
+void NamesAccess::look(const registry::StoreId& store, const base::NodeId& life,
+                       registry::StoreRequest request, const NamesStore::Answered& done) {
+  if (looker_ == nullptr) {
+    looked_at_ = store;
+    looker_ = parts_.open(store, life);
+  }
+  if (looker_ == nullptr) {
+    problem_ = store.folder + "/id cannot be read, or is that of another store";
+    return;
+  }
+  looker_->ask(life, std::move(request), [this, done](registry::StoreAnswer answer) {
+    parts_.loop.post_first([done, answer = std::move(answer)] { done(answer); });
+  });
+}
+
 bool NamesAccess::enter(registry::StoreId store, base::NodeId life) {
   store_ = std::move(store);
   life_ = std::move(life);
-  own_ = parts_.open(store_, life_);
+  if (looker_ != nullptr && looked_at_ != store_) {
+    leave();
+  }
+  own_ = looker_ != nullptr ? std::move(looker_) : parts_.open(store_, life_);
   is_syncing_ = false;  // the store of the last life may never call back
   return own_ != nullptr;
 }
@@ -25,6 +43,9 @@ bool NamesAccess::enter(registry::StoreId store, base::NodeId life) {
 void NamesAccess::leave() {
   if (own_ != nullptr) {
     closing_.push_back(std::move(own_));
+  }
+  if (looker_ != nullptr) {
+    closing_.push_back(std::move(looker_));
   }
   std::erase_if(closing_, [](const auto& store) { return store->close(); });
 }
@@ -151,7 +172,8 @@ std::string NamesAccess::place() const {
 }
 
 std::string NamesAccess::problem() const {
-  return own_ != nullptr ? own_->problem() : problem_;
+  const NamesStore* const store = own_ != nullptr ? own_.get() : looker_.get();
+  return store != nullptr ? store->problem() : problem_;
 }
 
 }  // namespace troupe::node

@@ -46,6 +46,9 @@ class NamesAccess {
 
   explicit NamesAccess(Parts parts) : parts_(std::move(parts)) {}
 
+  /// Before enter(): see registry::StoreRequest::is_look(). `done` is called on the cluster thread.
+  void look(const registry::StoreId& store, const base::NodeId& life, registry::StoreRequest request,
+            const NamesStore::Answered& done);
   /// This life is a member of a cluster with this store. Returns whether this process can reach it.
   bool enter(registry::StoreId store, base::NodeId life);
   /// This life is over, and its named actors have ended. Others may prove that now.
@@ -82,6 +85,8 @@ class NamesAccess {
   registry::StoreId store_;
   base::NodeId life_;
   std::unique_ptr<NamesStore> own_;  ///< null if this process cannot reach the store
+  std::unique_ptr<NamesStore> looker_;  ///< becomes own_, so that a start reads the log only once
+  registry::StoreId looked_at_;
   std::size_t member_ = 0;           ///< the one that answered last
   std::string problem_;              ///< of the members
   std::vector<std::unique_ptr<NamesStore>> closing_;  ///< of earlier lives

@@ -103,6 +103,10 @@ void SharedNames::run() {
         changed_.wait(lock);
       }
       if (is_stopping_) {
+        // Only the end of a life in the store would remove its file.
+        if (std::error_code ignored; lock_ && has_only_looked_) {
+          std::filesystem::remove(lock_of(life_), ignored);
+        }
         lock_.reset();
         has_stopped_ = true;
         changed_.notify_all();
@@ -216,7 +220,19 @@ base::Result<void> SharedNames::refuse_used_life(std::vector<Request>& requests)
   return {};
 }
 
+registry::StoreAnswer SharedNames::answer(const Request& asked) const {
+  registry::StoreAnswer answer = state_->names().answer(asked.life, asked.request);
+  for (const registry::Life& life : answer.lives) {
+    if (asked.request.is_look() && !locks_.empty() && store::is_owner_dead(lock_of(life.id))) {
+      answer.gone.push_back(life.id);
+    }
+  }
+  return answer;
+}
+
 base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
+  has_only_looked_ = has_only_looked_ && std::ranges::all_of(requests, &registry::StoreRequest::is_look,
+                                                             &Request::request);
   if (auto opened = open(); !opened) {
     return opened;
   }
@@ -226,7 +242,7 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
   std::vector<base::NodeId> dead;
   std::map<std::string, base::ProcessDeath> notes;
   for (Request& each : requests) {
-    if (each.request.only_reads) {
+    if (each.request.only_reads && !each.request.reports_waiting()) {
       continue;
     }
     if (note_lease_ && each.request.lease > noted_lease_) {
@@ -263,7 +279,7 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
     return synced;
   }
   for (const Request& each : requests) {
-    each.done(state_->names().answer(each.life, each.request));
+    each.done(answer(each));
   }
   for (const auto& [path, death] : notes) {
     if (std::error_code ignored; state_->names().knows_death_of(death.process)) {

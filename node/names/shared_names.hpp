@@ -55,6 +55,7 @@ class SharedNames final : public NamesStore {
   base::Result<void> refuse_used_life(std::vector<Request>& requests);
   base::Result<void> carry_out(std::vector<Request>& requests);
   base::Result<void> sync_before_answers(const std::vector<Request>& requests);
+  [[nodiscard]] registry::StoreAnswer answer(const Request& asked) const;
   void begin_sync(std::vector<Synced> waiting, const base::Result<void>& read);
   [[nodiscard]] std::string lock_of(const base::NodeId& life) const;
 
@@ -66,6 +67,7 @@ class SharedNames final : public NamesStore {
   base::Duration noted_lease_ = registry::lease_default;
   std::uint64_t synced_revision_ = 0;  ///< the disk has at least this one
   bool is_life_new_ = false;           ///< the store has not known `life_` before this object
+  bool has_only_looked_ = true;
   std::optional<store::ProcessLock> lock_;
   std::unique_ptr<State> state_;
   std::unique_ptr<store::Log> log_;

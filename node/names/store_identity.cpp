@@ -49,11 +49,6 @@ LastStore last_store_of_format_1(const std::string& path, const std::optional<St
 
 }  // namespace
 
-bool is_temporary(const StoreId& store) {
-  const std::string name = fs::path{store.folder}.filename();
-  return name.substr(0, name.find_last_not_of("0123456789") + 1) == temporary_store_prefix;
-}
-
 std::string store_text(const StoreId& store) {
   return fmt::format("the {}store {}({})", is_temporary(store) ? "temporary " : "",
                      store.number == 0 ? "" : std::to_string(store.number) + " ",

@@ -10,10 +10,6 @@
 /// The files that say which store lies in a folder, and which store a node has used.
 namespace troupe::node {
 
-/// Whether the last process that uses the store deletes it.
-[[nodiscard]] bool is_temporary(const registry::StoreId& store);
-inline constexpr const char* temporary_store_prefix = "troupe-store-";
-
 /// "the store 17 (/var/lib/troupe/store on m1)"
 [[nodiscard]] std::string store_text(const registry::StoreId& store);
 /// How an operator lets a node with this --data take another store. Empty if it has no --data.

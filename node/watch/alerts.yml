@@ -30,6 +30,13 @@ groups:
         annotations:
           summary: "Threads of {{ $labels.instance }} do not return from their work"
           description: "'troupe top' names the actors."
+      - alert: TroupeSplit
+        expr: troupe_condition{code="split"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not reach another node that uses its store"
+          description: "'troupe status' names that node, and 'troupe health' on its machine says why."
       - alert: TroupeNodeNotReady
         expr: troupe_ready == 0
         for: 5m

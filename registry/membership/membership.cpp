@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.hpp"
+
 namespace troupe::registry {
 
 Membership::Membership(Member self, StoreId store, std::vector<std::string> seeds,
@@ -22,6 +24,7 @@ void Membership::start(Now now, Outbox& out) {
   next_probe_ = now + options_.probe_interval;
   next_exchange_ = awaited_.empty() ? now + options_.exchange_interval : next_probe_;
   next_dial_ = now;
+  looks_.next = now;
   changed_ = true;
   tick(now, out);
 }
@@ -66,6 +69,7 @@ void Membership::tick(Now now, Outbox& out) {
   if (over_) {
     return;
   }
+  tick_looks(now, out);
   if (!ready_ && form_at() <= now) {
     become_ready(out);
   }
@@ -82,6 +86,7 @@ base::TimePoint Membership::next_tick() const {
   }
   base::TimePoint next = std::min(next_dial_, next_exchange_);
   next = std::min(next, ready_ ? next_probe_ : form_at());
+  next = looks() ? std::min(next, looks_.next) : next;
   for (const auto& [sequence, probe] : probes_) {
     next = std::min(next, probe.asked_others ? probe.ends_at : probe.ask_others_at);
   }
@@ -170,6 +175,7 @@ void Membership::on_link_down(const base::NodeId& peer, Now now, Outbox& out) {
 
 void Membership::send_state(const base::NodeId& to, Outbox& out) const {
   State state{.sender = self_, .ready = ready_, .members = {}, .store = store_};
+  state.counts_nodes = watches_store();
   for (const auto& [name, entry] : entries_) {
     if (entry.member.state != MemberState::joining && entry.is_shared) {
       state.members.push_back(entry.member);
@@ -182,6 +188,8 @@ void Membership::set_store(StoreId store, Now now, Outbox& out) {
   store_ = std::move(store);
   store_tie_ = StoreTie::bound;
   started_at_ = now;
+  looks_.next = now;
+  tick_looks(now, out);
   for (const auto& [name, entry] : entries_) {
     if (entry.linked) {
       out.send(entry.member.id, State{.sender = self_, .store = store_, .wants_state = true});
@@ -193,9 +201,10 @@ void Membership::become_ready(Outbox& out) {
   if (ready_) {
     return;
   }
+  TROUPE_CHECK(!over_ && self_.state == MemberState::joining, "a life joins once, before its end");
   ready_ = true;
   awaited_.clear();
-  refused_store_.reset();
+  strangers_.on_ready();
   self_.state = self_.leaving ? MemberState::leaving : MemberState::up;
   changed_ = true;
   out.event(Ready{store_});
@@ -231,6 +240,7 @@ void Membership::on_stale(const std::string& address, std::uint64_t known, Outbo
   const bool is_member_address =
       std::find(seeds_.begin(), seeds_.end(), address) != seeds_.end() ||
       std::find(contacts_.begin(), contacts_.end(), address) != contacts_.end() ||
+      (!ready_ && std::ranges::count(found_, address) != 0) ||
       std::any_of(entries_.begin(), entries_.end(), [&](const auto& at) {
         return at.second.member.state != MemberState::joining &&
                at.second.member.address == address;
@@ -244,7 +254,8 @@ void Membership::on_new_address(const std::string& address, Outbox& out) {
   // Members that this node could not reach may count as down here, and still be the cluster.
   std::vector<std::string> contacts = ready_ ? std::vector<std::string>{} : contacts_;
   for (const auto& [name, entry] : entries_) {
-    if (entry.member.state != MemberState::left && !entry.member.address.empty()) {
+    if (entry.member.state != MemberState::left && entry.member.state != MemberState::joining &&
+        !entry.member.address.empty()) {
       contacts.push_back(entry.member.address);
     }
   }
@@ -272,6 +283,14 @@ void Membership::end_life(std::string reason, std::uint64_t known,
 }
 
 void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& out) {
+  if (const auto winner = self_.leaving ? std::nullopt : strangers_.winner_over(side())) {
+    // G18: or both sides would be ready, and each would fail on the actors of the other.
+    const std::string& address = winner->presence.address;
+    end_life("the cluster of " + winner->id.name + " uses the same store, and is larger or older",
+             self_.id.incarnation, {address.empty() ? self_.address : address}, out,
+             SelfDown::Cause::gave_way);
+    return;
+  }
   if (detours_.current(now).empty()) {
     return;
   }

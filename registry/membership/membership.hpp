@@ -12,6 +12,7 @@
 #include "base/random.hpp"
 #include "registry/member.hpp"
 #include "registry/membership/detours.hpp"
+#include "registry/membership/strangers.hpp"
 #include "registry/messages.hpp"
 #include "registry/options.hpp"
 #include "registry/outbox.hpp"
@@ -54,12 +55,20 @@ class Membership {
   /// through `contacts`; empty: through any member.
   void end_life(std::string reason, std::uint64_t known, std::vector<std::string> contacts,
                 Outbox& out, SelfDown::Cause cause = SelfDown::Cause::other);
-  /// Ends this life if it has to give way because of a broken link; see Detours.
+  /// Ends this life if it has to give way because of a broken link or a split; see Detours and
+  /// Strangers.
   void check_links(const std::vector<Life>& lives, Now now, Outbox& out);
   /// See ClusterOptions::awaited. Call it before start().
   void await(std::string node) { awaited_ = std::move(node); }
-  /// See ClusterOptions::store_tie. Call it before start().
-  void tie_to_store(StoreTie tie) { store_tie_ = tie; }
+  /// See ClusterOptions. Call it before start().
+  void tie_to_store(StoreTie tie, bool discovers_by_store) {
+    store_tie_ = tie;
+    discovers_by_store_ = discovers_by_store;
+  }
+  /// The answers of the store, before and after this node has become a member.
+  void on_look(const StoreAnswer& answer, Now now, Outbox& out);
+  void on_renewal(const StoreAnswer& answer, Now now);
+  void add_presence(StoreRequest& renewal);
   /// See Cluster::set_store().
   void set_store(StoreId store, Now now, Outbox& out);
   /// The store has ended the life of this member.
@@ -92,7 +101,9 @@ class Membership {
   [[nodiscard]] const Member& self() const { return self_; }
   /// The store of this node's cluster.
   [[nodiscard]] const StoreId& store() const { return store_; }
-  [[nodiscard]] const std::optional<StoreId>& refused_store() const { return refused_store_; }
+  [[nodiscard]] std::optional<StoreId> refused_store() const;
+  [[nodiscard]] Hindrance hindrance() const;
+  [[nodiscard]] const Strangers& strangers() const { return strangers_; }
   /// The suspects whose time to answer is over.
   [[nodiscard]] std::set<base::NodeId> silent() const;
   [[nodiscard]] const std::string& awaited() const { return awaited_; }
@@ -121,6 +132,19 @@ class Membership {
     base::TimePoint last_contact;
     base::TimePoint lost_at;  ///< when it was declared down, or a new node lost its link
     std::optional<Suspicion> suspicion;
+    // Only for a node that is no member here.
+    std::optional<State> cluster;    ///< its own, which this node has not joined
+    std::optional<Now> answered_at;  ///< a ping
+  };
+  /// The looks at the store, until this node is a member.
+  struct Looks {
+    base::TimePoint next = base::time_never;
+    bool is_open = false;     ///< the last one has no answer yet
+    bool is_current = false;  ///< there is an answer, and the store has not stalled since
+    bool has_stalled = false;
+    bool was_used = false;  ///< see StoreAnswer
+    base::TimePoint next_report = base::time_never;  ///< that this node waits
+    std::size_t company = 1;  ///< this node, and those that it reaches and that have waited for long
   };
   struct Probe {
     base::NodeId target;
@@ -141,6 +165,12 @@ class Membership {
 
   Entry* find(const base::NodeId& id);
   [[nodiscard]] const Entry* find(const base::NodeId& id) const;
+
+  // Meeting another cluster.
+  void meet_other_store(const State& message, Outbox& out);
+  [[nodiscard]] bool gives_way_to(const State& other) const;
+  void join_if_proven(Entry& entry, Now now, Outbox& out);
+  void join(const State& message, Now now, Outbox& out);
 
   // News about a member, and their effects.
   void hear(const Member& said, const base::NodeId& by, Now now, Outbox& out);
@@ -178,11 +208,19 @@ class Membership {
   [[nodiscard]] std::vector<Member> take_news(const base::NodeId& to);
   [[nodiscard]] std::uint32_t repeats() const;
   [[nodiscard]] base::TimePoint form_at() const;
+  [[nodiscard]] base::TimePoint turn_among_seeds() const;
+  [[nodiscard]] bool is_kept_out_by(const Entry& entry) const;
+  [[nodiscard]] bool watches_store() const { return discovers_by_store_ && !is_temporary(store_); }
+  [[nodiscard]] bool looks() const;
+  void tick_looks(Now now, Outbox& out);
+  void call_outsiders(Now now, Outbox& out);
+  [[nodiscard]] std::size_t company(Now now, bool only_lasting) const;
+  [[nodiscard]] Strangers::Side side() const;
 
   Member self_;
   StoreId store_;
   StoreTie store_tie_ = StoreTie::none;
-  std::optional<StoreId> refused_store_;
+  bool discovers_by_store_ = false;
   MembershipOptions options_;
   base::Random random_;
   std::vector<std::string> seeds_;
@@ -195,6 +233,11 @@ class Membership {
   std::map<std::uint64_t, Probe> probes_;
   std::map<std::uint64_t, Relay> relays_;
   Detours detours_{options_.detour_max};
+  Strangers strangers_{self_.id, self_.address, options_.split_after};
+  Looks looks_;
+  std::vector<std::string> found_;  ///< addresses from the store
+  Now kept_out_until_{};            ///< by a cluster with another store, which may return
+  bool has_told_leaving_ = false;   ///< the store
   std::string awaited_;
   std::uint64_t sequence_ = 0;
   std::uint32_t health_ = 0;  ///< 0 is well

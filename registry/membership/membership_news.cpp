@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.hpp"
 #include "registry/membership/membership.hpp"
 
 // What other nodes say about the members.
@@ -44,28 +45,96 @@ void Membership::on(const base::NodeId& from, const State& message, Now now, Out
   if (message.sender.id != from) {
     return;
   }
-  if (ready_ && message.ready && message.store != store_) {
-    // Two clusters were formed apart. The sender gives way if this node does not.
-    if (message.store < store_) {
-      end_life("it met a cluster with an older store", self_.id.incarnation,
-               {message.sender.address}, out);
-    }
-    return;
-  }
-  if (message.ready && store_tie_ != StoreTie::none && message.store != store_) {
-    if (store_ != StoreId{}) {
-      refused_store_ = message.store;
-    }
-    return;
-  }
-  hear(message.sender, from, now, out);
   if (!message.ready) {
+    hear(message.sender, from, now, out);
     if (ready_ && (message.wants_state || !message.members.empty())) {
       send_state(from, out);  // it waits for a member, and gets no gossip
     }
     return;
   }
-  if (!ready_ && store_tie_ != StoreTie::bound) {
+  if (message.store != store_ && (ready_ || store_tie_ != StoreTie::none)) {
+    meet_other_store(message, out);
+    return;
+  }
+  Entry* entry = find(from);
+  const bool knows_this_node = ready_ && std::ranges::count(message.members, self_.id, &Member::id) != 0;
+  if (!watches_store() || message.store != store_ || knows_this_node || entry == nullptr ||
+      entry->member.state != MemberState::joining) {
+    join(message, now, out);
+    return;
+  }
+  entry->cluster = message;
+  if (entry->answered_at) {
+    join_if_proven(*entry, now, out);
+  } else {
+    out.send(from, Ping{++sequence_, {}});
+  }
+}
+
+void Membership::meet_other_store(const State& message, Outbox& out) {
+  // Two clusters were formed apart. The sender gives way if this node does not.
+  if (ready_ && gives_way_to(message)) {
+    end_life(is_temporary(store_) && !is_temporary(message.store) ? "it met a cluster with a kept store"
+             : message.store < store_ ? "it met a cluster with an older store"
+                                      : "it is alone, and met a cluster with another store",
+             self_.id.incarnation, {message.sender.address}, out, SelfDown::Cause::gave_way);
+    return;
+  }
+  Entry* entry = find(message.sender.id);
+  if (entry != nullptr && entry->member.state == MemberState::joining) {
+    entry->cluster = message;
+  }
+}
+
+bool Membership::gives_way_to(const State& other) const {
+  // A temporary store must not hide the state in a kept one.
+  if (is_temporary(store_) != is_temporary(other.store)) {
+    return is_temporary(store_);
+  }
+  // One node with the wrong store must not stop a cluster.
+  const bool is_alone = std::ranges::count_if(members(), registry::is_live) == 1;
+  const bool is_other_alone = std::ranges::none_of(other.members, registry::is_live);
+  if (watches_store() && is_alone != is_other_alone && (is_other_alone || other.counts_nodes)) {
+    return is_alone;
+  }
+  return other.store < store_;
+}
+
+/// Joins the cluster of a node on the same store, unless this node would then be ready without
+/// reaching all names (G18).
+void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
+  // Its state has come, but only an answer proves that it hears this node.
+  if (!entry.cluster || entry.cluster->store != store_ || !entry.answered_at || !entry.linked) {
+    return;
+  }
+  if (looks() && store_tie_ == StoreTie::own_copy && !strangers_.is_running(entry.member.id)) {
+    return;
+  }
+  // The nodes of a losing side end their lives one after the other. If each joined the next one
+  // again, that side would never end.
+  if (looks() && !contacts_.empty() && !looks_.has_stalled) {
+    std::set<base::NodeId> heard{entry.member.id};
+    for (const Member& member : entry.cluster->members) {
+      if (registry::is_live(member) && member.state != MemberState::suspect) {
+        heard.insert(member.id);
+      }
+    }
+    if (!looks_.is_current || strangers_.would_lose(heard, company(now, false))) {
+      return;
+    }
+  }
+  join(*std::exchange(entry.cluster, std::nullopt), now, out);
+}
+
+void Membership::join(const State& message, Now now, Outbox& out) {
+  const base::NodeId& from = message.sender.id;
+  hear(message.sender, from, now, out);
+  if (!ready_ && message.store != store_) {
+    // G10: what this node has seen in another store says nothing about the leases in this one.
+    strangers_ = {self_.id, self_.address, options_.split_after};
+    awaited_.clear();
+  }
+  if (!ready_ && (store_tie_ == StoreTie::none || store_tie_ == StoreTie::joins_only)) {
     store_ = message.store;
   }
   hear_all(message.members, from, now, out);
@@ -155,7 +224,10 @@ void Membership::add(const Member& said, const base::NodeId& by, Now now, Outbox
     return;
   }
   Entry& entry = entries_[said.id.name];
+  TROUPE_CHECK(entry.member.state == MemberState::joining && said.id.name != self_.id.name,
+               "only another node that is no member yet is added");
   entry.member = said;
+  entry.cluster.reset();
   entry.known_since = now;
   entry.slow_at = now;
   entry.last_contact = now;
@@ -197,7 +269,7 @@ void Membership::hear_of_known(Entry& entry, const Member& said, const base::Nod
     const bool is_heard = entry.linked && now < entry.last_contact + options_.silence_min;
     if (said.state == MemberState::left || !is_heard) {
       bury(entry, said.state, "reported by " + by.name, now, out);
-    } else if (by != self_.id) {
+    } else if (by != self_.id && registry::is_live(known)) {
       suspect(entry, by, now, out);  // the sender may be the one that is cut off
     }
     return;
@@ -229,6 +301,9 @@ void Membership::hear_of_known(Entry& entry, const Member& said, const base::Nod
 void Membership::apply(Entry& entry, const Member& said, const base::NodeId& by, Now now,
                        Outbox& out) {
   Member& known = entry.member;
+  TROUPE_CHECK(known.id == said.id && registry::is_live(known) && registry::is_live(said) &&
+                   said.refutation >= known.refutation,
+               "news change a living member, and never go back");
   const bool differs = known.address != said.address || known.labels != said.labels ||
                        known.hosts != said.hosts || known.cordoned != said.cordoned;
   known.refutation = said.refutation;
@@ -260,6 +335,9 @@ void Membership::apply(Entry& entry, const Member& said, const base::NodeId& by,
 }
 
 void Membership::suspect(Entry& entry, const base::NodeId& by, Now now, Outbox& out) {
+  TROUPE_CHECK(registry::is_live(entry.member), "only a member becomes a suspect");
+  TROUPE_CHECK(entry.suspicion.has_value() == (entry.member.state == MemberState::suspect),
+               "a suspect, and no other member, has a suspicion");
   if (!entry.suspicion) {
     entry.suspicion = Suspicion{.since = now};
   }
@@ -278,6 +356,8 @@ void Membership::bury(Entry& entry, MemberState state, std::string reason, Now n
   }
   const bool was_member = registry::is_live(entry.member);
   entry.member.state = state;
+  TROUPE_CHECK(is_dead(entry.member), "a buried node has left or is down");
+  entry.cluster.reset();
   entry.suspicion.reset();
   entry.linked = false;
   entry.lost_at = now;
@@ -299,7 +379,9 @@ void Membership::forget_the_lost(Now now, Outbox& out) {
     if (is_dead(entry.member) && entry.lost_at + options_.dead_kept / 2 <= now) {
       entry.is_shared = false;
     }
+    // A node that runs on this store would be refused for good, and have to begin a new life.
     if (entry.member.state == MemberState::joining && !entry.linked &&
+        !strangers_.is_running(entry.member.id) &&
         entry.lost_at + options_.newcomer_kept <= now) {
       bury(entry, MemberState::down, "it never became a member", now, out);
     }

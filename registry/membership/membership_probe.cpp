@@ -11,6 +11,9 @@ namespace {
 /// For each so many slow members, a ping has its time once more.
 constexpr std::ptrdiff_t slow_members_a_timeout = 6;
 
+/// A look without an answer is repeated after this time. A waiting node reports as often.
+constexpr base::Duration look_repeat = std::chrono::seconds{1};
+
 /// Nodes that start together are slow while they connect to each other. So are nodes that many have
 /// suspected by mistake. More suspicions would slow them further.
 std::ptrdiff_t patience(const auto& entries, base::TimePoint since) {
@@ -157,6 +160,11 @@ void Membership::on(const base::NodeId& from, const Ping& message, Now now, Outb
 }
 
 void Membership::on(const base::NodeId& from, const Ack& message, Now now, Outbox& out) {
+  if (Entry* entry = find(from); entry != nullptr && entry->member.state == MemberState::joining) {
+    entry->answered_at = now;
+    join_if_proven(*entry, now, out);
+    return;  // its news are of a cluster that this node may have to stay out of
+  }
   hear_all(message.news, from, now, out);
   if (over_) {
     return;
@@ -292,13 +300,183 @@ void Membership::exchange(Now now, Outbox& out) {
 // ---- Discovery ---------------------------------------------------------------------------------
 
 base::TimePoint Membership::form_at() const {
-  // There is a cluster. Without this rule, a node with a mistake in its settings would found
-  // another.
-  if (refused_store_ || store_tie_ == StoreTie::joins_only ||
-      std::any_of(seeds_.begin(), seeds_.end(),
-                  [this](const std::string& seed) { return refusing_.contains(seed); })) {
-    return base::time_never;
+  return hindrance() == Hindrance::none ? std::max(turn_among_seeds(), kept_out_until_)
+                                        : base::time_never;
+}
+
+/// Without these rules, a node with a mistake in its settings would found a second cluster. But
+/// several nodes that agree are more likely right than one, so that one does not keep them down.
+Hindrance Membership::hindrance() const {
+  if (store_tie_ == StoreTie::joins_only || store_tie_ == StoreTie::own_copy ||
+      std::ranges::any_of(entries_, [this](const auto& at) { return is_kept_out_by(at.second); })) {
+    return Hindrance::other_store;
   }
+  if (looks() && !looks_.is_current) {
+    return Hindrance::unread_store;
+  }
+  const auto refuses = [this](const std::string& seed) { return refusing_.contains(seed); };
+  if (looks_.company == 1 && std::ranges::any_of(seeds_, refuses)) {
+    return Hindrance::refusing_seed;
+  }
+  if (looks() && !strangers_.is_store_free() && !strangers_.are_outnumbered_by(looks_.company)) {
+    return Hindrance::used_store;
+  }
+  return turn_among_seeds() == base::time_never ? Hindrance::no_seed : Hindrance::none;
+}
+
+bool Membership::is_kept_out_by(const Entry& entry) const {
+  if (!entry.linked || !entry.cluster || entry.cluster->store == store_ ||
+      is_temporary(entry.cluster->store)) {
+    return false;
+  }
+  // Nodes with a new store may all have one typo, and would hide the state of the right one.
+  return looks_.company == 1 || !looks_.was_used ||
+         std::ranges::any_of(entry.cluster->members, registry::is_live);
+}
+
+std::optional<StoreId> Membership::refused_store() const {
+  if (ready_ || store_ == StoreId{}) {
+    return std::nullopt;
+  }
+  for (const auto& [name, entry] : entries_) {
+    if (entry.linked && entry.cluster && entry.cluster->store != store_ &&
+        (is_kept_out_by(entry) || store_tie_ != StoreTie::bound ||
+         turn_among_seeds() == base::time_never)) {
+      return entry.cluster->store;
+    }
+  }
+  return std::nullopt;
+}
+
+bool Membership::looks() const {
+  // A node without a tie has a store of its own, unless it was a member before.
+  return !ready_ && watches_store() && store_tie_ != StoreTie::joins_only &&
+         (store_tie_ != StoreTie::none || !contacts_.empty());
+}
+
+void Membership::tick_looks(Now now, Outbox& out) {
+  if (!looks() || looks_.next > now) {
+    return;
+  }
+  looks_.has_stalled = std::exchange(looks_.is_open, true);
+  looks_.is_current = looks_.is_current && !looks_.has_stalled;
+  looks_.next = now + look_repeat;
+  StoreRequest look;
+  look.only_reads = true;
+  if (looks_.next_report <= now) {
+    looks_.next_report = now + look_repeat;
+    look.presence.address = self_.address;
+  }
+  out.store(look);
+}
+
+void Membership::on_look(const StoreAnswer& answer, Now now, Outbox& out) {
+  if (!looks()) {
+    return;
+  }
+  on_renewal(answer, now);
+  looks_ = {.next = now + options_.dial_interval_joining,
+            .is_current = true,
+            .was_used = answer.was_used,
+            .next_report = looks_.next_report,
+            .company = company(now, true)};
+  if (!strangers_.may_run(awaited_)) {
+    awaited_.clear();
+  }
+  // A node that joins in the usual time costs the store no commit.
+  if (const Hindrance why = hindrance(); why != Hindrance::none && why != Hindrance::no_seed) {
+    looks_.next_report = std::min(looks_.next_report, now + 2 * look_repeat);
+  }
+  std::vector<base::NodeId> offers;
+  for (const auto& [name, entry] : entries_) {
+    if (entry.cluster) {
+      offers.push_back(entry.member.id);
+    }
+  }
+  for (const base::NodeId& id : offers) {
+    if (Entry* entry = find(id)) {
+      join_if_proven(*entry, now, out);
+    }
+  }
+  tick(now, out);
+}
+
+void Membership::on_renewal(const StoreAnswer& answer, Now now) {
+  if (!watches_store()) {
+    return;
+  }
+  const std::vector<base::NodeId> detoured = detours_.current(now);
+  const auto tie_of = [&](const base::NodeId& id) {
+    const Entry* entry = find(id);
+    if (!ready_ || entry == nullptr || !registry::is_live(entry->member)) {
+      return Strangers::Tie::none;
+    }
+    if (entry->suspicion && entry->suspicion->silent) {
+      return Strangers::Tie::silent;
+    }
+    const bool is_reached = !entry->suspicion && std::ranges::count(detoured, id) == 0;
+    return is_reached ? Strangers::Tie::reached : Strangers::Tie::unreached;
+  };
+  strangers_.on_answer(answer, tie_of, now);
+  if (auto found = strangers_.addresses_to_dial(ready_); found != found_) {
+    found_ = std::move(found);
+    next_dial_ = found_.empty() ? next_dial_ : now;
+  }
+}
+
+void Membership::add_presence(StoreRequest& renewal) {
+  if (!watches_store()) {
+    return;
+  }
+  // Each time, because a node of 0.4.0 drops it when it writes a snapshot.
+  renewal.presence = {self_.address, static_cast<std::uint32_t>(side().nodes), self_.leaving};
+  if (self_.leaving && !std::exchange(has_told_leaving_, true)) {
+    renewal.only_reads = false;
+  }
+}
+
+Strangers::Side Membership::side() const {
+  Strangers::Side own{1, self_.id};
+  for (const auto& [name, entry] : entries_) {
+    if (registry::is_live(entry.member) && !(entry.suspicion && entry.suspicion->silent)) {
+      own.add(entry.member.id);
+    }
+  }
+  return own;
+}
+
+/// This node, and the waiting nodes of its store that answer it.
+std::size_t Membership::company(Now now, bool only_lasting) const {
+  const auto answers = [&](const Stranger& node) {
+    const Entry* entry = find(node.id);
+    return node.kind == Stranger::Kind::waiting && (node.is_lasting || !only_lasting) &&
+           entry != nullptr && entry->answered_at > now - options_.suspicion_max;
+  };
+  return 1 + static_cast<std::size_t>(std::ranges::count_if(strangers_.all(), answers));
+}
+
+/// Nobody probes a node that is no member. Without traffic, its end would go unnoticed.
+void Membership::call_outsiders(Now now, Outbox& out) {
+  bool is_kept_out = false;
+  for (const auto& [name, entry] : entries_) {
+    const base::NodeId& id = entry.member.id;
+    is_kept_out = is_kept_out || is_kept_out_by(entry);
+    if (entry.cluster && ready_) {
+      send_state(id, out);
+    } else if (entry.cluster) {
+      out.send(id, State{.sender = self_, .store = store_, .wants_state = true});
+    } else if (!ready_ && entry.member.state == MemberState::joining && strangers_.is_running(id)) {
+      out.send(id, Ping{++sequence_, {}});
+    }
+  }
+  if (is_kept_out && store_ != StoreId{}) {
+    kept_out_until_ = now + options_.form_alone_again;
+  } else if (looks_.company > 1 && looks_.was_used) {
+    kept_out_until_ = {};
+  }
+}
+
+base::TimePoint Membership::turn_among_seeds() const {
   if (!contacts_.empty()) {
     return started_at_ + options_.form_alone_again;
   }
@@ -329,7 +507,8 @@ void Membership::tick_dials(Now now, Outbox& out) {
     return;
   }
   next_dial_ = now + (ready_ ? options_.dial_interval : options_.dial_interval_joining);
-  std::set<std::string> wanted;
+  call_outsiders(now, out);
+  std::set<std::string> wanted{found_.begin(), found_.end()};
   for (const std::string& seed : seeds_) {
     // set_seeds() brings the addresses of others, such as dns://.
     if (seed != self_.address && seed.starts_with("tcp://")) {
@@ -340,12 +519,15 @@ void Membership::tick_dials(Now now, Outbox& out) {
     wanted.insert(contacts_.begin(), contacts_.end());
     wanted.erase(self_.address);
   }
+  // The store tells who has come back. The address of a dead node may be another cluster's by now.
+  const bool dials_dead =
+      !watches_store() || std::ranges::count(strangers_.all(), std::string{}, &Stranger::address) != 0;
   std::vector<std::string> dead;
   for (const auto& [name, entry] : entries_) {
     if (registry::is_live(entry.member) && !entry.linked) {
       wanted.insert(entry.member.address);
     } else if (entry.member.state == MemberState::down && !entry.member.address.empty() &&
-               now < entry.lost_at + options_.dead_dialled) {
+               dials_dead && now < entry.lost_at + options_.dead_dialled) {
       dead.push_back(entry.member.address);
     }
   }

@@ -42,6 +42,12 @@ bool Lives::on_answer(const std::vector<Life>& lives, Now now) {
       watched.renewed_at = now;
     }
   }
+  // So the wait before forming a cluster does not add to the wait for the leases of dead nodes.
+  for (const auto& [id, since] : std::exchange(unrenewed_, {})) {
+    if (const auto at = lives_.find(id); at != lives_.end()) {
+      at->second.renewed_at = since;
+    }
+  }
   bool has_one_ended = false;
   for (auto at = lives_.begin(); at != lives_.end();) {
     const bool has_ended = !living.contains(at->first);

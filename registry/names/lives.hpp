@@ -32,6 +32,10 @@ class Lives {
   bool on_view(const std::vector<Member>& members, std::set<base::NodeId> silent);
   /// Returns true if a life has ended since the last answer.
   bool on_answer(const std::vector<Life>& lives, Now now);
+  /// Before the first answer: looks at the store have seen these lives without a renewal since then.
+  void note_unrenewed(std::vector<std::pair<base::NodeId, Now>> lives) {
+    unrenewed_ = std::move(lives);
+  }
 
   /// The lease of the cluster: the longest that a life wants.
   [[nodiscard]] base::Duration lease() const { return lease_; }
@@ -99,6 +103,7 @@ class Lives {
   std::map<base::NodeId, Member> members_;
   std::set<base::NodeId> silent_;
   std::map<base::NodeId, Watched> lives_;
+  std::vector<std::pair<base::NodeId, Now>> unrenewed_;
   std::vector<Member> placeable_;
   std::vector<Member> staying_;
   Now answered_at_;

@@ -138,7 +138,7 @@ bool Names::only_reads(const StoreRequest& request, Now now) const {
 }
 
 void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
-  if (!request_ || answer.number != request_->number) {
+  if (!awaits(answer)) {
     return;  // it answers a repetition
   }
   const StoreRequest request = std::move(*request_);

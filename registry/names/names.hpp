@@ -91,6 +91,14 @@ class Names {
   [[nodiscard]] base::TimePoint acts_until() const { return lease_ends_; }
   [[nodiscard]] const NameTable& table() const { return table_; }
   [[nodiscard]] const Lives& lives() const { return lives_; }
+  /// See Lives::note_unrenewed().
+  void note_unrenewed(std::vector<std::pair<base::NodeId, Now>> lives) {
+    lives_.note_unrenewed(std::move(lives));
+  }
+  /// Whether this is the first answer to the open request.
+  [[nodiscard]] bool awaits(const StoreAnswer& answer) const {
+    return request_ && answer.number == request_->number;
+  }
   /// Of the store's last answer.
   [[nodiscard]] std::uint64_t boot() const { return boot_; }
   [[nodiscard]] std::uint64_t revision() const { return revision_; }

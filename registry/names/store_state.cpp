@@ -13,6 +13,7 @@ namespace {
 /// Nodes come and go under ever new names. The store remembers the end of so many.
 constexpr std::size_t ended_max = 1000;
 constexpr std::size_t deaths_max = 1000;
+constexpr std::size_t waiting_max = 64;
 constexpr std::uint64_t lost_max = 10'000'000;  // changes in some seconds
 
 }  // namespace
@@ -23,6 +24,9 @@ std::uint64_t StoreState::last_ended(const std::string& node) const {
 }
 
 void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
+  if (request.reports_waiting() && !knows(life)) {
+    note_waiting(life, request.presence);
+  }
   if (request.only_reads) {
     return;
   }
@@ -35,6 +39,7 @@ void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
     }
     at = lives_.emplace(life, Entry{.life = {.id = life}, .written = {}}).first;
     ++revision_;  // the other nodes should look
+    std::erase_if(waiting_, [&](const Life& node) { return node.id.name == life.name; });
   }
   Entry& own = at->second;
   if (rules_.once && request.number <= own.request) {
@@ -54,6 +59,7 @@ void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
   ++own.life.renewals;
   own.life.lease = request.lease;
   own.life.lease_wanted = request.lease_wanted;
+  own.life.presence = request.presence;
   own.request = request.number;
   own.seen = request.seen;
   own.silent = request.silent;
@@ -70,6 +76,18 @@ void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
   change_deaths(request);
   unmarked_at_ = request.keeps_marks ? unmarked_at_ : revision_;
   forget_released();
+}
+
+void StoreState::note_waiting(const base::NodeId& node, const Presence& presence) {
+  Life report{.id = node, .presence = presence};
+  report.renewals = waiting_.empty() ? 1 : waiting_.back().renewals + 1;
+  std::erase_if(waiting_, [&](const Life& other) {
+    return other.id.name == node.name && other.presence.address == presence.address;
+  });
+  if (waiting_.size() == waiting_max) {
+    waiting_.erase(waiting_.begin());
+  }
+  waiting_.push_back(std::move(report));
 }
 
 bool StoreState::knows_death_of(const std::string& process) const {
@@ -198,7 +216,25 @@ StoreAnswer StoreState::refusal(const base::NodeId& life, const StoreRequest& re
   return answer;
 }
 
+StoreAnswer StoreState::answer_look(const base::NodeId& life) const {
+  StoreAnswer answer;
+  answer.life = life;
+  answer.boot = boot_;
+  answer.waiting = waiting_;
+  answer.was_used = !lives_.empty() || !ended_.empty();
+  for (const auto& [id, entry] : lives_) {
+    answer.lives.push_back(entry.life);
+    if (entry.is_cut_off) {
+      answer.gone.push_back(id);
+    }
+  }
+  return answer;
+}
+
 StoreAnswer StoreState::answer(const base::NodeId& life, const StoreRequest& request) const {
+  if (request.is_look()) {
+    return answer_look(life);
+  }
   const auto own = lives_.find(life);
   // apply() has not seen a read, so it has not cut off a life from before a reboot.
   if (own == lives_.end() || own->second.is_cut_off ||
@@ -211,6 +247,7 @@ StoreAnswer StoreState::answer(const base::NodeId& life, const StoreRequest& req
   answer.boot = boot_;
   answer.revision = revision_;
   answer.unmarked_at = unmarked_at_;
+  answer.waiting = waiting_;
   if (own->second.request == request.number) {
     answer.written = own->second.written;
   }

@@ -91,6 +91,8 @@ class StoreState {
   /// The last incarnation of a node that has ended, or 0.
   [[nodiscard]] std::uint64_t last_ended(const std::string& node) const;
   [[nodiscard]] bool is_cut_off(const base::NodeId& life) const;
+  [[nodiscard]] StoreAnswer answer_look(const base::NodeId& life) const;
+  void note_waiting(const base::NodeId& node, const Presence& presence);
   void end(const Ending& ending);
   void end(const base::NodeId& life);
   bool put(const base::NodeId& life, std::uint64_t seen, Record record);
@@ -100,6 +102,8 @@ class StoreState {
 
   StoreRules rules_;
   std::map<base::NodeId, Entry> lives_;
+  /// The last report comes last. No rule depends on them, and no snapshot keeps them.
+  std::vector<Life> waiting_;
   std::map<std::string, std::uint64_t> ended_;  ///< node → its last incarnation that has ended
   std::uint64_t all_ended_ = 0;  ///< of nodes that are not in ended_, all lives up to this one
   std::map<std::string, Record> names_;

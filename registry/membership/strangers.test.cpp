@@ -1,0 +1,93 @@
+#include "registry/membership/strangers.hpp"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/clock.hpp"
+#include "base/ids.hpp"
+#include "registry/store.hpp"
+
+namespace troupe::registry {
+namespace {
+
+using std::chrono::seconds;
+
+class StrangersOfANode : public ::testing::Test {
+ protected:
+  void add(const std::string& name, std::uint64_t incarnation, std::uint32_t members) {
+    answer_.lives.push_back(
+        {.id = {name, incarnation}, .presence = {members == 0 ? "" : "tcp://" + name, members}});
+  }
+  void look(int times, bool do_lives_renew, base::Duration pause = seconds{1}) {
+    for (; times > 0; --times) {
+      for (Life& life : answer_.lives) {
+        life.renewals += do_lives_renew ? 1 : 0;
+      }
+      now_ += pause;
+      strangers_.on_answer(
+          answer_, [](const base::NodeId&) { return Strangers::Tie::none; }, now_);
+    }
+  }
+
+  const base::NodeId self_{"self", 5};
+  Strangers strangers_{self_, "tcp://self", seconds{10}};
+  StoreAnswer answer_;
+  base::TimePoint now_;
+};
+
+TEST_F(StrangersOfANode, AreDialledOnlyOnceTheyRenew) {
+  add("a", 1, 1);
+  look(2, false);
+  EXPECT_FALSE(strangers_.is_store_free());
+  look(1, false);
+  EXPECT_TRUE(strangers_.is_store_free());
+  EXPECT_TRUE(strangers_.addresses_to_dial(false).empty());
+  look(1, true);
+  EXPECT_FALSE(strangers_.is_store_free());
+  EXPECT_EQ(strangers_.addresses_to_dial(false), std::vector<std::string>{"tcp://a"});
+}
+
+TEST_F(StrangersOfANode, AreNotDialledBecauseTheStoreWentBack) {
+  add("a", 1, 1);
+  look(1, false);
+  ++answer_.boot;
+  add("b", 2, 1);
+  look(1, true);
+  EXPECT_TRUE(strangers_.addresses_to_dial(false).empty());
+}
+
+TEST_F(StrangersOfANode, GetTimeToRenewInASlowStore) {
+  add("a", 1, 1);
+  look(2, false, seconds{20});
+  EXPECT_FALSE(strangers_.is_store_free());
+  look(1, false, seconds{20});
+  EXPECT_TRUE(strangers_.is_store_free());
+}
+
+TEST_F(StrangersOfANode, WinOnlyAsOneSide) {
+  add("a", 6, 1);
+  add("b", 7, 1);
+  look(20, true);
+  EXPECT_FALSE(strangers_.winner_over({1, self_}));
+  answer_.lives.front().presence.members = 2;
+  look(1, true);
+  EXPECT_TRUE(strangers_.winner_over({1, self_}));
+  EXPECT_FALSE(strangers_.winner_over({2, self_}));
+}
+
+TEST_F(StrangersOfANode, AreNotOutnumberedIfTheyWouldNotGiveWay) {
+  add("a", 1, 1);
+  look(2, true);
+  EXPECT_FALSE(strangers_.are_outnumbered_by(1));
+  EXPECT_TRUE(strangers_.are_outnumbered_by(2));
+  add("old", 2, 0);
+  look(1, true);
+  EXPECT_FALSE(strangers_.are_outnumbered_by(9));
+}
+
+}  // namespace
+}  // namespace troupe::registry
