@@ -228,6 +228,18 @@ void Engine::on_welcome(Place place, base::ByteView frame, base::TimePoint now) 
     return;
   }
   const base::NodeId id{welcome->node, welcome->incarnation};
+  // The address leads to several nodes, as that of a load balancer does. The peer that was reached
+  // through it would lose its connections for good, so it gets them at its own address.
+  if (Peer* former = find(place.dial->peer);
+      former != nullptr && former->id().name != id.name && former->dial_address == place.dial->address &&
+      former->dial_address != former->link->peer().address) {
+    former->dial_address = former->link->peer().address;
+    if (const auto own = dials_.find(former->dial_address); own != dials_.end() && own->second.settled) {
+      erase_dial(former->dial_address);
+    }
+    Dial& own = dial_at_once(former->dial_address, now);
+    own.peer = own.peer.name.empty() ? former->id() : own.peer;
+  }
   if (id == own_.id && welcome->session == session_) {
     place.dial->settled = true;
     std::for_each(place.dial->lines.begin(), place.dial->lines.end(),

@@ -81,6 +81,12 @@ class Machines(StoreTest):
         addresses = self.addresses_after_start(machines, "--seeds m1")
         self.assertEqual(addresses, ["192.0.2.1", "192.0.2.2"])
 
+    def test_each_seed_may_have_a_second_address_that_is_dead(self):
+        machines = [Machine(self, n) for n in (1, 2, 3)]
+        for machine in machines:
+            machine.run("for n in 1 2 3; do echo 192.0.2.$n m$n; done >>hosts")
+        self.assertEqual(len(self.addresses_after_start(machines, "--seeds m1,m2,m3")), 3)
+
     def test_a_node_with_other_keys_stays_outside_and_both_sides_say_so(self):
         right, wrong = Machine(self, 1), Machine(self, 2)
         self.addresses_after_start([right])

@@ -2,6 +2,7 @@
 
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "transport/address.hpp"
@@ -14,6 +15,7 @@ namespace {
 // libzmq aborts the process if it gets no descriptor for a socket, so keep some in reserve.
 constexpr std::size_t descriptors_per_dealer = 4;
 constexpr std::size_t descriptors_reserved = 128;
+constexpr std::size_t names_with_turns_max = 1024;
 
 }  // namespace
 
@@ -91,6 +93,26 @@ std::set<std::string> ZmqOutbounds::sources() const {
   return sources;
 }
 
+/// Of a name with several addresses, some may be dead, or belong to different nodes.
+std::string ZmqOutbounds::choose_host(Channel channel, const Outbound& outbound,
+                                      const std::vector<std::string>& hosts) {
+  if (hosts.size() == 1) {
+    return hosts.front();
+  }
+  // Both lanes have to reach the same node.
+  for (const auto& [number, other] : outbounds_) {
+    if (other->is_welcomed && other->address == outbound.address &&
+        std::ranges::count(hosts, other->host) != 0) {
+      return other->host;
+    }
+  }
+  // Each name counts for itself. Two that shared a count could each try one address for ever.
+  if (turns_.size() >= names_with_turns_max) {
+    turns_.clear();
+  }
+  return hosts[turns_.try_emplace(outbound.address, channel).first->second++ % hosts.size()];
+}
+
 void ZmqOutbounds::take_answers() {
   for (const Resolver::Answer& answer : resolver_.take_answers()) {
     const auto found = outbounds_.find(answer.request);
@@ -99,9 +121,7 @@ void ZmqOutbounds::take_answers() {
     }
     Outbound& outbound = *found->second;
     if (answer.addresses.ok()) {
-      // A host with several addresses: try one after the other.
-      const auto& addresses = answer.addresses.value();
-      dial(found->first, outbound, addresses[found->first % addresses.size()]);
+      dial(found->first, outbound, choose_host(found->first, outbound, answer.addresses.value()));
     } else {
       outbound.failure = answer.addresses.error().context;
       touch(found->first, outbound);

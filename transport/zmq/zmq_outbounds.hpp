@@ -79,6 +79,8 @@ class ZmqOutbounds {
   };
 
   void serve(Channel channel, Outbound& outbound, Engine& engine, base::TimePoint now);
+  [[nodiscard]] std::string choose_host(Channel channel, const Outbound& outbound,
+                                        const std::vector<std::string>& hosts);
   void dial(Channel channel, Outbound& outbound, const std::string& host);
   [[nodiscard]] bool dial_with_other_key(Channel channel, Outbound& outbound);
   void remove_from_epoll(ZmqDealer& dealer);
@@ -91,6 +93,7 @@ class ZmqOutbounds {
   std::optional<ConnectionKeys> keys_;
   std::uint64_t dealers_ = 0;  ///< how many were made
   std::map<Channel, std::unique_ptr<Outbound>> outbounds_;
+  std::map<std::string, std::uint64_t> turns_;  ///< by address, if its name has several hosts
   std::vector<Channel> touched_;
   std::vector<std::unique_ptr<Outbound>> closed_;
 };
