@@ -467,6 +467,16 @@ TEST_F(OneStore, ALoneNodeWithAnOlderStoreKeepsNoClusterDown) {
   expect_serving({"a", "b", "c"});
 }
 
+TEST_F(OneStore, ANodeThatGaveWayToAnOlderStoreDoesNotReturnAgainAndAgain) {
+  deploy({"v", "w"}, {.store = older_store});
+  start("a");
+  world.run_for(seconds{1});
+  start("b");
+  world.run_for(seconds{5});
+  start("x", {.seeds = {"b"}, .store = older_store});
+  expect_serving({"a", "v", "w", "x"});
+}
+
 TEST_F(OneStore, NodesWithAnEmptyStoreDoNotReplaceOneThatHasState) {
   deploy({"a"});
   start("b", {.seeds = {"a", "b", "c"}, .store = newer_store});
@@ -481,6 +491,27 @@ TEST_F(OneStore, ARefusalEndsWhenTheMachineOfItsCauseVanishes) {
   EXPECT_TRUE(says("a", "the cluster uses the store 10"));
   world.freeze("w");
   EXPECT_TRUE(is_ready_within("a", seconds{30}));
+}
+
+TEST_F(OneStore, ANodeThatHasWaitedForLongNoticesTheNextCut) {
+  deploy({"a", "b"});
+  start("c", {.zone = 1});
+  world.run_for(seconds{90});
+  move("c", 0);
+  expect_serving({"a", "b", "c"});
+  move("a", 1);
+  expect_serving({"b", "c"});
+}
+
+TEST_F(OneStore, ASeedMayBeALoadBalancer) {
+  has_keys = false;
+  deploy({"a", "b"});
+  world.network().add_alias("tcp://balancer:7400", world.address("a"));
+  deploy({"c"}, {.seeds = {"balancer"}});
+  world.network().add_alias("tcp://balancer:7400", world.address("b"));
+  world.network().break_connection(world.address("c"), world.address("a"));
+  EXPECT_FALSE(world.run_until([&] { return ready().size() != 3; }, seconds{30}));
+  EXPECT_EQ(violation(), "");
 }
 
 TEST_F(OneStore, AWaitingNodeGivesThePresentReason) {

@@ -30,6 +30,7 @@ void Membership::start(Now now, Outbox& out) {
 }
 
 void Membership::begin(Now now, Outbox& out) {
+  awake_at_ = now;
   if (promised_ == base::time_never || now <= promised_ + options_.pause_tolerated) {
     return;
   }
@@ -44,7 +45,6 @@ void Membership::begin(Now now, Outbox& out) {
     }
   }
   next_probe_ = std::min(next_probe_, now);
-  awake_since_ = now;
   out.event(SelfPaused{gap});
 }
 
@@ -61,8 +61,8 @@ void Membership::end(Outbox& out) {
     }
   }
   fresh_.clear();
-  // Ticks that were due during a pause do not count as another pause.
-  promised_ = std::max(next_tick(), awake_since_);
+  // Ticks that were due during a pause, or while this node waited to join, do not count as a pause.
+  promised_ = std::max(next_tick(), awake_at_);
 }
 
 void Membership::tick(Now now, Outbox& out) {

@@ -169,6 +169,7 @@ class Membership {
   // Meeting another cluster.
   void meet_other_store(const State& message, Outbox& out);
   [[nodiscard]] bool gives_way_to(const State& other) const;
+  [[nodiscard]] bool would_give_way_again(Now now) const;
   void join_if_proven(Entry& entry, Now now, Outbox& out);
   void join(const State& message, Now now, Outbox& out);
 
@@ -246,7 +247,7 @@ class Membership {
   base::TimePoint next_dial_ = base::time_never;
   base::TimePoint next_exchange_ = base::time_never;
   base::TimePoint promised_ = base::time_never;  ///< next_tick() after the last input
-  Now awake_since_{};                            ///< the end of the last pause
+  Now awake_at_{};                               ///< the time of the last input
   bool ready_ = false;
   bool over_ = false;
   bool changed_ = false;

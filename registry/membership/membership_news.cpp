@@ -100,6 +100,23 @@ bool Membership::gives_way_to(const State& other) const {
   return other.store < store_;
 }
 
+/// Not all nodes of a cluster meet the one with the older store. A node that does must not return to
+/// the others and give way again and again, because it would take their actors along each time.
+bool Membership::would_give_way_again(Now now) const {
+  bool has_heard_contact = false;
+  for (const auto& [name, entry] : entries_) {
+    if (is_kept_out_by(entry) && entry.cluster->store < store_ &&
+        std::ranges::any_of(entry.cluster->members, registry::is_live)) {
+      return true;
+    }
+    has_heard_contact = has_heard_contact ||
+                        (entry.cluster && std::ranges::count(contacts_, entry.member.address) != 0);
+  }
+  // A single contact may be the node to which the last life gave way.
+  return contacts_.size() == 1 && contacts_.front() != self_.address && !has_heard_contact &&
+         now < started_at_ + options_.dial_interval;
+}
+
 /// Joins the cluster of a node on the same store, unless this node would then be ready without
 /// reaching all names (G18).
 void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
@@ -108,6 +125,9 @@ void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
     return;
   }
   if (looks() && store_tie_ == StoreTie::own_copy && !strangers_.is_running(entry.member.id)) {
+    return;
+  }
+  if (!ready_ && would_give_way_again(now)) {
     return;
   }
   // The nodes of a losing side end their lives one after the other. If each joined the next one

@@ -88,6 +88,10 @@ void Strangers::note(const Life& life, bool waits, Now now) {
   // A life that has begun since the last answer has written to this very store.
   const bool has_renewed =
       is_new ? answers_ > 1 && !waits : life.renewals != node.life.renewals || waits != node.waits;
+  if (node.waits && !waits) {
+    // It may have joined this very cluster, and the news of that is on its way.
+    node.apart = std::min(node.apart, split_after_ - renewal_gap_max / 2);
+  }
   // Only then, because a snapshot that 0.4.0 writes drops the presence.
   if (is_new || has_renewed) {
     node.life = life;
