@@ -794,6 +794,8 @@ void NodeCore::sample_rate() {
   }
   if (knows_names_ && left_.empty()) {
     follow_marks();
+  }
+  if (left_.empty()) {
     // The registry forgets a dead member without an event.
     if (std::ranges::count_if(cluster_->members(), registry::is_dead) <
         std::ranges::count_if(members(), registry::is_dead)) {

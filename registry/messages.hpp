@@ -39,9 +39,12 @@ struct State {
   std::vector<Member> members;  ///< without the sender
   StoreId store;                ///< of the sender's cluster
   bool wants_state = false;     ///< the sender has ignored the last one
-  /// The sender does not give way to a lone node with another store, unless it is alone too.
-  bool counts_nodes = false;
-  TROUPE_MESSAGE(State, sender, ready, members, store, wants_state, counts_nodes)
+  /// The sender does not give way to an older store if that is temporary and its own is not.
+  bool prefers_kept_store = false;
+  /// Nor if the receiver is alone. Only the sender decides that, so that never both give way.
+  bool outranks_lone_receiver = false;
+  TROUPE_MESSAGE(State, sender, ready, members, store, wants_state, prefers_kept_store,
+                 outranks_lone_receiver)
 };
 
 struct Ping {

@@ -272,7 +272,7 @@ class CarelessOperator : public Datacenter {
 
   std::string judge() {
     const bool has_broken_link = !broken_link.first.empty();
-    if (std::string wrong = violation(zones_ > 2); !wrong.empty()) {
+    if (std::string wrong = violation(zones_ + (has_broken_link ? 1 : 0) > 2); !wrong.empty()) {
       return wrong;
     }
     std::size_t right = 0;
@@ -479,8 +479,19 @@ TEST_F(OneStore, ANodeThatGaveWayToAnOlderStoreDoesNotReturnAgainAndAgain) {
 
 TEST_F(OneStore, NodesWithAnEmptyStoreDoNotReplaceOneThatHasState) {
   deploy({"a"});
+  for (const char* host : {"b", "c", "d"}) {
+    start(host, {.seeds = {"a", "b", "c", "d"}, .store = newer_store});
+  }
+  expect_serving({"a"});
+}
+
+TEST_F(OneStore, TwoAddedNodesWithAnotherStoreGiveWayAlthoughTheyHaveFormed) {
+  deploy({"a"});
+  world.freeze("a");
   start("b", {.seeds = {"a", "b", "c"}, .store = newer_store});
   start("c", {.seeds = {"a", "b", "c"}, .store = newer_store});
+  EXPECT_TRUE(is_ready_within("c", seconds{10}));
+  world.thaw("a");
   expect_serving({"a"});
 }
 

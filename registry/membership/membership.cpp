@@ -175,7 +175,8 @@ void Membership::on_link_down(const base::NodeId& peer, Now now, Outbox& out) {
 
 void Membership::send_state(const base::NodeId& to, Outbox& out) const {
   State state{.sender = self_, .ready = ready_, .members = {}, .store = store_};
-  state.counts_nodes = watches_store();
+  state.prefers_kept_store = true;
+  state.outranks_lone_receiver = watches_store() && side().outranks_lone(to);
   for (const auto& [name, entry] : entries_) {
     if (entry.member.state != MemberState::joining && entry.is_shared) {
       state.members.push_back(entry.member);
@@ -237,12 +238,14 @@ void Membership::declare_down(const base::NodeId& id, Now now, Outbox& out) {
 void Membership::on_stale(const std::string& address, std::uint64_t known, Outbox& out) {
   const bool is_of_earlier_life = known != 0 && known < self_.id.incarnation;
   // Any program can listen at an address and refuse.
+  // A seed may be a wrong node, too. A member that reaches its store learns of its end there.
+  const bool needs_seeds = !ready_ || !watches_store() || store_tie_ != StoreTie::bound;
   const bool is_member_address =
-      std::find(seeds_.begin(), seeds_.end(), address) != seeds_.end() ||
-      std::find(contacts_.begin(), contacts_.end(), address) != contacts_.end() ||
+      (needs_seeds && std::ranges::count(seeds_, address) + std::ranges::count(contacts_, address) != 0) ||
       (!ready_ && std::ranges::count(found_, address) != 0) ||
       std::any_of(entries_.begin(), entries_.end(), [&](const auto& at) {
-        return at.second.member.state != MemberState::joining &&
+        return (needs_seeds ? at.second.member.state != MemberState::joining
+                            : registry::is_live(at.second.member)) &&
                at.second.member.address == address;
       });
   if (!over_ && !is_of_earlier_life && known < epoch_max && is_member_address) {

@@ -89,24 +89,28 @@ void Membership::meet_other_store(const State& message, Outbox& out) {
 bool Membership::gives_way_to(const State& other) const {
   // A temporary store must not hide the state in a kept one.
   if (is_temporary(store_) != is_temporary(other.store)) {
-    return is_temporary(store_);
+    return is_temporary(store_) && (other.prefers_kept_store || other.store < store_);
   }
   // One node with the wrong store must not stop a cluster.
-  const bool is_alone = std::ranges::count_if(members(), registry::is_live) == 1;
-  const bool is_other_alone = std::ranges::none_of(other.members, registry::is_live);
-  if (watches_store() && is_alone != is_other_alone && (is_other_alone || other.counts_nodes)) {
-    return is_alone;
+  if (watches_store() && std::ranges::none_of(other.members, registry::is_live) &&
+      side().outranks_lone(other.sender.id)) {
+    return false;
+  }
+  if (watches_store() && other.outranks_lone_receiver &&
+      std::ranges::count_if(members(), registry::is_live) == 1) {
+    return true;
   }
   return other.store < store_;
 }
 
 /// Not all nodes of a cluster meet the one with the older store. A node that does must not return to
 /// the others and give way again and again, because it would take their actors along each time.
-bool Membership::would_give_way_again(Now now) const {
+bool Membership::would_give_way_again(const Strangers::Side& joined, Now now) const {
   bool has_heard_contact = false;
   for (const auto& [name, entry] : entries_) {
     if (is_kept_out_by(entry) && entry.cluster->store < store_ &&
-        std::ranges::any_of(entry.cluster->members, registry::is_live)) {
+        (std::ranges::any_of(entry.cluster->members, registry::is_live) ||
+         !joined.outranks_lone(entry.member.id))) {
       return true;
     }
     has_heard_contact = has_heard_contact ||
@@ -127,21 +131,24 @@ void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
   if (looks() && store_tie_ == StoreTie::own_copy && !strangers_.is_running(entry.member.id)) {
     return;
   }
-  if (!ready_ && would_give_way_again(now)) {
+  const std::size_t joiners = company(now, false);
+  Strangers::Side joined{joiners, self_.id};
+  joined.add(entry.member.id);
+  std::set<base::NodeId> heard{entry.member.id};
+  for (const Member& member : entry.cluster->members) {
+    if (registry::is_live(member) && member.state != MemberState::suspect) {
+      heard.insert(member.id);
+      joined.add(member.id);
+    }
+  }
+  if (!ready_ && would_give_way_again(joined, now)) {
     return;
   }
   // The nodes of a losing side end their lives one after the other. If each joined the next one
   // again, that side would never end.
-  if (looks() && !contacts_.empty() && !looks_.has_stalled) {
-    std::set<base::NodeId> heard{entry.member.id};
-    for (const Member& member : entry.cluster->members) {
-      if (registry::is_live(member) && member.state != MemberState::suspect) {
-        heard.insert(member.id);
-      }
-    }
-    if (!looks_.is_current || strangers_.would_lose(heard, company(now, false))) {
-      return;
-    }
+  if (looks() && !contacts_.empty() && !looks_.has_stalled &&
+      (!looks_.is_current || strangers_.would_lose(heard, joiners))) {
+    return;
   }
   join(*std::exchange(entry.cluster, std::nullopt), now, out);
 }
@@ -403,7 +410,13 @@ void Membership::forget_the_lost(Now now, Outbox& out) {
     if (entry.member.state == MemberState::joining && !entry.linked &&
         !strangers_.is_running(entry.member.id) &&
         entry.lost_at + options_.newcomer_kept <= now) {
+      const bool is_member_elsewhere = entry.cluster && !is_temporary(entry.cluster->store);
       bury(entry, MemberState::down, "it never became a member", now, out);
+      if (is_member_elsewhere) {
+        // It begins no new life for a refusal of this node. So the two may meet again, once each
+        // has dropped its session with the other.
+        entry.lost_at = now + 2 * options_.newcomer_kept - options_.dead_kept;
+      }
     }
   }
 }

@@ -330,7 +330,7 @@ bool Membership::is_kept_out_by(const Entry& entry) const {
     return false;
   }
   // Nodes with a new store may all have one typo, and would hide the state of the right one.
-  return looks_.company == 1 || !looks_.was_used ||
+  return looks_.company < Strangers::outvoting_min || !looks_.was_used ||
          std::ranges::any_of(entry.cluster->members, registry::is_live);
 }
 
@@ -471,7 +471,7 @@ void Membership::call_outsiders(Now now, Outbox& out) {
   }
   if (is_kept_out && store_ != StoreId{}) {
     kept_out_until_ = now + options_.form_alone_again;
-  } else if (looks_.company > 1 && looks_.was_used) {
+  } else if (looks_.company >= Strangers::outvoting_min && looks_.was_used) {
     kept_out_until_ = {};
   }
 }

@@ -38,6 +38,10 @@ bool Strangers::Side::beats(const Side& other) const {
   return nodes != other.nodes ? nodes > other.nodes : is_older(oldest, other.oldest);
 }
 
+bool Strangers::Side::outranks_lone(const base::NodeId& node) const {
+  return nodes >= outvoting_min || (nodes > 1 && is_older(oldest, node));
+}
+
 bool Strangers::Watched::is_running() const {
   return has_renewed && !is_gone && quiet < 3 * renewal_gap_max;
 }

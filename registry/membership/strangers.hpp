@@ -36,12 +36,17 @@ class Strangers {
     none,       ///< no member
   };
   using TieOf = std::function<Tie(const base::NodeId&)>;
+  /// So many nodes outvote a lone one with another store. Two may have been added to it with a
+  /// typo.
+  static constexpr std::size_t outvoting_min = 3;
   /// Nodes that reach each other. Of two sides the larger goes on, or that with the oldest node.
   struct Side {
     std::size_t nodes = 0;
     base::NodeId oldest{};
     void add(const base::NodeId& node);
     [[nodiscard]] bool beats(const Side& other) const;
+    /// Whether it goes on beside a lone node with another store, even if that store is older.
+    [[nodiscard]] bool outranks_lone(const base::NodeId& node) const;
   };
 
   Strangers(base::NodeId self, std::string address, base::Duration split_after)
