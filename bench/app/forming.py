@@ -1,7 +1,7 @@
 """Compares how two builds form and keep a cluster. Both run each work in turn.
 
-A ratio is this build's figure ÷ the other's, and may be 1.1 at most. Each node has its own temporary
-folder, so on PostgreSQL none sees another die.
+A ratio is this build's figure ÷ the other's, and may be 1.1 at most. Each node has its own
+temporary folder, so on PostgreSQL none sees another die.
 """
 
 import argparse

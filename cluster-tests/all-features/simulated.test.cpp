@@ -250,6 +250,9 @@ class SimulatedMachines final : public Machines,
   static harness::WorldOptions options_of(std::uint64_t seed) {
     harness::WorldOptions options{.seeds = {"n1", "n2", "n3", "n4"}, .demo = false};
     options.shares_store = true;
+    if (seed % 3 == 0) {
+      options.seeds.clear();  // the nodes find each other through the store
+    }
     // A minute begins during the faults, so that they hit the schedules.
     options.calendar = base::WallTime{std::chrono::hours{60 * 365 * 24}} -
                        std::chrono::seconds{static_cast<int>(10 + seed % 17)};
