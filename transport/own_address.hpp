@@ -72,7 +72,8 @@ class OwnAddress {
   /// Whether followed() would change the network card for that reason.
   [[nodiscard]] bool is_wrong() const { return !better_.empty(); }
   /// All addresses at which the node listens on a machine that has these.
-  [[nodiscard]] std::vector<std::string> candidates(const std::vector<InterfaceAddress>& all) const {
+  [[nodiscard]] std::vector<std::string> candidates(
+      const std::vector<InterfaceAddress>& all) const {
     std::vector<std::string> addresses{text()};
     for (const InterfaceAddress& one : all) {
       if (is_found_ && one.host != address_.host && (takes_ipv6_ || !one.host.starts_with('[')) &&

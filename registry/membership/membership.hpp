@@ -169,7 +169,8 @@ class Membership {
   // Meeting another cluster.
   void meet_other_store(const State& message, Outbox& out);
   [[nodiscard]] bool gives_way_to(const State& other) const;
-  [[nodiscard]] bool would_give_way_again(const Strangers::Side& joined, Now now) const;
+  [[nodiscard]] bool would_give_way(const Strangers::Side& joined) const;
+  [[nodiscard]] bool awaits_contact(Now now) const;
   void join_if_proven(Entry& entry, Now now, Outbox& out);
   void join(const State& message, Now now, Outbox& out);
 

@@ -105,20 +105,22 @@ bool Membership::gives_way_to(const State& other) const {
 
 /// Not all nodes of a cluster meet the one with the older store. A node that does must not return to
 /// the others and give way again and again, because it would take their actors along each time.
-bool Membership::would_give_way_again(const Strangers::Side& joined, Now now) const {
-  bool has_heard_contact = false;
-  for (const auto& [name, entry] : entries_) {
-    if (is_kept_out_by(entry) && entry.cluster->store < store_ &&
-        (std::ranges::any_of(entry.cluster->members, registry::is_live) ||
-         !joined.outranks_lone(entry.member.id))) {
-      return true;
-    }
-    has_heard_contact = has_heard_contact ||
-                        (entry.cluster && std::ranges::count(contacts_, entry.member.address) != 0);
-  }
-  // A single contact may be the node to which the last life gave way.
-  return contacts_.size() == 1 && contacts_.front() != self_.address && !has_heard_contact &&
-         now < started_at_ + options_.dial_interval;
+bool Membership::would_give_way(const Strangers::Side& joined) const {
+  return std::ranges::any_of(entries_, [&](const auto& at) {
+    const Entry& entry = at.second;
+    return is_kept_out_by(entry) && entry.cluster->store < store_ &&
+           (std::ranges::any_of(entry.cluster->members, registry::is_live) ||
+            !joined.outranks_lone(entry.member.id));
+  });
+}
+
+/// A single contact may be the node to which the last life gave way, so this one hears it first.
+bool Membership::awaits_contact(Now now) const {
+  return contacts_.size() == 1 && contacts_.front() != self_.address &&
+         now < started_at_ + options_.dial_interval &&
+         std::ranges::none_of(entries_, [this](const auto& at) {
+           return at.second.cluster && at.second.member.address == contacts_.front();
+         });
 }
 
 /// Joins the cluster of a node on the same store, unless this node would then be ready without
@@ -141,7 +143,7 @@ void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
       joined.add(member.id);
     }
   }
-  if (!ready_ && would_give_way_again(joined, now)) {
+  if (!ready_ && (would_give_way(joined) || awaits_contact(now))) {
     return;
   }
   // The nodes of a losing side end their lives one after the other. If each joined the next one

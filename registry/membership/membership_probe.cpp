@@ -154,6 +154,13 @@ void Membership::reached(const base::NodeId& target) {
 
 void Membership::on(const base::NodeId& from, const Ping& message, Now now, Outbox& out) {
   hear_all(message.news, from, now, out);
+  if (!ready_) {
+    // The sender would count on this node, form a cluster beside another, and then lose it alone.
+    const auto waiting = std::ranges::count(strangers_.all(), Stranger::Kind::waiting, &Stranger::kind);
+    if (would_give_way({static_cast<std::size_t>(waiting) + 1, self_.id})) {
+      return;
+    }
+  }
   if (!over_) {
     out.send(from, Ack{message.sequence, take_news(from)});
   }

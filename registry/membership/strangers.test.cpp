@@ -28,8 +28,7 @@ class StrangersOfANode : public ::testing::Test {
         life.renewals += do_lives_renew ? 1 : 0;
       }
       now_ += pause;
-      strangers_.on_answer(
-          answer_, [](const base::NodeId&) { return Strangers::Tie::none; }, now_);
+      strangers_.on_answer(answer_, [](const base::NodeId&) { return Strangers::Tie::none; }, now_);
     }
   }
 
