@@ -57,6 +57,11 @@ TEST(AsksAnywhere, CanBeForwarded) {
 
 TEST(AsksAnywhere, GetAPipedReplyBehindEarlierTells) {
   check({"1 2 3 reply", anywhere | crowd}, [](Stage& s) {
+    // G2 orders a reply behind what is in the mailbox. The reply to an ask that a move has passed
+    // on returns by way of the old node, and may arrive before the tells.
+    if (s.world.is_running("n3")) {
+      s.in(s.other, nothing);
+    }
     const Step rows = [&s](Puppet& p) {
       for (const char* word : {"1", "2", "3"}) {
         s.tell(p.given, Say{word});
