@@ -131,6 +131,9 @@ class Datacenter {
   /// name. Only where `may_stay_split`, two members may instead both report that they are apart.
   std::string violation(bool may_stay_split = false) {
     for (const std::string& at : ready()) {
+      if (is_temporary(world.node(at).core().cluster().store())) {
+        continue;  // only seeds count there
+      }
       bool is_split = false;
       for (const std::string& other : ready()) {
         const auto& cluster = world.node(at).core().cluster();
@@ -317,6 +320,12 @@ TEST(OneStoreAtRandom, IsOneClusterWhileFaultsAndMistakesLast) {
   for (const std::uint64_t number : seeds(30 / sanitizer_share)) {
     const std::string wrong = CarelessOperator{first + number - 1}.run();
     EXPECT_TRUE(wrong.empty()) << "TROUPE_SEED=" << first + number - 1 << ": " << wrong;
+  }
+}
+
+TEST(OneStoreAtRandom, IsOneClusterBesideNamesakesAndOtherStores) {
+  for (const std::uint64_t number : {207U, 1670U, 700384U, 700436U}) {
+    EXPECT_EQ(CarelessOperator{number}.run(), "") << number;
   }
 }
 

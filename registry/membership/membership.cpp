@@ -297,6 +297,18 @@ void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& ou
   if (detours_.current(now).empty()) {
     return;
   }
+  // Members that have let another node in under this name will never connect to this one.
+  const auto is_namesake = [this](const Stranger& node) { return node.id.name == self_.id.name; };
+  for (const base::NodeId& id : detours_.current(now)) {
+    const Entry* entry = find(id);
+    if (entry != nullptr && !entry->linked && registry::is_live(entry->member) &&
+        is_older(id, self_.id) && std::ranges::any_of(strangers_.all(), is_namesake)) {
+      awaited_ = id.name;
+      end_life("another node has its name, and " + awaited_ + " does not let this one in",
+               self_.id.incarnation, {}, out);
+      return;
+    }
+  }
   if (const auto winner = detours_.winner(self_, members(), lives)) {
     awaited_ = winner->name;
     end_life("it has no connection to " + awaited_ + ", which the other members reach",

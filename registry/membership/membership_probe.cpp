@@ -157,7 +157,10 @@ void Membership::on(const base::NodeId& from, const Ping& message, Now now, Outb
   if (!ready_) {
     // The sender would count on this node, form a cluster beside another, and then lose it alone.
     const auto waiting = std::ranges::count(strangers_.all(), Stranger::Kind::waiting, &Stranger::kind);
-    if (would_give_way({static_cast<std::size_t>(waiting) + 1, self_.id})) {
+    const auto offering = std::ranges::count_if(entries_, [this](const auto& at) {
+      return at.second.cluster && at.second.cluster->store == store_;
+    });
+    if (would_give_way({static_cast<std::size_t>(waiting + offering) + 1, self_.id})) {
       return;
     }
   }
