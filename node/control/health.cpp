@@ -133,7 +133,11 @@ std::string NodeCore::why_not_ready() const {
   const auto not_joined = [](const std::string& why) {
     return "not joined yet" + (why.empty() ? "" : "; " + why);
   };
-  const JoinReport::View view = join_view();
+  JoinReport::View view = join_view();
+  if (view.hindrance == registry::Hindrance::no_seed &&
+      clock_.now() - started_at_ < std::chrono::seconds{1}) {
+    view.hindrance = registry::Hindrance::none;  // its seeds have had no time to answer
+  }
   if (const std::string& node = cluster_->awaited(); !node.empty()) {
     const bool shares_address =
         std::ranges::count(view.strangers, view.address, &registry::Stranger::address) != 0;

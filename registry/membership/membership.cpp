@@ -301,7 +301,7 @@ void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& ou
   const auto is_namesake = [this](const Stranger& node) { return node.id.name == self_.id.name; };
   for (const base::NodeId& id : detours_.current(now)) {
     const Entry* entry = find(id);
-    if (entry != nullptr && !entry->linked && registry::is_live(entry->member) &&
+    if (entry != nullptr && !entry->answered_at && registry::is_live(entry->member) &&
         is_older(id, self_.id) && std::ranges::any_of(strangers_.all(), is_namesake)) {
       awaited_ = id.name;
       end_life("another node has its name, and " + awaited_ + " does not let this one in",

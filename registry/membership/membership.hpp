@@ -132,8 +132,7 @@ class Membership {
     base::TimePoint last_contact;
     base::TimePoint lost_at;  ///< when it was declared down, or a new node lost its link
     std::optional<Suspicion> suspicion;
-    // Only for a node that is no member here.
-    std::optional<State> cluster;    ///< its own, which this node has not joined
+    std::optional<State> cluster;    ///< its own, while this node has not joined that
     std::optional<Now> answered_at;  ///< a ping
   };
   /// The looks at the store, until this node is a member.

@@ -170,10 +170,12 @@ void Membership::on(const base::NodeId& from, const Ping& message, Now now, Outb
 }
 
 void Membership::on(const base::NodeId& from, const Ack& message, Now now, Outbox& out) {
-  if (Entry* entry = find(from); entry != nullptr && entry->member.state == MemberState::joining) {
+  if (Entry* entry = find(from)) {
     entry->answered_at = now;
-    join_if_proven(*entry, now, out);
-    return;  // its news are of a cluster that this node may have to stay out of
+    if (entry->member.state == MemberState::joining) {
+      join_if_proven(*entry, now, out);
+      return;  // its news are of a cluster that this node may have to stay out of
+    }
   }
   hear_all(message.news, from, now, out);
   if (over_) {
