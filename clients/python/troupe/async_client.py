@@ -26,6 +26,7 @@ from troupe.errors import (
 from troupe.exchange import Exchange, Request
 from troupe.job_encoder import JobEncoder
 from troupe.missing_functions import name_in_refusal
+from troupe.repeats import REPEAT_S_MAX
 from troupe.schedules import ScheduleStatus
 from troupe.schemas import AS_IS, Conversion, Schemas
 from troupe.servers import Servers
@@ -51,8 +52,10 @@ class Held(NamedTuple):
 
     def converted(self, convert: Conversion) -> Request:
         """Raises ValueError if the message has become too long."""
-        request = self.request._replace(convert=convert.reply)
         fields = convert.fields(self.fields)
+        request = self.request._replace(
+            convert=convert.reply, may_run_twice=convert.may_run_twice(fields)
+        )
         pack = protocol.PACKERS.pack  # arrays cannot be compared with ==
         if fields is self.fields or pack(fields) == pack(self.fields):
             return request
@@ -349,10 +352,18 @@ class AsyncClient:
         if check:
             must_queue = self._held and actor.partition("/")[0] in self._held
             convert = None if must_queue else self._schemas.known_fit(actor, message, fields)
-        to_wire, from_wire = convert or AS_IS
-        fields = to_wire(fields)
+        known = convert or AS_IS
+        fields = known.fields(fields)
         records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind)
-        request = Request(number, records, deadline, exchange.loop.create_future(), from_wire)
+        request = Request(
+            number,
+            records,
+            deadline,
+            exchange.loop.create_future(),
+            known.reply,
+            deadline - timeout + REPEAT_S_MAX,
+            known.may_run_twice(fields),
+        )
         if convert is None:
             self._hold(request, kind, actor, message, fields)
         else:

@@ -67,13 +67,15 @@ class BlockingExchange:
         fields: Any,
         deadline: float,
         gives_up: Callable[[], bool] = never,
+        may_run_twice: bool = False,
     ) -> Any:
         """The wait for the answer also ends, with MayHaveRun, once `gives_up` says so."""
         self._notice_fork()
         with self._in_use:
             number = self._write(kind, (actor, message, fields), deadline, deadline)
             # The node may yet answer an ask, which nobody would repeat at the next one.
-            return self._await(number, deadline, gives_up, may_move=actor.startswith("system/"))
+            may_move = may_run_twice or actor.startswith("system/")
+            return self._await(number, deadline, gives_up, may_move)
 
     def start(self, ask: tuple[str, str, Any], timeout: float, patience: float = START_S) -> int:
         """Writes a request, and returns its number for `finish`. Others may follow meanwhile."""

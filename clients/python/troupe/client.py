@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 from typing import Any
 
-from troupe import batches, pools, protocol, schedules, topics
+from troupe import batches, pools, protocol, repeats, schedules, topics
 from troupe.arguments import check_message, deadline_after
 from troupe.async_worker import AsyncWorker
 from troupe.caller import Caller, caller_of_process
@@ -75,6 +75,7 @@ class Client:
 
         `message` is the name of the struct, `fields` a dictionary; missing fields have their
         default. `timeout` is in seconds. Raises Refused, NotRun or MayHaveRun.
+        After the loss of a node, a message with `once` or `idempotent` is sent again.
         """
         try:
             return self._checked_request(protocol.REQUEST, actor, message, fields, timeout)
@@ -331,7 +332,28 @@ class Client:
             if description := self._describe(actor, deadline):
                 convert = self._schemas.check(description, actor, message, fields)
         fields = convert.fields(fields)
-        return convert.reply(self._request(kind, actor, message, fields, deadline))
+        ask = (kind, actor, message, fields)
+        return convert.reply(self._repeated_request(ask, deadline, convert.may_run_twice(fields)))
+
+    def _repeated_request(
+        self, ask: tuple[int, str, str, Any], deadline: float, may_run_twice: bool
+    ) -> Any:
+        repeats_until = time.monotonic() + repeats.REPEAT_S_MAX
+        gives_up = self._caller.gives_up()
+        may_have_run = False
+        while True:
+            try:
+                with self._exchanges.lent() as exchange:
+                    return exchange.request(*ask, deadline, gives_up, may_run_twice)
+            except (NotRun, MayHaveRun) as error:
+                deadline = min(deadline, repeats_until)
+                goes_on = repeats.should_repeat(error, may_run_twice, may_have_run, deadline)
+                if gives_up() or not goes_on:
+                    if may_have_run and isinstance(error, NotRun):
+                        raise repeats.after_possible_run(error) from error
+                    raise
+                may_have_run = may_have_run or isinstance(error, MayHaveRun)
+            time.sleep(repeats.PAUSE_S)
 
     def _describe(self, actor, deadline):
         while (left := deadline - time.monotonic()) > 0:

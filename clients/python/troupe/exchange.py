@@ -7,7 +7,7 @@ import contextlib
 import time
 from typing import Any, NamedTuple
 
-from troupe import protocol
+from troupe import protocol, repeats
 from troupe.connection import IDLE_S, Connection
 from troupe.conversions import Convert, unchanged
 from troupe.errors import MayHaveRun, NotConnected, NotRun, TroupeError
@@ -24,21 +24,37 @@ class Request(NamedTuple):
     deadline: float
     answer: asyncio.Future[Any]
     convert: Convert = unchanged  # the reply
+    repeats_until: float = 0  # by default, the exchange sends it only once
+    may_run_twice: bool = False
+    may_have_run: bool = False  # in an earlier try
 
-    def is_for_service(self) -> bool:
-        """Then its caller repeats it at the next node."""
-        return self.records.startswith(b"system/", protocol.TO_NAME_START.size)
+    def outlives_move(self) -> bool:
+        """The exchange repeats it at the next node, or the caller of a service does."""
+        is_for_service = self.records.startswith(b"system/", protocol.TO_NAME_START.size)
+        return self.may_run_twice or is_for_service
 
     def fail(self, error: Exception) -> None:
+        if self.may_have_run and isinstance(error, NotRun):
+            error = repeats.after_possible_run(error)
         if not self.answer.done():
             self.answer.set_exception(error)
+
+    def repeat_or_fail(self, error: Exception) -> Request | None:
+        """The next try, if there is one."""
+        until = min(self.deadline, self.repeats_until)
+        if repeats.should_repeat(error, self.may_run_twice, self.may_have_run, until):
+            may_have_run = self.may_have_run or isinstance(error, MayHaveRun)
+            return self._replace(deadline=until, may_have_run=may_have_run)
+        self.fail(error)
+        return None
 
 
 class Exchange:
     """Writes the requests of one turn of the loop together, and gives each its answer.
 
     Belongs to one event loop. A request waits until a node has shown that it is there. If that
-    node is lost, written requests end as MayHaveRun, and waiting ones go to the next node.
+    node is lost, waiting requests go to the next node, and so do written ones that may run twice.
+    The others end as MayHaveRun.
     """
 
     def __init__(self, servers: Servers, question: Question = HEALTH) -> None:
@@ -51,6 +67,7 @@ class Exchange:
         self._tick: asyncio.TimerHandle | None = None
         self._step: asyncio.TimerHandle | None = None  # of a check for which requests wait
         self._waiting: list[Request] = []
+        self._paused: list[Request] = []  # before their next try
         self._written: dict[int, Request] = {}
 
     def submit(self, request: Request) -> None:
@@ -66,7 +83,9 @@ class Exchange:
 
     async def close(self) -> None:
         self._leave("the client was closed")
-        self._fail_waiting(NotRun, "the client was closed")
+        for request in self._paused + self._waiting:
+            request.fail(NotRun("the client was closed"))
+        self._paused, self._waiting = [], []
         if self._dialing and self._dialing.cancel():
             await asyncio.wait([self._dialing])
 
@@ -103,9 +122,9 @@ class Exchange:
 
     def _may_move(self, wanted_since: float) -> bool:
         """The node may yet answer an ask. So that ends as MayHaveRun only if it holds up others."""
-        for_services = [request.is_for_service() for request in self._written.values()]
-        is_wanted = bool(self._waiting) or any(for_services)
-        return all(for_services) or (is_wanted and time.monotonic() > wanted_since + STAY_S)
+        movable = [request.outlives_move() for request in self._written.values()]
+        is_wanted = bool(self._waiting) or any(movable)
+        return all(movable) or (is_wanted and time.monotonic() > wanted_since + STAY_S)
 
     def _open_bytes(self) -> int:
         return sum(len(request.records) for request in self._written.values())
@@ -126,7 +145,22 @@ class Exchange:
                     request.answer.set_result(request.convert(protocol.read_answer(kind, content)))
                 except (TroupeError, ValueError) as error:
                     scout.note_error(error)
-                    request.fail(error)
+                    self._pause_or_fail(request, error)
+
+    def _pause_or_fail(self, request: Request, error: Exception) -> None:
+        if again := request.repeat_or_fail(error):
+            if not self._paused:
+                self.loop.call_later(repeats.PAUSE_S, self._resume)
+            self._paused.append(again)
+
+    def _resume(self) -> None:
+        paused, self._paused = self._paused, []
+        self._queue_again(paused)
+        self._advance()
+
+    def _queue_again(self, requests: list[Request]) -> None:
+        """They keep the order in which their calls began."""
+        self._waiting = sorted(requests + self._waiting, key=lambda request: request.number)
 
     def _expire(self) -> None:
         self._tick = None
@@ -148,7 +182,8 @@ class Exchange:
                 while (connection := next(dial)) is None:
                     await asyncio.sleep(DIAL_STEP_S)
         except Exception as error:  # nobody awaits this task, so the requests must tell
-            self._fail_waiting(NotConnected, str(error))
+            tries = [one.repeat_or_fail(NotConnected(str(error))) for one in self._waiting]
+            self._waiting = [one for one in tries if one]  # the next tick dials again
         else:
             self._connection = connection
             self._scout = Scout(self._servers, connection, self._question, self._open_bytes)
@@ -163,11 +198,7 @@ class Exchange:
         if self._scout:
             self._scout.close()
             self._scout = None
-        for request in self._written.values():
-            request.fail(MayHaveRun(reason))
+        # Without a pause, so that no later request passes them.
+        tries = [one.repeat_or_fail(MayHaveRun(reason)) for one in self._written.values()]
+        self._queue_again([one for one in tries if one])
         self._written.clear()
-
-    def _fail_waiting(self, error: type[NotRun], reason: str) -> None:
-        for request in self._waiting:
-            request.fail(error(reason))
-        self._waiting.clear()

@@ -5,12 +5,13 @@ from __future__ import annotations
 import difflib
 import reprlib
 import warnings
-from collections.abc import Collection, Set
+from collections.abc import Callable, Collection, Set
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
 from troupe.conversions import Convert, unchanged, with_floats, with_text_keys
 from troupe.errors import Mistyped, UnknownFieldWarning
+from troupe.repeats import is_never_safe, safety_of
 from troupe.wire_forms import check_zone, unwrapped
 
 KINDS_MAX = 4096
@@ -53,6 +54,7 @@ class Conversion(NamedTuple):
 
     fields: Convert = unchanged
     reply: Convert = unchanged
+    may_run_twice: Callable[[Any], bool] = is_never_safe  # takes the converted fields
 
 
 AS_IS = Conversion()
@@ -62,7 +64,7 @@ class Kind:
     """The messages of a kind of actors. One without messages, such as a worker, takes anything."""
 
     def __init__(self, row: dict[str, Any]) -> None:
-        self._messages = {one["name"]: one.get("reply", "") for one in row.get("messages", ())}
+        self._messages = {one["name"]: one for one in row.get("messages", ())}
         self._conversions: dict[str, Conversion] = {}
         self._structs = {
             struct["name"]: {field["name"]: field["type"] for field in struct["fields"]}
@@ -71,9 +73,11 @@ class Kind:
 
     def conversion(self, message: str) -> Conversion:
         if message not in self._conversions and message in self._messages:
+            row = self._messages[message]
             self._conversions[message] = Conversion(
                 with_text_keys(self._structs, message),
-                with_floats(self._structs, self._messages[message]),
+                with_floats(self._structs, row.get("reply", "")),
+                safety_of(row, list(self._structs.get(message, ()))),
             )
         return self._conversions.get(message, AS_IS)
 
