@@ -1,15 +1,17 @@
 """Checks messages against descriptions, without a node."""
 
 import copy
+import os
 import pickle
 import re
 import tomllib
 import unittest
 import warnings
 from pathlib import Path
+from unittest.mock import patch
 
 import troupe
-from troupe import Mistyped, Refused, UnknownFieldWarning, conversions, protocol, schemas, servers
+from troupe import Mistyped, Refused, UnknownFieldWarning, conversions, lookups, protocol, schemas
 from troupe.work_plan import Handler, Run
 
 ORDER = {"lines": "list<Line>", "note": "optional<string>", "tags": "map<bool>", "own": "picture"}
@@ -122,11 +124,12 @@ class PackageTest(unittest.TestCase):
                 self.assertEqual((repr(twin), vars(twin)), (repr(error), vars(error)))
 
     def test_tries_a_host_name_in_both_families(self) -> None:
-        ways = servers.Servers(["m1,10.0.0.1,[::1]"], "", None)._ways()
-        self.assertEqual(
-            [(address.removeprefix("tcp://"), ipv6) for address, _, ipv6 in ways],
-            [("m1:7400", False), ("10.0.0.1:7400", False), ("[::1]:7400", True), ("m1:7400", True)],
-        )
+        rows = [(0, 0, 0, "", (host, 0)) for host in ("::1", "127.0.0.1", "::1")]
+        with patch("socket.getaddrinfo", return_value=rows):
+            lookup = lookups.look_up("tcp://m1:7400")
+            while lookup.endpoints is None:
+                os.sched_yield()
+        self.assertEqual(lookup.endpoints, ["tcp://127.0.0.1:7400", "tcp://[::1]:7400"])
 
     def test_has_the_version_of_the_nodes(self):
         folder = Path(__file__).resolve().parent.parent

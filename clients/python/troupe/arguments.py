@@ -11,6 +11,13 @@ from collections.abc import Iterable
 DEFAULT_PORT = 7400
 
 
+class DefaultTimeout(int):
+    """Tells the default from the same number that a caller has chosen."""
+
+
+DEFAULT_TIMEOUT = DefaultTimeout(5)
+
+
 def addresses_of(servers: Iterable[str | Iterable[str]]) -> list[str]:
     """Takes HOST, HOST:PORT and tcp://HOST:PORT, also with commas between them or in lists."""
     addresses = []

@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
 from troupe import batches, pools, protocol, schedules
-from troupe.arguments import check_message, deadline_after
+from troupe.arguments import DEFAULT_TIMEOUT, check_message, deadline_after
 from troupe.async_worker import AsyncWorker
 from troupe.caller import Caller, caller_of_process
 from troupe.errors import (
@@ -31,7 +31,7 @@ from troupe.schedules import ScheduleStatus
 from troupe.schemas import AS_IS, Conversion, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
-from troupe.steps import Ask, AsyncRunner, at_most
+from troupe.steps import Ask, AsyncRunner
 from troupe.submission import Submission
 from troupe.terms import flag, limits_of, patience_of, plan_of, terms_of
 from troupe.topics import Subscription
@@ -113,8 +113,9 @@ class AsyncClient:
         self._is_work_finished = False
 
     async def __aenter__(self) -> AsyncClient:
+        patience = self._runner.patience
         try:
-            await self._control("Health", None, at_most(ENTER_S, self._runner.patience))
+            await self._control("Health", None, patience or ENTER_S, patience is not None)
         except NotRun as error:
             if error.outcome != "refused":  # as to a key with the role work: the node is there
                 raise
@@ -124,31 +125,61 @@ class AsyncClient:
         await self.close()
 
     async def ask(
-        self, actor: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
+        self,
+        actor: str,
+        message: str,
+        fields: dict[str, Any] | None = None,
+        timeout: float = DEFAULT_TIMEOUT,
     ) -> Any:
         """Sends a message and returns the reply; see `Client.ask`. A cancelled ask may have run."""
         try:
-            return await self._begin(protocol.REQUEST, actor, message, fields, timeout, self._check)
+            return await self._begin(
+                protocol.REQUEST,
+                actor,
+                message,
+                fields,
+                timeout,
+                self._check,
+                self._keeps_dialing(timeout),
+            )
         except Refused as refused:
             name_in_refusal(refused, message)
             raise
 
     async def send(
-        self, actor: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
+        self,
+        actor: str,
+        message: str,
+        fields: dict[str, Any] | None = None,
+        timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
         """Sends a message, and returns when it is in the actor's mailbox."""
-        await self._begin(protocol.OFFER, actor, message, fields, timeout, self._check)
+        await self._begin(
+            protocol.OFFER,
+            actor,
+            message,
+            fields,
+            timeout,
+            self._check,
+            self._keeps_dialing(timeout),
+        )
 
-    async def subscribe(self, topic: str, timeout: float = 5) -> Subscription:
+    async def subscribe(self, topic: str, timeout: float = DEFAULT_TIMEOUT) -> Subscription:
         """Like `Client.subscribe`, for `async for`. The loop ends when the client is closed."""
-        after = (await self._control("Listen", {"topic": topic}, timeout))["next"]
+        keeps_dialing = self._keeps_dialing(timeout)
+        after = (await self._control("Listen", {"topic": topic}, timeout, keeps_dialing))["next"]
         return Subscription(self._listen, topic, after, self._is_closed)
 
     async def publish(
-        self, topic: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
+        self,
+        topic: str,
+        message: str,
+        fields: dict[str, Any] | None = None,
+        timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
         """Sends a message to the subscribers of a topic. Its fields are not checked."""
-        await self._control("Publish", protocol.publication(topic, message, fields), timeout)
+        publication = protocol.publication(topic, message, fields)
+        await self._control("Publish", publication, timeout, self._keeps_dialing(timeout))
 
     async def submit(
         self,
@@ -312,6 +343,9 @@ class AsyncClient:
         await exchange.close()
         await bulk_exchange.close()
 
+    def _keeps_dialing(self, timeout: float) -> bool:
+        return timeout is not DEFAULT_TIMEOUT or self._runner.patience is not None
+
     def _is_closed(self) -> bool:
         return self._exchange is None
 
@@ -339,11 +373,22 @@ class AsyncClient:
         exchange.submit(request)
         return request.answer
 
-    def _control(self, message: str, fields: Any, timeout: float) -> asyncio.Future[Any]:
-        return self._begin(protocol.REQUEST, protocol.CONTROL, message, fields, timeout, False)
+    def _control(
+        self, message: str, fields: Any, timeout: float, keeps_dialing: bool = False
+    ) -> asyncio.Future[Any]:
+        return self._begin(
+            protocol.REQUEST, protocol.CONTROL, message, fields, timeout, False, keeps_dialing
+        )
 
     def _begin(
-        self, kind: int, actor: str, message: str, fields: Any, timeout: float, check: bool
+        self,
+        kind: int,
+        actor: str,
+        message: str,
+        fields: Any,
+        timeout: float,
+        check: bool,
+        keeps_dialing: bool,
     ) -> asyncio.Future[Any]:
         exchange = self._exchange_of_loop()
         check_message(actor, message, fields)
@@ -363,6 +408,7 @@ class AsyncClient:
             known.reply,
             deadline - timeout + REPEAT_S_MAX,
             known.may_run_twice(fields),
+            keeps_dialing,
         )
         if convert is None:
             self._hold(request, kind, actor, message, fields)
@@ -371,9 +417,12 @@ class AsyncClient:
         return request.answer
 
     def _hold(self, request: Request, kind: int, actor: str, message: str, fields: Any) -> None:
-        expiry = asyncio.get_running_loop().call_later(
+        exchange = self._exchange_of_loop()
+        expiry = exchange.loop.call_later(
             request.deadline - time.monotonic(),
-            lambda: request.fail(NotRun(f"the cluster did not describe '{actor}' in time")),
+            lambda: request.fail(
+                exchange.dial_error() or NotRun(f"the cluster did not describe '{actor}' in time")
+            ),
         )
         group = actor.partition("/")[0]
         held = self._held.setdefault(group, deque())
@@ -392,7 +441,9 @@ class AsyncClient:
                     convert = self._schemas.known_fit(actor, message, fields)
                     if convert is None:
                         left = request.deadline - time.monotonic()
-                        description = await self._control("Describe", {"name": actor}, left)
+                        description = await self._control(
+                            "Describe", {"name": actor}, left, request.keeps_dialing
+                        )
                         convert = self._schemas.check(description, actor, message, fields)
                     request = held[0].converted(convert)
             except (Mistyped, NotConnected, UnknownFieldWarning, TypeError, ValueError) as error:
@@ -403,5 +454,6 @@ class AsyncClient:
                 pass  # the answer to the message itself says what is wrong
             held.popleft()
             expiry.cancel()
-            self._exchange_of_loop().submit(request)
+            if not request.answer.done():  # else it would begin a round of dialing for nothing
+                self._exchange_of_loop().submit(request)
         del self._held[group]

@@ -12,6 +12,7 @@ from typing import Any
 from troupe import protocol
 from troupe.arguments import deadline_after
 from troupe.connection import FRESH_S, IDLE_S, Connection
+from troupe.endpoint_dial import REDIAL_S
 from troupe.errors import MayHaveRun, NotConnected, TroupeError
 from troupe.scout import HEALTH, Question, Scout
 from troupe.servers import DIAL_STEP_S, Servers
@@ -22,6 +23,10 @@ START_S = 5  # for a connection, if the request will be sent again without one
 
 def never() -> bool:
     return False
+
+
+def always() -> bool:
+    return True
 
 
 class BlockingExchange:
@@ -42,16 +47,30 @@ class BlockingExchange:
         self._last_request = 0
         self._started: dict[int, tuple[int, bytes] | None] = {}  # the answers, by request
 
-    def connect(self, deadline: float) -> Connection:
-        with contextlib.closing(self._servers.dial()) as dial:
-            while (connection := next(dial)) is None:
-                if time.monotonic() >= deadline:
-                    raise NotConnected("no node answered in time")
-                time.sleep(DIAL_STEP_S)
+    def connect(self, deadline: float, stops_dialing: Callable[[], bool] = always) -> Connection:
+        """`stops_dialing` is asked after each round over all servers."""
+        connection = self._dial(deadline, stops_dialing)
         self._connection = connection
         sizes = self._open_bytes.values()
         self._scout = Scout(self._servers, connection, self._question, lambda: sum(sizes))
         return connection
+
+    def _dial(self, deadline: float, stops_dialing: Callable[[], bool]) -> Connection:
+        problems = ""  # a whole round knows more than one that the deadline cuts short
+        while True:
+            with contextlib.closing(self._servers.dial()) as dial:
+                try:
+                    while (connection := next(dial)) is None and time.monotonic() < deadline:
+                        time.sleep(DIAL_STEP_S)
+                except NotConnected as error:
+                    if stops_dialing() or not dial.may_pass():
+                        raise
+                    problems = str(error)
+                else:
+                    if connection:
+                        return connection
+                    raise NotConnected(f"no node answered in time: {problems or dial.problems()}")
+            time.sleep(max(0, min(REDIAL_S, deadline - time.monotonic())))
 
     def control(
         self, message: str, fields: Any, timeout: float, gives_up: Callable[[], bool] = never
@@ -68,11 +87,13 @@ class BlockingExchange:
         deadline: float,
         gives_up: Callable[[], bool] = never,
         may_run_twice: bool = False,
+        keeps_dialing: bool = False,
     ) -> Any:
         """The wait for the answer also ends, with MayHaveRun, once `gives_up` says so."""
         self._notice_fork()
         with self._in_use:
-            number = self._write(kind, (actor, message, fields), deadline, deadline)
+            stops_dialing = gives_up if keeps_dialing else always
+            number = self._write(kind, (actor, message, fields), deadline, deadline, stops_dialing)
             # The node may yet answer an ask, which nobody would repeat at the next one.
             may_move = may_run_twice or actor.startswith("system/")
             return self._await(number, deadline, gives_up, may_move)
@@ -90,12 +111,17 @@ class BlockingExchange:
             return self._await(number, deadline_after(timeout), gives_up, may_move=True)
 
     def _write(
-        self, kind: int, ask: tuple[str, str, Any], connected_by: float, deadline: float
+        self,
+        kind: int,
+        ask: tuple[str, str, Any],
+        connected_by: float,
+        deadline: float,
+        stops_dialing: Callable[[], bool] = always,
     ) -> int:
         self._last_request += 1
         number = self._last_request
         records = protocol.request(number, *ask, int(deadline * 1e6), kind)
-        self._find_living_node(connected_by).write([records])
+        self._find_living_node(connected_by, stops_dialing).write([records])
         self._started[number] = None
         self._open_bytes[number] = len(records)
         return number
@@ -154,7 +180,7 @@ class BlockingExchange:
             self._in_use = threading.RLock()
             self._started.clear()
 
-    def _find_living_node(self, deadline: float) -> Connection:
+    def _find_living_node(self, deadline: float, stops_dialing: Callable[[], bool]) -> Connection:
         """A request that is not yet written can still go to another node."""
         if self._connection is not None:
             self._read(self._connection)
@@ -164,7 +190,7 @@ class BlockingExchange:
                 self._connection.forget_signs()
         while True:
             if self._connection is None:
-                self.connect(deadline)
+                self.connect(deadline, stops_dialing)
             elif self._check_node():
                 self.close()
             elif self._connection.is_fresh() and not self._is_held():

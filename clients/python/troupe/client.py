@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from troupe import batches, pools, protocol, repeats, schedules, topics
-from troupe.arguments import check_message, deadline_after
+from troupe.arguments import DEFAULT_TIMEOUT, check_message, deadline_after
 from troupe.async_worker import AsyncWorker
 from troupe.caller import Caller, caller_of_process
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
@@ -47,7 +47,8 @@ class Client:
         schemas = Schemas() if check else None
         self._attach(known, schemas, ExchangePool(known), caller_of_process(), patience)
         with self._exchanges.lent() as exchange:
-            exchange.connect(deadline_after(patience) if patience else float("inf"))
+            deadline = deadline_after(patience) if patience else float("inf")
+            exchange.connect(deadline, stops_dialing=lambda: not patience)
 
     def _attach(
         self,
@@ -70,7 +71,7 @@ class Client:
     def __exit__(self, *_):
         self.close()
 
-    def ask(self, actor, message, fields=None, timeout=5):
+    def ask(self, actor, message, fields=None, timeout=DEFAULT_TIMEOUT):
         """Sends a message and returns the reply: a value, or a dictionary for a struct.
 
         `message` is the name of the struct, `fields` a dictionary; missing fields have their
@@ -83,11 +84,11 @@ class Client:
             name_in_refusal(refused, message)
             raise
 
-    def send(self, actor, message, fields=None, timeout=5):
+    def send(self, actor, message, fields=None, timeout=DEFAULT_TIMEOUT):
         """Sends a message, and returns when it is in the actor's mailbox."""
         self._checked_request(protocol.OFFER, actor, message, fields, timeout)
 
-    def subscribe(self, topic, timeout=5):
+    def subscribe(self, topic, timeout=DEFAULT_TIMEOUT):
         """Subscribes, and returns an endless iterator of Published and Missed.
 
         It has what is published from now on, and goes on when a node is lost.
@@ -95,7 +96,7 @@ class Client:
         after = self._control("Listen", {"topic": topic}, timeout)["next"]
         return topics.follow(self._listen, topic, after)
 
-    def publish(self, topic, message, fields=None, timeout=5):
+    def publish(self, topic, message, fields=None, timeout=DEFAULT_TIMEOUT):
         """Sends a message to the subscribers of a topic. Its fields are not checked."""
         self._control("Publish", protocol.publication(topic, message, fields), timeout)
 
@@ -311,32 +312,43 @@ class Client:
         """Ends the connection. The next call opens another one."""
         self._exchanges.close()
 
+    def _keeps_dialing(self, timeout: float) -> bool:
+        return timeout is not DEFAULT_TIMEOUT or self._runner.patience is not None
+
     def _control(self, message, fields, timeout):
         deadline = deadline_after(timeout)
-        return self._request(protocol.REQUEST, protocol.CONTROL, message, fields, deadline)
+        return self._request(message, fields, deadline, self._keeps_dialing(timeout))
 
     def _listen(self, message: str, fields: Any, timeout: float) -> Any:
         self._caller.check()
-        return self._control(message, fields, timeout)
+        return self._request(message, fields, deadline_after(timeout), keeps_dialing=False)
 
-    def _request(self, kind: int, actor: str, message: str, fields: Any, deadline: float) -> Any:
+    def _request(self, message: str, fields: Any, deadline: float, keeps_dialing: bool) -> Any:
+        ask = (protocol.REQUEST, protocol.CONTROL, message, fields)
+        gives_up = self._caller.gives_up()
         with self._exchanges.lent() as exchange:
-            return exchange.request(kind, actor, message, fields, deadline, self._caller.gives_up())
+            return exchange.request(*ask, deadline, gives_up, keeps_dialing=keeps_dialing)
 
     def _checked_request(self, kind, actor, message, fields, timeout):
         check_message(actor, message, fields)
         deadline = deadline_after(timeout)
+        keeps_dialing = self._keeps_dialing(timeout)
         convert = self._schemas.known_fit(actor, message, fields) if self._schemas else AS_IS
         if convert is None:
             convert = AS_IS
-            if description := self._describe(actor, deadline):
+            if description := self._describe(actor, deadline, keeps_dialing):
                 convert = self._schemas.check(description, actor, message, fields)
         fields = convert.fields(fields)
         ask = (kind, actor, message, fields)
-        return convert.reply(self._repeated_request(ask, deadline, convert.may_run_twice(fields)))
+        reply = self._repeated_request(ask, deadline, convert.may_run_twice(fields), keeps_dialing)
+        return convert.reply(reply)
 
     def _repeated_request(
-        self, ask: tuple[int, str, str, Any], deadline: float, may_run_twice: bool
+        self,
+        ask: tuple[int, str, str, Any],
+        deadline: float,
+        may_run_twice: bool,
+        keeps_dialing: bool,
     ) -> Any:
         repeats_until = time.monotonic() + repeats.REPEAT_S_MAX
         gives_up = self._caller.gives_up()
@@ -344,7 +356,7 @@ class Client:
         while True:
             try:
                 with self._exchanges.lent() as exchange:
-                    return exchange.request(*ask, deadline, gives_up, may_run_twice)
+                    return exchange.request(*ask, deadline, gives_up, may_run_twice, keeps_dialing)
             except (NotRun, MayHaveRun) as error:
                 deadline = min(deadline, repeats_until)
                 goes_on = repeats.should_repeat(error, may_run_twice, may_have_run, deadline)
@@ -355,10 +367,10 @@ class Client:
                 may_have_run = may_have_run or isinstance(error, MayHaveRun)
             time.sleep(repeats.PAUSE_S)
 
-    def _describe(self, actor, deadline):
-        while (left := deadline - time.monotonic()) > 0:
+    def _describe(self, actor, deadline, keeps_dialing):
+        while time.monotonic() < deadline:
             try:
-                return self._control("Describe", {"name": actor}, left)
+                return self._request("Describe", {"name": actor}, deadline, keeps_dialing)
             except MayHaveRun:
                 continue  # the node was lost, or the time is over
             except NotConnected:

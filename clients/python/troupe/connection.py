@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 import secrets
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 import zmq
 from zmq.utils.monitor import parse_monitor_message
@@ -18,6 +19,7 @@ SILENT_S = 1.5  # without that sign, after which the node counts as silent
 IDLE_S = 20  # a node forgets a client after 30 s of silence
 LINGER_MS = 200
 READABLE, WRITABLE = int(zmq.POLLIN), int(zmq.POLLOUT)
+PASSING_CODES = (protocol.code("unavailable"), protocol.code("timed_out"))
 FAILED_HANDSHAKES = (
     zmq.EVENT_HANDSHAKE_FAILED_AUTH
     | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
@@ -25,8 +27,7 @@ FAILED_HANDSHAKES = (
 )
 
 
-def handshake_problem(report: list[bytes], has_keys: bool) -> str:
-    failure = parse_monitor_message(report)
+def handshake_problem(failure: Mapping[str, Any], has_keys: bool) -> str:
     if failure["event"] == zmq.EVENT_HANDSHAKE_FAILED_AUTH:
         return "the node does not allow this key; 'troupe keys add' allows a key"
     if has_keys:
@@ -43,12 +44,14 @@ class Connection:
     """
 
     def __init__(
-        self, server: str, cluster: str, keys: Sequence[bytes] | None, uses_ipv6: bool
+        self, server: str, cluster: str, keys: Sequence[bytes] | None, endpoint: str
     ) -> None:
         self.server = server
+        self.endpoint = endpoint  # one numeric address of the server
         self.keys = keys
-        self.uses_ipv6 = uses_ipv6
         self.problem = ""
+        self.is_unreached = False  # the problem is that TCP could not connect
+        self.is_rejected = False  # the problem would come again
         self.is_welcome = False
         self.said_at = self._heard_at = time.monotonic()
         self._probed_at: float | None = None
@@ -65,19 +68,24 @@ class Connection:
         self.socket: zmq.Socket = zmq.Context.instance().socket(zmq.DEALER)
         self.socket.reconnect_ivl = -1
         self.socket.linger = 0
-        self.socket.ipv6 = uses_ipv6
+        self.socket.ipv6 = endpoint.count(":") > 2
         self.socket.sndhwm = 0  # so only a broken connection refuses a frame
         if keys:
             self.socket.curve_serverkey, self.socket.curve_secretkey = keys
             self.socket.curve_publickey = zmq.curve_public(keys[1])
         self._monitor = self.socket.get_monitor_socket(
-            FAILED_HANDSHAKES, f"inproc://handshake-{secrets.token_hex(8)}"
+            FAILED_HANDSHAKES | zmq.EVENT_CLOSED, f"inproc://handshake-{secrets.token_hex(8)}"
         )
         try:
-            self.socket.connect(server)
+            self.socket.connect(endpoint)
         except zmq.ZMQError as error:
-            self.problem = str(error)
+            self.problem, self.is_rejected = str(error), True
         self.put(self._hello)
+
+    def __del__(self) -> None:
+        # ZeroMQ's thread would wait for ever to report to a monitor that is gone.
+        if hasattr(self, "_monitor") and not self.is_welcome:
+            self.close()
 
     def put(self, frame: bytes) -> bool:
         """Returns whether the connection takes the frame."""
@@ -103,7 +111,7 @@ class Connection:
         records: list[tuple[int, bytes]] = []
         unacknowledged: dict[int, int] = {}
         if not self.is_welcome and self._monitor.poll(0):
-            self.problem = handshake_problem(self._monitor.recv_multipart(), bool(self.keys))
+            self._take_failure(parse_monitor_message(self._monitor.recv_multipart()))
         while not self.problem:
             events = int(self.socket.get(zmq.EVENTS))
             if events & READABLE:
@@ -160,6 +168,15 @@ class Connection:
             self.socket.disable_monitor()
             self._monitor.close(linger=0)
 
+    def _take_failure(self, failure: Mapping[str, Any]) -> None:
+        if failure["event"] == zmq.EVENT_CLOSED:
+            self.problem, self.is_unreached = "it takes no connection", True
+            return
+        self.problem = handshake_problem(failure, bool(self.keys))
+        # A proxy without a node behind it also ends the handshake, and gives no reason.
+        has_reason = failure["event"] != zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
+        self.is_rejected = has_reason or bool(self.keys)
+
     def _take_greeting(self, frame: bytes) -> None:
         if frame[0] == protocol.WELCOME:
             self.is_welcome = True
@@ -167,7 +184,8 @@ class Connection:
         elif frame[0] == protocol.REFUSE:
             refusal = protocol.read_struct(frame[1:], protocol.REFUSE_FIELDS)
             self.problem = refusal.get("text") or "refused"
+            self.is_rejected = refusal.get("code") not in PASSING_CODES
         elif frame[0] == protocol.GOODBYE:
             self.problem = "the node ended the connection"
         else:
-            self.problem = "it is no node"
+            self.problem, self.is_rejected = "it is no node", True

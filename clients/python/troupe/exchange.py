@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from troupe import protocol, repeats
 from troupe.connection import IDLE_S, Connection
 from troupe.conversions import Convert, unchanged
+from troupe.dial import Dial
 from troupe.errors import MayHaveRun, NotConnected, NotRun, TroupeError
 from troupe.scout import HEALTH, Question, Scout
 from troupe.servers import DIAL_STEP_S, Servers
@@ -26,6 +27,7 @@ class Request(NamedTuple):
     convert: Convert = unchanged  # the reply
     repeats_until: float = 0  # by default, the exchange sends it only once
     may_run_twice: bool = False
+    keeps_dialing: bool = False  # until its deadline, instead of for one round
     may_have_run: bool = False  # in an earlier try
 
     def outlives_move(self) -> bool:
@@ -64,6 +66,8 @@ class Exchange:
         self._servers = servers
         self._connection: Connection | None = None
         self._dialing: asyncio.Task[None] | None = None
+        self._round: Dial | None = None
+        self._problems = ""  # of the last whole round
         self._tick: asyncio.TimerHandle | None = None
         self._step: asyncio.TimerHandle | None = None  # of a check for which requests wait
         self._waiting: list[Request] = []
@@ -80,6 +84,11 @@ class Exchange:
         count = self._servers.pass_over(self._connection)
         self._leave("the client went to another node")
         return count
+
+    def dial_error(self) -> NotConnected | None:
+        """For a request whose time is over. None unless the exchange is dialing."""
+        problems = self._problems or (self._round and self._round.problems())
+        return NotConnected(f"no node answered in time: {problems}") if problems else None
 
     async def close(self) -> None:
         self._leave("the client was closed")
@@ -167,7 +176,7 @@ class Exchange:
         now = time.monotonic()
         for request in self._waiting:
             if request.deadline <= now:
-                request.fail(NotConnected("no node answered in time"))
+                request.fail(self.dial_error() or NotConnected("no node answered in time"))
         self._waiting = [request for request in self._waiting if not request.answer.done()]
         self._advance()
         for request in [one for one in self._written.values() if one.deadline <= now]:
@@ -177,14 +186,24 @@ class Exchange:
                 self._scout.note_error(error)
 
     async def _dial(self) -> None:
+        self._round = None
         try:
-            with contextlib.closing(self._servers.dial()) as dial:
+            self._round = self._servers.dial()
+            with contextlib.closing(self._round) as dial:
                 while (connection := next(dial)) is None:
                     await asyncio.sleep(DIAL_STEP_S)
         except Exception as error:  # nobody awaits this task, so the requests must tell
-            tries = [one.repeat_or_fail(NotConnected(str(error))) for one in self._waiting]
+            self._problems = str(error)
+            may_pass = isinstance(error, NotConnected) and self._round and self._round.may_pass()
+            tries = [
+                one
+                if may_pass and one.keeps_dialing
+                else one.repeat_or_fail(NotConnected(str(error)))
+                for one in self._waiting
+            ]
             self._waiting = [one for one in tries if one]  # the next tick dials again
         else:
+            self._round, self._problems = None, ""
             self._connection = connection
             self._scout = Scout(self._servers, connection, self._question, self._open_bytes)
             self.loop.add_reader(connection.socket.fileno(), self._advance)

@@ -40,9 +40,16 @@ class AsyncJobClient(AsyncClient):
         return self._shared._is_closed()
 
     def _begin(
-        self, kind: int, actor: str, message: str, fields: Any, timeout: float, check: bool
+        self,
+        kind: int,
+        actor: str,
+        message: str,
+        fields: Any,
+        timeout: float,
+        check: bool,
+        keeps_dialing: bool,
     ) -> asyncio.Future[Any]:
-        return self._shared._begin(kind, actor, message, fields, timeout, check)
+        return self._shared._begin(kind, actor, message, fields, timeout, check, keeps_dialing)
 
 
 class JobClients:

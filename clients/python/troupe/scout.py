@@ -120,6 +120,7 @@ class Scout:
     def _find_other(self) -> Generator[bool, None, str]:
         """The address of a node that serves; empty if there is none."""
         untried = self._servers.others(self._connection.server)
+        self._servers.pass_endpoint(self._connection)
         while untried:
             try:
                 with contextlib.closing(self._servers.only(untried).dial()) as dial:
@@ -130,6 +131,7 @@ class Scout:
             with contextlib.closing(other):
                 if (yield from self._serves(other)):
                     return other.server
+            self._servers.pass_endpoint(other)
             untried.remove(other.server)
         return ""
 

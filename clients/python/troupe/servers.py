@@ -5,21 +5,18 @@ from __future__ import annotations
 import copy
 import os
 import re
-import time
-from collections.abc import Generator, Sequence
+from collections.abc import Sequence
+from functools import partial
 
 from troupe.arguments import addresses_of
 from troupe.connection import Connection
-from troupe.errors import NotConnected
+from troupe.dial import Dial
+from troupe.endpoint_dial import EndpointDial
 from troupe.keys import Keys
+from troupe.lookups import is_host_name
 
 CONNECT_S = 3  # for each server
-HEAD_START_S = 0.3  # of a server, before the next one is tried as well
 DIAL_STEP_S = 0.002
-
-
-def is_host_name(address: str) -> bool:
-    return bool(re.fullmatch(r"tcp://(?![\d.]+:)[^:]+:\d+", address))
 
 
 def addresses_of_environment() -> list[str]:
@@ -48,7 +45,7 @@ class Servers:
         self._addresses = list(dict.fromkeys(addresses_of(addresses))) or ["tcp://127.0.0.1:7400"]
         self._cluster = cluster
         self._keys = Keys(keys) if keys else None
-        self._prefers_ipv6 = False  # for host names: the last one has answered that way
+        self._endpoints: dict[str, list[str]] = {}  # of each server, the most promising first
 
     def copy(self) -> Servers:
         """With an order of its own."""
@@ -77,42 +74,12 @@ class Servers:
     def has_keys(self) -> bool:
         return self._keys is not None
 
-    def dial(self) -> Generator[Connection | None, None, None]:
-        """Yields None while the caller should wait DIAL_STEP_S, then the first welcome connection.
-
-        Closing the generator closes all others. Raises NotConnected.
-        """
-        untried = self._ways()
-        tried: list[Connection] = []
-        last_try = 0.0
-        try:
-            while True:
-                waited = time.monotonic() - last_try
-                for connection in tried:
-                    connection.read()
-                    if connection.is_welcome and not connection.problem:
-                        tried.remove(connection)
-                        self.prefer(connection.server)
-                        if is_host_name(connection.server):
-                            self._prefers_ipv6 = connection.uses_ipv6
-                        yield connection
-                        return
-                have_failed = all(one.problem for one in tried)
-                # A node that has refused would refuse in the other family too.
-                refused = [(one.server, one.keys) for one in tried if one.problem]
-                untried = [way for way in untried if way[:2] not in refused]
-                if untried and (have_failed or waited > HEAD_START_S):
-                    address, keys, uses_ipv6 = untried.pop(0)
-                    tried.append(Connection(address, self._cluster, keys, uses_ipv6))
-                    self._try_last(tried[-1].server)  # in case that the caller gives up
-                    last_try = time.monotonic()
-                elif have_failed or waited > CONNECT_S:
-                    problems = [f"{one.server}: {one.problem or 'no answer'}" for one in tried]
-                    raise NotConnected("; ".join(dict.fromkeys(problems)))
-                yield None
-        finally:
-            for connection in tried:
-                connection.close()
+    def dial(self) -> Dial:
+        """Wait DIAL_STEP_S between its steps."""
+        pairs: list[list[bytes] | None] = [*self._keys.pairs()] if self._keys else [None]
+        addresses = self._addresses
+        self._try_last(addresses[0])  # in case that the caller gives up
+        return Dial(addresses, partial(self._ways_to, pairs), self._note_welcome, CONNECT_S)
 
     def reason_to_leave(self, connection: Connection, has_open_requests: bool) -> str:
         """Why the connection must be given up; empty if it stays.
@@ -123,28 +90,40 @@ class Servers:
         if connection.is_silent() and (len(self._addresses) > 1 or not has_open_requests):
             reason = reason or f"the node at {connection.server} gives no sign of life"
         if reason:
-            self._try_last(connection.server)
+            self.pass_over(connection)
         return reason
 
     def pass_over(self, connection: Connection | None) -> int:
         """The next dial prefers the other servers. Returns the number of all."""
         if connection:
             self._try_last(connection.server)
+            self.pass_endpoint(connection)
         return len(self._addresses)
 
-    def _ways(self) -> list[tuple[str, list[bytes] | None, bool]]:
-        """The address, the keys and the use of IPv6 for each try, in their order.
+    def pass_endpoint(self, connection: Connection) -> None:
+        """The next dial prefers the other addresses of the connection's host name."""
+        self._rank_last(connection.server, connection.endpoint)
 
-        ZeroMQ connects to only one address of a host name, and looking the name up here would
-        block. So a name gets a try in each family: `localhost` may have both, and its node one.
-        """
-        pairs: list[list[bytes] | None] = [*self._keys.pairs()] if self._keys else [None]
-        first = [
-            (address, self._prefers_ipv6 if is_host_name(address) else address.count(":") > 2)
-            for address in self._addresses
+    def _ways_to(
+        self, pairs: list[list[bytes] | None], server: str, endpoints: list[str]
+    ) -> list[EndpointDial]:
+        known = [one for one in self._endpoints.get(server, ()) if one in endpoints]
+        ranked = self._endpoints[server] = list(dict.fromkeys(known + endpoints))
+        self._try_last(server)  # both in case that the caller gives up
+        self._rank_last(server, ranked[0])
+        return [
+            EndpointDial(endpoint, partial(Connection, server, self._cluster, keys, endpoint))
+            for endpoint in ranked
+            for keys in pairs
         ]
-        second = [(address, not ipv6) for address, ipv6 in first if is_host_name(address)]
-        return [(address, keys, ipv6) for address, ipv6 in first + second for keys in pairs]
+
+    def _note_welcome(self, connection: Connection) -> None:
+        server = connection.server
+        self.prefer(server)
+        self._endpoints[server] = sorted(self._endpoints[server], key=connection.endpoint.__ne__)
+
+    def _rank_last(self, server: str, endpoint: str) -> None:
+        self._endpoints[server] = sorted(self._endpoints[server], key=endpoint.__eq__)
 
     def _try_last(self, address: str) -> None:
         # Not in place: other threads would find the list empty meanwhile.
