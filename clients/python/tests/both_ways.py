@@ -1,13 +1,44 @@
 """Lets one test run with the blocking client and with the asyncio client."""
 
 import asyncio
+import sys
 import tempfile
 import unittest
+import warnings
+from unittest.mock import patch
 
 import troupe
 from test_client import Node, own_address
 
 LONG_S = 60
+
+
+def interrupted_everywhere(call, after_each=lambda: None):
+    """Repeats `call`, with Ctrl-C at a new place of the package each time, until it returns.
+
+    The places are those where Python handles signals: a function begins, or one in C has returned.
+    """
+    seen = set()
+
+    def interrupt(frame, event, _):
+        place = (frame.f_code, frame.f_lineno)
+        is_own = frame.f_globals.get("__package__") == "troupe"
+        if event in ("call", "c_return") and is_own and place not in seen:
+            seen.add(place)
+            raise KeyboardInterrupt
+
+    # An interrupt may come inside __del__, or leave a socket to the garbage collector.
+    quiet = warnings.catch_warnings(action="ignore", category=ResourceWarning)
+    with quiet, patch.object(sys, "unraisablehook", lambda _: None):
+        while True:
+            try:
+                sys.setprofile(interrupt)
+                return call()
+            except KeyboardInterrupt:
+                pass
+            finally:
+                sys.setprofile(None)
+            after_each()
 
 
 class Blocking(unittest.TestCase):

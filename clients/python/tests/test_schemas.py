@@ -112,6 +112,7 @@ class PackageTest(unittest.TestCase):
         errors = [Refused(code="not_found", reason="no"), troupe.RetryAfter(delay=2, reason="busy")]
         errors += [protocol.failure({"kind": kind, "outcome": 1}) for kind in (1, 2, 3)]
         errors += [troupe.TroupeError("a"), troupe.NotConnected("b"), Mistyped("c")]
+        errors += [troupe.TimedOut("d")]
         errors += [UnknownFieldWarning("d"), troupe.JobFailed(troupe.BatchResult(0, 0))]
         exported = [getattr(troupe, name) for name in troupe.__all__]
         self.assertEqual(

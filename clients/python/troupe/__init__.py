@@ -11,7 +11,7 @@ from troupe.batches import (AsyncBatch, AwaitedBatch, Batch, BatchProgress, Batc
                             BatchStart, JobFailed)
 from troupe.client import Client
 from troupe.errors import (MayHaveRun, Mistyped, NotConnected, NotRun, Refused, TroupeError,
-                           UnknownFieldWarning)
+                           TimedOut, UnknownFieldWarning)
 from troupe.job_status import JobAttempt, JobFailures, JobStatus
 from troupe.jobs import JobContext, RetryAfter
 from troupe.pools import PoolRule
@@ -23,4 +23,4 @@ __all__ = ["AsyncBatch", "AsyncClient", "Batch", "BatchProgress", "BatchResult",
            "JobAttempt", "JobContext", "JobFailures", "JobStatus", "MayHaveRun", "Missed", "Mistyped",
            "NotConnected", "NotRun", "PoolRule", "Published", "Refused", "RetryAfter", "StoredState",
            "TroupeError", "UnknownFieldWarning", "AwaitedBatch", "BatchStart", "JobFailed",
-           "ScheduleRun", "ScheduleStatus"]
+           "ScheduleRun", "ScheduleStatus", "TimedOut"]

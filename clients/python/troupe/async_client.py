@@ -6,8 +6,9 @@ import asyncio
 import itertools
 import time
 from collections import deque
-from collections.abc import AsyncIterable, AsyncIterator
+from collections.abc import AsyncIterable
 from datetime import datetime, timedelta
+from functools import partial
 from typing import Any, NamedTuple
 
 from troupe import batches, pools, protocol, schedules
@@ -26,15 +27,16 @@ from troupe.errors import (
 from troupe.exchange import Exchange, Request
 from troupe.job_encoder import JobEncoder
 from troupe.missing_functions import name_in_refusal
+from troupe.pages import AsyncPages, read_by
 from troupe.repeats import REPEAT_S_MAX
 from troupe.schedules import ScheduleStatus
 from troupe.schemas import AS_IS, Conversion, Schemas
 from troupe.servers import Servers
-from troupe.states import StateScan, StoredState
+from troupe.states import StoredState, read_states
 from troupe.steps import Ask, AsyncRunner
 from troupe.submission import Submission
 from troupe.terms import flag, limits_of, patience_of, plan_of, terms_of
-from troupe.topics import Subscription
+from troupe.topics import Listener, Missed, Published
 from troupe.work_plan import WorkPlan
 
 ENTER_S = 30  # longer than dialing takes, whose error names each server
@@ -164,11 +166,16 @@ class AsyncClient:
             self._keeps_dialing(timeout),
         )
 
-    async def subscribe(self, topic: str, timeout: float = DEFAULT_TIMEOUT) -> Subscription:
+    async def subscribe(
+        self, topic: str, timeout: float = DEFAULT_TIMEOUT
+    ) -> AsyncPages[Published | Missed]:
         """Like `Client.subscribe`, for `async for`. The loop ends when the client is closed."""
         keeps_dialing = self._keeps_dialing(timeout)
         after = (await self._control("Listen", {"topic": topic}, timeout, keeps_dialing))["next"]
-        return Subscription(self._listen, topic, after, self._is_closed)
+        listener = Listener(topic, self._caller, self._is_closed)
+        # It shares the connection of asks, and close() ends its loop without an error.
+        runner = self._runner._replace(ask=self._listen, count_closings=lambda: 0)
+        return AsyncPages(read_by(runner.run, listener.read), after)
 
     async def publish(
         self,
@@ -267,12 +274,9 @@ class AsyncClient:
         """See `Client.schedule`."""
         return await self._runner.run(schedules.show(name))
 
-    async def schedules(self, prefix: str = "") -> AsyncIterator[ScheduleStatus]:
+    def schedules(self, prefix: str = "") -> AsyncPages[ScheduleStatus]:
         """See `Client.schedules`."""
-        scan = schedules.ScheduleScan(prefix)
-        while not scan.is_over:
-            for status in await self._runner.run(scan.read_page()):
-                yield status
+        return AsyncPages(read_by(self._runner.run, partial(schedules.read_page, prefix)), "")
 
     async def run_schedule(self, name: str) -> ScheduleStatus:
         """See `Client.run_schedule`."""
@@ -308,12 +312,9 @@ class AsyncClient:
         """See `Client.limit_pool`."""
         return await self._runner.run(pools.limit(pool, running_jobs_max, jobs_per_second, reset))
 
-    async def states(self, pattern: str) -> AsyncIterator[StoredState]:
+    def states(self, pattern: str) -> AsyncPages[StoredState]:
         """Like `Client.states`, for `async for`."""
-        scan = StateScan(pattern)
-        while not scan.is_over:
-            for state in await self._runner.run(scan.read_page()):
-                yield state
+        return AsyncPages(read_by(self._runner.run, partial(read_states, pattern)), "")
 
     async def work(self, name: str, **handlers: Any) -> None:
         """Like `Client.work`. Handlers that are not `async` run in threads.
@@ -340,8 +341,10 @@ class AsyncClient:
             task.cancel()
         for request, *_ in itertools.chain(*self._held.values()):
             request.fail(NotRun("the client was closed"))
-        await exchange.close()
-        await bulk_exchange.close()
+        try:
+            await exchange.close()
+        finally:
+            await bulk_exchange.close()
 
     def _keeps_dialing(self, timeout: float) -> bool:
         return timeout is not DEFAULT_TIMEOUT or self._runner.patience is not None
@@ -349,9 +352,8 @@ class AsyncClient:
     def _is_closed(self) -> bool:
         return self._exchange is None
 
-    def _listen(self, message: str, fields: Any, timeout: float) -> asyncio.Future[Any]:
-        self._caller.check()
-        return self._control(message, fields, timeout)
+    def _listen(self, ask: Ask, timeout: float) -> asyncio.Future[Any]:
+        return self._control(ask.message, ask.fields, timeout)
 
     def _exchange_of_loop(self) -> Exchange:
         if self._exchange is None or self._exchange.loop is not asyncio.get_running_loop():

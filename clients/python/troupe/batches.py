@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import math
 import operator
 import reprlib
@@ -9,16 +10,19 @@ import time
 from collections import deque
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass, field
+from datetime import timedelta
 from typing import Any
 
 from troupe import protocol, steps
 from troupe.caller import Caller
 from troupe.conversions import Convert
-from troupe.errors import MayHaveRun, Refused, TroupeError
+from troupe.errors import MayHaveRun, Refused, TimedOut, TroupeError
 from troupe.job_status import JobFailures, JobStatus, failures_of, job_of, outcome_of
 from troupe.old_nodes import asked_of_new_node
+from troupe.pages import AsyncPages, Page, Pages, read_by
 from troupe.schemas import AS_IS, Conversion, Kind
 from troupe.steps import Ask, AsyncRunner, Runner, Steps, repeated
+from troupe.timeouts import end_of, until
 
 PREFIX = "system/batch/"
 ID_BYTES_MAX = 255 - len(PREFIX)
@@ -239,13 +243,19 @@ class BatchReader:
             start = self._next
             page = yield from self._wait_for("ReadBatch", {"from": start})
             if start == self._next:  # else another task has read this page meanwhile
-                self._rows.extend(page["results"])
+                self._rows += page["results"]  # no call, at which an interrupt could come
                 self._next, self._is_last_page = page["next"], page["is_over"]
 
-    def _read_in_order(self, start: int) -> Steps[tuple[list[dict[str, Any]], int | None]]:
-        """One page, and the index of the next one if there is one."""
+    def _read_in_order(self, start: int) -> Steps[Page]:
         page = yield from self._wait_for("ReadBatchInOrder", {"from": start})
-        return page["results"], page["next"] if page["next"] < page["status"]["size"] else None
+        is_last = page["next"] >= page["status"]["size"]
+        return Page(page["results"], None if is_last else page["next"])
+
+    def _read_reply_until(self, end: float, index: int) -> Steps[Any]:
+        with contextlib.suppress(TimedOut):
+            return (yield from until(end, self._read_reply(index)))
+        # A read that waits misses the end of a single job, so look once more.
+        return (yield from until(end_of(0), self._read_reply(index)))
 
     def _read_reply(self, index: int) -> Steps[Any]:
         fields = {"from": checked_index(index), "limit": 1}
@@ -275,7 +285,9 @@ class BatchReader:
 
     def _take_result(self) -> BatchResult | None:
         if self._rows:
-            return result_of(self.id, self._rows.popleft(), self._convert)
+            result = result_of(self.id, self._rows[0], self._convert)
+            del self._rows[0]  # last, so that an interrupt loses no result
+            return result
         self._is_last_page = False  # after a retry, the next loop gets further results
         return None
 
@@ -293,8 +305,7 @@ class BatchReader:
 
     def _drop_page(self) -> None:
         """After a retry, the page may hold failures that no longer count."""
-        self._next, self._is_last_page = self.position, False
-        self._rows.clear()
+        self._next, self._is_last_page, self._rows = self.position, False, deque()
 
     def _pause(self, resumes: bool) -> Steps[BatchProgress]:
         status = yield from asked_of_new_node(self._ask("PauseBatch", resumes=resumes))
@@ -328,26 +339,33 @@ class Batch(BatchReader, Iterator[BatchResult]):
         super().__init__(status, position, convert, runner.caller)
         self._run = runner.run
 
-    def __next__(self) -> BatchResult:
+    def next(self, timeout: float | timedelta | None = None) -> BatchResult:
+        """The next result. Raises TimedOut, and StopIteration when the batch is over."""
         if not self._rows:
-            self._run(self._read_page())
+            self._run(until(end_of(timeout), self._read_page()))
         if (result := self._take_result()) is None:
             raise StopIteration
         return result
 
-    def replies(self, start: int = 0) -> Iterator[Any]:
+    __next__ = next
+
+    def results(self, timeout: float | timedelta | None = None) -> Iterator[BatchResult]:
+        """The loop over the batch, with a `timeout` for each result."""
+        return Results(self, timeout)
+
+    def replies(self, start: int = 0, timeout: float | timedelta | None = None) -> Pages[Any]:
         """Waits for the end of the batch, and gives the replies in the order of the messages.
 
-        Holds one page at a time, and leaves `position` alone. Raises JobFailed at a failed job.
+        Holds one page at a time, and leaves `position` alone. Raises JobFailed at a failed job,
+        and TimedOut if one wait takes longer than `timeout`.
         """
-        following: int | None = checked_index(start)
-        while following is not None:
-            rows, following = self._run(self._read_in_order(following))
-            yield from map(self._reply_of, rows)
+        return Pages(
+            read_by(self._run, self._read_in_order), checked_index(start), self._reply_of, timeout
+        )
 
-    def reply(self, index: int = 0) -> Any:
-        """Waits for the end of one job, and returns its reply. Raises JobFailed."""
-        return self._run(self._read_reply(index))
+    def reply(self, index: int = 0, timeout: float | timedelta | None = None) -> Any:
+        """Waits for the end of one job, and returns its reply. Raises JobFailed or TimedOut."""
+        return self._run(self._read_reply_until(end_of(timeout), index))
 
     def progress(self) -> BatchProgress:
         return self._run(self._order("ShowBatch"))
@@ -392,22 +410,25 @@ class AsyncBatch(BatchReader, AsyncIterator[BatchResult]):
         super().__init__(status, position, convert, runner.caller)
         self._run = runner.run
 
-    async def __anext__(self) -> BatchResult:
+    async def next(self, timeout: float | timedelta | None = None) -> BatchResult:
         if not self._rows:
-            await self._run(self._read_page())
+            await self._run(until(end_of(timeout), self._read_page()))
         if (result := self._take_result()) is None:
             raise StopAsyncIteration
         return result
 
-    async def replies(self, start: int = 0) -> AsyncIterator[Any]:
-        following: int | None = checked_index(start)
-        while following is not None:
-            rows, following = await self._run(self._read_in_order(following))
-            for row in rows:
-                yield self._reply_of(row)
+    __anext__ = next
 
-    async def reply(self, index: int = 0) -> Any:
-        return await self._run(self._read_reply(index))
+    def results(self, timeout: float | timedelta | None = None) -> AsyncIterator[BatchResult]:
+        return AsyncResults(self, timeout)
+
+    def replies(self, start: int = 0, timeout: float | timedelta | None = None) -> AsyncPages[Any]:
+        return AsyncPages(
+            read_by(self._run, self._read_in_order), checked_index(start), self._reply_of, timeout
+        )
+
+    async def reply(self, index: int = 0, timeout: float | timedelta | None = None) -> Any:
+        return await self._run(self._read_reply_until(end_of(timeout), index))
 
     async def progress(self) -> BatchProgress:
         return await self._run(self._order("ShowBatch"))
@@ -432,3 +453,21 @@ class AsyncBatch(BatchReader, AsyncIterator[BatchResult]):
 
     async def cancel_job(self, index: int) -> bool:
         return await self._run(self._steer_job(index, cancels=True))
+
+
+@dataclass
+class Results(Iterator[BatchResult]):
+    batch: Batch
+    timeout: float | timedelta | None
+
+    def __next__(self) -> BatchResult:
+        return self.batch.next(self.timeout)
+
+
+@dataclass
+class AsyncResults(AsyncIterator[BatchResult]):
+    batch: AsyncBatch
+    timeout: float | timedelta | None
+
+    async def __anext__(self) -> BatchResult:
+        return await self.batch.next(self.timeout)

@@ -121,7 +121,13 @@ class BlockingExchange:
         self._last_request += 1
         number = self._last_request
         records = protocol.request(number, *ask, int(deadline * 1e6), kind)
-        self._find_living_node(connected_by, stops_dialing).write([records])
+        try:
+            self._find_living_node(connected_by, stops_dialing).write([records])
+        except TroupeError:
+            raise
+        except BaseException:
+            self.close()  # an interrupt may have left half a record, or a gap in the sequence
+            raise
         self._started[number] = None
         self._open_bytes[number] = len(records)
         return number
@@ -129,6 +135,7 @@ class BlockingExchange:
     def _await(
         self, number: int, deadline: float, gives_up: Callable[[], bool], may_move: bool
     ) -> Any:
+        answer = None
         try:
             if number not in self._started:
                 raise MayHaveRun("the connection has ended")
@@ -151,6 +158,10 @@ class BlockingExchange:
             if self._scout:
                 self._scout.note_error(error)
             raise
+        except BaseException:
+            if answer is None:
+                self.close()  # an interrupt may have dropped a frame
+            raise
         finally:
             self._started.pop(number, None)
             self._open_bytes.pop(number, None)
@@ -163,12 +174,11 @@ class BlockingExchange:
 
     def close(self) -> None:
         self._notice_fork()
-        if self._connection is not None:
-            self._connection.close()
-            self._connection = None
-        if self._scout:
-            self._scout.close()
-            self._scout = None
+        parts = (self._connection, self._scout)
+        self._connection = self._scout = None  # first, in case of an interrupt
+        for part in parts:
+            if part:
+                part.close()
         self._started.clear()
         self._open_bytes.clear()
 

@@ -3,8 +3,8 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Iterator
 from datetime import datetime, timedelta
+from functools import partial
 from typing import Any
 
 from troupe import batches, pools, protocol, repeats, schedules, topics
@@ -15,10 +15,11 @@ from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
 from troupe.exchange_pool import ExchangePool
 from troupe.job_encoder import JobEncoder
 from troupe.missing_functions import name_in_refusal
+from troupe.pages import Pages, read_by
 from troupe.schedules import ScheduleStatus
 from troupe.schemas import AS_IS, Schemas
 from troupe.servers import Servers
-from troupe.states import StateScan, StoredState
+from troupe.states import StoredState, read_states
 from troupe.submission import Submission
 from troupe.terms import flag, limits_of, patience_of, plan_of, terms_of
 from troupe.work_plan import WorkPlan
@@ -34,7 +35,7 @@ class Client:
     one. With `check`, a message that does not fit its actor raises Mistyped. With
     `use_environment`, TROUPE_SERVER, TROUPE_CLUSTER and TROUPE_KEYS stand in for missing arguments.
     `patience` is how long `submit`, and the other calls without a timeout, wait in an outage: by
-    default about a minute. A wait for results has no limit.
+    default about a minute. A wait for results has only its own `timeout`.
 
     Thread-safe: calls that overlap get a connection each. Only one thread may loop over a batch.
     """
@@ -94,7 +95,7 @@ class Client:
         It has what is published from now on, and goes on when a node is lost.
         """
         after = self._control("Listen", {"topic": topic}, timeout)["next"]
-        return topics.follow(self._listen, topic, after)
+        return Pages(read_by(self._runner.run, topics.Listener(topic, self._caller).read), after)
 
     def publish(self, topic, message, fields=None, timeout=DEFAULT_TIMEOUT):
         """Sends a message to the subscribers of a topic. Its fields are not checked."""
@@ -208,11 +209,9 @@ class Client:
         """With its last 20 runs. Raises Refused if there is no such schedule."""
         return self._runner.run(schedules.show(name))
 
-    def schedules(self, prefix: str = "") -> Iterator[ScheduleStatus]:
+    def schedules(self, prefix: str = "") -> Pages[ScheduleStatus]:
         """Those whose names begin with `prefix`, sorted, each with its last 5 runs."""
-        scan = schedules.ScheduleScan(prefix)
-        while not scan.is_over:
-            yield from self._runner.run(scan.read_page())
+        return Pages(read_by(self._runner.run, partial(schedules.read_page, prefix)), "")
 
     def run_schedule(self, name: str) -> ScheduleStatus:
         """Submits its batch now, which `runs[0].batch` names. The next time stays.
@@ -254,11 +253,9 @@ class Client:
         """
         return self._runner.run(pools.limit(pool, running_jobs_max, jobs_per_second, reset))
 
-    def states(self, pattern: str) -> Iterator[StoredState]:
+    def states(self, pattern: str) -> Pages[StoredState]:
         """The stored states of a pattern such as "account/*", sorted by name. No actor wakes."""
-        scan = StateScan(pattern)
-        while not scan.is_over:
-            yield from self._runner.run(scan.read_page())
+        return Pages(read_by(self._runner.run, partial(read_states, pattern)), "")
 
     def work(self, name, **handlers):
         """Handles the messages to a name, until SIGTERM or `finish_work`.
@@ -318,10 +315,6 @@ class Client:
     def _control(self, message, fields, timeout):
         deadline = deadline_after(timeout)
         return self._request(message, fields, deadline, self._keeps_dialing(timeout))
-
-    def _listen(self, message: str, fields: Any, timeout: float) -> Any:
-        self._caller.check()
-        return self._request(message, fields, deadline_after(timeout), keeps_dialing=False)
 
     def _request(self, message: str, fields: Any, deadline: float, keeps_dialing: bool) -> Any:
         ask = (protocol.REQUEST, protocol.CONTROL, message, fields)

@@ -35,6 +35,10 @@ class MayHaveRun(TroupeError):
     """No answer came. The actor may have handled the message."""
 
 
+class TimedOut(TroupeError, TimeoutError):
+    """No result came within the `timeout` of a wait. Nothing is lost, and you can wait again."""
+
+
 class Refused(TroupeError):
     """The actor handled the message and said no.
 

@@ -99,6 +99,15 @@ class Exchange:
             await asyncio.wait([self._dialing])
 
     def _advance(self) -> None:
+        try:
+            self._take_turn()
+        except (KeyboardInterrupt, SystemExit):
+            # A record may be half written or half read, and the program may run the loop again.
+            self._leave("the client was interrupted")
+            self.loop.call_soon(self._advance)
+            raise
+
+    def _take_turn(self) -> None:
         connection, scout = self._connection, self._scout
         if connection and not self._written and time.monotonic() > connection.said_at + IDLE_S:
             self._leave("the connection was idle")
@@ -140,21 +149,23 @@ class Exchange:
 
     def _write(self, connection: Connection) -> None:
         wanted = [request for request in self._waiting if not request.answer.done()]
-        self._waiting.clear()
-        self._written.update({request.number: request for request in wanted})
+        self._written |= {request.number: request for request in wanted}
+        self._waiting = []
         connection.write([request.records for request in wanted])
 
     def _read(self, connection: Connection, scout: Scout) -> None:
         for kind, content in connection.read():
-            request = self._written.pop(protocol.answered_request(kind, content), None)
+            request = self._written.get(protocol.answered_request(kind, content))
             if request is None:
                 scout.note_record(kind, content)
-            elif not request.answer.done():
+                continue
+            if not request.answer.done():
                 try:
                     request.answer.set_result(request.convert(protocol.read_answer(kind, content)))
                 except (TroupeError, ValueError) as error:
                     scout.note_error(error)
                     self._pause_or_fail(request, error)
+            del self._written[request.number]  # last, so that it ends also after an interrupt
 
     def _pause_or_fail(self, request: Request, error: Exception) -> None:
         if again := request.repeat_or_fail(error):

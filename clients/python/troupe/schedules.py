@@ -11,6 +11,7 @@ from troupe import protocol, steps
 from troupe.job_encoder import BAD_JOB, JobEncoder
 from troupe.job_status import time_of, time_or_none
 from troupe.old_nodes import asked_of_new_node, require_free_stops
+from troupe.pages import Page
 from troupe.steps import Ask, Steps
 
 PREFIX = "system/schedule/"
@@ -126,19 +127,11 @@ def steer(name: str, message: str, **fields: Any) -> Steps[ScheduleStatus]:
     return status_of(done["status"])
 
 
-class ScheduleScan:
-    """The position of a list of schedules between its pages."""
-
-    def __init__(self, prefix: str) -> None:
-        if not isinstance(prefix, str):
-            raise TypeError(f"the prefix of names is a text, not {reprlib.repr(prefix)}")
-        self.is_over = False
-        self._fields = {"prefix": prefix}
-
-    def read_page(self) -> Steps[list[ScheduleStatus]]:
-        page = yield from asked_of_new_node(Ask(protocol.CONTROL, "ListSchedules", self._fields))
-        self._fields["after"] = page["next"]
-        self.is_over = not page["next"]
-        for sentence in page["unknown"]:
-            steps.log.warning("the list of schedules is incomplete: %s", sentence)
-        return [status_of(row) for row in page["schedules"]]
+def read_page(prefix: str, after: str) -> Steps[Page]:
+    if not isinstance(prefix, str):
+        raise TypeError(f"the prefix of names is a text, not {reprlib.repr(prefix)}")
+    fields = {"prefix": prefix, "after": after}
+    page = yield from asked_of_new_node(Ask(protocol.CONTROL, "ListSchedules", fields))
+    for sentence in page["unknown"]:
+        steps.log.warning("the list of schedules is incomplete: %s", sentence)
+    return Page([status_of(row) for row in page["schedules"]], page["next"] or None)

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
 import logging
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
 from troupe import protocol
+from troupe.blocking_exchange import never
+from troupe.caller import Caller
 from troupe.errors import TroupeError
-from troupe.steps import Repetition, repetition_after
+from troupe.pages import Page
+from troupe.steps import Ask, Pause, Repetition, Steps, Within, repetition_after
 
 WAIT_MS = 10_000  # for the next message, before the node is asked again
 LISTEN_S = WAIT_MS / 1000 + 2
@@ -76,52 +78,27 @@ class Outage:
         self._log_at, self._is_logged = None, False
 
 
-def follow(control: Callable[..., Any], topic: str, after: str) -> Iterator[Published | Missed]:
-    """The messages behind the cursor `after`. `control` asks the control service."""
-    listen = {"topic": topic, "after": after, "wait_ms": WAIT_MS}
-    outage = Outage(topic)
-    while True:
-        try:
-            reply = control("Listen", listen, LISTEN_S)
-        except TroupeError as error:
-            if is_lasting(error):
-                raise
-            outage.note(error)
-            time.sleep(RETRY_S)
-        else:
-            outage.end()
-            listen["after"] = reply["next"]
-            yield from items_of(reply)
+class Listener:
+    """Reads the pages of one subscription, through any outage."""
 
-
-class Subscription(AsyncIterator["Published | Missed"]):
-    """Like `follow`, for asyncio. Unlike a generator, it goes on after a cancelled wait."""
-
-    def __init__(
-        self,
-        control: Callable[..., Awaitable[Any]],
-        topic: str,
-        after: str,
-        is_closed: Callable[[], bool],
-    ) -> None:
-        self._control = control
+    def __init__(self, topic: str, caller: Caller, is_closed: Callable[[], bool] = never) -> None:
+        self._topic = topic
+        self._caller = caller
         self._is_closed = is_closed
-        self._listen = {"topic": topic, "after": after, "wait_ms": WAIT_MS}
-        self._items: Iterator[Published | Missed] = iter(())
         self._outage = Outage(topic)
 
-    async def __anext__(self) -> Published | Missed:
-        while (item := next(self._items, None)) is None:
-            if self._is_closed():
-                raise StopAsyncIteration
+    def read(self, after: str) -> Steps[Page]:
+        listen = {"topic": self._topic, "after": after, "wait_ms": WAIT_MS}
+        while not self._is_closed():
+            self._caller.check()
             try:
-                reply = await self._control("Listen", self._listen, LISTEN_S)
+                reply = yield Within(Ask(protocol.CONTROL, "Listen", listen), LISTEN_S)
             except TroupeError as error:
                 if is_lasting(error):
                     raise
                 self._outage.note(error)
-                await asyncio.sleep(RETRY_S)
+                yield Pause(RETRY_S)
             else:
                 self._outage.end()
-                self._listen["after"], self._items = reply["next"], items_of(reply)
-        return item
+                return Page(list(items_of(reply)), reply["next"])
+        raise StopAsyncIteration  # only an asyncio client ends its loops, until its next call
