@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 from troupe import batches, pools, protocol, schedules
 from troupe.arguments import DEFAULT_TIMEOUT, check_message, deadline_after
+from troupe.async_streams import AsyncStream, AsyncStreamReader
 from troupe.async_worker import AsyncWorker
 from troupe.caller import Caller, caller_of_process
 from troupe.errors import (
@@ -400,6 +401,8 @@ class AsyncClient:
             must_queue = self._held and actor.partition("/")[0] in self._held
             convert = None if must_queue else self._schemas.known_fit(actor, message, fields)
         known = convert or AS_IS
+        if known.is_stream:
+            known = self._with_stream(known, kind)
         fields = known.fields(fields)
         records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind)
         request = Request(
@@ -417,6 +420,12 @@ class AsyncClient:
         else:
             exchange.submit(request)
         return request.answer
+
+    def _with_stream(self, convert: Conversion, kind: int) -> Conversion:
+        if kind != protocol.REQUEST:
+            return convert
+        reader_of = partial(AsyncStreamReader, self._exchange_of_loop(), self._numbers)
+        return convert._replace(reply=lambda handle: AsyncStream(reader_of(handle)))
 
     def _hold(self, request: Request, kind: int, actor: str, message: str, fields: Any) -> None:
         exchange = self._exchange_of_loop()
@@ -437,7 +446,7 @@ class AsyncClient:
     async def _check_held(self, group: str) -> None:
         held = self._held[group]
         while held:
-            request, _, actor, message, fields, expiry = held[0]
+            request, kind, actor, message, fields, expiry = held[0]
             try:
                 if not request.answer.done():
                     convert = self._schemas.known_fit(actor, message, fields)
@@ -447,6 +456,8 @@ class AsyncClient:
                             "Describe", {"name": actor}, left, request.keeps_dialing
                         )
                         convert = self._schemas.check(description, actor, message, fields)
+                    if convert.is_stream:
+                        convert = self._with_stream(convert, kind)
                     request = held[0].converted(convert)
             except (Mistyped, NotConnected, UnknownFieldWarning, TypeError, ValueError) as error:
                 request.fail(error)

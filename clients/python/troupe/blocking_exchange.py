@@ -45,10 +45,13 @@ class BlockingExchange:
         self._read_at = time.monotonic()
         self._in_use = threading.RLock()
         self._last_request = 0
+        self._is_pinned = False
         self._started: dict[int, tuple[int, bytes] | None] = {}  # the answers, by request
 
     def connect(self, deadline: float, stops_dialing: Callable[[], bool] = always) -> Connection:
         """`stops_dialing` is asked after each round over all servers."""
+        if self._is_pinned:
+            raise NotConnected("the connection has ended")
         connection = self._dial(deadline, stops_dialing)
         self._connection = connection
         sizes = self._open_bytes.values()
@@ -165,6 +168,10 @@ class BlockingExchange:
         finally:
             self._started.pop(number, None)
             self._open_bytes.pop(number, None)
+
+    def pin(self) -> None:
+        """Later requests use the present connection, or fail."""
+        self._is_pinned = True
 
     def next_server(self) -> int:
         """Leaves the present node. Returns the number of servers."""

@@ -20,6 +20,7 @@ from troupe.schedules import ScheduleStatus
 from troupe.schemas import AS_IS, Schemas
 from troupe.servers import Servers
 from troupe.states import StoredState, read_states
+from troupe.streams import Stream, StreamReader
 from troupe.submission import Submission
 from troupe.terms import flag, limits_of, patience_of, plan_of, terms_of
 from troupe.work_plan import WorkPlan
@@ -78,6 +79,7 @@ class Client:
         `message` is the name of the struct, `fields` a dictionary; missing fields have their
         default. `timeout` is in seconds. Raises Refused, NotRun or MayHaveRun.
         After the loss of a node, a message with `once` or `idempotent` is sent again.
+        A streamed reply is an iterator.
         """
         try:
             return self._checked_request(protocol.REQUEST, actor, message, fields, timeout)
@@ -334,6 +336,8 @@ class Client:
         fields = convert.fields(fields)
         ask = (kind, actor, message, fields)
         reply = self._repeated_request(ask, deadline, convert.may_run_twice(fields), keeps_dialing)
+        if convert.is_stream and kind == protocol.REQUEST:
+            return Stream(StreamReader(self._servers, self._caller, reply))
         return convert.reply(reply)
 
     def _repeated_request(

@@ -29,11 +29,12 @@ class Request(NamedTuple):
     may_run_twice: bool = False
     keeps_dialing: bool = False  # until its deadline, instead of for one round
     may_have_run: bool = False  # in an earlier try
+    is_pinned: bool = False  # to the present connection
 
     def outlives_move(self) -> bool:
         """The exchange repeats it at the next node, or the caller of a service does."""
         is_for_service = self.records.startswith(b"system/", protocol.TO_NAME_START.size)
-        return self.may_run_twice or is_for_service
+        return self.may_run_twice or (is_for_service and not self.is_pinned)
 
     def fail(self, error: Exception) -> None:
         if self.may_have_run and isinstance(error, NotRun):
@@ -63,6 +64,7 @@ class Exchange:
         self._question = question
         self._scout: Scout | None = None
         self.loop = asyncio.get_running_loop()
+        self.connection_number = 0  # changes when the connection ends
         self._servers = servers
         self._connection: Connection | None = None
         self._dialing: asyncio.Task[None] | None = None
@@ -78,6 +80,13 @@ class Exchange:
         if not self._waiting:
             self.loop.call_soon(self._advance)
         self._waiting.append(request)
+
+    def submit_on(self, connection_number: int, request: Request) -> None:
+        """The request fails rather than use a later connection."""
+        if connection_number == self.connection_number:
+            self.submit(request._replace(is_pinned=True))
+        else:
+            request.fail(NotConnected("the connection has ended"))
 
     def next_server(self) -> int:
         """Leaves the present node, and fails written requests. Returns the number of servers."""
@@ -165,6 +174,10 @@ class Exchange:
                 except (TroupeError, ValueError) as error:
                     scout.note_error(error)
                     self._pause_or_fail(request, error)
+            elif kind == protocol.REPLY:
+                # A stream that is opened and dropped ends at once, and so frees its actor.
+                with contextlib.suppress(ValueError):
+                    request.convert(protocol.read_answer(kind, content))
             del self._written[request.number]  # last, so that it ends also after an interrupt
 
     def _pause_or_fail(self, request: Request, error: Exception) -> None:
@@ -228,6 +241,11 @@ class Exchange:
         if self._scout:
             self._scout.close()
             self._scout = None
+        self.connection_number += 1
+        for request in self._waiting:
+            if request.is_pinned:
+                request.fail(NotConnected(reason))
+        self._waiting = [request for request in self._waiting if not request.is_pinned]
         # Without a pause, so that no later request passes them.
         tries = [one.repeat_or_fail(MayHaveRun(reason)) for one in self._written.values()]
         self._queue_again([one for one in tries if one])

@@ -55,6 +55,7 @@ class Conversion(NamedTuple):
     fields: Convert = unchanged
     reply: Convert = unchanged
     may_run_twice: Callable[[Any], bool] = is_never_safe  # takes the converted fields
+    is_stream: bool = False  # the reply is the handle of one
 
 
 AS_IS = Conversion()
@@ -78,6 +79,7 @@ class Kind:
                 with_text_keys(self._structs, message),
                 with_floats(self._structs, row.get("reply", "")),
                 safety_of(row, list(self._structs.get(message, ()))),
+                self._is_stream(row.get("reply", "")),
             )
         return self._conversions.get(message, AS_IS)
 
@@ -92,6 +94,10 @@ class Kind:
         if self._messages:
             return f"'{actor}' has no message '{message}'; {hint(message, self._messages)}"
         return ""
+
+    def _is_stream(self, reply: str) -> bool:
+        has_source = self._structs.get(reply, {}).get("source") == "ref"
+        return has_source and reply.partition("#")[0] == "Stream"
 
     def _misfit(self, wanted: str, value: Any, ignored: set[str]) -> str:
         """The path inside `value` and its fault, or empty. Types with their own codec pass."""
