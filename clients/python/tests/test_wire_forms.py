@@ -129,7 +129,6 @@ class WireFormsTest(unittest.TestCase):
         for fields, error, text in (
             (Point({"a": Array([256])}), Mistyped, "must be uint8"),
             (Point({}, datetime(2026, 1, 2)), TypeError, "time zone"),
-            (Point({}, date(2026, 1, 2)), Mistyped, "aware datetime"),
             (Point({}, Array(5, "M", text="1970")), Mistyped, "aware datetime"),
         ):
             with self.assertRaisesRegex(error, text):

@@ -17,7 +17,7 @@ from troupe.errors import Mistyped, NotRun, Refused
 from troupe.schemas import AS_IS, Schemas, hint
 from troupe.steps import Ask, Pause, Steps, repeated
 from troupe.terms import duration, flag
-from troupe.wire_forms import is_dataclass_object, unwrapped
+from troupe.wire_forms import is_dataclass_object, iterates_as_model, unwrapped
 
 VALUE_BYTES_MAX = 16 * 1024 * 1024 - 4096
 BAD_JOB = (Mistyped, TypeError, ValueError, OverflowError)  # what `encode` raises
@@ -68,6 +68,8 @@ class JobEncoder:
 
     def jobs_in(self, given: Any) -> Iterable[Any]:
         """`given` is one job, or yields jobs. It is iterated once, and lazily."""
+        if iterates_as_model(given):
+            given = unwrapped(given)
         if isinstance(given, dict):
             return [given]
         jobs: Iterable[Any] = (
@@ -100,9 +102,13 @@ class JobEncoder:
         fields = unwrapped(job)
         if not isinstance(fields, dict):
             raise TypeError(f"a job is a dictionary with its fields, not {reprlib.repr(job)}")
-        if self._schemas and not self._schemas.known_fit(self.pool, self.message, fields):
-            self._schemas.check(self._description, self.pool, self.message, fields)
-        body: bytes = protocol.PACKERS.pack(self.conversion.fields(fields))
+        convert = self.conversion
+        if self._schemas:
+            known = self._schemas.known_fit(self.pool, self.message, fields)
+            convert = known or self._schemas.check(
+                self._description, self.pool, self.message, fields
+            )
+        body: bytes = protocol.PACKERS.pack(convert.fields(fields))
         if len(body) > VALUE_BYTES_MAX:
             raise ValueError(
                 f"it takes {len(body)} bytes, and may take {VALUE_BYTES_MAX}: keep the data in a "

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import difflib
 import reprlib
 import warnings
@@ -9,8 +10,9 @@ from collections.abc import Callable, Collection, Set
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
-from troupe.conversions import Convert, unchanged, with_floats, with_text_keys
+from troupe.conversions import Convert, contains, unchanged, with_floats, with_text_keys
 from troupe.errors import Mistyped, UnknownFieldWarning
+from troupe.loose_forms import by_name, in_wanted_form, is_day, other_names
 from troupe.repeats import is_never_safe, safety_of
 from troupe.wire_forms import check_zone, unwrapped
 
@@ -61,6 +63,12 @@ class Conversion(NamedTuple):
 AS_IS = Conversion()
 
 
+class Remarks(set[str]):
+    """The texts of the warnings about a message that fits."""
+
+    has_loose_forms = False  # only then does it pay for their conversion
+
+
 class Kind:
     """The messages of a kind of actors. One without messages, such as a worker, takes anything."""
 
@@ -71,8 +79,14 @@ class Kind:
             struct["name"]: {field["name"]: field["type"] for field in struct["fields"]}
             for struct in row.get("structs", ())
         }
+        self._loose_places: dict[str, list[tuple[int, str]]] = {}
 
-    def conversion(self, message: str) -> Conversion:
+    def conversion(self, message: str, has_loose_forms: bool = False) -> Conversion:
+        if has_loose_forms:
+            usual = self.conversion(message)
+            return usual._replace(
+                fields=lambda given: usual.fields(in_wanted_form(self._structs, message, given))
+            )
         if message not in self._conversions and message in self._messages:
             row = self._messages[message]
             self._conversions[message] = Conversion(
@@ -83,7 +97,7 @@ class Kind:
             )
         return self._conversions.get(message, AS_IS)
 
-    def mistake(self, actor: str, message: str, fields: object, ignored: set[str]) -> str:
+    def mistake(self, actor: str, message: str, fields: object, ignored: Remarks) -> str:
         """What is wrong with a message; empty if it fits.
 
         Adds a text to `ignored` for each unknown field that is no typo.
@@ -99,10 +113,13 @@ class Kind:
         has_source = self._structs.get(reply, {}).get("source") == "ref"
         return has_source and reply.partition("#")[0] == "Stream"
 
-    def _misfit(self, wanted: str, value: Any, ignored: set[str]) -> str:
+    def _misfit(self, wanted: str, value: Any, ignored: Remarks) -> str:
         """The path inside `value` and its fault, or empty. Types with their own codec pass."""
         given, value = value, unwrapped(value)
         if wanted == "time":
+            if is_day(value):
+                ignored.has_loose_forms = True
+                return ""
             check_zone(value)
             if isinstance(value, str):
                 value = given  # a text that was made of it, as of NumPy's times, has no zone
@@ -116,6 +133,8 @@ class Kind:
             if isinstance(value, dict):
                 return self._misfit_of_fields(wanted, value, ignored)
             fits = isinstance(value, (list, tuple))  # fields by position
+            if fits and (hasattr(value, "_fields") or self._loose_places.get(wanted, True)):
+                return self._misfit_of_tuple(wanted, value, ignored)
         else:
             outer, _, inner = wanted[:-1].partition("<")
             if outer == "optional":
@@ -131,7 +150,29 @@ class Kind:
             return ""
         return f" must be {wanted}, not {reprlib.repr(given)}{FORMS.get(wanted, '')}"
 
-    def _misfit_of_fields(self, struct: str, fields: dict[str, Any], ignored: set[str]) -> str:
+    def _misfit_of_tuple(self, struct: str, value: Any, ignored: Remarks) -> str:
+        types = self._structs[struct]
+        if names := other_names(value, types):
+            if fields := by_name(value, types):
+                ignored.has_loose_forms = True
+                return self._misfit_of_fields(struct, fields, ignored)
+            ignored.add(
+                f"{struct} has the fields {', '.join(types)}; a tuple with the names "
+                f"{', '.join(names)} fills them by position"
+            )
+        if struct not in self._loose_places:
+            self._loose_places[struct] = [
+                (place, wanted)
+                for place, wanted in enumerate(types.values())
+                if contains(self._structs, wanted, {"time", *self._structs})
+            ]
+        # Only the node refuses fields by position, but they may hold loose forms.
+        for place, wanted in self._loose_places[struct]:
+            with contextlib.suppress(IndexError, TypeError):
+                self._misfit(wanted, value[place], ignored)
+        return ""
+
+    def _misfit_of_fields(self, struct: str, fields: dict[str, Any], ignored: Remarks) -> str:
         types = self._structs[struct]
         for name, value in fields.items():
             if name not in types:
@@ -163,11 +204,11 @@ class Schemas:
         kind, parent = self._kinds.get(actor), actor
         while kind is None and (parent := parent.rpartition("/")[0]):
             kind = self._kinds.get(parent + "/*")
-        ignored: set[str] = set()
+        ignored = Remarks()
         if kind is None or kind.mistake(actor, message, fields, ignored):
             return None
         is_told = ignored <= self._warned or len(self._warned) >= WARNINGS_MAX
-        return kind.conversion(message) if is_told else None
+        return kind.conversion(message, ignored.has_loose_forms) if is_told else None
 
     def check(
         self, description: dict[str, Any], actor: str, message: str, fields: object
@@ -182,10 +223,10 @@ class Schemas:
             self._kinds[actor] = kind
         elif row["messages"]:  # else the node that knows them did not answer
             self._kinds[pattern] = kind
-        ignored: set[str] = set()
+        ignored = Remarks()
         if mistake := kind.mistake(actor, message, fields, ignored):
             raise Mistyped(mistake)
         for text in sorted(ignored - self._warned)[: WARNINGS_MAX - len(self._warned)]:
             warnings.warn(text, UnknownFieldWarning, stacklevel=4)  # the caller of Client.ask
             self._warned.add(text)  # not reached if a filter makes the warning an error
-        return kind.conversion(message)
+        return kind.conversion(message, ignored.has_loose_forms)

@@ -1,4 +1,7 @@
-"""The form in which a value travels if MessagePack lacks its type. Never imports NumPy."""
+"""The form in which a value travels if MessagePack lacks its type.
+
+Imports neither NumPy nor Pydantic.
+"""
 
 from __future__ import annotations
 
@@ -56,6 +59,12 @@ def is_dataclass_object(value: object) -> bool:
     return dataclasses.is_dataclass(value) and not isinstance(value, type)
 
 
+def iterates_as_model(value: object) -> bool:
+    """Whether a loop over it would give the fields of a Pydantic model, and not its own items."""
+    module = getattr(getattr(type(value), "__iter__", None), "__module__", None) or ""
+    return module.startswith("pydantic.")
+
+
 def unwrapped(value: Any) -> Any:
     """The plain value that `value` stands for, or else `value` itself. Its parts stay as they are.
 
@@ -77,6 +86,15 @@ def unwrapped(value: Any) -> Any:
         return dict(value)
     if callable(getattr(type(value), "tolist", None)):
         return plain_array(value)
+    if isinstance(value, (date, timedelta)):
+        return value  # they are common, and need none of the slow tests below
+    if callable(getattr(type(value), "model_dump", None)):
+        return unwrapped(value.model_dump())
+    if hasattr(type(value), "__fields__") and callable(getattr(type(value), "dict", None)):
+        fields = value.dict()  # Pydantic 1
+        return unwrapped(fields.get("__root__", fields))
+    if callable(getattr(type(value), "unicode_string", None)):
+        return str(value)  # a URL of Pydantic
     return value
 
 

@@ -1,0 +1,87 @@
+"""Pydantic's models, named tuples and dates, as a C++ actor gets them."""
+
+import warnings
+from collections import namedtuple
+from datetime import date
+
+import troupe
+from both_ways import Asyncio, Blocking
+from troupe import protocol
+from troupe.job_encoder import JobEncoder
+from troupe.steps import Runner
+
+try:
+    from pydantic import BaseModel
+except ImportError:
+
+    class BaseModel:
+        """What the package uses of a model."""
+
+        def __init__(self, **fields):
+            vars(self).update(fields)
+
+        def __iter__(self):
+            return iter(vars(self).items())
+
+        def model_dump(self):
+            return dict(self)
+
+        __iter__.__module__ = "pydantic.main"
+
+
+class Note(BaseModel):
+    text: str
+    when: date
+
+
+DAY, MIDNIGHT = date(2026, 12, 3), "2026-12-03T00:00:00Z"
+Swapped = namedtuple("Swapped", "large text")
+
+
+class Records:
+    def test_takes_a_model_as_a_message_and_inside_one(self):
+        note = Note(text="a", when=DAY)
+        for reply in (self.ask("Note", note), self.ask("Note", {"inner": [note]})["inner"][0]):
+            self.assertEqual((reply["text"], reply["when"]), ("a", MIDNIGHT))
+
+    def test_takes_a_date_for_a_time(self):
+        for day in (DAY, DAY, "2026-12-03"):
+            self.assertEqual(self.ask("Note", {"when": day})["when"], MIDNIGHT)
+            self.assertEqual(self.ask("Note", ["a", 1, day])["when"], MIDNIGHT)
+
+    def test_matches_a_named_tuple_by_name(self):
+        self.assertEqual(self.ask("Step", namedtuple("Step", "to id")(to=1, id=9)), 1)
+        inner = [Swapped(7, "a")]
+        for fields in (
+            {"inner": inner},
+            ["", 0, MIDNIGHT, {"Label": {}}, {"Label": {}}, {}, inner],
+        ):
+            self.assertEqual(self.ask("Note", fields)["inner"][0]["large"], 7)
+        row = namedtuple("Pandas", "Index takes to id")(0, "0s", 2, 10)
+        with self.assertWarnsRegex(troupe.UnknownFieldWarning, "no field 'Index'"):
+            self.assertEqual(self.ask("Step", row), 2)
+
+    def test_keeps_the_positions_of_other_names_and_warns(self):
+        with self.assertWarnsRegex(troupe.UnknownFieldWarning, "by position"):
+            self.assertEqual(self.ask("Note", namedtuple("Own", "x y")("a", 7))["large"], 7)
+
+
+class BlockingTest(Records, Blocking):
+    def test_converts_jobs_and_keeps_the_bytes_of_those_that_were_right(self):
+        description = self.client.ask(protocol.CONTROL, "Describe", {"name": self.desk}, 60)
+        for row in description["kind"]["messages"]:
+            row["is_idempotent"] = True
+        encoder = JobEncoder(self.desk, "Note", self.client._schemas)
+        Runner(lambda _: description, None, None, None).run(encoder.begin())
+        self.enterContext(warnings.catch_warnings(action="error"))
+        for given, sent in (
+            (Note(text="a", when=DAY), {"text": "a", "when": MIDNIGHT}),
+            ({"inner": [Swapped(7, "a")]}, {"inner": [{"large": 7, "text": "a"}]}),
+            ({"inner": [namedtuple("Note", "text large")("a", 7)]}, {"inner": [["a", 7]]}),
+        ):
+            (job,) = encoder.jobs_in(given)
+            self.assertEqual(protocol.read(encoder.encode(job)), sent)
+
+
+class AsyncioTest(Records, Asyncio):
+    pass
