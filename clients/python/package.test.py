@@ -24,3 +24,4 @@ with tempfile.TemporaryDirectory() as work:
     assert Path(found.strip()).resolve() == (target / "troupe/__init__.py").resolve(), found
     modules = [sorted(p.name for p in (top / "troupe").glob("*.py")) for top in (source, target)]
     assert modules[0] == modules[1], modules
+    assert (target / "troupe/py.typed").exists()

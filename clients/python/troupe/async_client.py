@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+import os
 import time
 from collections import deque
-from collections.abc import AsyncIterable
+from collections.abc import AsyncIterable, Collection
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any, NamedTuple
@@ -79,9 +80,9 @@ class AsyncClient:
 
     def __init__(
         self,
-        *servers: str | list[str],
+        *servers: str | Collection[str],
         cluster: str = "",
-        keys: str | None = None,
+        keys: str | os.PathLike[str] | None = None,
         check: bool = True,
         use_environment: bool = False,
         patience: float | timedelta | None = None,
@@ -131,7 +132,7 @@ class AsyncClient:
         self,
         actor: str,
         message: str,
-        fields: dict[str, Any] | None = None,
+        fields: Any = None,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> Any:
         """Sends a message and returns the reply; see `Client.ask`. A cancelled ask may have run."""
@@ -153,7 +154,7 @@ class AsyncClient:
         self,
         actor: str,
         message: str,
-        fields: dict[str, Any] | None = None,
+        fields: Any = None,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
         """Sends a message, and returns when it is in the actor's mailbox."""
@@ -182,7 +183,7 @@ class AsyncClient:
         self,
         topic: str,
         message: str,
-        fields: dict[str, Any] | None = None,
+        fields: Any = None,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
         """Sends a message to the subscribers of a topic. Its fields are not checked."""

@@ -2,7 +2,9 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import time
+from collections.abc import Collection
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
@@ -42,8 +44,14 @@ class Client:
     """
 
     def __init__(
-        self, *servers, cluster="", keys=None, check=True, use_environment=False, patience=None
-    ):
+        self,
+        *servers: str | Collection[str],
+        cluster: str = "",
+        keys: str | os.PathLike[str] | None = None,
+        check: bool = True,
+        use_environment: bool = False,
+        patience: float | timedelta | None = None,
+    ) -> None:
         patience = patience_of(patience)
         known = Servers(servers, cluster, keys, use_environment)
         schemas = Schemas() if check else None
@@ -67,13 +75,15 @@ class Client:
         self._runner = exchanges.runner(caller, patience)
         self._is_work_finished = False
 
-    def __enter__(self):
+    def __enter__(self) -> Client:
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.close()
 
-    def ask(self, actor, message, fields=None, timeout=DEFAULT_TIMEOUT):
+    def ask(
+        self, actor: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
+    ) -> Any:
         """Sends a message and returns the reply: a value, or a dictionary for a struct.
 
         `message` is the name of the struct, `fields` a dictionary; missing fields have their
@@ -87,11 +97,15 @@ class Client:
             name_in_refusal(refused, message)
             raise
 
-    def send(self, actor, message, fields=None, timeout=DEFAULT_TIMEOUT):
+    def send(
+        self, actor: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
+    ) -> None:
         """Sends a message, and returns when it is in the actor's mailbox."""
         self._checked_request(protocol.OFFER, actor, message, fields, timeout)
 
-    def subscribe(self, topic, timeout=DEFAULT_TIMEOUT):
+    def subscribe(
+        self, topic: str, timeout: float = DEFAULT_TIMEOUT
+    ) -> Pages[topics.Published | topics.Missed]:
         """Subscribes, and returns an endless iterator of Published and Missed.
 
         It has what is published from now on, and goes on when a node is lost.
@@ -99,7 +113,9 @@ class Client:
         after = self._control("Listen", {"topic": topic}, timeout)["next"]
         return Pages(read_by(self._runner.run, topics.Listener(topic, self._caller).read), after)
 
-    def publish(self, topic, message, fields=None, timeout=DEFAULT_TIMEOUT):
+    def publish(
+        self, topic: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
+    ) -> None:
         """Sends a message to the subscribers of a topic. Its fields are not checked."""
         self._control("Publish", protocol.publication(topic, message, fields), timeout)
 
@@ -259,7 +275,7 @@ class Client:
         """The stored states of a pattern such as "account/*", sorted by name. No actor wakes."""
         return Pages(read_by(self._runner.run, partial(read_states, pattern)), "")
 
-    def work(self, name, **handlers):
+    def work(self, name: str, **handlers: Any) -> None:
         """Handles the messages to a name, until SIGTERM or `finish_work`.
 
             cluster.work("resizer", Resize=resize, Crop=crop)
@@ -300,14 +316,14 @@ class Client:
             with clients:
                 Worker(self._servers, plan).run()
 
-    def finish_work(self):
+    def finish_work(self) -> None:
         """Lets `work` finish the messages that it has begun, and return. Later calls return at once.
 
         Does not block. Any thread may call it, and so may a signal handler.
         """
         self._is_work_finished = True
 
-    def close(self):
+    def close(self) -> None:
         """Ends the connection. The next call opens another one."""
         self._exchanges.close()
 

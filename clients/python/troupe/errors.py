@@ -45,7 +45,7 @@ class Refused(TroupeError):
     `code` is a word such as "not_found", and `str()` the actor's reason.
     """
 
-    def __init__(self, code, reason):
+    def __init__(self, code: str, reason: str) -> None:
         super().__init__(reason)
         self.code = code
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from functools import partial
 
 from troupe.arguments import addresses_of
@@ -33,9 +33,9 @@ class Servers:
 
     def __init__(
         self,
-        addresses: Sequence[str | list[str]],
+        addresses: Sequence[str | Collection[str]],
         cluster: str,
-        keys: str | None,
+        keys: str | os.PathLike[str] | None,
         use_environment: bool = False,
     ) -> None:
         if use_environment:
@@ -44,7 +44,7 @@ class Servers:
             keys = keys or os.environ.get("TROUPE_KEYS")
         self._addresses = list(dict.fromkeys(addresses_of(addresses))) or ["tcp://127.0.0.1:7400"]
         self._cluster = cluster
-        self._keys = Keys(keys) if keys else None
+        self._keys = Keys(os.fspath(keys)) if keys else None
         self._endpoints: dict[str, list[str]] = {}  # of each server, the most promising first
 
     def copy(self) -> Servers:
