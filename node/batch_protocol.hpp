@@ -160,8 +160,11 @@ struct SubmitBatch {
   std::string label{};
   /// See DeliveryOptions. Refused with version_mismatch beside a node of 0.3.0.
   bool free_stops = false;
+  /// For each of the first messages: the offsets of its integers that the job gets as floats. So
+  /// `messages` keeps the bytes that 0.4.0 has hashed. A node of 0.4.0 ignores it.
+  std::vector<std::vector<std::uint32_t>> whole_floats{};
   TROUPE_MESSAGE(SubmitBatch, to, message, messages, after, is_last, attempts, backoff, timeout,
-                 priority, key, retention, is_typed, label, free_stops)
+                 priority, key, retention, is_typed, label, free_stops, whole_floats)
 };
 /// The first part of a batch that has a plan. Its further parts are SubmitBatch. A node of 0.2.0
 /// lacks this message, and so cannot take the jobs and ignore the plan.

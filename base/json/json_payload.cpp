@@ -59,7 +59,7 @@ std::string shown(const Value& value) {
   return text;
 }
 
-/// What becomes of 1.0. A field's type makes a float of it again, but a document has no types.
+/// What becomes of 1.0 in a CompactValue. Each release has written that of a document as a float.
 enum class WholeFloats : std::uint8_t { as_integers, as_floats };
 
 void write_untyped(base::WireWriter& out, const Value& value, WholeFloats whole);
@@ -67,7 +67,9 @@ void write_untyped(base::WireWriter& out, const Value& value, WholeFloats whole)
 /// Encodes one payload. Keeps the first mismatch as the error.
 class Encoder {
  public:
-  explicit Encoder(const Structs& structs) : structs_(structs) {}
+  explicit Encoder(const Structs& structs) : structs_(structs) {
+    writer_.whole_floats = &encoded_.value.whole_floats;
+  }
 
   bool structure(std::string_view name, const Value& value) {
     const auto* schema = find_struct(structs_, name);
@@ -96,14 +98,19 @@ class Encoder {
         return unknown_field(*schema, field.name);
       }
       writer_.text(field.name);
+      const std::string_view outer = std::exchange(field_, known->name);
       if (!member(*known, field.value)) {
         return false;
       }
+      field_ = outer;
     }
     return true;
   }
 
-  [[nodiscard]] base::Bytes take() { return writer_.take(); }
+  [[nodiscard]] EncodedPayload take() {
+    encoded_.value.bytes = writer_.take();
+    return std::move(encoded_);
+  }
   [[nodiscard]] base::Error error() const {
     return {code_, place_.empty() ? problem_ : abridged(place_) + ": " + problem_};
   }
@@ -155,7 +162,21 @@ class Encoder {
     return true;
   }
 
+  void warn_of_bare_number() {
+    std::string warning = fmt::format(
+        "the field '{}' has a duration without a unit, which counts as seconds; add the unit, as "
+        "in 90s or 1500ms",
+        field_);
+    if (std::ranges::count(encoded_.warnings, warning) == 0) {
+      encoded_.warnings.push_back(std::move(warning));
+    }
+  }
   bool duration(const Value& given) {
+    if (const std::string* bare = given.text();
+        bare != nullptr && bare->find_first_not_of("-.0123456789") == bare->npos &&
+        bare->find_first_of("123456789") != bare->npos) {
+      warn_of_bare_number();
+    }
     const auto read = given.text() != nullptr ? base::parse_duration(*given.text()) : std::nullopt;
     if (!read && is_far_ && given.text() != nullptr && base::parse_far_duration(*given.text())) {
       return text(given);
@@ -171,10 +192,11 @@ class Encoder {
     return true;
   }
   bool time(const Value& given) {
-    const std::string written = given.text() != nullptr ? *given.text() : "";
+    const std::string written = given.text() != nullptr ? base::with_midnight(*given.text()) : "";
     const bool is_time = base::parse_far_time(written).has_value();
     if (is_time && (is_far_ || base::parse_time(written))) {
-      return text(given);
+      writer_.text(written);  // nodes of earlier releases read no date alone
+      return true;
     }
     return misfit(
         is_time ? "time between the years 1678 and 2261" : "time, such as \"2026-12-03T12:25:35Z\"",
@@ -308,7 +330,9 @@ class Encoder {
   }
 
   const Structs& structs_;
+  EncodedPayload encoded_;
   base::WireWriter writer_;
+  std::string_view field_;  ///< the name of the innermost one
   bool is_far_ = false;  ///< of the innermost field
   base::Errc code_ = base::Errc::invalid_argument;
   std::string place_;
@@ -400,7 +424,8 @@ bool read_map(base::WireReader& in, Value& value, MapKeys keys) {
     auto& field = fields.emplace_back();
     if (std::string_view name;
         keys == MapKeys::texts || in.peek() == base::WireReader::Kind::text) {
-      if (!in.text(name)) {
+      std::string digits;
+      if (!in.key(name, digits)) {
         return false;
       }
       field.name = name;
@@ -496,6 +521,20 @@ std::string described(const Structs& structs, std::string_view name, int depth) 
 
 base::Result<base::Bytes> encode_payload(const Structs& structs, std::string_view name,
                                          const Value& payload) {
+  auto encoded = encode_compact(structs, name, payload);
+  if (!encoded.ok()) {
+    return encoded.error();
+  }
+  return std::move(*encoded).body();
+}
+
+base::Bytes EncodedPayload::body() && {
+  return value.whole_floats.empty() ? std::move(value.bytes)
+                                    : base::with_floats(value.bytes, value.whole_floats);
+}
+
+base::Result<EncodedPayload> encode_compact(const Structs& structs, std::string_view name,
+                                            const Value& payload) {
   Encoder encoder{structs};
   if (!encoder.structure(name, payload)) {
     return encoder.error();
@@ -538,9 +577,16 @@ bool is_stream(const Structs& structs, std::string_view reply) {
 }
 
 base::Bytes encode_untyped(const Value& payload) {
+  return encode_compact(payload).body();
+}
+
+EncodedPayload encode_compact(const Value& payload) {
+  EncodedPayload encoded;
   base::WireWriter writer;
+  writer.whole_floats = &encoded.value.whole_floats;
   write_untyped(writer, payload, WholeFloats::as_integers);
-  return writer.take();
+  encoded.value.bytes = writer.take();
+  return encoded;
 }
 
 base::Result<Value> decode_value(base::ByteView body) {

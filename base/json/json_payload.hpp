@@ -8,6 +8,7 @@
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
 #include "base/wire/schema.hpp"
+#include "base/wire/whole_floats.hpp"
 #include "base/json/value.hpp"
 
 namespace troupe::base::json {
@@ -23,13 +24,28 @@ using Structs = std::vector<base::StructSchema>;
 [[nodiscard]] base::Result<base::Bytes> encode_payload(const Structs& structs,
                                                        std::string_view name, const Value& payload);
 
+struct EncodedPayload {
+  base::CompactValue value{};
+  /// For a person: the values that may not mean what their writer thinks. One for each field, with
+  /// the same text for any value.
+  std::vector<std::string> warnings{};
+
+  /// The body of a message.
+  [[nodiscard]] base::Bytes body() &&;
+};
+/// The same with warnings, and in the form for a batch.
+[[nodiscard]] base::Result<EncodedPayload> encode_compact(const Structs& structs,
+                                                          std::string_view name,
+                                                          const Value& payload);
+
 /// The same without a schema, for actors that do not describe themselves.
 [[nodiscard]] base::Bytes encode_untyped(const Value& payload);
+[[nodiscard]] EncodedPayload encode_compact(const Value& payload);
 
 /// Any MessagePack value without extensions, as the bodies of replies are; bytes become base64, and
-/// the floats that JSON lacks the texts above.
+/// the floats that JSON lacks the texts above. An integer as a key becomes its text.
 [[nodiscard]] base::Result<Value> decode_value(base::ByteView body);
-/// The same, but a key that is no text becomes its JSON, such as "404" or "[1,2]". Workers in other
+/// The same, but a key of any other kind becomes its JSON, such as "[1,2]". Workers in other
 /// languages reply with such maps.
 [[nodiscard]] base::Result<Value> decode_reply(base::ByteView body);
 

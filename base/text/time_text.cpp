@@ -190,6 +190,11 @@ std::optional<TimeCount> parse_far_time(std::string_view text) {
                    1, den};
 }
 
+std::string with_midnight(std::string_view text) {
+  constexpr std::string_view date = "2026-12-03";
+  return std::string{text}.append(text.size() == date.size() ? "T00:00:00Z" : "");
+}
+
 std::optional<WallTime> parse_time(std::string_view text) {
   const auto read = parse_far_time(text);
   const long double ns = read ? read->ns() : 0;

@@ -18,6 +18,8 @@ namespace troupe::base {
 /// Reads a time of RFC 3339: "2026-12-03T12:25:35.5Z", "2026-12-03 07:25:35-05:00". Empty for any
 /// other text, and for a time that WallTime cannot hold: before September 1677, or after April 2262.
 [[nodiscard]] std::optional<WallTime> parse_time(std::string_view text);
+/// Makes "2026-12-03T00:00:00Z" of a date alone, as the field of a message may have it.
+[[nodiscard]] std::string with_midnight(std::string_view text);
 /// The text that parse_time() reads.
 [[nodiscard]] std::string exact_text(WallTime time);
 

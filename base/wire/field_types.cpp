@@ -158,7 +158,8 @@ bool read_tuple(WireReader& in, std::initializer_list<TupleElement> elements) {
     std::size_t place = i;
     if (is_map) {
       std::string_view key;
-      if (!in.text(key) || !read_key(key, place) || place >= count || were_read[place]) {
+      std::string digits;
+      if (!in.key(key, digits) || !read_key(key, place) || place >= count || were_read[place]) {
         return in.fail("a list, or each of the keys 0 to " + std::to_string(count - 1));
       }
       were_read[place] = true;

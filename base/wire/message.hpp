@@ -533,9 +533,10 @@ bool decode_entries(WireReader& in, T& value) {
     return false;
   }
   value.clear();
+  std::string digits;
   for (std::uint32_t i = 0; i < count; ++i) {
     std::string_view text;
-    if (!in.text(text)) {
+    if (!in.key(text, digits)) {
       return false;
     }
     typename T::key_type key{};

@@ -5,6 +5,8 @@
 #include <cmath>
 #include <limits>
 
+#include "base/wire/message.hpp"
+
 namespace troupe::base {
 
 namespace {
@@ -33,6 +35,9 @@ bool read_ns(WireReader& in, Value& value, Parse parse, std::string_view expecte
     const auto parsed = in.text(text) ? parse(text) : std::nullopt;
     value = parsed.value_or(Value{});
     return parsed || in.fail(expected);
+  }
+  if (in.peek() == WireReader::Kind::floating) {  // 2.0 hardly means nanoseconds
+    return in.fail(std::string{expected} + ", got float");
   }
   using Limits = std::numeric_limits<std::int64_t>;
   std::int64_t ns = 0;
@@ -137,9 +142,15 @@ bool read_count_list(WireReader& in, TimeCount& time) {
   return true;
 }
 
+template <auto parse>
+auto parse_time_or_date(std::string_view text) {
+  const auto time = parse(text);
+  return time ? time : parse(with_midnight(text));
+}
+
 bool read_count_text(WireReader& in, TimeCount& time, const TimeType& type) {
   std::string_view text;
-  const auto parse = type.is_point ? parse_far_time : parse_far_duration;
+  const auto parse = type.is_point ? &parse_time_or_date<parse_far_time> : &parse_far_duration;
   const auto read = in.text(text) ? parse(text) : std::nullopt;
   if (!read) {
     return in.fail(type.is_point ? a_time : a_duration);
@@ -197,7 +208,7 @@ void detail::write_count(WireWriter& out, long double count, const TimeType& typ
                              : static_cast<std::int64_t>(wraps ? count - 0x1p64L : count);
   if (out.is_state) {
     out.array(3);
-    is_float ? out.floating(static_cast<double>(count)) : out.signed_integer(bits);
+    is_float ? out.raw(to_wire(static_cast<double>(count))) : out.signed_integer(bits);
     out.signed_integer(type.num);
     out.signed_integer(type.den);
     return;
@@ -277,7 +288,7 @@ void write_time(WireWriter& out, WallTime value) {
 }
 
 bool read_time(WireReader& in, WallTime& value) {
-  return read_ns(in, value, parse_time, a_time);
+  return read_ns(in, value, parse_time_or_date<parse_time>, a_time);
 }
 
 }  // namespace troupe::base

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
@@ -38,7 +39,7 @@ class WireWriter {
   void boolean(bool value);
   void unsigned_integer(std::uint64_t value);
   void signed_integer(std::int64_t value);
-  /// Writes an integer if that loses nothing.
+  /// Writes an integer if that loses nothing, except in a message by name; see whole_floats.hpp.
   void floating(double value);
   void text(std::string_view value);
   void binary(ByteView value);
@@ -53,6 +54,8 @@ class WireWriter {
   bool by_name = false;
   /// For an actor's state, where a time must keep its bytes, because it may be the key of an entry.
   bool is_state = false;
+  /// Not null: floating() writes integers also by name, and notes their offsets here.
+  std::vector<std::uint32_t>* whole_floats = nullptr;
 
   /// All that was written. Valid until the next write.
   [[nodiscard]] ByteView written() const { return {begin_, at_}; }
@@ -82,7 +85,7 @@ class WireWriter {
 };
 
 namespace detail {
-/// For documents. WireWriter::floating() makes 1.0 an integer, and only a type can turn it back.
+/// For documents. WireWriter::floating() may make 1.0 an integer, and only a type can turn it back.
 void write_float64(WireWriter& out, double value);
 }  // namespace detail
 
@@ -115,13 +118,15 @@ class WireReader {
 
   [[nodiscard]] bool nil();
   [[nodiscard]] bool boolean(bool& value);
-  /// Any MessagePack integer within the range.
+  /// Any MessagePack integer within the range, or such a whole float.
   [[nodiscard]] bool signed_integer(std::int64_t& value, std::int64_t min, std::int64_t max);
   [[nodiscard]] bool unsigned_integer(std::uint64_t& value, std::uint64_t max);
   /// Also an integer.
   [[nodiscard]] bool floating(double& value);
   /// The view is valid as long as the bytes given to the constructor.
   [[nodiscard]] bool text(std::string_view& value);
+  /// The key of a map: a text, or an integer, whose text then lies in `digits`.
+  [[nodiscard]] bool key(std::string_view& value, std::string& digits);
   [[nodiscard]] bool binary(ByteView& value);
   /// Opens an array or map; leave() closes it. `count` is at most the number of remaining bytes.
   [[nodiscard]] bool enter_array(std::uint32_t& count);

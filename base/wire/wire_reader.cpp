@@ -1,8 +1,11 @@
 #include "base/wire/wire.hpp"
 
 #include <bit>
+#include <cmath>
 #include <cstddef>
 #include <string>
+#include <tuple>
+#include <utility>
 
 namespace troupe::base {
 
@@ -147,6 +150,19 @@ template <class Number>
   return in.fail("int between " + std::to_string(min) + " and " + std::to_string(max));
 }
 
+/// The bits of the integer that the next float equals, and whether that is negative. Reads nothing
+/// if there is none.
+[[gnu::cold, gnu::noinline]] std::optional<std::pair<std::uint64_t, bool>> read_whole_float(
+    WireReader& in) {
+  double real = 0;
+  if (!WireReader{in.remaining()}.floating(real) || real != std::trunc(real) || real < -0x1p63 ||
+      real >= 0x1p64 || !in.skip()) {
+    return std::nullopt;
+  }
+  const auto size = static_cast<std::uint64_t>(std::abs(real));
+  return std::pair{real < 0 ? 0 - size : size, real < 0};
+}
+
 [[gnu::cold, gnu::noinline]] bool fail_limit(WireReader& in, std::uint32_t max,
                                              std::string_view what) {
   in.is_over_limits = true;
@@ -210,10 +226,13 @@ bool WireReader::boolean(bool& value) {
 bool WireReader::signed_integer(std::int64_t& value, std::int64_t min, std::int64_t max) {
   std::uint64_t bits = 0;
   bool is_negative = false;
-  if (peek() != Kind::integer) {
-    return fail_kind("int");
-  }
-  if (!Source{at_, end_}.integer(bits, is_negative)) {
+  if (peek() != Kind::integer) [[unlikely]] {
+    const auto whole = read_whole_float(*this);
+    if (!whole) {
+      return fail_kind("int");
+    }
+    std::tie(bits, is_negative) = *whole;
+  } else if (!Source{at_, end_}.integer(bits, is_negative)) {
     return fail(more_bytes);
   }
   const auto number = static_cast<std::int64_t>(bits);
@@ -228,10 +247,13 @@ bool WireReader::signed_integer(std::int64_t& value, std::int64_t min, std::int6
 bool WireReader::unsigned_integer(std::uint64_t& value, std::uint64_t max) {
   std::uint64_t bits = 0;
   bool is_negative = false;
-  if (peek() != Kind::integer) {
-    return fail_kind("int");
-  }
-  if (!Source{at_, end_}.integer(bits, is_negative)) {
+  if (peek() != Kind::integer) [[unlikely]] {
+    const auto whole = read_whole_float(*this);
+    if (!whole) {
+      return fail_kind("int");
+    }
+    std::tie(bits, is_negative) = *whole;
+  } else if (!Source{at_, end_}.integer(bits, is_negative)) {
     return fail(more_bytes);
   }
   if (is_negative || bits > max) {
@@ -276,6 +298,20 @@ bool WireReader::text(std::string_view& value) {
     return fail(more_bytes);
   }
   value = as_text(bytes);
+  return true;
+}
+
+bool WireReader::key(std::string_view& value, std::string& digits) {
+  if (peek() != Kind::integer) {
+    return text(value);
+  }
+  std::uint64_t bits = 0;
+  bool is_negative = false;
+  if (!Source{at_, end_}.integer(bits, is_negative)) {
+    return fail(more_bytes);
+  }
+  digits = is_negative ? std::to_string(static_cast<std::int64_t>(bits)) : std::to_string(bits);
+  value = digits;
   return true;
 }
 

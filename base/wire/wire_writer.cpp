@@ -7,6 +7,8 @@
 
 #include <msgpack/pack.hpp>
 
+#include "base/wire/whole_floats.hpp"
+
 namespace troupe::base {
 
 namespace {
@@ -105,18 +107,18 @@ void WireWriter::signed_integer(std::int64_t value) {
 }
 
 void WireWriter::floating(double value) {
-  if (value == 0 && std::signbit(value)) {
-    // The library would write the integer 0 and lose the sign.
-    constexpr std::array<std::byte, 9> negative_zero{std::byte{0xCB}, std::byte{0x80}};
-    raw(negative_zero);
-    return;
+  // Not left to msgpack-cxx, whose versions differ in this. Stored keys and hashes depend on it.
+  const bool is_compact = !by_name || is_state || whole_floats != nullptr;
+  if (!is_compact || value != std::trunc(value) || value < -0x1p63 || value >= 0x1p64 ||
+      (value == 0 && std::signbit(value))) {
+    reserve(header_bytes_max);
+    return put<8>(0xCB, std::bit_cast<std::uint64_t>(value));
   }
-  reserve(header_bytes_max);
-  if (value == 0x1p64) {  // the library would convert it to an integer that cannot hold it
-    put<8>(0xCB, std::bit_cast<std::uint64_t>(value));
-    return;
+  if (whole_floats != nullptr) {
+    whole_floats->push_back(length(written().size()));
   }
-  Packer{*this}.pack_double(value);
+  value < 0 ? signed_integer(static_cast<std::int64_t>(value))
+            : unsigned_integer(static_cast<std::uint64_t>(value));
 }
 
 void detail::write_float64(WireWriter& out, double value) {
@@ -199,6 +201,9 @@ void WireWriter::keep_memory() {
 }
 
 Bytes WireWriter::take() {
+  if (written().size() > full_message_bytes_max && by_name && whole_floats == nullptr) {
+    return without_whole_floats(written());
+  }
   if (own_.empty() || written().size() <= std::max(own_.size() / 2, copied_bytes_max)) {
     return {begin_, at_};  // the rest of the memory is for the next writer
   }

@@ -257,7 +257,8 @@ std::string BatchWriter::failure() const {
          (stored == 0 ? "" : fmt::format(" beyond its first {} jobs", stored));
 }
 
-void BatchWriter::add(base::Bytes message) {
+void BatchWriter::add(base::CompactValue job) {
+  base::Bytes& message = job.bytes;
   is_adding_ = true;
   if (message.size() > control::batch_value_bytes_max) {
     await_all();  // so that the error says what is stored
@@ -269,7 +270,7 @@ void BatchWriter::add(base::Bytes message) {
   if (!parts_->has_room_for(message)) {
     send_part(false);
   }
-  parts_->add(std::move(message));
+  parts_->add(std::move(message), std::move(job.whole_floats));
   ++count_added_;
   is_adding_ = false;
 }

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/wire/whole_floats.hpp"
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "node/batch_protocol.hpp"
@@ -91,6 +92,8 @@ class BatchLink {
   [[nodiscard]] BatchStatus progress() const;
   BatchStatus cancel() const;
   BatchStatus retry();
+  BatchStatus accept() const;
+  [[nodiscard]] std::string logs(std::uint64_t index) const;
   BatchStatus pause(bool resumes) const;
   [[nodiscard]] node::control::JobStatus job(std::uint64_t index) const;
   /// These two return whether they have changed the job.
@@ -136,7 +139,7 @@ class BatchWriter {
   BatchWriter(const BatchWriter&) = delete;
   BatchWriter& operator=(const BatchWriter&) = delete;
 
-  void add(base::Bytes message);
+  void add(base::CompactValue job);
   [[nodiscard]] std::shared_ptr<BatchLink> finish();
   /// For a catch block around the loop that makes and adds the messages. Throws the exception on,
   /// with its type. If the batch stays open, the log names it, and so does a standard exception.

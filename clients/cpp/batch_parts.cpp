@@ -4,9 +4,14 @@
 
 namespace troupe::clients {
 
-void BatchParts::add(base::Bytes message) {
+void BatchParts::add(base::Bytes message, std::vector<std::uint32_t> whole_floats) {
   TROUPE_CHECK(has_room_for(message), "a full part is cut before the next message");
   bytes_ += message.size();
+  if (!whole_floats.empty() &&
+      message.size() + sizeof(double) * whole_floats.size() <= base::full_message_bytes_max) {
+    whole_floats_.resize(messages_.size());
+    whole_floats_.push_back(std::move(whole_floats));
+  }
   messages_.push_back(std::move(message));
 }
 
@@ -19,6 +24,7 @@ const node::control::SubmitBatch& BatchParts::cut(bool is_last) {
   part.label = name_ + "/" + std::to_string(++parts_cut_);
   part.is_last = is_last;
   part.messages = std::exchange(messages_, {});
+  part.whole_floats = std::exchange(whole_floats_, {});
   open_bytes_ += std::exchange(bytes_, 0);
   return open_.emplace_back(std::move(part));
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "base/wire/whole_floats.hpp"
 #include "node/batch_protocol.hpp"
 
 namespace troupe::clients {
@@ -28,7 +29,7 @@ class BatchParts {
       : terms_(std::move(terms)), name_(std::move(name)) {}
 
   /// The part must have room for the message.
-  void add(base::Bytes message);
+  void add(base::Bytes message, std::vector<std::uint32_t> whole_floats = {});
   /// Takes the messages out, as the last open part. It may be sent before the others are answered.
   const node::control::SubmitBatch& cut(bool is_last);
   /// The first open part is stored. From now on the next one may be sent by itself.
@@ -49,6 +50,7 @@ class BatchParts {
   node::control::SubmitBatch terms_;
   std::string name_;
   std::vector<base::Bytes> messages_;
+  std::vector<std::vector<std::uint32_t>> whole_floats_;
   std::size_t bytes_ = 0;
   std::deque<node::control::SubmitBatch> open_;
   std::size_t open_bytes_ = 0;

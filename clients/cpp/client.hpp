@@ -42,6 +42,13 @@ struct ScheduleOptions {
   bool free_stops = false;
 };
 
+/// For Client::retry_failed(). Selects the failed jobs for which all given fields hold.
+struct FailedJobFilter {
+  std::string failure{};                  ///< a part of its text
+  std::optional<base::WallTime> since{};  ///< for the job's end
+  std::optional<base::WallTime> until{};
+};
+
 }  // namespace clients
 
 /// Calls the actors of a cluster, without being one of its nodes. See docs/client.md.
@@ -68,6 +75,12 @@ class Client {
     bool is_known = false;
     std::vector<std::string> unanswered{};  ///< nodes that obey once they have read the store
   };
+  /// The jobs and workers of a pool: `waiting`, `running`, `failing`, `failed`, `workers` and more.
+  struct PoolCounts : node::control::ReceiverLoad {
+    std::int64_t age_ms = 0;             ///< the counts may lack the changes of this time
+    std::vector<std::string> partial{};  ///< why they may be too low, as sentences
+  };
+  using FailedJobFilter = clients::FailedJobFilter;
   using ScheduleOptions = clients::ScheduleOptions;
   using ScheduleStatus = node::control::ScheduleStatus;
   using ScheduleChanged = node::control::ScheduleChanged;
@@ -144,7 +157,7 @@ class Client {
     clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
     try {
       for (auto&& message : messages) {
-        writer.add(base::to_wire_by_name<M>(message));
+        writer.add(base::to_compact_by_name<M>(message));
       }
     } catch (...) {
       writer.rethrow_naming_batch();
@@ -159,7 +172,7 @@ class Client {
     clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
     try {
       for (std::size_t index = 0; index < count; ++index) {
-        writer.add(base::to_wire_by_name<M>(make(index)));
+        writer.add(base::to_compact_by_name<M>(make(index)));
       }
     } catch (...) {
       writer.rethrow_naming_batch();
@@ -171,7 +184,7 @@ class Client {
   ClientBatch<M> submit(const std::string& pool, const M& message,
                         const BatchOptions& options = {}) const {
     clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
-    writer.add(base::to_wire_by_name(message));
+    writer.add(base::to_compact_by_name(message));
     return ClientBatch<M>{writer.finish()};
   }
 
@@ -182,6 +195,21 @@ class Client {
     return ClientBatch<M>{
         clients::BatchLink::find(session_, id, M::troupe_message_name(), position)};
   }
+
+  /// The stored batches whose ids begin with `prefix`, by id. Their `running` is always 0.
+  ///
+  /// This and the next four block, and throw ClientError.
+  [[nodiscard]] std::vector<BatchStatus> batches(const std::string& prefix = {}) const;
+  /// Fails with not_found if no node, worker or job has the name.
+  [[nodiscard]] PoolCounts count_pool(const std::string& pool) const;
+  /// Gives the failed jobs in all batches of a pool, or of a pattern such as "render/*", new
+  /// attempts. Returns how many. Fails with unavailable if some may be left.
+  std::uint64_t retry_failed(const std::string& pool, const FailedJobFilter& filter = {}) const;
+  /// The same, but accepts them, as ClientBatch::accept() does.
+  std::uint64_t accept_failed(const std::string& pool) const;
+  /// What the processes of a job have printed so far, as far as the nodes keep it, the oldest
+  /// attempt first. A line in square brackets stands for each gap.
+  [[nodiscard]] std::string logs(const std::string& job) const;
 
   /// Cancels all batches whose ids begin with `prefix`, also those that their jobs submit
   /// meanwhile. Blocks until they are over, and returns their ids. Needs the role operate. Throws

@@ -205,6 +205,8 @@ class ClientBatch {
   BatchStatus cancel() const { return link_->cancel(); }
   /// Gives the jobs that have failed or were cancelled new attempts, and so new results.
   BatchStatus retry() const { return link_->retry(); }
+  /// Lets the batches behind this one begin, although jobs have failed. Refused until it is over.
+  BatchStatus accept() const { return link_->accept(); }
   /// No further job begins until resume(). Running jobs go on.
   BatchStatus pause() const { return link_->pause(false); }
   BatchStatus resume() const { return link_->pause(true); }
@@ -226,6 +228,8 @@ class ClientBatch {
     }
     return found;
   }
+  /// What the job has printed so far; see Client::logs().
+  [[nodiscard]] std::string logs(std::uint64_t index = 0) const { return link_->logs(index); }
   /// Gives a job that has failed or was cancelled new attempts, and so a new result. Ends the
   /// backoff of one that is failing. False if the job is in another state.
   bool retry_job(std::uint64_t index) const { return link_->retry_job(index); }

@@ -23,15 +23,18 @@ struct Submission {
   /// Throws Refusal if the part does not continue or repeat this submission, or has a bad message.
   [[nodiscard]] Step follow(const control::SubmitBatch& part, bool is_closed,
                             const PartLabels& labels = {}) const;
-  /// For BatchSubmitted::next.
+  /// The beginning of Step::next.
   [[nodiscard]] std::string text() const;
 };
 
 struct Submission::Step {
   std::size_t known = 0;  ///< the first so many messages of the part are stored already
   Submission after{};     ///< up to the end of the part
+  std::string next{};     ///< see BatchSubmitted
 };
 
+/// A message of the part as its job gets it; see SubmitBatch::whole_floats.
+[[nodiscard]] base::Bytes job_body(const control::SubmitBatch& part, std::size_t at);
 /// Throws Refusal if the receiver, the type or an option of a batch's first part is not valid.
 void check_first_part(const control::SubmitBatch& part);
 /// The plan of the batch `id`, with `after` sorted and each id once. Throws Refusal if it is not

@@ -1,0 +1,94 @@
+#include "base/wire/whole_floats.hpp"
+
+namespace troupe::base {
+
+namespace {
+
+/// Where a number lies. A row is a map inside a list.
+enum class NumberPlace : std::uint8_t { outside, in_list, in_row };
+
+/// Calls `visit` with the bytes and the place of each number of the next value, except in times.
+template <class Visit>
+// NOLINTNEXTLINE(misc-no-recursion): the reader limits the depth
+bool visit_numbers(WireReader& in, NumberPlace place, const Visit& visit) {
+  const WireReader::Kind kind = in.peek();
+  const bool is_map = kind == WireReader::Kind::map;
+  if (!is_map && kind != WireReader::Kind::array) {
+    const ByteView rest = in.remaining();
+    if (in.skip() && (kind == WireReader::Kind::integer || kind == WireReader::Kind::floating)) {
+      visit(rest.first(rest.size() - in.remaining_bytes()), place);
+    }
+    return !in.failed();
+  }
+  if (!is_map && read_far_time(in)) {  // readers know it by the widths of its numbers
+    return true;
+  }
+  if (place == (is_map ? NumberPlace::in_list : NumberPlace::outside)) {
+    place = is_map ? NumberPlace::in_row : NumberPlace::in_list;
+  }
+  std::uint32_t count = 0;
+  bool ok = is_map ? in.enter_map(count) : in.enter_array(count);
+  for (; ok && count > 0; --count) {
+    ok = (!is_map || visit_numbers(in, place, visit)) && visit_numbers(in, place, visit);
+  }
+  in.leave();
+  return ok;
+}
+
+/// Copies a value, and gives the numbers that `selects` to WireWriter::floating() of `out`.
+template <class Select>
+Bytes rewrite_numbers(ByteView value, WireWriter& out, const Select& selects) {
+  WireReader in{value, nullptr, {.depth_max = 256, .elements_max = ~0U}};
+  const std::byte* copied = value.data();
+  const auto rewrite = [&](ByteView number, NumberPlace place) {
+    if (double real = 0; selects(number, place) && WireReader{number}.floating(real)) {
+      out.raw({copied, number.data()});
+      out.floating(real);
+      copied = number.data() + number.size();
+    }
+  };
+  if (!visit_numbers(in, NumberPlace::outside, rewrite) || !in.at_end()) {
+    return {value.begin(), value.end()};
+  }
+  out.raw({copied, value.data() + value.size()});
+  return out.take();
+}
+
+Bytes with_floats_up_to(NumberPlace deepest, ByteView value,
+                        std::span<const std::uint32_t> offsets) {
+  WireWriter out;
+  out.by_name = true;
+  auto next = offsets.begin();
+  return rewrite_numbers(value, out, [&](ByteView number, NumberPlace place) {
+    const std::ptrdiff_t offset = number.data() - value.data();
+    while (next != offsets.end() && *next < offset) {
+      ++next;
+    }
+    return next != offsets.end() && *next == offset && place <= deepest;
+  });
+}
+
+}  // namespace
+
+Bytes with_floats(ByteView value, std::span<const std::uint32_t> offsets) {
+  return with_floats_up_to(NumberPlace::in_row, value, offsets);
+}
+
+Bytes with_floats_outside_of_rows(ByteView value, std::span<const std::uint32_t> offsets) {
+  return with_floats_up_to(NumberPlace::in_list, value, offsets);
+}
+
+Bytes without_whole_floats(ByteView value) {
+  WireWriter out;
+  return rewrite_numbers(value, out, [](ByteView number, NumberPlace /*place*/) {
+    return number.front() == std::byte{0xCB};  // a float of 32 bits could grow
+  });
+}
+
+void compact_beyond(Bytes& value, std::size_t bytes_max) {
+  if (value.size() > bytes_max) {
+    value = without_whole_floats(value);
+  }
+}
+
+}  // namespace troupe::base
