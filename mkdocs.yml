@@ -78,6 +78,7 @@ nav:
       - how-to.md
       - Examples: source/examples/README.md
       - reference.md
+      - clients.md
       - Command line: commands.md
       - HTTP: gateway.md
       - C++ client: client.md

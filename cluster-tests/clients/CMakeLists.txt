@@ -1,0 +1,23 @@
+# Like the other tests of real processes, these run without sanitizers.
+if(NOT TARGET trouped OR NOT TARGET troupe OR TROUPE_SANITIZE)
+  return()
+endif()
+
+foreach(part node client)
+  add_executable(till-${part} till_${part}.cpp)
+  target_compile_options(till-${part} PRIVATE -O0)  # they mostly wait, and so compile faster
+  troupe_warnings(till-${part})
+endforeach()
+target_link_libraries(till-node PRIVATE troupe::troupe)
+target_link_libraries(till-client PRIVATE troupe::client)
+
+set(folders cluster-tests/stores cluster-tests/gateway clients/python)
+list(TRANSFORM folders PREPEND ${PROJECT_SOURCE_DIR}/)
+list(JOIN folders : path)
+foreach(name deployment)
+  add_test(NAME clients.${name}
+    COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
+  set_tests_properties(clients.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600
+    ENVIRONMENT "PYTHONPATH=${path};TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
+endforeach()
+troupe_cluster_tests(BUSY clients.deployment)

@@ -1,0 +1,67 @@
+// The node program that all five ways call.
+#include <filesystem>
+#include <fstream>
+#include <troupe/troupe.hpp>
+
+#include "cluster-tests/clients/messages.hpp"
+
+namespace till {
+
+class Till : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Add, AddOnce, Sum, Act, Stock, Draw, Echo>;
+
+  troupe::Task<int> on(Add m) { return add(m.takes, std::move(m.gate)); }
+  troupe::Task<int> on(AddOnce m) { return add(m.takes, std::move(m.gate)); }
+  int on(const Sum& /*m*/) const { return sum_; }
+  Echo on(const Echo& m) const { return m; }
+  void on(const Act& m) {
+    if (m.how == "refuse") {
+      throw troupe::Refusal{"the till is closed"};
+    }
+    if (m.how == "throw") {
+      throw std::runtime_error{"the till is broken"};
+    }
+    if (m.how == "subscribe") {
+      subscribe<Stock>(std::string{name()});
+    }
+  }
+  void on(const Stock& m) {
+    for (const auto& entry : m.prices) {
+      sum_ += entry.first;
+    }
+  }
+  troupe::Task<> on(Draw m, troupe::StreamWriter<Circle> out) {
+    for (Circle circle; circle.radius < m.count; ++circle.radius) {
+      auto writing = out.write(circle);
+      if (co_await writing != troupe::Outcome::accepted) {
+        co_return;
+      }
+    }
+    out.finish();
+  }
+
+ private:
+  troupe::Task<int> add(std::chrono::milliseconds takes, std::string gate) {
+    if (!gate.empty()) {
+      std::ofstream{gate + ".begun", std::ios::app} << "begun\n";
+      while (!std::filesystem::exists(gate)) {
+        co_await delay(std::chrono::milliseconds{20});
+      }
+    }
+    co_await delay(takes);
+    co_return ++sum_;
+  }
+
+  int sum_ = 0;
+  TROUPE_STATE(sum_)
+};
+
+}  // namespace till
+
+int main(int argc, char** argv) {
+  troupe::Node node{troupe::Config::from_command_line(argc, argv)};
+  node.host<till::Till>("till/*");
+  node.host<till::Till>("narrow/*", {.mailbox_messages_max = 4});
+  return node.run();
+}
