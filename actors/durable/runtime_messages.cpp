@@ -4,12 +4,14 @@
 #include <string>
 
 #include "actors/state/large_body.hpp"
+#include "base/wire/whole_floats.hpp"
 
 namespace troupe::actors {
 
 base::Bytes body_to_store(const MessageBlock& message, const char* function) {
   base::Bytes body;
   encode_body(message, body, true);
+  base::compact_beyond(body, LargeBody::inline_bytes_max);
   check_body(body, LargeBody::inline_bytes_max, function);
   return body;
 }

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "base/wire/whole_floats.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -83,6 +85,9 @@ void encode_body(const MessageBlock& block, base::Bytes& out, bool by_name) {
   base::WireWriter writer{room.data(), room.size()};
   writer.by_name = by_name;
   block.type->encode(writer, block.value());
+  if (by_name && writer.written().size() > base::full_message_bytes_max) [[unlikely]] {
+    return base::append(out, base::without_whole_floats(writer.written()));
+  }
   base::append(out, writer.written());
 }
 

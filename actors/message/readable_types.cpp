@@ -4,6 +4,8 @@
 #include <atomic>
 #include <unordered_map>
 
+#include "base/wire/whole_floats.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -38,7 +40,8 @@ std::vector<std::uint64_t> readable_types() {
 
 bool ReadableType::could_write(base::ByteView body, const void* context) const try {
   base::Bytes again;
-  return write_by_name_(body, again, context) && base::as_text(again) == base::as_text(body);
+  return write_by_name_(body, again, context) &&
+         base::without_whole_floats(again) == base::without_whole_floats(body);
 } catch (...) {  // a field's own codec
   return false;
 }

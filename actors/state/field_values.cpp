@@ -5,6 +5,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/wire/whole_floats.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -23,6 +25,19 @@ std::string shortened_problem(const std::string& problem) {
   return problem.size() <= 3 * half
              ? problem
              : problem.substr(0, half) + " ... " + problem.substr(problem.size() - half);
+}
+
+/// The fields with their whole floats as floats, for readers without a schema. Empty if `compact`
+/// is to be stored.
+base::Bytes fields_with_floats(base::ByteView compact, const std::vector<std::uint32_t>& offsets) {
+  // Half of the limit stays free for the fields of other versions, so floats break no limit.
+  if (offsets.empty() ||
+      compact.size() + sizeof(double) * offsets.size() > detail::stored_bytes_max / 2) {
+    return {};
+  }
+  // keep_unknown_fields() matches the structs of a list by their bytes, also in a node of 0.4.0.
+  // It would refuse each change to a list whose numbers it writes in another way.
+  return base::with_floats_outside_of_rows(compact, offsets);
 }
 
 }  // namespace
@@ -54,9 +69,12 @@ void FieldValues::encode(const Actor& actor, base::WireWriter& out) const {
 }
 
 base::Bytes FieldValues::encode(const Actor& actor) const {
+  std::vector<std::uint32_t> whole_floats;
   base::WireWriter out;
+  out.whole_floats = &whole_floats;
   encode(actor, out);
-  return out.take();
+  base::Bytes full = fields_with_floats(out.written(), whole_floats);
+  return full.empty() ? out.take() : std::move(full);
 }
 
 // From the store into an object.
@@ -195,9 +213,12 @@ void FieldValues::check(const Actor& actor, base::ByteView all) const {
 bool FieldValues::note_changes(Actor& actor, bool is_waiting) {
   // This follows each handler, and usually needs no new memory.
   std::array<std::byte, stack_bytes> room;
+  std::vector<std::uint32_t> whole_floats;
   base::WireWriter out{room.data(), room.size()};
+  out.whole_floats = &whole_floats;
   encode(actor, out);
-  const base::ByteView known = out.written();
+  const base::Bytes full = fields_with_floats(out.written(), whole_floats);
+  const base::ByteView known = full.empty() ? out.written() : base::ByteView{full};
   const bool fits = known.size() <= known_.capacity() && known.size() >= known_.capacity() / 2;
   base::Bytes resized;
   base::Bytes merged;

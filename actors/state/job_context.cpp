@@ -6,6 +6,7 @@
 #include "actors/request/coded_reason.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "base/check.hpp"
+#include "base/wire/whole_floats.hpp"
 
 namespace troupe::actors {
 
@@ -62,6 +63,7 @@ bool detail::JobState::close_to_processes() {
 }
 
 void detail::JobState::set_checkpoint(base::Bytes value) {
+  base::compact_beyond(value, checkpoint_bytes_max);
   if (value.size() > checkpoint_bytes_max) {
     throw std::length_error{"a checkpoint may take " + std::to_string(checkpoint_bytes_max) +
                             " bytes, and this one " + std::to_string(value.size()) +

@@ -315,6 +315,16 @@ TEST_F(StoredValues, AnUpgradeRenamesAndRetypesWithTheNextChange) {
   EXPECT_PRED2(has, with<double>([](double&) {}), "has version 2");
 }
 
+TEST_F(StoredValues, AWholeFloatIsStoredAsAFloat) {
+  write(5.0);
+  EXPECT_PRED2(has, std::string{base::as_text(stored().fields)}, "value\xCB");
+}
+
+TEST_F(StoredValues, WholeFloatsBreakNoLimit) {
+  write(std::vector<double>(120'000));
+  EXPECT_EQ(read<std::vector<double>>().size(), 120'000U);
+}
+
 TEST_F(StoredValues, AFieldOfAnotherTypeIsNamed) {
   write(5.0);
   EXPECT_PRED2(has, with<Thread>([](Thread&) {}), "/value: expected");

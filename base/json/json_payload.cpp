@@ -424,8 +424,7 @@ bool read_map(base::WireReader& in, Value& value, MapKeys keys) {
     auto& field = fields.emplace_back();
     if (std::string_view name;
         keys == MapKeys::texts || in.peek() == base::WireReader::Kind::text) {
-      std::string digits;
-      if (!in.key(name, digits)) {
+      if (!in.text(name)) {
         return false;
       }
       field.name = name;

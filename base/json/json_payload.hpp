@@ -43,9 +43,9 @@ struct EncodedPayload {
 [[nodiscard]] EncodedPayload encode_compact(const Value& payload);
 
 /// Any MessagePack value without extensions, as the bodies of replies are; bytes become base64, and
-/// the floats that JSON lacks the texts above. An integer as a key becomes its text.
+/// the floats that JSON lacks the texts above.
 [[nodiscard]] base::Result<Value> decode_value(base::ByteView body);
-/// The same, but a key of any other kind becomes its JSON, such as "[1,2]". Workers in other
+/// The same, but a key that is no text becomes its JSON, such as "404" or "[1,2]". Workers in other
 /// languages reply with such maps.
 [[nodiscard]] base::Result<Value> decode_reply(base::ByteView body);
 

@@ -293,5 +293,16 @@ TEST(Schema, GivesDifferentShapesDifferentNumbers) {
   EXPECT_EQ(fingerprint_of<Outer>(), fingerprint_of<Outer>());
 }
 
+TEST(MapKeys, MayBeIntegersWithinTheRangeOfTheirType) {
+  enum class Shelf : std::uint8_t { top = 200 };
+  const ByteView nested = as_bytes("\x81\xff\x81\xcc\xc8\x07");  // {-1: {200: 7}}
+  using Stock = std::map<int, std::map<Shelf, int>>;
+  EXPECT_EQ(from_wire<Stock>(nested).value().at(-1).at(Shelf::top), 7);
+  using Texts = std::map<std::string, std::map<std::string, int>>;
+  EXPECT_EQ(from_wire<Texts>(nested).value().at("-1").at("200"), 7);
+  EXPECT_FALSE((from_wire<std::map<unsigned, std::map<int, int>>>(nested).ok()));
+  EXPECT_FALSE((from_wire<std::map<int, std::map<std::int8_t, int>>>(nested).ok()));
+}
+
 }  // namespace
 }  // namespace troupe::base

@@ -93,5 +93,14 @@ TEST(TimeWire, WarnsOnceIfAFieldCutsAValue) {
   EXPECT_NE(log_of_reading<chrono::duration<short>>(30, 0).find("nanoseconds"), std::string::npos);
 }
 
+TEST(TimeFields, TakeADateAlone) {
+  const std::chrono::sys_days day{std::chrono::year{2026} / 12 / 3};
+  const Bytes date = to_wire(std::string{"2026-12-03"});
+  EXPECT_EQ(from_wire<std::chrono::sys_days>(date).value(), day);
+  EXPECT_EQ(from_wire<WallTime>(date).value(), day);
+  EXPECT_FALSE(from_wire<WallTime>(to_wire(std::string{"2026-02-30"})).ok());
+  EXPECT_FALSE(from_wire<WallTime>(to_wire_by_name(2.0)).ok());
+}
+
 }  // namespace
 }  // namespace troupe::base

@@ -176,7 +176,7 @@ Submission::Step BatchActor::check(const control::SubmitBatch& part,
   } else {
     require(part.to, part.message);
   }
-  const Submission::Step step = submission_.follow(part, !takes_jobs(phase_of(fields_)), labels_);
+  Submission::Step step = submission_.follow(part, !takes_jobs(phase_of(fields_)), labels_);
   if (!status_.id.empty()) {
     check_same_options(part, terms_, key(), plan, gate_ ? gate_->plan : control::BatchPlan{});
   }
@@ -207,7 +207,15 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
     extend_batch(fields_);
     submission_ = step.after;
   }
-  feeder_.add(part.messages, step.known);
+  if (part.whole_floats.empty()) {
+    feeder_.add(part.messages, step.known);
+  } else {
+    std::vector<base::Bytes> bodies;
+    for (std::size_t at = step.known; at < part.messages.size(); ++at) {
+      bodies.push_back(job_body(part, at));
+    }
+    feeder_.add(bodies, 0);
+  }
   if (is_cancelled) {
     orders_.cancel_all();
   }
@@ -215,8 +223,8 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
     complete_batch(fields_);
   }
   go_on();
-  labels_.note(part.label, step.after.text());
-  return {step.after.text(), status(), true, was_over};
+  labels_.note(part.label, step.next);
+  return {step.next, status(), true, was_over};
 }
 
 control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {

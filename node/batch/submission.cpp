@@ -11,6 +11,7 @@
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
+#include "base/wire/whole_floats.hpp"
 
 namespace troupe::node {
 
@@ -23,15 +24,30 @@ static_assert(control::batch_value_bytes_max == actors::LargeBody::bytes_max);
   throw actors::Refusal{why, code};
 }
 
-Submission submission_in(const std::string& text) {
-  Submission before;
+/// How far a submitter has come. Clients send a whole float in different forms, so the repeat of a
+/// closed batch also has the hashes of its messages in each of those.
+struct SubmitCursor {
+  Submission sent{};
+  std::uint64_t hash_with_floats = 0;
+  std::uint64_t hash_with_integers = 0;
+
+  [[nodiscard]] std::string text() const {
+    return hash_with_floats == sent.hash && hash_with_integers == sent.hash
+               ? sent.text()
+               : fmt::format("{}-{:x}-{:x}", sent.text(), hash_with_floats, hash_with_integers);
+  }
+};
+
+SubmitCursor submit_cursor_in(const std::string& text) {
+  SubmitCursor before;
   if (text.empty()) {
     return before;
   }
   const char* const end = text.data() + text.size();
-  const char* const dash = std::from_chars(text.data(), end, before.size).ptr;
-  if (dash != end) {
-    (void)std::from_chars(dash + 1, end, before.hash, 16);
+  const char* dash = std::from_chars(text.data(), end, before.sent.size).ptr;
+  for (auto* hash : {&before.sent.hash, &before.hash_with_floats, &before.hash_with_integers}) {
+    *hash = before.sent.hash;
+    dash = dash == end ? end : std::from_chars(dash + 1, end, *hash, 16).ptr;
   }
   if (before.text() != text) {
     refuse_part("`after` is empty for the first part, and else `next` of the part before");
@@ -109,7 +125,8 @@ Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_cl
     refuse_part("the part before this one is not known: send this one again with its `next`",
                 base::Errc::not_found);
   }
-  Step step{.after = submission_in(*after)};
+  SubmitCursor cursor = submit_cursor_in(*after);
+  Step step{.after = cursor.sent};
   if (step.after.size > size) {
     refuse_part(fmt::format("the size of the batch is {}, and this part follows {} messages: it "
                             "has expired, or `after` is of another batch. Submit it again from the "
@@ -119,10 +136,19 @@ Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_cl
   }
   // Each submission that begins anew passes the present end, before it adds a job.
   bool fits = step.after.size < size || step.after == *this;
-  for (const base::Bytes& body : part.messages) {
+  for (std::size_t at = 0; at < part.messages.size(); ++at) {
+    const base::Bytes& body = part.messages[at];
     check_message(body, step.after.size);
     step.known += step.after.size < size ? 1 : 0;
     step.after = {step.after.size + 1, hash_with(step.after.hash, body)};
+    if (is_closed && step.after.size <= size) {
+      cursor = {step.after, hash_with(cursor.hash_with_floats, job_body(part, at)),
+                hash_with(cursor.hash_with_integers, base::without_whole_floats(body))};
+      if (step.after.size == size &&
+          (cursor.hash_with_floats == hash || cursor.hash_with_integers == hash)) {
+        step.after = *this;
+      }
+    }
     fits = fits && (step.after.size != size || step.after == *this);
   }
   if (!fits || (part.is_last && step.after.size < size)) {
@@ -138,7 +164,14 @@ Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_cl
                             size),
                 base::Errc::already_exists);
   }
+  step.next = is_closed && step.after.size < size ? cursor.text() : step.after.text();
   return step;
+}
+
+base::Bytes job_body(const control::SubmitBatch& part, std::size_t at) {
+  return at < part.whole_floats.size() && !part.whole_floats[at].empty()
+             ? base::with_floats(part.messages[at], part.whole_floats[at])
+             : part.messages[at];
 }
 
 control::BatchPlan checked_plan(control::BatchPlan plan, const std::string& id,

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "actors/request/ask_error.hpp"
+#include "base/wire/whole_floats.hpp"
 
 namespace troupe::node {
 namespace {
@@ -72,6 +73,32 @@ TEST(SubmissionTest, RefusesBadInput) {
     control::SubmitBatch part = part_of({1});
     make_wrong(part);
     EXPECT_THROW(take(part), actors::Refusal) << &make_wrong - mistakes.data();
+  }
+}
+
+TEST(SubmissionTest, TakesARepeatWhoseWholeFloatsHaveAnotherForm) {
+  const std::map<std::string, double> message{{"x", 2}};
+  const auto [bytes, offsets] = base::to_compact_by_name(message);
+  const control::SubmitBatch released{.messages = {bytes}};
+  const control::SubmitBatch marked{.messages = {bytes}, .whole_floats = {offsets}};
+  const control::SubmitBatch python{.messages = {base::to_wire_by_name(message)}};
+  EXPECT_EQ(job_body(marked, 0), python.messages[0]);
+
+  const auto submit_thrice = [](control::SubmitBatch part, Submission stored = {}) {
+    const bool is_closed = stored.size > 0;
+    for (const bool is_last : {false, false, true}) {
+      part.is_last = is_last;
+      const Submission::Step step = stored.follow(part, is_closed);
+      part.after = step.next;
+      stored = step.known == 0 ? step.after : stored;
+    }
+    return stored;
+  };
+  EXPECT_EQ(submit_thrice(marked), submit_thrice(released)) << "so 0.4.0 can go on with it";
+  for (const Submission stored : {submit_thrice(released), submit_thrice(python)}) {
+    EXPECT_EQ(submit_thrice(marked, stored), stored);
+    EXPECT_EQ(submit_thrice(python, stored), stored);
+    EXPECT_THROW(submit_thrice(part_of({2}), stored), actors::Refusal);
   }
 }
 

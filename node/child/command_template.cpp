@@ -250,7 +250,12 @@ base::Result<std::vector<std::string>> CommandTemplate::fill(
         is_value_of_option = follows_option && (type == "int" || type == "float") &&
                              message.find(part.text)->text() == nullptr;
       }
-      argument += *text;
+      // A client that does not know the fields passes 640.0 on as it is.
+      const bool is_whole =
+          part.is_field && text->ends_with(".0") &&
+          std::holds_alternative<double>(message.find(part.text)->data) &&
+          std::ranges::find(fields_, part.text, &base::FieldSchema::name)->type == "int";
+      argument.append(*text, 0, text->size() - (is_whole ? 2 : 0));
     }
     if (culprit != nullptr && argument.starts_with('-') && !have_options_ended &&
         !is_value_of_option) {

@@ -34,6 +34,11 @@ TEST(CommandTemplate, PutsEachFieldIntoOneArgument) {
             (Words{"p", "a", "b"}));
 }
 
+TEST(CommandTemplate, GivesAnIntegerFieldNoFraction) {
+  EXPECT_EQ(filled("p {n:int} {x:float} {a}", R"({"n": 7.0, "x": 7.0, "a": "7.0"})").value(),
+            (Words{"p", "7", "7.0", "7.0"}));
+}
+
 TEST(CommandTemplate, TakesOtherBracesForText) {
   EXPECT_EQ(filled(R"(p {} {{a}} ${a} '{"x":{"y":{a}}}' '{print $1}')", R"({"a": "1"})").value(),
             (Words{"p", "{}", "{a}", "${a}", R"({"x":{"y":1}})", "{print $1}"}));

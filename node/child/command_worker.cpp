@@ -50,7 +50,7 @@ control::KindRow describe_command(const std::string& name, const CommandTemplate
 
 base::json::Value fields_of_run(const actors::MessageBlock& message, const void* context) {
   if (base::Bytes body; actors::encode_by_name(message, body, context)) {
-    if (auto fields = base::json::decode_value(body); fields.ok() && fields->object() != nullptr) {
+    if (auto fields = base::json::decode_reply(body); fields.ok() && fields->object() != nullptr) {
       return std::move(fields).value();
     }
   }

@@ -13,6 +13,7 @@
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
+#include "base/wire/whole_floats.hpp"
 #include "node/batch/submission.hpp"
 
 namespace troupe::node {
@@ -31,6 +32,20 @@ actors::CronTimes checked_times(const control::SetSchedule& m) {
     throw actors::Refusal{times.error().context, base::Errc::invalid_argument};
   }
   return std::move(times).value();
+}
+
+/// Whole floats become integers if the messages would be too large otherwise.
+control::SetSchedule fitted_schedule(control::SetSchedule order) {
+  std::size_t bytes = 0;
+  for (const base::Bytes& message : order.messages) {
+    bytes += message.size();
+  }
+  if (bytes > control::schedule_bytes_max) {
+    for (base::Bytes& message : order.messages) {
+      message = base::without_whole_floats(message);
+    }
+  }
+  return order;
 }
 
 /// Now, so that no occurrence is refused at night.
@@ -94,14 +109,15 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
         base::Errc::invalid_argument};
   }
   const actors::CronTimes times = checked_times(m);
-  check_occurrence({.terms = m}, wall_now());
+  control::SetSchedule terms = fitted_schedule(m);
+  check_occurrence({.terms = terms}, wall_now());
   const bool is_new = course_.name.empty();
   if (!is_new) {
     require(m.to, m.message);
     follow_clock();
   }
   const bool has_new_times = m.cron != terms_.cron || m.zone != terms_.zone;
-  if (!has_new_times && m.messages == terms_.messages && m.options == terms_.options) {
+  if (!has_new_times && terms.messages == terms_.messages && m.options == terms_.options) {
     return {fields_.status()};
   }
   if (!system().core().release().is_at_least(base::Release::v0_3)) {
@@ -112,7 +128,7 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
     throw actors::Refusal{"a node of 0.3.0 would ignore free_stops: upgrade all nodes first",
                           base::Errc::version_mismatch};
   }
-  terms_ = m;
+  terms_ = std::move(terms);
   if (is_new) {
     course_ = {.name = key(), .created = wall_now()};
   }
