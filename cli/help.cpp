@@ -377,7 +377,7 @@ std::string exit_codes_text(const CommandHelp& help) {
   if (help.sort == CommandHelp::Sort::asks) {
     codes.insert(
         {{ExitCode::unreachable, "no node answers"},
-         {ExitCode::try_again, "try again: a timeout, an overload or a lost node"},
+         {ExitCode::try_again, "try again: a timeout, an overload or a lost node. It may have run"},
          {ExitCode::version, "a node is too old or too new"},
          {ExitCode::not_allowed, "the key may not do this"},
          {ExitCode::configuration, "a variable, the keys or the cluster's name is wrong"}});

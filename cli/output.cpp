@@ -167,6 +167,14 @@ void Output::note(std::string_view text) {
   }
 }
 
+void Output::warn_once(const std::vector<std::string>& warnings) {
+  for (const std::string& warning : warnings) {
+    if (std::ranges::count(warned_, warning) == 0) {
+      notes_ << "warning: " << printable(warned_.emplace_back(warning)) << '\n' << std::flush;
+    }
+  }
+}
+
 void Output::problem(const Problem& problem, std::string_view place) {
   data_.flush();
   const bool colored = options_.has_colored_notes;

@@ -61,6 +61,8 @@ class Output {
   void done(std::string_view sentence, std::string_view name, const Value& value);
   /// Prints progress for the user, unless -q is set.
   void note(std::string_view text);
+  /// Prints each warning that it has not printed before, also with -q.
+  void warn_once(const std::vector<std::string>& warnings);
   /// Prints three lines: what is wrong, why, and what to do. They begin with `place`, such as "line
   /// 3".
   void problem(const Problem& problem, std::string_view place = {});
@@ -86,6 +88,7 @@ class Output {
   std::ostream& data_;
   std::ostream& notes_;
   OutputOptions options_;
+  std::vector<std::string> warned_;
   bool has_document_ = false;  ///< of YAML
 };
 

@@ -125,8 +125,9 @@ std::string kind_hint(const control::TypesReply& types, const std::string& kind)
 }
 
 /// Encodes the arguments for the kind. Without a description of the kind they are not checked.
+/// They are compact, because the cluster compares their bytes with those of an earlier spawn.
 Checked<base::Bytes> encode_args(const SpawnCommand& command, const control::KindRow* kind,
-                                 const std::string& text) {
+                                 const std::string& text, Output& output) {
   if (!command.args) {
     return base::Bytes{};
   }
@@ -139,7 +140,7 @@ Checked<base::Bytes> encode_args(const SpawnCommand& command, const control::Kin
     return payload.error();
   }
   if (kind == nullptr) {
-    return encode_untyped(*payload);
+    return encode_compact(*payload).value.bytes;
   }
   if (!is_described) {
     const auto* fields = payload->object();
@@ -149,14 +150,15 @@ Checked<base::Bytes> encode_args(const SpawnCommand& command, const control::Kin
     return Problem{ExitCode::payload, "'" + command.kind + "' takes no arguments",
                    "--args was " + to_json(*payload), "leave --args out"};
   }
-  auto bytes = encode_payload(kind->structs, kind->args, *payload);
+  auto bytes = encode_compact(kind->structs, kind->args, *payload);
   if (!bytes.ok()) {
     const bool broken = bytes.error().code == base::Errc::internal;
     return Problem{broken ? ExitCode::internal : ExitCode::payload,
                    "--args: " + bytes.error().context, fits,
                    broken ? "report this with the actor's kind" : "nothing was spawned"};
   }
-  return std::move(*bytes);
+  output.warn_once(bytes->warnings);
+  return std::move(bytes->value.bytes);
 }
 
 /// Whether a state is stored under this name. Also false if the node has no store.
@@ -192,7 +194,7 @@ Done run_command(const SpawnCommand& command, Context& context) {
   }
   // The node where the actor will run may know a kind that this node does not know.
   const auto* kind = find_kind(*types, command.kind);
-  auto args = encode_args(command, kind, *text);
+  auto args = encode_args(command, kind, *text, context.output);
   if (!args.ok()) {
     return args.error();
   }

@@ -41,7 +41,7 @@ Checked<typename Message::Reply> ask_control(const Asking& asking, const Message
 
 template <class Message>
 Value to_value(const Message& message) {
-  return decode_value(base::to_wire_by_name(message)).value();
+  return decode_value(base::to_compact_by_name(message).bytes).value();
 }
 
 template Checked<control::StatusReply> ask_control(const Asking&, const control::Status&);

@@ -43,7 +43,7 @@ control::KindRow with_only_jobs(const control::KindRow& kind) {
   return jobs.messages.empty() ? kind : jobs;
 }
 
-Checked<base::Bytes> encode_job(const Receiver& pool, const Checked<Value>& payload) {
+Checked<EncodedPayload> encode_job(const Receiver& pool, const Checked<Value>& payload) {
   if (!payload.ok()) {
     return payload.error();
   }
@@ -51,16 +51,19 @@ Checked<base::Bytes> encode_job(const Receiver& pool, const Checked<Value>& payl
     return Problem{ExitCode::payload, "the payload is no JSON object",
                    "a message has fields with names", R"(write it like {"number": 7})"};
   }
-  auto body = pool.is_described ? encode_payload(pool.structs, pool.message.name, *payload)
-                                : encode_untyped(*payload);
+  auto body = pool.is_described ? encode_compact(pool.structs, pool.message.name, *payload)
+                                : encode_compact(*payload);
   if (!body.ok()) {
     const bool is_bug = body.error().code == base::Errc::internal;
     return Problem{is_bug ? ExitCode::internal : ExitCode::payload, body.error().context, pool.fits,
                    is_bug ? "report this with the actor's kind" : "correct it"};
   }
-  if (body->size() > control::batch_value_bytes_max) {
+  if (body->value.bytes.size() > control::batch_value_bytes_max) {
     return Problem{ExitCode::payload, "the message is too large", "a message has at most 16 MiB",
                    pass_a_path};
+  }
+  if (pool.is_described) {  // it knows its floats, and the argument 2 of a command stays 2
+    body->value.whole_floats.clear();
   }
   return std::move(*body);
 }
@@ -68,7 +71,7 @@ Checked<base::Bytes> encode_job(const Receiver& pool, const Checked<Value>& payl
 /// Gives `take` the message of each payload. Calls `on_pause`, if given, before it waits for a
 /// line.
 Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Receiver& pool,
-                        const std::function<Checked<void>(base::Bytes)>& take,
+                        const std::function<Checked<void>(EncodedPayload)>& take,
                         const std::function<Checked<void>()>& on_pause = {}) {
   PayloadReader lines{input, terms};
   for (;;) {
@@ -115,7 +118,7 @@ Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
   const std::istream::pos_type start = input.tellg();
   const bool is_file = start != std::istream::pos_type{-1};
   if (is_file) {
-    auto checked = read_jobs(input, terms, pool, [&](const base::Bytes& /*unused*/) {
+    auto checked = read_jobs(input, terms, pool, [&](const EncodedPayload& /*unused*/) {
       bar.show(++count, "lines checked");
       return Checked<void>{};
     });
@@ -128,9 +131,10 @@ Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
     input.clear();
     input.seekg(start);
   }
-  const auto add = [&](base::Bytes body) {
+  const auto add = [&](EncodedPayload job) {
+    context.output.warn_once(job.warnings);
     bar.show(++count, "jobs submitted");
-    return taker.add(std::move(body));
+    return taker.add(std::move(job.value));
   };
   // The jobs of a slow pipe begin as they come.
   auto read = is_file ? read_jobs(input, terms, pool, add)
@@ -274,7 +278,11 @@ Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
     return Problem{ExitCode::payload, "the payload has several lines of JSON",
                    "without --each-line, it is one job", "add --each-line for one job a line"};
   }
-  return body.ok() ? taker.add(std::move(*body)) : body.error();
+  if (!body.ok()) {
+    return body.error();
+  }
+  context.output.warn_once(body->warnings);
+  return taker.add(std::move(body->value));
 }
 
 }  // namespace troupe::cli

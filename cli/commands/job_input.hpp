@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/wire/whole_floats.hpp"
 #include "cli/commands/receiver.hpp"
 #include "cli/context.hpp"
 
@@ -13,7 +14,7 @@ namespace troupe::cli {
 class JobTaker {
  public:
   virtual ~JobTaker() = default;
-  [[nodiscard]] virtual Checked<void> add(base::Bytes body) = 0;
+  [[nodiscard]] virtual Checked<void> add(base::CompactValue job) = 0;
   /// The input is a pipe, and has nothing more for now.
   [[nodiscard]] virtual Checked<void> flush() { return {}; }
   /// Whether jobs begin before the input has ended.

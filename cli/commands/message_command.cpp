@@ -94,19 +94,23 @@ class LetterWriter {
       std::erase_if(std::get<Value::Object>(payload->data),
                     [&](const Value::Field& field) { return field.name == command_.name_from; });
     }
-    auto body = receiver.is_described ? encode_payload(structs, command_.message, *payload)
-                                      : encode_untyped(*payload);
+    auto body = receiver.is_described ? encode_compact(structs, command_.message, *payload)
+                                      : encode_compact(*payload);
     if (!body.ok()) {
       const bool broken = body.error().code == base::Errc::internal;
       return Problem{broken ? ExitCode::internal : ExitCode::payload, body.error().context,
                      receiver.fits, broken ? "report this with the actor's kind" : not_sent()};
+    }
+    context_.output.warn_once(body->warnings);
+    if (receiver.is_described) {  // it knows its floats, and the argument 2 of a command stays 2
+      body->value.whole_floats.clear();
     }
     const control::MessageRow& message = receiver.message;
     // Workers would run several lines at once. Scripts rely on each ask ending before the next.
     const bool is_serial = receiver.may_be_pool && command_.wants_reply && command_.in_flight == 0;
     return Letter{{.request = {.target = *actor,
                                .type = base::fnv1a(command_.message),
-                               .body = std::move(*body),
+                               .body = std::move(*body).body(),
                                .wants_receipt = !command_.wants_reply,
                                .timeout = context_.settings.timeout},
                    .may_repeat = message.is_idempotent ||
@@ -179,7 +183,9 @@ Problem unreadable_reply(const std::string& actor, const base::Error& error) {
 }
 
 Done print_reply(base::ByteView body, const std::string& actor, Output& output) {
-  const auto reply = decode_reply(body);
+  // Scripts read the cluster's own figures as 0, not 0.0.
+  const auto reply = actor == control::actor_name ? decode_reply(base::without_whole_floats(body))
+                                                  : decode_reply(body);
   if (!reply.ok()) {
     return unreadable_reply(actor, reply.error());
   }

@@ -28,15 +28,15 @@ constexpr std::size_t schedules_asked_for_list = 20;
 /// Keeps the messages of a schedule, up to its limits.
 class ScheduleJobs final : public JobTaker {
  public:
-  [[nodiscard]] Checked<void> add(base::Bytes body) override {
-    bytes_ += body.size();
+  [[nodiscard]] Checked<void> add(base::CompactValue job) override {
+    bytes_ += job.bytes.size();
     if (messages.size() == control::batch_part_messages || bytes_ > control::schedule_bytes_max) {
       return Problem{ExitCode::payload, "the messages are too many or too large for a schedule",
                      fmt::format("it has at most {}, of {} KiB together",
                                  control::batch_part_messages, control::schedule_bytes_max >> 10U),
                      "let it run one job that submits the others"};
     }
-    messages.push_back(std::move(body));
+    messages.push_back(base::with_floats(job.bytes, job.whole_floats));
     return {};
   }
 

@@ -33,14 +33,14 @@ class PartSender final : public JobTaker {
         job_(std::move(terms.job)),
         parts_(std::move(terms.part), new_batch_id(clock)) {}
 
-  [[nodiscard]] Checked<void> add(base::Bytes body) override {
-    if (!parts_.has_room_for(body)) {
+  [[nodiscard]] Checked<void> add(base::CompactValue job) override {
+    if (!parts_.has_room_for(job.bytes)) {
       parts_.cut(false);
       if (auto sent = parts_.must_wait() ? send() : Checked<void>{}; !sent.ok()) {
         return sent;
       }
     }
-    parts_.add(std::move(body));
+    parts_.add(std::move(job.bytes), std::move(job.whole_floats));
     return {};
   }
   [[nodiscard]] Checked<void> flush() override {

@@ -19,13 +19,14 @@ void print_heard(const control::HeardMessage& heard, Output& output) {
 
 /// Checks the fields if a kind of the cluster has such a message. Several may have one of its name.
 Checked<base::Bytes> encode_published(const control::TypesReply& types, const std::string& message,
-                                      const Value& fields) {
+                                      const Value& fields, Output& output) {
   std::optional<Problem> misfit;
   for (const control::KindRow& kind : types.kinds) {
     if (std::ranges::count(kind.messages, message, &control::MessageRow::name) > 0) {
-      auto body = encode_payload(kind.structs, message, fields);
+      auto body = encode_compact(kind.structs, message, fields);
       if (body.ok()) {
-        return std::move(*body);
+        output.warn_once(body->warnings);
+        return std::move(*body).body();
       }
       misfit = Problem{ExitCode::payload, body.error().context,
                        message + " is " + describe_struct(kind.structs, message),
@@ -80,7 +81,7 @@ Done run_command(const PubCommand& command, Context& context) {
     return fields.error();
   }
   const auto types = ask_control(context.asking(), control::Types{});
-  auto body = types.ok() ? encode_published(*types, command.message, *fields)
+  auto body = types.ok() ? encode_published(*types, command.message, *fields, context.output)
                          : Checked<base::Bytes>{types.error()};
   if (!body.ok()) {
     return body.error();

@@ -19,6 +19,8 @@ using WireKind = base::WireReader::Kind;
 
 constexpr std::string_view bytes_tag = "$bytes";
 constexpr std::string_view raw_tag = "$msgpack";
+/// 2.0 is read as an integer, because tools such as pandas write integers so.
+constexpr std::string_view whole_float_end = ".00";
 
 std::string tagged(std::string_view tag, base::ByteView bytes) {
   return fmt::format(R"({{"{}":"{}"}})", tag, to_base64(bytes));
@@ -121,17 +123,25 @@ class ExactWriter {
   }
 
   void add_number(base::ByteView value, base::WireWriter& again) {
-    if (std::int64_t small = 0;
-        base::WireReader{value}.signed_integer(small, INT64_MIN, INT64_MAX)) {
+    if (base::WireReader{value}.peek() == WireKind::floating) {
+      add_float(value, again);
+    } else if (std::int64_t small = 0;
+               base::WireReader{value}.signed_integer(small, INT64_MIN, INT64_MAX)) {
       json_ += std::to_string(small);
       again.signed_integer(small);
     } else if (std::uint64_t large = 0;
                base::WireReader{value}.unsigned_integer(large, UINT64_MAX)) {
       json_ += std::to_string(large);
       again.unsigned_integer(large);
-    } else if (double real = 0; base::WireReader{value}.floating(real) && std::isfinite(real)) {
-      json_ += nlohmann::json(real).dump();
-      again.floating(real);
+    }
+  }
+
+  void add_float(base::ByteView value, base::WireWriter& again) {
+    if (double real = 0; base::WireReader{value}.floating(real) && std::isfinite(real)) {
+      const bool is_whole = base::WireReader{base::to_wire(real)}.peek() == WireKind::integer;
+      json_ +=
+          is_whole ? fmt::format("{:.0f}{}", real, whole_float_end) : nlohmann::json(real).dump();
+      base::detail::write_float64(again, real);
     }
   }
 
@@ -152,6 +162,9 @@ class ExactReader final : public nlohmann::json_sax<nlohmann::json> {
     return add(&base::WireWriter::unsigned_integer, value);
   }
   bool number_float(number_float_t value, const string_t& text) override {
+    if (text.ends_with(whole_float_end)) {
+      return add(&base::WireWriter::raw, base::to_wire_by_name(value));
+    }
     if (std::abs(value) >= 0x1p53 && text.ends_with(".0")) {  // a double would round it
       if (const auto whole = from_exact_json(text.substr(0, text.size() - 2))) {
         return add(&base::WireWriter::raw, *whole);

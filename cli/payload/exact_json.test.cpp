@@ -51,5 +51,9 @@ TEST(ExactJson, RefusesWhatItCannotKeep) {
   }
 }
 
+TEST(ExactJson, KeepsAWholeFloatANumber) {
+  EXPECT_EQ(to_exact_json(from_exact_json("[2,2.0,2.00,-0.00]").value()), "[2,2,2.00,-0.0]");
+}
+
 }  // namespace
 }  // namespace troupe::cli

@@ -428,5 +428,15 @@ TEST(Base64, FollowsItsSpecification) {
   }
 }
 
+TEST(JsonPayload, WarnsOnceOfADurationWithoutAUnitAndTakesADate) {
+  const Structs structs{{"Plan", {{"laps", "list<duration>"}, {"gap", "duration"}, {"day", "time"}}}};
+  const auto given = parse_json(R"({"laps": ["1500", "2"], "gap": "0", "day": "2026-12-03"})");
+  const EncodedPayload encoded = encode_compact(structs, "Plan", given.value()).value();
+  ASSERT_EQ(encoded.warnings.size(), 1U);
+  EXPECT_TRUE(encoded.warnings[0].starts_with("the field 'laps'"));
+  EXPECT_EQ(to_json(decode_value(encoded.value.bytes).value()),
+            R"({"laps":["1500","2"],"gap":"0","day":"2026-12-03T00:00:00Z"})");
+}
+
 }  // namespace
 }  // namespace troupe::cli

@@ -101,6 +101,23 @@ Checked<TableColumns> TableColumns::bind(const Cells& header, const KnownFields&
   return table;
 }
 
+std::vector<std::string> TableColumns::take_warnings(const Value& payload) {
+  std::vector<std::string> warnings;
+  for (Column& column : columns_) {
+    const TypeText& type = column.type.inner.empty() ? column.type : column.type.inner.front();
+    const bool may_warn = type.kind == TypeText::Kind::duration && !column.has_warned;
+    if (const Value* cell = may_warn ? payload.find(column.field) : nullptr) {
+      const Structs row{{"Row", {{column.field, to_string(column.type)}}}};
+      const auto encoded = encode_compact(row, "Row", Value::Object{{column.field, *cell}});
+      column.has_warned = encoded.ok() && !encoded->warnings.empty();
+      if (column.has_warned) {
+        warnings.push_back(encoded->warnings.front());
+      }
+    }
+  }
+  return warnings;
+}
+
 Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) const {
   if (row.size() < columns_.size()) {
     return Problem{ExitCode::payload,

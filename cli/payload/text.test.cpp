@@ -71,6 +71,8 @@ TEST(Servers, ReportTheWrongPart) {
                            "a:1,", "ipc:///tmp/x"}) {
     EXPECT_FALSE(parse_servers(text).ok()) << text;
   }
+  EXPECT_EQ(parse_servers(" a:1 , b").value(), parse_servers("a:1,b").value());
+  EXPECT_FALSE(parse_servers("a, ").ok());
   EXPECT_EQ(parse_servers("a,b:x").error().context, "'b:x' is not HOST or HOST:PORT");
 }
 
