@@ -22,7 +22,7 @@ def wait(fields, job):
     return job.key
 troupe.Client(sys.argv[1]).work("python", Wait=wait, Odd=lambda _: {1: 2}, Quiet=lambda _: None,
                                 Deep=lambda _: [[[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]]],
-                                Large=lambda _: "x" * 12_000_000)"""
+                                Large=lambda _: "x" * 12_000_000, Show=repr)"""
 
 
 def squares(numbers, **options):
@@ -112,6 +112,20 @@ class BatchesTest(StoreTest):
         (square,) = [one for one in jobs if one["pool"] == {"const": "squares"}]
         self.assertEqual(square["messages"]["items"], {"$ref": "#/components/schemas/Square"})
         self.assertNotIn({"const": "Increment"}, [one["message"] for one in jobs])
+
+    def test_jobs_for_an_unhosted_pool_wait_and_keep_their_floats(self):
+        door = self.door()
+        batch = {"pool": "python", "message": "Show", "messages": [{"x": 2}, {"x": 2.0}]}
+        for target, more in [(BATCHES, {"id": "a"}), (SCHEDULES, {"name": "a", "cron": "0 3 29 2 *"})]:
+            self.assertIn("allow_unhosted", door.fetch(target, batch | more).value["detail"])
+            answer = door.fetch(target, batch | more | {"allow_unhosted": True, "timeout": "1500"})
+            self.assertIn("'timeout' has a duration without", answer.headers["Troupe-Warning"])
+        self.assertEqual(door.fetch(BATCHES, squares(["x"], allow_unhosted=True)).status, 400)
+        self.start_worker(door)
+        run = door.fetch(f"/v1/schedules/a/run{PATIENT}", {}).value["status"]["runs"][0]
+        for name in ("a", quote(run["batch"], safe="")):
+            replies = {done["index"]: done["reply"] for done in read_all(door, f"/v1/batches/{name}")}
+            self.assertEqual(replies, {0: "{'x': 2}", 1: "{'x': 2.0}"})
 
     def test_an_id_makes_parts_repeatable(self):
         door = self.door()

@@ -39,8 +39,10 @@ struct NewBatch {
   std::optional<base::Duration> start_within{};
   std::uint32_t running_max = 0;
   bool free_stops = false;
+  bool allow_unhosted = false;
   TROUPE_MESSAGE(NewBatch, pool, message, messages, id, after, is_last, attempts, backoff, timeout,
-                 priority, key, retention, delay, start_at, start_within, running_max, free_stops)
+                 priority, key, retention, delay, start_at, start_within, running_max, free_stops,
+                 allow_unhosted)
 };
 
 struct BatchesToCancel {
@@ -164,23 +166,26 @@ Checked<void> check_job_message(const control::KindRow& pool, const std::string&
   return {};
 }
 
-Checked<base::Bytes> encode_job(const control::KindRow& pool, const std::string& message,
-                                const Value& fields, std::size_t at) {
-  auto bytes = fields.object() != nullptr
-                   ? encode_fields(pool, message, fields)
-                   : bad_batch("it must be an object with the message's fields");
-  if (bytes.ok() && bytes->size() > control::batch_value_bytes_max) {
-    bytes = Problem{413, "limit_exceeded",
-                    fmt::format("it takes {} bytes, and may take {}: keep the data in a file or an "
-                                "object store, and pass its path or URL",
-                                bytes->size(), control::batch_value_bytes_max)};
+Checked<json::EncodedPayload> encode_job(const control::KindRow& pool, const std::string& message,
+                                         const Value& fields, std::size_t at) {
+  auto job = fields.object() != nullptr
+                 ? encode_fields(pool, message, fields)
+                 : bad_batch("it must be an object with the message's fields");
+  if (job.ok() && job->value.bytes.size() > control::batch_value_bytes_max) {
+    job = Problem{413, "limit_exceeded",
+                  fmt::format("it takes {} bytes, and may take {}: keep the data in a file or an "
+                              "object store, and pass its path or URL",
+                              job->value.bytes.size(), control::batch_value_bytes_max)};
   }
-  if (!bytes.ok()) {
-    Problem problem = bytes.error();
+  if (!job.ok()) {
+    Problem problem = job.error();
     problem.detail.insert(0, fmt::format("messages[{}]: ", at));
     return problem;
   }
-  return bytes;
+  if (!pool.messages.empty()) {  // it knows its floats, and the argument 2 of a command stays 2
+    job->value.whole_floats.clear();
+  }
+  return job;
 }
 
 Checked<control::CancelWork> parse_cancel_of_prefix(std::string_view body) {
@@ -215,7 +220,8 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
   auto messages = take_list(*payload, "messages");
   // As a text, `after` names the part before this one. As a list, it names other batches.
   const Value::List awaited = take_list(*payload, "after").value_or(Value::List{});
-  const auto fields = messages ? read_body_fields<NewBatch>(*payload) : NewBatch{};
+  HttpHeaders warnings;
+  const auto fields = messages ? read_body_fields<NewBatch>(*payload, &warnings) : NewBatch{};
   if (!fields.ok()) {
     return fields.error();
   }
@@ -235,8 +241,11 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
   if (!plan.ok()) {
     return plan.error();
   }
-  PostedBatch batch{
-      .id = std::move(*id), .messages = std::move(*messages), .plan = std::move(*plan)};
+  PostedBatch batch{.id = std::move(*id),
+                    .messages = std::move(*messages),
+                    .plan = std::move(*plan),
+                    .allows_unhosted = fields->allow_unhosted,
+                    .warnings = std::move(warnings)};
   batch.terms = {.to = fields->pool,
                  .message = fields->message,
                  .after = fields->after,
@@ -256,6 +265,7 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
   if (const auto checked = check_job_message(pool, part.message); !checked.ok()) {
     return checked.error();
   }
+  HttpHeaders warnings = batch.warnings;
   std::list<base::Bytes> parts;
   std::size_t bytes = 0;
   part.is_last = false;
@@ -264,17 +274,24 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
     if (!job.ok()) {
       return job.error();
     }
+    add_warnings(warnings, job->warnings);
+    base::CompactValue& value = job->value;
     if (part.messages.size() == control::batch_part_messages ||
-        (!part.messages.empty() && bytes + job->size() > control::batch_part_bytes)) {
+        (!part.messages.empty() && bytes + value.full_bytes() > control::batch_part_bytes)) {
       parts.push_back(base::to_wire(part));
       part.messages.clear();
+      part.whole_floats.clear();
       bytes = 0;
     }
-    bytes += job->size();
-    part.messages.push_back(std::move(*job));
+    bytes += value.full_bytes();
+    if (!value.whole_floats.empty() && value.full_bytes() <= base::full_message_bytes_max) {
+      part.whole_floats.resize(part.messages.size());
+      part.whole_floats.push_back(std::move(value.whole_floats));
+    }
+    part.messages.push_back(std::move(value.bytes));
   }
   part.is_last = batch.terms.is_last;
-  return PostedParts{std::move(parts), std::move(part)};
+  return PostedParts{std::move(parts), std::move(part), std::move(warnings)};
 }
 
 // Each submitted job is answered with it, so it builds no tree of values.

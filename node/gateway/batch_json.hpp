@@ -34,6 +34,8 @@ struct PostedBatch {
   control::SubmitBatch terms{};  ///< without messages
   base::json::Value::List messages{};
   control::BatchPlan plan{};
+  bool allows_unhosted = false;
+  HttpHeaders warnings{};
 };
 
 /// Takes the elements out of the list with this name. Empty if the payload has no such list.
@@ -43,9 +45,10 @@ struct PostedBatch {
 [[nodiscard]] Checked<void> check_job_message(const control::KindRow& pool,
                                               const std::string& message);
 /// `at` is its index in `messages`.
-[[nodiscard]] Checked<base::Bytes> encode_job(const control::KindRow& pool,
-                                              const std::string& message,
-                                              const base::json::Value& fields, std::size_t at);
+[[nodiscard]] Checked<base::json::EncodedPayload> encode_job(const control::KindRow& pool,
+                                                             const std::string& message,
+                                                             const base::json::Value& fields,
+                                                             std::size_t at);
 /// The body of POST /v1/batches/cancel.
 [[nodiscard]] Checked<control::CancelWork> parse_cancel_of_prefix(std::string_view body);
 
@@ -57,6 +60,7 @@ struct PostedParts {
   /// Encoded, because many small messages take far more memory in a vector.
   std::list<base::Bytes> earlier{};
   control::SubmitBatch last{};
+  HttpHeaders warnings{};
 };
 
 [[nodiscard]] Checked<PostedParts> encode_batch(const control::KindRow& pool,

@@ -133,7 +133,8 @@ void BatchRoutes::encode(const std::shared_ptr<Upload>& upload, PostedBatch batc
   const auto allowed = request.check(upload->pool, batch.terms.message);
   const auto schema =
       upload->fresh_schema != nullptr ? upload->fresh_schema : schemas_.recall(upload->pool);
-  auto then = [this, upload, allowed](Checked<PostedParts> parts) {
+  auto then = [this, upload, allowed,
+               allows_unhosted = batch.allows_unhosted](Checked<PostedParts> parts) {
     if (!allowed.ok()) {
       answer_batch(upload->request, allowed.error());
     } else if (parts.ok()) {
@@ -147,14 +148,15 @@ void BatchRoutes::encode(const std::shared_ptr<Upload>& upload, PostedBatch batc
     } else {
       // A remembered schema refuses nothing. The body is parsed again afterwards, so that only one
       // request at a time holds parsed JSON.
-      schemas_.describe(upload->pool, [this, upload](const Checked<Schemas::Schema>& described) {
+      const auto take = [this, upload](const Checked<Schemas::Schema>& described) {
         if (described.ok()) {
           upload->fresh_schema = *described;
           submit(upload);
         } else {
           answer_batch(upload->request, described.error());
         }
-      });
+      };
+      schemas_.describe_pool(upload->pool, allows_unhosted, take);
     }
   };
   // To free a million values takes long too, so the converter gets them in any case.
@@ -167,10 +169,10 @@ void BatchRoutes::encode(const std::shared_ptr<Upload>& upload, PostedBatch batc
 }
 
 void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
-  auto& [earlier, last] = upload->parts;
+  auto& earlier = upload->parts.earlier;
   const bool is_last = earlier.empty();
-  auto part =
-      is_last ? std::move(last) : base::from_wire<control::SubmitBatch>(earlier.front()).value();
+  auto part = is_last ? std::move(upload->parts.last)
+                      : base::from_wire<control::SubmitBatch>(earlier.front()).value();
   if (!is_last) {
     earlier.pop_front();
   }
@@ -179,7 +181,8 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
     if (!reply.ok()) {
       answer_batch(upload->request, problem_of_upload(reply.error(), *upload));
     } else if (is_last) {
-      HttpResponse accepted{202, batch_json(*reply) + "\n", "application/json"};
+      HttpResponse accepted{202, batch_json(*reply) + "\n", "application/json",
+                            upload->parts.warnings};
       accepted.headers.emplace_back("Location", batch_path(upload->id));
       answer_batch(upload->request, accepted);
     } else {

@@ -290,6 +290,7 @@ void Gateway::encode(Request request, bool is_schema_fresh) {
   auto then = [this, request = std::move(request),
                is_schema_fresh](Checked<MessageBody> body) mutable {
     if (body.ok()) {
+      request.warnings = std::move(body->warnings);
       call(std::move(request), std::move(*body));
     } else if (is_schema_fresh) {
       answer(request, body.error());
@@ -382,8 +383,10 @@ void Gateway::answer_json(Request request, base::Bytes reply) {
   const std::size_t bytes = reply.size();
   converter_.run(
       bytes, nullptr,
-      [reply = std::move(reply), has_states] {
-        return json_response(reply_json(reply, has_states));
+      [reply = std::move(reply), has_states, is_own = route.name == control::actor_name] {
+        // Scripts read the cluster's own figures as 0, not 0.0.
+        return json_response(is_own ? reply_json(base::without_whole_floats(reply), has_states)
+                                    : reply_json(reply));
       },
       [this, request = std::move(request)](const Checked<HttpResponse>& response) mutable {
         room_.hold(request.http, response.ok() ? response->body.size() : 0,
@@ -399,7 +402,8 @@ void Gateway::publish(const Request& request, const control::TypesReply& types) 
     return;
   }
   auto work = [&client = *request.http, message = request.route.message, kinds = types.kinds] {
-    const MessageText text = message_text(client, message);
+    MessageText text = message_text(client, message);
+    text.is_published = true;
     // Any kind that takes this message may be the subscriber. So may an actor of no kind.
     auto body = encode_message({}, text);
     for (const control::KindRow& kind : kinds) {
@@ -417,10 +421,12 @@ void Gateway::publish(const Request& request, const control::TypesReply& types) 
       answer(request, body.error());
       return;
     }
+    Request warned = request;
+    warned.warnings = std::move(body->warnings);
     const Route& route = request.route;
     calls_.ask_control(control::Publish{route.name, route.message, std::move(body->bytes)},
-                       route.timeout, [this, request](const auto& done) {
-                         answer(request,
+                       route.timeout, [this, warned](const auto& done) {
+                         answer(warned,
                                 done.ok() ? accepted_response() : response_of(done.error()));
                        });
   };
@@ -487,7 +493,11 @@ void Gateway::describe_routes(const Request& request, const control::TypesReply&
 
 void Gateway::answer(const Request& request, const Checked<HttpResponse>& response) {
   count(request.schema, response.ok() ? response->status : response.error().status);
-  if (response.ok()) {
+  if (!request.warnings.empty()) {
+    HttpResponse warned = response.ok() ? *response : response_for(*request.http, response.error());
+    warned.headers.insert(warned.headers.end(), request.warnings.begin(), request.warnings.end());
+    request.http->respond(warned);
+  } else if (response.ok()) {
     request.http->respond(*response);
   } else {
     request.http->respond(response_for(*request.http, response.error()));

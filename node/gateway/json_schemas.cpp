@@ -40,13 +40,22 @@ std::string deep_shape(const control::KindRow& kind, const base::StructSchema& o
   return std::string{base::as_text(shape)};
 }
 
-Value integer_schema(const json::TypeText& type) {
+Value integer_schema(const json::TypeText& type, bool is_request) {
   if (type.max < json::TypeText{}.max) {
     return Object{{"type", "integer"}, {"minimum", type.min}, {"maximum", type.max}};
   }
   // Many tools read a bound as a double, which these are too large for.
-  return type.min < 0 ? Object{{"type", "integer"}, {"format", "int64"}}
-                      : Object{{"type", "integer"}, {"format", "uint64"}, {"minimum", 0}};
+  Value number = type.min < 0 ? Object{{"type", "integer"}, {"format", "int64"}}
+                              : Object{{"type", "integer"}, {"format", "uint64"}, {"minimum", 0}};
+  const Object text{{"type", "string"}, {"pattern", type.min < 0 ? "^-?[0-9]+$" : "^[0-9]+$"}};
+  return is_request ? Value{Object{{"anyOf", List{number, text}}}} : number;
+}
+
+Value duration_schema(bool is_request) {
+  const char* const read = "^-?([0-9.]+|([0-9.]+(ns|us|\u00B5s|\u03BCs|ms|s|m|h|d))+)$";
+  const char* const written = R"(^-?([0-9]+(\.[0-9]+)?(ns|us|ms|s|m|h|d))+$)";
+  return Object{
+      {"type", "string"}, {"pattern", is_request ? read : written}, {"examples", List{"1500ms"}}};
 }
 
 Value float_schema(const json::TypeText& type) {
@@ -112,15 +121,14 @@ Value JsonSchemas::of(const control::KindRow& kind, const json::TypeText& type, 
   const auto inner = [&] { return of(kind, type.inner.at(0), way); };
   switch (type.kind) {
     case Is::boolean: return Object{{"type", "boolean"}};
-    case Is::integer: return integer_schema(type);
+    case Is::integer: return integer_schema(type, way == Way::request);
     case Is::floating: return float_schema(type);
     case Is::text: return Object{{"type", "string"}};
     case Is::bytes: return Object{{"type", "string"}, {"contentEncoding", "base64"}};
-    case Is::duration:
-      return Object{{"type", "string"},
-                    {"pattern", R"(^-?([0-9]+(\.[0-9]+)?(ns|us|ms|s|m|h|d))+$)"},
-                    {"examples", List{"1500ms"}}};
-    case Is::time: return Object{{"type", "string"}, {"format", "date-time"}};
+    case Is::duration: return duration_schema(way == Way::request);
+    case Is::time:
+      return way == Way::request ? Object{{"$ref", "#/components/schemas/troupe.Time"}}
+                                 : Object{{"type", "string"}, {"format", "date-time"}};
     case Is::ref: return Object{{"description", "An actor"}, {"readOnly", true}};
     case Is::list: return Object{{"type", "array"}, {"items", inner()}};
     case Is::map: return Object{{"type", "object"}, {"additionalProperties", inner()}};
@@ -133,8 +141,23 @@ Value JsonSchemas::of(const control::KindRow& kind, const json::TypeText& type, 
     return Object{};
   }
   const Struct& one = structs_[place->second];
-  return Object{
-      {"$ref", "#/components/schemas/" + (way == Way::request ? one.name : one.reply_name)}};
+  Value named =
+      Object{{"$ref", "#/components/schemas/" + (way == Way::request ? one.name : one.reply_name)}};
+  if (way == Way::reply || !base::detail::is_tuple_name(schema->name)) {
+    return named;
+  }
+  // A request may also give a tuple as an object with the keys "0", "1", and so on.
+  Object properties;
+  List keys;
+  for (const base::FieldSchema& field : schema->fields) {
+    properties.push_back({field.name, of(kind, field.type, way)});
+    keys.emplace_back(field.name);
+  }
+  const Object by_key{{"type", "object"},
+                      {"properties", std::move(properties)},
+                      {"required", std::move(keys)},
+                      {"additionalProperties", false}};
+  return Object{{"anyOf", List{std::move(named), by_key}}};
 }
 
 Object JsonSchemas::components() const {

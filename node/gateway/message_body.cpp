@@ -19,6 +19,8 @@ using json::Value;
 namespace {
 
 constexpr std::size_t idempotency_key_bytes_max = 255;
+/// nginx has 4 KiB for all headers of an answer.
+constexpr std::size_t warning_headers_max = 8;
 
 Problem unknown_message(const control::KindRow& kind, std::string_view message) {
   std::vector<std::string> names(kind.messages.size());
@@ -123,6 +125,15 @@ Checked<Value> parse_body(std::string_view text) {
   return std::move(*payload);
 }
 
+void add_warnings(HttpHeaders& headers, const std::vector<std::string>& warnings) {
+  for (const std::string& warning : warnings) {
+    HttpHeaders::value_type header{"Troupe-Warning", warning};
+    if (headers.size() < warning_headers_max && std::ranges::count(headers, header) == 0) {
+      headers.push_back(std::move(header));
+    }
+  }
+}
+
 Checked<const control::MessageRow*> find_message(const control::KindRow& kind,
                                                  std::string_view message) {
   const auto found = std::ranges::find(kind.messages, message, &control::MessageRow::name);
@@ -136,12 +147,12 @@ bool may_be_job(const control::KindRow& kind, const control::MessageRow& message
   return message.is_idempotent && !json::is_stream(kind.structs, message.reply);
 }
 
-Checked<base::Bytes> encode_fields(const control::KindRow& kind, std::string_view message,
-                                   const Value& fields) {
+Checked<json::EncodedPayload> encode_fields(const control::KindRow& kind, std::string_view message,
+                                            const Value& fields) {
   if (kind.messages.empty()) {
-    return json::encode_untyped(fields);
+    return json::encode_compact(fields);
   }
-  auto bytes = json::encode_payload(kind.structs, message, fields);
+  auto bytes = json::encode_compact(kind.structs, message, fields);
   if (!bytes.ok()) {
     return Problem{400, "invalid_argument",
                    fmt::format("{} ({} takes {})", bytes.error().context, message,
@@ -169,20 +180,25 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
       return Problem{400, "invalid_argument", "Idempotency-Key: " + why};
     }
   }
-  auto bytes = encode_fields(kind, text.message, *payload);
-  if (!bytes.ok()) {
-    return bytes.error();
+  auto encoded = encode_fields(kind, text.message, *payload);
+  if (!encoded.ok()) {
+    return encoded.error();
   }
   if (!is_described) {
-    return MessageBody{.bytes = std::move(*bytes)};
+    return MessageBody{.bytes = std::move(*encoded).body()};
   }
+  HttpHeaders warnings;
+  add_warnings(warnings, encoded->warnings);
+  base::Bytes bytes =
+      text.is_published ? std::move(*encoded).body() : std::move(encoded->value.bytes);
   const bool has_key = text.idempotency_key && !found->once.empty();
   return MessageBody{
-      .bytes = has_key ? with_body_hash(*bytes, *payload, found->once) : std::move(*bytes),
+      .bytes = has_key ? with_body_hash(bytes, *payload, found->once) : std::move(bytes),
       .may_repeat = found->is_idempotent ||
                     json::has_request_id(*payload, found->once, kind.structs, text.message),
       .has_reply = !found->reply.empty(),
-      .is_stream = json::is_stream(kind.structs, found->reply)};
+      .is_stream = json::is_stream(kind.structs, found->reply),
+      .warnings = std::move(warnings)};
 }
 
 Checked<std::string> reply_json(base::ByteView reply, bool has_states) {

@@ -27,7 +27,7 @@ constexpr std::string_view fixed_parts = R"({
 "paths": {
   "/v1/topics/{topic}": {"get": {
     "operationId": "listen", "summary": "The messages of a topic, from now on",
-    "parameters": [{"$ref": "#/components/parameters/topic"}],
+    "parameters": [{"$ref": "#/components/parameters/topic"}, {"$ref": "#/components/parameters/timeout"}],
     "responses": {"200": {"$ref": "#/components/responses/Events"},
                   "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/topics/{topic}/{message}": {"post": {
@@ -41,6 +41,7 @@ constexpr std::string_view fixed_parts = R"({
                   "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/events": {"get": {
     "operationId": "events", "summary": "Failures, dead letters and other events of the cluster",
+    "parameters": [{"$ref": "#/components/parameters/timeout"}],
     "responses": {"200": {"$ref": "#/components/responses/Events"},
                   "default": {"$ref": "#/components/responses/Problem"}}}}},
 "components": {
@@ -53,7 +54,7 @@ constexpr std::string_view fixed_parts = R"({
               "schema": {"type": "string", "minLength": 1, "not": {"enum": [".", ".."]}}},
     "timeout": {"name": "timeout", "in": "query", "schema": {"type": "string", "default": "5s"}},
     "onceNumber": {"name": "Idempotency-Key", "in": "header",
-                   "schema": {"type": "string", "pattern": "^[1-9][0-9]*$"},
+                   "schema": {"type": "string", "pattern": "^\"?-?0*[1-9][0-9]*\"?$"},
                    "description": "An integer. Requests with the same key have the effect of one"},
     "once": {"name": "Idempotency-Key", "in": "header",
              "schema": {"type": "string", "minLength": 1, "maxLength": 255},
@@ -72,6 +73,30 @@ constexpr std::string_view fixed_parts = R"({
           "title": {"type": "string"}, "status": {"type": "integer"}, "detail": {"type": "string"},
           "outcome": {"type": "string", "enum": ["not_run", "may_have_run", "refusal"]},
           "code": {"type": "string"}}}}}}}}
+})";
+
+/// For the names that no kind describes: spawned actors, and pools of workers in other languages.
+constexpr std::string_view open_parts = R"({
+"paths": {
+  "/v1/ask/{name}/{message}": {"post": {
+    "operationId": "ask", "summary": "Ask any name",
+    "parameters": [{"name": "name", "in": "path", "required": true, "schema": {"type": "string"}},
+                   {"name": "message", "in": "path", "required": true, "schema": {"type": "string"}},
+                   {"$ref": "#/components/parameters/timeout"}, {"$ref": "#/components/parameters/once"}],
+    "requestBody": {"required": true, "content": {"application/json": {
+      "schema": {"type": "object", "additionalProperties": true}}}},
+    "responses": {"200": {"description": "The reply", "content": {"application/json": {"schema": {}}}},
+                  "204": {"description": "It is handled, and its changes are stored"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/send/{name}/{message}": {"post": {
+    "operationId": "send", "summary": "Send to any name",
+    "parameters": [{"name": "name", "in": "path", "required": true, "schema": {"type": "string"}},
+                   {"name": "message", "in": "path", "required": true, "schema": {"type": "string"}},
+                   {"$ref": "#/components/parameters/timeout"}, {"$ref": "#/components/parameters/once"}],
+    "requestBody": {"required": true, "content": {"application/json": {
+      "schema": {"type": "object", "additionalProperties": true}}}},
+    "responses": {"202": {"$ref": "#/components/responses/Accepted"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}}}
 })";
 
 /// The prefix keeps these schemas apart from structs such as BatchStatus, also without its dot.
@@ -147,7 +172,7 @@ constexpr std::string_view batch_parts = R"({
     "operationId": "followBatch", "summary": "The events result and status, and then end", "tags": ["batches"],
     "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/from"},
                    {"name": "Last-Event-ID", "in": "header", "schema": {"type": "integer"},
-                    "description": "The last id that was read"}],
+                    "description": "The last id that was read"}, {"$ref": "#/components/parameters/timeout"}],
     "responses": {"200": {"$ref": "#/components/responses/Events"},
                   "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/batches/{id}/cancel": {"post": {
@@ -182,6 +207,10 @@ constexpr std::string_view batch_parts = R"({
   "Batch": {"description": "The batch", "content": {"application/json": {
     "schema": {"$ref": "#/components/schemas/troupe.BatchStatus"}}}}},
 "schemas": {
+  "troupe.Time": {"anyOf": [
+    {"type": "string", "format": "date-time"},
+    {"type": "string", "pattern": "^[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt ][0-9:.,]+([Zz]|[+-][0-9:]+))?$",
+     "description": "A date alone means its midnight in UTC"}]},
   "troupe.BatchOptions": {"type": "object", "properties": {
     "id": {"type": "string", "description": "With an id, the request may be repeated"},
     "is_last": {"type": "boolean", "description": "False if another part follows"},
@@ -189,12 +218,14 @@ constexpr std::string_view batch_parts = R"({
       {"type": "string", "description": "`next` of the part before"},
       {"type": "array", "items": {"type": "string"}, "description": "The batches that must succeed first"}]},
     "delay": {"type": "string", "examples": ["1h"]},
-    "start_at": {"type": ["string", "null"], "format": "date-time", "description": "Instead of a delay"},
+    "start_at": {"anyOf": [{"$ref": "#/components/schemas/troupe.Time"}, {"type": "null"}],
+                 "description": "Instead of a delay"},
     "start_within": {"type": ["string", "null"], "examples": ["24h"],
                      "description": "A job that has not begun so long after the start ends as not_started. Not 0"},
     "running_max": {"type": "integer", "minimum": 0, "maximum": 4294967295, "description": "0: no limit"},
     "attempts": {"type": "integer", "minimum": 0, "maximum": 4294967295},
     "free_stops": {"type": "boolean", "description": "A run that a drain or a shutdown stops uses no attempt"},
+    "allow_unhosted": {"type": "boolean", "description": "The pool need not exist yet"},
     "backoff": {"type": "string", "examples": ["1s"]},
     "timeout": {"type": "string", "examples": ["10m"], "description": "For each attempt"},
     "priority": {"type": "integer", "minimum": -128, "maximum": 127},
@@ -342,8 +373,8 @@ constexpr std::string_view job_parts = R"({
 "schemas": {
   "troupe.NoFields": {"type": "object", "additionalProperties": false},
   "troupe.PoolLimits": {"type": "object", "additionalProperties": false, "minProperties": 1, "properties": {
-    "running_jobs_max": {"type": "integer", "minimum": 0, "maximum": 4294967295, "description": "0: no limit"},
-    "jobs_per_second": {"type": "number", "minimum": 0, "description": "0: no limit"},
+    "running_jobs_max": {"type": ["integer", "null"], "minimum": 0, "maximum": 4294967295, "description": "0: no limit"},
+    "jobs_per_second": {"type": ["number", "null"], "minimum": 0, "description": "0: no limit"},
     "reset": {"type": "boolean", "description": "First goes back to the program's values"}}},
   "troupe.JobState": {"type": "string",
     "enum": ["waiting", "running", "failing", "paused", "succeeded", "failed", "cancelled", "scheduled", "blocked"]},
@@ -425,7 +456,8 @@ constexpr std::string_view pool_parts = R"({
     "requestBody": {"required": true, "content": {"application/json": {"schema": {
       "type": "object", "additionalProperties": false, "properties": {
         "failure": {"type": "string", "description": "A part of the text of a failed attempt"},
-        "since": {"type": "string", "format": "date-time"}, "until": {"type": "string", "format": "date-time"},
+        "since": {"anyOf": [{"$ref": "#/components/schemas/troupe.Time"}, {"type": "null"}]},
+        "until": {"anyOf": [{"$ref": "#/components/schemas/troupe.Time"}, {"type": "null"}]},
         "dry_run": {"type": "boolean"}, "after": {"type": "string"}}}}}},
     "responses": {"200": {"$ref": "#/components/responses/FailedJobsStep"},
                   "default": {"$ref": "#/components/responses/Problem"}}}},
@@ -561,6 +593,7 @@ constexpr std::string_view schedule_parts = R"({
     "zone": {"type": "string", "examples": ["UTC", "Europe/Berlin"]},
     "attempts": {"type": "integer", "minimum": 0, "maximum": 4294967295},
     "free_stops": {"type": "boolean", "description": "A run that a drain or a shutdown stops uses no attempt"},
+    "allow_unhosted": {"type": "boolean", "description": "The pool need not exist yet"},
     "backoff": {"type": "string", "examples": ["1s"]},
     "timeout": {"type": "string", "examples": ["10m"], "description": "For each attempt"},
     "priority": {"type": "integer", "minimum": -128, "maximum": 127},
@@ -724,6 +757,7 @@ void add_batches(const std::vector<control::KindRow>& kinds, const JsonSchemas& 
                  Object& paths, Object& components) {
   List jobs;
   List replies;
+  List described;
   for (const control::KindRow& kind : kinds) {
     for (const control::MessageRow& message : kind.messages) {
       if (kind.kind == control::actor_name || kind.kind.ends_with("/*") ||
@@ -732,6 +766,9 @@ void add_batches(const std::vector<control::KindRow>& kinds, const JsonSchemas& 
       }
       jobs.push_back(schema_of_jobs(Object{{"const", kind.kind}}, Object{{"const", message.name}},
                                     types.of(kind, message.name, Way::request)));
+      if (std::ranges::count(described, Value{kind.kind}) == 0) {
+        described.emplace_back(kind.kind);
+      }
       Value reply = message.reply.empty() ? Value{Object{{"type", "null"}}}
                                           : types.of(kind, message.reply, Way::reply);
       if (std::ranges::find(replies, reply) == replies.end()) {
@@ -739,12 +776,15 @@ void add_batches(const std::vector<control::KindRow>& kinds, const JsonSchemas& 
       }
     }
   }
-  if (jobs.empty()) {  // workers in other languages take any message
-    const Object text{{"type", "string"}};
-    jobs.push_back(
-        schema_of_jobs(text, text, Object{{"type", "object"}, {"additionalProperties", true}}));
-    replies.emplace_back(Object{});
+  // Any other name may be a pool of a pattern, of workers in other languages, or of a later day.
+  const Object text{{"type", "string"}};
+  Object other = text;
+  if (!described.empty()) {
+    other.push_back({"not", Object{{"enum", std::move(described)}}});
   }
+  jobs.push_back(
+      schema_of_jobs(other, text, Object{{"type", "object"}, {"additionalProperties", true}}));
+  replies.emplace_back(Object{});
   Object schemas = types.components();
   schemas.push_back({"troupe.BatchJobs", Object{{"oneOf", std::move(jobs)}}});
   schemas.push_back({"troupe.BatchReply", Object{{"anyOf", std::move(replies)}}});
@@ -752,7 +792,8 @@ void add_batches(const std::vector<control::KindRow>& kinds, const JsonSchemas& 
 
   static const List fixed{json::parse_json(batch_parts).value(),
                           json::parse_json(job_parts).value(), json::parse_json(pool_parts).value(),
-                          json::parse_json(schedule_parts).value()};
+                          json::parse_json(schedule_parts).value(),
+                          json::parse_json(open_parts).value()};
   const auto extend = [](Object& fields, const std::string& name) {
     for (const Value& parts : fixed) {
       if (const Value* more = parts.find(name)) {

@@ -62,5 +62,20 @@ TEST(OpenApi, ClosesRequestsAndRequiresTheFieldsOfReplies) {
   EXPECT_NE(of("Receipt", "properties").find("schemas/ItemOutput"), std::string::npos);
 }
 
+TEST(OpenApi, AllowsOtherNamesAndEachFormOfAValue) {
+  const std::vector<control::KindRow> kinds{
+      {.kind = "shop",
+       .messages = {{.name = "Put", .reply = "Put", .is_idempotent = true}},
+       .structs = {{"Put", {{"id", "int"}, {"day", "time"}}}}}};
+  const auto has = [&](const char* name, const char* part) {
+    return at(kinds, {"components", "schemas", name}).find(part) != std::string::npos;
+  };
+  EXPECT_TRUE(has("troupe.BatchJobs", R"("pool":{"type":"string","not":{"enum":["shop"]}})"));
+  EXPECT_TRUE(has("Put", "^-?[0-9]+$") && has("Put", "troupe.Time"));
+  EXPECT_FALSE(has("PutOutput", "anyOf"));
+  EXPECT_NE(at(kinds, {"paths", "/v1/ask/{name}/{message}"}), "");
+  EXPECT_NE(at(kinds, {"paths", "/v1/send/{name}/{message}"}), "");
+}
+
 }  // namespace
 }  // namespace troupe::node::gateway

@@ -40,8 +40,10 @@ struct NewSchedule {
   std::uint32_t running_max = 0;
   bool overlap = false;
   bool free_stops = false;
+  bool allow_unhosted = false;
   TROUPE_MESSAGE(NewSchedule, name, cron, zone, pool, message, messages, attempts, backoff, timeout,
-                 priority, key, retention, start_within, running_max, overlap, free_stops)
+                 priority, key, retention, start_within, running_max, overlap, free_stops,
+                 allow_unhosted)
 };
 
 /// The options have the names and the forms that a request gives them.
@@ -98,7 +100,8 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
     return payload.error();
   }
   Value::List messages = take_list(*payload, "messages").value_or(Value::List{});
-  const auto fields = read_body_fields<NewSchedule>(*payload);
+  HttpHeaders warnings;
+  const auto fields = read_body_fields<NewSchedule>(*payload, &warnings);
   if (!fields.ok()) {
     return fields.error();
   }
@@ -121,7 +124,10 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
   if (!start_within.ok()) {
     return start_within.error();
   }
-  PostedSchedule schedule{.name = fields->name, .messages = std::move(messages)};
+  PostedSchedule schedule{.name = fields->name,
+                          .messages = std::move(messages),
+                          .allows_unhosted = fields->allow_unhosted,
+                          .warnings = std::move(warnings)};
   schedule.terms = {
       .to = fields->pool, .message = fields->message, .cron = fields->cron, .zone = fields->zone};
   schedule.terms.options = {.attempts = fields->attempts,
@@ -137,20 +143,20 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
   return schedule;
 }
 
-Checked<control::SetSchedule> encode_schedule(const control::KindRow& pool,
-                                              const PostedSchedule& schedule) {
-  control::SetSchedule order = schedule.terms;
+Checked<PostedSchedule> encode_schedule(const control::KindRow& pool, PostedSchedule schedule) {
+  control::SetSchedule& order = schedule.terms;
   if (const auto checked = check_job_message(pool, order.message); !checked.ok()) {
     return checked.error();
   }
   std::size_t bytes = 0;
-  for (const Value& fields : schedule.messages) {
+  for (const Value& fields : std::exchange(schedule.messages, {})) {
     auto job = encode_job(pool, order.message, fields, order.messages.size());
     if (!job.ok()) {
       return job.error();
     }
-    bytes += job->size();
-    order.messages.push_back(std::move(*job));
+    add_warnings(schedule.warnings, job->warnings);
+    bytes += job->value.bytes.size();
+    order.messages.push_back(std::move(*job).body());
     // The refusal of the schedule would become 429, which tells a client to try again.
     if (order.messages.size() > control::batch_part_messages ||
         bytes > control::schedule_bytes_max) {
@@ -160,7 +166,7 @@ Checked<control::SetSchedule> encode_schedule(const control::KindRow& pool,
                                  control::batch_part_messages, control::schedule_bytes_max)};
     }
   }
-  return order;
+  return schedule;
 }
 
 std::string schedule_json(const control::ScheduleStatus& status,

@@ -17,11 +17,14 @@ struct PostedSchedule {
   std::string name{};
   control::SetSchedule terms{};  ///< without messages
   base::json::Value::List messages{};
+  bool allows_unhosted = false;
+  HttpHeaders warnings{};
 };
 
 [[nodiscard]] Checked<PostedSchedule> parse_schedule(std::string_view body);
-[[nodiscard]] Checked<control::SetSchedule> encode_schedule(const control::KindRow& pool,
-                                                            const PostedSchedule& schedule);
+/// Moves its messages into its terms.
+[[nodiscard]] Checked<PostedSchedule> encode_schedule(const control::KindRow& pool,
+                                                      PostedSchedule schedule);
 
 // Each of these is one line.
 /// `messages` is null for a key that may not read them. `check` is null if that has failed.

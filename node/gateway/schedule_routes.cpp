@@ -39,51 +39,49 @@ void ScheduleRoutes::handle(const Request& request) {
 /// set() parses the body again, so that no request holds parsed JSON while it waits.
 void ScheduleRoutes::describe_pool(const Request& request) {
   const std::string_view body = request.http->body();
-  const auto work = [body]() -> Checked<control::SetSchedule> {
+  const auto work = [body] {
     auto posted = parse_schedule(body);
-    if (!posted.ok()) {
-      return posted.error();
+    if (posted.ok()) {
+      posted->messages.clear();
     }
-    return std::move(posted->terms);
+    return posted;
   };
-  const auto then = [this, request](const Checked<control::SetSchedule>& terms) {
-    const auto allowed = terms.ok() ? request.check(terms->to, terms->message) : terms.error();
+  const auto then = [this, request](const Checked<PostedSchedule>& posted) {
+    const auto allowed =
+        posted.ok() ? request.check(posted->terms.to, posted->terms.message) : posted.error();
     if (!allowed.ok()) {
       answer(request, allowed.error());
       return;
     }
-    schemas_.describe(terms->to, [this, request](const Checked<Schemas::Schema>& pool) {
-      if (pool.ok()) {
-        set(request, *pool);
-      } else {
-        answer(request, pool.error());
-      }
-    });
+    schemas_.describe_pool(posted->terms.to, posted->allows_unhosted,
+                           [this, request](const Checked<Schemas::Schema>& pool) {
+                             if (pool.ok()) {
+                               set(request, *pool);
+                             } else {
+                               answer(request, pool.error());
+                             }
+                           });
   };
   converter_.run(body.size(), request.http, work, then);
 }
 
 void ScheduleRoutes::set(const Request& request, const Schemas::Schema& pool) {
-  using Order = std::pair<std::string, control::SetSchedule>;
   const std::string_view body = request.http->body();
-  const auto work = [body, pool]() -> Checked<Order> {
-    const auto posted = parse_schedule(body);
-    auto order = posted.ok() ? encode_schedule(*pool, *posted) : posted.error();
-    if (!order.ok()) {
-      return order.error();
-    }
-    return Order{posted->name, std::move(*order)};
+  const auto work = [body, pool] {
+    auto posted = parse_schedule(body);
+    return posted.ok() ? encode_schedule(*pool, std::move(*posted)) : posted.error();
   };
-  const auto then = [this, request](Checked<Order> order) {
+  const auto then = [this, request](Checked<PostedSchedule> order) {
     if (!order.ok()) {
       answer(request, order.error());
       return;
     }
-    calls_.ask(call_to(request, order->first, true), std::move(order->second),
-               [this, request](const Checked<control::ScheduleChanged>& done) {
+    HttpHeaders headers = std::move(order->warnings);
+    headers.emplace_back("Location", schedule_path(order->name));
+    calls_.ask(call_to(request, order->name, true), std::move(order->terms),
+               [this, request, headers](const Checked<control::ScheduleChanged>& done) {
                  if (done.ok()) {
-                   answer(request, schedule_json(*done),
-                          {{"Location", schedule_path(done->status.name)}});
+                   answer(request, schedule_json(*done), headers);
                  } else {
                    answer(request, done.error());
                  }

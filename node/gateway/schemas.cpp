@@ -76,6 +76,20 @@ void Schemas::describe(const std::string& name, Found found) {
   calls_.ask_control(control::Describe{name}, describe_timeout, take);
 }
 
+void Schemas::describe_pool(const std::string& name, bool allows_unhosted, Found found) {
+  describe(name, [allows_unhosted, found = std::move(found)](const Checked<Schema>& pool) {
+    if (pool.ok() || pool.error().status != 404) {
+      found(pool);
+    } else if (allows_unhosted) {
+      found(std::make_shared<const control::KindRow>());
+    } else {
+      Problem problem = pool.error();
+      problem.detail += R"( (if its workers start later, add "allow_unhosted": true))";
+      found(problem);
+    }
+  });
+}
+
 void Schemas::list(std::function<void(const Checked<control::TypesReply>&)> listed) {
   if (types_.ok() && calls_.now() - types_time_ < schema_fresh) {
     listed(types_);

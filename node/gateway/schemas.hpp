@@ -43,6 +43,8 @@ class Schemas {
   [[nodiscard]] Schema recall(const std::string& name);
   /// Asks anew. `found` may be empty.
   void describe(const std::string& name, Found found);
+  /// The same for jobs. With `allows_unhosted`, a name that nobody hosts takes any message.
+  void describe_pool(const std::string& name, bool allows_unhosted, Found found);
   /// Calls back with the kinds of the whole cluster, perhaps at once.
   void list(std::function<void(const Checked<control::TypesReply>&)> listed);
 
