@@ -22,6 +22,7 @@ troupe_module(node
     process/http.hpp process/incarnation.hpp process/metrics.hpp process/node_keys.hpp
     process/http_exchange.hpp process/plugin.hpp stream_protocol.hpp
     process/seed_watcher.hpp process/signals.hpp process/start_failure.hpp
+    routing/client_gate.hpp routing/turned_away.hpp routing/peer/late_messages.hpp routing/peer/request_use.hpp
     routing/envelope_codec.hpp routing/peer/client_asks.hpp routing/peer/brief_flows.hpp routing/peer/inflow.hpp
     routing/peer/known_types.hpp routing/lost_ask.hpp routing/failed_request.hpp
     routing/name_directory.hpp routing/name_index.hpp
@@ -81,6 +82,7 @@ troupe_module(node
     process/incarnation.cpp process/metrics.cpp process/node_keys.cpp
     process/plugin.cpp
     process/seed_watcher.cpp process/signals.cpp
+    routing/client_gate.cpp routing/peer/late_messages.cpp routing/peer/request_use.cpp
     routing/envelope_codec.cpp routing/peer/client_asks.cpp routing/peer/brief_flows.cpp routing/peer/inflow.cpp
     routing/name_directory.cpp
     routing/name_sink.cpp routing/peer/open_asks.cpp
@@ -130,7 +132,7 @@ troupe_module(node
     process/http.test.cpp process/incarnation.test.cpp process/metrics.test.cpp
     process/node_keys.test.cpp
     process/plugin.test.cpp process/seed_watcher.test.cpp process/signals.test.cpp
-    routing/peer/client_asks.test.cpp
+    routing/client_gate.test.cpp routing/peer/late_messages.test.cpp routing/peer/client_asks.test.cpp
     routing/peer/inflow.test.cpp routing/name_index.test.cpp routing/name_sink.test.cpp
     routing/options_codec.test.cpp routing/lost_ask.test.cpp routing/failed_request.test.cpp
     routing/peer/rounded_values.test.cpp

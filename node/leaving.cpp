@@ -9,6 +9,7 @@
 #include "base/log.hpp"
 #include "node/names/cluster_store.hpp"
 #include "node/node_core.hpp"
+#include "node/routing/client_gate.hpp"
 
 // How a node leaves the cluster and ends.
 
@@ -39,6 +40,23 @@ std::string names_in_brackets(const std::vector<std::string>& names) {
   return names.empty() ? "" : fmt::format(" ({})", fmt::join(names, ", "));
 }
 
+void add_debts(std::map<std::string, std::uint32_t>& cut_off, const ClientAsks::Debts& debts) {
+  for (const auto& [name, count] : debts.messages) {
+    if (!cut_off.contains(name)) {  // else its handlers have been counted
+      cut_off["requests of clients to " + name] = count;
+    }
+  }
+  if (debts.orders > 0) {
+    cut_off["requests of clients to services"] = debts.orders;
+  }
+  if (debts.at_workers > 0) {
+    cut_off["messages at external workers"] = debts.at_workers;
+  }
+  if (debts.has_reply_under_way) {
+    cut_off["replies on their way to clients"] = 1;
+  }
+}
+
 }  // namespace
 
 void NodeCore::leave(Left done) {
@@ -65,14 +83,49 @@ void NodeCore::leave(Left done) {
     }
     base::log(LogLevel::info, "node", "leaving the cluster; named actors to hand over: {}", actors);
     (void)system_.timers().add(leave_since_ + config_.drain_timeout, [this] { finish_leave(); });
+    attend_clients();
     const base::Duration time = config_.drain_timeout;
     hosting_.drain(time - std::min(hand_over_time, time / 4), [this] {
+      asking_jobs_ = AskingJobs::own;
       apply(cluster_->leave(clock_.now()));
       if (cluster_->next_tick() == base::time_never) {
         finish_leave();  // not a member any more, so no node takes over its names
       }
     });
   });
+}
+
+/// A running job may be a client that knows no other node, and nothing tells it from other clients.
+/// So messages are turned away only once no job runs. Until then, clients move by the node's health.
+void NodeCore::attend_clients() {
+  ClientGate& clients = router_.clients();
+  if (asking_jobs_ != AskingJobs::none && !has_left_) {
+    const actors::RunBook::OpenRuns runs = system_.core().runs().open_runs();
+    const bool has_jobs = runs.has_own || (runs.has_external && asking_jobs_ == AskingJobs::all);
+    clients.set_intake(has_jobs ? ClientIntake::all : ClientIntake::no_messages);
+  }
+  clients.advance();
+  // A program may go on for long after its drain.
+  if (!ending_ && (!has_left_ || router_.counters().clients > 0)) {
+    (void)system_.timers().add(clock_.now() + (has_left_ ? arrivals_wait : answers_poll),
+                               [this] { attend_clients(); });
+  }
+}
+
+bool NodeCore::await_clients(bool is_patient, const std::set<std::string>& unheld) {
+  ClientGate& clients = router_.clients();
+  asking_jobs_ = AskingJobs::none;
+  clients.set_intake(std::max(clients.intake(), ClientIntake::no_messages));
+  // The next node for a name that nobody hosts may start only when this one has ended.
+  if (std::ranges::any_of(clients.debts().messages, [&](const auto& open) {
+        return is_patient || !unheld.contains(open.first);
+      })) {
+    return true;
+  }
+  clients.set_intake(ClientIntake::no_orders);
+  const ClientAsks::Debts debts = clients.debts();
+  return debts.orders > 0 || debts.at_workers > 0 || debts.has_work_under_way ||
+         debts.has_reply_under_way || (clients.has_streams() && is_patient);  // they may be endless
 }
 
 void NodeCore::on_drained(std::uint64_t moved) {
@@ -112,7 +165,8 @@ void NodeCore::await_answers() {
                         names_.open_relays() > 0 || std::ranges::any_of(awaited, can_arrive);
   const bool may_have_work =
       router_.open_requests() > hosting_.handover().open_requests() || names_.parked() > 0;
-  const bool is_done = !has_work && !(may_have_work && is_patient);
+  const bool is_needed = has_work || await_clients(is_patient, {awaited.begin(), awaited.end()});
+  const bool is_done = !is_needed && !(may_have_work && is_patient);
   work_done_at_ = is_done ? std::min(work_done_at_, clock_.now()) : base::time_never;
   if (!is_done) {
     queued_when_done_.clear();
@@ -205,6 +259,7 @@ void NodeCore::finish_leave() {
     });
     return;
   }
+  router_.clients().set_intake(ClientIntake::no_orders);
   messages_left_ += names_.close();
   control::DrainReply reply = account();
   const std::vector<std::string> actors_left = reply.names_left;
@@ -297,6 +352,7 @@ std::uint32_t NodeCore::add_cut_off(control::DrainReply& reply) {
   if (const std::size_t relays = names_.open_relays()) {
     cut_off["replies to forwarded requests"] = static_cast<std::uint32_t>(relays);
   }
+  add_debts(cut_off, router_.clients().debts());
   add_unfinished_transfers(cut_off);
   for (const auto& [name, count] : cut_off) {
     cut_off_count += count;

@@ -219,7 +219,10 @@ class NodeCore final : public RouterListener {
 
   // Cluster thread: leaving, in leaving.cpp
   void on_drained(std::uint64_t moved);
+  void attend_clients();
   void await_answers();
+  /// For a node without other work. Returns whether it must stay for its clients.
+  [[nodiscard]] bool await_clients(bool is_patient, const std::set<std::string>& unheld);
   [[nodiscard]] bool has_everything_arrived();
   [[nodiscard]] std::set<base::NodeId> awaited_members();
   void add_unfinished_transfers(std::map<std::string, std::uint32_t>& cut_off);
@@ -281,6 +284,8 @@ class NodeCore final : public RouterListener {
   std::vector<Left> left_;
   bool has_left_ = false;
   base::TimePoint leave_since_;
+  /// In a drain: the jobs that may still need this node as clients.
+  enum class AskingJobs : std::uint8_t { all, own, none } asking_jobs_ = AskingJobs::all;
   /// Since then, the drain waits only for acknowledgements.
   base::TimePoint work_done_at_ = base::time_never;
   /// The bytes that the link to each member had taken at that time.

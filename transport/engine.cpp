@@ -68,6 +68,11 @@ void Engine::carry_out(Command& command, base::TimePoint now) {
     use_keys(std::move(changed->keys), now);
   } else if (const auto* rejoined = std::get_if<RejoinCommand>(&command)) {
     rejoin(*rejoined);
+  } else if (const auto* dismissed = std::get_if<DismissCommand>(&command)) {
+    Peer* const client = find(dismissed->client);
+    if (client != nullptr && part_from_client(*client, goodbye_frame("leaving"), true)) {
+      cut(dismissed->client, {base::Errc::unavailable, "this node is leaving"});
+    }
   } else if (const auto* disconnected = std::get_if<DisconnectCommand>(&command)) {
     if (disconnected->peer != own_.id) {
       const Peer* peer = find(disconnected->peer);
@@ -398,11 +403,51 @@ bool Engine::is_drained() const {
          });
 }
 
+bool Engine::part_from_client(Peer& client, const Frame& goodbye, bool can_stay) {
+  const std::optional<base::Bytes> records = sink_->last_records(*client.link, can_stay);
+  if (!records) {
+    return false;
+  }
+  const base::TimePoint now = client.heard_at;  // it only dates these frames
+  bool is_all_written = false;
+  while (!is_all_written && can_write(client, Lane::data) && write_kept(client, Lane::data, now)) {
+    auto gathered = client.link->outbox(Lane::data).take();
+    is_all_written = !gathered;
+    if (gathered) {
+      keep_next(client, Lane::data, std::move(*gathered), now);
+    }
+  }
+  if (!is_all_written && can_stay) {
+    return false;
+  }
+  // They speak of what has no answer. So they would be wrong for an answer that stays here (G7).
+  if (is_all_written && !records->empty()) {
+    const Session& session = client.lanes[index_of(Lane::data)];
+    base::Bytes bytes(batch_header_bytes);
+    base::append(bytes, *records);
+    write_batch_header(bytes, {.lane = static_cast<std::uint8_t>(Lane::data),
+                               .sequence = session.next_sequence(),
+                               .acknowledgement = session.acknowledgement(),
+                               .sent = now});
+    const Frame last = std::make_shared<const base::Bytes>(std::move(bytes));
+    // A released Python client may ask again between the two frames, and would get no answer. It
+    // reads each part of a message as a frame, which other clients need not do.
+    const auto written = client.id().name.starts_with("py-")
+                             ? carrier_.answer_both(client.inbound[0], last, goodbye)
+                             : carrier_.answer(client.inbound[0], last);
+    if (written == Carrier::Write::full && can_stay) {
+      return false;
+    }
+  }
+  (void)carrier_.answer(client.inbound[0], goodbye);
+  return true;
+}
+
 void Engine::say_goodbye(const std::string& reason) {
   const Frame frame = goodbye_frame(reason);
   for (auto& [id, peer] : peers_) {
     if (peer->is_client()) {
-      (void)carrier_.answer(peer->inbound[0], frame);
+      (void)part_from_client(*peer, frame, false);
     } else if (can_write(*peer, Lane::control)) {
       (void)carrier_.write(dials_.find(peer->dial_address)->second.lines[0].channel, frame);
     }

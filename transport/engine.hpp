@@ -43,6 +43,12 @@ class Carrier {
   /// Writes to an inbound connection. Returns `full` if the frame was not accepted: try again
   /// later.
   virtual Write answer(const ConnectionId& connection, const Frame& frame) = 0;
+  /// The same for two frames, of which the receiver gets none before both are there. One that reads
+  /// only the first part of a message misses the second.
+  virtual Write answer_both(const ConnectionId& connection, const Frame& first,
+                            const Frame& /*second*/) {
+    return answer(connection, first);
+  }
   /// Closes an inbound connection soon. Its last answers still arrive.
   virtual void dismiss(const ConnectionId& connection) = 0;
   /// Valid during Engine::connection_frame(): the public key that the sender of the frame has
@@ -242,6 +248,8 @@ class Engine {
   std::optional<base::Error> admit_node(const Hello& hello, base::TimePoint now, Peer*& peer);
   void on_batch(const ConnectionId& connection, Inbound& inbound, base::ByteView frame,
                 base::TimePoint now);
+  /// Returns whether it has said goodbye, as it always does unless the client `can_stay`.
+  bool part_from_client(Peer& client, const Frame& goodbye, bool can_stay);
   void on_goodbye(const ConnectionId& connection, Inbound& inbound, base::ByteView frame);
   void refuse(const ConnectionId& connection, Inbound& inbound, const base::Error& error,
               const std::string& name = {});

@@ -39,8 +39,11 @@ struct FlushCommand {
   std::shared_ptr<PeerLink> link;
   Lane lane;
 };
+struct DismissCommand {
+  base::NodeId client;
+};
 using Command = std::variant<ConnectCommand, DisconnectCommand, RosterCommand, KeysCommand,
-                             RejoinCommand, FlushCommand>;
+                             RejoinCommand, FlushCommand, DismissCommand>;
 
 /// The commands for a transport, from any thread.
 ///
@@ -103,6 +106,7 @@ class PeerLink final : public Link, public std::enable_shared_from_this<PeerLink
     all.heard_frames = heard_frames_.load(std::memory_order_relaxed);
     return all;
   }
+  void dismiss() override { doorbell_->post(DismissCommand{info_.id}); }
 
   void count_heard_frame() { heard_frames_.fetch_add(1, std::memory_order_relaxed); }
   [[nodiscard]] Outbox& outbox(Lane lane) { return lane == Lane::control ? control_ : data_; }

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -94,6 +95,9 @@ class Link {
   /// frame. Nobody else reports them.
   [[nodiscard]] virtual std::vector<base::Bytes> take_unsent() { return {}; }
   [[nodiscard]] virtual LinkProgress progress() const { return {}; }
+  /// Says goodbye to a client. No effect if answers for it must still wait, or if
+  /// FrameSink::last_records() objects: then call it again.
+  virtual void dismiss() {}
 };
 
 /// A node that the cluster knows, with its latest incarnation.
@@ -157,6 +161,12 @@ class FrameSink {
   virtual void on_own_address(const std::string& address) = 0;
   /// Called at every such refusal. Any program can listen at an address, so believe only members.
   virtual void on_stale(const StaleRefusal& refusal) = 0;
+  /// The records for a client just before its goodbye; they fit into one frame. They leave only
+  /// behind all that was sent to it before, and none of its records is taken afterwards. With
+  /// `can_stay`, no value puts the goodbye off.
+  virtual std::optional<base::Bytes> last_records(const Link& /*client*/, bool /*can_stay*/) {
+    return base::Bytes{};
+  }
 };
 
 /// Counters since the start of the transport. They only grow.

@@ -14,6 +14,7 @@
 #include "node/control/stream_relay.hpp"
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"
+#include "node/routing/client_gate.hpp"
 #include "registry/messages.hpp"
 
 namespace troupe::node {
@@ -627,7 +628,8 @@ void ControlActor::on(const control::Recall& message, actors::ReplyTo<control::D
 
 void ControlActor::on(const control::ReadStream& message,
                       actors::ReplyTo<control::StreamItems> reply) {
-  read_stream(system(), core_->router(), message, std::move(reply));
+  read_stream(system(), core_->router(), message, std::move(reply),
+              core_->router().clients().stream());
 }
 
 actors::ActorRef<WatchActor> ControlActor::watch_service() const {

@@ -27,7 +27,8 @@ class StreamRelay final : public actors::Actor {
   using Protocol = actors::Protocol<TakeStreamItems, StreamSecond>;
   static constexpr bool reentrant = true;
 
-  explicit StreamRelay(const EncodedStream& stream) : stream_(stream) {}
+  StreamRelay(const EncodedStream& stream, std::shared_ptr<void> held)
+      : stream_(stream), held_(std::move(held)) {}
 
   void on_start() override { every(std::chrono::seconds{1}, StreamSecond{}); }
   void on(const actors::Terminated&) { stop(); }
@@ -112,6 +113,7 @@ class StreamRelay final : public actors::Actor {
   }
 
   EncodedStream stream_;
+  std::shared_ptr<void> held_;
   std::unique_ptr<actors::StreamReader<base::Bytes>> reader_;
   actors::ReplyTo<control::StreamItems> client_;
   std::vector<base::Bytes> items_;
@@ -125,13 +127,15 @@ class StreamRelay final : public actors::Actor {
 }  // namespace
 
 void read_stream(actors::ActorSystem& system, const actors::RefResolver& resolver,
-                 const control::ReadStream& request, actors::ReplyTo<control::StreamItems> reply) {
+                 const control::ReadStream& request, actors::ReplyTo<control::StreamItems> reply,
+                 const std::shared_ptr<void>& held) {
   actors::AnyRef relay;
   if (request.reader != 0) {
     relay = system.ref_of({request.reader});
   } else if (const auto stream = base::from_wire<EncodedStream>(request.stream, &resolver);
              stream.ok()) {
-    relay = system.spawn<StreamRelay>({.restart = {.restart = actors::Restart::temporary}}, *stream)
+    relay = system.spawn<StreamRelay>({.restart = {.restart = actors::Restart::temporary}},
+                                      *stream, held)
                 .value_or({});
   }
   if (!relay || relay.sink()->local_cell() == nullptr) {

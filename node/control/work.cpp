@@ -12,6 +12,7 @@
 #include "node/control/why.hpp"
 #include "node/external/job_queue.hpp"
 #include "node/node_core.hpp"
+#include "node/routing/client_gate.hpp"
 #include "node/work/job_views.hpp"
 
 // How workers that are no actors get messages, and how operators steer pools.
@@ -69,6 +70,13 @@ void ControlActor::on(const control::Work& message, actors::ReplyTo<control::Job
     ask_again_later(*core_, message, answer, "the node has not joined its cluster");
     return;
   }
+  // The end of its connection would cost the asker of its next message the reply (G12).
+  const bool gets_no_more =
+      core_->router().clients().intake() == ClientIntake::no_orders && message.running == 0;
+  if (gets_no_more && message.done == 0) {
+    ask_again_later(*core_, message, answer, "the node is leaving");
+    return;
+  }
   const registry::Record* record = core_->cluster().find(message.name);
   const bool is_held = record != nullptr && registry::is_held(record->state);
   const std::string kind = is_held ? record->kind : core_->hosting().host_of(message.name);
@@ -90,8 +98,10 @@ void ControlActor::on(const control::Work& message, actors::ReplyTo<control::Job
   } else if (record->state != registry::NameState::bound) {
     ask_again_later(*core_, message, answer, name_moves_text);
   } else {
+    WorkElsewhere work{message, worker};
+    work.work.running = gets_no_more ? 1 : message.running;
     actors::detail::relay(*answer, actors::ActorRef<ControlActor>{core_->control_of(record->holder)},
-                          WorkElsewhere{message, worker});
+                          std::move(work));
   }
 }
 

@@ -10,6 +10,7 @@
 #include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
 #include "node/batch_protocol.hpp"
+#include "node/external/job_queue.hpp"
 #include "node/hosting/run_after.hpp"
 
 namespace troupe::node {
@@ -321,7 +322,9 @@ void Drainer::run_round() {
       if (catalog_.activations().at(name).state != Catalog::Activation::State::running) {
         continue;
       }
-      if (only_passes_on(slot.kind)) {
+      if (slot.kind == JobQueue::kind) {
+        inspect_queue(name);
+      } else if (only_passes_on(slot.kind)) {
         catalog_.hand_over(name);
       } else if (!progress_[name].is_asked) {
         inspect(name, round, false);
@@ -416,6 +419,22 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
                         .handlers = std::max(open.coroutines, open.replies),
                         .job_nodes = nodes_with_jobs_of(cell)};
     loop_.post([this, name, seen, children] { on_inspected(name, seen, children); });
+  });
+}
+
+/// The messages that external workers handle are its open handlers (G12).
+void Drainer::inspect_queue(const std::string& name) {
+  Progress& progress = progress_[name];
+  if (std::exchange(progress.is_asked, true)) {
+    return;
+  }
+  progress.actor = catalog_.actor_of(name);
+  system_.run_in_turn(progress.actor, [this, name] {
+    actors::ActorCell& cell = *actors::ActorCell::current();
+    const std::uint32_t open =
+        cell.has_object() ? static_cast<JobQueue&>(cell.object()).finish_messages() : 0;
+    const Progress seen{.actor = cell.id(), .is_open = open > 0, .handlers = open};
+    loop_.post([this, name, seen] { on_inspected(name, seen, {}); });
   });
 }
 

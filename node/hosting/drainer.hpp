@@ -92,6 +92,7 @@ class Drainer {
   [[nodiscard]] Round plan_round();
   void start_needed(const Round& round);
   void inspect(const std::string& name, const Round& round, bool is_new);
+  void inspect_queue(const std::string& name);
   void on_inspected(const std::string& name, Progress progress,
                     const std::vector<base::ActorId>& children);
   void await_turn(base::TimePoint turn);

@@ -26,6 +26,7 @@ ConnectionTable::Added ConnectionTable::add() {
     }
     const Id id{choose_thread(), ++last_number_};
     ++counts_[id.thread];
+    ++unused_;
     added.place = {id, idle_.insert(idle_.end(), Row{id})};
   }
   if (evicted) {
@@ -121,6 +122,12 @@ void ConnectionTable::drain(base::Duration timeout) {
   is_closed_ = true;
 }
 
+void ConnectionTable::await_first_requests(base::Duration timeout) {
+  const base::MutexLock lock{mutex_};
+  is_draining_ = true;
+  drained_.wait_for(mutex_, timeout, [this]() TROUPE_REQUIRES(mutex_) { return unused_ == 0; });
+}
+
 ConnectionTable::Rows& ConnectionTable::rows_of(Activity activity) {
   switch (activity) {
     case Activity::idle: return idle_;
@@ -138,7 +145,8 @@ std::size_t ConnectionTable::open_requests() const {
 void ConnectionTable::move(Rows::iterator row, Activity activity) {
   Rows& to = rows_of(activity);
   to.splice(to.end(), rows_of(std::exchange(row->activity, activity)), row);
-  if (is_draining_ && open_requests() == 0) {
+  unused_ -= std::exchange(row->is_unused, false) ? 1 : 0;
+  if (is_draining_ && (open_requests() == 0 || unused_ == 0)) {
     drained_.notify_all();
   }
 }

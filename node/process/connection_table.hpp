@@ -48,6 +48,7 @@ class ConnectionTable {
     Id id;
     Activity activity = Activity::idle;
     std::size_t body_bytes = 0;
+    bool is_unused = true;
   };
   using Rows = std::list<Row>;
 
@@ -86,6 +87,8 @@ class ConnectionTable {
 
   /// Blocks until no request is open, or for `timeout`. Afterwards it admits none.
   void drain(base::Duration timeout);
+  /// Blocks until each connection has had a request, or for `timeout`.
+  void await_first_requests(base::Duration timeout);
 
   [[nodiscard]] const Limits& limits() const { return limits_; }
 
@@ -109,6 +112,7 @@ class ConnectionTable {
   Rows evicted_ TROUPE_GUARDED_BY(mutex_);
   std::vector<std::size_t> counts_ TROUPE_GUARDED_BY(mutex_);  ///< of connections, by thread
   std::size_t body_bytes_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::size_t unused_ TROUPE_GUARDED_BY(mutex_) = 0;
   std::uint64_t last_number_ TROUPE_GUARDED_BY(mutex_) = 0;
   bool is_draining_ TROUPE_GUARDED_BY(mutex_) = false;
   bool is_closed_ TROUPE_GUARDED_BY(mutex_) = false;

@@ -1,9 +1,12 @@
 #include "node/process/http.hpp"
 
 #include <fmt/format.h>
+#include <linux/filter.h>
+#include <poll.h>
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <array>
 #include <future>
 #include <system_error>
 #include <utility>
@@ -22,6 +25,8 @@ constexpr std::size_t connections_for_probes = 32;
 /// A busy thread comes to its listener only once in a round through all its requests. With one
 /// connection a round, a probe behind a crowd of new clients would wait for seconds.
 constexpr int accepts_a_round = 256;
+/// For the handshakes that have begun, with a proxy in the same network.
+constexpr std::chrono::milliseconds handshake_time_at_stop{2};
 constexpr std::chrono::seconds answer_time_at_stop{1};
 constexpr std::chrono::milliseconds last_event_time_at_stop{100};
 
@@ -42,6 +47,18 @@ ConnectionTable::Limits connection_limits(std::size_t threads) {
         std::clamp<std::size_t>(files.rlim_cur / 4, 2 * connections_for_probes, connections);
   }
   return {threads, connections, connections - connections_for_probes};
+}
+
+/// The system then completes no further handshake. Its client tries again, and is refused.
+void ignore_new_connections(int listener) {
+  constexpr std::uint32_t place_of_tcp_flags = 13;
+  constexpr std::uint32_t syn = 2;
+  std::array<sock_filter, 4> steps{{{BPF_LD | BPF_B | BPF_ABS, 0, 0, place_of_tcp_flags},
+                                    {BPF_JMP | BPF_JSET | BPF_K, 0, 1, syn},
+                                    {BPF_RET | BPF_K, 0, 0, 0},
+                                    {BPF_RET | BPF_K, 0, 0, UINT32_MAX}}};
+  const sock_fprog filter{steps.size(), steps.data()};
+  (void)::setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter);
 }
 
 }  // namespace
@@ -65,6 +82,7 @@ class HttpServer::Server {
   [[nodiscard]] Threads make_threads(bool is_loopback);
   void accept_after(base::Duration delay);
   void accept();
+  void close_port();
   /// Ends the open streams, and waits at most `time` until all answers have left.
   void drain(base::Duration time);
   /// Blocks until the thread has done all that it was given so far, and then `work`.
@@ -121,14 +139,31 @@ void HttpServer::Server::stop() {
   if (!std::exchange(is_running_, false)) {
     return;
   }
-  await(thread(0), [this] {
-    ErrorCode ignored;
-    acceptor_.close(ignored);
-  });
+  await(thread(0), [this] { close_port(); });
+  table_.await_first_requests(answer_time_at_stop);
   drain(answer_time_at_stop);
   // An open request may have become a stream meanwhile. Without a last event it would seem whole.
   drain(last_event_time_at_stop);
   std::ranges::for_each(threads_, &HttpThread::stop);
+}
+
+/// A proxy that has sent a request cannot know that it has not run, if its connection is reset. So
+/// each connection that the system has accepted is served (G12).
+void HttpServer::Server::close_port() {
+  const int listener = acceptor_.native_handle();
+  ignore_new_connections(listener);
+  ::poll(nullptr, 0, handshake_time_at_stop.count());
+  for (std::size_t count = 0; count < connections_max; ++count) {
+    const int descriptor = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
+    if (descriptor >= 0) {
+      const ConnectionTable::Place place = table_.add().place;
+      thread(place.id.thread).serve(descriptor, protocol_, place);
+    } else if (errno != ECONNABORTED) {
+      break;
+    }
+  }
+  ErrorCode ignored;
+  acceptor_.close(ignored);
 }
 
 void HttpServer::Server::drain(base::Duration time) {

@@ -10,11 +10,11 @@
 #include "base/log.hpp"
 #include "base/wire/message.hpp"
 #include "node/control_protocol.hpp"
+#include "node/routing/client_gate.hpp"
 #include "node/routing/envelope_codec.hpp"
 #include "node/routing/peer/inflow.hpp"
 #include "node/routing/peer_table.hpp"
 #include "node/routing/permissions.hpp"
-#include "node/stream_protocol.hpp"
 
 namespace troupe::node {
 
@@ -63,7 +63,8 @@ Router::Router(actors::SystemCore& system, NameDirectory& names, RouterListener&
       listener_(listener),
       lost_(std::make_unique<LostSink>(system)),
       successors_(std::make_unique<SuccessorSink>(*this)),
-      peers_(std::make_unique<PeerTable>(system, names)) {}
+      peers_(std::make_unique<PeerTable>(system, names)),
+      clients_(std::make_unique<ClientGate>(system, names)) {}
 
 Router::~Router() = default;
 
@@ -141,7 +142,7 @@ void Router::on_peer_up(const std::shared_ptr<transport::Link>& link) {
   const transport::PeerInfo& peer = link->peer();
   if (peer.is_client) {
     counters_.clients.fetch_add(1, std::memory_order_relaxed);
-    clients_[peer.id] = std::make_shared<ClientAsks>(system_, link);
+    clients_->add(link);
     base::log(LogLevel::debug, "node", "client {} connected", peer.id.text());
     return;
   }
@@ -173,9 +174,7 @@ void Router::on_peer_down(const transport::Link& link, const std::string& reason
   const base::NodeId& peer = link.peer().id;
   if (link.peer().is_client) {
     counters_.clients.fetch_sub(1, std::memory_order_relaxed);
-    if (const auto client = clients_.extract(peer)) {
-      client.mapped()->end();
-    }
+    clients_->remove(peer);
     return;
   }
   if (const std::shared_ptr<RemoteSink> sink = find(peer)) {
@@ -205,9 +204,8 @@ void Router::on_unreachable(const std::string& address, const base::Error& error
 void Router::on_records(const std::shared_ptr<transport::Link>& from, Lane,
                         const transport::Arrived& arrived) {
   if (last_.link != from) {
-    const auto client = clients_.find(from->peer().id);
-    last_ = client == clients_.end() ? Source{from, find(from->peer().id), nullptr}
-                                     : Source{from, nullptr, client->second};
+    last_ = from->peer().is_client ? Source{from, nullptr, clients_->find(from->peer().id)}
+                                   : Source{from, find(from->peer().id), nullptr};
   }
   if (last_.sink == nullptr && last_.asks == nullptr) {
     return;  // lost meanwhile
@@ -346,20 +344,21 @@ void Router::refuse(const Source& from, std::uint64_t request, Outcome outcome, 
 
 /// Where the reply of a request goes. A node gets it directly.
 actors::ReplyAddress Router::reply_address(const Source& from, const Recipient& recipient,
-                                           std::uint64_t number, base::TimePoint deadline) {
+                                           std::uint64_t number,
+                                           const actors::MessageBlock& message) {
   if (number == 0) {
     return {};
   }
   if (from.sink != nullptr) {
     return {&from.sink->refer(), {number}};
   }
-  if (deadline == base::time_never) {
-    deadline = system_.clock().now() + client_timeout_default;
-  }
-  const bool is_watched = recipient.name == control::actor_name &&
-                          (recipient.to.type == actors::message_type<control::Work>.id ||
-                           recipient.to.type == actors::message_type<control::ReadStream>.id);
-  return {&system_.requests(), from.asks->open({number}, deadline, is_watched)};
+  const base::TimePoint deadline = message.deadline != base::time_never
+                                       ? message.deadline
+                                       : system_.clock().now() + client_timeout_default;
+  const RequestUse use = use_of_request(recipient.name, recipient.to.type);
+  const bool is_watched = use == RequestUse::work || use == RequestUse::stream;
+  return {&system_.requests(),
+          from.asks->open({number}, deadline, is_watched, {use, recipient.name, message.body()})};
 }
 
 bool Router::on_message(const Source& from, const Recipient& recipient, const base::Record& record,
@@ -381,13 +380,17 @@ bool Router::on_message(const Source& from, const Recipient& recipient, const ba
   }
   envelope->sender =
       from.sink != nullptr ? from.sink->number_of_sender(envelope->sender) : base::ActorId{};
-  envelope->set_reply(reply_address(from, recipient, number, envelope->deadline));
+  envelope->set_reply(reply_address(from, recipient, number, *envelope));
   if (number != 0) {
     envelope->note_arrival(envelope->deadline - system_.clock().coarse_now());
   }
   if (envelope->reply() && !envelope->reply().request) {
     system_.reject(envelope, Outcome::mailbox_full, recipient.name);
     refuse(from, number, Outcome::mailbox_full, "too many asks are open in this node");
+    return true;
+  }
+  if (from.asks != nullptr && number != 0 &&
+      from.asks->turn_away(envelope->reply().request, envelope->deadline)) {
     return true;
   }
   const auto refusal = from.sink == nullptr
@@ -487,6 +490,11 @@ bool Router::on_terminated(const Source& from, base::Record record) {
                        body->text, {}, body->restarting_parent}));
   }
   return true;
+}
+
+std::optional<base::Bytes> Router::last_records(const transport::Link& client, bool can_stay) {
+  const std::shared_ptr<ClientAsks> asks = clients_->find(client.peer().id);
+  return asks != nullptr ? asks->last_records(can_stay) : base::Bytes{};
 }
 
 void Router::on_room(const transport::Link& link) {

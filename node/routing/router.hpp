@@ -14,12 +14,13 @@
 #include "base/wire/record.hpp"
 #include "node/routing/envelope_codec.hpp"
 #include "node/routing/name_directory.hpp"
-#include "node/routing/peer/client_asks.hpp"
 #include "node/routing/remote_sink.hpp"
 #include "transport/transport.hpp"
 
 namespace troupe::node {
 
+class ClientAsks;
+class ClientGate;
 class PeerTable;
 
 /// Receives the events of links. Called by the transport, on one thread at a time.
@@ -60,6 +61,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   void on_reached(const std::string& address) override { listener_.on_reached(address); }
   void on_own_address(const std::string& address) override { listener_.on_own_address(address); }
   void on_stale(const transport::StaleRefusal& refusal) override { listener_.on_stale(refusal); }
+  std::optional<base::Bytes> last_records(const transport::Link& client, bool can_stay) override;
 
   // RefResolver
   [[nodiscard]] actors::MessageSink* sink_for(const actors::ActorAddress& address) override;
@@ -100,6 +102,8 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   /// Whether another node has yet to acknowledge messages.
   [[nodiscard]] bool has_unacknowledged() const;
 
+  [[nodiscard]] ClientGate& clients() { return *clients_; }
+
   struct Counters {
     std::atomic<std::uint64_t> malformed_records{0};
     std::atomic<std::uint64_t> clients{0};
@@ -131,7 +135,8 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   bool on_terminated(const Source& from, base::Record record);
   bool on_unknown(const Source& from, base::Record record);
   [[nodiscard]] actors::ReplyAddress reply_address(const Source& from, const Recipient& recipient,
-                                                   std::uint64_t request, base::TimePoint deadline);
+                                                   std::uint64_t request,
+                                                   const actors::MessageBlock& message);
   /// Tells the sender of a request that it was not accepted.
   void refuse(const Source& from, std::uint64_t request, base::Outcome outcome, std::string why);
   base::Outcome deliver(const Source& from, actors::Envelope& envelope, std::string_view name);
@@ -143,9 +148,9 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   std::unique_ptr<LostSink> lost_;
   std::unique_ptr<SuccessorSink> successors_;
   std::unique_ptr<PeerTable> peers_;
+  std::unique_ptr<ClientGate> clients_;
   // For the functions of FrameSink.
   Source last_;
-  std::map<base::NodeId, std::shared_ptr<ClientAsks>> clients_;
   std::set<base::NodeId> once_connected_;
   mutable base::Mutex mutex_;
   std::vector<base::NodeId> readers_of_stops_ TROUPE_GUARDED_BY(mutex_);

@@ -258,13 +258,17 @@ void ZmqClient::poll(base::TimePoint until, bool for_room, int descriptor) {
 void ZmqClient::look() {
   zmq::message_t frame;
   bool is_single = false;
-  while (!failure_ && receive_frame(dealer_->socket(), frame, is_single)) {
-    on_frame({static_cast<const std::byte*>(frame.data()), frame.size()});
-  }
+  const auto read_frames = [&] {
+    while (!failure_ && receive_frame(dealer_->socket(), frame, is_single)) {
+      on_frame({static_cast<const std::byte*>(frame.data()), frame.size()});
+    }
+  };
+  read_frames();
   while (const auto event = dealer_->next_event()) {
     if (event->change == ZmqDealer::Change::opened) {
       is_opened_ = true;
     } else if (!failure_) {
+      read_frames();  // the last answers may have come just before the break
       was_cut_short_ = event->was_cut_short;
       fail(event->code, event->reason);
     }

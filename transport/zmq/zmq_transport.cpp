@@ -92,7 +92,12 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   Write write(Channel channel, const Frame& frame) override {
     return outbounds_.write(channel, frame);
   }
-  Write answer(const ConnectionId& connection, const Frame& frame) override;
+  Write answer(const ConnectionId& connection, const Frame& frame) override {
+    return answer_both(connection, nullptr, frame);
+  }
+  /// `first` may be null.
+  Write answer_both(const ConnectionId& connection, const Frame& first,
+                    const Frame& second) override;
   void dismiss(const ConnectionId& connection) override {
     strangers_->dismiss(connection, clock_.now());
     strangers_at_ = {};
@@ -427,7 +432,8 @@ void ZmqTransport::serve_router(base::TimePoint now) {
   }
 }
 
-Carrier::Write ZmqTransport::answer(const ConnectionId& connection, const Frame& frame) {
+Carrier::Write ZmqTransport::answer_both(const ConnectionId& connection, const Frame& first,
+                                         const Frame& second) {
   is_router_touched_ = true;
   try {
     zmq::message_t receiver{connection.data(), connection.size()};
@@ -435,7 +441,11 @@ Carrier::Write ZmqTransport::answer(const ConnectionId& connection, const Frame&
     if (!uninterrupted([&] { return router_.send(receiver, flags); })) {
       return Write::full;
     }
-    return send_frame(router_, frame) ? Write::written : Write::gone;
+    if (first != nullptr) {
+      zmq::message_t part{first->data(), first->size()};
+      (void)uninterrupted([&] { return router_.send(part, flags); });
+    }
+    return send_frame(router_, second) ? Write::written : Write::gone;
   } catch (const zmq::error_t& error) {
     if (error.num() != EHOSTUNREACH) {
       base::log(base::LogLevel::warn, "transport", "answering failed: {}", error.what());

@@ -1,10 +1,16 @@
 #include "node/routing/peer/client_asks.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "actors/actor_system.hpp"
+#include "actors/jobs/run_book.hpp"
+#include "node/control_protocol.hpp"
 #include "node/external/count_frames.hpp"
 #include "node/routing/peer/peer_replies.hpp"
+#include "node/routing/turned_away.hpp"
+#include "node/stream_protocol.hpp"
 
 namespace troupe::node {
 
@@ -21,37 +27,284 @@ class ClientActor final : public actors::Actor {
   std::shared_ptr<transport::Link> link_;
 };
 
+/// Released clients count their requests up. Their questions for a node's health begin here.
+constexpr std::uint64_t counted_numbers_end = std::uint64_t{1} << 62U;
+/// So many requests may cross a goodbye, and still get not_run in a released client.
+constexpr std::uint64_t answers_in_advance = 256;
+/// Their answers fit into one frame.
+constexpr std::size_t last_answers_max = 2048;
+/// For a message to reach a worker that has just asked for one.
+constexpr base::Duration work_transit_time = std::chrono::milliseconds{250};
+/// Less than this leaves while the transport ends.
+constexpr std::uint64_t lingering_bytes_max = 65'536;
+/// A client that reads sends something at least this often.
+constexpr base::Duration reader_silence_max = std::chrono::seconds{5};
+
+/// The first fields of control::Work and control::Job.
+struct WorkHead {
+  std::string name;
+  std::uint64_t done = 0;
+  TROUPE_MESSAGE(WorkHead, name, done)
+};
+struct GivenJobHead {
+  std::uint64_t number = 0;
+  TROUPE_MESSAGE(GivenJobHead, number)
+};
+
+/// 0 if it gives none. A job of deliver() is no such message: it outlives the connection.
+std::uint64_t message_given_by(const actors::MessageBlock& reply) {
+  if (reply.kind != actors::BlockKind::reply) {
+    return 0;
+  }
+  const std::uint64_t number =
+      reply.type == &actors::message_type<control::Job>
+          ? static_cast<const control::Job*>(reply.value())->number
+          : base::from_wire<GivenJobHead>(reply.body()).value_or({}).number;
+  return (number & actors::RunBook::run_bit) == 0 ? number : 0;
+}
+
+/// 0 if the stream has ended.
+std::uint64_t reader_named_by(const actors::MessageBlock& reply) {
+  if (reply.type != &actors::message_type<control::StreamItems>) {
+    return 0;
+  }
+  const auto& items = *static_cast<const control::StreamItems*>(reply.value());
+  return items.is_over ? 0 : items.reader;
+}
+
 }  // namespace
 
-base::ActorId ClientAsks::open(base::ActorId request, base::TimePoint deadline, bool has_actor) {
+base::ActorId ClientAsks::open(base::ActorId request, base::TimePoint deadline, bool has_actor,
+                               const ClientRequest& what) {
+  if (request.value < counted_numbers_end) {
+    highest_number_ = std::max(highest_number_, request.value);
+  }
   actors::PendingRequests& requests = system_.requests();
   const base::ActorId own =
       requests.open(deadline, {.actor = has_actor ? actor() : base::ActorId{}, .request = {}});
   if (!own) {
     return own;
   }
+  const RequestUse use = what.use;
   {
+    // One lock for both, so that a drain knows each request that it has not turned away (G12).
     const base::MutexLock lock{mutex_};
-    open_[own.value] = true;
+    Open& open = open_[own.value];
+    open.number = request.value;
+    open.use = use;
+    is_last_late_ = is_late(use);
+    if (use == RequestUse::message) {
+      open.name = what.name;
+    } else if (use == RequestUse::stream) {
+      open.ends = base::from_wire<control::ReadStream>(what.body).value_or({}).reader;
+    } else if (use == RequestUse::work) {
+      is_worker_ = true;
+      open.ends = at_worker_.empty() ? 0 : base::from_wire<WorkHead>(what.body).value_or({}).done;
+      if (intake_ != ClientIntake::no_orders) {  // its answer may come only with the next message
+        has_asked_for_work_ = true;
+        at_worker_.erase(open.ends);
+      }
+    }
+    if (is_last_late_) {
+      was_turned_away_ = true;
+      return own;
+    }
+    ++count(use);
   }
-  requests.call_when_ready(own, [self = shared_from_this(), own, request](auto&& reply) {
-    {
-      const base::MutexLock lock{self->mutex_};
-      self->open_.erase(own.value);
+  requests.call_when_ready(own, [self = shared_from_this(), own, request, use](auto&& reply) {
+    if (reply->kind == actors::BlockKind::failure && self->goes_elsewhere(reply, use)) {
+      reply = actors::failure_envelope(self->leaving_error());
     }
     reply->target = request;
-    PeerReplies::send_to_client(*reply, *self->link_);
+    self->answer(own, *reply, use);
   });
   return own;
 }
 
+/// A node that leaves gives up the messages for which it finds no next holder. The node that
+/// replaces it may take them, and else gives the final answer.
+bool ClientAsks::goes_elsewhere(const actors::Envelope& failure, RequestUse use) {
+  const actors::AskError error = actors::detail::error_of(failure);
+  const base::MutexLock lock{mutex_};
+  return use == RequestUse::message && intake_ != ClientIntake::all &&
+         error.kind == actors::AskError::Kind::not_run && error.outcome == base::Outcome::stopped &&
+         !error.is_exception();
+}
+
+void ClientAsks::answer(base::ActorId own, const actors::MessageBlock& reply, RequestUse use) {
+  // Before the reply leaves, because the client may end these at once.
+  if (use == RequestUse::work || use == RequestUse::stream) {
+    const bool is_work = use == RequestUse::work;
+    const std::uint64_t begun = is_work ? message_given_by(reply) : reader_named_by(reply);
+    const base::MutexLock lock{mutex_};
+    std::set<std::uint64_t>& numbers = is_work ? at_worker_ : streams_;
+    if (const Open* const open = open_.find(own.value)) {
+      numbers.erase(open->ends);
+    }
+    if (begun != 0) {
+      numbers.insert(begun);
+    }
+  }
+  // It stays open until its answer is in the link, or last_records() would say that it has not run.
+  const bool is_sent = PeerReplies::send_to_client(reply, *link_);
+  const base::MutexLock lock{mutex_};
+  has_lost_answer_ = has_lost_answer_ || !is_sent;
+  if (const Open* const open = open_.find(own.value)) {
+    --count(use);
+    if (intake_ != ClientIntake::all && use == RequestUse::message) {
+      late_.note_answer(open->name);
+    }
+    open_.erase(own.value);
+  }
+}
+
+bool ClientAsks::is_late(RequestUse use) const {
+  return use == RequestUse::message ? intake_ != ClientIntake::all
+                                    : intake_ == ClientIntake::no_orders &&
+                                          (use == RequestUse::order || use == RequestUse::wait);
+}
+
+bool ClientAsks::turn_away(base::ActorId own, base::TimePoint deadline) {
+  if (!is_last_late_) {
+    return false;
+  }
+  system_.requests().close(own);
+  Open late;
+  bool must_hold = false;
+  {
+    const base::MutexLock lock{mutex_};
+    late = std::move(open_[own.value]);
+    open_.erase(own.value);
+    must_hold = late_.must_hold(late.name);
+    if (must_hold && late_.hold(late.name, {late.number, deadline})) {
+      return true;
+    }
+  }
+  fail(late.number, must_hold ? actors::AskError{actors::AskError::Kind::not_run,
+                                                 base::Outcome::mailbox_full,
+                                                 "too many asks are open in this node"}
+                              : leaving_error());
+  return true;
+}
+
+actors::AskError ClientAsks::leaving_error() const {
+  return turned_away("the node " + system_.node().name + " is leaving: ask another one");
+}
+
+void ClientAsks::fail(std::uint64_t number, actors::AskError error) {
+  const actors::Envelope failure = actors::failure_envelope(std::move(error));
+  failure->target = {number};
+  PeerReplies::send_to_client(*failure, *link_);
+}
+
+void ClientAsks::set_intake(ClientIntake intake) {
+  const base::MutexLock lock{mutex_};
+  // A message that it took now could overtake one that it has turned away.
+  if (intake == intake_ || (intake < intake_ && was_turned_away_)) {
+    return;
+  }
+  if (intake_ == ClientIntake::all) {
+    LateMessages late;
+    open_.for_each([&late](std::uint64_t, const Open& open) {
+      if (open.use == RequestUse::message) {
+        late.note_accepted(open.name);
+      }
+    });
+    late_ = std::move(late);
+  }
+  intake_ = intake;
+  intake_since_ = system_.clock().now();
+}
+
+void ClientAsks::advance(const std::function<bool(const std::string&)>& has_arrived) {
+  std::vector<std::string> names;
+  {
+    const base::MutexLock lock{mutex_};
+    names = late_.held_names();
+  }
+  std::erase_if(names, std::not_fn(has_arrived));
+  LateMessages::Released released;
+  bool should_go = false;
+  {
+    const base::MutexLock lock{mutex_};
+    for (const std::string& name : names) {
+      late_.note_arrival(name);
+    }
+    released = late_.release(system_.clock().now());
+    // A released client goes to another node only if its connection ends.
+    const bool waits = intake_ == ClientIntake::no_orders && (is_worker_ || count(RequestUse::wait) > 0);
+    should_go = (was_turned_away_ || waits) && !needs_connection();
+  }
+  for (const std::uint64_t number : released.expired) {
+    fail(number, {actors::AskError::Kind::not_run, base::Outcome::expired,
+                  "its time ended behind earlier messages, at a node that leaves"});
+  }
+  for (const std::uint64_t number : released.free) {
+    fail(number, leaving_error());
+  }
+  if (should_go) {
+    link_->dismiss();
+  }
+}
+
+bool ClientAsks::has_work_under_way() const {
+  return is_worker_ && (intake_ != ClientIntake::no_orders ||
+                        system_.clock().now() < intake_since_ + work_transit_time);
+}
+
+bool ClientAsks::needs_connection() {
+  return count(RequestUse::message) + count(RequestUse::order) + count(RequestUse::stream) +
+                 count(RequestUse::drain) > 0 ||
+         !streams_.empty() || !at_worker_.empty() || has_work_under_way();
+}
+
+ClientAsks::Debts ClientAsks::debts() {
+  const transport::LinkProgress link = link_->progress();
+  const base::TimePoint now = system_.clock().now();
+  if (std::exchange(heard_frames_, link.heard_frames) != link.heard_frames) {
+    heard_at_ = now;
+  }
+  const base::MutexLock lock{mutex_};
+  return {.messages = late_.accepted(),
+          .orders = count(RequestUse::order),
+          .at_workers = static_cast<std::uint32_t>(at_worker_.size()),
+          .has_work_under_way = has_asked_for_work_ && has_work_under_way(),
+          .has_reply_under_way = link.queued_bytes > link.acknowledged_bytes + lingering_bytes_max &&
+                                 now < heard_at_ + reader_silence_max};
+}
+
+std::optional<base::Bytes> ClientAsks::last_records(bool can_stay) {
+  const base::MutexLock lock{mutex_};
+  if (can_stay && needs_connection()) {
+    return std::nullopt;
+  }
+  base::Bytes records;
+  if (has_lost_answer_ || open_.size() > last_answers_max) {
+    return records;  // so each request without an answer may have run (G7)
+  }
+  const base::Bytes not_run = base::to_wire(turned_away("the node has left"));
+  const base::Bytes cut_off = base::to_wire(actors::AskError{
+      actors::AskError::Kind::may_have_run, base::Outcome::node_lost, "the node has left"});
+  const auto add = [&records](std::uint64_t number, const base::Bytes& error) {
+    base::append_record(records, base::RecordKind::failure, error, number);
+  };
+  open_.for_each([&](std::uint64_t, const Open& open) {
+    add(open.number, open.use == RequestUse::look || open.use == RequestUse::wait ? not_run : cut_off);
+  });
+  add(all_unanswered_requests, not_run);
+  for (std::uint64_t ahead = 1; ahead <= answers_in_advance; ++ahead) {
+    add(highest_number_ + ahead, not_run);
+  }
+  return records;
+}
+
 void ClientAsks::end() {
-  base::NumberMap<bool> open;
+  base::NumberMap<Open> open;
   {
     const base::MutexLock lock{mutex_};
     std::swap(open, open_);
   }
-  open.for_each([this](std::uint64_t request, bool) { system_.requests().close({request}); });
+  open.for_each([this](std::uint64_t request, const Open&) { system_.requests().close({request}); });
   if (actor_) {
     actors::SystemCore::stop(actor_);
   }

@@ -1,7 +1,14 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
 
 #include "actors/actor_ref.hpp"
 #include "actors/cell/system_core.hpp"
@@ -9,15 +16,30 @@
 #include "base/ids.hpp"
 #include "base/mutex.hpp"
 #include "base/number_map.hpp"
+#include "node/routing/peer/late_messages.hpp"
+#include "node/routing/peer/request_use.hpp"
 #include "transport/transport.hpp"
 
 namespace troupe::node {
 
+/// Which requests of clients a node takes. A drain goes through these in order.
+enum class ClientIntake : std::uint8_t {
+  all,
+  no_messages,  ///< batches and the other services still serve
+  no_orders,    ///< nor waits; workers only tell their results
+};
+
+struct ClientRequest {
+  RequestUse use = RequestUse::message;
+  std::string_view name{};
+  base::ByteView body{};
+};
+
 /// The open requests of one client. Each opens a request of this node, so that nothing remains when
 /// the client is gone.
 ///
-/// open() and end() belong to one thread at a time; answers come from any thread. Shared by the
-/// router and the open requests.
+/// open(), turn_away(), last_records() and end() belong to the transport, and the other functions to
+/// the drain; answers come from any thread. Shared by the ClientGate and the open requests.
 class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
  public:
   ClientAsks(actors::SystemCore& system, std::shared_ptr<transport::Link> link)
@@ -26,19 +48,73 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
   /// Returns the request of this node whose answer goes to the client. 0 if too many are open. With
   /// `has_actor` an actor asks for the client, and ends with it. So others can watch the client;
   /// see ReplyTo::asker().
-  [[nodiscard]] base::ActorId open(base::ActorId request, base::TimePoint deadline, bool has_actor)
-      TROUPE_EXCLUDES(mutex_);
+  [[nodiscard]] base::ActorId open(base::ActorId request, base::TimePoint deadline, bool has_actor,
+                                   const ClientRequest& what = {}) TROUPE_EXCLUDES(mutex_);
+  /// Follows open(). Ends the request as not_run if it has come too late, and returns whether it has.
+  [[nodiscard]] bool turn_away(base::ActorId own, base::TimePoint deadline) TROUPE_EXCLUDES(mutex_);
+  /// See transport::FrameSink.
+  [[nodiscard]] std::optional<base::Bytes> last_records(bool can_stay) TROUPE_EXCLUDES(mutex_);
   /// The client is gone: cancels its requests and ends its actor.
   void end() TROUPE_EXCLUDES(mutex_);
 
+  /// What the node owes the client. It is complete only for what the intake excludes.
+  struct Debts {
+    std::map<std::string, std::uint32_t> messages;  ///< by name
+    std::uint32_t orders = 0;
+    std::uint32_t at_workers = 0;  ///< messages that the client handles
+    bool has_work_under_way = false;
+    bool has_reply_under_way = false;
+  };
+  void set_intake(ClientIntake intake) TROUPE_EXCLUDES(mutex_);
+  /// Turns away the late messages that may go on, and sends the client away once that costs it
+  /// nothing. `has_arrived` tells whether the earlier messages for a name are at their actor's node.
+  void advance(const std::function<bool(const std::string&)>& has_arrived) TROUPE_EXCLUDES(mutex_);
+  [[nodiscard]] Debts debts() TROUPE_EXCLUDES(mutex_);
+
  private:
+  struct Open {
+    std::uint64_t number = 0;  ///< the client's
+    RequestUse use = RequestUse::message;
+    std::uint64_t ends = 0;  ///< control::Work::done, or control::ReadStream::reader
+    std::string name{};      ///< of a message
+  };
+
   [[nodiscard]] base::ActorId actor();
+  [[nodiscard]] bool goes_elsewhere(const actors::Envelope& failure, RequestUse use)
+      TROUPE_EXCLUDES(mutex_);
+  void answer(base::ActorId own, const actors::MessageBlock& reply, RequestUse use)
+      TROUPE_EXCLUDES(mutex_);
+  void fail(std::uint64_t number, actors::AskError error);
+  [[nodiscard]] actors::AskError leaving_error() const;
+  [[nodiscard]] bool is_late(RequestUse use) const TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] bool has_work_under_way() const TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] bool needs_connection() TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] std::uint32_t& count(RequestUse use) TROUPE_REQUIRES(mutex_) {
+    return counts_[static_cast<std::size_t>(use)];
+  }
 
   actors::SystemCore& system_;
   const std::shared_ptr<transport::Link> link_;
   actors::AnyRef actor_;
+  bool is_last_late_ = false;
+  std::uint64_t highest_number_ = 0;
+  // Of the drain.
+  std::uint64_t heard_frames_ = 0;
+  base::TimePoint heard_at_{};
+
   base::Mutex mutex_;
-  base::NumberMap<bool> open_ TROUPE_GUARDED_BY(mutex_);
+  base::NumberMap<Open> open_ TROUPE_GUARDED_BY(mutex_);
+  std::array<std::uint32_t, static_cast<std::size_t>(RequestUse::drain) + 1> counts_
+      TROUPE_GUARDED_BY(mutex_){};
+  ClientIntake intake_ TROUPE_GUARDED_BY(mutex_) = ClientIntake::all;
+  base::TimePoint intake_since_ TROUPE_GUARDED_BY(mutex_){};
+  LateMessages late_ TROUPE_GUARDED_BY(mutex_);
+  std::set<std::uint64_t> at_worker_ TROUPE_GUARDED_BY(mutex_);  ///< see control::Job::number
+  std::set<std::uint64_t> streams_ TROUPE_GUARDED_BY(mutex_);    ///< by their readers
+  bool is_worker_ TROUPE_GUARDED_BY(mutex_) = false;
+  bool has_asked_for_work_ TROUPE_GUARDED_BY(mutex_) = false;  ///< while it could get some
+  bool was_turned_away_ TROUPE_GUARDED_BY(mutex_) = false;
+  bool has_lost_answer_ TROUPE_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace troupe::node

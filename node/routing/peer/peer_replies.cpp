@@ -104,7 +104,7 @@ Outcome PeerReplies::send(base::Bytes& record, const actors::MessageBlock* reply
   return Outcome::accepted;
 }
 
-void PeerReplies::send_to_client(const actors::MessageBlock& reply, transport::Link& link) {
+bool PeerReplies::send_to_client(const actors::MessageBlock& reply, transport::Link& link) {
   base::Bytes record;
   encode_reply(reply, record);
   // A released client must not get a list where it has always got a text.
@@ -121,8 +121,11 @@ void PeerReplies::send_to_client(const actors::MessageBlock& reply, transport::L
     if (link.send_notice(record) == Outcome::mailbox_full) {
       base::log(base::LogLevel::warn, "node", "a reply to {} was lost: {}", link.peer().id.text(),
                 link_is_full);
+      return false;
     }
+    return true;
   }
+  return outcome == Outcome::accepted;
 }
 
 void PeerReplies::send_waiting(transport::Link& link) {

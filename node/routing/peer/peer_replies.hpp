@@ -30,8 +30,8 @@ class PeerReplies {
     return send(record, nullptr, link);
   }
   /// Sends to a client. Does not wait for room: if the link is full, a large reply is replaced by a
-  /// failure.
-  static void send_to_client(const actors::MessageBlock& reply, transport::Link& link);
+  /// failure. Returns false if that has found no room either.
+  static bool send_to_client(const actors::MessageBlock& reply, transport::Link& link);
   /// Sends waiting answers until the link is full.
   void send_waiting(transport::Link& link) TROUPE_EXCLUDES(mutex_);
   /// Drops everything, because the peer was lost.

@@ -1,0 +1,98 @@
+#include "node/routing/client_gate.hpp"
+
+#include <utility>
+
+#include "node/control_protocol.hpp"
+#include "node/routing/peer_sink.hpp"
+#include "node/routing/remote_sink.hpp"
+
+namespace troupe::node {
+
+void ClientGate::add(const std::shared_ptr<transport::Link>& link) {
+  auto asks = std::make_shared<ClientAsks>(system_, link);
+  const base::MutexLock lock{mutex_};
+  asks->set_intake(intake_);
+  clients_[link->peer().id] = std::move(asks);
+}
+
+std::shared_ptr<ClientAsks> ClientGate::find(const base::NodeId& client) const {
+  const base::MutexLock lock{mutex_};
+  const auto found = clients_.find(client);
+  return found == clients_.end() ? nullptr : found->second;
+}
+
+void ClientGate::remove(const base::NodeId& client) {
+  if (const std::shared_ptr<ClientAsks> asks = find(client)) {
+    asks->end();
+  }
+  const base::MutexLock lock{mutex_};
+  clients_.erase(client);
+}
+
+std::vector<std::shared_ptr<ClientAsks>> ClientGate::all() const {
+  std::vector<std::shared_ptr<ClientAsks>> clients;
+  const base::MutexLock lock{mutex_};
+  clients.reserve(clients_.size());
+  for (const auto& [id, asks] : clients_) {
+    clients.push_back(asks);
+  }
+  return clients;
+}
+
+void ClientGate::set_intake(ClientIntake intake) {
+  if (intake_.exchange(intake) == intake) {
+    return;
+  }
+  for (const auto& asks : all()) {
+    asks->set_intake(intake);
+  }
+}
+
+void ClientGate::advance() {
+  auto earlier = std::exchange(marks_, {});
+  for (const auto& asks : all()) {
+    asks->advance([&](const std::string& name) {
+      return has_arrived(name, marks_[{asks, name}] = earlier[{asks, name}]);
+    });
+  }
+}
+
+/// Whether no message through another node can overtake what this one has taken for the name.
+bool ClientGate::has_arrived(const std::string& name, Mark& mark) {
+  // The control service passes a Publish on. Only its answer tells that it has.
+  if (name == control::actor_name || names_.parked_for(name) > 0) {
+    mark = {};
+    return false;
+  }
+  const actors::AnyRef known = names_.known_ref(name);
+  auto* const holder = known ? dynamic_cast<PeerSink*>(known.sink()->reached({}).sink) : nullptr;
+  if (holder == nullptr) {
+    return true;  // they are in a mailbox here, which moves ahead of all that comes later
+  }
+  const PeerSink::Pin remote{*holder};
+  if (!remote) {
+    return false;  // they end with that node, or wait for the next holder
+  }
+  const transport::LinkProgress link = remote->progress();
+  if (mark.node != holder->peer()) {
+    mark = {holder->peer(), link.queued_bytes};
+  }
+  return link.acknowledged_bytes >= mark.bytes;
+}
+
+ClientAsks::Debts ClientGate::debts() const {
+  ClientAsks::Debts sum;
+  for (const auto& asks : all()) {
+    const ClientAsks::Debts own = asks->debts();
+    for (const auto& [name, count] : own.messages) {
+      sum.messages[name] += count;
+    }
+    sum.orders += own.orders;
+    sum.at_workers += own.at_workers;
+    sum.has_work_under_way |= own.has_work_under_way;
+    sum.has_reply_under_way |= own.has_reply_under_way;
+  }
+  return sum;
+}
+
+}  // namespace troupe::node
