@@ -8,6 +8,8 @@
 
 #include "cli/payload/duration.hpp"
 #include "clients/cpp/connection.hpp"
+#include "node/control_protocol.hpp"
+#include "node/stream_protocol.hpp"
 
 namespace troupe::cli {
 
@@ -53,7 +55,19 @@ class ClientCluster final : public Cluster {
       : connection_({settings.servers, settings.cluster, settings.keys, "cli"}, report_grace, clock) {}
 
   base::Result<Answer> request(const Request& request) override {
-    return answer_for(request, connection_.ask(client_request_of(request)));
+    using node::control::ReadStream;
+    clients::Request own = client_request_of(request);
+    const bool reads_stream = request.type == base::fnv1a(ReadStream::troupe_message_name()) &&
+                              request.target == node::control::actor_name;
+    // Only that node knows the reader, also if the client has moved on.
+    if (reads_stream && base::from_wire<ReadStream>(request.body).value_or({}).reader != 0) {
+      own.connection = stream_connection_;
+    }
+    clients::Answer answer = connection_.ask(std::move(own));
+    if (reads_stream && !answer.error) {
+      stream_connection_ = answer.connection;
+    }
+    return answer_for(request, std::move(answer));
   }
 
   base::Result<std::vector<Answer>> request_all(std::span<const Request> requests) override {
@@ -91,6 +105,7 @@ class ClientCluster final : public Cluster {
 
  private:
   clients::Connection connection_;
+  std::uint64_t stream_connection_ = 0;
 };
 
 }  // namespace

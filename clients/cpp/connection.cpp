@@ -241,6 +241,7 @@ void Connection::drive(base::TimePoint until, bool may_dial) {
     exchange_.add(std::move(call));
   }
   if (const auto deadline = exchange_.dial_deadline(clock_.now()); deadline && may_dial) {
+    exchange_.send(clock_.now());  // to the nodes that leave
     dial(*deadline);
   } else {
     step(until);
@@ -271,6 +272,7 @@ void Connection::dial(base::TimePoint deadline) {
     for (SharedCall& call : std::exchange(incoming_, {})) {
       exchange_.add(std::move(call));
     }
+    exchange_.receive_from_leavers(clock_.now());
     // A call that ends with the attempt waits for its error, which says what was tried.
     exchange_.expire(std::min(clock_.now(), deadline - base::Duration{1}));
     finish_ended();

@@ -5,8 +5,10 @@
 
 #include "actors/message/repeatable.hpp"
 #include "clients/cpp/node_check.hpp"
+#include "clients/cpp/node_link.hpp"
 #include "node/control_protocol.hpp"
 #include "node/routing/lost_ask.hpp"
+#include "node/routing/turned_away.hpp"
 #include "transport/client.hpp"
 #include "transport/frame.hpp"
 
@@ -27,8 +29,8 @@ constexpr base::Duration expire_interval = std::chrono::milliseconds{5};
 constexpr base::Duration look_interval = std::chrono::milliseconds{100};
 /// How long all new requests may wait because one wants another node.
 constexpr base::Duration move_wait_max = std::chrono::seconds{1};
-/// Leaves room for the records that go with a body.
-constexpr std::size_t frame_fill_bytes = transport::frame_bytes_max - 1'024;
+/// Between two looks at the links to nodes that leave. The owner waits only for the present one.
+constexpr base::Duration parting_look_interval = std::chrono::milliseconds{2};
 
 Answer failed(Fate fate, Outcome outcome, std::string why) {
   return {.error = AskError{fate, outcome, std::move(why)}};
@@ -41,37 +43,6 @@ bool may_pass(const base::Error& error) {
 Answer not_sent(const base::Error& error) {
   const Outcome outcome = may_pass(error) ? Outcome::node_lost : Outcome::refused;
   return {.error = AskError{Fate::not_run, outcome, error.context, error.code}, .unsent = error};
-}
-
-Answer unreadable(const std::string& what) {
-  return failed(Fate::may_have_run, Outcome::undecodable, "the answer cannot be read: " + what);
-}
-
-Answer answer_in(base::Record record) {
-  if (record.kind == base::RecordKind::reply) {
-    std::uint32_t shape = 0;
-    return record.take(shape) ? Answer{.body = {record.content.begin(), record.content.end()}}
-                              : unreadable("it is too short");
-  }
-  if (record.kind == base::RecordKind::receipt) {
-    const auto receipt = base::from_wire<actors::Receipt>(record.content);
-    return receipt.ok() ? Answer{.receipt = receipt->outcome} : unreadable(receipt.error().context);
-  }
-  auto error = base::from_wire<AskError>(record.content);
-  if (!error.ok()) {
-    return unreadable(error.error().context);
-  }
-  if (error->kind < Fate::not_run || error->kind > Fate::refusal) {
-    return unreadable("failure of kind " + std::to_string(static_cast<int>(error->kind)));
-  }
-  return {.error = std::move(*error)};
-}
-
-/// Takes the number of the request from the record.
-bool is_answer(base::Record& record, std::uint64_t& number) {
-  return (record.kind == base::RecordKind::reply || record.kind == base::RecordKind::receipt ||
-          record.kind == base::RecordKind::failure) &&
-         record.take(number);
 }
 
 /// Whether another node may give a better answer.
@@ -109,11 +80,18 @@ base::Bytes health_question() {
 }
 
 /// An error says nothing against the node: the client's key may lack the right to ask.
-bool says_that_it_serves(const Answer& answer) {
+bool has_condition(const Answer& answer, std::string_view code) {
   const auto health = base::from_wire<node::control::HealthReply>(answer.body);
-  return !health.ok() || std::ranges::none_of(health->conditions, [](const auto& condition) {
-    return condition.code == "joining" || condition.code == "paused";
-  });
+  return health.ok() &&
+         std::ranges::any_of(health->conditions, [&](const auto& one) { return one.code == code; });
+}
+
+bool is_any_call(const Call& /*unused*/) {
+  return true;
+}
+
+bool can_be_repeated(const Call& call) {
+  return call.request.repeat == Repeat::always || call.is_done;
 }
 
 std::optional<base::Duration> pause_after(const Call& call, const Answer& answer,
@@ -180,31 +158,64 @@ void Exchange::end(SharedCall call, Answer&& answer) {
   ended_.emplace_back(std::move(call), std::move(answer));
 }
 
+transport::Client* Exchange::link() const {
+  return link_ ? &link_->transport() : nullptr;
+}
+
 void Exchange::send(base::TimePoint now) {
   if (move_until_) {
     prepare_move(now);
   }
-  if (options_.checks_nodes && link_ && !(waiting_.empty() && sent_.empty())) {
+  if (options_.checks_nodes && link_ && !(waiting_.empty() && link_->is_idle())) {
     check_node(now);
-  }
-  if (!link_ || move_until_ || waiting_.empty()) {
-    return;
-  }
-  if (now - link_->heard_at() > fresh_max) {
-    if (!probed_at_) {
-      probed_at_ = looked_at_ = now;
-      link_->probe();
-    }
-    return;
   }
   if (!std::exchange(is_waiting_sorted_, true)) {
     std::ranges::sort(waiting_, {}, [](const SharedCall& call) { return call->order; });
   }
+  for (const auto& old : parting_) {
+    if (!send_behind_earlier(*old, now)) {
+      return;
+    }
+  }
+  if (!link_ || move_until_ || waiting_.empty()) {
+    return;
+  }
+  if (now - link_->transport().heard_at() > fresh_max) {
+    link_->probe(now);
+    return;
+  }
   if (check_->wants_move(now)) {
     std::stable_partition(waiting_.begin(), waiting_.end(), asks_about_node);
   }
-  while (has_next(now) && link_->has_room() && write_frame(now)) {
+  while (has_next(now) && link_->transport().has_room()) {
+    fill_frame(now);
+    if (!write_frame(*link_, now)) {
+      return;
+    }
   }
+}
+
+/// A request could overtake an open one for the same name. So it follows that to the node that
+/// leaves, which turns it away once it cannot. Returns false if one has to wait for room.
+bool Exchange::send_behind_earlier(NodeLink& old, base::TimePoint now) {
+  const auto follows = [&](const SharedCall& call) {
+    const Request& request = call->request;
+    return !call->is_done && (request.connection != 0 ? request.connection == old.number()
+                                                      : call->turned_away_on < old.number() &&
+                                                            old.has_request_to(request.target));
+  };
+  auto count = std::stable_partition(waiting_.begin(), waiting_.end(), follows) - waiting_.begin();
+  while (count > 0 && old.transport().has_room()) {
+    for (; count > 0 && old.fits_frame(*waiting_.front()); --count) {
+      old.add_to_frame(std::move(waiting_.front()), ++last_number_, now);
+      waiting_.pop_front();
+    }
+    if (!write_frame(old, now)) {
+      return false;
+    }
+  }
+  is_waiting_sorted_ = count == 0;
+  return count == 0;
 }
 
 bool Exchange::has_next(base::TimePoint now) const {
@@ -212,79 +223,53 @@ bool Exchange::has_next(base::TimePoint now) const {
 }
 
 void Exchange::check_node(base::TimePoint now) {
-  if (link_->has_room() &&
+  if (link_->transport().has_room() &&
       check_->take_question(!std::ranges::all_of(waiting_, asks_about_node), now)) {
-    (void)link_->send(health_question(), now);  // receive() notices a break
+    (void)link_->transport().send(health_question(), now);  // receive() notices a break
   }
   // All nodes may be waiting for the store, and this one would answer afterwards. So a move must
   // cost no request its answer.
-  const auto outlives_move = [](const auto& one) {
-    const Request& request = one.second->request;
-    return one.second->is_done || request.is_repeated_by_asker ||
+  const auto outlives_move = [](const Call& call) {
+    const Request& request = call.request;
+    return call.is_done || request.is_repeated_by_asker ||
            (request.repeat == Repeat::always && request.connection == 0);
   };
-  if (check_->wants_move(now) && std::ranges::all_of(sent_, outlives_move)) {
+  if (check_->wants_move(now) && link_->are_all(outlives_move)) {
     check_->note_move(now);
-    leave("the node at " + link_->node().address + " does not serve its cluster", now);
+    leave(link_, "the node at " + link_->transport().node().address + " does not serve its cluster",
+          now);
   }
 }
 
-/// Returns false if the link is lost.
-bool Exchange::write_frame(base::TimePoint now) {
-  frame_.clear();
-  const std::uint64_t first = last_number_ + 1;
-  const Request* before = nullptr;
-  while (has_next(now) &&
-         (frame_.empty() ||
-          frame_.size() + waiting_.front()->request.body.size() <= frame_fill_bytes)) {
+void Exchange::fill_frame(base::TimePoint now) {
+  while (has_next(now) && link_->fits_frame(*waiting_.front())) {
     SharedCall call = std::move(waiting_.front());
     waiting_.pop_front();
-    const Request& request = call->request;
-    if (call->is_done || (request.connection != 0 && request.connection != connections_)) {
+    const std::uint64_t connection = call->request.connection;
+    if (call->is_done || (connection != 0 && connection != link_->number())) {
       end(std::move(call), not_sent({Errc::unavailable, "the connection broke"}));
       continue;
     }
-    if (request.connection != 0) {
+    if (connection != 0) {
       check_->note_stream(now);
     }
-    if (before == nullptr || before->type != request.type || before->target != request.target) {
-      base::append_record(frame_, base::RecordKind::to_name, base::as_bytes(request.target),
-                          base::ToName{.type = request.type});
-    }
-    if (request.trace) {
-      base::append_record(frame_, base::RecordKind::trace, {}, request.trace);
-    }
-    const base::TimePoint deadline = std::max(call->deadline, now + std::chrono::milliseconds{1});
-    base::append_record(frame_,
-                        request.wants_receipt ? base::RecordKind::offer : base::RecordKind::request,
-                        request.body, base::Request{++last_number_, base::to_wire_time(deadline)});
-    before = &request;
-    call->fallback.reset();
-    sent_.emplace(last_number_, std::move(call));
+    link_->add_to_frame(std::move(call), ++last_number_, now);
   }
-  const auto written = frame_.empty() ? base::Result<void>{} : link_->send(frame_, now);
-  if (frame_.capacity() > 2 * transport::frame_bytes_max) {
-    frame_ = base::Bytes{};
-  }
-  if (!written.ok()) {
-    // None of these has left. receive() takes the last answers, and then leaves the node.
-    for (std::uint64_t number = first; number <= last_number_; ++number) {
-      requeue(std::move(sent_.extract(number).mapped()));
-    }
-  }
-  return written.ok();
 }
 
-bool Exchange::can_repeat_all_sent() const {
-  return std::ranges::all_of(sent_, [](const auto& one) {
-    return one.second->request.repeat == Repeat::always || one.second->is_done;
-  });
+/// Returns false if the link is lost. receive() then takes its last answers, and leaves the node.
+bool Exchange::write_frame(NodeLink& link, base::TimePoint now) {
+  const std::vector<SharedCall> unsent = link.write_frame(now);
+  for (const SharedCall& call : unsent) {
+    requeue(call);
+  }
+  return unsent.empty();
 }
 
 /// The link is shared, so it stays while its end would cost another request its answer.
 void Exchange::prepare_move(base::TimePoint now) {
-  if (can_repeat_all_sent()) {
-    leave("the client has moved to another node", now);
+  if (link_->are_all(can_be_repeated)) {
+    leave(link_, "the client has moved to another node", now);
   } else if (now >= move_until_) {
     move_until_.reset();
     std::erase_if(waiting_, [this](const SharedCall& call) {
@@ -298,29 +283,72 @@ void Exchange::prepare_move(base::TimePoint now) {
 }
 
 void Exchange::receive(base::TimePoint now) {
-  while (link_ && link_->has_news()) {
-    const auto bytes = link_->receive(now);
-    base::Record record;
-    std::uint64_t number = 0;
-    if (!bytes.ok()) {
-      leave("the connection broke: " + bytes.error().context, now);
-    } else if (base::RecordReader{*bytes}.next(record) && is_answer(record, number)) {
-      if (auto sent = sent_.extract(number)) {
-        take_answer(std::move(sent.mapped()), answer_in(record), now);
-      } else if (number == check_number) {
-        check_->note_answer(says_that_it_serves(answer_in(record)), now);
-      }
-    }
+  if (link_) {
+    take_answers(*link_, now);
   }
   if (link_) {
-    watch_silence(now);
+    watch(link_, now);
   }
+  receive_from_leavers(now);
   expire(now);
 }
 
-void Exchange::take_answer(SharedCall call, Answer&& answer, base::TimePoint now) {
-  answer.connection = connections_;
-  if (is_for_another_node(call->request, answer) && ++call->servers_asked < options_.servers) {
+void Exchange::receive_from_leavers(base::TimePoint now) {
+  for (auto& old : parting_) {
+    old->transport().wait(now, -1);
+    take_answers(*old, now);
+    watch(old, now);
+  }
+  std::erase_if(parting_, [](const auto& old) {
+    return old == nullptr || (old->is_idle() && !old->has_had_stream());
+  });
+}
+
+void Exchange::take_answers(NodeLink& from, base::TimePoint now) {
+  while (auto arrival = from.receive(now)) {
+    Answer& answer = arrival->answer;
+    if (arrival->call) {
+      take_answer(from, std::move(arrival->call), std::move(answer), now);
+    } else if (arrival->number == node::all_unanswered_requests && answer.error &&
+               node::is_turned_away(*answer.error)) {
+      for (SharedCall& call : from.take(is_any_call)) {
+        take_answer(from, std::move(call), Answer{answer}, now);
+      }
+    } else if (arrival->number == check_number && &from == link_.get()) {
+      const bool is_leaving = has_condition(answer, "leaving");
+      check_->note_answer(
+          !is_leaving && !has_condition(answer, "joining") && !has_condition(answer, "paused"),
+          now);
+      if (is_leaving && check_->wants_move(now)) {
+        check_->note_move(now);
+        part(now);
+      }
+    }
+  }
+}
+
+/// The node leaves. It still answers what it has accepted, so its link stays beside the next one.
+void Exchange::part(base::TimePoint now) {
+  parting_.push_back(std::move(link_));
+  move_until_.reset();
+  dial_at_ = std::exchange(parted_at_, now) + dial_pause;  // there may be no other node
+}
+
+void Exchange::take_answer(NodeLink& from, SharedCall call, Answer&& answer, base::TimePoint now) {
+  answer.connection = from.number();
+  const bool is_present = &from == link_.get();
+  const bool goes_on = answer.error && call->request.connection == 0 &&
+                       (node::is_turned_away(*answer.error) ||
+                        (!is_present && is_for_another_node(call->request, answer)));
+  if (goes_on) {
+    if (is_present) {
+      part(now);
+    }
+    call->turned_away_on = from.number();
+    call->fallback = std::make_unique<Answer>(std::move(answer));
+    requeue(std::move(call));  // without a pause, so that no later request passes it
+  } else if (is_for_another_node(call->request, answer) &&
+             ++call->servers_asked < options_.servers) {
     call->fallback = std::make_unique<Answer>(std::move(answer));
     move_until_ = move_until_.value_or(now + move_wait_max);
     requeue(std::move(call));
@@ -335,31 +363,30 @@ void Exchange::take_answer(SharedCall call, Answer&& answer, base::TimePoint now
   }
 }
 
-void Exchange::watch_silence(base::TimePoint now) {
-  // If this process has stood still, the sign of life may lie unread in its socket.
-  const bool was_away = now - std::exchange(looked_at_, now) > fresh_max;
-  if (probed_at_ && (was_away || link_->heard_at() >= *probed_at_)) {
-    probed_at_.reset();
-  }
-  if (sent_.empty() && waiting_.empty()) {
+void Exchange::watch(std::unique_ptr<NodeLink>& link, base::TimePoint now) {
+  if (!link->problem().empty()) {
+    leave(link, link->problem(), now);
     return;
   }
-  if (!probed_at_) {
-    if (now - link_->heard_at() > probe_after) {
-      probed_at_ = now;
-      link_->probe();
-    }
-  } else if (now - *probed_at_ > silence_max && (options_.servers > 1 || can_repeat_all_sent())) {
-    // With only one server, a request that cannot be repeated loses nothing by waiting.
-    leave("the node at " + link_->node().address + " gives no sign of life", now);
+  const base::Duration silence = link->silence(now, fresh_max);
+  if (link->is_idle() && waiting_.empty()) {
+    return;
+  }
+  if (now - link->transport().heard_at() > probe_after) {
+    link->probe(now);
+  }
+  // With only one server, a request that cannot be repeated loses nothing by waiting.
+  if (silence > silence_max && (options_.servers > 1 || link->are_all(can_be_repeated))) {
+    leave(link, "the node at " + link->transport().node().address + " gives no sign of life", now);
   }
 }
 
-void Exchange::leave(const std::string& why, base::TimePoint now) {
-  link_.reset();
-  probed_at_.reset();
-  move_until_.reset();
-  for (auto& [number, call] : std::exchange(sent_, {})) {
+void Exchange::leave(std::unique_ptr<NodeLink>& link, const std::string& why, base::TimePoint now) {
+  const std::unique_ptr<NodeLink> left = std::move(link);
+  if (!link_) {
+    move_until_.reset();
+  }
+  for (SharedCall& call : left->take(is_any_call)) {
     Answer lost = failed(Fate::may_have_run, Outcome::node_lost, why);
     if (pause_after(*call, lost, now)) {
       call->may_have_run = true;
@@ -367,6 +394,19 @@ void Exchange::leave(const std::string& why, base::TimePoint now) {
     } else {
       end(std::move(call), std::move(lost));
     }
+  }
+}
+
+void Exchange::end_sent(const std::function<bool(const Call&)>& fits, Outcome outcome,
+                        std::string_view why) {
+  const auto end_on = [&](const std::unique_ptr<NodeLink>& link) {
+    for (SharedCall& call : link->take(fits)) {
+      end(std::move(call), failed(Fate::may_have_run, outcome, std::string{why}));
+    }
+  };
+  std::ranges::for_each(parting_, end_on);
+  if (link_) {
+    end_on(link_);
   }
 }
 
@@ -395,13 +435,8 @@ void Exchange::expire(base::TimePoint now) {
     }
     return is_over;
   });
-  std::erase_if(sent_, [&](const auto& one) {
-    const bool is_over = is_due(one.second->deadline + options_.grace);
-    if (is_over) {
-      end(one.second, failed(Fate::may_have_run, Outcome::expired, std::string{no_answer_text}));
-    }
-    return is_over;
-  });
+  end_sent([&](const Call& call) { return is_due(call.deadline + options_.grace); },
+           Outcome::expired, no_answer_text);
   expire_at_ = std::max(next, now + expire_interval);
 }
 
@@ -417,16 +452,18 @@ std::optional<base::TimePoint> Exchange::dial_deadline(base::TimePoint now) cons
 void Exchange::take_link(base::Result<std::unique_ptr<transport::Client>> link,
                          base::TimePoint now) {
   if (link.ok()) {
-    link_ = std::move(*link);
-    ++connections_;
-    check_->begin(link_->node().address, now);
+    link_ = std::make_unique<NodeLink>(std::move(*link), ++connections_);
+    check_->begin(link_->transport().node().address, now);
     dial_error_.reset();
     return;
   }
   const base::Error& error = dial_error_.emplace(link.error());
   std::erase_if(waiting_, [&](const SharedCall& call) {
     const Request& request = call->request;
-    const bool is_over = request.repeat == Repeat::never || !may_pass(error);
+    // A request that was turned away waits for the node that replaces its own.
+    const bool goes_on = request.repeat != Repeat::never || call->turned_away_on != 0 ||
+                         (request.connection != 0 && !parting_.empty());
+    const bool is_over = !goes_on || !may_pass(error);
     if (is_over) {
       end(call, call->fallback ? std::move(*call->fallback) : not_sent(error));
     }
@@ -437,15 +474,14 @@ void Exchange::take_link(base::Result<std::unique_ptr<transport::Client>> link,
 
 void Exchange::close() {
   const std::string why = "the client was closed";
-  link_.reset();
   waiting_.insert(waiting_.end(), paused_.begin(), paused_.end());
   paused_.clear();
   for (SharedCall& call : std::exchange(waiting_, {})) {
     end(std::move(call), failed(Fate::not_run, Outcome::cancelled, why));
   }
-  for (auto& [number, call] : std::exchange(sent_, {})) {
-    end(std::move(call), failed(Fate::may_have_run, Outcome::cancelled, why));
-  }
+  end_sent(is_any_call, Outcome::cancelled, why);
+  link_.reset();
+  parting_.clear();
 }
 
 base::TimePoint Exchange::next_time(base::TimePoint now) const {
@@ -453,7 +489,8 @@ base::TimePoint Exchange::next_time(base::TimePoint now) const {
     return now;
   }
   const bool wants_link = !link_ && !waiting_.empty();
-  return std::min({expire_at_, now + look_interval, wants_link ? dial_at_ : base::time_never});
+  return std::min({expire_at_, now + (parting_.empty() ? look_interval : parting_look_interval),
+                   wants_link ? dial_at_ : base::time_never});
 }
 
 }  // namespace troupe::clients

@@ -3,10 +3,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -20,6 +21,7 @@ class Client;
 namespace troupe::clients {
 
 class NodeCheck;
+class NodeLink;
 
 struct ExchangeOptions {
   std::size_t servers = 1;
@@ -56,6 +58,8 @@ class Exchange {
   void send(base::TimePoint now);
   /// Takes what the link has received, and judges the node and the deadlines.
   void receive(base::TimePoint now);
+  /// Its part for the links to nodes that leave. Also call it while you connect.
+  void receive_from_leavers(base::TimePoint now);
   /// Ends the calls whose time is over.
   void expire(base::TimePoint now);
   /// The result of an attempt to connect.
@@ -65,41 +69,44 @@ class Exchange {
   [[nodiscard]] Ended take_ended() { return std::exchange(ended_, {}); }
 
   /// Null while there is none.
-  [[nodiscard]] transport::Client* link() const { return link_.get(); }
+  [[nodiscard]] transport::Client* link() const;
   /// If a link is wanted now: until when it is of use.
   [[nodiscard]] std::optional<base::TimePoint> dial_deadline(base::TimePoint now) const;
   /// When send() and receive() have work, unless the link has news before.
   [[nodiscard]] base::TimePoint next_time(base::TimePoint now) const;
 
  private:
-  bool write_frame(base::TimePoint now);
+  bool send_behind_earlier(NodeLink& old, base::TimePoint now);
+  void fill_frame(base::TimePoint now);
+  bool write_frame(NodeLink& link, base::TimePoint now);
   void check_node(base::TimePoint now);
   [[nodiscard]] bool has_next(base::TimePoint now) const;
   void prepare_move(base::TimePoint now);
-  void take_answer(SharedCall call, Answer&& answer, base::TimePoint now);
-  void watch_silence(base::TimePoint now);
-  void leave(const std::string& why, base::TimePoint now);
+  void take_answers(NodeLink& from, base::TimePoint now);
+  void take_answer(NodeLink& from, SharedCall call, Answer&& answer, base::TimePoint now);
+  void part(base::TimePoint now);
+  void watch(std::unique_ptr<NodeLink>& link, base::TimePoint now);
+  void leave(std::unique_ptr<NodeLink>& link, const std::string& why, base::TimePoint now);
   void requeue(SharedCall call);
   void end(SharedCall call, Answer&& answer);
-  [[nodiscard]] bool can_repeat_all_sent() const;
+  void end_sent(const std::function<bool(const Call&)>& fits, base::Outcome outcome,
+                std::string_view why);
 
   ExchangeOptions options_;
   const std::unique_ptr<NodeCheck> check_;
-  std::unique_ptr<transport::Client> link_;
+  std::unique_ptr<NodeLink> link_;
+  std::vector<std::unique_ptr<NodeLink>> parting_;  ///< to nodes that leave, the oldest first
   std::uint64_t connections_ = 0;
   std::uint64_t last_order_ = 0;
   std::uint64_t last_number_ = 0;
   std::deque<SharedCall> waiting_;
   bool is_waiting_sorted_ = true;
   std::vector<SharedCall> paused_;
-  std::unordered_map<std::uint64_t, SharedCall> sent_;  ///< by the number of their last attempt
   Ended ended_;
-  base::Bytes frame_;
   base::TimePoint expire_at_ = base::time_never;
   base::TimePoint dial_at_{};
   std::optional<base::Error> dial_error_;
-  base::TimePoint looked_at_{};
-  std::optional<base::TimePoint> probed_at_;
+  base::TimePoint parted_at_{};
   std::optional<base::TimePoint> move_until_;  ///< a request wants another node
 };
 

@@ -13,7 +13,8 @@ from troupe import protocol
 from troupe.arguments import deadline_after
 from troupe.connection import FRESH_S, IDLE_S, Connection
 from troupe.endpoint_dial import REDIAL_S
-from troupe.errors import MayHaveRun, NotConnected, TroupeError
+from troupe.errors import MayHaveRun, NotConnected, NotRun, TroupeError
+from troupe.repeats import PAUSE_S
 from troupe.scout import HEALTH, Question, Scout
 from troupe.servers import DIAL_STEP_S, Servers
 
@@ -96,10 +97,19 @@ class BlockingExchange:
         self._notice_fork()
         with self._in_use:
             stops_dialing = gives_up if keeps_dialing else always
-            number = self._write(kind, (actor, message, fields), deadline, deadline, stops_dialing)
             # The node may yet answer an ask, which nobody would repeat at the next one.
             may_move = may_run_twice or actor.startswith("system/")
-            return self._await(number, deadline, gives_up, may_move)
+            ask, pause = (actor, message, fields), 0.0
+            while True:
+                number = self._write(kind, ask, deadline, deadline, stops_dialing)
+                try:
+                    return self._await(number, deadline, gives_up, may_move)
+                except NotRun as error:
+                    is_over = time.monotonic() + 2 * pause >= deadline or gives_up()
+                    if is_over or not error.is_turned_away:
+                        raise
+                time.sleep(pause)  # there may be no other node
+                pause = PAUSE_S
 
     def start(self, ask: tuple[str, str, Any], timeout: float, patience: float = START_S) -> int:
         """Writes a request, and returns its number for `finish`. Others may follow meanwhile."""
@@ -150,7 +160,7 @@ class BlockingExchange:
                     continue
                 reason = self._servers.reason_to_leave(connection, has_open_requests=True)
                 if not reason and (verdict := self._check_node()) and may_move:
-                    reason = verdict
+                    reason = "" if self._is_node_leaving() else verdict
                 if reason:
                     self.close()
                     raise MayHaveRun(reason)
@@ -160,6 +170,8 @@ class BlockingExchange:
         except TroupeError as error:
             if self._scout:
                 self._scout.note_error(error)
+            if error.is_turned_away:
+                self.next_server()
             raise
         except BaseException:
             if answer is None:
@@ -208,7 +220,7 @@ class BlockingExchange:
         while True:
             if self._connection is None:
                 self.connect(deadline, stops_dialing)
-            elif self._check_node():
+            elif self._check_node() and not self._stays_to_the_end():
                 self.close()
             elif self._connection.is_fresh() and not self._is_held():
                 return self._connection
@@ -226,6 +238,13 @@ class BlockingExchange:
         self._scout.advance()
         return self._scout.reason_to_leave
 
+    def _is_node_leaving(self) -> bool:
+        return self._scout is not None and self._scout.is_leaving
+
+    def _stays_to_the_end(self) -> bool:
+        """A node that leaves still serves the requests and the stream that have begun there."""
+        return self._is_node_leaving() and (self._is_pinned or bool(self._started))
+
     def _is_held(self) -> bool:
         return self._scout is not None and self._scout.holds_requests()
 
@@ -241,6 +260,8 @@ class BlockingExchange:
     def _read(self, connection: Connection) -> None:
         for record in connection.read():
             if (number := protocol.answered_request(*record)) in self._started:
-                self._started[number] = record
+                self._started[number] = self._started[number] or record
+            elif number == protocol.ALL_UNANSWERED:
+                self._started = {one: got or record for one, got in self._started.items()}
             elif self._scout:
                 self._scout.note_record(*record)

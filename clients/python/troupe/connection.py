@@ -94,7 +94,9 @@ class Connection:
             try:
                 self.socket.send(frame, zmq.DONTWAIT)
             except zmq.Again:
-                self.problem = "the connection broke"
+                if not self.is_welcome:  # else `read` finds the break, behind the last answers
+                    self.problem = "the connection broke"
+                return False
         return not self.problem
 
     def write(self, requests: Iterable[bytes]) -> None:

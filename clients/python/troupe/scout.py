@@ -21,7 +21,7 @@ ANSWER_S = 1.5  # for the answer to a check
 DEADLINE_S = 60  # of a check, for the node
 SLOW_LINK_BYTES_PER_S = 50_000  # the answer may wait behind large messages
 FIRST_NUMBER = 1 << 62  # above those of the exchange's own requests
-OUT_OF_SERVICE = ("joining", "paused")  # conditions of a node
+OUT_OF_SERVICE = ("joining", "paused", "leaving")  # conditions of a node
 
 
 class Question(NamedTuple):
@@ -59,6 +59,7 @@ class Scout:
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self.reason_to_leave = ""
+        self.is_leaving = False  # the node; it still answers the open requests
         self.found_at = math.inf  # since when there is that reason
         self._servers = servers
         self._connection = connection
@@ -156,4 +157,6 @@ class Scout:
             conditions = protocol.read_answer(*answer).get("conditions", [])
         except TroupeError as error:
             return is_own and not casts_doubt(error)
+        if is_own:
+            self.is_leaving = any(one["code"] == "leaving" for one in conditions)
         return all(one["code"] not in OUT_OF_SERVICE for one in conditions)
