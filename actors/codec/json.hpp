@@ -161,14 +161,13 @@ class JsonCodec {
     }
     // An ordered_json would search all its members for each new one, and copy them when it grows.
     std::vector<std::pair<std::string, Json>> members;
-    std::map<std::string, std::size_t> places;
-    std::string digits;
+    std::map<std::string_view, std::size_t> places;
     for (std::uint32_t i = 0; i < count; ++i) {
       std::string_view key;
-      if (!in.key(key, digits)) {
+      if (!in.text(key)) {
         return false;
       }
-      const auto [place, is_new] = places.try_emplace(std::string{key}, members.size());
+      const auto [place, is_new] = places.try_emplace(key, members.size());
       if (is_new) {
         members.emplace_back(key, nullptr);
       }
