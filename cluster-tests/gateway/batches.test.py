@@ -116,7 +116,8 @@ class BatchesTest(StoreTest):
     def test_jobs_for_an_unhosted_pool_wait_and_keep_their_floats(self):
         door = self.door()
         batch = {"pool": "python", "message": "Show", "messages": [{"x": 2}, {"x": 2.0}]}
-        for target, more in [(BATCHES, {"id": "a"}), (SCHEDULES, {"name": "a", "cron": "0 3 29 2 *"})]:
+        schedule = {"name": "a", "cron": "0 3 29 2 *"}
+        for target, more in [(BATCHES, {"id": "a"}), (SCHEDULES, schedule)]:
             self.assertIn("allow_unhosted", door.fetch(target, batch | more).value["detail"])
             answer = door.fetch(target, batch | more | {"allow_unhosted": True, "timeout": "1500"})
             self.assertIn("'timeout' has a duration without", answer.headers["Troupe-Warning"])
@@ -124,7 +125,8 @@ class BatchesTest(StoreTest):
         self.start_worker(door)
         run = door.fetch(f"/v1/schedules/a/run{PATIENT}", {}).value["status"]["runs"][0]
         for name in ("a", quote(run["batch"], safe="")):
-            replies = {done["index"]: done["reply"] for done in read_all(door, f"/v1/batches/{name}")}
+            results = read_all(door, f"/v1/batches/{name}")
+            replies = {done["index"]: done["reply"] for done in results}
             self.assertEqual(replies, {0: "{'x': 2}", 1: "{'x': 2.0}"})
 
     def test_an_id_makes_parts_repeatable(self):
