@@ -12,6 +12,7 @@
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/dialer.hpp"
 #include "clients/cpp/old_nodes.hpp"
+#include "clients/cpp/pool_link.hpp"
 
 namespace troupe::clients {
 
@@ -199,6 +200,16 @@ BatchStatus BatchLink::retry() {
   ++retries_;
   is_over_ = false;
   return status;
+}
+
+BatchStatus BatchLink::accept() const {
+  return ask_new_nodes<BatchStatus>(session_,
+                                    batch_request(id_, control::AcceptBatch{to_, message_}),
+                                    batch_failure(id_, "accept"));
+}
+
+std::string BatchLink::logs(std::uint64_t index) const {
+  return read_job_output(session_, {to_, message_, job_id(index)});
 }
 
 BatchStatus BatchLink::pause(bool resumes) const {

@@ -5,6 +5,7 @@
 
 #include "clients/cpp/job_session.hpp"
 #include "clients/cpp/old_nodes.hpp"
+#include "clients/cpp/pool_link.hpp"
 #include "clients/cpp/schedule_link.hpp"
 #include "node/work_protocol.hpp"
 
@@ -32,6 +33,55 @@ Client::SteeredPool send_pool_order(clients::Session session, const node::contro
 }  // namespace
 
 clients::JobClient::JobClient(const actors::JobContext& job) : Client(session_of_job(job)) {}
+
+std::vector<BatchStatus> Client::batches(const std::string& prefix) const {
+  namespace control = node::control;
+  std::vector<BatchStatus> all;
+  control::ListBatches request{.prefix = prefix};
+  do {
+    auto page = clients::ask_new_nodes<control::BatchList>(
+        session_, clients::request_of(control::actor_name, request, {}, clients::Repeat::always),
+        "cannot list the batches");
+    std::ranges::move(page.batches, std::back_inserter(all));
+    request.after = std::move(page.next);
+  } while (!request.after.empty());
+  return all;
+}
+
+Client::PoolCounts Client::count_pool(const std::string& pool) const {
+  namespace control = node::control;
+  const std::string failure = "cannot count the pool '" + pool + "'";
+  const control::WorkLoad request{.receiver = pool};
+  const auto load = clients::ask_new_nodes<control::WorkLoadReply>(
+      session_, clients::request_of(control::actor_name, request, {}, clients::Repeat::always),
+      failure);
+  const auto row = std::ranges::find(load.receivers, pool, &control::ReceiverLoad::receiver);
+  if (row == load.receivers.end() || !row->is_pool) {
+    if (!load.partial.empty()) {
+      throw ClientError{failure, base::Errc::unavailable,
+                        "no such pool is known, but " + load.partial.front().text};
+    }
+    throw ClientError{failure, base::Errc::not_found,
+                      "no such pool is known; those of a pattern count as one, such as render/*"};
+  }
+  PoolCounts counts{*row, load.age_ms};
+  for (const control::CountsGap& gap : load.partial) {
+    counts.partial.push_back(gap.text);
+  }
+  return counts;
+}
+
+std::uint64_t Client::retry_failed(const std::string& pool, const FailedJobFilter& filter) const {
+  return clients::steer_failed_jobs(session_, {pool, filter.failure, filter.since, filter.until});
+}
+
+std::uint64_t Client::accept_failed(const std::string& pool) const {
+  return clients::steer_failed_jobs(session_, {.receiver = pool, .accepts = true});
+}
+
+std::string Client::logs(const std::string& job) const {
+  return clients::read_job_output(session_, {.id = job});
+}
 
 std::vector<std::string> Client::cancel_batches(const std::string& prefix) const {
   namespace control = node::control;

@@ -44,7 +44,10 @@ base::Result<std::vector<std::string>> parse_servers(std::string_view list) {
   std::vector<std::string> servers;
   while (true) {
     const auto comma = list.find(',');
-    const auto server = transport::parse_node_address(list.substr(0, comma));
+    std::string_view address = list.substr(0, comma);
+    address = address.substr(0, address.find_last_not_of(" \t") + 1);
+    address.remove_prefix(address.empty() ? 0 : address.find_first_not_of(" \t"));
+    const auto server = transport::parse_node_address(address);
     if (!server.ok()) {
       return server.error();
     }

@@ -375,6 +375,30 @@ TEST_F(CppClient, ShowsAndSteersSingleJobs) {
   EXPECT_EQ(batch.job(1).status.attempts.size(), 2U);
 }
 
+TEST_F(CppClient, CountsRetriesAndAcceptsFailedJobs) {
+  start(1);
+  const auto fail = [&](const std::string& id) {
+    auto batch = cluster.submit<Squarer>("squarers", Square{-1}, {.id = id, .attempts = 1});
+    EXPECT_FALSE(batch.begin()->reply.ok());
+    return batch;
+  };
+  auto first = fail("bad/1");
+  const auto behind = cluster.submit<Squarer>("squarers", Square{3}, {.after = {"bad/1"}});
+  EXPECT_EQ(first.logs(), cluster.logs("bad/1/0"));
+  EXPECT_THAT(failure_of([&] { (void)first.logs(1); }), HasSubstr("the job 'bad/1/1'"));
+  EXPECT_TRUE(first.accept().is_accepted);
+  EXPECT_EQ(behind.reply(), 9);
+
+  const auto second = fail("bad/2");
+  EXPECT_EQ(cluster.batches("bad/").size(), 2U);
+  EXPECT_GT(cluster.count_pool("squarers").workers, 0U);
+  EXPECT_THAT(failure_of([&] { (void)cluster.count_pool("sqarers"); }), HasSubstr("no such pool"));
+  EXPECT_EQ(cluster.retry_failed("squarers", {.failure = "too large"}), 0U);
+  EXPECT_EQ(cluster.retry_failed("squarers", {.failure = "too small"}), 1U);
+  EXPECT_THAT(failure_of([&] { (void)*second.replies().begin(); }), HasSubstr("too small"));
+  EXPECT_EQ(cluster.accept_failed("squarers"), 1U);
+}
+
 TEST_F(CppClient, PausesAndLimitsPoolsAndBatches) {
   start(1);
   const auto paused = cluster.pause_pool("squarers");

@@ -1,0 +1,54 @@
+#include "clients/cpp/pool_link.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "clients/cpp/old_nodes.hpp"
+
+namespace troupe::clients {
+
+namespace control = node::control;
+
+std::uint64_t steer_failed_jobs(const Session& session, control::SteerFailedJobs order) {
+  const std::string failure = fmt::format("cannot {} all failed jobs of '{}'",
+                                          order.accepts ? "accept" : "retry", order.receiver);
+  control::FailedJobsSteered done;
+  do {
+    // A repeat would give new attempts to the jobs that have failed again meanwhile.
+    const Repeat repeat = order.accepts ? Repeat::always : Repeat::if_not_run;
+    done = ask_new_nodes<control::FailedJobsSteered>(
+        session, request_of(control::actor_name, order, {}, repeat), failure);
+    order.after = done.next;
+  } while (!order.after.empty());
+  if (!done.unknown.empty()) {
+    throw ClientError{failure, base::Errc::unavailable,
+                      fmt::format("{}; {} are done, so call it again for the rest",
+                                  done.unknown.front(), done.changed)};
+  }
+  return done.changed;
+}
+
+std::string read_job_output(const Session& session, const control::ReadOutput& request) {
+  const auto output = ask_new_nodes<control::JobOutput>(
+      session, request_of(control::actor_name, request, {}, Repeat::always),
+      "cannot read the output of the job '" + request.id + "'");
+  std::string text;
+  const auto end_line = [&text] { text += text.empty() || text.ends_with('\n') ? "" : "\n"; };
+  for (const control::OutputPart& part : output.parts) {
+    if (part.is_first || !part.gap.empty()) {
+      end_line();
+    }
+    if (!part.gap.empty()) {
+      text += fmt::format("[attempt {}: {}]\n", part.attempt, part.gap);
+    }
+    text += part.text;
+  }
+  for (const std::string& silent : output.unanswered) {
+    end_line();
+    text += fmt::format("[no answer from {}]\n", silent);
+  }
+  return text;
+}
+
+}  // namespace troupe::clients
