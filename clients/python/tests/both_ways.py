@@ -1,6 +1,7 @@
 """Lets one test run with the blocking client and with the asyncio client."""
 
 import asyncio
+import gc
 import sys
 import tempfile
 import unittest
@@ -11,6 +12,7 @@ import troupe
 from test_client import Node, own_address
 
 LONG_S = 60
+FEW_PLACES = 20  # a call with no more has opened no socket
 
 
 def interrupted_everywhere(call, after_each=lambda: None):
@@ -33,25 +35,30 @@ def interrupted_everywhere(call, after_each=lambda: None):
         while True:
             try:
                 sys.setprofile(interrupt)
-                return call()
+                result = call()
+                break
             except KeyboardInterrupt:
                 pass
             finally:
                 sys.setprofile(None)
             after_each()
+        if len(seen) > FEW_PLACES:
+            gc.collect()
+    return result
 
 
 class Blocking(unittest.TestCase):
     """Has a node of `program`, and a client for it."""
 
     program = "desk"  # cluster-tests/gateway/desk.cpp
+    flags = ()
     make = troupe.Client
 
     @classmethod
     def setUpClass(cls):
         folder = cls.enterClassContext(tempfile.TemporaryDirectory())
         cls.address = own_address().replace("17400", "17470")
-        cls.addClassCleanup(Node(folder, cls.address, program=cls.program).kill)
+        cls.addClassCleanup(Node(folder, cls.address, program=cls.program, flags=cls.flags).kill)
 
     def setUp(self):
         self.desk = f"desk/{self._testMethodName}"

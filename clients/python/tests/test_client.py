@@ -25,13 +25,14 @@ def own_address():
 class Node:
     """A node with the demo's actors, which is ready."""
 
-    def __init__(self, folder, address, keys=None, name="n1", seeds=(), program="trouped"):
+    def __init__(self, folder, address, keys=None, name="n1", seeds=(), program="trouped",
+                 flags=()):
         self._log = open(f"{folder}/log", "a", encoding="utf-8")
         with_keys = ["--keys", keys] if keys else []
         self._process = subprocess.Popen(
             [f"{BIN}/{program}", "--name", name, "--listen", address,
              "--seeds", ",".join(seeds or [address]),
-             "--data", f"{folder}/data-{name}", "--store", f"{folder}/store"] + with_keys,
+             "--data", f"{folder}/data-{name}", "--store", f"{folder}/store", *flags] + with_keys,
             stdout=self._log, stderr=self._log)
         subprocess.run([f"{BIN}/troupe", "-s", address, *with_keys, "wait", "--for", "ready"],
                        check=True, stdout=subprocess.DEVNULL)

@@ -36,7 +36,7 @@ class Dialing:
         silent, down = (f"127.{net}" + host[host.index(".", 4) :] for net in (251, 252))
         self.enterContext(socket.create_server((silent, int(port))))
         with self.resolver(lambda: [down, silent, host]):
-            self.client = self.connect(f"nodes.invalid:{port}")
+            self.client = self.connect(f"nodes.invalid:{port}", patience=LONG_S)
             self.ask("Note")
 
     def test_passes_a_name_whose_resolver_is_silent(self):
@@ -45,7 +45,7 @@ class Dialing:
         name = f"{type(self).__name__}.invalid"
         with self.resolver(lambda: lookups.append(1) or released.wait() and []):
             self.assert_reason("the resolver", name)
-            self.client = self.connect(name, self.address)
+            self.client = self.connect(name, self.address, patience=LONG_S)
             self.ask("Note")
         self.assertLessEqual(len(lookups), 1)
 
@@ -79,13 +79,14 @@ class Dialing:
 
         with node_after_one_round():
             self.connect(address, patience=LONG_S)
-        client = self.connect(address)
+        with patch.object(servers, "CONNECT_S", LONG_S):
+            client = self.connect(address)
         self.done(client.close())
         nodes[0].kill()
         with self.assertRaises(troupe.NotRun):
             self.done(client.ask("counter/a", "Get", timeout=0.1))
         self.done(client.close())
-        with node_after_one_round(), self.assertRaises(troupe.NotConnected):
+        with node_after_one_round(), self.assertRaises(troupe.NotRun):
             self.done(client.ask("counter/a", "Get"))
         with node_after_one_round():
             self.assertEqual(self.done(client.ask("counter/a", "Get", timeout=LONG_S)), 0)

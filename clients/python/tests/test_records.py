@@ -2,10 +2,10 @@
 
 import warnings
 from collections import namedtuple
-from datetime import date
+from datetime import date, timedelta
 
 import troupe
-from both_ways import Asyncio, Blocking
+from both_ways import LONG_S, Asyncio, Blocking
 from troupe import protocol
 from troupe.job_encoder import JobEncoder
 from troupe.steps import Runner
@@ -62,8 +62,40 @@ class Records:
             self.assertEqual(self.ask("Step", row), 2)
 
     def test_keeps_the_positions_of_other_names_and_warns(self):
-        with self.assertWarnsRegex(troupe.UnknownFieldWarning, "by position"):
+        with self.assertWarnsRegex(troupe.ValueWarning, "by position"):
             self.assertEqual(self.ask("Note", namedtuple("Own", "x y")("a", 7))["large"], 7)
+
+    def test_keeps_the_names_of_a_tuple_that_a_model_dumps_without_them(self):
+        class Model:
+            def __init__(self):
+                self.inner = [Swapped(7, "a")]
+
+            def model_dump(self):
+                return {"inner": [(7, "a")]}
+
+        self.assertEqual(self.ask("Note", Model())["inner"][0]["large"], 7)
+
+    def test_a_bare_number_keeps_its_meaning_and_warns_once(self):
+        with self.assertWarnsRegex(troupe.ValueWarning, "Note.when means nanoseconds since 1970"):
+            self.assertEqual(self.ask("Note", {"when": 10**9})["when"], "1970-01-01T00:00:01Z")
+        self.enterContext(warnings.catch_warnings(action="error", category=troupe.ValueWarning))
+        self.ask("Note", {"when": 5})
+        for fields, text in (
+            ({"takes": 1500}, "Step.takes means nanoseconds"),
+            ([0, 1, 1500], "Step.takes means nanoseconds"),
+            ({"takes": "1.50"}, "Step.takes means seconds"),
+            ([0, 1, "0s", 4], "further elements"),
+        ):
+            self.assertRaisesRegex(troupe.ValueWarning, text, self.ask, "Step", fields)
+        for to, takes in enumerate((0, "0", "1ms", timedelta(0)), start=1):
+            self.ask("Step", {"to": to, "takes": takes})
+
+    def test_warns_of_a_named_tuple_for_a_reader_of_unknown_type(self):
+        fields = {"inner": [Swapped(7, "a")]}
+        with self.assertWarnsRegex(troupe.ValueWarning, r"Swapped\(large, text\)"):
+            self.done(self.client.publish("notes", "Note", fields, LONG_S))
+        with self.assertWarnsRegex(troupe.ValueWarning, "_asdict"):
+            self.done(self.client.submit("later", "Note", fields, allow_unhosted=True))
 
 
 class BlockingTest(Records, Blocking):
@@ -73,7 +105,7 @@ class BlockingTest(Records, Blocking):
             row["is_idempotent"] = True
         encoder = JobEncoder(self.desk, "Note", self.client._schemas)
         Runner(lambda _: description, None, None, None).run(encoder.begin())
-        self.enterContext(warnings.catch_warnings(action="error"))
+        self.enterContext(warnings.catch_warnings(action="error", category=UserWarning))
         for given, sent in (
             (Note(text="a", when=DAY), {"text": "a", "when": MIDNIGHT}),
             ({"inner": [Swapped(7, "a")]}, {"inner": [{"large": 7, "text": "a"}]}),
@@ -84,4 +116,6 @@ class BlockingTest(Records, Blocking):
 
 
 class AsyncioTest(Records, Asyncio):
-    pass
+    def test_an_integer_beyond_64_bits_is_mistyped_and_an_overflow(self):
+        for error in (troupe.Mistyped, OverflowError):
+            self.assertRaises(error, self.ask, "Note", {"large": 2**64})

@@ -72,7 +72,8 @@ class SchemasTest(unittest.TestCase):
     def test_gives_up_warning_of_ever_new_fields(self):
         with warnings.catch_warnings(record=True, action="always") as caught:
             self.check(dict.fromkeys(range(schemas.WARNINGS_MAX + 5)))
-        self.assertEqual(len(caught), schemas.WARNINGS_MAX)
+        own = [one for one in caught if one.category is UnknownFieldWarning]
+        self.assertEqual(len(own), schemas.WARNINGS_MAX)
         self.assertTrue(self.schemas.known_fit("shop/1", "Order", {"source": 1}))
 
     def test_learns_the_field_of_a_newer_program(self):
@@ -112,7 +113,7 @@ class PackageTest(unittest.TestCase):
         errors = [Refused(code="not_found", reason="no"), troupe.RetryAfter(delay=2, reason="busy")]
         errors += [protocol.failure({"kind": kind, "outcome": 1}) for kind in (1, 2, 3)]
         errors += [troupe.TroupeError("a"), troupe.NotConnected("b"), Mistyped("c")]
-        errors += [troupe.TimedOut("d")]
+        errors += [troupe.TimedOut("d"), troupe.ValueWarning("d")]
         errors += [UnknownFieldWarning("d"), troupe.JobFailed(troupe.BatchResult(0, 0))]
         exported = [getattr(troupe, name) for name in troupe.__all__]
         self.assertEqual(

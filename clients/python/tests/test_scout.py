@@ -57,6 +57,8 @@ class ScoutTest(unittest.TestCase):
         self.assertIsNone(self.choice(["paused"], "paused", None))
         self.assertIsNone(self.choice(["paused", ""], "", ""))
 
-    def test_stays_with_a_node_that_drains_or_receives_a_large_message(self):
-        self.assertIsNone(self.choice(["leaving"], "", ""))
+    def test_moves_on_from_a_node_that_drains(self):
+        self.assertEqual(self.choice(["leaving"], "", ""), "b")
+
+    def test_stays_with_a_node_that_receives_a_large_message(self):
         self.assertIsNone(self.choice([None], "", "", open_bytes=1_000_000))

@@ -17,6 +17,11 @@ def circles(count):
 
 
 class Streams:
+    def setUp(self):
+        super().setUp()
+        # A stream ends with its connection, which a client gives up if a stalled node is silent.
+        self.enterContext(patch.object(troupe.connection, "SILENT_S", LONG_S))
+
     def assert_serves(self):
         self.done(self.client.ask(self.desk, "Note", timeout=BEFORE_EXPIRY_S))
 

@@ -3,6 +3,8 @@
 import asyncio
 import contextlib
 import itertools
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from unittest.mock import patch
 
 import troupe
@@ -62,6 +64,23 @@ class Waits:
 
 
 class BlockingTest(Waits, Blocking):
+    def test_close_ends_the_waits_of_other_threads_only_on_request(self):
+        threads = self.enterContext(ThreadPoolExecutor())
+        heard = self.client.subscribe("closing", LONG_S)
+        first = threads.submit(heard.next, LONG_S)
+        self.client.close()
+        self.client.publish("closing", "Line", timeout=LONG_S)
+        self.assertEqual(first.result().message, "Line")
+        with self.paused_batch() as batch:
+            began, request = threading.Semaphore(0), troupe.protocol.request
+            with patch("troupe.protocol.request", lambda *all: began.release() or request(*all)):
+                waits = [threads.submit(one, timeout=LONG_S) for one in (heard.next, batch.reply)]
+                began.acquire()
+            self.client.close(end_waits=True)
+            for wait in (*(one.result for one in waits), batch.next):
+                self.assertRaisesRegex(troupe.TroupeError, "the client was closed", wait)
+        self.assertEqual(list(self.client.batch(batch.id).replies()), SQUARES)
+
     def test_an_interrupt_anywhere_in_an_ask_leaves_the_client_usable(self):
         text = "x" * 270_000  # in several frames
 
@@ -70,6 +89,13 @@ class BlockingTest(Waits, Blocking):
 
         say()
         interrupted_everywhere(say, after_each=say)
+
+    def test_an_interrupt_anywhere_in_a_submit_lets_it_be_repeated(self):
+        def submit():
+            return self.client.submit("squares", "Square", iter(JOBS), id="interrupted")
+
+        with patch.object(troupe.steps, "log"):
+            self.assertEqual(list(interrupted_everywhere(submit).replies()), SQUARES)
 
     def test_an_interrupt_anywhere_in_a_loop_loses_no_result(self):
         def three_of(items):

@@ -8,13 +8,13 @@
 """
 from troupe.async_client import AsyncClient
 from troupe.batches import (AsyncBatch, AwaitedBatch, Batch, BatchProgress, BatchResult,
-                            BatchStart, JobFailed)
+                            BatchStart, BatchStatus, JobFailed)
 from troupe.client import Client
 from troupe.errors import (MayHaveRun, Mistyped, NotConnected, NotRun, Refused, TroupeError,
-                           TimedOut, UnknownFieldWarning)
+                           TimedOut, UnknownFieldWarning, ValueWarning)
 from troupe.job_status import JobAttempt, JobFailures, JobStatus
 from troupe.jobs import JobContext, RetryAfter
-from troupe.pools import PoolRule
+from troupe.pools import PoolCounts, PoolRule
 from troupe.schedules import ScheduleRun, ScheduleStatus
 from troupe.states import StoredState
 from troupe.topics import Missed, Published
@@ -23,4 +23,5 @@ __all__ = ["AsyncBatch", "AsyncClient", "Batch", "BatchProgress", "BatchResult",
            "JobAttempt", "JobContext", "JobFailures", "JobStatus", "MayHaveRun", "Missed", "Mistyped",
            "NotConnected", "NotRun", "PoolRule", "Published", "Refused", "RetryAfter", "StoredState",
            "TroupeError", "UnknownFieldWarning", "AwaitedBatch", "BatchStart", "JobFailed",
-           "ScheduleRun", "ScheduleStatus", "TimedOut"]
+           "ScheduleRun", "ScheduleStatus", "TimedOut", "ValueWarning", "BatchStatus",
+           "PoolCounts"]

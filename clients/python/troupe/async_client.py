@@ -16,19 +16,23 @@ from troupe import batches, pools, protocol, schedules
 from troupe.arguments import DEFAULT_TIMEOUT, check_message, deadline_after
 from troupe.async_streams import AsyncStream, AsyncStreamReader
 from troupe.async_worker import AsyncWorker
+from troupe.batches import AsyncBatch, BatchStatus
 from troupe.caller import Caller, caller_of_process
 from troupe.errors import (
+    IntegerTooLarge,
     MayHaveRun,
     Mistyped,
     NotConnected,
     NotRun,
     Refused,
     TroupeError,
-    UnknownFieldWarning,
 )
 from troupe.exchange import Exchange, Request
 from troupe.job_encoder import JobEncoder
+from troupe.job_output import read_output
+from troupe.job_sources import feed_async
 from troupe.missing_functions import name_in_refusal
+from troupe.open_exchanges import OpenExchanges
 from troupe.pages import AsyncPages, read_by
 from troupe.repeats import REPEAT_S_MAX
 from troupe.schedules import ScheduleStatus
@@ -103,21 +107,27 @@ class AsyncClient:
         # they can leave a node that is too old without failing one.
         self._bulk_exchange: Exchange | None = None
         self._closings = 0
-        self._runner = AsyncRunner(
-            self._take_step,
-            lambda: self._bulk_exchange_of_loop().next_server(),
-            lambda: self._closings,
-            caller,
-            patience,
-        )
+        self._patience = patience
+        self._open = OpenExchanges()
         # Requests that wait for a description, by the first part of the name. So one description
         # serves all names of a pattern, and other kinds do not wait for it.
         self._held: dict[str, deque[Held]] = {}
         self._checks: set[asyncio.Task[None]] = set()
         self._is_work_finished = False
 
+    @property
+    def _runner(self) -> AsyncRunner:
+        """Not stored: with that cycle, a dropped client would keep its descriptors for long."""
+        return AsyncRunner(
+            self._take_step,
+            lambda: self._bulk_exchange_of_loop().next_server(),
+            lambda: self._closings,
+            self._caller,
+            self._patience,
+        )
+
     async def __aenter__(self) -> AsyncClient:
-        patience = self._runner.patience
+        patience = self._patience
         try:
             await self._control("Health", None, patience or ENTER_S, patience is not None)
         except NotRun as error:
@@ -211,7 +221,7 @@ class AsyncClient:
         after: Any = None,
         allow_unhosted: bool = False,
         free_stops: bool = False,
-    ) -> batches.AsyncBatch:
+    ) -> AsyncBatch:
         """Like `Client.submit`. The jobs may also come from an asynchronous iterable."""
         terms = terms_of(attempts, backoff, timeout, priority, key, retention, free_stops)
         plan = plan_of(delay, start_at, start_within, running_max, after)
@@ -220,23 +230,29 @@ class AsyncClient:
         with submission.naming_the_batch():
             await self._runner.run(submission.begin(wait_for_worker))
             if isinstance(jobs, AsyncIterable):
-                async for fields in jobs:
-                    if submission.add(fields):
-                        await self._runner.run(submission.send_part())
+                await feed_async(submission, jobs, self._runner)
             else:
                 for fields in encoder.jobs_in(jobs):
                     if submission.add(fields):
                         await self._runner.run(submission.send_part())
             status = await self._runner.run(submission.finish())
-        batch = batches.AsyncBatch(self._runner, status, 0, encoder.conversion.reply)
+        batch = AsyncBatch(self._runner, status, 0, encoder.conversion.reply)
         batch.was_over = submission.was_over
         return batch
 
-    async def batch(self, id: str, position: int = 0) -> batches.AsyncBatch:
+    async def batch(self, id: str, position: int = 0) -> AsyncBatch:
         """See `Client.batch`."""
         status = await self._runner.run(batches.find(id, position))
         convert = await self._runner.run(batches.conversion_of(status)) if self._check else AS_IS
-        return batches.AsyncBatch(self._runner, status, position, convert.reply)
+        return AsyncBatch(self._runner, status, position, convert.reply)
+
+    def batches(self, prefix: str = "") -> AsyncPages[BatchStatus]:
+        """See `Client.batches`."""
+        return AsyncPages(read_by(self._runner.run, partial(batches.read_list, prefix)), "")
+
+    async def logs(self, job_id: str) -> str:
+        """See `Client.logs`."""
+        return await self._runner.run(read_output(job_id))
 
     async def cancel_batches(self, prefix: str) -> list[str]:
         """See `Client.cancel_batches`."""
@@ -296,6 +312,25 @@ class AsyncClient:
         """See `Client.remove_schedule`."""
         return await self._runner.run(schedules.steer(name, "RemoveSchedule"))
 
+    async def count_pool(self, pool: str) -> pools.PoolCounts:
+        """See `Client.count_pool`."""
+        return await self._runner.run(pools.count(pool))
+
+    async def retry_failed(
+        self,
+        pool: str,
+        *,
+        failure: str = "",
+        since: datetime | None = None,
+        until: datetime | None = None,
+    ) -> int:
+        """See `Client.retry_failed`."""
+        return await self._runner.run(pools.retry_failed(pool, failure, since, until))
+
+    async def accept_failed(self, pool: str) -> int:
+        """See `Client.accept_failed`."""
+        return await self._runner.run(pools.steer_failed(pool, accepts=True))
+
     async def pause_pool(self, pool: str) -> pools.PoolRule:
         """See `Client.pause_pool`."""
         return await self._runner.run(pools.steer(pool, pauses=True))
@@ -349,7 +384,7 @@ class AsyncClient:
             await bulk_exchange.close()
 
     def _keeps_dialing(self, timeout: float) -> bool:
-        return timeout is not DEFAULT_TIMEOUT or self._runner.patience is not None
+        return timeout is not DEFAULT_TIMEOUT or self._patience is not None
 
     def _is_closed(self) -> bool:
         return self._exchange is None
@@ -359,14 +394,14 @@ class AsyncClient:
 
     def _exchange_of_loop(self) -> Exchange:
         if self._exchange is None or self._exchange.loop is not asyncio.get_running_loop():
-            self._exchange = Exchange(self._servers)
+            self._exchange = self._open.add(self._servers)
             self._held, self._checks = {}, set()
         return self._exchange
 
     def _bulk_exchange_of_loop(self) -> Exchange:
         loop = asyncio.get_running_loop()
         if self._bulk_exchange is None or self._bulk_exchange.loop is not loop:
-            self._bulk_exchange = Exchange(self._servers.copy())
+            self._bulk_exchange = self._open.add(self._servers.copy())
         return self._bulk_exchange
 
     def _take_step(self, ask: Ask, timeout: float) -> asyncio.Future[Any]:
@@ -405,7 +440,12 @@ class AsyncClient:
         if known.is_stream:
             known = self._with_stream(known, kind)
         fields = known.fields(fields)
-        records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind)
+        try:
+            records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind)
+        except OverflowError as error:
+            if convert is None:  # it is packed before its check
+                raise IntegerTooLarge(f"{message} does not fit: {error}") from error
+            raise
         request = Request(
             number,
             records,
@@ -425,7 +465,7 @@ class AsyncClient:
     def _with_stream(self, convert: Conversion, kind: int) -> Conversion:
         if kind != protocol.REQUEST:
             return convert
-        reader_of = partial(AsyncStreamReader, self._exchange_of_loop(), self._numbers)
+        reader_of = partial(AsyncStreamReader, self._open, self._exchange_of_loop(), self._numbers)
         return convert._replace(reply=lambda handle: AsyncStream(reader_of(handle)))
 
     def _hold(self, request: Request, kind: int, actor: str, message: str, fields: Any) -> None:
@@ -460,7 +500,7 @@ class AsyncClient:
                     if convert.is_stream:
                         convert = self._with_stream(convert, kind)
                     request = held[0].converted(convert)
-            except (Mistyped, NotConnected, UnknownFieldWarning, TypeError, ValueError) as error:
+            except (Mistyped, NotConnected, Warning, TypeError, ValueError) as error:
                 request.fail(error)
             except MayHaveRun:
                 continue  # the node was lost, or the time is over

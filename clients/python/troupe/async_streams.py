@@ -13,6 +13,8 @@ from troupe import protocol
 from troupe.arguments import deadline_after
 from troupe.errors import TimedOut
 from troupe.exchange import Exchange, Request
+from troupe.node_link import Pin
+from troupe.open_exchanges import OpenExchanges
 from troupe.pages import AsyncPages, Page
 from troupe.steps import REQUEST_S
 from troupe.streams import error_of_stream, page_of
@@ -22,13 +24,16 @@ class AsyncStreamReader:
     """Reads the first page at once, and each further one when it is wanted.
 
     A node gives each page only once, so its request outlives a cancelled wait. All requests use
-    the connection of the ask: on another node, the reader's number is another actor's.
+    the connection of the first: on another node, the reader's number is another actor's.
     """
 
-    def __init__(self, exchange: Exchange, numbers: Iterator[int], handle: Any) -> None:
+    def __init__(
+        self, owner: OpenExchanges, exchange: Exchange, numbers: Iterator[int], handle: Any
+    ) -> None:
+        self._owner = owner  # the program may keep the stream, and drop its client
         self._exchange = exchange
         self._numbers = numbers
-        self._connection = exchange.connection_number
+        self._pin = Pin()
         self._number = 0
         self._answer = self._ask(stream=protocol.PACKERS.pack(handle))
 
@@ -59,9 +64,13 @@ class AsyncStreamReader:
             number, protocol.CONTROL, "ReadStream", fields, int(deadline * 1e6)
         )
         answer = self._exchange.loop.create_future()
-        answer.add_done_callback(lambda done: done.exception())  # nobody may wait for it
-        self._exchange.submit_on(self._connection, Request(number, records, deadline, answer))
+        answer.add_done_callback(self._note_end)
+        self._exchange.submit_pinned(Request(number, records, deadline, answer, pin=self._pin))
         return answer
+
+    def _note_end(self, answer: asyncio.Future[Any]) -> None:
+        """As a method, it keeps the owner alive until the node has the stream's last request."""
+        answer.exception()  # nobody may wait for it
 
 
 class AsyncStream(AsyncPages[Any]):

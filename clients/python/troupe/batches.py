@@ -10,15 +10,16 @@ import time
 from collections import deque
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass, field
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any
 
 from troupe import protocol, steps
 from troupe.caller import Caller
 from troupe.conversions import Convert
 from troupe.errors import MayHaveRun, Refused, TimedOut, TroupeError
-from troupe.job_status import JobFailures, JobStatus, failures_of, job_of, outcome_of
-from troupe.old_nodes import asked_of_new_node
+from troupe.job_output import read_output
+from troupe.job_status import JobFailures, JobStatus, failures_of, job_of, outcome_of, time_of
+from troupe.old_nodes import V0_4, asked_of_new_node
 from troupe.pages import AsyncPages, Page, Pages, read_by
 from troupe.schemas import AS_IS, Conversion, Kind
 from troupe.steps import Ask, AsyncRunner, Runner, Steps, repeated
@@ -103,10 +104,22 @@ class BatchProgress:
     progress_total: int = field(default=0, compare=False)
     failures: tuple[JobFailures, ...] = field(default=(), compare=False)  # only from progress()
     start: BatchStart | None = field(default=None, compare=False)  # only if it has a plan
+    is_accepted: bool = field(default=False, compare=False)
 
     @property
     def is_over(self) -> bool:
         return self.is_closed and self.replied + self.failed == self.size
+
+
+@dataclass(frozen=True)
+class BatchStatus:
+    """A batch as it is stored, so `progress.running` is 0."""
+
+    id: str
+    pool: str
+    message: str
+    created: datetime
+    progress: BatchProgress
 
 
 def actor_of(batch_id: object) -> str:
@@ -142,9 +155,24 @@ def start_of(row: dict[str, Any]) -> BatchStart:
     return BatchStart(**fields)
 
 
-def cancel_all(prefix: str) -> Steps[list[str]]:
+def check_prefix(prefix: object) -> None:
     if not isinstance(prefix, str):
         raise TypeError(f"the prefix of ids is a text, not {reprlib.repr(prefix)}")
+
+
+def read_list(prefix: str, after: str) -> Steps[Page]:
+    check_prefix(prefix)
+    fields = {"prefix": prefix, "after": after}
+    page = yield from repeated(Ask(protocol.CONTROL, "ListBatches", fields))
+    rows = [
+        BatchStatus(row["id"], row["to"], row["message"], time_of(row["created"]), progress_of(row))
+        for row in page["batches"]
+    ]
+    return Page(rows, page["next"] or None)
+
+
+def cancel_all(prefix: str) -> Steps[list[str]]:
+    check_prefix(prefix)
     if not prefix:
         raise ValueError("an empty prefix would cancel all batches of the cluster; give one")
     ask = Ask(protocol.CONTROL, "CancelWork", {"filter": {"sender": PREFIX + prefix}, "all": True})
@@ -312,6 +340,14 @@ class BatchReader:
         self._check_life(status)
         return progress_of(status)
 
+    def _accept(self) -> Steps[BatchProgress]:
+        status = yield from asked_of_new_node(self._ask("AcceptBatch"), release=V0_4)
+        self._check_life(status)
+        return progress_of(status)
+
+    def _read_output(self, index: int) -> Steps[str]:
+        return read_output(f"{self.id}/{checked_index(index)}", self.pool, self.message)
+
     def _show_job(self, index: int) -> Steps[JobStatus]:
         row = yield from asked_of_new_node(self._ask("ShowJob", index=checked_index(index)))
         return job_of(row, self._convert)
@@ -378,6 +414,10 @@ class Batch(BatchReader, Iterator[BatchResult]):
         """Gives the failed and cancelled jobs new attempts. The next loop gets their results."""
         return self._run(self._order("RetryBatch"))
 
+    def accept(self) -> BatchProgress:
+        """Lets the batches behind it begin despite failed jobs. Raises Refused until it is over."""
+        return self._run(self._accept())
+
     def pause(self) -> BatchProgress:
         """No further job begins until `resume`. Running jobs go on."""
         return self._run(self._pause(resumes=False))
@@ -388,6 +428,10 @@ class Batch(BatchReader, Iterator[BatchResult]):
     def job(self, index: int) -> JobStatus:
         """One job, in any state. Raises Refused if the batch has no such job."""
         return self._run(self._show_job(index))
+
+    def logs(self, index: int = 0) -> str:
+        """See `Client.logs`."""
+        return self._run(self._read_output(index))
 
     def retry_job(self, index: int) -> bool:
         """Gives a failed or cancelled job new attempts, or ends the backoff of a failing one.
@@ -439,6 +483,9 @@ class AsyncBatch(BatchReader, AsyncIterator[BatchResult]):
     async def retry(self) -> BatchProgress:
         return await self._run(self._order("RetryBatch"))
 
+    async def accept(self) -> BatchProgress:
+        return await self._run(self._accept())
+
     async def pause(self) -> BatchProgress:
         return await self._run(self._pause(resumes=False))
 
@@ -447,6 +494,9 @@ class AsyncBatch(BatchReader, AsyncIterator[BatchResult]):
 
     async def job(self, index: int) -> JobStatus:
         return await self._run(self._show_job(index))
+
+    async def logs(self, index: int = 0) -> str:
+        return await self._run(self._read_output(index))
 
     async def retry_job(self, index: int) -> bool:
         return await self._run(self._steer_job(index, cancels=False))

@@ -3,8 +3,9 @@ from __future__ import annotations
 
 import asyncio
 import os
+import threading
 import time
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
@@ -12,16 +13,21 @@ from typing import Any
 from troupe import batches, pools, protocol, repeats, schedules, topics
 from troupe.arguments import DEFAULT_TIMEOUT, check_message, deadline_after
 from troupe.async_worker import AsyncWorker
+from troupe.batches import Batch, BatchStatus
+from troupe.blocking_exchange import BlockingExchange
 from troupe.caller import Caller, caller_of_process
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
 from troupe.exchange_pool import ExchangePool
 from troupe.job_encoder import JobEncoder
+from troupe.job_output import read_output
+from troupe.job_sources import feed
 from troupe.missing_functions import name_in_refusal
 from troupe.pages import Pages, read_by
 from troupe.schedules import ScheduleStatus
 from troupe.schemas import AS_IS, Schemas
 from troupe.servers import Servers
 from troupe.states import StoredState, read_states
+from troupe.steps import Runner
 from troupe.streams import Stream, StreamReader
 from troupe.submission import Submission
 from troupe.terms import flag, limits_of, patience_of, plan_of, terms_of
@@ -55,10 +61,11 @@ class Client:
         patience = patience_of(patience)
         known = Servers(servers, cluster, keys, use_environment)
         schemas = Schemas() if check else None
-        self._attach(known, schemas, ExchangePool(known), caller_of_process(), patience)
-        with self._exchanges.lent() as exchange:
-            deadline = deadline_after(patience) if patience else float("inf")
-            exchange.connect(deadline, stops_dialing=lambda: not patience)
+        self._waits_ended = threading.Event()
+        caller = caller_of_process()._replace(is_stopped=self._waits_ended.is_set)
+        self._attach(known, schemas, ExchangePool(known), caller, patience)
+        deadline = deadline_after(patience) if patience else float("inf")
+        self._exchanges.call(BlockingExchange.connect, deadline, lambda: not patience)
 
     def _attach(
         self,
@@ -140,7 +147,7 @@ class Client:
         after: Any = None,
         allow_unhosted: bool = False,
         free_stops: bool = False,
-    ) -> batches.Batch:
+    ) -> Batch:
         """Gives a batch of jobs to a pool, and returns when all are stored.
 
             for done in cluster.submit("squares", "Square", ({"number": n} for n in range(1000))):
@@ -163,22 +170,35 @@ class Client:
         plan = plan_of(delay, start_at, start_within, running_max, after)
         encoder = JobEncoder(pool, message, self._schemas, allow_unhosted)
         submission = Submission(encoder, id, terms, plan, self._caller)
+        usual = self._runner
         # The parts that are under way stay on one connection.
-        with self._exchanges.lent(), submission.naming_the_batch():
-            self._runner.run(submission.begin(wait_for_worker))
-            for fields in encoder.jobs_in(jobs):
-                if submission.add(fields):
-                    self._runner.run(submission.send_part())
-            status = self._runner.run(submission.finish())
-        batch = batches.Batch(self._runner, status, 0, encoder.conversion.reply)
+        with self._exchanges.reserved() as hold, submission.naming_the_batch():
+
+            def runner_until(is_over: Callable[[], bool]) -> Runner:
+                caller = usual.caller.until(is_over)
+                return self._exchanges.runner(caller, usual.patience)._replace(hold=hold)
+
+            runner = usual._replace(hold=hold)
+            runner.run(submission.begin(wait_for_worker))
+            feed(submission, encoder.jobs_in(jobs), runner, runner_until)
+            status = runner.run(submission.finish())
+        batch = Batch(usual, status, 0, encoder.conversion.reply)
         batch.was_over = submission.was_over
         return batch
 
-    def batch(self, id: str, position: int = 0) -> batches.Batch:
+    def batch(self, id: str, position: int = 0) -> Batch:
         """A batch that any program has submitted. Raises Refused if there is none."""
         status = self._runner.run(batches.find(id, position))
         convert = self._runner.run(batches.conversion_of(status)) if self._schemas else AS_IS
-        return batches.Batch(self._runner, status, position, convert.reply)
+        return Batch(self._runner, status, position, convert.reply)
+
+    def batches(self, prefix: str = "") -> Pages[BatchStatus]:
+        """Those whose ids begin with `prefix`, sorted. None wakes."""
+        return Pages(read_by(self._runner.run, partial(batches.read_list, prefix)), "")
+
+    def logs(self, job_id: str) -> str:
+        """The end of what the processes of a job have printed so far, the oldest attempt first."""
+        return self._runner.run(read_output(job_id))
 
     def cancel_batches(self, prefix: str) -> list[str]:
         """Cancels the batches whose ids begin with `prefix`, also those that their jobs still add.
@@ -249,6 +269,29 @@ class Client:
     def remove_schedule(self, name: str) -> ScheduleStatus:
         """Returns it as it was. Its batches stay, and go on."""
         return self._runner.run(schedules.steer(name, "RemoveSchedule"))
+
+    def count_pool(self, pool: str) -> pools.PoolCounts:
+        """Raises Refused if the cluster knows no such pool."""
+        return self._runner.run(pools.count(pool))
+
+    def retry_failed(
+        self,
+        pool: str,
+        *,
+        failure: str = "",
+        since: datetime | None = None,
+        until: datetime | None = None,
+    ) -> int:
+        """Gives the failed jobs of a pool's batches new attempts, and returns their number.
+
+        `failure` selects by a part of the failure's text, `since` and `until` by the job's end.
+        Raises MayHaveRun if some may be left.
+        """
+        return self._runner.run(pools.retry_failed(pool, failure, since, until))
+
+    def accept_failed(self, pool: str) -> int:
+        """Accepts each batch of a pool that has ended with failed jobs. Counts those jobs."""
+        return self._runner.run(pools.steer_failed(pool, accepts=True))
 
     def pause_pool(self, pool: str) -> pools.PoolRule:
         """No further job of a pool, or of a pattern such as "render/*", begins until it is resumed."""
@@ -323,8 +366,17 @@ class Client:
         """
         self._is_work_finished = True
 
-    def close(self) -> None:
-        """Ends the connection. The next call opens another one."""
+    def close(self, *, end_waits: bool = False) -> None:
+        """Ends the connection. The next call opens another one. Calls of other threads go on.
+
+        With `end_waits` they raise instead, and so does each later wait of the batches,
+        subscriptions and streams that the client has returned so far.
+        """
+        if end_waits:
+            ended, self._waits_ended = self._waits_ended, threading.Event()
+            self._caller = self._caller._replace(is_stopped=self._waits_ended.is_set)
+            self._runner = self._exchanges.runner(self._caller, self._runner.patience)
+            ended.set()
         self._exchanges.close()
 
     def _keeps_dialing(self, timeout: float) -> bool:
@@ -336,9 +388,8 @@ class Client:
 
     def _request(self, message: str, fields: Any, deadline: float, keeps_dialing: bool) -> Any:
         ask = (protocol.REQUEST, protocol.CONTROL, message, fields)
-        gives_up = self._caller.gives_up()
-        with self._exchanges.lent() as exchange:
-            return exchange.request(*ask, deadline, gives_up, keeps_dialing=keeps_dialing)
+        request = partial(BlockingExchange.request, keeps_dialing=keeps_dialing)
+        return self._exchanges.call(request, *ask, deadline, self._caller.gives_up())
 
     def _checked_request(self, kind, actor, message, fields, timeout):
         check_message(actor, message, fields)
@@ -368,8 +419,9 @@ class Client:
         may_have_run = False
         while True:
             try:
-                with self._exchanges.lent() as exchange:
-                    return exchange.request(*ask, deadline, gives_up, may_run_twice, keeps_dialing)
+                return self._exchanges.call(
+                    BlockingExchange.request, *ask, deadline, gives_up, may_run_twice, keeps_dialing
+                )
             except (NotRun, MayHaveRun) as error:
                 deadline = min(deadline, repeats_until)
                 goes_on = repeats.should_repeat(error, may_run_twice, may_have_run, deadline)
@@ -381,7 +433,8 @@ class Client:
             time.sleep(repeats.PAUSE_S)
 
     def _describe(self, actor, deadline, keeps_dialing):
-        while time.monotonic() < deadline:
+        gives_up = self._caller.gives_up()
+        while time.monotonic() < deadline and not gives_up():
             try:
                 return self._request("Describe", {"name": actor}, deadline, keeps_dialing)
             except MayHaveRun:

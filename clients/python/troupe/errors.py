@@ -10,6 +10,7 @@ class TroupeError(Exception):
 
     outcome = ""
     is_exception = False
+    is_turned_away = False  # by a node that leaves
 
 
 class NotRun(TroupeError):
@@ -27,8 +28,16 @@ class Mistyped(NotRun):
     """
 
 
+class IntegerTooLarge(Mistyped, OverflowError):
+    """Beyond 64 bits. Programs for asyncio catch it as an OverflowError, others as Mistyped."""
+
+
 class UnknownFieldWarning(UserWarning):
     """A message was sent with a field that its actor does not have, and ignores."""
+
+
+class ValueWarning(UserWarning):
+    """A value was sent that may not arrive as it was meant, such as a number for a duration."""
 
 
 class MayHaveRun(TroupeError):

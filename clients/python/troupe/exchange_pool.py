@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from troupe import protocol
@@ -12,7 +12,7 @@ from troupe.arguments import deadline_after
 from troupe.blocking_exchange import BlockingExchange
 from troupe.caller import Caller
 from troupe.servers import Servers
-from troupe.steps import REQUEST_S, Ask, Runner, at_most
+from troupe.steps import REQUEST_S, Ask, Runner, T, at_most
 
 IDLE_MAX = 32  # connections that stay open after a burst of calls, with three descriptors each
 
@@ -34,42 +34,60 @@ class ExchangePool:
         self._held = Held()
         self._life = object()  # until the next close()
 
-    @contextlib.contextmanager
-    def lent(self) -> Iterator[BlockingExchange]:
-        """Inside the block, the calling thread always gets this connection."""
-        if self._held.exchange:
-            yield self._held.exchange
-            return
+    def call(self, use: Callable[..., T], *arguments: Any) -> T:
+        """Calls `use` with a connection, which the thread also gets for calls inside that one.
+
+        This is no context manager, because an interrupt can keep one from ever ending.
+        """
+        held = self._held
+        if held.exchange:
+            return use(held.exchange, *arguments)
         life = self._life
-        exchange = self._held.exchange = self._take_idle() or BlockingExchange(self._servers)
+        exchange = self._take_idle() or BlockingExchange(self._servers)
         try:
-            yield exchange
+            held.exchange = exchange
+            return use(exchange, *arguments)
         finally:
-            self._held.exchange = None
-            if life is self._life and len(self._idle) < IDLE_MAX:
-                self._idle.append(exchange)
-            else:
-                exchange.close()
+            held.exchange = None
+            self._take_back(exchange, life)
+
+    @contextlib.contextmanager
+    def reserved(self) -> Iterator[Callable[[Callable[[], Any]], Any]]:
+        """Gives a `Runner.hold` for one connection. Threads must take turns with it."""
+        life = self._life
+        exchange = self._take_idle() or BlockingExchange(self._servers)
+
+        def hold(run: Callable[[], T]) -> T:
+            before = self._held.exchange
+            try:
+                self._held.exchange = exchange
+                return run()
+            finally:
+                self._held.exchange = before
+
+        try:
+            yield hold
+        finally:
+            self._take_back(exchange, life)
 
     def runner(self, caller: Caller, patience: float | None = None) -> Runner:
         def ask(step: Ask, timeout: float = REQUEST_S) -> Any:
-            with self.lent() as exchange:
-                deadline = deadline_after(timeout)
-                return exchange.request(protocol.REQUEST, *step, deadline, caller.gives_up())
+            limits = (deadline_after(timeout), caller.gives_up())
+            return self.call(BlockingExchange.request, protocol.REQUEST, *step, *limits)
 
         def next_server() -> int:
-            with self.lent() as exchange:
-                return exchange.next_server()
+            return self.call(BlockingExchange.next_server)
 
         def start(step: Ask, timeout: float) -> int:
-            with self.lent() as exchange:
-                return exchange.start(step, timeout, at_most(timeout, patience))
+            return self.call(BlockingExchange.start, step, timeout, at_most(timeout, patience))
 
         def finish(number: int, timeout: float) -> Any:
-            with self.lent() as exchange:
-                return exchange.finish(number, timeout, caller.gives_up())
+            return self.call(BlockingExchange.finish, number, timeout, caller.gives_up())
 
-        return Runner(ask, next_server, start, finish, caller, self.lent, patience)
+        def hold(run: Callable[[], T]) -> T:
+            return self.call(lambda _: run())
+
+        return Runner(ask, next_server, start, finish, caller, hold, patience)
 
     def close(self) -> None:
         """The calls of other threads go on, and close their connections when they end."""
@@ -77,6 +95,12 @@ class ExchangePool:
         if self._held.exchange:
             self._held.exchange.close()
         while exchange := self._take_idle():
+            exchange.close()
+
+    def _take_back(self, exchange: BlockingExchange, life: object) -> None:
+        if life is self._life and len(self._idle) < IDLE_MAX:
+            self._idle.append(exchange)
+        else:
             exchange.close()
 
     def _take_idle(self) -> BlockingExchange | None:

@@ -13,6 +13,7 @@ from troupe.exchange_pool import ExchangePool
 from troupe.jobs import JobContext
 from troupe.schemas import Schemas
 from troupe.servers import Servers
+from troupe.steps import AsyncRunner
 
 KEY_ADVICE = "job.client has the key of its worker; name another one with work(â€¦, client_keys=)"
 
@@ -20,7 +21,7 @@ KEY_ADVICE = "job.client has the key of its worker; name another one with work(â
 class JobClient(Client):
     """Acts for one job, on the connections of its worker's `JobClients`."""
 
-    def close(self) -> None:
+    def close(self, *, end_waits: bool = False) -> None:
         """Does nothing, because other jobs use the same connections."""
 
 
@@ -31,7 +32,10 @@ class AsyncJobClient(AsyncClient):
         self._attach(shared._servers, shared._check, caller)
         self._shared = shared
         self._schemas = shared._schemas
-        self._runner = shared._runner._replace(caller=caller)
+
+    @property
+    def _runner(self) -> AsyncRunner:
+        return self._shared._runner._replace(caller=self._caller)
 
     async def close(self) -> None:
         """Does nothing, because other jobs use the same connections."""
@@ -68,7 +72,7 @@ class JobClients:
         self._async._attach(self._servers.copy(), check, Caller())
 
     def lend(self, job: JobContext) -> Client | AsyncClient:
-        caller = Caller(job.id, lambda: job.stop_requested, self._key_advice)
+        caller = Caller(job.id, lambda: job.stop_requested, self._key_advice, is_lent=True)
         # A blocking call in the worker's event loop would stop the signs of life of all its jobs.
         with contextlib.suppress(RuntimeError):  # this thread runs no loop
             if asyncio.get_running_loop() is self._loop:

@@ -14,9 +14,11 @@ from typing import Any
 from troupe import protocol, steps
 from troupe.arguments import check_message
 from troupe.errors import Mistyped, NotRun, Refused
+from troupe.job_check import JobCheck
 from troupe.schemas import AS_IS, Schemas, hint
 from troupe.steps import Ask, Pause, Steps, repeated
 from troupe.terms import duration, flag
+from troupe.value_warnings import pack_for_any_reader
 from troupe.wire_forms import is_dataclass_object, iterates_as_model, unwrapped
 
 VALUE_BYTES_MAX = 16 * 1024 * 1024 - 4096
@@ -36,7 +38,11 @@ class JobEncoder:
         check_message(pool, message, None)
         self.pool, self.message = pool, message
         self.conversion = AS_IS
+        # The last job as a client of 0.4.0 sent it, if `encode` has changed or rejected that form.
+        self.former_body = b""
         self._schemas = schemas
+        self._check: JobCheck | None = None
+        self._is_unhosted = False
         self._allows_unhosted = flag(allow_unhosted, "allow_unhosted")
         self._description: dict[str, Any] = {}
 
@@ -49,6 +55,7 @@ class JobEncoder:
         if self._schemas or patience:
             self._description = yield from self._describe(patience)
         if not self._description:
+            self._is_unhosted = self._schemas is not None
             self._schemas = None  # nobody knows the pool's messages yet
         if self._schemas is None:
             return
@@ -59,6 +66,8 @@ class JobEncoder:
                 f"'{self.pool}' has no message '{self.message}'; {hint(self.message, jobs)}"
             )
         self.conversion = self._schemas.check(self._description, self.pool, self.message, None)
+        check = JobCheck(self._description["kind"], self.message)
+        self._check = check if check.is_needed else None
         for row in rows:
             if row["name"] == self.message and not row["is_idempotent"]:
                 raise Mistyped(
@@ -99,7 +108,8 @@ class JobEncoder:
         return itertools.chain(head, items)
 
     def encode(self, job: object) -> bytes:
-        fields = unwrapped(job)
+        self.former_body = b""
+        fields = job if type(job) is dict else unwrapped(job)
         if not isinstance(fields, dict):
             raise TypeError(f"a job is a dictionary with its fields, not {reprlib.repr(job)}")
         convert = self.conversion
@@ -108,12 +118,18 @@ class JobEncoder:
             convert = known or self._schemas.check(
                 self._description, self.pool, self.message, fields
             )
-        body: bytes = protocol.PACKERS.pack(convert.fields(fields))
+        pack = pack_for_any_reader if self._is_unhosted else protocol.PACKERS.pack
+        body: bytes = pack(convert.fields(fields))
         if len(body) > VALUE_BYTES_MAX:
             raise ValueError(
                 f"it takes {len(body)} bytes, and may take {VALUE_BYTES_MAX}: keep the data in a "
                 "file or an object store, and pass its path or URL"
             )
+        mistake = self._check and self._check.mistake(body)
+        if mistake or convert.has_loose_forms:
+            self.former_body = pack(self.conversion.fields(fields))
+        if mistake:
+            raise Mistyped(mistake)
         return body
 
     def _describe(self, patience: float) -> Steps[Any]:

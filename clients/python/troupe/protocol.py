@@ -14,9 +14,11 @@ from troupe.arguments import check_message
 from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
 from troupe.exact_values import may_have_exact_values, with_plain_values
 from troupe.failure_texts import describe
+from troupe.value_warnings import pack_for_any_reader, warn_without_raising
 from troupe.wire_forms import wire_form, wire_form_with_zone
 
 VERSION = 2
+ALL_UNANSWERED = 0  # the request of a failure for all that have no answer, before a goodbye
 DATA_LANE = 1
 BOTH_LANES = 2
 EXACT_VALUES = 1  # among the types of a hello: read() understands them
@@ -103,7 +105,7 @@ def request(number, actor, message, fields, deadline, kind=REQUEST):
 def publication(topic, message, fields):
     """The fields of `Publish`."""
     check_message(topic, message, fields)
-    packed = msgpack.packb(fields or {}, default=wire_form_with_zone)
+    packed = pack_for_any_reader(fields or {}, form_of=wire_form_with_zone)
     return {"topic": topic, "message": message, "body": packed}
 
 
@@ -166,7 +168,7 @@ class ReplyCannotTravel(ValueError):
 def body(reply):
     """The body of a reply; empty for None. Raises ReplyCannotTravel."""
     try:
-        packed = b"" if reply is None else msgpack.packb(reply, default=wire_form)
+        packed = b"" if reply is None else pack_for_any_reader(reply, warn_without_raising)
     except MemoryError:
         raise  # another attempt may have more
     except Exception as error:  # also from the reply's own code, such as its tolist()
@@ -179,7 +181,11 @@ def body(reply):
 
 def code(word_of_code):
     """The number of a refusal's code."""
-    return CODES.index(word_of_code if word_of_code in CODES else "refused")
+    if word_of_code in CODES:
+        return CODES.index(word_of_code)
+    warn_without_raising(f"the code {word_of_code!r} of a refusal arrives as 'refused'; put your "
+                         f"own word into the reason, and choose one of {', '.join(CODES)}")
+    return CODES.index("refused")
 
 
 def read_struct(body, fields):
@@ -268,6 +274,8 @@ def failure(fields) -> TroupeError:
     error = kind(f"{outcome}: {reason}" if reason else outcome)
     error.outcome = outcome
     error.is_exception = fields.get("code") == CODES.index("internal")
+    if kind is NotRun and outcome == "node_lost":
+        error.is_turned_away = fields.get("code") == CODES.index("closed")
     return error
 
 

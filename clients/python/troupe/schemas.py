@@ -5,15 +5,15 @@ from __future__ import annotations
 import contextlib
 import difflib
 import reprlib
-import warnings
 from collections.abc import Callable, Collection, Set
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
 from troupe.conversions import Convert, contains, unchanged, with_floats, with_text_keys
-from troupe.errors import Mistyped, UnknownFieldWarning
+from troupe.errors import Mistyped, UnknownFieldWarning, ValueWarning
 from troupe.loose_forms import by_name, in_wanted_form, is_day, other_names
 from troupe.repeats import is_never_safe, safety_of
+from troupe.value_warnings import warn
 from troupe.wire_forms import check_zone, unwrapped
 
 KINDS_MAX = 4096
@@ -36,6 +36,20 @@ FORMS = {
     "duration": "; give a timedelta, a text such as '10m', or an int of nanoseconds",
     "time": "; give an aware datetime, '2026-12-03T12:25:35Z', or an int of nanoseconds since 1970",
 }
+# A value of exactly such a class needs no closer look.
+PLAIN = {name: classes for name, classes in CLASSES.items() if name not in FORMS}
+
+
+def bare_meaning(wanted: str, value: object) -> str:
+    """What a number without a unit means as a time or duration. Empty for other values, and 0."""
+    if isinstance(value, int) and value:
+        if wanted == "time":
+            return "nanoseconds since 1970; give an aware datetime"
+        return "nanoseconds; give a timedelta, or a text with a unit such as '1500ms'"
+    if wanted == "duration" and isinstance(value, str):
+        if value.strip("-.0").replace(".", "").isdigit():
+            return "seconds if it is a text; add a unit, as in '1500ms'"
+    return ""
 
 
 def closest(word: object, choices: Collection[str], likeness_min: float = 0.6) -> str:
@@ -58,15 +72,21 @@ class Conversion(NamedTuple):
     reply: Convert = unchanged
     may_run_twice: Callable[[Any], bool] = is_never_safe  # takes the converted fields
     is_stream: bool = False  # the reply is the handle of one
+    has_loose_forms: bool = False
 
 
 AS_IS = Conversion()
 
 
-class Remarks(set[str]):
-    """The texts of the warnings about a message that fits."""
+class Remarks(dict[str, type[Warning]]):
+    """The warnings about a message that fits, by their texts."""
 
     has_loose_forms = False  # only then does it pay for their conversion
+    bare_meaning = ""  # of a number inside the field that is being checked
+
+    def name_bare_number(self, struct: str, field: str) -> None:
+        self[f"a bare number in {struct}.{field} means {self.bare_meaning}"] = ValueWarning
+        self.bare_meaning = ""
 
 
 class Kind:
@@ -79,13 +99,14 @@ class Kind:
             struct["name"]: {field["name"]: field["type"] for field in struct["fields"]}
             for struct in row.get("structs", ())
         }
-        self._loose_places: dict[str, list[tuple[int, str]]] = {}
+        self._loose_places: dict[str, list[tuple[int, str, str]]] = {}
 
     def conversion(self, message: str, has_loose_forms: bool = False) -> Conversion:
         if has_loose_forms:
             usual = self.conversion(message)
             return usual._replace(
-                fields=lambda given: usual.fields(in_wanted_form(self._structs, message, given))
+                fields=lambda given: usual.fields(in_wanted_form(self._structs, message, given)),
+                has_loose_forms=True,
             )
         if message not in self._conversions and message in self._messages:
             row = self._messages[message]
@@ -97,13 +118,13 @@ class Kind:
             )
         return self._conversions.get(message, AS_IS)
 
-    def mistake(self, actor: str, message: str, fields: object, ignored: Remarks) -> str:
+    def mistake(self, actor: str, message: str, fields: object, remarks: Remarks) -> str:
         """What is wrong with a message; empty if it fits.
 
-        Adds a text to `ignored` for each unknown field that is no typo.
+        Adds to `remarks` each unknown field that is no typo, and each doubtful value.
         """
         if message in self._messages:
-            mistake = self._misfit(message, fields, ignored) if fields else ""
+            mistake = self._misfit(message, fields, remarks) if fields else ""
             return mistake and message + mistake
         if self._messages:
             return f"'{actor}' has no message '{message}'; {hint(message, self._messages)}"
@@ -113,12 +134,24 @@ class Kind:
         has_source = self._structs.get(reply, {}).get("source") == "ref"
         return has_source and reply.partition("#")[0] == "Stream"
 
-    def _misfit(self, wanted: str, value: Any, ignored: Remarks) -> str:
+    def _misfit(self, wanted: str, value: Any, remarks: Remarks) -> str:
         """The path inside `value` and its fault, or empty. Types with their own codec pass."""
-        given, value = value, unwrapped(value)
+        exact = type(value)  # the most common values first
+        if exact is dict and wanted in self._structs:
+            return self._misfit_of_fields(wanted, value, remarks)
+        if exact is int and (bounds := RANGES.get(wanted)) and bounds[0] <= value < bounds[1]:
+            return ""
+        if exact in PLAIN.get(wanted, ()):
+            return ""
+        return self._misfit_of_any(wanted, value, remarks)
+
+    def _misfit_of_any(self, wanted: str, given: Any, remarks: Remarks) -> str:
+        value = unwrapped(given)
+        if wanted in FORMS and (meaning := bare_meaning(wanted, value)):
+            remarks.bare_meaning = meaning
         if wanted == "time":
             if is_day(value):
-                ignored.has_loose_forms = True
+                remarks.has_loose_forms = True
                 return ""
             check_zone(value)
             if isinstance(value, str):
@@ -131,48 +164,54 @@ class Kind:
             fits = fits and (type(value) is bool) == (wanted == "bool")
         elif wanted in self._structs:
             if isinstance(value, dict):
-                return self._misfit_of_fields(wanted, value, ignored)
+                return self._misfit_of_fields(wanted, value, remarks)
             fits = isinstance(value, (list, tuple))  # fields by position
-            if fits and (hasattr(value, "_fields") or self._loose_places.get(wanted, True)):
-                return self._misfit_of_tuple(wanted, value, ignored)
+            if fits:
+                return self._misfit_of_tuple(wanted, value, remarks)
         else:
             outer, _, inner = wanted[:-1].partition("<")
             if outer == "optional":
-                return "" if value is None else self._misfit(inner, given, ignored)
+                return "" if value is None else self._misfit(inner, given, remarks)
             if outer not in ("list", "map"):
                 return ""
             fits = isinstance(value, dict if outer == "map" else (list, tuple, Set))
             if fits:
                 for key, item in value.items() if outer == "map" else enumerate(value):
-                    if misfit := self._misfit(inner, item, ignored):
+                    if misfit := self._misfit(inner, item, remarks):
                         return f"[{reprlib.repr(key)}]{misfit}"
         if fits:
             return ""
         return f" must be {wanted}, not {reprlib.repr(given)}{FORMS.get(wanted, '')}"
 
-    def _misfit_of_tuple(self, struct: str, value: Any, ignored: Remarks) -> str:
+    def _misfit_of_tuple(self, struct: str, value: Any, remarks: Remarks) -> str:
         types = self._structs[struct]
         if names := other_names(value, types):
             if fields := by_name(value, types):
-                ignored.has_loose_forms = True
-                return self._misfit_of_fields(struct, fields, ignored)
-            ignored.add(
+                remarks.has_loose_forms = True
+                return self._misfit_of_fields(struct, fields, remarks)
+            text = (
                 f"{struct} has the fields {', '.join(types)}; a tuple with the names "
                 f"{', '.join(names)} fills them by position"
             )
+            remarks[text] = ValueWarning
+        elif len(value) > len(types) and "0" not in types:
+            text = f"{struct} has {len(types)} fields, so the actor ignores further elements"
+            remarks[text] = ValueWarning
         if struct not in self._loose_places:
             self._loose_places[struct] = [
-                (place, wanted)
-                for place, wanted in enumerate(types.values())
-                if contains(self._structs, wanted, {"time", *self._structs})
+                (place, name, wanted)
+                for place, (name, wanted) in enumerate(types.items())
+                if contains(self._structs, wanted, {*FORMS, *self._structs})
             ]
         # Only the node refuses fields by position, but they may hold loose forms.
-        for place, wanted in self._loose_places[struct]:
+        for place, name, wanted in self._loose_places[struct]:
             with contextlib.suppress(IndexError, TypeError):
-                self._misfit(wanted, value[place], ignored)
+                self._misfit(wanted, value[place], remarks)
+            if remarks.bare_meaning:
+                remarks.name_bare_number(struct, name)
         return ""
 
-    def _misfit_of_fields(self, struct: str, fields: dict[str, Any], ignored: Remarks) -> str:
+    def _misfit_of_fields(self, struct: str, fields: dict[str, Any], remarks: Remarks) -> str:
         types = self._structs[struct]
         for name, value in fields.items():
             if name not in types:
@@ -182,17 +221,20 @@ class Kind:
                 if meant := closest(name, types.keys() - fields.keys(), TYPO_LIKENESS_MIN):
                     return f"{lack}; did you mean '{meant}'?"
                 known = ", ".join(types) or "none"
-                ignored.add(f"{struct}{lack}, so the actor ignores it; it has {known}")
-            elif misfit := self._misfit(types[name], value, ignored):
+                text = f"{struct}{lack}, so the actor ignores it; it has {known}"
+                remarks[text] = UnknownFieldWarning
+            elif misfit := self._misfit(types[name], value, remarks):
                 return f".{name}{misfit}"
+            elif remarks.bare_meaning:
+                remarks.name_bare_number(struct, name)
         return ""
 
 
 class Schemas:
     """The kinds that a client has met, by name or pattern. Holds at most KINDS_MAX.
 
-    Only a fresh description refuses a message or warns of it, because a remembered one may be of an
-    older program. Each warning comes once, and none after WARNINGS_MAX.
+    Only a fresh description refuses a message or warns of an unknown field, because a remembered
+    one may be of an older program. Each warning comes once, and none after WARNINGS_MAX.
     """
 
     def __init__(self) -> None:
@@ -204,11 +246,14 @@ class Schemas:
         kind, parent = self._kinds.get(actor), actor
         while kind is None and (parent := parent.rpartition("/")[0]):
             kind = self._kinds.get(parent + "/*")
-        ignored = Remarks()
-        if kind is None or kind.mistake(actor, message, fields, ignored):
+        remarks = Remarks()
+        if kind is None or kind.mistake(actor, message, fields, remarks):
             return None
-        is_told = ignored <= self._warned or len(self._warned) >= WARNINGS_MAX
-        return kind.conversion(message, ignored.has_loose_forms) if is_told else None
+        if remarks and (untold := self._untold(remarks)):
+            if any(remarks[text] is UnknownFieldWarning for text in untold):
+                return None
+            self._tell(remarks)
+        return kind.conversion(message, remarks.has_loose_forms)
 
     def check(
         self, description: dict[str, Any], actor: str, message: str, fields: object
@@ -223,10 +268,17 @@ class Schemas:
             self._kinds[actor] = kind
         elif row["messages"]:  # else the node that knows them did not answer
             self._kinds[pattern] = kind
-        ignored = Remarks()
-        if mistake := kind.mistake(actor, message, fields, ignored):
+        remarks = Remarks()
+        if mistake := kind.mistake(actor, message, fields, remarks):
             raise Mistyped(mistake)
-        for text in sorted(ignored - self._warned)[: WARNINGS_MAX - len(self._warned)]:
-            warnings.warn(text, UnknownFieldWarning, stacklevel=4)  # the caller of Client.ask
+        self._tell(remarks)
+        return kind.conversion(message, remarks.has_loose_forms)
+
+    def _untold(self, remarks: Remarks) -> list[str]:
+        untold = sorted(text for text in remarks if text not in self._warned)
+        return untold[: max(WARNINGS_MAX - len(self._warned), 0)]
+
+    def _tell(self, remarks: Remarks) -> None:
+        for text in self._untold(remarks):
+            warn(text, remarks[text])
             self._warned.add(text)  # not reached if a filter makes the warning an error
-        return kind.conversion(message, ignored.has_loose_forms)

@@ -6,7 +6,6 @@ Such a call is a generator. It yields what it wants done, and gets the reply or 
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 import math
 import time
@@ -165,12 +164,12 @@ class Runner(NamedTuple):
     finish: Callable[[int, float], Any]
     caller: Caller = Caller()
     # Keeps one connection for the thread: NextServer and Finish mean that of the step before them.
-    hold: Callable[[], contextlib.AbstractContextManager[object]] = contextlib.nullcontext
+    hold: Callable[[Callable[[], Any]], Any] = lambda run: run()
     patience: float | None = None
 
     def run(self, steps: Steps[T]) -> T:
-        with self.hold():
-            return self._run(steps)
+        result: T = self.hold(lambda: self._run(steps))
+        return result
 
     def _run(self, steps: Steps[T]) -> T:
         reply: Any = None

@@ -14,13 +14,14 @@ from troupe import steps
 from troupe.batches import actor_of
 from troupe.caller import Caller
 from troupe.errors import NotRun, Refused, TroupeError
+from troupe.former_jobs import FormerJobs
 from troupe.job_encoder import BAD_JOB, JobEncoder
 from troupe.old_nodes import asked_of_new_node, require_free_stops
-from troupe.steps import REQUEST_S, Ask, Finish, Start, Steps, repeated
+from troupe.steps import REQUEST_S, Ask, Finish, Repetition, Start, Steps, repeated
 
 PART_MESSAGES = 10_000
 PART_BYTES = 1024 * 1024
-PART_S = 1  # after which the next message ends a part, so that jobs of a slow source begin
+PART_S = 1  # after which a part ends, so that jobs of a slow source begin
 OPEN_PARTS_MAX = 8  # that are under way at once
 OPEN_BYTES_MAX = OPEN_PARTS_MAX * PART_BYTES
 
@@ -37,6 +38,7 @@ class Submission:
 
     Take the steps of `begin`. Then `add` each message, and take the steps of `send_part` whenever
     that returns True. `finish` returns the status of the batch. Do all that in `naming_the_batch`.
+    Between these calls, `flush` may run. Not thread-safe.
     """
 
     def __init__(
@@ -54,6 +56,8 @@ class Submission:
         self._receiver: dict[str, Any] = {"to": encoder.pool, "message": encoder.message}
         self._fields = {**self._receiver, "after": "", **terms}
         self._plan = plan
+        self._former = FormerJobs(self._id, is_possible=batch_id is not None)
+        self._has_failed_flush = False
         self._caller = caller
         self._may_exist = False  # the batch, because of this call
         self._explained: BaseException | None = None  # its text says what is left of the batch
@@ -93,6 +97,11 @@ class Submission:
         except BAD_JOB as error:
             self._bad_message = error
             return True
+        if self._encoder.former_body:
+            self._former.note(self._added, self._encoder.former_body)
+        return self._add_body(body)
+
+    def _add_body(self, body: bytes) -> bool:
         self._added += 1
         # The plan travels in the first part, where the largest message would leave it no room.
         crowds_plan = bool(self._plan) and self._added == 1 and len(body) > PART_BYTES
@@ -101,13 +110,18 @@ class Submission:
             or self._part_bytes + len(body) > PART_BYTES
             or time.monotonic() > self._part_ends_at
         )
-        if is_full or crowds_plan:
+        if is_full or crowds_plan or self._has_failed_flush:
             self._held = body
             return True
         self._append(body)
         return False
 
     def send_part(self) -> Steps[None]:
+        former = self._encoder.former_body
+        if self._bad_message and former and (yield from self._former.is_stored(self._added)):
+            self._bad_message = None
+            if not self._add_body(former):
+                return
         if error := self._bad_message:
             yield from self._await_all()  # so that the error says what is stored
             error.args = (f"message {self._added}: {error}{self._what_is_left()}",)
@@ -116,6 +130,26 @@ class Submission:
         yield from self._send(is_last=False)
         self._append(self._held)
         self._held = b""
+
+    def is_overdue(self) -> bool:
+        return bool(self._part or self._open) and time.monotonic() > self._part_ends_at
+
+    def flush(self) -> Steps[None]:
+        """Stores the jobs that are overdue. Raises only an error that will last.
+
+        After any error the parts stay open, and `send_part` or `finish` sends them again.
+        """
+        if not self.is_overdue():
+            return
+        self._has_failed_flush = True
+        try:
+            if self._part:
+                yield from self._send(is_last=False)
+            yield from self._await_all()
+        except TroupeError as error:
+            next_try = steps.repetition_after(error, may_run_twice=True, is_served=True)
+            if next_try is not Repetition.PATIENTLY:
+                raise
 
     def finish(self) -> Steps[dict[str, Any]]:
         yield from self._send(is_last=True)
@@ -136,7 +170,8 @@ class Submission:
         before = {"after": "@" + self._open[-1].fields["label"]} if self._open else {}
         self._open.append(OpenPart(own, self._part_bytes))
         self._part, self._part_bytes = [], 0
-        if self._may_send_ahead:
+        is_next = len(self._handles) == len(self._open) - 1
+        if self._may_send_ahead and is_next and not self._former.has_other_form():
             ask = Ask(self._actor, "SubmitBatch", {**self._fields, **own, **before})
             began = time.monotonic()
             try:
@@ -169,7 +204,8 @@ class Submission:
                 self._handles.clear()
                 self._waited += time.monotonic() - began
         if reply is None:
-            reply = yield from self._send_alone(self._open[0])
+            fields = {**self._fields, **self._open[0].fields}
+            reply = yield from self._former.send(self._send_alone, fields, self._sent)
         self._waited = 0
         if not self._status:
             self.was_over = was_over(reply)
@@ -177,12 +213,12 @@ class Submission:
         self._fields["after"] = reply["next"]
         self._may_send_ahead = reply.get("knows_labels", False)
         self._status = reply["status"]
+        self._has_failed_flush = self._has_failed_flush and bool(self._open)
 
-    def _send_alone(self, part: OpenPart) -> Steps[Any]:
+    def _send_alone(self, fields: dict[str, Any]) -> Steps[Any]:
         """Also for a part that has failed in any way. Only this error counts."""
-        fields = {**self._fields, **part.fields}
         is_first = not self._status
-        self._may_exist = True
+        may_have_existed, self._may_exist = self._may_exist, True
         try:
             if is_first and (self._plan or self._caller.is_command):
                 # A node of 0.2.0 lacks this message, so it cannot take the jobs without their plan.
@@ -194,7 +230,7 @@ class Submission:
             ask = Ask(self._actor, "SubmitBatch", fields)
             return (yield from repeated(ask, is_served=not is_first, waited=self._waited))
         except TroupeError as error:
-            if is_first and isinstance(error, (NotRun, Refused)):
+            if not may_have_existed and isinstance(error, (NotRun, Refused)):
                 self._may_exist = False
                 raise
             if isinstance(error, Refused):  # another try cannot help, so it gets no such advice

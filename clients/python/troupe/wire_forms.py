@@ -89,13 +89,24 @@ def unwrapped(value: Any) -> Any:
     if isinstance(value, (date, timedelta)):
         return value  # they are common, and need none of the slow tests below
     if callable(getattr(type(value), "model_dump", None)):
-        return unwrapped(value.model_dump())
+        return unwrapped(with_named_tuples(value.model_dump(), value))
     if hasattr(type(value), "__fields__") and callable(getattr(type(value), "dict", None)):
         fields = value.dict()  # Pydantic 1
         return unwrapped(fields.get("__root__", fields))
     if callable(getattr(type(value), "unicode_string", None)):
         return str(value)  # a URL of Pydantic
     return value
+
+
+def with_named_tuples(dumped: Any, given: Any) -> Any:
+    """A model's dump may have plain tuples for named ones, which would fill structs by position."""
+    if type(dumped) is dict:
+        parts = given if isinstance(given, Mapping) else getattr(given, "__dict__", {})
+        return {key: with_named_tuples(item, parts.get(key)) for key, item in dumped.items()}
+    if type(dumped) in (list, tuple) and isinstance(given, (list, tuple)):
+        if len(dumped) == len(given):
+            return getattr(given, "_make", type(dumped))(map(with_named_tuples, dumped, given))
+    return dumped
 
 
 def plain_array(value: Any) -> Any:
