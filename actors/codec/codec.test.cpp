@@ -74,6 +74,7 @@ struct EditedFix {
   TROUPE_MESSAGE(Fix, lat, object, take)
 };
 
+/// A whole float is 1 or 1.0, by the version of msgpack-cxx. So the tests print fractions.
 template <class T>
 std::string printed(const Result<T>& read) {
   return read.ok() ? json::to_json(json::decode_reply(to_wire_by_name(*read)).value())

@@ -7,7 +7,6 @@
 #include "actors/ask.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/request/pending_requests.hpp"
-#include "base/wire/whole_floats.hpp"
 
 namespace troupe::actors {
 
@@ -240,7 +239,6 @@ void Deduplicator::note_answer(const OpenRequest& request, const MessageBlock& a
                      .body_hash = request.body_hash};
   if (is_once || noted.is_refusal || request.keeps_reply) {
     encode_body(answer, noted.body, true);
-    base::compact_beyond(noted.body, answer_bytes_max - noted.key.text.size());
   }
   if (is_once) {
     noted.kept_until_ms = 1;  // Troupe never repeats a tell

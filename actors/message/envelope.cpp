@@ -1,6 +1,7 @@
 #include "actors/message/envelope.hpp"
 
 #include <array>
+#include <vector>
 
 #include "base/wire/whole_floats.hpp"
 
@@ -84,6 +85,11 @@ void encode_body(const MessageBlock& block, base::Bytes& out, bool by_name) {
   std::array<std::byte, 1024> room;
   base::WireWriter writer{room.data(), room.size()};
   writer.by_name = by_name;
+  // The reader of a reply knows its type, and scripts expect the 2 that each release has printed.
+  std::vector<std::uint32_t> whole_floats;
+  if (by_name && block.kind == BlockKind::reply) {
+    writer.whole_floats = &whole_floats;
+  }
   block.type->encode(writer, block.value());
   if (by_name && writer.written().size() > base::full_message_bytes_max) [[unlikely]] {
     return base::append(out, base::without_whole_floats(writer.written()));

@@ -183,9 +183,7 @@ Problem unreadable_reply(const std::string& actor, const base::Error& error) {
 }
 
 Done print_reply(base::ByteView body, const std::string& actor, Output& output) {
-  // Scripts read the cluster's own figures as 0, not 0.0.
-  const auto reply = actor == control::actor_name ? decode_reply(base::without_whole_floats(body))
-                                                  : decode_reply(body);
+  const auto reply = decode_reply(body);
   if (!reply.ok()) {
     return unreadable_reply(actor, reply.error());
   }

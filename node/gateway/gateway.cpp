@@ -383,10 +383,8 @@ void Gateway::answer_json(Request request, base::Bytes reply) {
   const std::size_t bytes = reply.size();
   converter_.run(
       bytes, nullptr,
-      [reply = std::move(reply), has_states, is_own = route.name == control::actor_name] {
-        // Scripts read the cluster's own figures as 0, not 0.0.
-        return json_response(is_own ? reply_json(base::without_whole_floats(reply), has_states)
-                                    : reply_json(reply));
+      [reply = std::move(reply), has_states] {
+        return json_response(reply_json(reply, has_states));
       },
       [this, request = std::move(request)](const Checked<HttpResponse>& response) mutable {
         room_.hold(request.http, response.ok() ? response->body.size() : 0,
