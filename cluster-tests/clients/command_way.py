@@ -1,6 +1,7 @@
 """The driver of the command line."""
 
 import json
+import re
 import subprocess
 import time
 from collections.abc import Sequence
@@ -8,39 +9,85 @@ from subprocess import PIPE
 from typing import Any
 
 from nodes import PROGRAMS
-from way import PATIENT_SECONDS, Failed, Fields, Way
+from way import PATIENT_SECONDS, Failed, Fields, Way, as_json
 
 
 class CommandWay(Way):
     name = "command line"
 
     def __init__(self, servers: str) -> None:
+        super().__init__()
         self._servers = servers
 
     def _start(self, *words: str, seconds: float = PATIENT_SECONDS) -> subprocess.Popen[bytes]:
-        line = [str(PROGRAMS / "troupe"), "-s", self._servers, f"--timeout={seconds}s", "-ojsonl"]
-        return subprocess.Popen([*line, *words], stdin=PIPE, stdout=PIPE, stderr=PIPE, bufsize=0)
+        line = [str(PROGRAMS / "troupe"), "-s", self._servers, f"--timeout={seconds}s"]
+        line += words if "-ojson" in words else ["-ojsonl", *words]
+        return subprocess.Popen(line, stdin=PIPE, stdout=PIPE, stderr=PIPE, bufsize=0)
 
-    def _finish(self, process: subprocess.Popen[bytes]) -> list[Any]:
+    def _finish(self, process: subprocess.Popen[bytes]) -> bytes:
         output, errors = process.communicate()
         if process.returncode:
             raise Failed(f"exit {process.returncode}", errors.decode(errors="replace"))
-        return [json.loads(line) for line in output.splitlines()]
+        self.warnings += re.findall(r"warning: .*", errors.decode())
+        return output
 
     def _run(self, *words: str, seconds: float = PATIENT_SECONDS) -> Any:
-        lines = self._finish(self._start(*words, seconds=seconds))
+        output = self._finish(self._start(*words, seconds=seconds))
+        lines = [json.loads(line) for line in output.splitlines()]
         return lines[0] if len(lines) == 1 else lines
 
     def ask(self, actor: str, message: str, fields: Fields, seconds: float) -> Any:
-        return self._run("ask", actor, message, json.dumps(fields), seconds=seconds)
+        return self._run("ask", actor, message, as_json(fields), seconds=seconds)
 
     def pipeline(self, actor: str, message: str, many: Sequence[Fields], gap: float) -> list[Any]:
         process = self._start("ask", actor, message, "--each-line", "--input-format=json", "-")
         assert process.stdin
         for fields in many:
             try:
-                process.stdin.write(json.dumps(fields).encode() + b"\n")
+                process.stdin.write(as_json(fields).encode() + b"\n")
             except BrokenPipeError:
                 break  # its exit code says why
             time.sleep(gap)
-        return self._finish(process)
+        return [json.loads(line) for line in self._finish(process).splitlines()]
+
+    def send(self, actor: str, message: str, fields: Fields, seconds: float) -> None:
+        self._run("send", actor, message, as_json(fields), seconds=seconds)
+
+    def publish(self, topic: str, message: str, fields: Fields) -> None:
+        self._run("pub", topic, message, as_json(fields))
+
+    def listen(self, topic: str) -> Any:
+        return self._run("sub", topic, "--count=1")["fields"]
+
+    def state(self, actor: str) -> Any:
+        return self._run("state", "get", actor)
+
+    def submit(self, batch: str, pool: str, message: str, job: Fields, *flags: str) -> None:
+        options = ["--" + flag.replace("_", "-") for flag in flags]
+        options += ["--id", batch, "--attempts=1"]
+        self._run("work", "submit", pool, message, as_json(job), *options)
+
+    def result(self, batch: str, message: str, seconds: float) -> Any:
+        return self._run("work", "results", batch, seconds=seconds)["reply"]
+
+    def batches(self, prefix: str) -> Any:
+        ids = sorted(each["id"] for each in self._list("--limit=1000")["batches"])
+        return [each for each in ids if each.startswith(prefix)]
+
+    def accept(self, batch: str) -> Any:
+        return self._run("work", "accept", "--batch", batch)["is_accepted"]
+
+    def logs(self, batch: str) -> Any:
+        return "".join(part["text"] for part in self._run("work", "logs", f"{batch}/0")["parts"])
+
+    def count_failed(self, pool: str) -> Any:
+        return sum(each["failed"] for each in self._list("--receiver", pool)["receivers"])
+
+    def retry_failed(self, pool: str) -> Any:
+        return self._run("work", "retry", "--failed", "--receiver", pool)["changed"]
+
+    def accept_failed(self, pool: str) -> Any:
+        return self._run("work", "accept", "--failed", "--receiver", pool)["changed"]
+
+    def _list(self, *flags: str) -> Any:
+        return json.loads(self._finish(self._start("work", "ls", "-ojson", *flags)))

@@ -10,13 +10,14 @@ from concurrent.futures import Future
 from typing import Any
 
 from nodes import PROGRAMS, StoreTest
-from way import PATIENT_SECONDS, Failed, Fields, Way
+from way import PATIENT_SECONDS, Failed, Fields, Way, as_json
 
 
 class CppWay(Way):
     name = "C++"
 
     def __init__(self, test: StoreTest, servers: str) -> None:
+        super().__init__()
         self._process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", PROGRAMS / "till-client"],
             stdin=subprocess.PIPE,
@@ -38,13 +39,13 @@ class CppWay(Way):
         for future in list(self._open.values()):
             future.set_result({"error": "crash", "why": f"exit {self._process.wait()}"})
 
-    def _call(self, call: str, name: str, message: str = "", *many: Fields, **more: str) -> Any:
+    def _call(self, call: str, name: str, *many: Fields, **more: str) -> Any:
         ticket = next(self._tickets)
         future = self._open[ticket] = Future()
-        order = {"ticket": ticket, "call": call, "name": name, "message": message}
-        order |= {"bodies": list(map(json.dumps, many)), "timeout": f"{PATIENT_SECONDS}s", **more}
+        order = {"ticket": ticket, "call": call, "name": name}
+        order |= {"bodies": list(map(as_json, many)), "timeout": f"{PATIENT_SECONDS}s", **more}
         assert self._process.stdin
-        self._process.stdin.write(json.dumps(order).encode() + b"\n")
+        self._process.stdin.write(as_json(order).encode() + b"\n")
         self._process.stdin.flush()
         answer = future.result(2 * PATIENT_SECONDS)
         if "error" in answer:
@@ -52,7 +53,43 @@ class CppWay(Way):
         return answer["value"]
 
     def ask(self, actor: str, message: str, fields: Fields, seconds: float) -> Any:
-        return self._call("ask", actor, message, fields, timeout=f"{seconds}s")[0]
+        return self._call(f"ask {message}", actor, fields, timeout=f"{seconds}s")[0]
 
     def pipeline(self, actor: str, message: str, many: Sequence[Fields], gap: float) -> list[Any]:
-        return list(self._call("ask", actor, message, *many, gap=f"{gap}s"))
+        return list(self._call(f"ask {message}", actor, *many))  # the replies set its pace
+
+    def send(self, actor: str, message: str, fields: Fields, seconds: float) -> None:
+        self._call(f"send {message}", actor, fields, timeout=f"{seconds}s")
+
+    def publish(self, topic: str, message: str, fields: Fields) -> None:
+        self._call(f"publish {message}", topic, fields)
+
+    def listen(self, topic: str) -> Any:
+        return self._call("listen", topic)
+
+    def state(self, actor: str) -> Any:
+        return self._call("state", actor)
+
+    def submit(self, batch: str, pool: str, message: str, job: Fields, *flags: str) -> None:
+        self._call(f"submit {message}", pool, job, id=batch)
+
+    def result(self, batch: str, message: str, seconds: float) -> Any:
+        return self._call(f"result {message}", batch, timeout=f"{seconds}s")
+
+    def batches(self, prefix: str) -> Any:
+        return self._call("batches", prefix)
+
+    def accept(self, batch: str) -> Any:
+        return self._call("accept", batch)
+
+    def logs(self, batch: str) -> Any:
+        return self._call("logs", batch)
+
+    def count_failed(self, pool: str) -> Any:
+        return self._call("count_failed", pool)
+
+    def retry_failed(self, pool: str) -> Any:
+        return self._call("retry_failed", pool)
+
+    def accept_failed(self, pool: str) -> Any:
+        return self._call("accept_failed", pool)

@@ -11,10 +11,10 @@ from lane import Lane, Load
 from nodes import StoreTest, eventually
 from servers import Server
 from shop import PLACES, Shop
+from stalls import run_despite_stalls
 from way import PATIENT_SECONDS
 
 STOPS = int(os.environ.get("TROUPE_STOPS", "3"))
-KILLS = int(os.environ.get("TROUPE_STOPS", "2"))
 SHORT = Load("short", 0.1)
 LONG = Load("long", float(os.environ.get("TROUPE_LONG_SECONDS", "7" if STOPS >= 30 else "1")))
 LOADS = (SHORT, SHORT, LONG, Load("pipelined", 0.05, asks=16))
@@ -22,23 +22,27 @@ LOADS = (SHORT, SHORT, LONG, Load("pipelined", 0.05, asks=16))
 
 class Deployment(StoreTest):
     def test_stops_on_a_folder(self):
-        self.replace_nodes("store", by_kill=False)
+        self.check(has_database=False, by_kill=False)
 
     def test_stops_on_postgresql(self):
-        self.replace_nodes(Server(self).url(), by_kill=False)
+        self.check(has_database=True, by_kill=False)
 
     def test_kills_on_a_folder(self):
-        self.replace_nodes("store", by_kill=True)
+        self.check(has_database=False, by_kill=True)
 
     def test_kills_on_postgresql(self):
-        self.replace_nodes(Server(self).url(), by_kill=True)
+        self.check(has_database=True, by_kill=True)
 
-    def replace_nodes(self, store, by_kill):
+    def check(self, has_database, by_kill):
+        run_despite_stalls(self, lambda: self.replace_nodes(has_database, by_kill))
+
+    def replace_nodes(self, has_database, by_kill):
+        store = Server(self).url() if has_database else "store"
         # With the long lease, a stall of the machine is not taken for the death of a node.
-        self.shop = Shop(self, "--store", store, *([] if by_kill else ["--lease=60s"]))
+        self.shop = Shop(self, "--store", store, "--lease=60s")
         nodes = [self.shop.start(place) for place in PLACES]
         self.start_lanes(has_once=by_kill)
-        for turn in range(KILLS if by_kill else STOPS):
+        for turn in range(STOPS):
             place = turn % len(nodes)  # the clients move on in this order too
             if by_kill:
                 nodes[place].kill()
@@ -84,7 +88,7 @@ class Deployment(StoreTest):
             if lane.load == SHORT:
                 slowest[lane.way.name] = max(slowest.get(lane.way.name, 0), lane.slowest_seconds)
         print(
-            f"{self._testMethodName}: {sum(lane.replies for lane in self.lanes)} asks, none failed.",
+            f"{self._testMethodName}: {sum(lane.replies for lane in self.lanes)} replies.",
             f"The slowest of {SHORT.seconds} s, beside asks of {LONG.seconds} s:",
             ", ".join(f"{name} {seconds:.2f} s" for name, seconds in slowest.items()),
             flush=True,

@@ -4,17 +4,19 @@ import contextlib
 import http.client
 import json
 import ssl
+import time
 from collections.abc import Iterator
 from typing import Any
 
 from doors import next_event
-from way import PATIENT_SECONDS, Failed, Fields, Way
+from way import PATIENT_SECONDS, Failed, Fields, Way, as_json
 
 
 class HttpWay(Way):
     name = "HTTP"
 
     def __init__(self, port: int) -> None:
+        super().__init__()
         self._port = port
         self._tls = ssl.create_default_context(cafile="shop.pem")
 
@@ -30,11 +32,16 @@ class HttpWay(Way):
             if body is None:
                 connection.request("GET", f"/v1/{path}")
             else:
-                connection.request("POST", f"/v1/{path}", json.dumps(body), headers)
+                connection.request("POST", f"/v1/{path}", as_json(body), headers)
             with connection.getresponse() as response:
                 if response.status >= 300:
                     raise Failed(str(response.status), response.read().decode(errors="replace"))
+                self.warnings += response.headers.get_all("Troupe-Warning", [])
                 yield response
+
+    def _fetch(self, path: str, body: Fields | None = None, query: str = "") -> Any:
+        with self._open(f"{path}?timeout={PATIENT_SECONDS}s{query}", body) as response:
+            return json.loads(response.read() or "null")
 
     def ask(self, actor: str, message: str, fields: Fields, seconds: float) -> Any:
         body = dict(fields)
@@ -46,3 +53,56 @@ class HttpWay(Way):
             if last != "end":
                 raise Failed(last, data)
             return [item for _, item in items]
+
+    def send(self, actor: str, message: str, fields: Fields, seconds: float) -> None:
+        with self._open(f"send/{actor}/{message}?timeout={seconds}s", fields):
+            pass
+
+    def publish(self, topic: str, message: str, fields: Fields) -> None:
+        self._fetch(f"topics/{topic}/{message}", fields)
+
+    def listen(self, topic: str) -> Any:
+        with self._open(f"topics/{topic}") as response:
+            event = next_event(response)
+        return event and event[1]
+
+    def state(self, actor: str) -> Any:
+        return self._fetch("ask/system/control/ReadState", {"name": actor})["fields"]
+
+    def submit(self, batch: str, pool: str, message: str, job: Fields, *flags: str) -> None:
+        body = {"id": batch, "pool": pool, "message": message, "messages": [job], "attempts": 1}
+        self._fetch("batches", body | dict.fromkeys(flags, True))
+
+    def result(self, batch: str, message: str, seconds: float) -> Any:
+        end = time.monotonic() + seconds
+        while not (page := self._fetch(f"batches/{batch}/replies", query="&wait=true")["results"]):
+            if time.monotonic() > end:
+                return "nothing"
+        if "reason" in page[0]:
+            raise Failed("reason", page[0]["why"])
+        return page[0]["reply"]
+
+    def batches(self, prefix: str) -> Any:
+        return [each["id"] for each in self._fetch("batches", query=f"&prefix={prefix}")["batches"]]
+
+    def accept(self, batch: str) -> Any:
+        return self._fetch(f"batches/{batch}/accept", {})["is_accepted"]
+
+    def logs(self, batch: str) -> Any:
+        parts = self._fetch(f"batches/{batch}/jobs/0/output")["parts"]
+        return "".join(part["text"] for part in parts)
+
+    def count_failed(self, pool: str) -> Any:
+        return self._fetch(f"pools/{pool}")["failed"]
+
+    def retry_failed(self, pool: str) -> Any:
+        return self._steer(f"pools/{pool}/retry")
+
+    def accept_failed(self, pool: str) -> Any:
+        return self._steer(f"pools/{pool}/accept")
+
+    def _steer(self, path: str) -> Any:
+        step = self._fetch(path, {})
+        while step["next"]:
+            step = self._fetch(path, {"after": step["next"]})
+        return step["changed"]

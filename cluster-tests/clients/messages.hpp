@@ -19,7 +19,7 @@ namespace till {
 struct Add {
   using Reply = int;
   std::chrono::milliseconds takes{};
-  /// If set, the handler adds a line to the file GATE.begun, and waits for the file GATE.
+  /// If set, the handler makes the file GATE.begun, and waits for the file GATE.
   std::string gate;
   TROUPE_MESSAGE(Add, takes, gate)
 };
@@ -95,6 +95,7 @@ struct Base {
 /// Comes back as it has arrived.
 struct Echo : Base {
   using Reply = Echo;
+  static constexpr bool idempotent = true;
   std::int64_t int64 = 0;
   std::uint64_t uint64 = 0;
   std::int32_t int32 = 0;

@@ -1,6 +1,7 @@
 """The drivers of Python's two clients."""
 
 import asyncio
+import builtins
 import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from typing import Any
@@ -14,6 +15,7 @@ class PythonWay(Way):
     name = "Python"
 
     def __init__(self, test: StoreTest, servers: str) -> None:
+        super().__init__()
         self._client = self._call(self._connect, test, servers)
 
     def _connect(self, test: StoreTest, servers: str) -> Any:
@@ -26,7 +28,9 @@ class PythonWay(Way):
         try:
             return self._run(lambda: function(*arguments, **options))
         except (troupe.TroupeError, TimeoutError, ValueError, OverflowError) as error:
-            raise Failed(type(error).__name__, str(error)) from error
+            names = [kind.__name__ for kind in type(error).__mro__]
+            sign = next(name for name in names if hasattr(troupe, name) or hasattr(builtins, name))
+            raise Failed(sign, str(error)) from error
 
     def _whole(self, reply: Any) -> Any:
         return list(reply) if isinstance(reply, Iterator) else reply
@@ -34,6 +38,45 @@ class PythonWay(Way):
     def ask(self, actor: str, message: str, fields: Fields, seconds: float) -> Any:
         reply = self._call(self._client.ask, actor, message, fields, timeout=seconds)
         return self._call(self._whole, reply)
+
+    def send(self, actor: str, message: str, fields: Fields, seconds: float) -> None:
+        self._call(self._client.send, actor, message, fields, timeout=seconds)
+
+    def publish(self, topic: str, message: str, fields: Fields) -> None:
+        self._call(self._client.publish, topic, message, fields, timeout=PATIENT_SECONDS)
+
+    def listen(self, topic: str) -> Any:
+        subscription = self._call(self._client.subscribe, topic)
+        return self._call(subscription.next, timeout=PATIENT_SECONDS).fields
+
+    def state(self, actor: str) -> Any:
+        states = self._call(lambda: self._whole(self._client.states("till/*")))
+        return next(state.fields for state in states if state.name == actor)
+
+    def submit(self, batch: str, pool: str, message: str, job: Fields, *flags: str) -> None:
+        options = dict.fromkeys(flags, True)
+        self._call(self._client.submit, pool, message, job, id=batch, attempts=1, **options)
+
+    def result(self, batch: str, message: str, seconds: float) -> Any:
+        return self._call(self._call(self._client.batch, batch).reply, timeout=seconds)
+
+    def batches(self, prefix: str) -> Any:
+        return [each.id for each in self._call(lambda: self._whole(self._client.batches(prefix)))]
+
+    def accept(self, batch: str) -> Any:
+        return self._call(self._call(self._client.batch, batch).accept).is_accepted
+
+    def logs(self, batch: str) -> Any:
+        return self._call(self._client.logs, f"{batch}/0")
+
+    def count_failed(self, pool: str) -> Any:
+        return self._call(self._client.count_pool, pool).failed
+
+    def retry_failed(self, pool: str) -> Any:
+        return self._call(self._client.retry_failed, pool)
+
+    def accept_failed(self, pool: str) -> Any:
+        return self._call(self._client.accept_failed, pool)
 
 
 class AsyncioWay(PythonWay):

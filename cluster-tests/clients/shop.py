@@ -18,30 +18,33 @@ class Shop:
 
     def __init__(self, test: StoreTest, *flags: str) -> None:
         self._test = test
-        self._flags = [*flags, "--gateway", f"--drain-timeout={PATIENT_SECONDS}s", "--spin=off"]
-        self._addresses = [f"tcp://127.0.0.1:{reserve_port(test)}" for _ in PLACES]
+        self._flags = [*flags, f"--drain-timeout={PATIENT_SECONDS}s", "--spin=off"]
+        self.addresses = [f"tcp://127.0.0.1:{reserve_port(test)}" for _ in PLACES]
         self._http_ports = [reserve_port(test) for _ in PLACES]
         self._proxy_port = start_balancer(test, self._http_ports)
         self._started: dict[str, Node] = {}
-        self.servers = ",".join(self._addresses)
 
-    def start(self, place: int, *flags: str) -> Node:
-        """Returns when the node is ready."""
+    def start(self, place: int | None, **variables: str) -> Node:
+        """Returns when the node is ready. No client knows a node without a place."""
         name = f"n{len(self._started)}"
-        own = ["--listen", self._addresses[place], "--log-format=text"]
-        own += ["--http", f"127.0.0.1:{self._http_ports[place]}", "--seeds", self.servers]
-        node = Node(self._test, name, *own, *self._flags, *flags, program="till-node")
+        seeds = [node.address() for node in self._started.values() if node.process.poll() is None]
+        own = ["--log-format=text", *(["--seeds", ",".join(seeds)] if seeds else [])]
+        if place is not None:
+            own += ["--listen", self.addresses[place]]
+            own += ["--http", f"127.0.0.1:{self._http_ports[place]}", "--gateway"]
+        node = Node(self._test, name, *own, *self._flags, program="till-node", **variables)
         self._started[name] = node
         return node.ready()
 
-    def ways(self) -> list[Way]:
-        """New clients, which know all places."""
+    def ways(self, servers: str = "") -> list[Way]:
+        """New clients. By default they know all places, as a user may write them."""
+        servers = servers or ", ".join(self.addresses).replace("tcp://", "")
         return [
-            CommandWay(self.servers),
+            CommandWay(servers),
             HttpWay(self._proxy_port),
-            PythonWay(self._test, self.servers),
-            AsyncioWay(self._test, self.servers),
-            CppWay(self._test, self.servers),
+            PythonWay(self._test, servers),
+            AsyncioWay(self._test, servers),
+            CppWay(self._test, servers),
         ]
 
     def logs(self) -> str:

@@ -1,8 +1,7 @@
 // Drives one troupe::Client for cpp_way.py. Each line of the input is an Order in JSON, and runs on
-// a thread of its own. Its answer is the line "TICKET JSON", with a `value` or an `error`.
+// one of eight threads. Its answer is the line "TICKET JSON", with a `value` or an `error`.
 #include <future>
 #include <iostream>
-#include <list>
 #include <mutex>
 #include <thread>
 
@@ -20,14 +19,12 @@ class Anybody;  // only declared, so that the compiler lets each message pass
 
 struct Order {
   int ticket = 0;
-  std::string call;
-  std::string name;  ///< of the actor, topic, pool or batch
-  std::string message;
+  std::string call;                 ///< such as "ask Add"
+  std::string name;                 ///< of the actor, topic, pool or batch
   std::vector<std::string> bodies;  ///< in JSON
   std::string id;
   std::chrono::milliseconds timeout{};
-  std::chrono::milliseconds gap{};
-  TROUPE_MESSAGE(Order, ticket, call, name, message, bodies, id, timeout, gap)
+  TROUPE_MESSAGE(Order, ticket, call, name, bodies, id, timeout)
 };
 
 /// Throws std::invalid_argument for a value that no M can hold.
@@ -58,7 +55,7 @@ Value shown(troupe::ClientStream<Circle>& stream) {
 }
 
 template <class T>
-Value value_of(troupe::AskResult<T> result) {
+Value value_of(troupe::AskResult<T>&& result) {
   if (!result.ok()) {
     throw troupe::ClientError{"the request has failed", result.error()};
   }
@@ -69,25 +66,28 @@ Value value_of(troupe::AskResult<T> result) {
   }
 }
 
-/// Starts all asks before it waits for the first.
+/// Starts two asks for each reply that it takes, so that new ones keep joining the open ones.
 template <class M>
 Value ask(const troupe::Client& client, const Order& order) {
   const auto actor = client.find<Anybody>(order.name);
   std::vector<decltype(actor.ask(M{}))> asks;
+  Value::List replies;
   for (const std::string& body : order.bodies) {
     asks.push_back(actor.ask(from_json<M>(body), order.timeout));
-    std::this_thread::sleep_for(order.gap);
+    if (asks.size() % 2 == 0) {
+      replies.push_back(value_of(asks[replies.size()].get()));
+    }
   }
-  Value::List replies;
-  for (auto& each : asks) {
-    replies.push_back(value_of(each.get()));
+  while (replies.size() < asks.size()) {
+    replies.push_back(value_of(asks[replies.size()].get()));
   }
   return replies;
 }
 
 template <class M>
 Value submit(const troupe::Client& client, const Order& order) {
-  client.submit<Anybody>(order.name, from_json<M>(order.bodies.at(0)), {.id = order.id, .attempts = 1});
+  client.submit<Anybody>(order.name, from_json<M>(order.bodies.at(0)),
+                         {.id = order.id, .attempts = 1});
   return {};
 }
 
@@ -95,7 +95,7 @@ template <class M>
 Value result(const troupe::Client& client, const Order& order) {
   auto done = client.batch<M>(order.name).poll(order.timeout);
   if (!done) {
-    return std::string{"no result yet"};
+    return std::string{"nothing"};
   }
   return value_of(std::move(done->reply));
 }
@@ -108,6 +108,59 @@ Value send(const troupe::Client& client, const Order& order) {
 Value publish(const troupe::Client& client, const Order& order) {
   client.publish(order.name, from_json<Stock>(order.bodies.at(0)));
   return {};
+}
+
+Value listen(const troupe::Client& client, const Order& order) {
+  std::promise<Stock> first;
+  std::future<Stock> heard = first.get_future();
+  std::once_flag once;
+  const auto subscription = client.subscribe<Stock>(order.name, [&](const Stock& stock) {
+    std::call_once(once, [&] { first.set_value(stock); });
+  });
+  return shown(heard.get());
+}
+
+struct State {
+  int sum = 0;
+  double rate = 0;
+  TROUPE_MESSAGE(State, sum, rate)
+};
+
+Value state(const troupe::Client& client, const Order& order) {
+  for (const auto& each : client.states<State>("till/*")) {
+    if (each.name == order.name) {
+      return shown(each.state);
+    }
+  }
+  return {};
+}
+
+Value batches(const troupe::Client& client, const Order& order) {
+  Value::List ids;
+  for (const auto& batch : client.batches(order.name)) {
+    ids.emplace_back(batch.id);
+  }
+  return ids;
+}
+
+Value accept(const troupe::Client& client, const Order& order) {
+  return client.batch<Try>(order.name).accept().is_accepted;
+}
+
+Value logs(const troupe::Client& client, const Order& order) {
+  return client.logs(order.name + "/0");
+}
+
+Value count_failed(const troupe::Client& client, const Order& order) {
+  return shown(client.count_pool(order.name).failed);
+}
+
+Value retry_failed(const troupe::Client& client, const Order& order) {
+  return shown(client.retry_failed(order.name));
+}
+
+Value accept_failed(const troupe::Client& client, const Order& order) {
+  return shown(client.accept_failed(order.name));
 }
 
 Value answer(const troupe::Client& client, const Order& order) {
@@ -127,12 +180,20 @@ Value answer(const troupe::Client& client, const Order& order) {
       {"result Try", result<Try>},
       {"result TakeStock", result<TakeStock>},
       {"result Run", result<Run>},
+      {"listen", listen},
+      {"state", state},
+      {"batches", batches},
+      {"accept", accept},
+      {"logs", logs},
+      {"count_failed", count_failed},
+      {"retry_failed", retry_failed},
+      {"accept_failed", accept_failed},
   };
   const auto failure = [](std::string kind, std::string why) {
     return Value::Object{{"error", std::move(kind)}, {"why", std::move(why)}};
   };
   try {
-    return Value::Object{{"value", calls.at(order.call + " " + order.message)(client, order)}};
+    return Value::Object{{"value", calls.at(order.call)(client, order)}};
   } catch (const troupe::ClientError& error) {
     constexpr std::array kinds{"", "not_run", "may_have_run", "refusal"};
     return failure(kinds.at(static_cast<std::size_t>(error.cause().kind)), error.what());
@@ -143,22 +204,31 @@ Value answer(const troupe::Client& client, const Order& order) {
   }
 }
 
+std::optional<Order> next_order(base::Mutex& input) {
+  const base::MutexLock lock{input};
+  std::string line;
+  return std::getline(std::cin, line) ? std::optional{from_json<Order>(line)} : std::nullopt;
+}
+
+void serve() {
+  const troupe::Client client;  // of TROUPE_SERVER and TROUPE_TIMEOUT
+  base::Mutex input;
+  base::Mutex output;
+  std::array<std::jthread, 8> threads;
+  for (std::jthread& thread : threads) {
+    thread = std::jthread{[&] {
+      while (const auto order = next_order(input)) {
+        const std::string text = base::json::to_json(answer(client, *order));
+        const base::MutexLock lock{output};
+        std::cout << order->ticket << ' ' << text << '\n' << std::flush;
+      }
+    }};
+  }
+}
+
 }  // namespace
 }  // namespace till
 
 int main() {
-  const troupe::Client client;  // of TROUPE_SERVER and TROUPE_TIMEOUT
-  std::mutex output;
-  std::list<std::future<void>> running;
-  std::cin.tie(nullptr);
-  for (std::string line; std::getline(std::cin, line);) {
-    running.remove_if([](const std::future<void>& each) {
-      return each.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
-    });
-    running.push_back(std::async(std::launch::async, [&, order = till::from_json<till::Order>(line)] {
-      const std::string text = troupe::base::json::to_json(till::answer(client, order));
-      const std::lock_guard lock{output};
-      std::cout << order.ticket << ' ' << text << '\n' << std::flush;
-    }));
-  }
+  till::serve();
 }

@@ -1,4 +1,5 @@
-// The node program that all five ways call.
+// The node program that all five ways call. With TILL_IS_ENTRY it only passes requests on.
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <troupe/troupe.hpp>
@@ -44,7 +45,7 @@ class Till : public troupe::Actor {
  private:
   troupe::Task<int> add(std::chrono::milliseconds takes, std::string gate) {
     if (!gate.empty()) {
-      std::ofstream{gate + ".begun", std::ios::app} << "begun\n";
+      std::ofstream{gate + ".begun"}.close();
       while (!std::filesystem::exists(gate)) {
         co_await delay(std::chrono::milliseconds{20});
       }
@@ -54,14 +55,19 @@ class Till : public troupe::Actor {
   }
 
   int sum_ = 0;
-  TROUPE_STATE(sum_)
+  double rate_ = 2;  ///< a whole float, for readers of the state
+  TROUPE_STATE(sum_, rate_)
 };
 
 }  // namespace till
 
 int main(int argc, char** argv) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet
+  const bool is_entry = std::getenv("TILL_IS_ENTRY") != nullptr;
   troupe::Node node{troupe::Config::from_command_line(argc, argv)};
-  node.host<till::Till>("till/*");
-  node.host<till::Till>("narrow/*", {.mailbox_messages_max = 4});
+  if (!is_entry) {
+    node.host<till::Till>("till/*");
+    node.host<till::Till>("narrow/*", {.mailbox_messages_max = 4});
+  }
   return node.run();
 }

@@ -1,11 +1,21 @@
 """What each way into a cluster can do. A driver makes one call of its client, and never retries."""
 
+import base64
+import json
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import Any
 
 Fields = dict[str, Any]
 PATIENT_SECONDS = 120
+
+
+def as_json(value: Any) -> str:
+    """Bytes become base64, and a date its text. Unlike ==, it tells 2 from 2.0."""
+    return json.dumps(
+        value,
+        default=lambda odd: base64.b64encode(odd).decode() if isinstance(odd, bytes) else str(odd),
+    )
 
 
 class Failed(Exception):
@@ -21,6 +31,9 @@ class Way(ABC):
 
     name: str
 
+    def __init__(self) -> None:
+        self.warnings: list[str] = []  # Python's go to its module `warnings` instead
+
     @abstractmethod
     def ask(self, actor: str, message: str, fields: Fields, seconds: float) -> Any:
         """The reply, or the items of a stream."""
@@ -28,3 +41,51 @@ class Way(ABC):
     def pipeline(self, actor: str, message: str, many: Sequence[Fields], gap: float) -> list[Any]:
         """Begins an ask every `gap` seconds. A client that cannot do so waits for each reply."""
         return [self.ask(actor, message, fields, PATIENT_SECONDS) for fields in many]
+
+    @abstractmethod
+    def send(self, actor: str, message: str, fields: Fields, seconds: float) -> None:
+        """Returns when the message is in the mailbox."""
+
+    @abstractmethod
+    def publish(self, topic: str, message: str, fields: Fields) -> None:
+        """Returns when the topic has the message."""
+
+    @abstractmethod
+    def listen(self, topic: str) -> Any:
+        """The fields of the topic's next message."""
+
+    @abstractmethod
+    def state(self, actor: str) -> Any:
+        """The stored fields of a till."""
+
+    @abstractmethod
+    def submit(self, batch: str, pool: str, message: str, job: Fields, *flags: str) -> None:
+        """One job with one attempt. A flag is an option that is true, such as allow_unhosted."""
+
+    @abstractmethod
+    def result(self, batch: str, message: str, seconds: float) -> Any:
+        """The reply of its job, or "nothing" if the client returns without one."""
+
+    @abstractmethod
+    def batches(self, prefix: str) -> Any:
+        """Their ids, sorted."""
+
+    @abstractmethod
+    def accept(self, batch: str) -> Any:
+        """Accepts its failures, and returns its `is_accepted`."""
+
+    @abstractmethod
+    def logs(self, batch: str) -> Any:
+        """What its job has printed."""
+
+    @abstractmethod
+    def count_failed(self, pool: str) -> Any:
+        """The count `failed` of the pool."""
+
+    @abstractmethod
+    def retry_failed(self, pool: str) -> Any:
+        """Returns the number of jobs."""
+
+    @abstractmethod
+    def accept_failed(self, pool: str) -> Any:
+        """Returns the number of jobs."""
