@@ -52,7 +52,7 @@ void add_debts(std::map<std::string, std::uint32_t>& cut_off, const ClientAsks::
   if (debts.at_workers > 0) {
     cut_off["messages at external workers"] = debts.at_workers;
   }
-  if (debts.has_reply_under_way) {
+  if (debts.unread_bytes > ClientAsks::lingering_bytes_max) {
     cut_off["replies on their way to clients"] = 1;
   }
 }
@@ -117,15 +117,17 @@ bool NodeCore::await_clients(bool is_patient, const std::set<std::string>& unhel
   asking_jobs_ = AskingJobs::none;
   clients.set_intake(std::max(clients.intake(), ClientIntake::no_messages));
   // The next node for a name that nobody hosts may start only when this one has ended.
-  if (std::ranges::any_of(clients.debts().messages, [&](const auto& open) {
-        return is_patient || !unheld.contains(open.first);
-      })) {
+  const auto is_awaited = [&](const auto& open) { return is_patient || !unheld.contains(open.first); };
+  const auto owes_messages = [&](const ClientAsks::Debts& debts) {
+    return debts.has_early_work || std::ranges::any_of(debts.messages, is_awaited);
+  };
+  if (owes_messages(clients.debts())) {
     return true;
   }
   clients.set_intake(ClientIntake::no_orders);
   const ClientAsks::Debts debts = clients.debts();
-  return debts.orders > 0 || debts.at_workers > 0 || debts.has_work_under_way ||
-         debts.has_reply_under_way || (clients.has_streams() && is_patient);  // they may be endless
+  return owes_messages(debts) || debts.orders > 0 || debts.at_workers > 0 || debts.may_get_work ||
+         debts.unread_bytes > 0 || (clients.has_streams() && is_patient);  // they may be endless
 }
 
 void NodeCore::on_drained(std::uint64_t moved) {
@@ -259,7 +261,10 @@ void NodeCore::finish_leave() {
     });
     return;
   }
-  router_.clients().set_intake(ClientIntake::no_orders);
+  router_.clients().close();
+  if (router_.clients().has_streams()) {
+    base::log(LogLevel::warn, "node", "streams that clients read through this node end here");
+  }
   messages_left_ += names_.close();
   control::DrainReply reply = account();
   const std::vector<std::string> actors_left = reply.names_left;

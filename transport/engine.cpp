@@ -174,8 +174,10 @@ void Engine::cut(const base::NodeId& id, const base::Error& reason) {
       inbound.peer = nullptr;
       inbound.refused = true;
       if (!ending_) {
-        (void)carrier_.answer(connection,
-                              refusal({reason.code, id.text() + ": " + reason.context}, id.name));
+        if (!inbound.is_parting) {
+          (void)carrier_.answer(connection,
+                                refusal({reason.code, id.text() + ": " + reason.context}, id.name));
+        }
         carrier_.dismiss(connection);
       }
     }
@@ -440,7 +442,29 @@ bool Engine::part_from_client(Peer& client, const Frame& goodbye, bool can_stay)
     }
   }
   (void)carrier_.answer(client.inbound[0], goodbye);
+  if (const auto inbound = inbounds_.find(client.inbound[0]); inbound != inbounds_.end()) {
+    inbound->second.is_parting = true;
+  }
   return true;
+}
+
+void Engine::dismiss_clients() {
+  takes_clients_ = false;
+  std::vector<base::NodeId> clients;
+  for (auto& [id, peer] : peers_) {
+    if (peer->is_client() && part_from_client(*peer, goodbye_frame("stopped"), false)) {
+      clients.push_back(id);
+    }
+  }
+  for (const base::NodeId& id : clients) {
+    cut(id, {base::Errc::closed, "this node stopped"});
+  }
+}
+
+bool Engine::has_parting_client(bool has_asked) const {
+  return std::ranges::any_of(inbounds_, [has_asked](const auto& entry) {
+    return entry.second.is_parting && (entry.second.has_crossed_goodbye || !has_asked);
+  });
 }
 
 void Engine::say_goodbye(const std::string& reason) {

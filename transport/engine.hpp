@@ -135,6 +135,11 @@ class Engine {
 
   /// Whether connected peers have acknowledged everything.
   [[nodiscard]] bool is_drained() const;
+  /// Says goodbye to the clients alone, and welcomes no further one.
+  void dismiss_clients();
+  /// Whether a client has not hung up after its goodbye. With `has_asked`, only one whose request has
+  /// crossed that counts. A released client drops what it has not read when its connection ends.
+  [[nodiscard]] bool has_parting_client(bool has_asked) const;
   void say_goodbye(const std::string& reason);
   /// Cuts all connections. The sink is not called afterwards.
   void end(const std::string& reason);
@@ -170,6 +175,8 @@ class Engine {
     std::uint8_t lane = 0;
     bool is_own = false;  // we dialled ourselves
     bool refused = false;
+    bool is_parting = false;  // a client that has got a goodbye, and has not hung up
+    bool has_crossed_goodbye = false;
     std::string key;  // that it showed; empty without keys
     base::TimePoint heard_at{};
   };
@@ -281,6 +288,7 @@ class Engine {
   std::uint64_t session_ = 0;  // of this node, for all peers
   FrameSink* sink_ = nullptr;
   bool ending_ = false;
+  bool takes_clients_ = true;
 
   // Ordered maps, so that iteration does not depend on addresses or hashes.
   std::map<base::NodeId, std::unique_ptr<Peer>> peers_;

@@ -28,6 +28,7 @@ void Engine::connection_frame(const ConnectionId& connection, base::ByteView fra
   Inbound& inbound = found->second;
   inbound.heard_at = now;
   if (inbound.refused) {
+    inbound.has_crossed_goodbye |= inbound.is_parting && frame.size() > batch_header_bytes;
     count(counters_.frames_stale);
     return;
   }
@@ -48,7 +49,11 @@ void Engine::connection_frame(const ConnectionId& connection, base::ByteView fra
 
 void Engine::connection_ended(const ConnectionId& connection) {
   const auto found = inbounds_.find(connection);
-  const Peer* peer = found == inbounds_.end() ? nullptr : found->second.peer;
+  if (found == inbounds_.end()) {
+    return;
+  }
+  found->second.is_parting = false;
+  const Peer* peer = found->second.peer;
   if (peer != nullptr && peer->is_client() && peer->inbound[0] == connection) {
     cut(base::NodeId{peer->id()}, {base::Errc::closed, "the client is gone"});
   }
@@ -60,6 +65,9 @@ void Engine::on_hello(const ConnectionId& connection, Inbound& inbound, base::By
   if (!hello) {
     refuse(connection, inbound, {base::Errc::malformed, "hello: " + hello.error().context});
     return;
+  }
+  if (hello->role == "client" && !takes_clients_) {
+    return;  // its connection ends in a moment, as if this node had ended already
   }
   const base::NodeId id{hello->node, hello->incarnation};
   Peer* peer = nullptr;

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import signal
 import subprocess
 import sys
 import unittest
@@ -10,7 +11,7 @@ from pathlib import Path
 
 import troupe
 from nginx import reserve_port
-from nodes import WAIT_SECONDS, Node, StoreTest, eventually
+from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest, eventually
 
 HERE = Path(__file__).resolve().parent
 STOPS = int(os.environ.get("TROUPE_STOPS", "3"))
@@ -20,8 +21,9 @@ def add(m):
     open(m["gate"] + ".begun", "a").write("begun")
     while not os.path.exists(m["gate"]):
         time.sleep(0.02)
-    return 1
-troupe.Client(*sys.argv[1:]).work("py", Wait=add)
+    return client.ask("till/worker", "Add", timeout=120)
+client = troupe.Client(*sys.argv[1:])
+client.work("py", Wait=add, Echo=lambda m: m, concurrency=2)
 """
 
 
@@ -81,6 +83,28 @@ class Draining(StoreTest):
         self.assertEqual(asyncio.run(ask()), list(range(1, 52)))
         self.assertEqual(entry.process.wait(WAIT_SECONDS), 0, entry.log())
 
+    def test_a_reply_outlasts_its_node_in_a_client_that_is_busy(self):
+        node = self.start(drain="1s")
+        command = [PROGRAMS / "troupe", "-s", node.address(), "--timeout=120s", "ask", "till/2"]
+        frozen = self.enterContext(subprocess.Popen([*command, "Add", '{"gate": "own"}']))
+        self.addCleanup(frozen.kill)
+
+        async def ask():
+            async with troupe.AsyncClient(node.address()) as client:
+                reply = asyncio.create_task(client.ask("till/1", "Add", {"gate": "gate"}, 120))
+                for gate in ("gate", "own"):
+                    await asyncio.to_thread(eventually, Path(f"{gate}.begun").exists, "the handler")
+                frozen.send_signal(signal.SIGSTOP)
+                for gate, till in (("gate", "till/1"), ("own", "till/2")):
+                    Path(gate).touch()
+                    node.command("ask", till, "Sum").check_returncode()
+                node.stop()  # it blocks the loop
+                return await reply
+
+        self.assertEqual(asyncio.run(ask()), 1)
+        frozen.send_signal(signal.SIGCONT)
+        self.assertEqual(frozen.wait(), 0)
+
     def test_clients_that_only_wait_keep_no_node(self):
         stays, leaves = self.start(), self.start()
         self.python("-c", WORKER, leaves.address(), stays.address())
@@ -103,11 +127,12 @@ class Draining(StoreTest):
         eventually(lambda: nodes["holder"].command("where", "py").returncode == 0, "the pool")
         first.kill()
         nodes["entry"], stays = self.start(), self.start()
-        self.python("-c", WORKER, nodes["entry"].address(), stays.address())
+        self.python("-c", WORKER, nodes["entry"].address())
         ask = self.begin(self.client(stays), "py", "Wait")
         nodes[place].process.terminate()
         with self.assertRaises(subprocess.TimeoutExpired, msg="it has not waited"):
             nodes[place].process.wait(1.5)
+        self.assertEqual(self.client(stays).ask("py", "Echo", {"x": 1}, WAIT_SECONDS), {"x": 1})
         Path("gate").touch()
         self.assertEqual(ask.result(), 1)
         self.assertEqual(nodes[place].process.wait(WAIT_SECONDS), 0, nodes[place].log())

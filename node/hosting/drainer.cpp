@@ -429,10 +429,10 @@ void Drainer::inspect_queue(const std::string& name) {
     return;
   }
   progress.actor = catalog_.actor_of(name);
-  system_.run_in_turn(progress.actor, [this, name] {
+  system_.run_in_turn(progress.actor, [this, name, end = ends_at_] {
     actors::ActorCell& cell = *actors::ActorCell::current();
     const std::uint32_t open =
-        cell.has_object() ? static_cast<JobQueue&>(cell.object()).finish_messages() : 0;
+        cell.has_object() ? static_cast<JobQueue&>(cell.object()).finish_messages(end) : 0;
     const Progress seen{.actor = cell.id(), .is_open = open > 0, .handlers = open};
     loop_.post([this, name, seen] { on_inspected(name, seen, {}); });
   });

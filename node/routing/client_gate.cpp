@@ -8,10 +8,19 @@
 
 namespace troupe::node {
 
+namespace {
+
+/// Python names its connections py-PID-RANDOM. Empty for any other name.
+std::string process_of_client(const std::string& name) {
+  return name.starts_with("py-") ? name.substr(0, name.rfind('-')) : "";
+}
+
+}  // namespace
+
 void ClientGate::add(const std::shared_ptr<transport::Link>& link) {
   auto asks = std::make_shared<ClientAsks>(system_, link);
   const base::MutexLock lock{mutex_};
-  asks->set_intake(intake_);
+  asks->set_intake(intake_for(*asks));
   clients_[link->peer().id] = std::move(asks);
 }
 
@@ -40,12 +49,36 @@ std::vector<std::shared_ptr<ClientAsks>> ClientGate::all() const {
 }
 
 void ClientGate::set_intake(ClientIntake intake) {
-  if (intake_.exchange(intake) == intake) {
-    return;
-  }
-  for (const auto& asks : all()) {
+  intake_ = intake;
+  const base::MutexLock lock{mutex_};
+  working_.clear();
+  std::vector<ClientAsks*> others;
+  for (const auto& [id, asks] : clients_) {
+    if (!asks->is_worker()) {
+      others.push_back(asks.get());
+      continue;
+    }
     asks->set_intake(intake);
+    const ClientAsks::Debts debts = asks->debts();
+    // At the end only messages count, or workers that connect again would keep the node for ever.
+    if (!is_closed_ && (debts.at_workers > 0 || intake != ClientIntake::no_orders)) {
+      working_.insert(process_of_client(id.name));
+    }
   }
+  working_.erase("");
+  for (ClientAsks* const asks : others) {
+    asks->set_intake(intake_for(*asks));
+  }
+}
+
+/// A worker's handlers ask on other connections of its process, which may know no other node.
+ClientIntake ClientGate::intake_for(const ClientAsks& client) const {
+  return working_.contains(process_of_client(client.name())) ? ClientIntake::all : intake_.load();
+}
+
+void ClientGate::close() {
+  is_closed_ = true;
+  set_intake(ClientIntake::no_orders);
 }
 
 void ClientGate::advance() {
@@ -89,8 +122,9 @@ ClientAsks::Debts ClientGate::debts() const {
     }
     sum.orders += own.orders;
     sum.at_workers += own.at_workers;
-    sum.has_work_under_way |= own.has_work_under_way;
-    sum.has_reply_under_way |= own.has_reply_under_way;
+    sum.has_early_work |= own.has_early_work;
+    sum.may_get_work |= own.may_get_work;
+    sum.unread_bytes += own.unread_bytes;
   }
   return sum;
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,8 +27,11 @@ class ClientGate {
   void remove(const base::NodeId& client);
 
   [[nodiscard]] ClientIntake intake() const { return intake_; }
-  /// Also for clients that connect later.
+  /// Also for clients that connect later. Those in the process of a busy worker are spared, so call
+  /// it again and again.
   void set_intake(ClientIntake intake);
+  /// Sets the last intake, and spares nobody.
+  void close();
   /// Call it every few milliseconds; see ClientAsks::advance().
   void advance();
   /// The sum for all clients.
@@ -44,6 +48,7 @@ class ClientGate {
   };
 
   [[nodiscard]] std::vector<std::shared_ptr<ClientAsks>> all() const;
+  [[nodiscard]] ClientIntake intake_for(const ClientAsks& client) const TROUPE_REQUIRES(mutex_);
   [[nodiscard]] bool has_arrived(const std::string& name, Mark& mark);
 
   actors::SystemCore& system_;
@@ -51,7 +56,9 @@ class ClientGate {
   std::atomic<ClientIntake> intake_{ClientIntake::all};
   std::map<std::pair<std::shared_ptr<ClientAsks>, std::string>, Mark> marks_;
   const std::shared_ptr<void> streams_ = std::make_shared<char>();
+  bool is_closed_ = false;
   mutable base::Mutex mutex_;
+  std::set<std::string> working_ TROUPE_GUARDED_BY(mutex_);  ///< processes
   std::map<base::NodeId, std::shared_ptr<ClientAsks>> clients_ TROUPE_GUARDED_BY(mutex_);
 };
 

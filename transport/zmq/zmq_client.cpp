@@ -115,7 +115,7 @@ base::Result<void> ZmqClient::open(const std::string& endpoint, base::TimePoint 
   is_opened_ = is_welcomed_ = was_cut_short_ = false;
   failure_.reset();
   dealer_.reset();
-  dealer_.emplace(context_, endpoint, ++attempts_, keys_);
+  dealer_.emplace(context_, endpoint, ++attempts_, keys_, /*keeps_unread=*/true);
   bool is_greeted = false;
   while (!failure_ && !is_welcomed_) {
     look();

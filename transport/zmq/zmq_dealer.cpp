@@ -67,7 +67,7 @@ bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame, bool& is_single
 }
 
 ZmqDealer::ZmqDealer(zmq::context_t& context, const std::string& endpoint, std::uint64_t number,
-                     const std::optional<ConnectionKeys>& keys)
+                     const std::optional<ConnectionKeys>& keys, bool keeps_unread)
     : socket_(context, zmq::socket_type::dealer),
       monitor_(context, zmq::socket_type::pair),
       has_keys_(keys.has_value()) {
@@ -79,8 +79,10 @@ ZmqDealer::ZmqDealer(zmq::context_t& context, const std::string& endpoint, std::
   socket_.set(zmq::sockopt::linger, 0);
   socket_.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
   monitor_.set(zmq::sockopt::linger, 0);
-  socket_.set(zmq::sockopt::immediate, true);
-  socket_.set(zmq::sockopt::reconnect_ivl, -1);
+  // libzmq keeps unread frames only for a connection that it means to make again.
+  constexpr int eleven_days_ms = 1'000'000'000;
+  socket_.set(zmq::sockopt::immediate, !keeps_unread);
+  socket_.set(zmq::sockopt::reconnect_ivl, keeps_unread ? eleven_days_ms : -1);
   socket_.set(zmq::sockopt::handshake_ivl, 3000);
   socket_.set(zmq::sockopt::connect_timeout, 4000);  // the engine gives up earlier
   socket_.set(zmq::sockopt::tcp_maxrt, 10000);

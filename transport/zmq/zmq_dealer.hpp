@@ -31,8 +31,9 @@ class ZmqDealer {
   };
 
   /// `endpoint` has a numeric host. Without `keys` the connection is not encrypted.
+  /// With `keeps_unread`, frames can still be read after a break, which only next_event() tells.
   ZmqDealer(zmq::context_t& context, const std::string& endpoint, std::uint64_t number,
-            const std::optional<ConnectionKeys>& keys = {});
+            const std::optional<ConnectionKeys>& keys = {}, bool keeps_unread = false);
   ~ZmqDealer();
   ZmqDealer(const ZmqDealer&) = delete;
   ZmqDealer& operator=(const ZmqDealer&) = delete;

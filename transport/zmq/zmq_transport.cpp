@@ -173,6 +173,7 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   bool is_router_touched_ = true;
   base::TimePoint read_at_{};  // the router
   base::TimePoint linger_until_ = base::time_never;
+  base::TimePoint dismissed_at_ = base::time_never;  // the clients
 };
 
 base::Result<void> ZmqTransport::open_sockets() {
@@ -344,7 +345,19 @@ bool ZmqTransport::is_finished() {
   if (linger_until_ == base::time_never) {
     linger_until_ = now + std::chrono::milliseconds{linger_ms_.load()};
   }
-  return engine_.is_drained() || now >= linger_until_;
+  if (dismissed_at_ == base::time_never) {
+    if (!engine_.is_drained() && now < linger_until_) {
+      return false;
+    }
+    dismissed_at_ = now;
+    engine_.dismiss_clients();
+  }
+  // An idle client may never hang up. A request that crosses the goodbye has come by this time.
+  constexpr std::chrono::milliseconds crossing_time{50};
+  const std::chrono::milliseconds linger{linger_ms_.load()};
+  linger_until_ =
+      dismissed_at_ + (engine_.has_parting_client(true) ? linger : std::min(linger, crossing_time));
+  return !engine_.has_parting_client(false) || now >= linger_until_;
 }
 
 void ZmqTransport::shut_down() {

@@ -18,6 +18,10 @@ FRESH_S = 1.0  # of silence, after which new requests wait for that sign
 SILENT_S = 1.5  # without that sign, after which the node counts as silent
 IDLE_S = 20  # a node forgets a client after 30 s of silence
 LINGER_MS = 200
+# ZeroMQ keeps unread answers only for a connection that it means to make again. It then hides the
+# break, but closes the descriptor. A monitor would cost each connection two more sockets.
+WATCHES_DESCRIPTOR = os.name == "posix"
+RECONNECT_MS = 10**9 if WATCHES_DESCRIPTOR else -1
 READABLE, WRITABLE = int(zmq.POLLIN), int(zmq.POLLOUT)
 PASSING_CODES = (protocol.code("unavailable"), protocol.code("timed_out"))
 FAILED_HANDSHAKES = (
@@ -35,6 +39,14 @@ def handshake_problem(failure: Mapping[str, Any], has_keys: bool) -> str:
     if failure["value"] == zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH:
         return "the node wants a key; name the folder of your keys with keys="
     return "the node ended the handshake; it may want a key (keys=)"
+
+
+def file_of(descriptor: int) -> int | None:
+    """Tells apart the sockets that have had this number. None if it is closed."""
+    try:
+        return os.fstat(descriptor).st_ino
+    except OSError:
+        return None
 
 
 class Connection:
@@ -58,6 +70,7 @@ class Connection:
         self.read_bytes = 0
         self._process = os.getpid()
         self._sequence = 0
+        self._tcp: tuple[int, int] | None = None  # its descriptor and file
         self._parts = protocol.Parts()
         self._hello = protocol.hello(
             f"py-{os.getpid()}-{secrets.token_hex(8)}",
@@ -66,7 +79,7 @@ class Connection:
             types=[protocol.EXACT_VALUES],
         )
         self.socket: zmq.Socket = zmq.Context.instance().socket(zmq.DEALER)
-        self.socket.reconnect_ivl = -1
+        self.socket.reconnect_ivl = RECONNECT_MS
         self.socket.linger = 0
         self.socket.ipv6 = endpoint.count(":") > 2
         self.socket.sndhwm = 0  # so only a broken connection refuses a frame
@@ -114,10 +127,12 @@ class Connection:
         unacknowledged: dict[int, int] = {}
         if not self.is_welcome and self._monitor.poll(0):
             self._take_failure(parse_monitor_message(self._monitor.recv_multipart()))
+        # Before the reading, so that no answer can lie behind a break.
+        has_ended = self._tcp is not None and file_of(self._tcp[0]) != self._tcp[1]
         while not self.problem:
             events = int(self.socket.get(zmq.EVENTS))
             if events & READABLE:
-                frame = self.socket.recv()
+                frame = self.socket.recv() if self.is_welcome else self._receive_first()
                 self.read_bytes += len(frame)
                 self._heard_at, self._probed_at = time.monotonic(), None
                 if frame[0] != protocol.BATCH:
@@ -130,7 +145,7 @@ class Connection:
             elif unacknowledged:
                 lane, sequence = unacknowledged.popitem()
                 self.put(protocol.batch(acknowledgement=sequence, lane=lane))
-            elif events & WRITABLE or not self.is_welcome:
+            elif (events & WRITABLE and not has_ended) or not self.is_welcome:
                 break
             else:
                 self.problem = "the connection broke"
@@ -164,6 +179,14 @@ class Connection:
     def is_silent(self) -> bool:
         """Call `read` first: the sign of life may be waiting."""
         return self._probed_at is not None and time.monotonic() > self._probed_at + SILENT_S
+
+    def _receive_first(self) -> bytes:
+        frame = self.socket.recv(copy=False)
+        if WATCHES_DESCRIPTOR:
+            descriptor = int(frame.get(zmq.SRCFD))
+            file = file_of(descriptor)
+            self._tcp = (descriptor, -1 if file is None else file)
+        return bytes(frame.bytes)
 
     def _end_monitor(self) -> None:
         if not self._monitor.closed:

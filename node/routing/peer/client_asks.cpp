@@ -35,32 +35,31 @@ constexpr std::uint64_t answers_in_advance = 256;
 constexpr std::size_t last_answers_max = 2048;
 /// For a message to reach a worker that has just asked for one.
 constexpr base::Duration work_transit_time = std::chrono::milliseconds{250};
-/// Less than this leaves while the transport ends.
-constexpr std::uint64_t lingering_bytes_max = 65'536;
 /// A client that reads sends something at least this often.
 constexpr base::Duration reader_silence_max = std::chrono::seconds{5};
 
-/// The first fields of control::Work and control::Job.
+/// The first fields of control::Work.
 struct WorkHead {
   std::string name;
   std::uint64_t done = 0;
   TROUPE_MESSAGE(WorkHead, name, done)
 };
-struct GivenJobHead {
-  std::uint64_t number = 0;
-  TROUPE_MESSAGE(GivenJobHead, number)
-};
 
-/// 0 if it gives none. A job of deliver() is no such message: it outlives the connection.
-std::uint64_t message_given_by(const actors::MessageBlock& reply) {
+/// The number of the message that the reply gives to a worker, and for how long its asker waits. 0
+/// if nobody does. A job of deliver() outlives the connection.
+std::pair<std::uint64_t, base::Duration> awaited_message_in(const actors::MessageBlock& reply) {
+  const auto of_job = [](const control::Job& job) {
+    const bool is_awaited = (job.number & actors::RunBook::run_bit) == 0 && !job.ticket.empty();
+    return is_awaited
+               ? std::pair{job.number, base::from_wire<base::Duration>(job.ticket).value_or({})}
+               : std::pair<std::uint64_t, base::Duration>{};
+  };
   if (reply.kind != actors::BlockKind::reply) {
-    return 0;
+    return {};
   }
-  const std::uint64_t number =
-      reply.type == &actors::message_type<control::Job>
-          ? static_cast<const control::Job*>(reply.value())->number
-          : base::from_wire<GivenJobHead>(reply.body()).value_or({}).number;
-  return (number & actors::RunBook::run_bit) == 0 ? number : 0;
+  return reply.type == &actors::message_type<control::Job>
+             ? of_job(*static_cast<const control::Job*>(reply.value()))
+             : of_job(base::from_wire<control::Job>(reply.body()).value_or({}));
 }
 
 /// 0 if the stream has ended.
@@ -95,6 +94,7 @@ base::ActorId ClientAsks::open(base::ActorId request, base::TimePoint deadline, 
     is_last_late_ = is_late(use);
     if (use == RequestUse::message) {
       open.name = what.name;
+      has_asked_ = true;
     } else if (use == RequestUse::stream) {
       open.ends = base::from_wire<control::ReadStream>(what.body).value_or({}).reader;
     } else if (use == RequestUse::work) {
@@ -133,16 +133,22 @@ bool ClientAsks::goes_elsewhere(const actors::Envelope& failure, RequestUse use)
 
 void ClientAsks::answer(base::ActorId own, const actors::MessageBlock& reply, RequestUse use) {
   // Before the reply leaves, because the client may end these at once.
-  if (use == RequestUse::work || use == RequestUse::stream) {
-    const bool is_work = use == RequestUse::work;
-    const std::uint64_t begun = is_work ? message_given_by(reply) : reader_named_by(reply);
+  if (use == RequestUse::work) {
+    const auto [number, wait] = awaited_message_in(reply);
     const base::MutexLock lock{mutex_};
-    std::set<std::uint64_t>& numbers = is_work ? at_worker_ : streams_;
     if (const Open* const open = open_.find(own.value)) {
-      numbers.erase(open->ends);
+      at_worker_.erase(open->ends);
     }
-    if (begun != 0) {
-      numbers.insert(begun);
+    if (number != 0) {
+      at_worker_[number] = {base::later(system_.clock().now(), wait), intake_ == ClientIntake::all};
+    }
+  } else if (use == RequestUse::stream) {
+    const base::MutexLock lock{mutex_};
+    if (const Open* const open = open_.find(own.value)) {
+      streams_.erase(open->ends);
+    }
+    if (const std::uint64_t reader = reader_named_by(reply)) {
+      streams_.insert(reader);
     }
   }
   // It stays open until its answer is in the link, or last_records() would say that it has not run.
@@ -151,7 +157,10 @@ void ClientAsks::answer(base::ActorId own, const actors::MessageBlock& reply, Re
   has_lost_answer_ = has_lost_answer_ || !is_sent;
   if (const Open* const open = open_.find(own.value)) {
     --count(use);
-    if (intake_ != ClientIntake::all && use == RequestUse::message) {
+    if (intake_ != ClientIntake::all && (use == RequestUse::message || use == RequestUse::order)) {
+      if (reply.kind != actors::BlockKind::failure) {
+        owed_bytes_ = link_->progress().queued_bytes;
+      }
       late_.note_answer(open->name);
     }
     open_.erase(own.value);
@@ -211,6 +220,10 @@ void ClientAsks::set_intake(ClientIntake intake) {
       }
     });
     late_ = std::move(late);
+    // An idle client may never read a small answer that it has given up.
+    const transport::LinkProgress link = link_->progress();
+    const bool is_large = link.queued_bytes > link.acknowledged_bytes + lingering_bytes_max;
+    owed_bytes_ = has_asked_ && is_large ? link.queued_bytes : 0;
   }
   intake_ = intake;
   intake_since_ = system_.clock().now();
@@ -230,7 +243,9 @@ void ClientAsks::advance(const std::function<bool(const std::string&)>& has_arri
     for (const std::string& name : names) {
       late_.note_arrival(name);
     }
-    released = late_.release(system_.clock().now());
+    const base::TimePoint now = system_.clock().now();
+    released = late_.release(now);
+    std::erase_if(at_worker_, [now](const auto& given) { return given.second.deadline <= now; });
     // A released client goes to another node only if its connection ends.
     const bool waits = intake_ == ClientIntake::no_orders && (is_worker_ || count(RequestUse::wait) > 0);
     should_go = (was_turned_away_ || waits) && !needs_connection();
@@ -255,22 +270,35 @@ bool ClientAsks::has_work_under_way() const {
 bool ClientAsks::needs_connection() {
   return count(RequestUse::message) + count(RequestUse::order) + count(RequestUse::stream) +
                  count(RequestUse::drain) > 0 ||
-         !streams_.empty() || !at_worker_.empty() || has_work_under_way();
+         !streams_.empty() || !at_worker_.empty() || has_work_under_way() || unread_bytes() > 0;
+}
+
+std::uint64_t ClientAsks::unread_bytes() {
+  const transport::LinkProgress link = link_->progress();
+  const base::TimePoint now = system_.clock().now();
+  const bool is_unread = link.acknowledged_bytes < owed_bytes_;
+  if (std::exchange(heard_frames_, link.heard_frames) != link.heard_frames || !is_unread) {
+    heard_at_ = now;
+  }
+  return is_unread && now < heard_at_ + reader_silence_max ? owed_bytes_ - link.acknowledged_bytes
+                                                           : 0;
+}
+
+bool ClientAsks::is_worker() {
+  const base::MutexLock lock{mutex_};
+  return is_worker_;
 }
 
 ClientAsks::Debts ClientAsks::debts() {
-  const transport::LinkProgress link = link_->progress();
-  const base::TimePoint now = system_.clock().now();
-  if (std::exchange(heard_frames_, link.heard_frames) != link.heard_frames) {
-    heard_at_ = now;
-  }
   const base::MutexLock lock{mutex_};
-  return {.messages = late_.accepted(),
+  return {.messages = intake_ != ClientIntake::all ? late_.accepted() : decltype(Debts::messages){},
           .orders = count(RequestUse::order),
           .at_workers = static_cast<std::uint32_t>(at_worker_.size()),
-          .has_work_under_way = has_asked_for_work_ && has_work_under_way(),
-          .has_reply_under_way = link.queued_bytes > link.acknowledged_bytes + lingering_bytes_max &&
-                                 now < heard_at_ + reader_silence_max};
+          .has_early_work =
+              std::ranges::any_of(at_worker_, [](const auto& one) { return one.second.is_early; }),
+          .may_get_work =
+              intake_ != ClientIntake::no_orders || (has_asked_for_work_ && has_work_under_way()),
+          .unread_bytes = unread_bytes()};
 }
 
 std::optional<base::Bytes> ClientAsks::last_records(bool can_stay) {

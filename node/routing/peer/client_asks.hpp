@@ -42,6 +42,9 @@ struct ClientRequest {
 /// the drain; answers come from any thread. Shared by the ClientGate and the open requests.
 class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
  public:
+  /// Less than this leaves while the transport ends.
+  static constexpr std::uint64_t lingering_bytes_max = 65'536;
+
   ClientAsks(actors::SystemCore& system, std::shared_ptr<transport::Link> link)
       : system_(system), link_(std::move(link)) {}
 
@@ -61,15 +64,18 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
   struct Debts {
     std::map<std::string, std::uint32_t> messages;  ///< by name
     std::uint32_t orders = 0;
-    std::uint32_t at_workers = 0;  ///< messages that the client handles
-    bool has_work_under_way = false;
-    bool has_reply_under_way = false;
+    std::uint32_t at_workers = 0;  ///< messages that the client handles, and whose askers wait
+    bool has_early_work = false;   ///< one of those is from before the drain
+    bool may_get_work = false;
+    std::uint64_t unread_bytes = 0;  ///< of replies; 0 if the client has fallen silent
   };
   void set_intake(ClientIntake intake) TROUPE_EXCLUDES(mutex_);
   /// Turns away the late messages that may go on, and sends the client away once that costs it
   /// nothing. `has_arrived` tells whether the earlier messages for a name are at their actor's node.
   void advance(const std::function<bool(const std::string&)>& has_arrived) TROUPE_EXCLUDES(mutex_);
   [[nodiscard]] Debts debts() TROUPE_EXCLUDES(mutex_);
+  [[nodiscard]] bool is_worker() TROUPE_EXCLUDES(mutex_);
+  [[nodiscard]] const std::string& name() const { return link_->peer().id.name; }
 
  private:
   struct Open {
@@ -77,6 +83,10 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
     RequestUse use = RequestUse::message;
     std::uint64_t ends = 0;  ///< control::Work::done, or control::ReadStream::reader
     std::string name{};      ///< of a message
+  };
+  struct Given {
+    base::TimePoint deadline{};
+    bool is_early = false;
   };
 
   [[nodiscard]] base::ActorId actor();
@@ -88,6 +98,7 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
   [[nodiscard]] actors::AskError leaving_error() const;
   [[nodiscard]] bool is_late(RequestUse use) const TROUPE_REQUIRES(mutex_);
   [[nodiscard]] bool has_work_under_way() const TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] std::uint64_t unread_bytes() TROUPE_REQUIRES(mutex_);
   [[nodiscard]] bool needs_connection() TROUPE_REQUIRES(mutex_);
   [[nodiscard]] std::uint32_t& count(RequestUse use) TROUPE_REQUIRES(mutex_) {
     return counts_[static_cast<std::size_t>(use)];
@@ -98,9 +109,6 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
   actors::AnyRef actor_;
   bool is_last_late_ = false;
   std::uint64_t highest_number_ = 0;
-  // Of the drain.
-  std::uint64_t heard_frames_ = 0;
-  base::TimePoint heard_at_{};
 
   base::Mutex mutex_;
   base::NumberMap<Open> open_ TROUPE_GUARDED_BY(mutex_);
@@ -109,8 +117,13 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
   ClientIntake intake_ TROUPE_GUARDED_BY(mutex_) = ClientIntake::all;
   base::TimePoint intake_since_ TROUPE_GUARDED_BY(mutex_){};
   LateMessages late_ TROUPE_GUARDED_BY(mutex_);
-  std::set<std::uint64_t> at_worker_ TROUPE_GUARDED_BY(mutex_);  ///< see control::Job::number
+  std::map<std::uint64_t, Given> at_worker_ TROUPE_GUARDED_BY(mutex_);  ///< by Job::number
+  /// The bytes of the link up to the last answer that the drain waits for.
+  std::uint64_t owed_bytes_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::uint64_t heard_frames_ TROUPE_GUARDED_BY(mutex_) = 0;
+  base::TimePoint heard_at_ TROUPE_GUARDED_BY(mutex_){};
   std::set<std::uint64_t> streams_ TROUPE_GUARDED_BY(mutex_);    ///< by their readers
+  bool has_asked_ TROUPE_GUARDED_BY(mutex_) = false;  ///< a user's actor
   bool is_worker_ TROUPE_GUARDED_BY(mutex_) = false;
   bool has_asked_for_work_ TROUPE_GUARDED_BY(mutex_) = false;  ///< while it could get some
   bool was_turned_away_ TROUPE_GUARDED_BY(mutex_) = false;
