@@ -5,7 +5,6 @@ endif()
 
 foreach(part node client)
   add_executable(till-${part} till_${part}.cpp)
-  target_compile_options(till-${part} PRIVATE -O0)  # they mostly wait, and so compile faster
   troupe_warnings(till-${part})
 endforeach()
 target_link_libraries(till-node PRIVATE troupe::troupe)

@@ -39,7 +39,11 @@ class Player:
         """In the words of the manual's tables."""
         if self._failure:
             return self._failure.sign
-        text = "works" if as_json(self._value) == as_json(expected) else as_json(self._value)
+        text = as_json(self._value)
+        if text == as_json(expected):
+            text = "works"
+        elif self._value == expected:
+            text = "an integer"  # in place of an equal float
         return text + (" with a warning" if self.way.warnings else "")
 
     def details(self) -> str:

@@ -89,7 +89,7 @@ class AsyncioWay(PythonWay):
         thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         thread.start()
         test.addCleanup(self._loop.close)
-        test.addCleanup(thread.join)
+        test.addCleanup(thread.join, PATIENT_SECONDS)
         test.addCleanup(self._loop.call_soon_threadsafe, self._loop.stop)
         super().__init__(test, servers)
 
@@ -103,7 +103,7 @@ class AsyncioWay(PythonWay):
             result = call()
             return await result if isinstance(result, Awaitable) else result
 
-        return asyncio.run_coroutine_threadsafe(task(), self._loop).result()
+        return asyncio.run_coroutine_threadsafe(task(), self._loop).result(2 * PATIENT_SECONDS)
 
     async def _whole(self, reply: Any) -> Any:
         return [item async for item in reply] if isinstance(reply, AsyncIterator) else reply
