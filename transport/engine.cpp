@@ -432,12 +432,10 @@ bool Engine::part_from_client(Peer& client, const Frame& goodbye, bool can_stay)
                                .acknowledgement = session.acknowledgement(),
                                .sent = now});
     const Frame last = std::make_shared<const base::Bytes>(std::move(bytes));
-    // A released Python client may ask again between the two frames, and would get no answer. It
-    // reads each part of a message as a frame, which other clients need not do.
-    const auto written = client.id().name.starts_with("py-")
-                             ? carrier_.answer_both(client.inbound[0], last, goodbye)
-                             : carrier_.answer(client.inbound[0], last);
-    if (written == Carrier::Write::full && can_stay) {
+    // A released client may ask again between this and the goodbye, and would get no answer. They
+    // cannot be parts of one message: libzmq aborts if a connection ends between two parts.
+    carrier_.gather_answers(client.inbound[0]);
+    if (carrier_.answer(client.inbound[0], last) == Carrier::Write::full && can_stay) {
       return false;
     }
   }

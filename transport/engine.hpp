@@ -43,12 +43,8 @@ class Carrier {
   /// Writes to an inbound connection. Returns `full` if the frame was not accepted: try again
   /// later.
   virtual Write answer(const ConnectionId& connection, const Frame& frame) = 0;
-  /// The same for two frames, of which the receiver gets none before both are there. One that reads
-  /// only the first part of a message misses the second.
-  virtual Write answer_both(const ConnectionId& connection, const Frame& first,
-                            const Frame& /*second*/) {
-    return answer(connection, first);
-  }
+  /// The frames of the next few answer() calls should arrive together.
+  virtual void gather_answers(const ConnectionId& /*connection*/) {}
   /// Closes an inbound connection soon. Its last answers still arrive.
   virtual void dismiss(const ConnectionId& connection) = 0;
   /// Valid during Engine::connection_frame(): the public key that the sender of the frame has

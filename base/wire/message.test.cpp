@@ -294,10 +294,10 @@ TEST(Schema, GivesDifferentShapesDifferentNumbers) {
 }
 
 TEST(MapKeys, MayBeIntegersWithinTheRangeOfTheirType) {
-  enum class Shelf : std::uint8_t { top = 200 };
+  enum class Rack : std::uint8_t { top = 200 };
   const ByteView nested = as_bytes("\x81\xff\x81\xcc\xc8\x07");  // {-1: {200: 7}}
-  using Stock = std::map<int, std::map<Shelf, int>>;
-  EXPECT_EQ(from_wire<Stock>(nested).value().at(-1).at(Shelf::top), 7);
+  using Stock = std::map<int, std::map<Rack, int>>;
+  EXPECT_EQ(from_wire<Stock>(nested).value().at(-1).at(Rack::top), 7);
   using Texts = std::map<std::string, std::map<std::string, int>>;
   EXPECT_EQ(from_wire<Texts>(nested).value().at("-1").at("200"), 7);
   EXPECT_FALSE((from_wire<std::map<unsigned, std::map<int, int>>>(nested).ok()));

@@ -10,6 +10,7 @@
 #include "clients/cpp/connection.hpp"
 #include "node/control_protocol.hpp"
 #include "node/stream_protocol.hpp"
+#include "node/work_protocol.hpp"
 
 namespace troupe::cli {
 
@@ -48,22 +49,38 @@ base::Result<Answer> answer_for(const Request& request, clients::Answer&& answer
                         error.code}};
 }
 
+template <class... Messages>
+bool is_control_request(const Request& request) {
+  return request.target == node::control::actor_name &&
+         ((request.type == base::fnv1a(Messages::troupe_message_name())) || ...);
+}
+
+/// Commands ask these before their own messages. They change nothing, and any node can answer.
+bool is_lost_question(const Request& request, const clients::Answer& answer) {
+  using namespace node::control;
+  return answer.error && !answer.unsent && answer.error->outcome == base::Outcome::node_lost &&
+         is_control_request<Describe, Types, List, Why, Status, WorkLoad>(request);
+}
+
 /// The C++ client, with the types of the commands.
 class ClientCluster final : public Cluster {
  public:
   ClientCluster(const Settings& settings, const base::Clock& clock)
-      : connection_({settings.servers, settings.cluster, settings.keys, "cli"}, report_grace, clock) {}
+      : connection_({settings.servers, settings.cluster, settings.keys, "cli"}, report_grace, clock),
+        servers_(settings.servers.size()) {}
 
   base::Result<Answer> request(const Request& request) override {
     using node::control::ReadStream;
     clients::Request own = client_request_of(request);
-    const bool reads_stream = request.type == base::fnv1a(ReadStream::troupe_message_name()) &&
-                              request.target == node::control::actor_name;
+    const bool reads_stream = is_control_request<ReadStream>(request);
     // Only that node knows the reader, also if the client has moved on.
     if (reads_stream && base::from_wire<ReadStream>(request.body).value_or({}).reader != 0) {
       own.connection = stream_connection_;
     }
     clients::Answer answer = connection_.ask(std::move(own));
+    for (std::size_t asked = 1; asked < servers_ && is_lost_question(request, answer); ++asked) {
+      answer = connection_.ask(client_request_of(request));
+    }
     if (reads_stream && !answer.error) {
       stream_connection_ = answer.connection;
     }
@@ -105,6 +122,7 @@ class ClientCluster final : public Cluster {
 
  private:
   clients::Connection connection_;
+  const std::size_t servers_;
   std::uint64_t stream_connection_ = 0;
 };
 

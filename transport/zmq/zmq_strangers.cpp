@@ -1,6 +1,7 @@
 #include "transport/zmq/zmq_strangers.hpp"
 
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -16,6 +17,13 @@ namespace troupe::transport {
 namespace {
 
 constexpr const char* events_place = "inproc://router-events";
+
+/// For libzmq's thread to write what it was given.
+constexpr base::Duration cork_time = std::chrono::milliseconds{10};
+
+void set_cork(int descriptor, int is_corked) {
+  (void)::setsockopt(descriptor, IPPROTO_TCP, TCP_CORK, &is_corked, sizeof is_corked);
+}
 
 /// 0 unless it is a socket of the internet.
 std::uint16_t local_port(int descriptor) {
@@ -77,7 +85,26 @@ base::TimePoint ZmqStrangers::look(base::TimePoint now) {
     }
     next = std::min(next, at);
   }
+  for (auto at = corked_until_.begin(); at != corked_until_.end();) {
+    at->second = std::min(at->second, now + cork_time);
+    if (at->second > now) {
+      next = std::min(next, (at++)->second);
+      continue;
+    }
+    if (is_connection(at->first)) {
+      set_cork(at->first, 0);
+    }
+    at = corked_until_.erase(at);
+  }
   return next;
+}
+
+void ZmqStrangers::cork(const std::string& connection) {
+  const auto found = guests_.find(connection);
+  if (found != guests_.end() && is_connection(found->second)) {
+    set_cork(found->second, 1);
+    corked_until_[found->second] = base::time_never;
+  }
 }
 
 void ZmqStrangers::opened(Descriptor descriptor, base::TimePoint now) {

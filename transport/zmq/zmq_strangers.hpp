@@ -40,6 +40,8 @@ class ZmqStrangers {
   /// The welcomed connections that have ended since the last call. All their messages can be read
   /// from the ROUTER socket by now.
   [[nodiscard]] std::vector<std::string> take_ended() { return std::exchange(ended_, {}); }
+  /// The system holds back what is written to the connection, until shortly after the next look().
+  void cork(const std::string& connection);
 
  private:
   using Descriptor = int;
@@ -60,6 +62,7 @@ class ZmqStrangers {
   std::vector<std::string> ended_;
   /// Guests whose hello came before the event that they were accepted, and until when it may come.
   std::map<Descriptor, base::TimePoint> unannounced_;
+  std::map<Descriptor, base::TimePoint> corked_until_;
 };
 
 }  // namespace troupe::transport

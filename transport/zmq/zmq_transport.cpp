@@ -92,12 +92,11 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   Write write(Channel channel, const Frame& frame) override {
     return outbounds_.write(channel, frame);
   }
-  Write answer(const ConnectionId& connection, const Frame& frame) override {
-    return answer_both(connection, nullptr, frame);
+  Write answer(const ConnectionId& connection, const Frame& frame) override;
+  void gather_answers(const ConnectionId& connection) override {
+    strangers_->cork(connection);
+    strangers_at_ = {};
   }
-  /// `first` may be null.
-  Write answer_both(const ConnectionId& connection, const Frame& first,
-                    const Frame& second) override;
   void dismiss(const ConnectionId& connection) override {
     strangers_->dismiss(connection, clock_.now());
     strangers_at_ = {};
@@ -445,8 +444,7 @@ void ZmqTransport::serve_router(base::TimePoint now) {
   }
 }
 
-Carrier::Write ZmqTransport::answer_both(const ConnectionId& connection, const Frame& first,
-                                         const Frame& second) {
+Carrier::Write ZmqTransport::answer(const ConnectionId& connection, const Frame& frame) {
   is_router_touched_ = true;
   try {
     zmq::message_t receiver{connection.data(), connection.size()};
@@ -454,11 +452,7 @@ Carrier::Write ZmqTransport::answer_both(const ConnectionId& connection, const F
     if (!uninterrupted([&] { return router_.send(receiver, flags); })) {
       return Write::full;
     }
-    if (first != nullptr) {
-      zmq::message_t part{first->data(), first->size()};
-      (void)uninterrupted([&] { return router_.send(part, flags); });
-    }
-    return send_frame(router_, second) ? Write::written : Write::gone;
+    return send_frame(router_, frame) ? Write::written : Write::gone;
   } catch (const zmq::error_t& error) {
     if (error.num() != EHOSTUNREACH) {
       base::log(base::LogLevel::warn, "transport", "answering failed: {}", error.what());

@@ -65,7 +65,7 @@ class Connection:
         self.is_unreached = False  # the problem is that TCP could not connect
         self.is_rejected = False  # the problem would come again
         self.is_welcome = False
-        self.said_at = self._heard_at = time.monotonic()
+        self.said_at = self._heard_at = self._looked_at = time.monotonic()
         self._probed_at: float | None = None
         self.read_bytes = 0
         self._process = os.getpid()
@@ -178,7 +178,12 @@ class Connection:
 
     def is_silent(self) -> bool:
         """Call `read` first: the sign of life may be waiting."""
-        return self._probed_at is not None and time.monotonic() > self._probed_at + SILENT_S
+        if self._probed_at is None:
+            return False
+        before, self._looked_at = max(self._looked_at, self._probed_at), time.monotonic()
+        # If the machine has stood still, the node has had no time to answer.
+        self._probed_at += max(0, self._looked_at - before - FRESH_S)
+        return self._looked_at > self._probed_at + SILENT_S
 
     def _receive_first(self) -> bytes:
         frame = self.socket.recv(copy=False)
