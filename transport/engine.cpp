@@ -446,8 +446,16 @@ bool Engine::part_from_client(Peer& client, const Frame& goodbye, bool can_stay)
   return true;
 }
 
-void Engine::dismiss_clients() {
+base::TimePoint Engine::close_to_clients() {
   takes_clients_ = false;
+  base::TimePoint newest{};
+  for (const auto& [id, peer] : peers_) {
+    newest = peer->is_client() ? std::max(newest, peer->met_at) : newest;
+  }
+  return newest;
+}
+
+void Engine::dismiss_clients() {
   std::vector<base::NodeId> clients;
   for (auto& [id, peer] : peers_) {
     if (peer->is_client() && part_from_client(*peer, goodbye_frame("stopped"), false)) {

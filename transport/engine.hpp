@@ -131,7 +131,9 @@ class Engine {
 
   /// Whether connected peers have acknowledged everything.
   [[nodiscard]] bool is_drained() const;
-  /// Says goodbye to the clients alone, and welcomes no further one.
+  /// Welcomes no further client. Returns when the newest one that is still here has come.
+  base::TimePoint close_to_clients();
+  /// Says goodbye to the clients alone.
   void dismiss_clients();
   /// Whether a client has not hung up after its goodbye. With `has_asked`, only one whose request has
   /// crossed that counts. A released client drops what it has not read when its connection ends.

@@ -66,7 +66,7 @@ void Engine::on_hello(const ConnectionId& connection, Inbound& inbound, base::By
     refuse(connection, inbound, {base::Errc::malformed, "hello: " + hello.error().context});
     return;
   }
-  if (hello->role == "client" && !takes_clients_) {
+  if (hello->role == "client" && !takes_clients_ && inbound.peer == nullptr) {
     return;  // its connection ends in a moment, as if this node had ended already
   }
   const base::NodeId id{hello->node, hello->incarnation};

@@ -74,6 +74,7 @@ TEST_F(ClientGateTest, LetsNoLateMessageOvertakeAnAcceptedOne) {
   EXPECT_FALSE(request("system/control", "Publish"));
   gate.advance();
   EXPECT_EQ(turned_away_in(link->records), Numbers{});
+  EXPECT_EQ(turned_away_in({last_records()}).at(1), 2U);
   answer(early);
   gate.advance();
   EXPECT_EQ(turned_away_in(link->records), Numbers{2});

@@ -31,7 +31,7 @@ class ClientActor final : public actors::Actor {
 constexpr std::uint64_t counted_numbers_end = std::uint64_t{1} << 62U;
 /// So many requests may cross a goodbye, and still get not_run in a released client.
 constexpr std::uint64_t answers_in_advance = 256;
-/// Their answers fit into one frame.
+/// Twice as many fit into one frame.
 constexpr std::size_t last_answers_max = 2048;
 /// For a message to reach a worker that has just asked for one.
 constexpr base::Duration work_transit_time = std::chrono::milliseconds{250};
@@ -320,6 +320,11 @@ std::optional<base::Bytes> ClientAsks::last_records(bool can_stay) {
     add(open.number, open.use == RequestUse::look || open.use == RequestUse::wait ? not_run : cut_off);
   });
   add(all_unanswered_requests, not_run);
+  // A released client knows only its own numbers.
+  const std::vector<std::uint64_t> late = late_.maybe_unanswered();
+  for (std::size_t at = 0; at < std::min(late.size(), last_answers_max); ++at) {
+    add(late[at], not_run);
+  }
   for (std::uint64_t ahead = 1; ahead <= answers_in_advance; ++ahead) {
     add(highest_number_ + ahead, not_run);
   }
