@@ -268,8 +268,7 @@ std::string BatchWriter::failure() const {
          (stored == 0 ? "" : fmt::format(" beyond its first {} jobs", stored));
 }
 
-void BatchWriter::add(base::CompactValue job) {
-  base::Bytes& message = job.bytes;
+void BatchWriter::add(base::Bytes message, std::vector<std::uint32_t> whole_floats) {
   is_adding_ = true;
   if (message.size() > control::batch_value_bytes_max) {
     await_all();  // so that the error says what is stored
@@ -281,7 +280,7 @@ void BatchWriter::add(base::CompactValue job) {
   if (!parts_->has_room_for(message)) {
     send_part(false);
   }
-  parts_->add(std::move(message), std::move(job.whole_floats));
+  parts_->add(std::move(message), std::move(whole_floats));
   ++count_added_;
   is_adding_ = false;
 }

@@ -12,7 +12,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/wire/whole_floats.hpp"
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "node/batch_protocol.hpp"
@@ -139,7 +138,17 @@ class BatchWriter {
   BatchWriter(const BatchWriter&) = delete;
   BatchWriter& operator=(const BatchWriter&) = delete;
 
-  void add(base::CompactValue job);
+  void add(base::Bytes message, std::vector<std::uint32_t> whole_floats = {});
+  /// Encodes it as each release has, so that a stored batch can be submitted again.
+  template <class M>
+  void add_message(const M& message) {
+    std::vector<std::uint32_t> whole_floats;
+    base::WireWriter out;
+    out.by_name = true;
+    out.whole_floats = &whole_floats;
+    base::wire_encode(out, message);
+    add(out.take(), std::move(whole_floats));
+  }
   [[nodiscard]] std::shared_ptr<BatchLink> finish();
   /// For a catch block around the loop that makes and adds the messages. Throws the exception on,
   /// with its type. If the batch stays open, the log names it, and so does a standard exception.

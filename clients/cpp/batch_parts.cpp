@@ -1,6 +1,7 @@
 #include "clients/cpp/batch_parts.hpp"
 
 #include "base/check.hpp"
+#include "base/wire/whole_floats.hpp"
 
 namespace troupe::clients {
 

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "base/bytes.hpp"
-#include "base/wire/whole_floats.hpp"
 #include "node/batch_protocol.hpp"
 
 namespace troupe::clients {

@@ -157,7 +157,7 @@ class Client {
     clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
     try {
       for (auto&& message : messages) {
-        writer.add(base::to_compact_by_name<M>(message));
+        writer.add_message<M>(message);
       }
     } catch (...) {
       writer.rethrow_naming_batch();
@@ -172,7 +172,7 @@ class Client {
     clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
     try {
       for (std::size_t index = 0; index < count; ++index) {
-        writer.add(base::to_compact_by_name<M>(make(index)));
+        writer.add_message<M>(make(index));
       }
     } catch (...) {
       writer.rethrow_naming_batch();
@@ -184,7 +184,7 @@ class Client {
   ClientBatch<M> submit(const std::string& pool, const M& message,
                         const BatchOptions& options = {}) const {
     clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
-    writer.add(base::to_compact_by_name(message));
+    writer.add_message(message);
     return ClientBatch<M>{writer.finish()};
   }
 
