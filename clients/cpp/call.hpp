@@ -71,7 +71,7 @@ struct Call {
   base::TimePoint not_before{};
   bool may_have_run = false;
   std::size_t servers_asked = 0;
-  std::uint64_t turned_away_on = 0;  ///< the last connection whose node was leaving
+  std::uint64_t turned_away_on = 0;    ///< the last connection whose node was leaving
   std::unique_ptr<Answer> fallback{};  ///< counts if no other server can be asked
 
   // Under the mutex of the Connection. The asker may take `answer` once `is_done`.

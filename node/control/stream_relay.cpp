@@ -134,9 +134,10 @@ void read_stream(actors::ActorSystem& system, const actors::RefResolver& resolve
     relay = system.ref_of({request.reader});
   } else if (const auto stream = base::from_wire<EncodedStream>(request.stream, &resolver);
              stream.ok()) {
-    relay = system.spawn<StreamRelay>({.restart = {.restart = actors::Restart::temporary}},
-                                      *stream, held)
-                .value_or({});
+    relay =
+        system
+            .spawn<StreamRelay>({.restart = {.restart = actors::Restart::temporary}}, *stream, held)
+            .value_or({});
   }
   if (!relay || relay.sink()->local_cell() == nullptr) {
     reply.refuse("not_found: this node reads no such stream", base::Errc::not_found);
