@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
@@ -85,15 +84,28 @@ class NodeLink:
         on_error: Callable[[NodeLink, Request, Exception], None],
         on_other: Callable[[int, bytes], None] | None = None,
     ) -> None:
-        for kind, content in self.connection.read():
+        records = self.connection.read()
+        for kind, content in records:
             number = protocol.answered_request(kind, content)
-            if request := self.written.get(number):
-                self._end(request, kind, content, on_error)
-            elif number == protocol.ALL_UNANSWERED:
-                for request in list(self.written.values()):
-                    self._end(request, kind, content, on_error)
-            elif on_other:
-                on_other(kind, content)
+            request = self.written.get(number)
+            if request is None:
+                if number == protocol.ALL_UNANSWERED:  # the loop takes these too
+                    failure = content[8:]
+                    records += [(kind, one.to_bytes(8, "little") + failure) for one in self.written]
+                elif on_other:
+                    on_other(kind, content)
+                continue
+            if request.pin and kind == protocol.REPLY:
+                request.pin.link_number, self.has_had_stream = self.number, True
+            # Also if nobody waits: a stream that is opened and dropped ends, and frees its actor.
+            try:
+                reply = request.convert(protocol.read_answer(kind, content))
+                if not request.answer.done():
+                    request.answer.set_result(reply)
+            except (TroupeError, ValueError) as error:
+                if not request.answer.done():
+                    on_error(self, request, error)
+            del self.written[number]  # last, so that it ends also after an interrupt
 
     def write_followers(self, waiting: list[Request]) -> None:
         """For a node that leaves: takes the requests that must still go there.
@@ -110,23 +122,3 @@ class NodeLink:
         waiting[:] = others
         if own:
             self.write(own)
-
-    def _end(
-        self,
-        request: Request,
-        kind: int,
-        content: bytes,
-        on_error: Callable[[NodeLink, Request, Exception], None],
-    ) -> None:
-        if request.pin and kind == protocol.REPLY:
-            request.pin.link_number, self.has_had_stream = self.number, True
-        if not request.answer.done():
-            try:
-                request.answer.set_result(request.convert(protocol.read_answer(kind, content)))
-            except (TroupeError, ValueError) as error:
-                on_error(self, request, error)
-        elif kind == protocol.REPLY:
-            # A stream that is opened and dropped ends at once, and so frees its actor.
-            with contextlib.suppress(ValueError):
-                request.convert(protocol.read_answer(kind, content))
-        del self.written[request.number]  # last, so that it ends also after an interrupt
