@@ -150,7 +150,8 @@ struct SubmitBatch {
   base::Duration timeout{};
   int priority = 0;
   std::string key{};  ///< empty: the batch's id
-  /// How long it stays after its last job has ended. From 1 s to 10 years.
+  /// How long it stays after its last job has ended. From 1 s to 10 years. While the batch is open,
+  /// each part begins this time anew, also one without messages.
   base::Duration retention = batch_retention_default;
   /// A compiler has checked the messages. So they wait for workers that cannot read them yet,
   /// and are not refused.
@@ -328,13 +329,17 @@ struct JobStatus {
   /// Of what it has given to JobContext::checkpoint(). Known for the jobs of a batch that are in
   /// memory, such as those that run.
   std::uint64_t checkpoint_bytes = 0;
+  // Of the job of a batch. Empty from a node of 0.4.0.
+  std::optional<base::WallTime> added{};  ///< or retried. Empty once it has ended
+  std::optional<base::WallTime> batch_created{};
 
   [[nodiscard]] bool has_ended() const {
     return state == "succeeded" || state == "failed" || state == "cancelled";
   }
   TROUPE_MESSAGE(JobStatus, id, state, to, message, key, attempt, attempts_max, node, began, ended,
                  next_time, done, total, is_cancelled, reason, why, code, attempts,
-                 omitted_attempts, input, is_input_cut, reply, checkpoint_bytes)
+                 omitted_attempts, input, is_input_cut, reply, checkpoint_bytes, added,
+                 batch_created)
 };
 /// One job of the batch, in any state. Also refused with not_found if the batch has no such job.
 struct ShowJob {
@@ -509,7 +514,8 @@ struct RunStage {
   std::uint64_t replied = 0;
   std::uint64_t failed = 0;
   std::string why{};
-  TROUPE_MESSAGE(RunStage, id, to, state, size, replied, failed, why)
+  bool is_expired = false;  ///< its batch is gone, and so are its pool and its counts
+  TROUPE_MESSAGE(RunStage, id, to, state, size, replied, failed, why, is_expired)
 };
 struct RunStages {
   std::string batch{};  ///< of the run

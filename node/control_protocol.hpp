@@ -281,6 +281,16 @@ struct PoolRule {
   bool operator==(const PoolRule&) const = default;
   TROUPE_MESSAGE(PoolRule, pool, paused_since, running_jobs_max, jobs_per_second)
 };
+/// One reason for which a pool, or the receiver of deliveries, needs attention.
+struct HealthCause {
+  std::string state{};  ///< see ReceiverLoad::health
+  std::string text{};
+  /// The work concerned: waiting, quiet, failing, failed or troubled. Empty: any.
+  std::string work{};
+  std::string job{};   ///< the id of an example, or empty
+  std::string site{};  ///< where that runs
+  TROUPE_MESSAGE(HealthCause, state, text, work, job, site)
+};
 /// The jobs and deliveries for one pool, or for all names of a pattern. Each counts as one of
 /// waiting, running, failing, paused, scheduled, blocked and failed.
 struct ReceiverLoad {
@@ -304,9 +314,17 @@ struct ReceiverLoad {
   std::uint64_t busy_workers = 0;  ///< with jobs
   double typical_ms = -1;          ///< about the median of the last successful runs. -1: unknown
   std::vector<std::string> quarantined{};  ///< nodes, or processes of workers that are no actors
+  // Within about the last 30 s.
+  bool has_recent_end = false;
+  bool has_recent_failure = false;
+  /// Only for Why, and with WorkLoad::with_health. The worst first: stalled, stuck, failed,
+  /// quarantine, failing, no progress, backlog, paused, unknown, working or idle.
+  std::string health{};
+  std::vector<HealthCause> causes{};  ///< of that, the worst first
   TROUPE_MESSAGE(ReceiverLoad, receiver, is_pool, waiting, running, failing, oldest_ms,
                  failed_attempts, outcomes, paused, rule, scheduled, blocked, behind_failure, failed,
-                 oldest_waiting_ms, workers, busy_workers, typical_ms, quarantined)
+                 oldest_waiting_ms, workers, busy_workers, typical_ms, quarantined, has_recent_end,
+                 has_recent_failure, health, causes)
 };
 /// A job that a worker has begun, as the worker's node sees it.
 struct RunningJob {

@@ -29,6 +29,8 @@ struct ProgramOptions {
   std::size_t output_bytes_max = std::size_t{64} << 10U;
   /// When it has exited, the rest of its process group gets any time, not only `grace`.
   bool waits_for_group = false;
+  /// The rest of the group is killed at once instead. `waits_for_group` wins over it.
+  bool kills_group_at_exit = false;
 };
 
 /// How a program has ended.

@@ -20,7 +20,9 @@ inline constexpr std::int64_t counts_old_ms = 5'000;
 
 /// Why counts may be too low.
 struct CountsGap {
-  std::string code{};  ///< upgrade, store, counting (the first sum is not done), node or takeover
+  /// upgrade, store, counting (the first sum is not done), node, takeover, or grouped (jobs may
+  /// count under another name)
+  std::string code{};
   std::string text{};
   bool operator==(const CountsGap&) const = default;
   TROUPE_MESSAGE(CountsGap, code, text)
@@ -36,9 +38,10 @@ struct WorkLoadReply {
 /// All jobs, and the deliveries of the senders that run. It visits no sender, so it is cheap.
 struct WorkLoad {
   using Reply = WorkLoadReply;
-  bool here = false;       ///< between nodes: only the senders and workers that run on this one
-  std::string receiver{};  ///< as in WorkFilter. A node of 0.3.0 ignores it
-  TROUPE_MESSAGE(WorkLoad, here, receiver)
+  bool here = false;         ///< between nodes: only the senders and workers that run on this one
+  std::string receiver{};    ///< as in WorkFilter. A node of 0.3.0 ignores it
+  bool with_health = false;  ///< see ReceiverLoad::health. A node of 0.4.0 ignores it
+  TROUPE_MESSAGE(WorkLoad, here, receiver, with_health)
 };
 
 struct RunningJobsReply {
@@ -334,8 +337,8 @@ struct RetryWork {
   bool runs_now = false;
   TROUPE_MESSAGE(RetryWork, filter, all, is_dry_run, wait_ms, runs_now)
 };
-/// The same, but cancels jobs and deliveries, and removes reminders. A filter that selects the
-/// waiting jobs of a batch cancels the whole batch.
+/// The same, but cancels jobs and deliveries, and removes reminders. A batch with a selected job
+/// is cancelled as a whole, unless the filter has ids, or asks for running or failing jobs.
 ///
 /// With `all`, and a filter that has only a sender that begins with "system/batch/", it also
 /// cancels the batches of that prefix that jobs submit meanwhile, and answers when all are over.

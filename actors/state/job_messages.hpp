@@ -57,8 +57,11 @@ struct JobOffer {
   std::int64_t turn_us = 0;           ///< of its sender; see base::QueueMark
   /// It has waited before, in the store or at a pool. So it passes the senders with later turns.
   bool has_waited = false;
+  /// Grows from one activation of its sender to the next. 0 from a node of 0.4.0.
+  std::uint64_t sender_epoch = 0;
   TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early, withdraws, message,
-                 failed_at, losses, interrupted, is_released, forgives_losses, turn_us, has_waited)
+                 failed_at, losses, interrupted, is_released, forgives_losses, turn_us, has_waited,
+                 sender_epoch)
   using TroupeHasLocalFields = void;  ///< `early_run`, `told_hold`
 
   [[nodiscard]] bool is_last_attempt() const {
