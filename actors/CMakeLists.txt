@@ -22,6 +22,7 @@ troupe_module(actors
     coroutine/await_guard.hpp coroutine/channel.hpp coroutine/pause.hpp coroutine/suspension.hpp
     coroutine/task.hpp
     mailbox/intake.hpp mailbox/mailbox.hpp mailbox/mailbox_policy.hpp mailbox/message_in_hand.hpp
+    mailbox/overdraft.hpp mailbox/topic_gaps.hpp message/topic_label.hpp cell/former_subscribers.hpp
     mailbox/reservation.hpp mailbox/sender_index.hpp cell/parts/notice_queue.hpp
     message/block_allocator.hpp message/block_function.hpp
     message/block_pool.hpp message/chain.hpp message/envelope.hpp message/ledger.hpp message/message_of.hpp
@@ -65,7 +66,7 @@ troupe_module(actors
     durable/job_load.hpp durable/job_offers.hpp durable/run_notes.hpp durable/start_deadlines.hpp
     durable/setbacks.hpp jobs/busy_keys.hpp jobs/blame.hpp jobs/site.hpp jobs/quarantine.hpp
     durable/failure_notes.hpp jobs/pool_rules.hpp state/attempt_log.hpp state/failure_note.hpp
-    state/job_id.hpp
+    state/job_id.hpp state/state_changes.hpp state/value_reader.hpp
   SOURCES
     actor.cpp actor_ref.cpp actor_system.cpp ask.cpp reply_right.cpp send.cpp
     cell/actor_cell.cpp cell/cell_parts.cpp cell/cell_table.cpp cell/errands.cpp cell/failures.cpp
@@ -79,6 +80,8 @@ troupe_module(actors
     cell/parts/piped_replies.cpp cell/parts/stash.cpp
     cell/parts/watchers.cpp
     message/sink_pointer.cpp scheduler/usable_cores.cpp
+    mailbox/overdraft.cpp mailbox/topic_gaps.cpp message/topic_label.cpp cell/former_subscribers.cpp
+    names.cpp
     mailbox/intake.cpp mailbox/mailbox_policy.cpp mailbox/sender_index.cpp
     cell/parts/notice_queue.cpp
     message/block_pool.cpp message/chain.cpp message/envelope.cpp message/ledger.cpp
@@ -113,7 +116,7 @@ troupe_module(actors
     durable/setbacks.cpp jobs/busy_keys.cpp jobs/blame.cpp jobs/site.cpp jobs/quarantine.cpp
     cell/tagged_outbox.cpp
     durable/failure_notes.cpp jobs/pool_rules.cpp state/attempt_log.cpp state/failure_note.cpp
-    state/job_id.cpp
+    state/job_id.cpp state/old_state.cpp state/state_changes.cpp state/value_reader.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp
@@ -121,6 +124,8 @@ troupe_module(actors
     cell/parts/by_actor.test.cpp cell/parts/interceptor.test.cpp cell/parts/stash.test.cpp
     cell/parts/watching.test.cpp cell/parts/late_work.test.cpp
     coroutine/channel.test.cpp coroutine/channel_in_actors.test.cpp
+    mailbox/overdraft.test.cpp mailbox/topic_gaps.test.cpp message/topic_label.test.cpp
+    cell/former_subscribers.test.cpp
     mailbox/intake.test.cpp mailbox/mailbox.test.cpp mailbox/mailbox_policy.test.cpp
     mailbox/reservation.test.cpp mailbox/sender_index.test.cpp cell/parts/notice_queue.test.cpp
     message/block_pool.test.cpp message/chain.test.cpp message/message_of.test.cpp

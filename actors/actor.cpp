@@ -8,6 +8,7 @@
 #include "actors/cell/activation_sink.hpp"
 #include "actors/cell/behaviour.hpp"
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/former_subscribers.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/durable/name_orders.hpp"
 #include "actors/durable/outbox.hpp"
@@ -44,6 +45,22 @@ void warn_if_never_handled(ActorCell& cell, const MessageType& tick) {
               "of {2}",
               cell.label(), tick.name, type.name);
   }
+}
+
+/// For a subscriber that takes Missed: whether an earlier actor of its name may have listened.
+bool begins_behind_gap(ActorCell& cell) {
+  // The relay tells it within two seconds, once it has found the topic.
+  constexpr base::Duration notice_time = std::chrono::seconds{10};
+  ActorCell::Parts& parts = cell.parts();
+  parts.use_rare().has_subscribed = cell.epoch() != 0;
+  const bool is_successor = parts.is_successor;
+  const bool has_gap =
+      parts.is_starting &&
+      cell.system().former_subscribers().has_gap(cell.label(), cell.epoch()).value_or(is_successor);
+  if (has_gap) {
+    parts.use_rare().hears_of_gap_until = cell.system().clock().now() + notice_time;
+  }
+  return has_gap;
 }
 
 }  // namespace
@@ -217,6 +234,10 @@ void Actor::erase_state() {
   state_for(*cell_, "erase_state()").erase();
 }
 void Actor::subscribe_any(const std::string& topic, const MessageType& message) {
+  subscribe_any(topic, message, nullptr);
+}
+void Actor::subscribe_any(const std::string& topic, const MessageType& message,
+                          std::function<void()> joined) {
   const ActorType& type = cell_->type();
   if (!type.understands(message.id)) {
     throw std::logic_error{"subscribe<" + std::string{message.name} +
@@ -226,9 +247,10 @@ void Actor::subscribe_any(const std::string& topic, const MessageType& message) 
     base::log(base::LogLevel::error, "actors", "'{}' cannot subscribe: {}", name(), rule);
     throw Refusal{rule, base::Errc::invalid_argument};
   }
-  names().subscribe_any(topic, {cell_->ref(), message.id,
-                                type.understands(message_type<Missed>.id),
-                                cell_->hold_messages(), cell_->parts().is_successor, &message});
+  const bool wants_missed = type.understands(message_type<Missed>.id);
+  names().subscribe_any(topic, {cell_->ref(), message.id, wants_missed, cell_->hold_messages(),
+                                wants_missed && begins_behind_gap(*cell_), &message,
+                                std::move(joined)});
 }
 void Actor::pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler) {
   cell_->parts().use_piped_replies().add(cell_->ref(), ask, std::move(handler));

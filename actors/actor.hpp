@@ -253,6 +253,12 @@ class Actor {
   [[nodiscard]] base::Outcome publish(const std::string& topic, M message) const {
     return names().publish(topic, std::move(message));
   }
+  /// The same, but `co_await` waits so long for room at the topic.
+  template <class M>
+  [[nodiscard]] AwaitGuard<Send, M> publish(const std::string& topic, M&& message,
+                                            base::WaitTime timeout) const {
+    return names().publish(topic, std::forward<M>(message), timeout);
+  }
   /// From its next handler on, and until it ends, this actor gets the messages M that are published
   /// to the topic:
   ///
@@ -270,6 +276,15 @@ class Actor {
   template <base::Message M>
   void subscribe(const std::string& topic) {
     subscribe_any(topic, message_type<M>);
+  }
+  /// The same, but `co_await` returns `accepted` once the topic knows of this actor. So no update
+  /// is lost behind a snapshot that the same handler asks for next. After `timeout` it returns
+  /// `expired`; the subscription stays, and may be awaited again.
+  template <base::Message M>
+  [[nodiscard]] detail::Subscribed subscribe(const std::string& topic, base::WaitTime timeout) {
+    detail::Subscribed subscribed{timeout};
+    subscribe_any(topic, message_type<M>, subscribed.on_joined());
+    return subscribed;
   }
   /// The nodes of the cluster, sorted by name.
   [[nodiscard]] std::vector<Member> members() const { return names().members(); }
@@ -496,6 +511,8 @@ class Actor {
   void remind_any(const CronSchedule& schedule, const Envelope& message, std::string_view key);
   void cancel_reminder_any(const MessageType& message, std::string_view key);
   void subscribe_any(const std::string& topic, const MessageType& message);
+  void subscribe_any(const std::string& topic, const MessageType& message,
+                     std::function<void()> joined);
   void pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler);
   void become_any(std::unique_ptr<BehaviourBase> behaviour);
   [[nodiscard]] base::Outcome stash_any(Envelope message);

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <concepts>
+#include <coroutine>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,7 +21,7 @@ namespace troupe::actors {
 /// To a subscriber that has missed messages of a topic, before the next one that it gets.
 struct Missed {
   std::string topic;
-  std::uint64_t count = 0;  ///< 0: not known, because a node died or the subscriber moved
+  std::uint64_t count = 0;  ///< 0: not known, because a node died or the subscriber had ended
   TROUPE_MESSAGE(Missed, topic, count)
 };
 
@@ -51,7 +53,29 @@ struct Subscription {
   std::function<void()> ready;  ///< called when the actor gets all later messages
   bool has_gap = false;         ///< an earlier actor of its name may have been a subscriber
   const MessageType* message = nullptr;  ///< that of `type`, if it is known
+  /// As `ready`, but never while the topic cannot be reached. May be empty.
+  std::function<void()> joined{};
 };
+
+namespace detail {
+
+/// See Actor::subscribe(). Belongs to the turn of the actor that has made it. Await it once.
+class [[nodiscard]] Subscribed {
+ public:
+  explicit Subscribed(base::Duration timeout);
+  /// For Subscription::joined.
+  [[nodiscard]] std::function<void()> on_joined() const;
+
+  [[nodiscard]] bool await_ready() const;
+  void await_suspend(std::coroutine_handle<> waiting) const;
+  [[nodiscard]] base::Outcome await_resume() const;
+
+ private:
+  struct State;
+  std::shared_ptr<State> state_;
+};
+
+}  // namespace detail
 
 /// Finds, starts and ends actors by their names. A node implements it for its cluster, and
 /// testing::TestSystem for a test. Actors reach it through their own find(), start() and stop().
@@ -90,8 +114,9 @@ class Names {
     start_any(full);
     return ActorRef<A>{find_any(full)};
   }
-  /// Ends the actor of a name, wherever it runs. No effect if it does not run. It begins again with
-  /// the next message, or with start(). Its stored state stays.
+  /// Ends the actor of a name, wherever it runs. No effect if it does not run, also on an actor
+  /// that a later message starts. It begins again with the next message, or with start(). Its stored
+  /// state stays.
   ///
   /// If names were started below it, they end first, the last one first. Then nothing runs below the
   /// name until it is started again.
@@ -107,6 +132,19 @@ class Names {
     static_cast<void>(&readable_type<M>);  // so that `troupe sub` learns its name
     return publish_any(topic,
                        Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
+  }
+  /// The same, but `co_await` or get() waits so long for room at the topic, like
+  /// ActorRef::tell_when_room(). It does not wait for a subscriber.
+  template <class M>
+  [[nodiscard]] AwaitGuard<Send, M> publish(const std::string& topic, M&& message,
+                                            base::WaitTime timeout) {
+    using Plain = std::remove_cvref_t<M>;
+    static_assert(std::is_void_v<ReplyOf<Plain>>,
+                  "what is published has no Reply: who would give it?");
+    static_cast<void>(&readable_type<Plain>);
+    return publish_any_when_room(
+        topic, Envelope::of(BlockKind::message, message_type<Plain>, std::forward<M>(message)),
+        timeout);
   }
 
   /// The nodes of the cluster as this one sees them, sorted by name. Empty before it has joined.
@@ -149,6 +187,10 @@ class Names {
   /// Calls `ready` when the topic puts nothing more into its mailbox.
   virtual void unsubscribe_any(const std::string& /*topic*/, const Subscription& subscription) {
     subscription.ready();
+  }
+  [[nodiscard]] virtual Send publish_any_when_room(const std::string& topic, Envelope&& message,
+                                                   base::Duration /*timeout*/) {
+    return Send{publish_any(topic, std::move(message))};
   }
 
   /// The name of a class without its namespaces.

@@ -121,7 +121,15 @@ bool WaitingSend::attempt_as_tell() {
 /// Sends to another node. A receipt tells the outcome. Returns false if there is no room yet.
 bool WaitingSend::attempt_remote() {
   if (until_ == Until::room) {
-    return attempt_as_tell();
+    if (attempt_as_tell()) {
+      return true;
+    }
+    base::ActorId refuser;
+    {
+      const base::MutexLock lock{mutex_};
+      refuser = message_ ? message_->target : base::ActorId{};
+    }
+    return queue_at_holder(refuser);
   }
   SystemCore& system = to_->system();
   const base::ActorId request = system.requests().open(deadline_);
@@ -140,7 +148,7 @@ bool WaitingSend::attempt_remote() {
                                      : Envelope::encoded(BlockKind::message, message_->type_id,
                                                          message_->shape(), message_->body());
     copy->sender = message_->sender;
-    copy->target = message_->target;
+    copy->target = target_;
     copy_trace(*message_, copy);
   }
   copy->deadline = deadline_;
@@ -150,7 +158,7 @@ bool WaitingSend::attempt_remote() {
   if (sent != base::Outcome::accepted) {
     system.requests().close(request);
     if (sent == base::Outcome::mailbox_full) {
-      return false;
+      return copy && queue_at_holder(copy->target);
     }
     finish(sent);
     return true;
@@ -180,19 +188,53 @@ void WaitingSend::attempt_later(base::Duration pause) {
   }
   (void)system.timers().add(system.clock().now() + pause, [self = shared_from_this(), pause] {
     if (!self->attempt_remote()) {
-      self->attempt_later(std::min(2 * pause, pause_max));
+      self->await_room_elsewhere(std::min(2 * pause, pause_max));
     }
   });
 }
 
 /// Sends to another node, and waits for room there.
 void WaitingSend::leave_node() {
-  if (attempt_remote()) {
-    return;
+  if (!attempt_remote()) {
+    await_room_elsewhere(pause_min);
   }
-  if (!to_->call_when_room(target_,
-                           [self = shared_from_this()] { return self->attempt_remote(); })) {
-    attempt_later(pause_min);
+}
+
+/// A name writes its holder into a message that it passes on. If it has not, earlier messages wait
+/// at the name, and this one must not overtake them (G2). Returns false then.
+bool WaitingSend::queue_at_holder(base::ActorId refuser) {
+  const MessageSink::Reached holder = to_->reached(target_);
+  ActorCell* const cell = holder.sink != nullptr ? holder.sink->local_cell() : nullptr;
+  if (cell == nullptr || holder.actor != refuser) {
+    return false;
+  }
+  {
+    const base::MutexLock lock{mutex_};
+    if (is_over_) {
+      return true;
+    }
+    message_->target = refuser;
+  }
+  waits_at_holder_ = true;
+  cell->wait_for_room(shared_from_this());
+  return true;
+}
+
+void WaitingSend::await_room_elsewhere(base::Duration pause) {
+  const auto retry = [self = shared_from_this(), before = to_->reached(target_)] {
+    if (self->attempt_remote()) {
+      return true;
+    }
+    // The former holder of a name would never tell of room at the next one.
+    const MessageSink::Reached holder = self->to_->reached(self->target_);
+    const bool has_moved = holder.sink != before.sink || holder.actor != before.actor;
+    if (has_moved) {
+      self->attempt_later(pause_min);
+    }
+    return has_moved;
+  };
+  if (!to_->call_when_room(target_, retry)) {
+    attempt_later(pause);
     return;
   }
   (void)to_->system().timers().add(deadline_, [waiting = weak_from_this()] {
@@ -219,6 +261,11 @@ void WaitingSend::leave() {
 }
 
 void WaitingSend::finish(base::Outcome outcome) {
+  if (outcome == base::Outcome::stopped && waits_at_holder_.exchange(false) && to_->exists() &&
+      !to_->system().blocked_sends().is_closed_for(*this)) {
+    leave_node();  // the name has a next holder, or says why not
+    return;
+  }
   // The actor may have fallen asleep or moved meanwhile. Then the message follows its mailbox.
   if (outcome == base::Outcome::stopped && route_ != to_ && route_->exists()) {
     outcome = offer([this](Envelope&& message) {
@@ -237,7 +284,7 @@ void WaitingSend::finish(base::Outcome outcome) {
       return;
     }
     // The timer may come just after the link has taken the message (G3).
-    if (until_ == Until::room && outcome == base::Outcome::expired && !message_) {
+    if (outcome == base::Outcome::expired && !message_) {
       outcome = base::Outcome::accepted;
     }
     // So may BlockedSends::close(), after the link or the mailbox.
@@ -312,6 +359,13 @@ Send::Send(MessageSink* to, base::ActorId target, Envelope message, base::Durati
                                        ? base::later(to->system().clock().now(), timeout)
                                        : base::TimePoint{};
   waiting_ = std::make_shared<WaitingSend>(to, std::move(message), deadline, until);
+}
+
+Send::Send(base::Outcome outcome)
+    : Send(nullptr, {}, Envelope{make_block(0, Answerable::no)}, {}) {
+  const base::MutexLock lock{waiting_->mutex_};
+  waiting_->is_over_ = true;
+  waiting_->outcome_ = outcome;
 }
 
 Send::~Send() {

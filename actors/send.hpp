@@ -52,6 +52,8 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   void block();
   void leave();
   void leave_node();
+  void await_room_elsewhere(base::Duration pause);
+  [[nodiscard]] bool queue_at_holder(base::ActorId refuser);
   [[nodiscard]] bool attempt_remote();
   [[nodiscard]] bool attempt_as_tell();
   void attempt_later(base::Duration pause);
@@ -64,6 +66,8 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   const base::ActorId sender_id_;
   const base::ActorId target_;
   const Until until_;
+  /// It is for a name, and waits in the queue of the actor that has the name on this node.
+  std::atomic<bool> waits_at_holder_{false};
   base::Mutex mutex_;
   Envelope message_ TROUPE_GUARDED_BY(mutex_);
   Suspension sender_ TROUPE_GUARDED_BY(mutex_);
@@ -99,6 +103,8 @@ class [[nodiscard]] Send {
  public:
   Send(MessageSink* to, base::ActorId target, Envelope message, base::Duration timeout,
        WaitingSend::Until until = WaitingSend::Until::receipt);
+  /// One that has ended.
+  explicit Send(base::Outcome outcome);
   ~Send();
   Send(Send&& other) noexcept = default;
   Send& operator=(Send&&) = delete;

@@ -11,6 +11,7 @@ enum class Release : std::uint8_t {
   v0_2,  ///< or an earlier one
   v0_3,  ///< knows waiting lists, the ExpiryList, schedules, and the plans and pauses of batches
   v0_4,
+  v0_5,
 };
 
 /// The oldest release among the members of a cluster; see registry::release_of(). It decides

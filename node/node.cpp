@@ -647,6 +647,14 @@ base::Outcome Node::publish_any(const std::string& topic, actors::Envelope&& mes
   return core_->topics().publish(topic, std::move(message));
 }
 
+actors::Send Node::publish_any_when_room(const std::string& topic, actors::Envelope&& message,
+                                         base::Duration timeout) {
+  start_or_log();
+  return actors::broken_topic_rule(topic).empty()
+             ? core_->topics().publish(topic, std::move(message), timeout)
+             : actors::Send{publish_any(topic, std::move(message))};
+}
+
 void Node::subscribe_any(const std::string& topic, actors::Subscription subscription) {
   core_->topics().subscribe(topic, std::move(subscription));
 }

@@ -164,6 +164,9 @@ class Node : public actors::Names {
   [[nodiscard]] std::vector<actors::Member> members() const override;
   [[nodiscard]] base::Outcome publish_any(const std::string& topic,
                                           actors::Envelope&& message) override;
+  [[nodiscard]] actors::Send publish_any_when_room(const std::string& topic,
+                                                   actors::Envelope&& message,
+                                                   base::Duration timeout) override;
   void subscribe_any(const std::string& topic, actors::Subscription subscription) override;
   void unsubscribe_any(const std::string& topic, const actors::Subscription& subscription) override;
   [[nodiscard]] std::string key_of(const std::string& name) const override;

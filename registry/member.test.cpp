@@ -37,5 +37,14 @@ TEST(Members, CountForTheReleaseOnceTheyHaveToldTheirLabels) {
   }
 }
 
+TEST(Members, HaveRelease05OnceTheLastOneOf04HasGone) {
+  std::vector<Member> members(2);
+  members[0].labels = {{release_0_4_label, release_0_5_value}};
+  members[1].labels = {{release_0_4_label, "1"}};
+  EXPECT_TRUE(release_of(members).is_before(base::Release::v0_5));
+  members[1].state = MemberState::left;
+  EXPECT_TRUE(release_of(members).is_at_least(base::Release::v0_5));
+}
+
 }  // namespace
 }  // namespace troupe::registry

@@ -57,7 +57,7 @@ struct Record {
   ClaimId claim;
   std::uint32_t failures = 0;  ///< starts in a row that failed
   bool ran = false;            ///< it was bound before
-  std::string text;            ///< why it was released, or that it was moved for its load
+  std::string text;            ///< why it was released, or why its holder has got it
   std::uint64_t revision = 0;  ///< of its last change; each change in the store has a higher one
   bool is_started = false;     ///< by start(), so it always runs; a slot lists such names in `args`
   /// Until it is bound: the node that gave it away, and may still have messages for it.
@@ -82,6 +82,14 @@ inline constexpr const char* settings_record = "system/**";
 }
 [[nodiscard]] inline bool was_moved_for_load(const Record& record) {
   return !record.text.empty() && record.text == moved_for_load_text(record.holder);
+}
+/// Likewise until the first holder has bound the name. start() sets `ran` before that.
+[[nodiscard]] inline std::string first_holder_text(const base::NodeId& holder) {
+  return "first held by " + holder.text();
+}
+[[nodiscard]] inline bool had_earlier_holder(const Record& record) {
+  return record.ran &&
+         (!record.former.name.empty() || record.text != first_holder_text(record.holder));
 }
 
 }  // namespace troupe::registry

@@ -13,6 +13,7 @@
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/turn_clock.hpp"
 #include "actors/jobs/dispatcher.hpp"
+#include "actors/mailbox/topic_gaps.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/scheduler/handler_timer.hpp"
@@ -517,6 +518,12 @@ void ActorCell::make_dead_letter(MessageInHand& message, base::Outcome outcome, 
 
 void ActorCell::finish_message(MessageInHand& message, Handled handled) {
   asker_ = nullptr;
+  if (message->control == MessageBlock::label_mark && message->type_id != message_type<Missed>.id &&
+      (handled == Handled::undecodable || handled == Handled::banned)) [[unlikely]] {
+    TopicGaps gap;
+    gap.add(*message);
+    parts().use_stash().put_first(std::move(gap.take_notices(id()).front()));  // G16
+  }
   switch (handled) {
     case Handled::done:
     case Handled::suspended:
@@ -836,6 +843,10 @@ void ActorCell::act_on_user_code() {
     begin_stop(ExitReason::stopped, "it has erased its state");
   }
   if (std::exchange(stop_requested_, false)) {
+    // It may answer each Missed with stop(). The notice for the next actor would close a loop.
+    if (parts_ && system().clock().coarse_now() < parts_->rare().hears_of_gap_until) {
+      parts_->use_rare().leaves_no_gap = true;
+    }
     if (parts_ && parts_->rare().restart.restart == Restart::permanent) {
       fail(ExitReason::stopped, "it ended by itself");
     } else {

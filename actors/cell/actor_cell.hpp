@@ -314,12 +314,13 @@ class ActorCell final : public Inbox {
   void await_name_readers() const;
   void destroy_tasks(base::Outcome outcome, const char* why);
   void flush_stash();
-  void flush_mailbox(std::uint32_t count_max = 0xFFFF'FFFFU);
+  void flush_mailbox();
   void add_watcher(const AnyRef& watcher, base::ActorId target);
   void watched_actor_ended(const Ending& ending);
   void tell_object_of_end(const Ending& ending);
 
   // failures.cpp: restarts, and decisions about children that failed
+  void drop_messages();
   void restart();
   void give_up_object(const char* why);
   void fail(ExitReason reason, std::string text);

@@ -101,6 +101,10 @@ struct ActorCell::Parts {
     /// Gets the remaining messages if the actor is to move. Empty: it stays.
     AnyRef moves_to;
     LateWork late_work;
+    // For a named subscriber that takes Missed; see FormerSubscribers.
+    base::TimePoint hears_of_gap_until = base::TimePoint::min();
+    bool has_subscribed = false;
+    bool leaves_no_gap = false;
   };
   [[nodiscard]] Rare& use_rare();
   [[nodiscard]] const Rare& rare() const { return rare_part ? *rare_part : unused_rare(); }
@@ -132,8 +136,10 @@ struct ActorCell::Parts {
   SpawnOptions::Woken woken = SpawnOptions::Woken::no;
   // These are bits, because one more byte would cost each named actor 16.
   bool keep_mailbox : 1 = true;
-  /// See SpawnOptions. Until the start is done; see OpenStart.
+  /// See SpawnOptions. Also if an earlier actor of the name has left a state.
   bool is_successor : 1 = false;
+  /// It has a name in the cluster, and its first start is not done; see OpenStart.
+  bool is_starting : 1 = false;
   /// Somebody has called stop(name). The messages of its timers must not start the next actor.
   bool is_stopped_by_name : 1 = false;
   /// The next object is made once the children have ended.

@@ -10,6 +10,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/system_events.hpp"
+#include "actors/mailbox/topic_gaps.hpp"
 #include "base/log.hpp"
 
 // What happens when an actor fails: a restart, its end, or a decision of its parent.
@@ -46,14 +47,31 @@ std::string origin_of_crash(ActorCell& cell) {
 
 }  // namespace
 
+void ActorCell::drop_messages() {
+  TopicGaps gaps;
+  for (Envelope& message : parts_->use_stash().take_all()) {
+    gaps.add(*message);
+    parts_->stash->put_next(std::move(message));
+  }
+  flush_stash();
+  // Only those that are here now: others may come as fast as these go.
+  for (std::uint32_t left = queued(); left > 0; --left) {
+    if (MessageInHand message = next_message()) {
+      gaps.add(*message);
+      pass_on(message.take());
+    }
+  }
+  for (Envelope& notice : gaps.take_notices(id())) {
+    parts_->stash->put_next(std::move(notice));
+  }
+}
+
 void ActorCell::restart() {
   parts_->restart_wanted = true;
   parts_->use_rare().failure_cause = FailureCause::itself;
   family_.reset();
   if (!parts_->keep_mailbox) {
-    flush_stash();
-    // Only those that are here now: others may come as fast as these go.
-    flush_mailbox(queued());
+    drop_messages();
   }
   create_actor();
 }

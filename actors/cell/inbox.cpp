@@ -211,7 +211,8 @@ base::Outcome Inbox::deliver_reserved(Envelope&& envelope, Reservation& reservat
     give_places(reservation.take(base::places_for(envelope->body().size())));
     return deliver(std::move(envelope));
   }
-  if (envelope->reply() && reservation.places() == 0) {
+  if (envelope->reply() && reservation.places() == 0 &&
+      !(envelope->wants_receipt && reservation.take_lent())) {
     return deliver(std::move(envelope));  // the asker learns if there is no room
   }
   return envelope->wants_receipt ? deliver_with_receipt(std::move(envelope), &reservation)
@@ -426,6 +427,7 @@ class Inbox::OwnIntake final : public Intake {
   [[nodiscard]] bool is_half_full() const override {
     return inbox_.queued() >= (inbox_.queued_max() + 1) / 2;
   }
+  [[nodiscard]] std::uint32_t queued() const override { return inbox_.queued(); }
   void wake() override { inbox_.wake(); }
   void guard(bool has_waiting) override {
     Takes before = has_waiting ? Takes::plain : Takes::behind_others;

@@ -4,9 +4,11 @@
 #include "actors/cell/activations.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/former_subscribers.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/system_events.hpp"
 #include "actors/jobs/dispatcher.hpp"
+#include "actors/message/topic_label.hpp"
 #include "actors/scheduler/handler_timer.hpp"
 #include "base/log.hpp"
 
@@ -34,6 +36,7 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
     parts().label = std::move(options.name);
     parts_->epoch = options.epoch;
     parts_->is_successor = options.is_successor;
+    parts_->is_starting = options.epoch != 0 || options.is_successor;
     parts_->woken = options.woken;
     parts_->fails_over = options.fails_over && options.store != nullptr;
     parts_->on_exit = std::move(options.on_exit);
@@ -277,7 +280,7 @@ void ActorCell::create_actor() {
       }
       actor_->on_start();
       if (parts_ && !parts_->has_first_message()) {
-        parts_->is_successor = false;
+        parts_->is_starting = false;
       }
     } catch (const Refusal& refusal) {
       // Only a request can be refused. An actor that cannot start has failed.
@@ -324,7 +327,7 @@ void ActorCell::Parts::close_start_if_done(bool is_reentrant) {
   if (rare_part && rare_part->open_start && !has_first_message() &&
       (is_reentrant || tasks.empty())) {
     rare_part->open_start.reset();
-    is_successor = false;
+    is_starting = false;
   }
 }
 
@@ -435,6 +438,12 @@ void ActorCell::finish_stop() {
   if (actor_) {
     end_object(exit_reason());
     destroy_object();
+  }
+  if (parts_ && parts_->rare().has_subscribed) {
+    const bool is_erased = parts_->stored && parts_->stored->keeper().is_erased();
+    // An actor sleeps only after it has left all its topics.
+    system().former_subscribers().note_end(
+        label(), epoch(), !parts_->sleeps && !is_erased && !parts_->rare().leaves_no_gap);
   }
   std::vector<Envelope> own_messages;
   if (type().state != nullptr) {
@@ -554,12 +563,8 @@ void ActorCell::flush_stash() {
   }
 }
 
-void ActorCell::flush_mailbox(std::uint32_t count_max) {
-  for (; count_max != 0; --count_max) {
-    MessageInHand message = next_message();
-    if (!message) {
-      return;
-    }
+void ActorCell::flush_mailbox() {
+  while (MessageInHand message = next_message()) {
     pass_on(message.take());
   }
 }
@@ -587,8 +592,11 @@ void ActorCell::pass_on(Envelope message) {
   // The next actor has ticks of its own. After a stop, one of them would start it again.
   const ActorTimers::Source timer = ActorTimers::source_of(*message);
   const std::uint64_t number = ActorTimers::take_number(*message);
+  // After a freeze or a restart, it would come behind its own Missed, and later messages (G16).
+  const bool is_stale = epoch() != 0 && is_from_topic(*message) && !parts_->rare().successor &&
+                        (exit_reason() == ExitReason::killed || state_ == State::failed);
   const bool goes_on =
-      parts_ && timer != ActorTimers::Source::first &&
+      parts_ && !is_stale && timer != ActorTimers::Source::first &&
       (number == 0 || parts_->use_timers(*this).note_taken(number)) &&
       (parts_->epoch == 0 || timer == ActorTimers::Source::none ||
        (goes_on_by_name() && !parts_->rare().is_ended_by_tree)) &&

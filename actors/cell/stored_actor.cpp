@@ -77,7 +77,8 @@ void StoredActor::on_opened(base::Result<base::StateStore::State>& opened) {
   if (own.state_ != ActorCell::State::loading || !keeper_.load(opened)) {
     return;
   }
-  if (own.parts_->fails_over && keeper_.status().saved_due == base::StateStore::due_at_once) {
+  if ((keeper_.version() != 0 && !keeper_.is_erased()) ||
+      (own.parts_->fails_over && keeper_.status().saved_due == base::StateStore::due_at_once)) {
     own.parts_->is_successor = true;  // its subscriptions have a gap (G16)
   }
   if (needs_object()) {

@@ -4,6 +4,7 @@
 
 #include "actors/cell/activations.hpp"
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/former_subscribers.hpp"
 #include "actors/cell/job_run.hpp"
 #include "actors/cell/load_shedder.hpp"
 #include "actors/cell/name_watch.hpp"
@@ -30,7 +31,8 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
       requests_(std::make_unique<PendingRequests>(*this, clock, timers_)),
       errands_(scheduler),
       runs_(std::make_unique<RunBook>(
-          clock, timers_, run_links_of(*this, *budget_))) {
+          clock, timers_, run_links_of(*this, *budget_))),
+      former_subscribers_(std::make_unique<FormerSubscribers>()) {
   set_node(options_.node);
   requests_->set_on_failure([this](base::ActorId asker, const Envelope& failure) {
     observer_->note_failed_ask(asker, failure);

@@ -29,6 +29,7 @@ class TransitBudget;
 namespace troupe::actors {
 
 class Activations;
+class FormerSubscribers;
 class LoadShedder;
 class Names;
 class Observer;
@@ -124,6 +125,9 @@ class SystemCore {
   [[nodiscard]] bool is_relay(const AnyRef& actor) const {
     return actor.sink()->local_cell() != nullptr && actor.id().value == relay_.load();
   }
+  [[nodiscard]] FormerSubscribers& former_subscribers() const { return *former_subscribers_; }
+  /// The size of the messages that all topics of this node keep for relays.
+  [[nodiscard]] std::atomic<std::size_t>& kept_topic_bytes() { return kept_topic_bytes_; }
 
   /// The actor that gets the system's events. May be called at any time, but only once.
   void set_events(const AnyRef& events) {
@@ -210,6 +214,8 @@ class SystemCore {
   std::atomic<bool> keeps_history_{false};
   WakeFromList wake_from_list_;
   std::shared_ptr<const QueueNews> queue_news_;
+  std::unique_ptr<FormerSubscribers> former_subscribers_;
+  std::atomic<std::size_t> kept_topic_bytes_{0};
 };
 
 }  // namespace troupe::actors

@@ -101,6 +101,29 @@ bool Intake::is_waiting(base::ActorId sender) const {
 
 /// Returns mailbox_full if the sender has to wait on.
 base::Outcome Intake::serve(Waiting& first) {
+  if (const base::Outcome outcome = serve_from_room(first); outcome != base::Outcome::mailbox_full) {
+    overdraft_.end();
+    return outcome;
+  }
+  const Overdraft::Level level{queued(), lane_.bytes()};
+  const Overdraft::Level wanted{first.send ? 1 : first.places,
+                                first.send && level.bytes != 0 ? first.send->bytes() : 1};
+  const std::uint32_t lent = overdraft_.lend(level, wanted, clock_.coarse_now());
+  if (lent == 0) {
+    return base::Outcome::mailbox_full;
+  }
+  if (first.send) {
+    return first.send->offer([this](Envelope&& message) {
+      message->is_accepted = true;
+      return admit(std::move(message));
+    });
+  }
+  first.places = lent;
+  first.reservation->lent_.store(lent, std::memory_order_relaxed);
+  return base::Outcome::accepted;
+}
+
+base::Outcome Intake::serve_from_room(Waiting& first) {
   if (first.send) {
     return first.send->offer([this](Envelope&& message) { return admit(std::move(message)); });
   }
@@ -157,6 +180,7 @@ void Intake::end() {
   {
     base::MutexLock lock{mutex_};
     waiting.swap(waiting_);
+    overdraft_.end();
     reservations.swap(reservations_);
     note_waiting();
     for (const auto& reservation : reservations) {

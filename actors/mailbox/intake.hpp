@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/mailbox/mailbox_policy.hpp"
+#include "actors/mailbox/overdraft.hpp"
 #include "actors/mailbox/reservation.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/scheduler/timers.hpp"
@@ -78,6 +79,7 @@ class Intake {
   virtual base::Outcome take_places(base::ActorId actor, std::uint32_t& places) = 0;
   virtual void give_places(std::uint32_t places) = 0;
   [[nodiscard]] virtual bool is_half_full() const = 0;
+  [[nodiscard]] virtual std::uint32_t queued() const = 0;
   /// Gives the actor a turn if it is idle. The turn calls let_in().
   virtual void wake() = 0;
   /// Whether messages have to come by deliver(). Called with the queue's lock held.
@@ -86,6 +88,7 @@ class Intake {
   void let_in(std::size_t count_max);
   void look_again();
   [[nodiscard]] base::Outcome serve(Waiting& first) TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] base::Outcome serve_from_room(Waiting& first) TROUPE_REQUIRES(mutex_);
   static void finish(const Waiting& served, base::Outcome outcome);
   void forget(const Reservation& reservation) TROUPE_REQUIRES(mutex_);
   [[nodiscard]] bool is_waiting(base::ActorId sender) const TROUPE_REQUIRES(mutex_);
@@ -102,6 +105,7 @@ class Intake {
   std::list<Waiting> waiting_ TROUPE_GUARDED_BY(mutex_);
   /// All that may have places or wait for them.
   std::vector<std::shared_ptr<Reservation>> reservations_ TROUPE_GUARDED_BY(mutex_);
+  Overdraft overdraft_ TROUPE_GUARDED_BY(mutex_);
   /// The time of the next timer that ends waits.
   base::TimePoint armed_for_ TROUPE_GUARDED_BY(mutex_) = base::time_never;
   std::atomic<bool> has_waiting_{false};

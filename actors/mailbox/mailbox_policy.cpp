@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/mailbox/topic_gaps.hpp"
+#include "actors/message/topic_label.hpp"
+
 namespace troupe::actors {
 
 std::size_t bytes_of(const MessageBlock& block) {
@@ -17,6 +20,8 @@ std::size_t bytes_of(const MessageBlock& block) {
   }
   return header + (block.type->bytes != nullptr ? block.type->bytes(block.value()) : 0);
 }
+
+PolicyLane::PolicyLane() = default;
 
 PolicyLane::~PolicyLane() {
   while (pop()) {
@@ -46,6 +51,20 @@ MessageBlock* PolicyLane::take(Levels::iterator level, bool is_first) {
   }
   size_.fetch_sub(1, std::memory_order_relaxed);
   return taken.block;
+}
+
+MessageBlock* PolicyLane::drop_one() {
+  const auto level = std::prev(levels_.end());
+  const std::deque<Queued>& messages = level->second.messages;
+  const std::size_t at = policy_.overflow == Overflow::drop_oldest ? 0 : messages.size() - 1;
+  const MessageBlock& message = *messages[at].block;
+  if (!gaps_ && (TopicLabel::of(message) || MessagePair::in(message) != nullptr)) {
+    gaps_ = std::make_unique<LaneGaps>();
+  }
+  if (gaps_) {
+    gaps_->note_dropped(message, messages[at].number, at > 0 ? messages[at - 1].number : 0);
+  }
+  return take(level, at == 0);
 }
 
 bool PolicyLane::has_room(std::size_t bytes) const {
@@ -102,7 +121,7 @@ bool PolicyLane::push(MessageBlock* block, std::vector<MessageBlock*>& dropped) 
     return false;
   }
   while (!has_room(bytes)) {
-    dropped.push_back(take(std::prev(levels_.end()), policy_.overflow == Overflow::drop_oldest));
+    dropped.push_back(drop_one());
   }
   add(block, bytes);
   return true;
@@ -129,6 +148,10 @@ int PolicyLane::priority(const MessageBlock& block) const {
   if (priority_of_ == nullptr) {
     return 0;
   }
+  // A notice keeps its place among the messages of its topic (G16).
+  if (const std::optional<TopicLabel> label = TopicLabel::of(block)) {
+    return priority_of_(label->type);
+  }
   const MessagePair* const pair = MessagePair::in(block);
   return priority_of_(pair != nullptr ? pair->second->type_id : block.type_id);
 }
@@ -146,7 +169,20 @@ Envelope PolicyLane::pop() {
     return {};
   }
   base::MutexLock lock{mutex_};
-  return Envelope{levels_.empty() ? nullptr : take(levels_.begin(), true)};
+  if (levels_.empty()) {
+    return {};
+  }
+  const std::uint64_t number = levels_.begin()->second.messages.front().number;
+  Envelope next{take(levels_.begin(), true)};
+  return gaps_ ? gaps_->with_notices(std::move(next), number, levels_.empty()) : std::move(next);
+}
+
+std::size_t PolicyLane::bytes() const {
+  if (size() == 0) {
+    return 0;
+  }
+  base::MutexLock lock{mutex_};
+  return bytes_;
 }
 
 bool PolicyLane::is_full() const {

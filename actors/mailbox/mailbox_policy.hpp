@@ -16,6 +16,8 @@
 
 namespace troupe::actors {
 
+class LaneGaps;
+
 /// What happens to a message when the mailbox is full. A dropped message becomes a dead letter
 /// (`mailbox_full`), and its asker gets not_run.
 enum class Overflow : std::uint8_t {
@@ -45,7 +47,7 @@ class PolicyLane {
   /// Returns the priority of a message type, by its number.
   using PriorityOf = int (*)(std::uint32_t type_id);
 
-  PolicyLane() = default;
+  PolicyLane();
   ~PolicyLane();
   PolicyLane(const PolicyLane&) = delete;
   PolicyLane& operator=(const PolicyLane&) = delete;
@@ -65,8 +67,11 @@ class PolicyLane {
   [[nodiscard]] std::uint32_t reserve(std::uint32_t wanted);
   /// Gives up to so many reserved places back, and returns their number.
   [[nodiscard]] std::uint32_t release(std::uint32_t places);
-  /// Removes the next message. Empty if there is none.
+  /// Removes the next message. Empty if there is none. If messages of a topic were dropped before
+  /// it, it comes in a MessagePair with their Missed.
   [[nodiscard]] Envelope pop();
+  /// Of all messages, if they have a bound. Otherwise 0.
+  [[nodiscard]] std::size_t bytes() const;
   [[nodiscard]] std::uint32_t size() const { return size_.load(std::memory_order_seq_cst); }
   [[nodiscard]] bool is_full() const;
   /// How many messages have ever come, and how many have left.
@@ -97,8 +102,11 @@ class PolicyLane {
   [[nodiscard]] bool has_room(std::size_t bytes) const TROUPE_REQUIRES(mutex_);
   [[nodiscard]] bool can_make_room(std::size_t bytes, int priority) const TROUPE_REQUIRES(mutex_);
   [[nodiscard]] MessageBlock* take(Levels::iterator level, bool is_first) TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] MessageBlock* drop_one() TROUPE_REQUIRES(mutex_);
 
   mutable base::Mutex mutex_;
+  /// Made when the first message of a topic is dropped.
+  std::unique_ptr<LaneGaps> gaps_ TROUPE_GUARDED_BY(mutex_);
   MailboxPolicy policy_ TROUPE_GUARDED_BY(mutex_);
   PriorityOf priority_of_ TROUPE_GUARDED_BY(mutex_) = nullptr;
   /// The highest priority comes first. No level is empty.

@@ -42,8 +42,15 @@ class Reservation {
     return std::min(places, wanted);
   }
   [[nodiscard]] std::uint32_t take_all() { return places_.exchange(0, std::memory_order_relaxed); }
+  /// Only the thread that delivers makes the number smaller.
+  [[nodiscard]] bool take_lent() {
+    return lent_.load(std::memory_order_relaxed) != 0 &&
+           lent_.fetch_sub(1, std::memory_order_relaxed) != 0;
+  }
 
   const base::ActorId actor_;
+  /// The last loan of an Overdraft. These messages may come without places.
+  std::atomic<std::uint32_t> lent_{0};
   std::atomic<std::uint32_t> places_{0};
 };
 

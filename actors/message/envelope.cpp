@@ -34,6 +34,9 @@ void move_behind_trace(Envelope& message, const TraceHead& head) {
                                             .is_large = message->is_large,
                                             .is_traced = true,
                                             .size_class = block_pool::mark_of(bytes)}};
+  if (traced->kind == BlockKind::message && traced->control == MessageBlock::label_mark) {
+    traced->control = MessageBlock::topic_mark;  // only the value moves
+  }
   if (type != nullptr) {
     type->move(traced->value(), message->value());
     traced->type = type;

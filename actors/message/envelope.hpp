@@ -61,7 +61,7 @@ struct alignas(detail::room_alignment) MessageBlock {
   base::TimePoint deadline = base::time_never;
   std::uint32_t type_id = 0;
   BlockKind kind = BlockKind::message;
-  /// A Control. For a message, see stored_mark, time_at_arrival() and ActorTimers::Source.
+  /// A Control. For a message, see the marks, time_at_arrival() and ActorTimers::Source.
   std::uint8_t control = 0;
   bool wants_receipt : 1 = false;  ///< the sender wants a receipt when the message arrives
   bool by_name : 1 = false;        ///< the reply is encoded as a map by field name
@@ -78,6 +78,9 @@ struct alignas(detail::room_alignment) MessageBlock {
   static constexpr base::ActorId remote_sender{std::uint64_t{1} << 63U};
   /// In `control`: the body comes from a store, and can wait for a program that reads it rightly.
   static constexpr std::uint8_t stored_mark = 0xFF;
+  /// In `control`: it comes from a topic. With the second, a TopicLabel lies behind its value.
+  static constexpr std::uint8_t topic_mark = 4;
+  static constexpr std::uint8_t label_mark = 5;
 
   /// Lies before the bytes of an encoded body.
   struct EncodedHead {

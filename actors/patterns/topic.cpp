@@ -9,6 +9,7 @@
 #include "actors/patterns/topic_namesakes.hpp"
 #include "actors/patterns/topic_relay.hpp"
 #include "base/log.hpp"
+#include "base/transit_budget.hpp"
 
 namespace troupe::actors {
 
@@ -90,15 +91,27 @@ void TopicActor::take_messages_if_room() {
 void TopicActor::on_start() {
   topic_ = key();
   series_ = base::Random{epoch() ^ self().id().value * 0x9E3779B97F4A7C15U}.next();
+  kept_bytes_max_ = system().core().budget().limit() / 8;
   started_ = now();
   forget_at_ = started_ + first_kept;
   set_receive_timeout(idle_max);
+  forget_first_later();
+}
+
+TopicActor::~TopicActor() {
+  free_first();
+}
+
+void TopicActor::forget_first_later() {
   // Without the store this actor pauses, and no relay can reach it. If its time ends meanwhile, the
   // timer comes late, and the relays get their time anew (G16).
   (void)cell().call_later(first_kept, [] {
     auto& topic = static_cast<TopicActor&>(ActorCell::current()->object());
     if (topic.forget_at_ != base::TimePoint{} && topic.now() > topic.forget_at_ + timer_lateness_max) {
       topic.forget_at_ = topic.now() + first_kept;
+      topic.forget_first_later();
+    } else {
+      topic.free_first();  // other topics may need the bytes
     }
   });
 }
@@ -125,8 +138,27 @@ void TopicActor::tell_next_life() {
   send(find<TopicActor>(name()), TopicBefore{series_, history_.lives()});
 }
 
-void TopicActor::forget_first() {
+/// A relay sees by the numbers what was not kept, and tells its subscribers (G16).
+void TopicActor::keep_if_first(TopicMessage message) {
+  SystemCore& core = system().core();
+  const std::size_t bytes = sizeof message + message.topic.size() + message.body.size();
+  first_bytes_ += bytes;
+  const std::size_t all = core.kept_topic_bytes().fetch_add(bytes, std::memory_order_relaxed) + bytes;
+  if (now() < forget_at_ && first_.size() < first_max && all <= kept_bytes_max_) {
+    first_.push_back(std::move(message));
+  } else {
+    forget_first();
+  }
+}
+
+void TopicActor::free_first() {
   first_ = std::vector<TopicMessage>{};
+  system().core().kept_topic_bytes().fetch_sub(std::exchange(first_bytes_, 0),
+                                               std::memory_order_relaxed);
+}
+
+void TopicActor::forget_first() {
+  free_first();
   forget_at_ = {};
   history_.forget_messages();
 }
@@ -230,10 +262,8 @@ void TopicActor::on_unhandled(Envelope&& message) {
       send_copy(relay, copy);
     }
   }
-  if (forget_at_ != base::TimePoint{} && now() < forget_at_ && first_.size() < first_max) {
-    first_.push_back(std::move(copy));
-  } else if (forget_at_ != base::TimePoint{}) {
-    forget_first();
+  if (forget_at_ != base::TimePoint{}) {
+    keep_if_first(std::move(copy));
   }
   ReplyRight{message->take_reply(), message->by_name, message->deadline}.send(
       Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
@@ -248,6 +278,17 @@ AnyRef Topics::relay() {
 }
 
 base::Outcome Topics::publish(const std::string& topic, Envelope&& message) {
+  const auto [to, outcome] = route(topic, message);
+  return to ? to.post(std::move(message)) : outcome;
+}
+
+Send Topics::publish(const std::string& topic, Envelope&& message, base::Duration timeout) {
+  const auto [to, outcome] = route(topic, message);
+  return to ? Send{to.route(), to.id(), std::move(message), timeout, WaitingSend::Until::room}
+            : Send{outcome};
+}
+
+std::pair<AnyRef, base::Outcome> Topics::route(const std::string& topic, Envelope& message) {
   if (message->type != nullptr) {
     namesakes_->note(topic, *message->type);
   }
@@ -257,17 +298,14 @@ base::Outcome Topics::publish(const std::string& topic, Envelope&& message) {
                 "message '{}' was not published to '{}': subscribers could not decode it: {}",
                 message->type->name, topic, limit);
       system_.core().reject(message, base::Outcome::refused);
-      return base::Outcome::refused;
+      return {{}, base::Outcome::refused};
     }
     message->by_name = true;  // a listener does not know its fields
-    return find_(topic).post(std::move(message));
+    return {find_(topic), base::Outcome::no_such_actor};
   }
-  const AnyRef to = relay();
-  if (!to) {
-    return base::Outcome::accepted;  // nobody has subscribed
-  }
-  return to.post(Envelope::of(BlockKind::message, local_type<TopicRelay::Post>,
-                              TopicRelay::Post{topic, std::move(message)}));
+  message = Envelope::of(BlockKind::message, local_type<TopicRelay::Post>,
+                         TopicRelay::Post{topic, std::move(message)});
+  return {relay(), base::Outcome::accepted};  // without a relay, nobody has subscribed
 }
 
 void Topics::subscribe(const std::string& topic, Subscription subscription) {

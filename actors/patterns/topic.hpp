@@ -47,6 +47,7 @@ class TopicNumbers {
 class TopicActor final : public Actor {
  public:
   using Protocol = actors::Protocol<TopicRelayHere, TopicBefore>;
+  ~TopicActor() override;
   void on_start() override;
   void on_stop(ExitReason) override;
   void on(const TopicRelayHere& m);
@@ -62,6 +63,9 @@ class TopicActor final : public Actor {
   void send_copy(const AnyRef& relay, const TopicMessage& copy);
   void tell_next_life();
   void learn_of(const TopicLife& life);
+  void keep_if_first(TopicMessage message);
+  void forget_first_later();
+  void free_first();
   void forget_first();
   void take_messages_if_room();
   void remove(const AnyRef& relay);
@@ -77,8 +81,10 @@ class TopicActor final : public Actor {
   /// They have joined, and count on having heard of all lives since the one that they knew.
   std::vector<TopicRelayHere> followers_;
   base::TimePoint forget_at_;
-  /// All messages until `forget_at_`, unless there were too many.
+  /// All messages until `forget_at_`, unless there were too many, or too many bytes on this node.
   std::vector<TopicMessage> first_;
+  std::size_t first_bytes_ = 0;
+  std::size_t kept_bytes_max_ = 0;  ///< for all topics of this node together
   CellOwner owner_{cell()};
   Backlog backlog_{owner_, [this] { take_messages_if_room(); }};
   std::function<void()> release_mailbox_;
@@ -97,6 +103,7 @@ class Topics {
   explicit Topics(ActorSystem& system, Find find = {});
 
   [[nodiscard]] base::Outcome publish(const std::string& topic, Envelope&& message);
+  [[nodiscard]] Send publish(const std::string& topic, Envelope&& message, base::Duration timeout);
   void subscribe(const std::string& topic, Subscription subscription);
   /// See Names::unsubscribe_any().
   void unsubscribe(const std::string& topic, const Subscription& subscription);
@@ -106,6 +113,8 @@ class Topics {
   }
 
  private:
+  /// Makes the message ready for its next actor. If there is none, the outcome stands.
+  [[nodiscard]] std::pair<AnyRef, base::Outcome> route(const std::string& topic, Envelope& message);
   [[nodiscard]] AnyRef relay();
   [[nodiscard]] bool is_here(const std::string& topic) const {
     return !find_ || topic.starts_with(node_topics);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/cell/turn_clock.hpp"
+#include "actors/message/topic_label.hpp"
 #include "actors/patterns/topic_namesakes.hpp"
 
 namespace troupe::actors {
@@ -33,7 +34,7 @@ void TopicRelay::subscribe(const std::string& name, const Subscription& order) {
   if (places->second.try_emplace({name, order.type}, topic.subscribers.size()).second) {
     topic.subscribers.push_back(
         {order.subscriber, order.type, order.wants_missed, !static_cast<bool>(topic.actor)});
-    if (order.has_gap && !is_here(name)) {
+    if (order.has_gap && !name.starts_with(node_topics)) {
       topic.subscribers.back().is_count_known = false;
       look_again();
     }
@@ -43,7 +44,13 @@ void TopicRelay::subscribe(const std::string& name, const Subscription& order) {
   }
   if (is_here(name) || topic.actor) {
     order.ready();
+    if (order.joined) {
+      order.joined();
+    }
     return;
+  }
+  if (order.joined) {
+    topic.joining.push_back(order.joined);
   }
   topic.waiting.push_back(order.ready);
   if (topic.attempts == 0) {
@@ -184,6 +191,9 @@ void TopicRelay::on(const TopicJoined& m) {
   }
   watch(m.actor);
   let_go(topic);
+  for (const auto& joined : std::exchange(topic.joining, {})) {
+    joined();
+  }
 }
 
 /// Gives out what the lives from the known one on had. Returns false if that one is not among them.
@@ -353,8 +363,8 @@ void TopicRelay::give(const std::string& name, Topic& topic, const MessageBlock&
 }
 
 Envelope TopicRelay::notice_for(const std::string& name, const Subscriber& to) {
-  Envelope notice = Envelope::of(BlockKind::message, message_type<Missed>,
-                                 Missed{name, to.is_count_known ? to.missed : 0});
+  Envelope notice = TopicLabel{name, to.type}.on_copy_of(*Envelope::of(
+      BlockKind::message, message_type<Missed>, Missed{name, to.is_count_known ? to.missed : 0}));
   notice->target = to.actor.id();
   return notice;
 }
@@ -374,7 +384,13 @@ bool TopicRelay::tell_last_gap(const std::string& name, Subscriber& to) {
 }
 
 void TopicRelay::give(const std::string& name, Subscriber& to, const MessageBlock& message) {
-  Envelope copy = copy_message(message, Answerable::no);
+  Envelope copy;
+  if (to.wants_missed) {
+    copy = TopicLabel{name, message.type_id}.on_copy_of(message);
+  } else {
+    copy = copy_message(message, Answerable::no);
+    copy->control = MessageBlock::topic_mark;
+  }
   copy->target = to.actor.id();
   to.is_quiet = false;
   const bool knows_all = to.missed == 0 && to.is_count_known;

@@ -67,6 +67,7 @@ class TopicRelay final : public Actor {
     std::uint64_t series = 0;
     /// Called when the topic knows of this relay.
     std::vector<std::function<void()>> waiting;
+    std::vector<std::function<void()>> joining;  ///< see Subscription::joined
     AnyRef actor;  ///< empty until it has answered
     bool is_closed = false;
     std::uint32_t attempts = 0;

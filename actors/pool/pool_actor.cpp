@@ -223,6 +223,13 @@ std::size_t PoolActor::waiting() const {
   return returned_.size() + waiting_.size() + bound_ + queued_for_keys_;
 }
 
+bool PoolActor::is_full() const {
+  // What is held back from a crew's free room does not close the mailbox to other keys.
+  const bool has_crews = queued_for_keys_ > 0 && !workers_.empty() && workers_.front()->is_pool;
+  const std::size_t spared = has_crews ? workers_.front()->room / 2 : 0;
+  return waiting() - std::min(queued_for_keys_, spared) >= setup_->waiting_max;
+}
+
 std::size_t PoolActor::open_messages() const {
   std::size_t count = waiting() + unfinished_jobs();
   for (const auto& worker : workers_) {
@@ -658,7 +665,7 @@ void PoolActor::give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Jo
 }
 
 bool PoolActor::route_by_key(const Job& job, std::uint64_t key) {
-  if (!job->is_offer && queue_behind_offers(job, key)) {
+  if (!job->is_offer && queue_for_key(job, key)) {
     return true;
   }
   std::shared_ptr<PoolKey>& place = keys_[key];
@@ -751,13 +758,30 @@ bool PoolActor::is_key_busy(std::uint64_t key) {
           !has_room_for_offer(*place->worker));
 }
 
-/// False if the message need not wait for jobs of its key.
-bool PoolActor::queue_behind_offers(const Job& job, std::uint64_t key) {
+/// Whether further messages of the key would take room from other keys. They wait by themselves
+/// then, so that one busy key delays only itself.
+bool PoolActor::has_its_share(std::uint64_t key, bool has_queue) const {
+  const PoolKey* const place = key_in_use(key);
+  // A crew gets no more than that share. Among many workers, another key finds one of its own.
+  if (place == nullptr || is_ending_ || setup_->is_crew || index_) {
+    return false;
+  }
+  const PoolWorker& worker = *place->worker;
+  const std::uint32_t load = worker.jobs.load(std::memory_order_seq_cst);
+  // Half of a crew keeps a slow link busy.
+  const bool has_many = place->jobs.load(std::memory_order_seq_cst) >= room_default &&
+                        (2 * load >= worker.room || !worker.has_room());
+  const bool is_last_place = !waiting_.empty() && load + 1 >= worker.room;
+  return has_many || (has_queue && (is_last_place || !worker.has_room()));
+}
+
+/// False if the message need not wait for jobs or messages of its key.
+bool PoolActor::queue_for_key(const Job& job, std::uint64_t key) {
   const std::size_t held = dispatcher_.busy_keys().size_of(key);
   const auto known = key_queues_.find(key);
   const bool has_queue = known != key_queues_.end() && !known->second.messages.empty();
   if (job->had_turn_in_key ||
-      (!has_queue && (held == 0 || key_in_use(key) == nullptr))) {
+      (!has_queue && (held == 0 || key_in_use(key) == nullptr) && !has_its_share(key, false))) {
     return false;
   }
   // Asks have deadlines, so they pass a backlog that is larger than the pool.
@@ -796,7 +820,9 @@ void PoolActor::free_keys() {
 }
 
 void PoolActor::give_queued(std::uint64_t key, KeyQueue& queue) {
-  while (queue.is_due() && route(queue.messages.front().second)) {
+  // What has come back from a worker is older (G2).
+  while (queue.is_due() && returned_.empty() && !has_its_share(key, true) &&
+         route(queue.messages.front().second)) {
     queue.messages.pop_front();
     --queued_for_keys_;
   }

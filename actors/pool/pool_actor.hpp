@@ -115,7 +115,8 @@ class PoolActor : public Actor {
  private:
   using Job = std::shared_ptr<PoolJob>;
   struct Hold;
-  /// The asks and tells of one key that came after offers of that key which still wait.
+  /// The asks and tells of one key that came after offers of that key which still wait, or while
+  /// the key had its share of its worker.
   struct KeyQueue {
     std::deque<std::pair<std::uint64_t, Job>> messages;  ///< each follows so many `offers`
     std::uint64_t offers = 0;                            ///< that have gone to a worker
@@ -125,7 +126,7 @@ class PoolActor : public Actor {
   };
 
   Task<Envelope> hold_mailbox();
-  [[nodiscard]] bool is_full() const { return waiting() >= setup_->waiting_max; }
+  [[nodiscard]] bool is_full() const;
   bool give_what_waits();
   [[nodiscard]] bool has_room_for_bound(const PoolWorker& worker) const;
   void give_bound(const std::shared_ptr<PoolWorker>& worker);
@@ -158,7 +159,8 @@ class PoolActor : public Actor {
   [[nodiscard]] std::optional<std::uint64_t> key_of_offer(MessageBlock& offer);
   [[nodiscard]] PoolKey* key_in_use(std::uint64_t key) const;
   [[nodiscard]] bool is_key_busy(std::uint64_t key);
-  bool queue_behind_offers(const Job& job, std::uint64_t key);
+  [[nodiscard]] bool has_its_share(std::uint64_t key, bool has_queue) const;
+  bool queue_for_key(const Job& job, std::uint64_t key);
   void free_keys();
   void give_queued(std::uint64_t key, KeyQueue& queue);
   void pass_held_offers();

@@ -76,6 +76,13 @@ base::Outcome TestNames::publish_any(const std::string& topic, actors::Envelope&
                                                   : base::Outcome::refused;
 }
 
+actors::Send TestNames::publish_any_when_room(const std::string& topic, actors::Envelope&& message,
+                                              base::Duration timeout) {
+  return actors::broken_topic_rule(topic).empty()
+             ? topics_.publish(topic, std::move(message), timeout)
+             : actors::Send{base::Outcome::refused};
+}
+
 actors::MessageSink* TestNames::sink_for(const actors::ActorAddress& address) {
   actors::MessageSink* const sink =
       address.name.empty() ? system_.sink_of(address.actor) : hosted(address.name);

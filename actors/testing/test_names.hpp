@@ -36,6 +36,9 @@ class TestNames final : public actors::Names, public actors::RefResolver {
   [[nodiscard]] std::string key_of(const std::string& name) const override;
   [[nodiscard]] base::Outcome publish_any(const std::string& topic,
                                           actors::Envelope&& message) override;
+  [[nodiscard]] actors::Send publish_any_when_room(const std::string& topic,
+                                                   actors::Envelope&& message,
+                                                   base::Duration timeout) override;
   void subscribe_any(const std::string& topic, actors::Subscription subscription) override {
     topics_.subscribe(topic, std::move(subscription));
   }

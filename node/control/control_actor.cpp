@@ -694,7 +694,8 @@ void ControlActor::on(const HoldMessages& message, actors::ReplyTo<bool> reply) 
 
 void ControlActor::on(const EndActivation& message, actors::ReplyTo<bool> reply) {
   auto shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply));
-  core_->hosting().on(message, [shared](bool was_active) { shared->send(was_active); });
+  core_->hosting().on(message, shared->deadline(),
+                      [shared](bool was_active) { shared->send(was_active); });
 }
 
 base::Result<Crew> ControlActor::on(const FindCrew& message) {

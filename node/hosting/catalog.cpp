@@ -44,6 +44,10 @@ bool has_timer(Catalog::Activation::State state) {
   return state == State::pausing || state == State::backing_off;
 }
 
+std::uint64_t stamp_of(base::TimePoint time) {
+  return static_cast<std::uint64_t>(time.time_since_epoch() / std::chrono::microseconds{1});
+}
+
 auto range_of(const Catalog::Slot& slot, const std::string& name) {
   return std::equal_range(slot.names.begin(), slot.names.end(), name, std::less<std::string>{});
 }
@@ -79,7 +83,8 @@ void Catalog::receive(const registry::Record& record) {
                         .kind = record.kind,
                         .is_single = is_single(record.name),
                         .resumed = {record.resumed.begin(), record.resumed.end()}});
-  if (record.ran) {
+  if (registry::had_earlier_holder(record)) {
+    slot->second.is_orphan = record.former.name.empty() && !slot->second.is_single;
     std::set<std::string>& continued = slot->second.continued;
     continued = slot->second.is_single ? std::set{record.name} : registry::kept_names(record);
     continued.insert(record.resumed.begin(), record.resumed.end());
@@ -210,7 +215,7 @@ void Catalog::shut(Slot& slot, Slot::State state) {
   slot.state = state;
   std::vector<std::string> paused;
   std::ranges::copy_if(slot.names, std::back_inserter(paused), [this](const std::string& name) {
-    return activations_.at(name).timer != 0;
+    return has_timer(activations_.at(name).state);
   });
   for (const std::string& name : paused) {
     remove(name);
@@ -330,6 +335,7 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
   held.stopped.erase(name);
   held.own_type = start.own != nullptr ? start.own->type : nullptr;
   const End::Origin origin = origin_of(held, name);
+  bool is_for_message = false;
   Activator::Order order{
       .name = name,
       .kind = held.kind,
@@ -340,8 +346,10 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
       .adjust =
           [&](actors::SpawnOptions& options) {
             options.is_successor = held.continued.erase(name) > 0;
-            if (origin == End::Origin::message && !options.is_successor &&
-                names_.parked_for(name) == 0) {
+            const bool is_on_call = origin == End::Origin::message && !options.is_successor;
+            is_for_message = is_on_call && names_.parked_for(name) != 0;
+            options.is_successor = options.is_successor || held.is_orphan;
+            if (is_on_call && !is_for_message) {
               // A name without "*" starts as soon as it is claimed, for whatever reason.
               using Woken = actors::SpawnOptions::Woken;
               options.woken = start.is_on_demand ? Woken::yes
@@ -360,7 +368,8 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
     on_spawn_failed(slot, name, actor.error());
     return;
   }
-  set(slot, name, {.actor = actor->id()});
+  set(slot, name,
+      {.stamp = is_for_message ? stamp_of(system_.clock().now()) : 0, .actor = actor->id()});
   if (gate_ != nullptr && order.may_sleep && activator_.is_stored(held.kind)) {
     gate_->on_awake(actor->id());
   }
@@ -426,6 +435,13 @@ bool Catalog::stop(const std::string& name) {
     }
   }
   return was_active;
+}
+
+bool Catalog::is_woken_since(const std::string& name, base::TimePoint time) const {
+  const auto found = activations_.find(name);
+  return found != activations_.end() && found->second.state == Activation::State::running &&
+         found->second.stamp != 0 &&
+         found->second.stamp >= stamp_of(std::max(time, base::TimePoint{}));
 }
 
 bool Catalog::can_stop_in(const std::string& slot) const {
@@ -596,11 +612,11 @@ void Catalog::await_message(const std::string& slot, const std::string& name) {
 /// Calls `then` after the time, unless the name has another Activation by then, or its slot shuts.
 void Catalog::wait_in(const std::string& slot, const std::string& name, Activation::State state,
                       base::Duration time, std::function<void()> then) {
-  set(slot, name, {.state = state, .timer = ++last_timer_});
+  set(slot, name, {.state = state, .stamp = ++last_timer_});
   run_after(system_, time, [this, name, timer = last_timer_, then = std::move(then)] {
     const auto found = activations_.find(name);
-    if (found != activations_.end() && found->second.timer == timer) {
-      TROUPE_CHECK(has_timer(found->second.state), "a timer ends only a pause or a back-off");
+    if (found != activations_.end() && has_timer(found->second.state) &&
+        found->second.stamp == timer) {
       remove(name);
       then();
     }
@@ -625,7 +641,7 @@ std::uint32_t Catalog::count_failed_starts(const std::string& name, bool has_fai
 
 bool Catalog::lock(const std::string& name, const LockedWork& work) {
   const auto found = activations_.find(name);
-  if (found == activations_.end() || found->second.timer != 0) {
+  if (found == activations_.end() || has_timer(found->second.state)) {
     run_locked(claims_.place_of(name).slot, name, work);
     return true;
   }
@@ -655,8 +671,8 @@ void Catalog::run_locked(const std::string& slot, const std::string& name, const
 void Catalog::set(const std::string& slot, const std::string& name, Activation activation) {
   TROUPE_CHECK(has_actor(activation.state) == static_cast<bool>(activation.actor),
                "an activation has an actor exactly while it runs or stops");
-  TROUPE_CHECK(has_timer(activation.state) == (activation.timer != 0),
-               "an activation has a timer exactly while it pauses or backs off");
+  TROUPE_CHECK(!has_timer(activation.state) || activation.stamp != 0,
+               "an activation has a timer while it pauses or backs off");
   remove(name);
   const auto found = slots_.find(slot);
   TROUPE_CHECK(found != slots_.end(), "an activation needs a slot of this node");

@@ -38,7 +38,9 @@ class Catalog {
       locked,       ///< no actor: see lock()
     };
     State state : 8 = State::running;
-    std::uint64_t timer : 56 = 0;  ///< the number of the only timer that counts
+    /// With a timer: the number of the only one that counts. With an actor that a message has
+    /// started: when, in microseconds. Two fields would cost each name 16 bytes.
+    std::uint64_t stamp : 56 = 0;
     base::ActorId actor{};
     const std::string* slot = nullptr;  ///< the key in slots()
   };
@@ -54,6 +56,7 @@ class Catalog {
     std::string kind{};
     bool is_single = false;
     bool is_arriving = true;  ///< until open()
+    bool is_orphan = false;   ///< its last holder has died, so nobody knows which names ran
     /// The keys in activations(), in order; a sleeping name has none. A set would cost each of
     /// them 40 bytes more.
     std::vector<std::reference_wrapper<const std::string>> names{};
@@ -141,6 +144,8 @@ class Catalog {
                          const std::function<void(base::ActorId)>& prepare);
   /// For stop(name). Returns false if the name has no activation.
   bool stop(const std::string& name);
+  /// Whether a message has started the name's present actor, at this time or later.
+  [[nodiscard]] bool is_woken_since(const std::string& name, base::TimePoint time) const;
   /// Whether the slot is here, so that stop() also keeps its names from starting by themselves.
   [[nodiscard]] bool can_stop_in(const std::string& slot) const;
   [[nodiscard]] bool fails_over(const std::string& kind) const {

@@ -45,6 +45,7 @@ Hosting::Hosting(Parts parts)
       drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_,
                parts_.crews) {
   parts_.names.set_starter(locator_);
+  locator_.set_defer_behind_stop(std::bind_front(&Orders::defer_behind_stop, &orders_));
   catalog_.set_on_listed([this](base::WallTime due) { waker_.on_listed(due); });
   waker_.listen_to_senders();
 }
@@ -122,12 +123,14 @@ void Hosting::give_order(actors::Names::Order order, const std::string& name,
       recorded();
     }
   };
-  parts_.loop.post([this, verb, name, done] { orders_.give(verb, name, done); });
+  parts_.loop.post([this, verb, name, done, now = parts_.system.clock().now()] {
+    orders_.give(verb, name, done, now);
+  });
 }
 
 void Hosting::stop(const std::string& name, Done done) {
-  parts_.loop.post([this, name, done = std::move(done)] {
-    orders_.give(Orders::Verb::stop_and_wait, name, done);
+  parts_.loop.post([this, name, done = std::move(done), now = parts_.system.clock().now()] {
+    orders_.give(Orders::Verb::stop_and_wait, name, done, now);
   });
 }
 

@@ -85,8 +85,9 @@ class Hosting {
   void on_event(const registry::Event& event);
   void on(const PassMessages& m, const Handover::Then& reply) { handover_.on(m, reply); }
   void on(const HoldMessages& m, const Handover::Then& reply) { handover_.on(m, reply); }
-  void on(const EndActivation& m, const std::function<void(bool)>& reply) {
-    orders_.on(m, parts_.system.clock().now() + Orders::record_wait_max, reply);
+  void on(const EndActivation& m, base::TimePoint deadline,
+          const std::function<void(bool)>& reply) {
+    orders_.on(m, deadline, parts_.system.clock().now() + Orders::record_wait_max, reply);
   }
   /// Erases a stored state while no actor can start with it. Fails with already_exists if one runs,
   /// and with unavailable while its slot moves. Not for a name that is `elsewhere`.

@@ -101,6 +101,11 @@ void Locator::reach(const std::string& name) {
     warn_if_no_host_comes(system_, hosted_, names_, name);
   }
   if (record == nullptr) {
+    // An earlier stop of a name without "*" would withdraw this claim, and end the new actor.
+    if (place.is_single && defer_behind_stop_ &&
+        defer_behind_stop_(name, [this, name] { reach(name); })) {
+      return;
+    }
     claim(place);
   } else if (record->holder == system_.node()) {
     catalog_.activate(name);

@@ -38,6 +38,9 @@ class Locator final : public NameStarter {
   void follow(const registry::Record& slot, bool is_news = false);
   /// Each second. Messages wait on while the store of a name's last holder keeps it from moving.
   void ask_awaited_holders();
+  /// See Orders::defer_behind_stop().
+  using Defer = std::function<bool(const std::string& name, const std::function<void()>& then)>;
+  void set_defer_behind_stop(Defer function) { defer_behind_stop_ = std::move(function); }
   /// The node joins again.
   void reset() { followed_.clear(); }
   /// The names of a slot to which this node can send.
@@ -59,6 +62,7 @@ class Locator final : public NameStarter {
   std::set<std::string> claiming_;
   std::set<std::string> pausing_;  ///< slots whose claim has failed, until claim_again()
   std::map<std::string, std::uint64_t> followed_;  ///< the epochs of bound slots
+  Defer defer_behind_stop_;
 };
 
 }  // namespace troupe::node

@@ -39,8 +39,25 @@ void Orders::Order::operator()(const base::Result<control::NameRow>& result) con
   }
 }
 
-void Orders::give(Verb verb, const std::string& name, Claims::Done done) {
-  add({verb, name, done ? std::vector{std::move(done)} : std::vector<Claims::Done>{}});
+void Orders::give(Verb verb, const std::string& name, Claims::Done done, base::TimePoint ordered) {
+  if (catalog_.actor_of(name) && ordered != base::time_never) {
+    // This actor is older, even if the clock has not moved since its start.
+    ordered = system_.clock().now() + std::chrono::microseconds{1};
+  }
+  add({verb, name, done ? std::vector{std::move(done)} : std::vector<Claims::Done>{}, ordered});
+}
+
+bool Orders::defer_behind_stop(const std::string& name, const std::function<void()>& then) {
+  const auto early = std::ranges::find(early_.rbegin(), early_.rend(), name, &Order::name);
+  const auto line = lines_.find(name);
+  Order* const last = early != early_.rend() ? &*early
+                      : line != lines_.end() ? &line->second.back()
+                                             : nullptr;
+  if (last == nullptr || last->verb == Verb::start) {
+    return false;
+  }
+  last->waiting.emplace_back([this, then](const auto& /*result*/) { loop_.post(then); });
+  return true;
 }
 
 void Orders::add(Order order) {
@@ -188,6 +205,12 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
     });
     return;
   }
+  // A start before the stop keeps every actor of the name awake, whatever has begun it.
+  const base::TimePoint ordered = was_kept ? base::time_never : lines_.at(name).front().ordered;
+  if (catalog_.is_woken_since(name, ordered)) {
+    answer(false);
+    return;
+  }
   if (!is_held || slot->holder == system_.node()) {
     answer(catalog_.activations().contains(name));  // first: the actor may have given the order
     catalog_.stop(name);
@@ -195,7 +218,11 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
   }
   const actors::ActorRef<actors::Protocol<EndActivation>> holder{
       router_.ref(slot->holder, control_actor_id)};
-  holder.ask(EndActivation{name, slot->revision})
+  // The holder converts a deadline to its own clock, late by the quickest way between the nodes.
+  // So what a later message starts there is younger, and what has answered here is older.
+  const base::TimePoint deadline = system_.clock().coarse_now() + actors::ask_timeout_default;
+  const base::Duration before = ordered == base::time_never ? base::Duration{} : deadline - ordered;
+  holder.ask(EndActivation{name, slot->revision, before.count()})
       .then([=, this](const actors::AskResult<bool>& told) {
         loop_.post([=, this] {
           if (told.ok()) {
@@ -207,15 +234,19 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
       });
 }
 
-void Orders::on(const EndActivation& request, base::TimePoint end,
+void Orders::on(const EndActivation& request, base::TimePoint deadline, base::TimePoint end,
                 const std::function<void(bool)>& reply) {
   const registry::Record* slot = claims_.record_of(request.name);
   if (slot != nullptr && slot->revision >= request.revision) {
     if (catalog_.can_stop_in(slot->name)) {
-      reply(catalog_.stop(request.name));
+      const bool is_spared =
+          request.ordered_before_ns > 0 &&
+          catalog_.is_woken_since(request.name,
+                                  deadline - base::Duration{request.ordered_before_ns});
+      reply(!is_spared && catalog_.stop(request.name));
     }
   } else if (system_.clock().now() < end) {
-    run_after(system_, record_poll, [=, this] { on(request, end, reply); });
+    run_after(system_, record_poll, [=, this] { on(request, deadline, end, reply); });
   }
 }
 

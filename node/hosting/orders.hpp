@@ -17,7 +17,10 @@ struct EndActivation {
   std::string name;
   /// Of the slot's record with the stop. An older copy could start the actor again.
   std::uint64_t revision = 0;
-  TROUPE_MESSAGE(EndActivation, name, revision)
+  /// How long before the deadline of this request the stop was ordered. An actor that a message
+  /// has started since then stays. 0: every actor ends.
+  std::int64_t ordered_before_ns = 0;
+  TROUPE_MESSAGE(EndActivation, name, revision, ordered_before_ns)
 };
 
 /// Carries out start(name) and stop(name), for each name in sequence.
@@ -44,12 +47,15 @@ class Orders {
         catalog_(catalog),
         trees_(trees) {}
 
-  /// `done` may be empty.
-  void give(Verb verb, const std::string& name, Claims::Done done);
+  /// `done` may be empty. A stop spares an actor that a message has started since `ordered`.
+  void give(Verb verb, const std::string& name, Claims::Done done,
+            base::TimePoint ordered = base::time_never);
+  /// If the last order for the name is a stop under way, calls `then` after it, and returns true.
+  [[nodiscard]] bool defer_behind_stop(const std::string& name, const std::function<void()>& then);
   /// The node knows the names of its cluster now, or a member may host other names.
   void resume();
   /// Waits for the record. Does not reply if it has not come by `end`, or if the slot has gone.
-  void on(const EndActivation& request, base::TimePoint end,
+  void on(const EndActivation& request, base::TimePoint deadline, base::TimePoint end,
           const std::function<void(bool)>& reply);
   [[nodiscard]] bool is_busy() const { return !lines_.empty(); }
 
@@ -58,6 +64,7 @@ class Orders {
     Verb verb;
     std::string name;
     std::vector<Claims::Done> waiting;
+    base::TimePoint ordered = base::time_never;
     void operator()(const base::Result<control::NameRow>& result) const;
   };
 

@@ -58,6 +58,9 @@ std::optional<Record> Names::write_hold(const Record& row) const {
           (row.state == NameState::bound && row.actor == hold->second.actor)) {
         return std::nullopt;
       }
+      if (row.text == first_holder_text(self_)) {
+        next.text.clear();
+      }
       next.state = NameState::bound;
       next.actor = hold->second.actor;
       next.ran = true;
@@ -184,6 +187,9 @@ std::optional<Record> Names::write_kept(const Record* row, const Waiting& waitin
     return std::nullopt;
   }
   set_kept_views(next, names);
+  if (row != nullptr && !row->ran) {
+    next.text = first_holder_text(row->holder);
+  }
   next.ran = true;  // so it outlasts a time without hosts
   return row != nullptr ? next : write_lasting(std::move(next));
 }
@@ -194,6 +200,9 @@ std::optional<Record> Names::write_started(const Record* row, const Waiting& wai
     return std::nullopt;  // done, or the name may be free in a moment
   }
   Record next = row != nullptr ? *row : waiting.record;
+  if (row != nullptr && !row->ran) {
+    next.text = first_holder_text(row->holder);
+  }
   next.is_started = true;
   next.ran = next.ran || next.respawn;
   return row != nullptr ? next : write_lasting(std::move(next));
@@ -202,7 +211,11 @@ std::optional<Record> Names::write_started(const Record* row, const Waiting& wai
 /// A new record that waits in the store while no member hosts its kind.
 std::optional<Record> Names::write_lasting(Record next) const {
   next.state = NameState::unplaced;
-  return write_new(next).value_or(next);
+  std::optional<Record> placed = write_new(next);
+  if (placed) {
+    placed->text = first_holder_text(placed->holder);
+  }
+  return placed.value_or(next);
 }
 
 std::optional<Record> Names::write_new(Record next) const {

@@ -97,6 +97,10 @@ Outcome Inflow::deliver(actors::Envelope&& message, std::string_view name) {
     base::MutexLock lock{mutex_};
     end(flow, outcome);
   } else {
+    if (outcome == Outcome::mailbox_full && message && message->wants_receipt) [[unlikely]] {
+      // Its sender tries again, and would lose each free place to those that wait in the queue.
+      flow.asks_at.store(flow.came.load(std::memory_order_relaxed));
+    }
     note_came(flow, places);
   }
   return outcome;

@@ -1,0 +1,55 @@
+#include "actors/message/topic_label.hpp"
+
+#include <algorithm>
+#include <cstring>
+
+namespace troupe::actors {
+
+namespace {
+
+/// The name of the topic follows.
+struct LabelHead {
+  std::uint32_t type;
+  std::uint32_t topic_bytes;
+};
+
+std::size_t label_offset(const MessageBlock& message) {
+  return message.type != nullptr ? message.type->bytes_of_value
+                                 : sizeof(MessageBlock::EncodedHead) + message.body().size();
+}
+
+}  // namespace
+
+Envelope TopicLabel::on_copy_of(const MessageBlock& message) const {
+  const bool is_move_only = message.type != nullptr && message.type->copy == nullptr;
+  const Envelope encoded = is_move_only ? encoded_copy(message) : Envelope{};
+  const MessageBlock& original = encoded ? *encoded : message;
+
+  const std::size_t offset = label_offset(original);
+  const LabelHead head{type, static_cast<std::uint32_t>(topic.size())};
+  Envelope copy{make_block(offset + sizeof head + topic.size(), Answerable::no)};
+  if (original.type != nullptr) {
+    original.type->copy(copy->value(), original.value());
+  } else {
+    std::memcpy(copy->value(), original.value(), offset);
+  }
+  copy->type = original.type;
+  copy->type_id = original.type_id;
+  copy->control = MessageBlock::label_mark;
+  char* const place = static_cast<char*>(copy->value()) + offset;
+  std::memcpy(place, &head, sizeof head);
+  std::ranges::copy(topic, place + sizeof head);
+  return copy;
+}
+
+std::optional<TopicLabel> TopicLabel::of(const MessageBlock& message) {
+  if (message.kind != BlockKind::message || message.control != MessageBlock::label_mark) {
+    return std::nullopt;
+  }
+  const char* const place = static_cast<const char*>(message.value()) + label_offset(message);
+  LabelHead head{};
+  std::memcpy(&head, place, sizeof head);
+  return TopicLabel{{place + sizeof head, head.topic_bytes}, head.type};
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,43 @@
+#include "actors/names.hpp"
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/cell/system_core.hpp"
+
+namespace troupe::actors::detail {
+
+struct Subscribed::State {
+  base::Duration timeout{};
+  bool has_joined = false;
+  Suspension waiting;
+  Timers::Id timer = 0;
+};
+
+Subscribed::Subscribed(base::Duration timeout) : state_(std::make_shared<State>()) {
+  state_->timeout = timeout;
+}
+
+std::function<void()> Subscribed::on_joined() const {
+  return ActorCell::current()->in_turn([state = state_] {
+    state->has_joined = true;
+    if (state->waiting) {
+      (void)ActorCell::current()->system().timers().cancel(state->timer);
+      state->waiting.resume();
+    }
+  });
+}
+
+bool Subscribed::await_ready() const {
+  return state_->has_joined;
+}
+
+void Subscribed::await_suspend(std::coroutine_handle<> waiting) const {
+  state_->waiting = Suspension::of_current_actor(waiting);
+  state_->timer = ActorCell::current()->call_later(
+      state_->timeout, [suspension = state_->waiting] { suspension.resume(); });
+}
+
+base::Outcome Subscribed::await_resume() const {
+  return state_->has_joined ? base::Outcome::accepted : base::Outcome::expired;
+}
+
+}  // namespace troupe::actors::detail
