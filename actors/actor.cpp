@@ -79,7 +79,9 @@ ActorCell& detail::cell_of(const Actor& actor) {
 }
 
 Actor::Actor() : cell_(ActorCell::current()) {
-  TROUPE_CHECK(cell_ != nullptr, "an actor is made by spawn(), never directly");
+  if (cell_ == nullptr) {
+    throw std::logic_error{"an actor cannot be constructed directly: use spawn() or host()"};
+  }
 }
 
 ActorSystem& Actor::system() const {

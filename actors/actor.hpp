@@ -101,6 +101,7 @@ struct JobTraits {
   bool is_idempotent = false;
   bool has_key = false;
   std::uint64_t key = 0;  ///< equal for equal keys
+  bool writes_stream = false;  ///< its handler takes a StreamWriter, and so outlasts its reply
 };
 
 /// An actor class as the runtime sees it. There is one object for each class.

@@ -152,6 +152,9 @@ Envelope OpenAsk::take_reply() {
   notice_end_of_system();
   is_awaited_ = false;
   if (request_) {
+    if (!requests_->is_ready(request_)) [[unlikely]] {
+      throw std::logic_error{"take() of an ask that has no result yet: co_await it, or use get()"};
+    }
     to_ = nullptr;
     return requests_->take(std::exchange(request_, base::ActorId{}));
   }

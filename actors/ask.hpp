@@ -22,6 +22,8 @@ using AskResult = base::Result<T, AskError>;
 
 namespace detail {
 
+template <class R>
+struct IsStream : std::false_type {};
 struct OneReady;
 template <class T>
 struct AnyReady;
@@ -42,6 +44,11 @@ AskResult<Value> read_reply(Envelope reply, const void* context) {
     return std::move(reply->as<Value>());
   }
   static_cast<void>(&readable_type<Value>);
+  if constexpr (IsStream<Value>::value) {
+    if (Value stream; stream.source.take_from(reply, context)) {
+      return stream;
+    }
+  }
   base::Bytes encoded;
   if (reply->type != nullptr) {
     encode_body(*reply, encoded, true);
@@ -183,7 +190,7 @@ class [[nodiscard]] Ask : public OpenAsk {
   bool await_suspend(std::coroutine_handle<> waiting) { return suspend(waiting); }
   [[nodiscard]] Result await_resume() { return take(); }
 
-  /// Returns the result. Precondition: is_ready().
+  /// Returns the result. Throws std::logic_error unless is_ready().
   [[nodiscard]] Result take() { return to_result(take_reply(), decode_context()); }
 
  private:

@@ -166,7 +166,8 @@ void NodeCore::await_answers() {
                         hosting_.is_handing_over() ||
                         names_.open_relays() > 0 || std::ranges::any_of(awaited, can_arrive);
   const bool may_have_work =
-      router_.open_requests() > hosting_.handover().open_requests() || names_.parked() > 0;
+      router_.open_requests() > hosting_.handover().open_requests() || names_.parked() > 0 ||
+      system_.core().finished_streams() > 0;
   const bool is_needed = has_work || await_clients(is_patient, {awaited.begin(), awaited.end()});
   const bool is_done = !is_needed && !(may_have_work && is_patient);
   work_done_at_ = is_done ? std::min(work_done_at_, clock_.now()) : base::time_never;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <stdexcept>
 #include <type_traits>
 #include <utility>
 
@@ -67,7 +68,9 @@ template <class B, class... Args>
 void Actor::become(typename B::ActorClass& actor, Args&&... args) {
   static_assert(ProtocolOf<B>::template is_part_of<ProtocolOf<typename B::ActorClass>>,
                 "a behaviour's Protocol must be a part of its actor's");
-  TROUPE_CHECK(&actor == this, "an actor changes its own behaviour only");
+  if (&actor != this) {
+    throw std::invalid_argument{"become() changes only the actor's own behaviour: pass it *this"};
+  }
   if constexpr (detail::HasNoticeHandler<B, Terminated> ||
                 detail::HasNoticeHandler<B, ReceiveTimeout>) {
     detail::warn_of_unused_notice_handler(*cell_, Names::class_name<B>());

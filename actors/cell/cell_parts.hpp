@@ -53,6 +53,10 @@ struct ActorCell::Parts {
   /// neither do the messages in its outbox.
   [[nodiscard]] Tie tie(bool is_restored, bool only_waits = false) const;
 
+  /// For an actor that is about to end: the handlers that have more to do than to wait for input.
+  /// From now on no stream without StreamOptions::holds_drain resumes its reader.
+  [[nodiscard]] std::vector<const RunningTask*> drain_tasks();
+
   /// Whether a message of handle_first() is to be handled next.
   [[nodiscard]] bool has_first_message() const;
   /// Ends the open start, if the actor's other messages need not wait for it any more.
@@ -101,6 +105,7 @@ struct ActorCell::Parts {
     /// Gets the remaining messages if the actor is to move. Empty: it stays.
     AnyRef moves_to;
     LateWork late_work;
+    LateWork streams;  ///< that it has not ended, and whose readers have not gone
     // For a named subscriber that takes Missed; see FormerSubscribers.
     base::TimePoint hears_of_gap_until = base::TimePoint::min();
     bool has_subscribed = false;

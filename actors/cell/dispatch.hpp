@@ -23,8 +23,6 @@ struct IsResult : std::false_type {};
 template <class T, class E>
 struct IsResult<base::Result<T, E>> : std::true_type {};
 
-template <class R>
-struct IsStream : std::false_type {};
 /// In reply_stream.hpp.
 template <class M, class A>
 Handled handle_stream(A& actor, ActorCell& cell, M& message);
@@ -287,9 +285,13 @@ auto priority_function(std::type_identity<Protocol<Messages...>>) {
   }
 }
 
-template <class M>
+template <class A, class M>
 JobTraits job_traits_of(const MessageBlock& block, [[maybe_unused]] const void* context) {
   JobTraits traits{.is_known = true, .is_idempotent = is_idempotent<M>};
+  if constexpr (IsStream<ReplyOf<M>>::value) {
+    traits.writes_stream =
+        !requires(A & actor, M & message) { actor.on(message, ReplyTo<ReplyOf<M>>{}); };
+  }
   if constexpr (HasKey<M>) {
     const auto take_key = [&traits](const M& message) {
       const auto& key = message.*M::key;
@@ -309,12 +311,12 @@ JobTraits job_traits_of(const MessageBlock& block, [[maybe_unused]] const void* 
   return traits;
 }
 
-template <class... Messages>
+template <class A, class... Messages>
 JobTraits job_traits(const MessageBlock& block, [[maybe_unused]] const void* context,
                      std::type_identity<Protocol<Messages...>>) {
   JobTraits traits;
   (void)((block.type_id == message_type<Messages>.id &&
-          (traits = job_traits_of<Messages>(block, context), true)) ||
+          (traits = job_traits_of<A, Messages>(block, context), true)) ||
          ...);
   return traits;
 }
@@ -452,7 +454,7 @@ const ActorType& actor_type() {
       .priority_of = detail::priority_function(std::type_identity<ProtocolOf<A>>{}),
       .job_traits =
           [](const MessageBlock& message, const void* context) {
-            return detail::job_traits(message, context, std::type_identity<ProtocolOf<A>>{});
+            return detail::job_traits<A>(message, context, std::type_identity<ProtocolOf<A>>{});
           },
       .replied =
           []([[maybe_unused]] std::uint32_t type_id) -> detail::RepliedHandler::Function {

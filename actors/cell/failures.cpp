@@ -110,6 +110,7 @@ void ActorCell::fail(ExitReason reason, std::string text) {
     if (system().tells_events()) {
       system().tell_event(ActorFailed{std::string{label()}, id().value, text});
     }
+    parts_->use_rare().crash_text = text;  // now, for the readers of its streams
     give_up_object("the actor crashed");
   }
   parts().use_rare().crash_text = text;

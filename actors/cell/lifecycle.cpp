@@ -368,6 +368,11 @@ void ActorCell::destroy_object() {
       parts_->stored->keeper().roll_back(
           {AskError::Kind::may_have_run, base::Outcome::stopped, "the actor has ended"});
     }
+    if (parts_ && parts_->rare_part) {  // a writer that the actor has given away (G7)
+      for (const auto& stream : parts_->rare().streams.pieces()) {
+        stream->cut_off();
+      }
+    }
   }
 }
 
@@ -388,11 +393,7 @@ void ActorCell::end_object(ExitReason reason) {
 }
 
 void ActorCell::stop_if_idle() {
-  if (family_) {
-    family_->collect();
-  }
-  const bool is_read = family_ && family_->has("StreamSource");
-  if (!is_read && (!parts_ || parts_->tasks.empty())) {
+  if (!parts_ || (parts_->drain_tasks().empty() && parts_->rare().streams.is_empty())) {
     SystemCore::stop(ref());
   }
 }
@@ -519,12 +520,16 @@ void ActorCell::destroy_tasks(base::Outcome outcome, const char* why) {
   if (!parts_) {
     return;
   }
+  std::multiset<SuspendedCoroutines::Handler> idle;
   if (parts_->suspended) {
+    idle = parts_->suspended->idle_handlers();
     parts_->suspended->clear();
   }
   std::vector<RunningTask> tasks = std::exchange(parts_->tasks, {});
   const auto untold =
-      std::ranges::count_if(tasks, [](const RunningTask& task) { return !task.asker.to; });
+      std::ranges::count_if(tasks, [&idle](const RunningTask& task) {
+        return !task.asker.to && idle.extract({task.asker.to.request, task.message}).empty();
+      });
   if (untold > 0 && parts_->epoch != 0) {
     base::log(base::LogLevel::warn, "actors", "'{}' cuts off {} of its handlers: {}", label(), untold,
               why);

@@ -33,7 +33,7 @@ Tie ActorCell::Parts::tie(bool is_restored, bool only_waits) const {
   const StateKeeper::Status state = stored->keeper().status();
   const bool is_at_work = !tasks.empty() || awaits_piped_reply() ||
                           (stash && !stash->is_empty()) || (state.is_pinned && !only_waits) ||
-                          !rare().late_work.is_empty() || holds != 0;
+                          !rare().late_work.is_empty() || !rare().streams.is_empty() || holds != 0;
   const bool has_timer = !is_restored && rare().timers && !rare().timers->is_empty();
   const Watchers& watchers = rare().watchers;
   // Only an actor that fails over has promised that on_start() also sets its watches and its
@@ -200,7 +200,7 @@ bool ActorCell::is_waiting() {
   const Parts& mine = *parts_;
   return (is_alive() && state_ != State::running && mine.failed_starts == 0) || has_children() ||
          (mine.rare().timers && !mine.rare().timers->is_empty()) || !mine.rare().watchers.is_empty() || mine.holds != 0 ||
-         mine.awaits_piped_reply() ||
+         mine.awaits_piped_reply() || !mine.rare().streams.is_empty() ||
          (mine.interceptor && mine.interceptor->idle_timer().is_set());
 }
 
@@ -252,6 +252,21 @@ void ActorCell::mark_open_handlers() {
   }
 }
 
+std::vector<const ActorCell::RunningTask*> ActorCell::Parts::drain_tasks() {
+  std::multiset<SuspendedCoroutines::Handler> idle;
+  if (suspended) {
+    suspended->begin_drain();
+    idle = suspended->idle_handlers();
+  }
+  std::vector<const RunningTask*> busy;
+  for (const RunningTask& task : tasks) {
+    if (idle.extract({task.asker.to.request, task.message}).empty()) {
+      busy.push_back(&task);
+    }
+  }
+  return busy;
+}
+
 ActorCell::OpenHandlers ActorCell::open_handlers(base::Duration waited) {
   if (!is_alive()) {
     return {};
@@ -278,7 +293,8 @@ ActorCell::OpenHandlers ActorCell::open_handlers(base::Duration waited) {
       open.has_marked |= piece->is_marked;
     }
   }
-  for (const RunningTask& task : mine.tasks) {
+  for (const RunningTask* busy : mine.drain_tasks()) {
+    const RunningTask& task = *busy;
     // Any other coroutine may be halfway through its effects, so it may finish without an asker (G12).
     const bool is_idempotent =
         task.message != nullptr && task.message->may_repeat != nullptr && !task.message->has_once;

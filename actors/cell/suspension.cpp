@@ -9,9 +9,19 @@
 
 namespace troupe::actors {
 
+namespace {
+
+[[noreturn]] void throw_outside_of_actor() {
+  throw std::logic_error{"co_await outside of an actor: use get() or a blocking variant"};
+}
+
+}  // namespace
+
 Suspension Suspension::of_current_actor(std::coroutine_handle<> waiting) {
   ActorCell* cell = ActorCell::current();
-  TROUPE_CHECK(cell != nullptr, "co_await outside of an actor: use get() or a blocking variant");
+  if (cell == nullptr) [[unlikely]] {
+    throw_outside_of_actor();
+  }
   Suspension suspension;
   suspension.cell_ = cell;
   suspension.actor_ = cell->id();
@@ -43,6 +53,10 @@ bool Suspension::pause_if_due(std::coroutine_handle<> running) {
   return true;
 }
 
+void Suspension::mark_idle() const {
+  cell_->parts().suspended->mark(token_, SuspendedCoroutines::InDrain::idle);
+}
+
 void Suspension::resume() const {
   if (cell_ == nullptr || !cell_->exists()) {
     return;
@@ -51,6 +65,9 @@ void Suspension::resume() const {
 }
 
 base::TimePoint detail::current_time() {
+  if (ActorCell::current() == nullptr) {
+    throw_outside_of_actor();
+  }
   return ActorCell::current()->system().clock().now();
 }
 
@@ -58,12 +75,15 @@ bool detail::Pause::await_suspend(std::coroutine_handle<> waiting) {
   if (duration_ <= base::Duration::zero()) {
     return Suspension::pause_if_due(waiting);
   }
-  const Suspension suspension = Suspension::of_current_actor(waiting);
+  limit(Suspension::of_current_actor(waiting));
+  return true;
+}
+
+void detail::Pause::limit(const Suspension& wait) {
   SystemCore& system = ActorCell::current()->system();
   timers_ = &system.timers();
   timer_ = timers_->add(base::later(system.clock().now(), duration_),
-                        [suspension] { suspension.resume(); });
-  return true;
+                        [wait] { wait.resume(); });
 }
 
 void detail::Pause::cancel() {

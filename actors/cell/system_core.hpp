@@ -67,6 +67,8 @@ class SystemCore {
   [[nodiscard]] base::TransitBudget& budget() const { return *budget_; }
   /// The actors that have started, and do not have their state from the store yet.
   [[nodiscard]] std::atomic<std::uint32_t>& loading() { return loading_; }
+  /// The streams that their writers have finished, and whose readers do not have the end yet.
+  [[nodiscard]] std::atomic<std::uint32_t>& finished_streams() { return finished_streams_; }
   [[nodiscard]] CellTable& cells() { return cells_; }
   [[nodiscard]] const CellTable& cells() const { return cells_; }
   [[nodiscard]] ActorCell& cell(std::uint32_t index) const { return cells_.at(index); }
@@ -210,6 +212,7 @@ class SystemCore {
   AbsentReceivers absent_receivers_{clock_, timers_};
   std::atomic<std::uint64_t> last_delivery_number_{0};
   std::atomic<std::uint32_t> loading_{0};
+  std::atomic<std::uint32_t> finished_streams_{0};
   std::atomic<base::ClusterRelease> release_{};
   std::atomic<bool> keeps_history_{false};
   WakeFromList wake_from_list_;

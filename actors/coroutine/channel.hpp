@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <condition_variable>
 #include <coroutine>
 #include <cstddef>
@@ -12,8 +14,10 @@
 #include <vector>
 
 #include "actors/coroutine/await_guard.hpp"
+#include "actors/coroutine/pause.hpp"
 #include "actors/coroutine/suspension.hpp"
 #include "base/mutex.hpp"
+#include "base/outcome.hpp"
 
 namespace troupe::actors {
 
@@ -38,8 +42,27 @@ class Channel {
  public:
   class SendAwaiter;
   class ReceiveAwaiter;
+  template <class Awaiter>
+  class Timed;
 
-  explicit Channel(std::size_t capacity) : state_(std::make_shared<State>(capacity)) {}
+  struct Options {
+    /// Whether a drain waits for a handler that waits in receive(). If not, it waits only while the
+    /// channel has values, and then ends the handler.
+    bool holds_drain = true;
+  };
+  /// The result of a send or a receive with a timeout.
+  struct Attempt {
+    /// `accepted`, `expired`, or `stopped` if the channel is closed.
+    base::Outcome outcome = base::Outcome::expired;
+    /// The value that was received, or the one that was not sent.
+    std::optional<T> value;
+
+    [[nodiscard]] bool ok() const { return outcome == base::Outcome::accepted; }
+  };
+
+  explicit Channel(std::size_t capacity) : Channel(capacity, Options{}) {}
+  Channel(std::size_t capacity, Options options)
+      : state_(std::make_shared<State>(capacity, options)) {}
   /// A move copies the handle, so that a channel is never empty.
   Channel(const Channel&) = default;
   Channel& operator=(const Channel&) = default;
@@ -55,6 +78,17 @@ class Channel {
   /// no more values.
   [[nodiscard]] ReceiveAwaiter receive() const { return ReceiveAwaiter{*state_}; }
 
+  /// The same with a timeout; `co_await` returns an Attempt. No value is lost: a send that fails
+  /// gives its value back, and a receive that expires has taken none.
+  template <class Value = T>
+  requires std::is_convertible_v<Value, T>
+  [[nodiscard]] AwaitGuard<Timed<SendAwaiter>, Value> send(Value&& value, base::WaitTime timeout) const {
+    return {timeout, *state_, static_cast<T>(std::forward<Value>(value))};
+  }
+  [[nodiscard]] Timed<ReceiveAwaiter> receive(base::WaitTime timeout) const {
+    return {timeout, *state_};
+  }
+
   /// Returns false if the channel is full or closed, and leaves the value untouched.
   [[nodiscard]] bool try_send(T&& value) const;
   [[nodiscard]] bool try_send(const T& value) const {
@@ -65,8 +99,15 @@ class Channel {
 
   /// Like send() and receive(), for plain threads. Throws std::logic_error instead of blocking in
   /// an actor that shares the system's workers.
-  [[nodiscard]] bool send_blocking(T value) const;
-  [[nodiscard]] std::optional<T> receive_blocking() const;
+  [[nodiscard]] bool send_blocking(T value) const {
+    return send_blocking(std::move(value), base::Duration::max()).ok();
+  }
+  [[nodiscard]] std::optional<T> receive_blocking() const {
+    return receive_blocking(base::Duration::max()).value;
+  }
+  /// These timeouts are of real time, also in a simulation.
+  [[nodiscard]] Attempt send_blocking(T value, base::WaitTime timeout) const;
+  [[nodiscard]] Attempt receive_blocking(base::WaitTime timeout) const;
 
   /// Only the first call has an effect.
   void close() const;
@@ -75,6 +116,7 @@ class Channel {
   /// The number of values in the queue, without those of waiting senders.
   [[nodiscard]] std::size_t size() const;
   [[nodiscard]] std::size_t capacity() const { return state_->capacity; }
+  [[nodiscard]] Options options() const { return state_->options; }
 
  private:
   /// Whether a coroutine that need not wait pauses, to let other actors run.
@@ -90,6 +132,11 @@ class Channel {
     if constexpr (requires { Wake::check_may_block(what); }) {
       Wake::check_may_block(what);
     }
+  }
+
+  static void block(base::MutexLock& lock, const Waiter& waiter, base::Duration timeout) {
+    constexpr base::Duration no_overflow = std::chrono::years{100};
+    waiter.thread->wait_for(lock, std::clamp(timeout, {}, no_overflow), [&waiter] { return waiter.is_done; });
   }
 
   std::shared_ptr<State> state_;
@@ -130,7 +177,7 @@ struct Channel<T, Wake>::State : std::enable_shared_from_this<State> {
     }
   };
 
-  explicit State(std::size_t values_max) : capacity(values_max) {}
+  State(std::size_t values_max, Options given) : capacity(values_max), options(given) {}
 
   /// Ends a wait. A thread is notified under the mutex, because its condition variable dies when
   /// the wait ends. A coroutine is resumed by the caller, after it has released the mutex, with the
@@ -198,7 +245,22 @@ struct Channel<T, Wake>::State : std::enable_shared_from_this<State> {
     }
   }
 
+  // A timeout only wakes the waiter. What has happened is decided here, under the mutex, so a value
+  // that was handed over in the meantime counts.
+  Attempt end_send(Waiter& waiter) TROUPE_REQUIRES(mutex) {
+    const base::Outcome failure = waiter.is_queued ? base::Outcome::expired : base::Outcome::stopped;
+    abandon(senders, waiter);
+    return waiter.is_sent ? Attempt{base::Outcome::accepted, std::nullopt}
+                          : Attempt{failure, std::move(waiter.value)};
+  }
+  Attempt end_receive(Waiter& waiter) TROUPE_REQUIRES(mutex) {
+    const base::Outcome failure = waiter.is_queued ? base::Outcome::expired : base::Outcome::stopped;
+    abandon(receivers, waiter);
+    return {waiter.value.has_value() ? base::Outcome::accepted : failure, std::move(waiter.value)};
+  }
+
   const std::size_t capacity;
+  const Options options;
   base::Mutex mutex;
   std::deque<T> values TROUPE_GUARDED_BY(mutex);
   Queue senders TROUPE_GUARDED_BY(mutex);
@@ -244,8 +306,13 @@ class [[nodiscard]] Channel<T, Wake>::SendAwaiter {
     waits_ = false;
     return waiter_.is_sent;
   }
+  /// For the sink of a pipeline.
+  static base::Outcome troupe_outcome_of(bool is_sent) {
+    return is_sent ? base::Outcome::accepted : base::Outcome::stopped;
+  }
 
  private:
+  friend class Timed<SendAwaiter>;
   State* state_;
   std::shared_ptr<State> keep_;  ///< while it waits
   Waiter waiter_;
@@ -275,6 +342,11 @@ class [[nodiscard]] Channel<T, Wake>::ReceiveAwaiter {
         waiter_.coroutine = Wake::of_current_actor(coroutine);
         keep_ = state_->shared_from_this();
         state_->receivers.push(waiter_);
+        if constexpr (requires { wake.mark_idle(); }) {
+          if (!state_->options.holds_drain) {
+            waiter_.coroutine.mark_idle();
+          }
+        }
         waits_ = true;
         return true;
       }
@@ -296,6 +368,7 @@ class [[nodiscard]] Channel<T, Wake>::ReceiveAwaiter {
   }
 
  private:
+  friend class Timed<ReceiveAwaiter>;
   /// Passes a value that was given to this waiter to the next receiver, or back to the front.
   void give_up() {
     Wake wake;
@@ -319,6 +392,46 @@ class [[nodiscard]] Channel<T, Wake>::ReceiveAwaiter {
   std::shared_ptr<State> keep_;  ///< while it waits
   Waiter waiter_;
   bool waits_ = false;
+};
+
+/// The result of send() or receive() with a timeout. Await it once, in an actor.
+template <class T, class Wake>
+template <class Awaiter>
+class [[nodiscard]] Channel<T, Wake>::Timed {
+ public:
+  template <class... Value>
+  Timed(base::Duration timeout, State& state, Value&&... value)
+      : state_(state.shared_from_this()), untimed_(state, std::forward<Value>(value)...), timeout_(timeout) {}
+
+  [[nodiscard]] bool await_ready() const { return false; }
+  bool await_suspend(std::coroutine_handle<> coroutine) {
+    if (!untimed_.await_suspend(coroutine)) {
+      return false;
+    }
+    Wake waiting;
+    {
+      base::MutexLock lock(state_->mutex);
+      waiting = untimed_.waiter_.coroutine;
+    }
+    if (waiting) {
+      timeout_.limit(waiting);
+    }
+    return true;
+  }
+  [[nodiscard]] Attempt await_resume() {
+    untimed_.waits_ = false;
+    State& state = *state_;
+    base::MutexLock lock(state.mutex);
+    return std::is_same_v<Awaiter, SendAwaiter> ? state.end_send(untimed_.waiter_)
+                                                : state.end_receive(untimed_.waiter_);
+  }
+  /// For the sink of a pipeline.
+  static base::Outcome troupe_outcome_of(const Attempt& attempt) { return attempt.outcome; }
+
+ private:
+  std::shared_ptr<State> state_;
+  Awaiter untimed_;
+  detail::Pause timeout_;
 };
 
 template <class T, class Wake>
@@ -351,7 +464,7 @@ std::optional<T> Channel<T, Wake>::try_receive() const {
 }
 
 template <class T, class Wake>
-bool Channel<T, Wake>::send_blocking(T value) const {
+auto Channel<T, Wake>::send_blocking(T value, base::WaitTime timeout) const -> Attempt {
   const std::shared_ptr<State> state = state_;
   std::condition_variable_any done;
   Waiter waiter;
@@ -363,19 +476,18 @@ bool Channel<T, Wake>::send_blocking(T value) const {
     if (!state->send_now(waiter, wake)) {
       check_may_block("send_blocking()");
       state->senders.push(waiter);
-      while (!waiter.is_done) {
-        done.wait(lock);
-      }
+      block(lock, waiter, timeout);
     }
   }
   if (wake) {
     wake.resume();
   }
-  return waiter.is_sent;
+  base::MutexLock lock(state->mutex);
+  return state->end_send(waiter);
 }
 
 template <class T, class Wake>
-std::optional<T> Channel<T, Wake>::receive_blocking() const {
+auto Channel<T, Wake>::receive_blocking(base::WaitTime timeout) const -> Attempt {
   const std::shared_ptr<State> state = state_;
   std::condition_variable_any done;
   Waiter waiter;
@@ -386,15 +498,14 @@ std::optional<T> Channel<T, Wake>::receive_blocking() const {
     if (!state->receive_now(waiter.value, wake)) {
       check_may_block("receive_blocking()");
       state->receivers.push(waiter);
-      while (!waiter.is_done) {
-        done.wait(lock);
-      }
+      block(lock, waiter, timeout);
     }
   }
   if (wake) {
     wake.resume();
   }
-  return std::move(waiter.value);
+  base::MutexLock lock(state->mutex);
+  return state->end_receive(waiter);
 }
 
 template <class T, class Wake>

@@ -7,11 +7,13 @@
 
 namespace troupe::actors {
 
+class Suspension;
 class Timers;
 
 namespace detail {
 
 /// The time of the actor that runs on this thread. For coroutines that are not member functions.
+/// Throws std::logic_error outside of an actor.
 [[nodiscard]] base::TimePoint current_time();
 
 /// `co_await Pause{d}` continues after `d`. A pause of 0 continues at once, unless the actor's turn
@@ -31,6 +33,8 @@ class [[nodiscard]] Pause {
   [[nodiscard]] bool await_ready() const { return false; }
   bool await_suspend(std::coroutine_handle<> waiting);
   void await_resume() { timer_ = 0; }
+  /// Instead of awaiting the pause: makes it the timeout of another wait of the running actor.
+  void limit(const Suspension& wait);
 
  private:
   void cancel();

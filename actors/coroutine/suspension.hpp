@@ -16,8 +16,8 @@ class Suspension {
  public:
   Suspension() = default;
 
-  /// Suspends a coroutine of the actor that runs on this thread. Call it in await_suspend. Aborts
-  /// outside of an actor.
+  /// Suspends a coroutine of the actor that runs on this thread. Call it in await_suspend. Throws
+  /// std::logic_error outside of an actor.
   [[nodiscard]] static Suspension of_current_actor(std::coroutine_handle<> waiting);
 
   /// For awaiters that need not wait. Returns true if the actor's turn is over: the coroutine is
@@ -27,6 +27,9 @@ class Suspension {
   /// Call it before this thread blocks in the function `what`. Throws std::logic_error in an actor
   /// that shares the system's workers.
   static void check_may_block(std::string_view what);
+
+  /// The coroutine only waits for input, so a drain need not wait for it. In the actor's turn.
+  void mark_idle() const;
 
   /// Resumes the coroutine. Only the first call has an effect. Thread-safe.
   void resume() const;

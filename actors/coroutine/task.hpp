@@ -96,10 +96,22 @@ class [[nodiscard]] Task {
   ~Task() { destroy(); }
 
   /// Runs the task until it first suspends. For code that starts a coroutine without awaiting it.
-  void start() { handle_.resume(); }
+  /// Throws std::logic_error if it is empty or has ended.
+  void start() {
+    if (done()) [[unlikely]] {
+      throw std::logic_error{"a task is started that is empty, or has ended"};
+    }
+    handle_.resume();
+  }
   [[nodiscard]] bool done() const { return !handle_ || handle_.done(); }
   /// Returns the value of a finished task, once, or rethrows its exception.
-  T take() { return handle_.promise().take(); }
+  /// Throws std::logic_error for any other task.
+  T take() {
+    if (!handle_ || !handle_.done()) [[unlikely]] {
+      throw std::logic_error{"take() of a task that is empty, or has not ended: co_await it"};
+    }
+    return handle_.promise().take();
+  }
 
   /// Throws std::logic_error if the task is empty or was awaited before.
   auto operator co_await() {

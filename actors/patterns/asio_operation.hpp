@@ -29,10 +29,14 @@ namespace troupe::actors {
 template <class Library>
 class BasicActorExecutor {
  public:
-  /// The executor of the actor that runs on this thread. Aborts outside of an actor.
+  /// The executor of the actor that runs on this thread. Throws std::logic_error outside of an
+  /// actor.
   [[nodiscard]] static BasicActorExecutor of_current_actor() {
     ActorCell* cell = ActorCell::current();
-    TROUPE_CHECK(cell != nullptr, "there is no actor here");
+    if (cell == nullptr) {
+      throw std::logic_error{
+          "no actor runs on this thread: get its executor in one of its handlers"};
+    }
     BasicActorExecutor executor;
     executor.cell_ = cell;
     executor.actor_ = cell->id();

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "actors/actor_ref.hpp"
 #include "actors/coroutine/await_guard.hpp"
@@ -22,6 +23,15 @@ struct CircuitBreakerOptions {
   base::Duration window = std::chrono::seconds{10};
   /// How long the circuit stays open before a trial call. Also the timeout of the trial.
   base::Duration open_for = std::chrono::seconds{5};
+  /// The circuit also opens after this many failures in a row, however long they take; 0 for never.
+  /// Set it if calls are rare, or wait for their timeouts one after another.
+  std::uint32_t consecutive_failures_max = 0;
+  /// `failures_max` failures open the circuit only if at least this share of the calls in `window`
+  /// has failed, from 0 to 1. Set it if calls are so many that some always fail.
+  double failure_ratio = 0;
+  /// Whether a trial that succeeds after `open_for` still closes the circuit, although the next
+  /// trial has begun. Set it if a good call may take that long.
+  bool accepts_late_trial = false;
 };
 
 /// Keeps calls away from a receiver that fails, so that callers fail fast and the receiver can
@@ -32,7 +42,8 @@ struct CircuitBreakerOptions {
 /// - half-open: one trial call passes. Its result closes or opens the circuit.
 ///
 /// Not thread-safe: a member of an actor. The caller passes the time, which must not go backwards.
-/// Remembers at most `failures_max` failures.
+/// Remembers at most `failures_max` failures. Logs a warning, once, if its options cannot open or
+/// close the circuit for the calls that it sees.
 class CircuitBreaker {
  public:
   enum class State : std::uint8_t { closed, open, half_open };
@@ -43,7 +54,8 @@ class CircuitBreaker {
     std::uint64_t period = 0;
   };
 
-  explicit CircuitBreaker(CircuitBreakerOptions options) : options_(options) {}
+  /// Throws std::invalid_argument if `window` is negative, or `failure_ratio` is not from 0 to 1.
+  explicit CircuitBreaker(CircuitBreakerOptions options);
 
   /// Returns a permit if a call may be made now. Returns nothing if the circuit is open, or if its
   /// trial call has not ended.
@@ -69,6 +81,13 @@ class CircuitBreaker {
   }
 
  private:
+  /// The results in a tenth of the window.
+  struct Tally {
+    base::TimePoint since;
+    std::uint64_t calls = 0;
+    std::uint64_t failures = 0;
+  };
+
   template <class T, class M>
   Task<AskResult<ReplyOf<M>>> ask(ActorRef<T> ref, M message, base::Duration timeout) {
     const std::optional<Permit> permit = admit(detail::current_time());
@@ -86,6 +105,8 @@ class CircuitBreaker {
     co_return result;
   }
   void open(base::TimePoint now);
+  void count(bool has_failed);
+  [[nodiscard]] bool has_failure_ratio() const;
 
   CircuitBreakerOptions options_;
   /// Incremented at each change of state. Permits with another number are ignored.
@@ -96,6 +117,15 @@ class CircuitBreaker {
   base::TimePoint retry_at_ = base::time_never;
   /// The last failures of a closed circuit, the oldest first.
   std::deque<base::TimePoint> failures_;
+  /// Only with a `failure_ratio`. The oldest first.
+  std::vector<Tally> tallies_;
+  std::uint64_t failures_in_row_ = 0;
+  /// The period in which the circuit last opened. Later permits are trials, until it closes.
+  std::uint64_t opened_in_ = 0;
+  /// The latest time that a caller has passed.
+  base::TimePoint now_{};
+  bool has_warned_of_failures_ = false;
+  bool has_warned_of_trial_ = false;
 };
 
 [[nodiscard]] constexpr std::string_view to_string(CircuitBreaker::State state) {

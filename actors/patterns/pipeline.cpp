@@ -2,6 +2,8 @@
 
 #include <exception>
 
+#include "base/log.hpp"
+
 namespace troupe::actors {
 
 namespace detail {
@@ -32,8 +34,11 @@ void PipelineState::fail_by_exception(const std::string& who) {
 }
 
 void PipelineState::on_failure(std::function<void()> close) {
-  base::MutexLock lock{mutex_};
-  closers_.push_back(std::move(close));
+  if (base::MutexLock lock{mutex_}; !is_failed()) {
+    closers_.push_back(std::move(close));
+    return;
+  }
+  close();
 }
 
 std::string PipelineState::error() const {
@@ -41,13 +46,28 @@ std::string PipelineState::error() const {
   return error_;
 }
 
-void SinkEnd::tell() {
-  (void)end_.try_send(PipelineEnd{count, state->error()});
-  end_.close();  // a second call of end() must not wait
+PipelineReport::~PipelineReport() {
+  (void)end.try_send(PipelineEnd{count.load(), state->error()});
+  end.close();  // a second call of end() must not wait
+}
+
+void warn_of_single_sink(const StageOptions& options) {
+  base::log(base::LogLevel::warn, "actors",
+            "the sink '{}' gets one worker instead of {}, because its function cannot be copied: "
+            "capture a std::shared_ptr", options.name, options.workers);
+}
+
+void PipelinePlan::check_unused() const {
+  if (report == nullptr) {
+    throw std::logic_error{"this Pipeline was used before: go on with the one that then() returns"};
+  }
 }
 
 base::Result<void> PipelinePlan::start() {
-  for (auto starter = starters.rbegin(); starter != starters.rend(); ++starter) {
+  // The Pipeline may live on in a variable, and must not keep the report back.
+  report.reset();
+  const auto all = std::exchange(starters, {});
+  for (auto starter = all.rbegin(); starter != all.rend(); ++starter) {
     auto started = (*starter)();
     if (!started.ok()) {
       return started;

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <atomic>
+#include <concepts>
 #include <cstdint>
 #include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -21,10 +23,11 @@ namespace troupe::actors {
 
 struct StageOptions {
   std::string name = "stage";
-  /// How many actors share the stage's work. Each has its own copy of the function.
+  /// How many actors share the stage's work. Each has its own copy of the function. The source has
+  /// one worker, and so has a sink whose function cannot be copied.
   std::uint32_t workers = 1;
   /// Whether several workers pass on their results in the order of the values. If so, a slow value
-  /// delays those behind it.
+  /// delays those behind it. Not used by the sink, whose workers run side by side.
   bool keeps_order = true;
   /// How many results may wait for the next stage. With 0, each worker waits until the next stage
   /// takes its result. Not used by the sink.
@@ -34,7 +37,7 @@ struct StageOptions {
 
 struct PipelineEnd {
   std::uint64_t count = 0;  ///< how many values the sink handled
-  std::string error;        ///< the first exception of a stage; empty if all values were handled
+  std::string error;        ///< the first failure of a stage; empty if all values were handled
 
   [[nodiscard]] bool ok() const { return error.empty(); }
 };
@@ -48,6 +51,7 @@ class PipelineState {
   void fail(std::string error);
   /// The same with the exception that is being handled. `who` is the stage that threw it.
   void fail_by_exception(const std::string& who);
+  /// Calls it at once if the pipeline has failed.
   void on_failure(std::function<void()> close);
   [[nodiscard]] bool is_failed() const { return is_failed_.load(std::memory_order_acquire); }
   [[nodiscard]] std::string error() const;
@@ -58,6 +62,25 @@ class PipelineState {
   std::string error_ TROUPE_GUARDED_BY(mutex_);
   std::vector<std::function<void()>> closers_ TROUPE_GUARDED_BY(mutex_);
 };
+
+/// Reports the end of the pipeline when it is destroyed. All stages share it, and each lets go of it
+/// after its function. So nothing that a function has captured is in use after wait().
+struct PipelineReport {
+  explicit PipelineReport(std::shared_ptr<PipelineState> pipeline) : state(std::move(pipeline)) {}
+  PipelineReport(const PipelineReport&) = delete;
+  PipelineReport& operator=(const PipelineReport&) = delete;
+  ~PipelineReport();
+
+  const std::shared_ptr<PipelineState> state;
+  Channel<PipelineEnd> end{1};
+  std::atomic<std::uint64_t> count{0};
+};
+
+/// A channel between workers. One that waits for it has no work, and the one before it holds a drain.
+template <class T>
+Channel<T> stage_channel(std::size_t capacity) {
+  return Channel<T>{capacity, {.holds_drain = false}};
+}
 
 struct RunStage {
   TROUPE_MESSAGE(RunStage)
@@ -99,16 +122,60 @@ Task<typename Unwrapped<std::invoke_result_t<F&, In...>, Task>::Value> call_stag
   }
 }
 
+template <class T>
+concept IsAwaitable =
+    requires(T& it) { it.await_ready(); } || requires(T& it) { it.operator co_await(); };
+
+/// Throws if the result of a sink says that its value has not arrived.
+template <class Result>
+void check_sink_result(const Result& result) {
+  if constexpr (std::is_same_v<Result, base::Outcome>) {
+    if (result != base::Outcome::accepted) {
+      throw std::runtime_error{"its send has ended as " + std::string{base::to_string(result)}};
+    }
+  } else if constexpr (IsResult<Result>::value) {
+    if (!result.ok()) {
+      throw std::runtime_error{result.error().text()};
+    }
+  }
+}
+
+/// Calls a sink's function, and awaits what it returns if that can be awaited.
+template <class F, class T>
+Task<> call_sink(F& function, T value) {
+  using Returned = std::invoke_result_t<F&, T>;
+  if constexpr (std::is_void_v<Returned>) {
+    function(std::move(value));
+  } else if constexpr (!IsAwaitable<Returned>) {
+    check_sink_result(function(std::move(value)));
+  } else {
+    Returned awaited = function(std::move(value));
+    if constexpr (requires { { awaited.await_resume() } -> std::same_as<void>; } ||
+                  requires { { awaited.operator co_await().await_resume() } -> std::same_as<void>; }) {
+      co_await awaited;
+    } else {
+      const auto result = co_await awaited;
+      if constexpr (requires { Returned::troupe_outcome_of(result); }) {
+        check_sink_result(Returned::troupe_outcome_of(result));
+      } else {
+        check_sink_result(result);
+      }
+    }
+  }
+  co_return;
+}
+
 /// The state that the workers of one stage share.
 template <class In, class Out, class F>
 struct Stage {
   Stage(F stage_function, StageOptions stage_options, Channel<In> from, Channel<Out> to,
-        std::shared_ptr<PipelineState> pipeline)
-      : function(std::move(stage_function)),
+        std::shared_ptr<PipelineReport> pipeline)
+      : report(std::move(pipeline)),
+        function(std::move(stage_function)),
         options(std::move(stage_options)),
         in(std::move(from)),
         out(std::move(to)),
-        state(std::move(pipeline)),
+        state(report->state),
         running(options.workers),
         is_ordered(options.workers > 1 && options.keeps_order) {
     if (is_ordered) {
@@ -120,6 +187,7 @@ struct Stage {
     }
   }
 
+  std::shared_ptr<PipelineReport> report;
   F function;
   StageOptions options;
   Channel<In> in;
@@ -128,7 +196,7 @@ struct Stage {
   std::atomic<std::uint32_t> running;
   const bool is_ordered;
   /// Holds the number of the next value. The worker that has it may take that value.
-  Channel<std::uint64_t> next_number{1};
+  Channel<std::uint64_t> next_number = stage_channel<std::uint64_t>(1);
   /// Passes the permission to send on, from one value to the next. Indexed by the value's number
   /// modulo the number of workers, because each worker has at most one value.
   std::vector<Channel<bool>> turns;
@@ -249,6 +317,8 @@ class SourceActor final : public Actor {
       : presence_(std::move(presence)), stage_(presence_->stage()) {}
 
   Task<> on(RunStage) {
+    // Its next value would be dropped, and it may wait for that value for ever.
+    stage_->state->on_failure([source = self()] { SystemCore::stop(source); });
     try {
       bool goes_on = true;
       while (goes_on && !stage_->state->is_failed()) {
@@ -272,37 +342,35 @@ class SourceActor final : public Actor {
   std::shared_ptr<Stage<T, T, F>> stage_;
 };
 
-/// Reports how the pipeline ended. It is made before the sink's actor. So it also reports if that
+/// One worker of the sink. It is made before the worker's actor. So the pipeline also fails if that
 /// actor is stopped or never starts. Shared by the actor and its maker; used by one thread at a
 /// time.
-class SinkEnd {
- public:
-  SinkEnd(std::shared_ptr<PipelineState> pipeline, Channel<PipelineEnd> end)
-      : state(std::move(pipeline)), end_(std::move(end)) {}
-  SinkEnd(const SinkEnd&) = delete;
-  SinkEnd& operator=(const SinkEnd&) = delete;
-  ~SinkEnd() {
-    state->fail("the sink was stopped");
-    tell();
+template <class F>
+struct SinkWorker {
+  SinkWorker(std::shared_ptr<PipelineReport> pipeline, F sink_function)
+      : report(std::move(pipeline)), function(std::move(sink_function)) {}
+  SinkWorker(const SinkWorker&) = delete;
+  SinkWorker& operator=(const SinkWorker&) = delete;
+  ~SinkWorker() {
+    if (!is_over) {
+      report->state->fail("the sink was stopped");
+    }
   }
-  void tell();
 
-  const std::shared_ptr<PipelineState> state;
-  std::uint64_t count = 0;
-
- private:
-  Channel<PipelineEnd> end_;
+  const std::shared_ptr<PipelineReport> report;
+  F function;
+  bool is_over = false;
 };
 
 template <class T, class F>
 class SinkActor final : public Actor {
  public:
   using Protocol = actors::Protocol<RunStage>;
-  SinkActor(std::shared_ptr<SinkEnd> end, std::shared_ptr<F> function, Channel<T> in)
-      : end_(std::move(end)), function_(std::move(function)), in_(std::move(in)) {}
+  SinkActor(std::shared_ptr<SinkWorker<F>> worker, Channel<T> in)
+      : worker_(std::move(worker)), in_(std::move(in)) {}
 
   Task<> on(RunStage) {
-    PipelineState& state = *end_->state;
+    PipelineState& state = *worker_->report->state;
     try {
       while (!state.is_failed()) {
         auto receiving = in_.receive();
@@ -310,28 +378,30 @@ class SinkActor final : public Actor {
         if (!value) {
           break;
         }
-        auto calling = call_stage(*function_, std::move(*value));
+        Task<> calling = call_sink(worker_->function, std::move(*value));
         co_await std::move(calling);
-        ++end_->count;
+        worker_->report->count.fetch_add(1, std::memory_order_relaxed);
       }
     } catch (...) {
       state.fail_by_exception("the sink");
     }
-    end_->tell();
+    worker_->is_over = true;
     stop();
   }
 
  private:
-  std::shared_ptr<SinkEnd> end_;
-  std::shared_ptr<F> function_;
+  std::shared_ptr<SinkWorker<F>> worker_;
   Channel<T> in_;
 };
+
+void warn_of_single_sink(const StageOptions& options);
 
 /// The stages of a pipeline that has not started yet.
 struct PipelinePlan {
   ActorSystem* system = nullptr;
   ActorCell* parent = nullptr;  ///< the parent of all stages; null for none
   std::shared_ptr<PipelineState> state = std::make_shared<PipelineState>();
+  std::shared_ptr<PipelineReport> report = std::make_shared<PipelineReport>(state);
   /// One function for each worker, from the source on.
   std::vector<std::function<base::Result<void>()>> starters;
 
@@ -362,7 +432,14 @@ struct PipelinePlan {
   void add_worker(const std::shared_ptr<AStage>& stage) {
     add<A>(stage->options, [stage] { return std::make_shared<StagePresence<AStage>>(stage); });
   }
-  /// Starts the stages, the sink first. If one cannot start, the others end.
+  template <class T, class F>
+  void add_sink(F function, const StageOptions& options, const Channel<T>& in) {
+    const auto worker = std::make_shared<SinkWorker<F>>(report, std::move(function));
+    add<SinkActor<T, F>>(options, [worker] { return worker; }, in);
+  }
+  /// Throws std::logic_error if the plan was moved from, or started.
+  void check_unused() const;
+  /// Starts the stages, the sink first, and lets go of them. If one cannot start, the others end.
   [[nodiscard]] base::Result<void> start();
 };
 
@@ -377,11 +454,12 @@ class PipelineRun {
   PipelineRun(const PipelineRun&) = default;
   PipelineRun& operator=(const PipelineRun&) = default;
 
-  /// `co_await run.end()` returns a std::optional<PipelineEnd>. Only the first call gets a value.
+  /// `co_await run.end()` returns a std::optional<PipelineEnd>, once all stages have ended and their
+  /// functions are destroyed. Only the first call gets a value.
   [[nodiscard]] auto end() const { return end_.receive(); }
   /// The same for plain threads. Blocks; see Channel::receive_blocking().
   [[nodiscard]] PipelineEnd wait() const;
-  /// Ends each stage after its current value. Values between the stages are dropped.
+  /// Ends the source, and each other stage after its current value. Values between the stages are dropped.
   void cancel() const { state_->fail("it was cancelled"); }
 
  private:
@@ -410,10 +488,11 @@ class Pipeline {
   [[nodiscard]] auto then(F function, StageOptions options = {}) && {
     using Out = detail::StageValue<F, T>;
     using AStage = detail::Stage<T, Out, F>;
+    plan_.check_unused();
     options.workers = std::max(options.workers, 1U);
-    Channel<Out> next{options.buffer};
+    const Channel<Out> next = detail::stage_channel<Out>(options.buffer);
     const auto stage =
-        std::make_shared<AStage>(std::move(function), options, out_, next, plan_.state);
+        std::make_shared<AStage>(std::move(function), options, out_, next, plan_.report);
     // Weak, because the stage owns the state. A destroyed stage has closed its channels.
     plan_.state->on_failure([failing = std::weak_ptr<AStage>{stage}] {
       if (const auto open = failing.lock()) {
@@ -430,16 +509,24 @@ class Pipeline {
     return Pipeline<Out>{std::move(plan_), next};
   }
 
-  /// Adds the sink and starts the pipeline. `function` takes a value and returns nothing, or a
-  /// Task<>. Fails like ActorSystem::spawn().
+  /// Adds the sink and starts the pipeline. Fails like ActorSystem::spawn().
+  ///
+  /// `function` takes a value. If it returns something to await, such as a Task, a send or an ask,
+  /// the sink awaits it. A Result with an error, or an Outcome other than `accepted`, fails the
+  /// pipeline like an exception.
   template <class F>
   [[nodiscard]] base::Result<PipelineRun> into(F function,
                                                StageOptions options = {.name = "sink"}) && {
-    const Channel<PipelineEnd> end{1};
-    plan_.add<detail::SinkActor<T, F>>(
-        options,
-        [state = plan_.state, end] { return std::make_shared<detail::SinkEnd>(state, end); },
-        std::make_shared<F>(std::move(function)), out_);
+    plan_.check_unused();
+    const Channel<PipelineEnd> end = plan_.report->end;
+    if constexpr (std::is_copy_constructible_v<F>) {
+      for (std::uint32_t i = 1; i < options.workers; ++i) {
+        plan_.add_sink(function, options, out_);
+      }
+    } else if (options.workers > 1) {
+      detail::warn_of_single_sink(options);
+    }
+    plan_.add_sink(std::move(function), options, out_);
     const auto started = plan_.start();
     if (!started.ok()) {
       return started.error();
@@ -458,9 +545,9 @@ template <class F>
 [[nodiscard]] auto pipeline_from(PipelinePlan plan, F source, StageOptions options) {
   using T = StageValue<F>;
   options.workers = 1;
-  Channel<T> out{options.buffer};
+  const Channel<T> out = stage_channel<T>(options.buffer);
   const auto stage =
-      std::make_shared<Stage<T, T, F>>(std::move(source), options, out, out, plan.state);
+      std::make_shared<Stage<T, T, F>>(std::move(source), options, out, out, plan.report);
   plan.state->on_failure([out] { out.close(); });
   plan.add_worker<SourceActor<T, F>>(stage);
   return Pipeline<T>{std::move(plan), out};
@@ -468,6 +555,8 @@ template <class F>
 template <class T>
 [[nodiscard]] Pipeline<T> pipeline_from(PipelinePlan plan, Channel<T> source) {
   plan.state->on_failure([source] { source.close(); });
+  // The handler that awaits the end of an idle pipeline has no more work than its stages.
+  plan.report->end = Channel<PipelineEnd>{1, {.holds_drain = source.options().holds_drain}};
   return {std::move(plan), std::move(source)};
 }
 /// Makes an empty plan whose actors have no parent, or this one.

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <coroutine>
 #include <cstdint>
 #include <memory>
@@ -19,9 +18,9 @@ namespace troupe::actors {
 // Streams: many replies to one ask, no faster than the asker reads them. As in Reactive Streams,
 // the reader asks for as many items as it has room for.
 //
-// Two small actors exchange ordinary messages: a source, which is a child of the answering actor,
-// and an inbox, which is a child of the asking actor. They watch each other. So the stream ends
-// when either actor or its node dies.
+// Two small actors exchange ordinary messages: a source on the answering actor's node, and an
+// inbox, which is a child of the asking actor. They watch each other. So the stream ends when the
+// reader or either node dies. The source outlives its writer until the reader has the end.
 //
 //   asker's inbox                          source beside the answering actor
 //     StreamDemand{n, inbox}  ─────────▶   credit += n
@@ -33,11 +32,12 @@ namespace troupe::actors {
 ///
 /// The handler gets a writer: `Task<void> on(Watch m, StreamWriter<Tick> to)`, or a void function
 /// that keeps the writer. To let another actor answer, take a `ReplyTo<Stream<Tick>>` and forward
-/// it. The asker makes a StreamReader from the reply, once, within stream_open_max.
+/// it. The asker makes a StreamReader from the reply, once, within stream_open_max. If it destroys
+/// the reply or gives the ask up instead, the stream ends at once.
 template <class T>
 struct Stream {
   using Item = T;
-  ActorRef<Protocol<StreamDemand>> source;
+  detail::StreamHandle source;
   TROUPE_MESSAGE(Stream, source)
 };
 
@@ -48,6 +48,8 @@ inline constexpr base::Duration stream_open_max = std::chrono::seconds{30};
 /// before finish(), the reader gets may_have_run.
 template <class T>
 class StreamWriter {
+  using Caller = detail::StreamDoor::Caller;
+
  public:
   explicit StreamWriter(std::shared_ptr<detail::StreamDoor> door) : door_(std::move(door)) {}
   StreamWriter(StreamWriter&&) noexcept = default;
@@ -66,22 +68,22 @@ class StreamWriter {
     Write(StreamWriter& writer, T value) : writer_(writer), value_(std::move(value)) {}
     [[nodiscard]] bool await_ready() const { return false; }
     bool await_suspend(std::coroutine_handle<> waiting) {
-      if (settle() && !writer_.is_held_up()) {
+      if (settle(Caller::may_wait) && !writer_.is_held_up()) {
         return Suspension::pause_if_due(waiting);
       }
       writer_.door_->wait(Suspension::of_current_actor(waiting));
       return true;
     }
     [[nodiscard]] base::Outcome await_resume() {
-      if (!is_settled_ && !settle()) {
+      if (!is_settled_ && !settle(Caller::has_waited)) {
         throw std::logic_error{"two handlers write to one stream"};
       }
       return outcome_;
     }
 
    private:
-    bool settle() {
-      outcome_ = writer_.offer(value_);
+    bool settle(Caller caller) {
+      outcome_ = writer_.offer(value_, caller);
       is_settled_ = outcome_ != base::Outcome::mailbox_full;
       return is_settled_;
     }
@@ -102,14 +104,15 @@ class StreamWriter {
     return {*this, std::forward<Value>(value)};
   }
 
-  /// Writes without waiting. Returns mailbox_full if the reader wants no more items now.
-  [[nodiscard]] base::Outcome try_write(T value) { return offer(value); }
+  /// Writes without waiting. Returns mailbox_full if the reader wants no more items now. Before the
+  /// reader has come, it takes 64 items.
+  [[nodiscard]] base::Outcome try_write(T value) { return offer(value, Caller::cannot_wait); }
 
   /// Whether the stream still has a reader.
   [[nodiscard]] bool is_wanted() const { return door_ && !door_->is_over(); }
 
   /// Ends the stream successfully. The reader gets the items that were written before, and then the
-  /// end.
+  /// end, also if this actor stops right away.
   ///
   /// finish(), fail() and refuse() do not block. Only the first of them counts. Later writes return
   /// `stopped`.
@@ -118,7 +121,8 @@ class StreamWriter {
       std::exchange(door_, nullptr)->end(true, {});
     }
   }
-  /// Ends the stream with an error, which the reader gets after the last item.
+  /// Ends the stream with an error, which the reader gets after the last item. not_run becomes
+  /// may_have_run, because this handler has begun.
   void fail(AskError error) {
     if (door_) {
       std::exchange(door_, nullptr)->end(false, std::move(error));
@@ -132,14 +136,15 @@ class StreamWriter {
  private:
   [[nodiscard]] bool is_held_up() const { return door_ && door_->is_held_up(); }
   /// Moves from the value only if it is sent.
-  base::Outcome offer(T& value) {
+  base::Outcome offer(T& value, Caller caller) {
     if (!door_) {
       return base::Outcome::stopped;
     }
-    switch (door_->enter()) {
+    std::uint64_t number = 0;
+    switch (door_->enter(caller, number)) {
       case detail::StreamDoor::Entry::granted:
         return door_->send(Envelope::of(BlockKind::message, message_type<StreamItem<T>>,
-                                        StreamItem<T>{door_->next_number(), std::move(value)}));
+                                        StreamItem<T>{number, std::move(value)}));
       case detail::StreamDoor::Entry::wait: return base::Outcome::mailbox_full;
       case detail::StreamDoor::Entry::over: break;
     }
@@ -147,15 +152,6 @@ class StreamWriter {
   }
 
   std::shared_ptr<detail::StreamDoor> door_;
-};
-
-struct StreamOptions {
-  /// How many items may be on their way or wait here, from 1 to window_max. Values outside are
-  /// moved to the nearest bound.
-  std::uint32_t window = 64;
-  static constexpr std::uint32_t window_max = 1U << 29U;
-  /// The longest wait for one item.
-  base::Duration item_max = ask_timeout_default;
 };
 
 /// The reading end of a stream:
@@ -169,120 +165,69 @@ struct StreamOptions {
 template <class T>
 class StreamReader {
  public:
+  /// Throws std::logic_error outside of an actor.
   explicit StreamReader(const Stream<T>& stream, StreamOptions options = {})
-      : options_(options), source_(stream.source), queue_(std::make_shared<Queue>()) {
-    options_.window = std::clamp(options_.window, 1U, StreamOptions::window_max);
-    ActorCell* cell = ActorCell::current();
-    TROUPE_CHECK(cell != nullptr, "a stream is read by an actor");
-    system_ = &cell->system();
-    auto inbox = system_->handle().spawn_any(
-        actor_type<detail::StreamInbox<T>>(),
-        [source = source_, window = options_.window, queue = queue_]() -> std::unique_ptr<Actor> {
-          return std::make_unique<detail::StreamInbox<T>>(source, window, queue);
-        },
-        {.mailbox_messages_max = options_.window + 8, .restart = {.restart = Restart::temporary}},
-        cell);
-    if (inbox.ok()) {
-      inbox_ = Inbox{inbox.value()};
-    } else {
-      queue_->end(AskError{AskError::Kind::not_run, base::Outcome::stopped,
-                           "no stream can be read: " + inbox.error().text()});
-    }
+      : queue_(std::make_shared<Queue>(stream.source, options)) {
+    queue_->open(actor_type<detail::StreamInbox<T>>(),
+                 make_maker<detail::StreamInbox<T>>(stream.source, queue_));
   }
-  StreamReader(StreamReader&& other) noexcept
-      : options_(other.options_),
-        system_(other.system_),
-        source_(other.source_),
-        inbox_(std::exchange(other.inbox_, Inbox{})),
-        queue_(std::move(other.queue_)),
-        taken_(other.taken_) {}
+  StreamReader(StreamReader&&) noexcept = default;
   StreamReader& operator=(StreamReader&&) = delete;
   ~StreamReader() {
-    if (inbox_) {
-      system_->stop(inbox_);
+    if (queue_) {
+      queue_->close();
     }
   }
 
   class [[nodiscard]] Next {
    public:
-    explicit Next(StreamReader& reader) : reader_(reader) {}
+    explicit Next(StreamReader& reader) : queue_(reader.queue_) {}
     Next(const Next&) = delete;
     Next& operator=(const Next&) = delete;
-    ~Next() { cancel_timer(); }
+    ~Next() {
+      if (waits_) {
+        queue_->end_wait();
+      }
+    }
     [[nodiscard]] bool await_ready() const { return false; }
     bool await_suspend(std::coroutine_handle<> waiting) {
-      if (!reader_.queue_ || reader_.queue_->is_ready()) {
-        return Suspension::pause_if_due(waiting);
-      }
-      const std::uint64_t wait = reader_.queue_->wait(Suspension::of_current_actor(waiting));
-      SystemCore& system = *reader_.system_;
-      timers_ = &system.timers();
-      timer_ = system.timers().add(base::later(system.clock().now(), reader_.options_.item_max),
-                                   [weak = std::weak_ptr<Queue>{reader_.queue_}, wait] {
-                                     if (const auto queue = weak.lock()) {
-                                       queue->expire(wait);
-                                     }
-                                   });
-      return true;
+      waits_ = queue_ && !queue_->is_awaited();
+      return waits_ ? queue_->begin_wait(waiting) : Suspension::pause_if_due(waiting);
     }
     [[nodiscard]] AskResult<std::optional<T>> await_resume() {
-      cancel_timer();
-      return reader_.take();
+      if (!queue_) {
+        return AskError{AskError::Kind::not_run, base::Outcome::stopped,
+                        "the stream has another reader now"};
+      }
+      if (!std::exchange(waits_, false)) {
+        return AskError{AskError::Kind::not_run, base::Outcome::refused,
+                        "another handler waits for the next item: read a stream in one at a time"};
+      }
+      queue_->end_wait();
+      return queue_->take();
     }
 
    private:
-    void cancel_timer() {
-      if (timer_ != 0) {
-        (void)timers_->cancel(std::exchange(timer_, 0));
-      }
-    }
-
-    StreamReader& reader_;
-    Timers* timers_ = nullptr;
-    Timers::Id timer_ = 0;
+    /// Another handler may destroy the reader during the wait.
+    std::shared_ptr<detail::StreamQueue<T>> queue_;
+    bool waits_ = false;
   };
 
   /// Waits for the next item, for item_max at most. The result is empty at the end of the stream,
-  /// and an error if the stream has failed.
+  /// and an error if the stream has failed. While one handler waits, a second one gets not_run
+  /// (refused), and the stream goes on.
   [[nodiscard]] Next next() { return Next{*this}; }
 
  private:
   using Queue = detail::StreamQueue<T>;
-  using Inbox = ActorRef<Protocol<detail::StreamWanted>>;
 
-  AskResult<std::optional<T>> take() {
-    if (!queue_) {
-      return AskError{AskError::Kind::not_run, base::Outcome::stopped,
-                      "the stream has another reader now"};
-    }
-    AskResult<std::optional<T>> item = queue_->take();
-    if (item.ok() && item.value().has_value()) {
-      // Asks for half a window at a time, so that the writer need not wait until the last item has
-      // arrived. A demand that was refused is repeated with the next item.
-      if (++taken_ >= (options_.window + 1) / 2 && !queue_->is_over() && ask_for_more()) {
-        taken_ = 0;
-      }
-    }
-    return item;
-  }
-
-  bool ask_for_more() {
-    base::Outcome outcome = source_.tell(StreamDemand{taken_, inbox_});
-    if (outcome == base::Outcome::mailbox_full) {  // a full link; the inbox tries again
-      outcome = inbox_.tell(detail::StreamWanted{taken_});
-    }
-    return outcome == base::Outcome::accepted;
-  }
-
-  StreamOptions options_;
-  SystemCore* system_ = nullptr;
-  ActorRef<Protocol<StreamDemand>> source_;
-  Inbox inbox_;
   std::shared_ptr<Queue> queue_;
-  std::uint64_t taken_ = 0;
 };
 
 namespace detail {
+
+/// A Stream on its way to the asker. All of them look the same on the wire.
+using AnyStream = Stream<base::Bytes>;
 
 template <class T>
 struct IsStream<Stream<T>> : std::true_type {};
@@ -291,12 +236,13 @@ template <class M, class A>
 Task<Envelope> run_stream_handler(A& actor, M message, std::shared_ptr<StreamDoor> door) {
   using T = typename ReplyOf<M>::Item;
   StreamDoor::Handling handling{*door};
-  Task<void> handler = actor.on(std::move(message), StreamWriter<T>{door});
+  // Out here, so that the exception ends the stream before the writer in this frame is destroyed.
+  Task<void> handler;
   try {
+    handler = actor.on(std::move(message), StreamWriter<T>{door});
     co_await std::move(handler);
-  } catch (const Refusal& refusal) {
-    // End the stream before the handler's frame, and with it the writer, is destroyed.
-    door->end(false, refusal.error());
+  } catch (...) {
+    door->end_by_exception();
   }
   co_return Envelope{};
 }
@@ -304,13 +250,7 @@ Task<Envelope> run_stream_handler(A& actor, M message, std::shared_ptr<StreamDoo
 template <class M, class A>
 Handled handle_stream(A& actor, ActorCell& cell, M& message) {
   using T = typename ReplyOf<M>::Item;
-  auto door = std::make_shared<StreamDoor>();
-  if (!cell.is_asked()) {
-    door->close();  // a tell has no reader
-  } else {
-    auto source = spawn_source(cell, door);
-    cell.reply(Envelope::of(BlockKind::reply, message_type<Stream<T>>, Stream<T>{source}));
-  }
+  std::shared_ptr<StreamDoor> door = StreamDoor::open(cell);
   using Returned = decltype(actor.on(std::move(message), StreamWriter<T>{door}));
   if constexpr (IsTask<Returned>::value) {
     static_assert(std::is_same_v<Returned, Task<void>>,
@@ -322,8 +262,8 @@ Handled handle_stream(A& actor, ActorCell& cell, M& message) {
     StreamDoor::Handling handling{*door};
     try {
       actor.on(std::move(message), StreamWriter<T>{door});
-    } catch (const Refusal& refusal) {
-      door->end(false, refusal.error());
+    } catch (...) {
+      door->end_by_exception();
     }
     return Handled::done;
   }

@@ -20,7 +20,8 @@ struct ThrottleOptions {
 /// The result of throttle(). Await it once, in the actor that owns the limiter.
 class [[nodiscard]] Throttle {
  public:
-  Throttle(RateLimiter& limiter, ThrottleOptions options) : limiter_(limiter), options_(options) {}
+  Throttle(RateLimiter& limiter, ThrottleOptions options) : limiter_(limiter), 
+      options_{options.tokens, base::unwrapped(options.wait_max)} {}
 
   [[nodiscard]] bool await_ready() {
     const base::Duration wait =
@@ -36,6 +37,7 @@ class [[nodiscard]] Throttle {
   [[nodiscard]] bool await_resume() {
     if (pause_) {
       pause_->await_resume();
+      limiter_.catch_up(detail::current_time());
     }
     return is_admitted_;
   }

@@ -212,7 +212,7 @@ std::uint32_t PoolActor::unfinished_messages() const {
   std::uint32_t messages = 0;
   for (const auto& worker : retired_) {
     const std::uint32_t all = worker->jobs.load(std::memory_order_seq_cst);
-    messages += all - std::min(all, worker->offers.load(std::memory_order_seq_cst));
+    messages += all - std::min(all, worker->offers.load() + worker->streams.load());
   }
   return messages;
 }
@@ -550,6 +550,7 @@ bool PoolActor::route_now(const Job& job) {
     return give_to_all(job);
   }
   job->is_idempotent = traits.is_idempotent;
+  job->outlasts_reply = traits.writes_stream && !setup_->worker_type->is_reentrant;
   if (setup_->routing == Routing::by_key && traits.has_key) {
     return route_by_key(job, traits.key);
   }

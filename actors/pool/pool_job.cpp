@@ -5,6 +5,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/job_run.hpp"
+#include "actors/patterns/stream_source.hpp"
 #include "actors/pool/pool_actor.hpp"
 #include "actors/request/work_caller.hpp"
 
@@ -126,6 +127,38 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
   }
 }
 
+/// The reply of a stream leaves before its handler runs. The asker gets it now, but the worker is
+/// busy until the stream's source says that the handler has returned.
+void end_job_behind_stream(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJob>& job,
+                           Envelope&& reply) {
+  SystemCore& system = *desk->system;
+  StreamHandle source;
+  // A source of 0.4.0 does not know the question.
+  const bool can_ask =
+      source.take_from(reply, system.resolver()) && source &&
+      (source.sink()->local_cell() != nullptr || system.release().is_at_least(base::Release::v0_5));
+  const base::ActorId request =
+      can_ask ? system.requests().open(base::time_never, work_caller) : base::ActorId{};
+  if (!request) {
+    end_job(desk, job, std::move(reply));
+    return;
+  }
+  Envelope question =
+      make_answerable(Envelope::of(BlockKind::message, message_type<StreamHandled>, StreamHandled{}));
+  question->set_reply({&system.requests(), request});
+  question->is_accepted = true;
+  // First, because the source ends with its reader.
+  (void)source.pass_on(std::move(question));
+  ++job->worker->streams;
+  job->answer(std::move(reply));
+  // A failure ends the job too. The reader hears of it, so nothing is repeated.
+  system.requests().call_when_ready(request, [desk, job](Envelope&& /*answer*/) {
+    const std::shared_ptr<PoolWorker> worker = job->worker;
+    end_job(desk, job, Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+    --worker->streams;
+  });
+}
+
 }  // namespace
 
 void PoolDesk::call(std::function<void(PoolActor&)> function) {
@@ -222,7 +255,12 @@ base::Outcome begin_job(const std::shared_ptr<PoolDesk>& desk,
   if (request) {
     job->open.store(++job->requests);
     requests.call_when_ready(request, [desk, job, number = job->requests](Envelope&& reply) {
-      if (job->take(number)) {
+      if (!job->take(number)) {
+        return;
+      }
+      if (job->outlasts_reply) {
+        end_job_behind_stream(desk, job, std::move(reply));
+      } else {
         end_job(desk, job, std::move(reply));
       }
     });

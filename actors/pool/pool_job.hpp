@@ -61,6 +61,7 @@ struct PoolWorker {
   std::atomic<base::TimePoint> tells_success_at{base::TimePoint::min()};
   std::atomic<std::uint32_t> jobs{0};
   std::atomic<std::uint32_t> offers{0};  ///< those of its jobs that are a JobOffer
+  std::atomic<std::uint32_t> streams{0};  ///< those that have replied, and still write a stream
   /// Its workers have so many jobs of an earlier actor of the pool's name.
   std::uint32_t earlier_offers = 0;
   bool takes_early_offers = false;  ///< see JobOffer::is_early
@@ -121,6 +122,7 @@ struct PoolJob {
   std::shared_ptr<PoolWorker> crew;    ///< for which the dispatcher has chosen this offer
   std::shared_ptr<const SiteRun> run;  ///< at that crew
   bool is_idempotent = false;
+  bool outlasts_reply = false;  ///< its handler writes a stream, and holds its worker's mailbox
   bool may_have_run = false;
   std::uint32_t attempts = 0;
   std::uint32_t requests = 0;  ///< how often it was given to a worker

@@ -10,7 +10,7 @@
 namespace troupe::clients {
 
 StreamLink::~StreamLink() {
-  if (!is_over_ && reader_ != 0) {
+  if (!is_over_) {
     (void)start_read(true);
   }
 }

@@ -10,7 +10,7 @@ namespace troupe::node {
 
 namespace {
 
-using EncodedStream = actors::Stream<base::Bytes>;
+using EncodedStream = actors::detail::AnyStream;
 
 struct TakeStreamItems {
   using Reply = control::StreamItems;
@@ -132,8 +132,13 @@ void read_stream(actors::ActorSystem& system, const actors::RefResolver& resolve
   actors::AnyRef relay;
   if (request.reader != 0) {
     relay = system.ref_of({request.reader});
-  } else if (const auto stream = base::from_wire<EncodedStream>(request.stream, &resolver);
-             stream.ok()) {
+  } else if (auto stream = base::from_wire<EncodedStream>(request.stream, &resolver); stream.ok()) {
+    if (request.close) {  // the client has read nothing, but its first request may be under way
+      actors::detail::steer_stream(stream->source, actors::detail::StreamUnread{.was_open = true});
+      reply.send({.reader = 0, .items = {}, .is_over = true});
+      return;
+    }
+    stream->source.claim();  // the client may go before the relay has a reader
     relay =
         system
             .spawn<StreamRelay>({.restart = {.restart = actors::Restart::temporary}}, *stream, held)

@@ -10,6 +10,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/work_requests.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/patterns/stream_source.hpp"
 #include "actors/scheduler/handler_timer.hpp"
 #include "actors/state/job_messages.hpp"
 #include "base/log.hpp"
@@ -386,6 +387,8 @@ void RemoteSink::take_answer(Envelope&& answer) {
     }
   }
   if ((request.value & actors::PendingRequests::request_bit) != 0) {
+    // The writer of a stream has to hear if this reply is dropped, now or later.
+    actors::detail::StreamHandle::claim_if_stream(answer, system().resolver());
     (void)system().requests().deliver(std::move(answer));  // refused if the asker has given up
   }
 }

@@ -35,12 +35,6 @@ void Family::visit(Function&& function) const {
   } while (index != last_);
 }
 
-bool Family::has(std::string_view type_name) const {
-  bool has_one = false;
-  visit([&](const ActorCell& child) { has_one = has_one || child.type_name() == type_name; });
-  return has_one;
-}
-
 std::vector<base::ActorId> Family::children() const {
   std::vector<base::ActorId> ids;
   visit([&](const ActorCell& child) { ids.push_back(child.last_id()); });

@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <string_view>
 #include <vector>
 
 #include "actors/cell/control.hpp"
@@ -57,8 +56,6 @@ class Family {
   void collect();
   [[nodiscard]] bool is_empty() const { return last_ == ChildLinks::none; }
   [[nodiscard]] std::vector<base::ActorId> children() const;
-  /// Whether a child is of this class.
-  [[nodiscard]] bool has(std::string_view type_name) const;
   /// The last step of a child, in its own turn.
   static void leave(ActorCell& child);
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -8,8 +9,8 @@
 
 namespace troupe::actors {
 
-/// The work of an actor that outlasts its handlers: each ReplyTo that has not answered, and each
-/// run of a job.
+/// The work of an actor that outlasts its handlers: each ReplyTo that has not answered, each
+/// run of a job, and each stream that it writes.
 ///
 /// Belongs to the actor's turn. A piece ends when its holder lets go of it, on any thread.
 class LateWork {
@@ -17,7 +18,8 @@ class LateWork {
   struct Piece {
     ReplyAddress asker{};  ///< empty for a job
     base::TimePoint deadline = base::time_never;
-    bool is_marked = false;  ///< see ActorCell::mark_open_handlers()
+    bool is_marked = false;           ///< see ActorCell::mark_open_handlers()
+    std::function<void()> cut_off{};  ///< of a stream, when the actor's object has ended
   };
 
   [[nodiscard]] std::shared_ptr<void> add(const Piece& piece);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <coroutine>
 #include <cstdint>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "actors/cell/handler_scope.hpp"
@@ -16,16 +18,22 @@ namespace troupe::actors {
 /// Belongs to the actor's turn.
 class SuspendedCoroutines {
  public:
+  enum class InDrain : std::uint8_t {
+    awaited,
+    idle,    ///< the drain does not wait for it, but input that comes in time is still handled
+    parked,  ///< nor is it resumed once the drain has begun, because its input has no end
+  };
+  /// The handlers of tells differ only by their message's type.
+  using Handler = std::pair<base::ActorId, const MessageType*>;
+
   [[nodiscard]] std::uint64_t add(std::coroutine_handle<> waiting) {
     all_.push_back({++last_token_, waiting, HandlerScope::current(), TraceScope::current(), task_});
     return last_token_;
   }
   /// False if the coroutine was resumed before, or is gone.
   [[nodiscard]] bool resume(std::uint64_t token) {
-    const auto found = std::lower_bound(
-        all_.begin(), all_.end(), token,
-        [](const Waiting& one, std::uint64_t wanted) { return one.token < wanted; });
-    if (found == all_.end() || found->token != token) {
+    const auto found = find(token);
+    if (found == all_.end() || (is_draining_ && found->in_drain == InDrain::parked)) {
       return false;
     }
     const std::coroutine_handle<> waiting = found->handle;
@@ -52,6 +60,22 @@ class SuspendedCoroutines {
                        [this](const Waiting& one) { return one.token == pause_; });
   }
 
+  /// Requires a coroutine that waits.
+  void mark(std::uint64_t token, InDrain in_drain) { find(token)->in_drain = in_drain; }
+  [[nodiscard]] std::uint64_t last_token() const { return last_token_; }
+  void begin_drain() { is_draining_ = true; }
+  [[nodiscard]] bool is_draining() const { return is_draining_; }
+  /// Those for which a drain does not wait.
+  [[nodiscard]] std::multiset<Handler> idle_handlers() const {
+    std::multiset<Handler> idle;
+    for (const Waiting& one : all_) {
+      if (one.in_drain != InDrain::awaited) {
+        idle.emplace(one.task, one.message.type);
+      }
+    }
+    return idle;
+  }
+
  private:
   struct Waiting {
     std::uint64_t token = 0;
@@ -59,12 +83,21 @@ class SuspendedCoroutines {
     HandledMessage message;
     base::TraceContext trace;
     base::ActorId task;
+    InDrain in_drain = InDrain::awaited;
   };
+
+  [[nodiscard]] std::vector<Waiting>::iterator find(std::uint64_t token) {
+    const auto found = std::lower_bound(
+        all_.begin(), all_.end(), token,
+        [](const Waiting& one, std::uint64_t wanted) { return one.token < wanted; });
+    return found != all_.end() && found->token == token ? found : all_.end();
+  }
 
   std::vector<Waiting> all_;  ///< by rising tokens
   std::uint64_t last_token_ = 0;
   std::uint64_t pause_ = 0;
   base::ActorId task_;
+  bool is_draining_ = false;
 };
 
 }  // namespace troupe::actors
