@@ -42,6 +42,7 @@ nav:
       - tutorial/jobs-5-schedule.md
   - Actors:
       - actor-life.md
+      - topics.md
       - sessions.md
       - state.md
       - messages.md

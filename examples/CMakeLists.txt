@@ -19,7 +19,7 @@ function(example_test name)
 endfunction()
 
 foreach(name counter users requests mailbox streams supervisor pool pipeline rate_limit retry
-        circuit_breaker asio two_nodes sensors)
+        circuit_breaker asio two_nodes sensors prices)
   example(${name})
   example_test(${name} $<TARGET_FILE:example-${name}> --name ${name} --listen tcp://127.0.0.1:0)
 endforeach()

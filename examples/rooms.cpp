@@ -198,7 +198,11 @@ class Session : public troupe::Actor {
       (co_await room().ask(leave, 20s)).value();
     }
     room_ = std::move(next);
-    subscribe<Show>("room/" + room_);
+    // First, so that the session hears all that is said once the room knows of it.
+    const troupe::Outcome subscribed = co_await subscribe<Show>("room/" + room_, 20s);
+    if (subscribed != troupe::Outcome::accepted) {
+      co_return stop();
+    }
     co_await join();
   }
   // value() throws if the room cannot be reached. The session then ends, and the page reconnects.

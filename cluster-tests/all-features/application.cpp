@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "cluster-tests/all-features/albums.hpp"
+#include "cluster-tests/all-features/ballads.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/crawls.hpp"
 #include "cluster-tests/all-features/films.hpp"
@@ -182,6 +183,7 @@ void host_application(node::Node& node, History& history) {
   host_serials(node, history, account);
   host_films(node, history, account);
   host_mishaps(node, history, account);
+  host_ballads(node, history);
   host_crawls(node, history);
   host_leaflets(node, history);
   host_lounges(node, history, account);

@@ -43,6 +43,7 @@ class Audit {
     check_errands();
     check_tabs();
     check_visits();
+    check_verses();
     check_chimes();
     check_films();
     check_lost_freelancers();
@@ -261,6 +262,13 @@ class Audit {
                  count("charge_returned", tab->id) == opened - taken,
              "a delivery that an erasure cuts off ends with one true notice", *tab);
       expect(count("charged", tab->id) == taken, "an erasure wipes no later delivery", *tab);
+    }
+  }
+
+  /// A death may lose a verse before its topic has numbered it.
+  void check_verses() {
+    for (const Event* gap : all("silent_gap")) {
+      expect(!options_.is_gentle, "a subscriber that lags hears of each gap", *gap);
     }
   }
 

@@ -7,6 +7,7 @@
 
 #include "cluster-tests/all-features/albums.hpp"
 #include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/ballads.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/crawls.hpp"
 #include "cluster-tests/all-features/films.hpp"
@@ -418,6 +419,7 @@ void spawn_client(node::Node& node, History& history, ClientOptions options) {
   spawn_producer(node, history, options);
   spawn_crawler(node, history, options);
   spawn_leafleter(node, history, options);
+  spawn_minstrel(node, history, options.number);
   spawn_usher(node, history);
   spawn_lookout(node, history);
 }

@@ -369,11 +369,15 @@ TEST_F(LaggingSubscribers, KeepTheirNoticesWhenANodeJoins) {
   expect_moves_without_loss();
 }
 
-TEST_F(LaggingSubscribers, KeepTheirNoticesAtTheEndOfAFreeze) {
+TEST_F(LaggingSubscribers, GetNothingStaleAtTheEndOfAFreeze) {
   world.freeze("n2");
   world.run_for(seconds{10});
   world.thaw("n2");
-  expect_moves_without_loss();
+  world.run_for(seconds{40});
+  for (const auto& [name, diary] : diaries) {
+    EXPECT_EQ(diary.lines, at_first[name].node == "n2" ? at_first[name].lines : expected) << name;
+  }
+  world.check_ledgers();
 }
 
 TEST_F(Topics, TellOfNodesThatComeAndGo) {
