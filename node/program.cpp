@@ -86,8 +86,7 @@ ProgramResult run_program(const std::vector<std::string>& command, const actors:
                                    standard_output.add(part);
                                  }
                                },
-                           .rest = options.waits_for_group ? ChildProcess::Rest::is_awaited
-                                                           : ChildProcess::Rest::gets_grace},
+                           .rest = ChildProcess::rest_of(options)},
                           clock);
   if (!started.ok()) {
     throw_shortage(job_of_caller(job), name + " could not start: " + started.error().context);

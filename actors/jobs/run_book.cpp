@@ -23,6 +23,8 @@ constexpr base::Duration telling_time = std::chrono::seconds{2};
 
 /// A handler that returns ends its stopped run at once. Only the other ends are looked for.
 constexpr base::Duration stopping_look_interval = std::chrono::milliseconds{100};
+/// Far more than a killed process needs to end, also on an overloaded machine.
+constexpr base::Duration killed_helper_time = std::chrono::seconds{30};
 /// Longer than the backoff of a job that has not begun, so a lasting shortage shows no gaps.
 constexpr base::Duration shortage_shown = std::chrono::seconds{15};
 
@@ -84,6 +86,16 @@ class RunBook::Host final : public ProcessHost {
     if (book_ != nullptr) {
       book_->note_processor_use(job.run);
     }
+  }
+  void on_grace(const detail::JobState& job, bool begins) override {
+    const base::MutexLock lock{mutex_};
+    if (book_ != nullptr) {
+      book_->note_grace(job.run, begins);
+    }
+  }
+  [[nodiscard]] std::optional<base::Duration> time_left(const detail::JobState& job) override {
+    const base::MutexLock lock{mutex_};
+    return book_ != nullptr ? book_->time_left(job.run) : std::nullopt;
   }
   [[nodiscard]] std::shared_ptr<detail::ClusterAccess> access() const override {
     const base::MutexLock lock{mutex_};
@@ -289,8 +301,54 @@ void RunBook::limit_time(std::uint64_t run, base::Duration limit, base::ActorId 
 
 void RunBook::set_timer(Handler& handler) {
   handler.timer =
-      timers_.add(handler.times_out_at,
-                  [this, run = handler.job.run, limit = handler.limit] { time_out(run, limit); });
+      timers_.add(handler.times_out_at, [this, run = handler.job.run, limit = handler.limit] {
+        if (!give_graces_back(run)) {
+          time_out(run, limit);
+        }
+      });
+}
+
+void RunBook::note_grace(std::uint64_t run, bool begins) {
+  const base::MutexLock lock{mutex_};
+  if (const auto known = handlers_.find(run); known != handlers_.end()) {
+    Handler& handler = known->second;
+    if (begins && handler.open_graces++ == 0) {
+      handler.grace_began = clock_.now();
+    } else if (!begins && handler.open_graces > 0 && --handler.open_graces == 0) {
+      handler.graces += clock_.now() - handler.grace_began;
+    }
+  }
+}
+
+std::optional<base::Duration> RunBook::time_left(std::uint64_t run) const {
+  const base::MutexLock lock{mutex_};
+  const auto known = handlers_.find(run);
+  if (known == handlers_.end() || known->second.limit == base::Duration{}) {
+    return std::nullopt;
+  }
+  return known->second.times_out_at - known->second.given_back - clock_.now();
+}
+
+/// Returns whether the run has got more time.
+bool RunBook::give_graces_back(std::uint64_t run) {
+  const base::MutexLock lock{mutex_};
+  const auto known = handlers_.find(run);
+  if (known == handlers_.end() || known->second.job.is_stopped) {
+    return false;
+  }
+  Handler& handler = known->second;
+  base::Duration owed = handler.graces;
+  if (handler.open_graces > 0) {
+    owed += clock_.now() - handler.grace_began + stopping_look_interval;
+  }
+  // Each grace ends at the limit. A process that SIGKILL does not end must not lift that (G20).
+  owed = std::min(owed, handler.limit + killed_helper_time);
+  if (owed <= handler.given_back) {
+    return false;
+  }
+  handler.times_out_at += owed - std::exchange(handler.given_back, owed);
+  set_timer(handler);
+  return true;
 }
 
 void RunBook::pause_time(base::ActorId worker) {

@@ -242,6 +242,11 @@ class RunBook {
     bool is_left = false;
     base::TimePoint progressed_at = began;           ///< to `job.done`, or by output
     base::TimePoint computed_at = base::time_never;  ///< its processes
+    // See ProcessHost::on_grace().
+    std::uint32_t open_graces = 0;
+    base::TimePoint grace_began{};
+    base::Duration graces{};      ///< those that are over
+    base::Duration given_back{};  ///< a part of `times_out_at`
   };
   /// A run that was told to stop, and has not stopped yet. To its sender it still runs.
   struct Stopping {
@@ -250,6 +255,9 @@ class RunBook {
     base::TimePoint awaits_handler_until;
   };
 
+  void note_grace(std::uint64_t run, bool begins);
+  [[nodiscard]] std::optional<base::Duration> time_left(std::uint64_t run) const;
+  [[nodiscard]] bool give_graces_back(std::uint64_t run);
   void stop(std::uint64_t run, RunReport report, bool keeps_place = false);
   [[nodiscard]] bool hold_report(std::uint64_t run, const RunReport& report, bool keeps_place)
       TROUPE_REQUIRES(mutex_);

@@ -361,5 +361,26 @@ TEST_F(RunBookTest, BoundsTheThreadsThatAreLeft) {
   EXPECT_EQ(book.left_threads(), RunBook::left_threads_max);
 }
 
+TEST_F(RunBookTest, GivesBackTheTimeThatAJobHasWaitedForHelpers) {
+  const JobContext job = begin(1, 6s);
+  const JobContext unkillable = begin(2, 6s);
+  const detail::JobState& state = *detail::state_of_job(job);
+  ProcessHost& host = *ProcessHost::of(&state);
+  advance(2s);
+  host.on_grace(state, true);
+  host.on_grace(*detail::state_of_job(unkillable), true);
+  EXPECT_EQ(host.time_left(state), 4s);
+  advance(4s);
+  host.on_grace(state, false);
+  EXPECT_EQ(host.time_left(state), 0s) << "the next helper gets no grace";
+  advance(3'900ms);
+  EXPECT_FALSE(job.stop_requested());
+  advance(1s);
+  EXPECT_TRUE(job.stop_requested());
+  advance(1min);
+  advance(1s);
+  EXPECT_TRUE(unkillable.stop_requested());
+}
+
 }  // namespace
 }  // namespace troupe::actors

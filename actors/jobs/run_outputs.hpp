@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,11 @@ class ProcessHost : public detail::JobHost {
 
   virtual void on_output(const detail::JobState& job, std::string_view part) = 0;
   virtual void on_processor_use(const detail::JobState& job) = 0;
+  /// A program has exited, and the rest of its group gets its grace; or that wait is over. The job
+  /// gets this time back at its limit, so a helper in the background cannot make it time out.
+  virtual void on_grace(const detail::JobState& job, bool begins) = 0;
+  /// Until its time limit, without the time that it gets back. Empty without a limit.
+  [[nodiscard]] virtual std::optional<base::Duration> time_left(const detail::JobState& job) = 0;
 };
 
 /// A place in the output of one job on one node.

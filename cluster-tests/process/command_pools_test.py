@@ -285,6 +285,28 @@ class CommandPools(ChildrenTest):
         result = self.run_one(node, "patient")
         self.assertEqual((result["reply"], result.get("warning")), ("late\n", None))
 
+    def test_a_command_that_has_exited_in_time_does_not_time_out_behind_its_helper(self):
+        options = ["usual.grace=5m", "prompt.grace=5m", "prompt.wait-for=exit"]
+        node = self.start(
+            *(f"{pool}=sh -c 'sleep 600 & echo 42'" for pool in ("usual", "prompt")),
+            flags=[f"--pool-option={option}" for option in options],
+        )
+        limits = ["--attempt-timeout", "1s", "--attempts", "5"]  # a stall may cost one
+        result = self.submit(node, "usual", "Run", [{}], *limits)[0]
+        self.assertEqual(result["reply"], "42\n")
+        self.assertIn("that its time limit had left", result["warning"])
+        result = self.run_one(node, "prompt")
+        self.assertEqual((result["reply"], result.get("warning")), ("42\n", None))
+        self.assertNotIn("sleep", self.processes().values())
+
+    def test_the_output_of_an_expired_batch_is_not_that_of_the_next_with_its_id(self):
+        node = self.start("say=echo {word}")
+        first = ['{"word": "old"}', "--id", "b", "--retention", "1s"]
+        node.command("work", "submit", "say", "Run", *first).check_returncode()
+        eventually(lambda: "has expired" in node.command("work", "show", "--batch", "b").stderr, "its expiry", 0.2)
+        self.run_one(node, "say", "--id", "b", word="new")
+        self.assertEqual(node.command("work", "logs", "b/0").stdout, "new\n")
+
     def test_no_run_begins_beside_a_stopped_one_on_any_node(self):
         Path("slow.sh").write_text(SLOW_TO_STOP)
         flags = ["--pool", "slow=sh slow.sh {name}", "--store", "store", "--drain-timeout", "1s"]

@@ -124,7 +124,9 @@ std::string ChildProcess::End::text() const {
   } else if (cut_off == CutOff::output) {
     how += ", but the output of a process that had left its group was cut off after the grace of ";
   }
-  return cut_off == CutOff::nothing ? how : how + base::exact_text(grace);
+  return cut_off == CutOff::nothing ? how
+                                    : how + base::exact_text(grace) +
+                                          (is_grace_cut ? " that its time limit had left" : "");
 }
 
 bool ChildProcess::End::is_shortage() const {
@@ -175,6 +177,7 @@ ChildProcess::ChildProcess(Options& options, const base::Clock& clock)
     : clock_(clock),
       grace_(std::clamp<base::Duration>(options.grace, {}, std::chrono::hours{24})),
       rest_(options.rest),
+      rest_until_(options.rest_until),
       memory_bytes_max_(options.memory_bytes_max),
       on_output_(std::move(options.on_output)),
       output_end_(options.output_bytes_max) {}
@@ -287,9 +290,28 @@ void ChildProcess::on_leader_ended() {
   const int status = reap_leader();
   end_.is_oom_kill = !is_own_kill && oom_.explains(status, last_change_at_);
   if (stage_ == Stage::running && rest_ == Rest::gets_grace) {
-    end_.grace = reap_groups().empty() ? std::max(grace_, output_grace_min) : grace_;
-    kill_at_ = last_change_at_ + end_.grace;
+    begin_grace();
   }
+}
+
+/// The leader has ended in time, so its exit code decides, whatever it has left behind.
+void ChildProcess::begin_grace() {
+  const bool is_alone = reap_groups().empty();
+  end_.grace = is_alone ? std::max(grace_, output_grace_min) : grace_;
+  base::Duration left = rest_until_ - last_change_at_;
+  auto* const host = actors::ProcessHost::of(shown_job_);
+  if (host != nullptr && (!is_alone || streams_[0] || streams_[1])) {
+    if (const std::optional<base::Duration> of_job = host->time_left(*shown_job_)) {
+      left = std::min(left, *of_job);
+      has_told_grace_ = true;
+      host->on_grace(*shown_job_, true);
+    }
+  }
+  if (left < end_.grace) {
+    end_.grace = std::chrono::floor<std::chrono::milliseconds>(std::max(left, base::Duration{}));
+    end_.is_grace_cut = true;
+  }
+  kill_at_ = last_change_at_ + end_.grace;
 }
 
 void ChildProcess::stop() {
@@ -517,6 +539,9 @@ bool ChildProcess::is_group_over() {
 
 void ChildProcess::finish() {
   has_ended_ = true;
+  if (auto* const host = actors::ProcessHost::of(shown_job_); host != nullptr && has_told_grace_) {
+    host->on_grace(*shown_job_, false);
+  }
   memory_look_at_ = base::time_never;
   place_->group = 0;
   for (const Stream stream : {Stream::output, Stream::errors}) {

@@ -42,6 +42,13 @@ class ChildProcess {
     is_awaited,  ///< the same, for any time
     is_killed,
   };
+  /// For the options of a pool, or those of run_program().
+  [[nodiscard]] static Rest rest_of(const auto& options) {
+    if (options.waits_for_group) {
+      return Rest::is_awaited;
+    }
+    return options.kills_group_at_exit ? Rest::is_killed : Rest::gets_grace;
+  }
 
   struct Options {
     /// Its `descriptors` get the numbers from 3 on. The first three are made here.
@@ -53,6 +60,8 @@ class ChildProcess {
     /// Gets all output, in parts.
     std::function<void(Stream, std::string_view)> on_output{};
     Rest rest = Rest::gets_grace;
+    /// The grace of the rest ends by then, and by the time limit of the child's job.
+    base::TimePoint rest_until = base::time_never;
   };
 
   struct End {
@@ -64,7 +73,8 @@ class ChildProcess {
     /// What was still at work when the grace after the leader's exit was over.
     enum class CutOff : std::uint8_t { nothing, group, output } cut_off = CutOff::nothing;
     base::Duration grace{};
-    bool is_oom_kill = false;  ///< the kernel has killed it for lack of memory
+    bool is_oom_kill = false;   ///< the kernel has killed it for lack of memory
+    bool is_grace_cut = false;  ///< by a time limit
 
     /// Whether the program never began, because the system had no room for it.
     [[nodiscard]] bool is_shortage() const;
@@ -153,6 +163,7 @@ class ChildProcess {
   [[nodiscard]] base::TimePoint next_end_look(base::TimePoint now) const;
   [[nodiscard]] std::vector<pid_t> processes() const;
   void on_leader_ended();
+  void begin_grace();
   void note_cut_off();
   void find_other_groups();
   void signal_group(int signal) const;
@@ -167,6 +178,7 @@ class ChildProcess {
   const base::Clock& clock_;
   const base::Duration grace_;
   const Rest rest_;
+  const base::TimePoint rest_until_;
   const std::uint64_t memory_bytes_max_;
   const std::function<void(Stream, std::string_view)> on_output_;
   OutputEnd output_end_;
@@ -186,6 +198,7 @@ class ChildProcess {
   bool is_reaped_ = false;
   bool is_own_group_over_ = false;  ///< so its number may be that of another process
   bool has_ended_ = false;
+  bool has_told_grace_ = false;
   base::TimePoint last_change_at_{};  ///< after which an end is likely
   base::TimePoint kill_at_ = base::time_never;
   base::TimePoint memory_look_at_ = base::time_never;

@@ -235,6 +235,11 @@ void CommandWorker::run(const actors::MessageBlock& message) {
   // Also in a simulation, a process takes real time.
   const base::SteadyClock clock;
   const std::string input = base::json::to_json(fields) + "\n";
+  // An asker must get the reply before its timeout, however long a helper of the command lives.
+  const base::TimePoint rest_until =
+      message.deadline == base::time_never
+          ? base::time_never
+          : base::later(clock.now(), (message.deadline - now()) / 10 * 9);
   // It outlives the child, so a command that is being stopped keeps its device.
   const WorkerNumbers::Lease worker{*setup_->numbers};
   const auto child =
@@ -246,8 +251,8 @@ void CommandWorker::run(const actors::MessageBlock& message) {
                            .grace = pool.grace,
                            .memory_bytes_max = pool.options.process_bytes_max,
                            .on_output = on_output,
-                           .rest = pool.waits_for_group ? ChildProcess::Rest::is_awaited
-                                                        : ChildProcess::Rest::gets_grace},
+                           .rest = ChildProcess::rest_of(pool),
+                           .rest_until = rest_until},
                           clock);
   if (!child.ok()) {
     give_back(child.error().context);

@@ -86,6 +86,9 @@ WorkerRequest request_for(const actors::MessageBlock& message, const actors::Job
     request.key = job.key();
     request.job = job.id();
     request.checkpoint = state->checkpoint().value;
+    if (auto* const host = actors::ProcessHost::of(state)) {
+      request.time_left = host->time_left(*state);
+    }
     if (const auto access = state->host ? state->host->access() : nullptr) {
       request.server = access->server;
       request.cluster = access->cluster;
@@ -302,6 +305,13 @@ std::optional<WorkerNews> ProcessWorker::exchange(const actors::MessageBlock& me
     if (news->what == WorkerNews::What::output) {
       if (auto* const host = actors::ProcessHost::of(state)) {
         host->on_output(*state, news->output);
+      }
+      continue;
+    }
+    if (const bool begins = news->what == WorkerNews::What::grace_begins;
+        begins || news->what == WorkerNews::What::grace_ends) {
+      if (auto* const host = actors::ProcessHost::of(state)) {
+        host->on_grace(*state, begins);
       }
       continue;
     }

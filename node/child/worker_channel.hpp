@@ -33,8 +33,9 @@ struct WorkerRequest {
   std::string server{};
   std::string cluster{};
   std::string keys{};
+  std::optional<base::Duration> time_left{};  ///< see ProcessHost
   TROUPE_MESSAGE(WorkerRequest, type_id, shape, is_stored, body, attempt, key, traceparent, job,
-                 checkpoint, server, cluster, keys)
+                 checkpoint, server, cluster, keys, time_left)
 };
 
 /// What count_metric() has added since the last answer.
@@ -47,7 +48,16 @@ struct CountedMetric {
 
 struct WorkerNews {
   /// A `failure` before `ready` says why the actor cannot start.
-  enum class What : std::uint8_t { ready, progress, reply, failure, checkpoint, output };
+  enum class What : std::uint8_t {
+    ready,
+    progress,
+    reply,
+    failure,
+    checkpoint,
+    output,
+    grace_begins,
+    grace_ends
+  };
 
   What what = What::ready;
   base::Bytes reply{};  ///< or the checkpoint

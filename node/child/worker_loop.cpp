@@ -151,7 +151,16 @@ class WorkerLoop::Host final : public actors::ProcessHost {
 
   void on_checkpoint(const actors::detail::JobState& job) override { loop_.send_checkpoint(job); }
   void on_output(const actors::detail::JobState& job, std::string_view part) override {
-    loop_.send_output(job, part);
+    loop_.send_of_program(job, {.what = WorkerNews::What::output, .output = std::string{part}});
+  }
+  void on_grace(const actors::detail::JobState& job, bool begins) override {
+    loop_.send_of_program(
+        job, {.what = begins ? WorkerNews::What::grace_begins : WorkerNews::What::grace_ends});
+  }
+  [[nodiscard]] std::optional<base::Duration> time_left(
+      const actors::detail::JobState& /*job*/) override {
+    const base::TimePoint limit = loop_.times_out_at_;
+    return limit == base::time_never ? std::nullopt : std::optional{limit - loop_.clock_.now()};
   }
   /// The node sees that itself, because the programs are descendants of this process.
   void on_processor_use(const actors::detail::JobState& /*job*/) override {}
@@ -297,6 +306,8 @@ void WorkerLoop::begin_job(const WorkerRequest& request, base::ActorId number) {
     host_ = std::make_shared<Host>(*this, request);
   }
   job->host = host_;
+  times_out_at_ =
+      request.time_left ? base::later(clock_.now(), *request.time_left) : base::time_never;
   // Only this thread runs the cell.
   actors::ActorCell::Parts::Rare& rare = actor_.sink()->local_cell()->parts().use_rare();
   rare.job_request = number;
@@ -392,13 +403,13 @@ void WorkerLoop::send_checkpoint(const actors::detail::JobState& job) {
 }
 
 /// Of a program that the handler runs, whose pipes the node does not see.
-void WorkerLoop::send_output(const actors::detail::JobState& job, std::string_view part) {
+void WorkerLoop::send_of_program(const actors::detail::JobState& job, const WorkerNews& news) {
   if (serving_process == 0) {
     return;
   }
   const base::MutexLock lock{job_mutex_};
   if (job_.get() == &job) {
-    send({.what = WorkerNews::What::output, .output = std::string{part}});
+    send(news);
   }
 }
 

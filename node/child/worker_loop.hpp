@@ -45,7 +45,7 @@ class WorkerLoop final : private actors::Scheduler {
   void report();
   [[nodiscard]] std::vector<CountedMetric> new_metrics();
   void watch_progress();
-  void send_output(const actors::detail::JobState& job, std::string_view part);
+  void send_of_program(const actors::detail::JobState& job, const WorkerNews& news);
   void send_checkpoint(const actors::detail::JobState& job);
   void await_stop_signal();
   void send(const WorkerNews& news) TROUPE_REQUIRES(job_mutex_);
@@ -63,6 +63,7 @@ class WorkerLoop final : private actors::Scheduler {
   /// Also held while sending, so that no progress follows the answer of its job.
   base::Mutex job_mutex_;
   std::shared_ptr<actors::detail::JobState> job_ TROUPE_GUARDED_BY(job_mutex_);
+  std::atomic<base::TimePoint> times_out_at_{base::time_never};  ///< of that job
   bool watches_progress_ TROUPE_GUARDED_BY(job_mutex_) = false;
 
   base::SteadyClock clock_;

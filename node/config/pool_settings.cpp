@@ -133,10 +133,11 @@ constexpr PoolOption pool_options[] = {
        return read_time_between(text, std::chrono::milliseconds{1}, std::chrono::days{365},
                                 pool.later_delay);
      }},
-    {"wait-for", "command or group",
+    {"wait-for", "command, group or exit",
      [](const std::string& text, CommandPool& pool) {
        pool.waits_for_group = text == "group";
-       return text == "group" || text == "command";
+       pool.kills_group_at_exit = text == "exit";
+       return text == "group" || text == "command" || text == "exit";
      }},
 };
 
