@@ -320,5 +320,16 @@ TEST(PayloadReader, HoldsBackNoLineButTheTitleOfJobs) {
   EXPECT_TRUE(streams("a\0"s, terms));
 }
 
+TEST(PayloadReader, TakesNoCommentForTheHeader) {
+  for (const std::string above : {"# made by export.py, do not edit\n", "// made,unchecked\n",
+                                  "# a b, c\n# d e, f\n", "Made by Ada, do not edit\n"}) {
+    expect_read(above + "file,width\na.jpg,640\n", {}, "a comment or the header");
+    expect_read(above + "file,width\na.jpg,640\n", {.file = "a.csv"}, "a comment or the header");
+  }
+  EXPECT_EQ(only_payloads("#name,city\nAda,Rome\n", {}), R"({"#name":"Ada","city":"Rome"})");
+  EXPECT_EQ(only_payloads("#,name\n1,Ada\n", {}), R"({"#":"1","name":"Ada"})");
+  EXPECT_EQ(only_payloads("\"# a b\", c\nx,y\n", {}), R"({"# a b":"x","c":"y"})");
+}
+
 }  // namespace
 }  // namespace troupe::cli

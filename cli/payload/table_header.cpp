@@ -86,6 +86,7 @@ class HeaderSearch {
   [[nodiscard]] HeaderGuess guess_at(std::size_t at) const;
   [[nodiscard]] bool is_title(const HeaderGuess& guess) const;
   [[nodiscard]] bool is_title_of(const HeaderGuess& upper, const HeaderGuess& lower) const;
+  [[nodiscard]] std::optional<std::size_t> header_below_comment(const InputForm& form) const;
   [[nodiscard]] InputForm with_title_checked(InputForm form) const;
 
   const std::vector<std::string>& head_;
@@ -270,6 +271,34 @@ bool HeaderSearch::is_title_of(const HeaderGuess& upper, const HeaderGuess& lowe
                   : is_wider && (seems_title || fits_first_row(lower.form));
 }
 
+/// "# made by export.py, do not edit" is as wide as "file,width" below it. But a header may begin
+/// with a mark too, as in "# file,width" or "#,name".
+std::optional<std::size_t> HeaderSearch::header_below_comment(const InputForm& form) const {
+  const auto is_marked = [](const std::string& line) {
+    return line.starts_with('#') || line.starts_with("//") || line.starts_with("-- ") ||
+           line.starts_with("% ");
+  };
+  std::size_t at = first_row_of(form);
+  while (at < head_.size() && (is_marked(head_[at]) || is_empty_row(head_[at]))) {
+    ++at;
+  }
+  const HeaderGuess lower = at < head_.size() ? guess_at(at) : HeaderGuess{};
+  if (!lower.is_whole() || head_[form.at].starts_with('"')) {
+    return std::nullopt;
+  }
+  const bool is_prose = form.is_padded && !lower.form.is_padded;
+  const bool tops_values = !lower.is_free_text && stands_out_as_header(lower.form, false);
+  const bool has_only_names = std::ranges::all_of(form.header, [](const std::string& cell) {
+    return looks_like_field(cell.substr(std::min(cell.find_first_not_of("#/-% "), cell.size())));
+  });
+  const bool is_comment =
+      is_marked(head_[form.at])
+          ? tops_values || (!has_only_names && (is_prose || !fits_first_row(form)) &&
+                            !resembles_first_row(lower.form))
+          : tops_values && is_prose;
+  return is_comment ? std::optional{at} : std::nullopt;
+}
+
 /// Lines above the header are left out, so none of them may look like a row.
 InputForm HeaderSearch::with_title_checked(InputForm form) const {
   // Among plain lines, each is a row, and one of them may happen to contain the field's name.
@@ -328,6 +357,13 @@ std::optional<InputForm> HeaderSearch::find(bool is_last) {
     const bool may_be_title = !guess.has_type && (is_one_of_several || guess.is_free_text);
     if (may_be_title && is_title(guess)) {
       continue;
+    }
+    if (const auto below = guess.is_free_text && !guess.has_type ? header_below_comment(guess.form)
+                                                                 : std::nullopt) {
+      return InputForm::unreadable(
+          at, "this line may be a comment or the header",
+          "'" + base::abridged(head_[*below], 40) + "' below it looks like a header too",
+          "remove the comment; if it is the header, put its first name in double quotes");
     }
     // A table without a header would lose its first job, and the batch would succeed.
     if (guess.is_free_text && !guess.has_type && terms_.options.format == InputFormat::detected &&
