@@ -513,7 +513,8 @@ class Parser {
     };
     place(sub, "ID", work_.ids, "Only the work with these ids");
     text("--kind", work_.kind, "WORK", "Only job, delivery or reminder");
-    text("--receiver,--to", work_.receiver, "RECEIVER", "Only for this name, or a prefix and *");
+    text("--receiver,--pool,--to", work_.receiver, "RECEIVER",
+         "Only for this name, or a prefix and *");
     text("--sender", work_.sender, "NAME", "Only of senders whose names begin so");
     text("--key", work_.key, "TEXT", "Only with this key");
     text("--message", work_.message, "TEXT", "Only messages of this type");
@@ -551,6 +552,8 @@ class Parser {
         ->excludes(failed)
         ->excludes(succeeded);
     succeeded->excludes(failed);
+    list.add_flag("--only-open", work_.only_open,
+                  "In the sums, leave out the pools that have only failed jobs");
     list.add_flag("--behind-failure", work_.is_behind_failure,
                   "List the batches that are blocked behind a failure, with the batch at fault");
     text_option(list, "--node", work_.node, "Only jobs that run, have run or have failed there")
@@ -609,7 +612,7 @@ class Parser {
 
     auto& cancel = add_to(
         work, "cancel",
-        "Cancel jobs, batches and deliveries, and remove the reminders and schedules of actors",
+        "Cancel whole batches with a matching job, or jobs, deliveries, reminders and schedules",
         work_, What::cancel);
     work_change_options(cancel, "Instead, cancel this whole batch, and those that wait for it");
     text_option(cancel, "--prefix", work_.prefix,
@@ -627,7 +630,7 @@ class Parser {
         ->type_name("BATCH");
     failed = accept.add_flag_callback("--failed", select_failed,
                                       "Instead, dismiss all failed jobs of the pool of --receiver");
-    text_option(accept, "--receiver,--to", work_.receiver, "The pool, or a prefix and *")
+    text_option(accept, "--receiver,--pool,--to", work_.receiver, "The pool, or a prefix and *")
         ->needs(failed)
         ->type_name("RECEIVER");
     accept.add_flag("--dry-run", work_.is_dry_run, "Only show what would change")->needs(failed);

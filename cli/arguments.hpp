@@ -115,6 +115,7 @@ struct WorkCommand {
   std::string since{};
   std::string until{};
   bool only_matching = false;  ///< for `cancel`
+  bool only_open = false;      ///< for `list`
   bool is_behind_failure = false;  ///< for `ls`
 };
 /// For `troupe work pause`, `resume` and `limit`. See control::SteerPool.

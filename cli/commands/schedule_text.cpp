@@ -30,30 +30,6 @@ bool has_troubled_run(const control::ScheduleStatus& schedule) {
   return outcome == "failed" || outcome == "refused" || outcome == "skipped";
 }
 
-std::string last_schedule_run_text(const control::ScheduleStatus& schedule, base::WallTime now) {
-  if (schedule.runs.empty()) {
-    return {};
-  }
-  const control::ScheduleRun& run = schedule.runs.front();
-  if (run.outcome == "working") {
-    return "last run was due " + time_between_text(run.due, now) + " ago, and is not over" +
-           (run.why.empty() ? "" : ": " + base::abridged(run.why, schedule_why_bytes_max));
-  }
-  const base::Duration ago = std::max(now - run.ended.value_or(run.due), base::Duration{});
-  return last_run_text(run.outcome, ago / std::chrono::milliseconds{1},
-                       base::abridged(run.why, schedule_why_bytes_max));
-}
-
-/// Whether the outcome of the last run does not tell this trouble.
-bool is_hidden_trouble(const control::ScheduleCheck& check) {
-  return check.trouble == "stage_failed" || check.trouble == "late";
-}
-
-std::string schedule_news_text(const control::ScheduleStatus& schedule,
-                               const control::ScheduleCheck& check, base::WallTime now) {
-  return is_hidden_trouble(check) ? check.why : last_schedule_run_text(schedule, now);
-}
-
 std::string stage_counts_text(const control::RunStages& run) {
   return fmt::format("stages: {}{}, failed or stuck: {}, not over: {}",
                      run.is_partial ? "at least " : "", run.count, run.failed, run.open);
@@ -63,10 +39,46 @@ std::string stage_counts_text(const control::RunStages& run) {
 control::ScheduleRun with_stages(control::ScheduleRun run, const control::ScheduleCheck& check) {
   const auto stages = std::ranges::find(check.runs, run.batch, &control::RunStages::batch);
   if (stages != check.runs.end() && run.outcome == "succeeded") {
-    run.outcome = stages->failed > 0 ? "stage_failed" : run.outcome;
     run.why = stage_counts_text(*stages);
+    // Neither an accept, a cancel nor the end of a retention makes a success of a failure.
+    const auto worst = std::ranges::find_if(stages->stages, [](const control::RunStage& stage) {
+      return stage.state == "cancelled" || stage.state == "accepted" || stage.is_expired;
+    });
+    if (worst != stages->stages.end()) {
+      run.outcome = worst->state == "cancelled" ? "stage_cancelled" : "stage_failed";
+      run.why = fmt::format("the stage {} ({}{}){}{}", worst->id.substr(run.batch.size() + 1),
+                            worst->state, worst->is_expired ? ", expired" : "",
+                            worst->why.empty() ? "" : ": ", worst->why);
+    }
+    run.outcome = stages->failed > 0 ? "stage_failed" : run.outcome;
   }
   return run;
+}
+
+std::string last_schedule_run_text(const control::ScheduleStatus& schedule,
+                                   const control::ScheduleCheck& check, base::WallTime now) {
+  if (schedule.runs.empty()) {
+    return {};
+  }
+  const control::ScheduleRun run = with_stages(schedule.runs.front(), check);
+  if (run.outcome == "working") {
+    return "last run was due " + time_between_text(run.due, now) + " ago, and is not over" +
+           (run.why.empty() ? "" : ": " + base::abridged(run.why, schedule_why_bytes_max));
+  }
+  const base::Duration ago = std::max(now - run.ended.value_or(run.due), base::Duration{});
+  return last_run_text(
+      run.outcome, ago / std::chrono::milliseconds{1},
+      run.outcome == "succeeded" ? "" : base::abridged(run.why, schedule_why_bytes_max));
+}
+
+/// Whether the outcome of the last run does not tell this trouble.
+bool is_hidden_trouble(const control::ScheduleCheck& check) {
+  return check.trouble == "stage_failed" || check.trouble == "late";
+}
+
+std::string schedule_news_text(const control::ScheduleStatus& schedule,
+                               const control::ScheduleCheck& check, base::WallTime now) {
+  return is_hidden_trouble(check) ? check.why : last_schedule_run_text(schedule, check, now);
 }
 
 /// Empty for 0, which means no limit.
@@ -164,11 +176,15 @@ Report run_stages_report(const control::RunStages& run) {
   report.columns = {{"STAGE"},         {"POOL"},         {"STATE"}, {"JOBS", true},
                     {"REPLIED", true}, {"FAILED", true}, {"WHY"}};
   for (const control::RunStage& stage : run.stages) {
+    const auto count = [&](std::uint64_t jobs) {
+      return stage.is_expired ? "" : std::to_string(jobs);
+    };
     report.rows.push_back({name_text(stage.id.substr(run.batch.size() + 1)), name_text(stage.to),
-                           stage.state, std::to_string(stage.size), std::to_string(stage.replied),
-                           std::to_string(stage.failed), stage.why});
+                           stage.state + (stage.is_expired ? ", expired" : ""), count(stage.size),
+                           count(stage.replied), count(stage.failed), stage.why});
   }
-  if (!run.stages.empty() && run.stages.front().state == "failed") {
+  if (!run.stages.empty() && run.stages.front().state == "failed" &&
+      !run.stages.front().is_expired) {
     report.remarks = {"to run the failed jobs again: troupe work retry --batch=" +
                       shell_word(run.stages.front().id)};
   }

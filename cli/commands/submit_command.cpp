@@ -10,6 +10,7 @@
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
+#include "clients/cpp/batch_keep_alive.hpp"
 #include "clients/cpp/batch_parts.hpp"
 
 namespace troupe::cli {
@@ -47,7 +48,13 @@ class PartSender final : public JobTaker {
     if (parts_.count_held() > 0) {
       parts_.cut(false);
     }
-    return send();
+    auto sent = send();
+    if (sent.ok() && parts_.count_stored() > 0) {
+      keep_alive_.emplace(parts_.terms(), [this](const control::SubmitBatch& part) {
+        (void)batch_.try_all({part});
+      });
+    }
+    return sent;
   }
   [[nodiscard]] bool streams() const override { return true; }
   [[nodiscard]] Checked<void> close() {
@@ -62,6 +69,7 @@ class PartSender final : public JobTaker {
 
  private:
   Checked<void> send() {
+    keep_alive_.reset();  // one thread at a time may use the connection
     while (!parts_.open().empty()) {
       const bool has_several = parts_.may_send_ahead() && parts_.open().size() > 1;
       const auto replies =
@@ -100,6 +108,7 @@ class PartSender final : public JobTaker {
   clients::BatchParts parts_;
   std::optional<control::BatchStatus> status_;
   bool was_over_ = false;
+  std::optional<clients::BatchKeepAlive> keep_alive_;
 };
 
 std::string how_to_complete(const std::string& id) {

@@ -397,6 +397,11 @@ Done list_open_work(const WorkCommand& command, control::WorkFilter filter, Cont
   if (!page.ok()) {
     return page.error();
   }
+  if (command.only_open) {
+    std::erase_if(page->receivers, [](const control::WorkTotal& of) {
+      return of.waiting + of.running + of.failing + of.scheduled + of.blocked == 0;
+    });
+  }
   WorkSurroundings around = surroundings_of(*request, page->unknown, context);
   if (has_tables && around.batches && request->filter.sender.empty()) {
     around.schedules = troubled_schedule_lines(request->filter, context);

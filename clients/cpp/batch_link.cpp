@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/log.hpp"
+#include "clients/cpp/batch_keep_alive.hpp"
 #include "clients/cpp/batch_parts.hpp"
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/dialer.hpp"
@@ -279,6 +280,13 @@ void BatchWriter::add(base::Bytes message, std::vector<std::uint32_t> whole_floa
   }
   if (!parts_->has_room_for(message)) {
     send_part(false);
+    if (!keep_alive_ && parts_->count_stored() > 0) {
+      keep_alive_ = std::make_unique<BatchKeepAlive>(parts_->terms(), [this](const auto& part) {
+        Request request = batch_request(id_, part);
+        request.timeout = part_time;
+        (void)session_.connection->ask(std::move(request));
+      });
+    }
   }
   parts_->add(std::move(message), std::move(whole_floats));
   ++count_added_;

@@ -53,6 +53,7 @@ struct BatchOptions {
 
 namespace clients {
 
+class BatchKeepAlive;
 class BatchParts;
 
 /// Logs why a batch gives its reader no result, after the session's timeout. Not thread-safe.
@@ -172,6 +173,7 @@ class BatchWriter {
   bool was_over_ = false;
   bool is_adding_ = false;  ///< so an exception is this class's own
   BatchStatus status_;
+  std::unique_ptr<BatchKeepAlive> keep_alive_;
 };
 
 }  // namespace clients

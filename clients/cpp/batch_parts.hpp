@@ -34,6 +34,8 @@ class BatchParts {
   /// The first open part is stored. From now on the next one may be sent by itself.
   void note_stored(const node::control::BatchSubmitted& reply);
 
+  /// A part without messages that follows the stored ones.
+  [[nodiscard]] const node::control::SubmitBatch& terms() const { return terms_; }
   /// An empty part has room for any message.
   [[nodiscard]] bool has_room_for(const base::Bytes& message) const;
   [[nodiscard]] const std::deque<node::control::SubmitBatch>& open() const { return open_; }

@@ -8,10 +8,13 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <stdexcept>
 #include <tuple>
 
+#include "base/json/json.hpp"
+#include "base/json/json_payload.hpp"
 #include "base/random.hpp"
 #include "base/transit_budget.hpp"
 #include "cluster-tests/harness/fixture.hpp"
@@ -38,6 +41,8 @@ struct Studio {
   Chain chain;
   std::set<std::string> jamming;  ///< their next attempt fails
   std::set<std::string> refused;
+  /// The last one of each job since its retry. Empty after the loss of its worker.
+  std::map<std::string, std::string> failures;
   std::string running;
   std::size_t allowed_ends = 0;
   std::size_t events = 0;
@@ -70,7 +75,8 @@ class Cutter : public actors::Actor {
     EXPECT_TRUE(is_open(state)) << id << " was not asked to stop";
     if (studio_.jamming.erase(id) > 0) {
       state = State::backoff;
-      throw std::runtime_error{"the reel jams"};
+      studio_.failures[id] = fmt::format("the reel {} jams", m.index % 2);
+      throw std::runtime_error{studio_.failures[id]};
     }
     --studio_.allowed_ends;
     state = studio_.refused.contains(id) ? State::failed : State::succeeded;
@@ -130,10 +136,35 @@ class Trial {
     }
     EXPECT_EQ(world_.problems(), Names{});
   }
+  /// Each order has a step of the calendar to itself, so the model knows the age of each job.
+  void run_with_filters() {
+    ASSERT_TRUE(world_.start_all());
+    has_filters_ = true;
+    while (steps_.size() < 24 && !::testing::Test::HasFailure()) {
+      ahead_ += step_time;
+      set_calendars(2s);  // a batch that waits falls asleep
+      steps_.push_back(wall_now());
+      const Chain before = chain_;
+      const std::size_t at = below(2) == 0 ? 0 : below(3);
+      if (steps_.size() < 6) {
+        submit(at, chain_.stages[at].jobs.size() + 1 + below(4));
+      } else if (below(2) == 0) {
+        give_order(at);
+      } else {
+        below(6) == 0 ? steer_failed(below(2) == 0) : change_by_filter();
+      }
+      settle();
+      note_ages(before);
+      compare();
+    }
+  }
   [[nodiscard]] const std::string& story() const { return story_; }
 
  private:
   using Names = std::vector<std::string>;
+  /// A stage and an index.
+  using Jobs = std::vector<std::pair<std::size_t, std::size_t>>;
+  static constexpr base::Duration step_time = 1min;
 
   std::size_t below(std::size_t bound) { return random_.next() % bound; }
   void note(const char* order, const std::string& target = {}) {
@@ -236,7 +267,7 @@ class Trial {
   }
   /// The next order comes while the cancelled job may not have ended.
   void waver(Batch& batch, std::size_t job) {
-    if (batch.is_paused || batch.is_cancelled || !is_open(batch.jobs[job])) {
+    if (has_filters_ || batch.is_paused || batch.is_cancelled || !is_open(batch.jobs[job])) {
       return;
     }
     note("at once");
@@ -316,6 +347,7 @@ class Trial {
   void kill() {
     note("kill");
     const std::string lost = std::exchange(studio_.running, {});
+    studio_.failures[lost].clear();
     for (const std::string& name : world_.running()) {
       world_.crash(name);
     }
@@ -374,6 +406,166 @@ class Trial {
     work(99);
     compare();
     EXPECT_TRUE(batch.has_succeeded());
+  }
+
+  // Filters.
+
+  base::WallTime wall_now() { return world_.node("n1").system().clock().wall_now(); }
+  /// A job is as old as its submit, its last retry, or the start of its batch.
+  void note_ages(const Chain& before) {
+    for (std::size_t at = 0; at < 3; ++at) {
+      const Batch& batch = chain_.stages[at];
+      for (std::size_t job = 0; job < batch.jobs.size(); ++job) {
+        const std::string id = id_of(batch, job);
+        if (!added_.contains(id) || has_ended_[id] || !before.stages[at].has_started) {
+          added_[id] = steps_.back();
+        }
+        if (!is_open(batch.jobs[job])) {
+          studio_.failures.erase(id);
+        }
+      }
+    }
+  }
+  control::WorkFilter random_filter(bool is_for_list) {
+    control::WorkFilter filter{.kind = "job"};
+    for (std::size_t parts = 1 + below(2); parts > 0; --parts) {
+      const std::int64_t age_ms = (wall_now() - steps_[below(steps_.size())] + step_time / 2) / 1ms;
+      const std::string& batch = chain_.stages[below(3)].id;
+      const bool fits = below(4) > 0;
+      switch (below(is_for_list ? 16 : 13)) {
+        case 0:
+        case 1: filter.waiting = true; break;
+        case 2: filter.failing = true; break;
+        case 3: filter.failure = fits ? "reel 1" : "reel # jams"; break;
+        case 4: filter.running = true; break;
+        case 5: filter.key = batch; break;
+        case 6: filter.sender = control::batch_prefix + batch; break;
+        case 7: filter.receiver = fits ? "cut*" : "gluers"; break;
+        case 8: filter.message = fits ? "Cut" : "Glue"; break;
+        case 13: filter.batch = batch; break;
+        case 14: filter.newer_ms = age_ms; break;
+        case 15:
+          filter.node = fits ? "n1" : "n9";
+          filter.failing = true;
+          break;
+        default: filter.older_ms = age_ms;
+      }
+    }
+    return filter;
+  }
+  /// For an open job. Empty where the manual leaves it open.
+  std::optional<bool> is_selected(const control::WorkFilter& filter, const Batch& batch,
+                                  std::size_t job) {
+    const std::string id = id_of(batch, job);
+    const std::int64_t age_ms = batch.has_started ? (wall_now() - added_.at(id)) / 1ms : 0;
+    const bool has_failed = studio_.failures.contains(id);
+    const bool is_running = studio_.running == id;
+    const bool wants_failure = filter.failing || !filter.failure.empty();
+    const auto names_other = [&](const std::string& name) {
+      return !name.empty() && name != batch.id;
+    };
+    if (filter.receiver == "gluers" || filter.message == "Glue" || filter.node == "n9" ||
+        names_other(filter.key) || names_other(filter.batch) ||
+        !(control::batch_prefix + batch.id).starts_with(filter.sender) ||
+        age_ms < filter.older_ms || (filter.newer_ms > 0 && age_ms > filter.newer_ms) ||
+        (filter.running && !is_running) || (wants_failure && !has_failed) ||
+        (filter.waiting &&
+         (is_running || !batch.has_started || batch.jobs[job] == State::backoff))) {
+      return false;
+    }
+    if (has_failed && (filter.waiting || (wants_failure && studio_.failures[id].empty()))) {
+      return std::nullopt;  // see State::resumed
+    }
+    return filter.failure != "reel 1" || job % 2 == 1;
+  }
+  Jobs compare_list(const control::WorkFilter& filter) {
+    SCOPED_TRACE(
+        base::json::to_json(base::json::decode_reply(base::to_wire_by_name(filter)).value()));
+    // First, because a list without ids wakes no batch.
+    const auto page = ask_control(control::ListWork{.filter = filter, .with_totals = true});
+    Jobs jobs;
+    for (std::size_t at = 0; at < 3; ++at) {
+      const Batch& batch = chain_.stages[at];
+      for (std::size_t job = 0; job < batch.jobs.size(); ++job) {
+        if (!is_open(batch.jobs[job])) {
+          continue;
+        }
+        control::ListWork one{filter};
+        one.filter.ids = {id_of(batch, job)};
+        const bool is_listed = !ask_control(one).rows.empty();
+        const bool is_wanted = is_selected(filter, batch, job).value_or(is_listed);
+        EXPECT_EQ(is_listed, is_wanted) << id_of(batch, job);
+        if (is_wanted) {
+          jobs.emplace_back(at, job);
+        }
+      }
+    }
+    EXPECT_EQ(page.total, std::ssize(jobs));
+    return jobs;
+  }
+  /// `order` gets whether it is the dry run.
+  control::WorkChanged change_as_planned(const auto& order) {
+    const control::WorkChanged planned = ask_control(order(true));
+    control::WorkChanged done = ask_control(order(false));
+    EXPECT_EQ(std::tie(done.matched, done.changed, done.batches),
+              std::tie(planned.matched, planned.changed, planned.batches));
+    return done;
+  }
+  void change_by_filter() {
+    (void)compare_list(random_filter(true));
+    const control::WorkFilter filter = random_filter(false);
+    const Jobs jobs = compare_list(filter);
+    const std::size_t verb = below(4);
+    note(verb == 0 ? "retry" : "cancel",
+         fmt::format("{} jobs by a filter ({})", jobs.size(), verb));
+    if (verb == 0) {
+      for (const auto& [at, job] : jobs) {
+        State& state = chain_.stages[at].jobs[job];
+        state = state == State::backoff ? State::resumed : state;
+      }
+      const auto retry = [&](bool is_dry) { return control::RetryWork{filter, false, is_dry}; };
+      EXPECT_EQ(change_as_planned(retry).matched, jobs.size());
+      return;
+    }
+    const auto cancel = [&](bool is_dry) { return control::CancelWork{filter, false, is_dry}; };
+    const auto matching = [&](bool is_dry) { return control::CancelMatchingWork{cancel(is_dry)}; };
+    const bool is_of_jobs = filter.running || filter.failing || !filter.failure.empty();
+    // A filter with only names also ends idle batches; see cancel_prefix().
+    if (verb == 1 && !is_of_jobs && (filter.waiting || filter.older_ms > 0)) {
+      const Names cancelled = change_as_planned(cancel).batches;
+      std::set<std::string> expected;
+      for (const auto& [at, job] : jobs) {
+        expected.insert(chain_.stages[at].id);
+        chain_.cancel(at);
+      }
+      EXPECT_EQ(cancelled, Names(expected.begin(), expected.end()));
+      return;
+    }
+    EXPECT_EQ((is_of_jobs ? change_as_planned(cancel) : change_as_planned(matching)).changed,
+              jobs.size());
+    for (const auto& [at, job] : jobs) {
+      chain_.stages[at].jobs[job] = State::cancelled;
+    }
+  }
+  void steer_failed(bool accepts) {
+    note(accepts ? "accept" : "retry", "the failed jobs");
+    control::SteerFailedJobs order{.receiver = "cutters", .accepts = accepts, .is_dry_run = true};
+    const auto planned = ask(control::actor_name, order).value();
+    std::size_t expected = 0;
+    for (Batch& batch : chain_.stages) {
+      const std::size_t failed = batch.count(State::failed);
+      if (failed == 0 || !batch.exists || batch.is_cancelled || batch.is_accepted ||
+          (accepts && !(batch.is_finished() && batch.is_complete))) {
+        continue;
+      }
+      expected += failed;
+      batch.is_accepted = accepts;
+      std::ranges::replace(batch.jobs, State::failed, accepts ? State::failed : State::resumed);
+    }
+    order.is_dry_run = false;
+    const auto done = ask(control::actor_name, order).value();
+    EXPECT_EQ(std::tuple(planned.changed, done.changed, planned.unknown.size()),
+              std::tuple(expected, expected, done.unknown.size()));
   }
 
   // The comparison.
@@ -437,6 +629,7 @@ class Trial {
           << shown.id << " does not begin";
       ++counts[shown.is_cancelled ? "cancelling" : state];
       states[shown.id] = state;
+      has_ended_[shown.id] = shown.has_ended();
     }
     for (const control::WorkRow& row : page.rows) {
       EXPECT_EQ(row.state, states[row.job]) << row.job;
@@ -482,13 +675,17 @@ class Trial {
   World world_;
   base::Duration ahead_{};
   std::string story_;
+  bool has_filters_ = false;
+  std::vector<base::WallTime> steps_;
+  std::map<std::string, base::WallTime> added_;
+  std::map<std::string, bool> has_ended_;  ///< at the last comparison
 };
 
-void try_orders(Placement placement) {
+void try_orders(Placement placement, void (Trial::*run)() = &Trial::run, std::uint64_t count = 8) {
   const std::uint64_t offset = from_environment("TROUPE_SEEDS_AFTER", 0);
-  for (const std::uint64_t number : seeds(8)) {
+  for (const std::uint64_t number : seeds(count)) {
     Trial trial{offset + number, placement};
-    EXPECT_NO_THROW(trial.run());
+    EXPECT_NO_THROW((trial.*run)());
     ASSERT_FALSE(::testing::Test::HasFailure()) << "replay: TROUPE_SEED=" << offset + number << "\n"
                                                 << trial.story();
   }
@@ -505,6 +702,13 @@ TEST(BatchModel, AgreesWithJobsInBackoffInTheStore) {
 }
 TEST(BatchModel, AgreesWithJobsBehindADelay) {
   try_orders(Placement::delay);
+}
+TEST(BatchModel, AgreesWithEachFilter) {
+  for (const Placement placement :
+       {Placement::pages, Placement::backoff, Placement::outbox, Placement::delay}) {
+    SCOPED_TRACE(static_cast<int>(placement));
+    ASSERT_NO_FATAL_FAILURE(try_orders(placement, &Trial::run_with_filters, 4));
+  }
 }
 
 }  // namespace

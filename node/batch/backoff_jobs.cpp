@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/durable/retry.hpp"
+#include "actors/state/attempt_log.hpp"
 #include "node/batch/job_story.hpp"
 
 namespace troupe::node {
@@ -51,9 +52,9 @@ void BackoffJobs::remove(actors::DeferredValues& values, const actors::DeferredV
   }
 }
 
-void BackoffJobs::give_order(Order order) {
+void BackoffJobs::give_order(Order order, std::optional<std::uint64_t> until) {
   if (stored_.count > 0) {
-    order.until = stored_.added;
+    order.until = std::min(until.value_or(stored_.added), stored_.added);
     stored_.orders.push_back(std::move(order));
     stored_.unordered.clear();
     has_new_orders_ = true;
@@ -159,16 +160,28 @@ void BackoffJobs::take_ordered(actors::DeferredValues& values, const Values& fou
   }
 }
 
+bool BackoffJobs::Order::selects(const Job& job) const {
+  const actors::JobPause& pause = job.pause;
+  const bool is_failing = pause.runs + pause.retry.failures > 0;
+  const auto has_failed_on = [&pause](const std::string& node) {
+    const actors::AttemptLog log = actors::AttemptLog::in(pause.setbacks.attempts);
+    return log.last_failure() != nullptr && log.last_failure()->node == node;
+  };
+  return index.value_or(job.index) == job.index && (!only_waiting || !is_failing) &&
+         (!narrowing.has_failed || is_failing || !pause.retry.reason.empty()) &&
+         narrowing.added_from_ms.value_or(pause.added_ms) <= pause.added_ms &&
+         pause.added_ms <= narrowing.added_until_ms.value_or(pause.added_ms) &&
+         (narrowing.node.empty() || has_failed_on(narrowing.node)) &&
+         actors::has_failure(pause.retry.reason, failure);
+}
+
 /// The last one counts. A job that has failed again since is a new one, or a retry would never end.
 std::optional<BackoffJobs::Verb> BackoffJobs::Stored::verb_for(const Job& job) const {
-  const bool is_failing = job.pause.runs + job.pause.retry.failures > 0;
   std::optional<Verb> chosen;
   for (const Order& order : orders) {
     // As in the outbox, the end of a backoff takes back neither a cancel nor new attempts.
     const bool stays = order.verb == Verb::resume && chosen && chosen != Verb::shorten;
-    if (job.number < order.until && !stays && order.index.value_or(job.index) == job.index &&
-        (!order.only_waiting || !is_failing) &&
-        actors::has_failure(job.pause.retry.reason, order.failure)) {
+    if (job.number < order.until && !stays && order.selects(job)) {
       chosen = order.verb;
     }
   }

@@ -35,6 +35,15 @@ class BackoffJobs {
     renew,    ///< it gets new attempts
     shorten,  ///< its pause ends no later than if it began now
   };
+  /// The parts of a control::WorkFilter that a node of 0.4.0 ignores in an order.
+  struct Narrowing {
+    bool has_failed = false;
+    std::string node{};
+    std::optional<std::int64_t> added_from_ms{};  ///< since 1970
+    std::optional<std::int64_t> added_until_ms{};
+    bool operator==(const Narrowing&) const = default;
+    TROUPE_MESSAGE(Narrowing, has_failed, node, added_from_ms, added_until_ms)
+  };
   /// It is applied to each job that was here when it was given.
   struct Order {
     Verb verb = Verb::resume;
@@ -42,7 +51,11 @@ class BackoffJobs {
     std::uint64_t until = 0;               ///< the number of the next job
     std::optional<std::uint64_t> index{};  ///< selects only this job
     bool only_waiting = false;             ///< selects no failing job
-    TROUPE_MESSAGE(Order, verb, failure, until, index, only_waiting)
+    Narrowing narrowing{};
+    TROUPE_MESSAGE(Order, verb, failure, until, index, only_waiting, narrowing)
+
+    /// Regardless of `until`.
+    [[nodiscard]] bool selects(const Job& job) const;
   };
   /// Gets a job that leaves, but not for Verb::shorten. Returns false if it has no room for it.
   using Leave = std::function<bool(const Job& job, Verb verb)>;
@@ -68,13 +81,14 @@ class BackoffJobs {
   BackoffJobs(Stored& stored, const std::string& life) : stored_(stored), life_(life) {}
 
   void add(actors::DeferredValues& values, Job job);
-  /// Sets its `until`.
-  void give_order(Order order);
+  /// Sets its `until`, by default so that it reaches all present jobs.
+  void give_order(Order order, std::optional<std::uint64_t> until = {});
   /// The jobs that a cancel has not reached yet get new attempts instead.
   void revoke_cancels();
   /// The calendar that has set the times may have been ahead.
   void note_time(base::WallTime now);
 
+  [[nodiscard]] static std::string folder_of(const std::string& life) { return "paused-" + life; }
   [[nodiscard]] std::uint64_t size() const { return stored_.count; }
   /// No pause ends before this time.
   [[nodiscard]] base::WallTime next_time() const;
@@ -93,7 +107,7 @@ class BackoffJobs {
                               base::WallTime now, const Leave& leave);
   void take_ordered(actors::DeferredValues& values, const Values& found, base::WallTime now,
                     const Leave& leave);
-  [[nodiscard]] std::string folder() const { return "paused-" + life_; }
+  [[nodiscard]] std::string folder() const { return folder_of(life_); }
   [[nodiscard]] static base::WallTime time_in(const std::string& key);
   void remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value,
               const Job& job);
@@ -107,6 +121,10 @@ class BackoffJobs {
 
 }  // namespace troupe::node
 
+/// A node of 0.4.0 could not change an order with a field that it does not know.
+template <>
+struct troupe::base::WireCodec<troupe::node::BackoffJobs::Order>
+    : node::SparseCodec<node::BackoffJobs::Order, 5> {};
 template <>
 struct troupe::base::WireCodec<troupe::node::BackoffJobs::Stored>
     : node::SparseCodec<node::BackoffJobs::Stored> {};

@@ -221,6 +221,8 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
   }
   if (part.is_last) {
     complete_batch(fields_);
+  } else if (!status_.is_closed) {
+    status_.expires.reset();  // its submitter lives, so the retention begins anew
   }
   go_on();
   labels_.note(part.label, step.next);
@@ -480,6 +482,12 @@ void BatchActor::go_on() {
     status_.expires.reset();
   } else if (!status_.expires) {
     note_rest();
+  }
+  if (const std::string schedule = schedule_to_tell(fields_);
+      !schedule.empty() && status_.expires && *status_.expires <= wall_now()) {
+    status_.tells_schedule = true;
+    (void)behind_.add(values(), schedule, fields_.standing_at(wall_now()), fields_.life(),
+                      status_.created);
   }
   if (followers_) {
     behind_.go_on(values(), fields_.standing_at(wall_now()), wall_now());

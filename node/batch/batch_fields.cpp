@@ -32,6 +32,29 @@ std::uint64_t cancel_marks_between(const BatchFields& batch, std::uint64_t from,
       std::distance(marks.lower_bound(from), marks.lower_bound(until)));
 }
 
+std::int64_t arrival_ms(base::WallTime time) {
+  return time.time_since_epoch() / std::chrono::milliseconds{1};
+}
+
+/// For the paged jobs without a stored time: those of an earlier release, and a batch's only job.
+ArrivalTimes::Span untimed_span(const BatchFields& batch, BatchFields::Pages pages,
+                                base::WallTime now) {
+  const BatchFields::Status& status = batch.status;
+  const bool is_input = pages == BatchFields::Pages::inputs;
+  const base::WallTime first = std::max(status.created, is_input ? status.paged : status.retried);
+  return {is_input ? status.size : batch.retried_failures, arrival_ms(first),
+          arrival_ms(status.size == 1 ? first : std::max(first, now))};
+}
+
+/// Those from this position on that await a retry, and were cancelled one by one.
+std::uint64_t marked_retries_from(const BatchFields& batch, std::uint64_t position) {
+  return static_cast<std::uint64_t>(
+      std::ranges::count_if(batch.status.marked_retries, [&](const auto& mark) {
+        return mark.second >= position && batch.trouble &&
+               batch.trouble->cancelled.contains(mark.first);
+      }));
+}
+
 }  // namespace
 
 BatchFields::Standing BatchFields::standing_of(std::uint64_t position,
@@ -74,6 +97,52 @@ bool BatchFields::cancels_paged_job(std::uint64_t index,
          (failure ? *failure < status.cancelled_retries : index < status.cancelled_inputs);
 }
 
+base::WallTime BatchFields::added_at(std::uint64_t index, std::optional<std::uint64_t> failure,
+                                     base::WallTime now) const {
+  const ArrivalTimes::Span* const known =
+      failure ? status.retry_times.find(*failure) : status.input_times.find(index);
+  const ArrivalTimes::Span span =
+      known != nullptr ? *known
+                       : untimed_span(*this, failure ? Pages::retries : Pages::inputs, now);
+  return std::max(base::WallTime{std::chrono::milliseconds{span.last_ms}}, waits_since());
+}
+
+std::vector<std::pair<ArrivalTimes::Span, std::uint64_t>> BatchFields::paged_groups(
+    Pages pages, base::WallTime now) const {
+  const bool is_input = pages == Pages::inputs;
+  ArrivalTimes times = is_input ? status.input_times : status.retry_times;
+  times.add(untimed_span(*this, pages, now));
+  times.drop_before(is_input ? std::max(first_input(), status.cancelled_inputs)
+                             : std::max(failures.begin, status.cancelled_retries));
+  std::vector<std::pair<ArrivalTimes::Span, std::uint64_t>> groups;
+  std::uint64_t left = is_input ? waiting_inputs() : waiting_retries();
+  for (ArrivalTimes::Span span : times.spans) {
+    const std::uint64_t behind =
+        is_input ? status.size - span.end - cancel_marks_between(*this, span.end, status.size)
+                 : retries_from(*this, span.end) - marked_retries_from(*this, span.end);
+    if (behind < left) {
+      span.first_ms = std::max(span.first_ms, arrival_ms(waits_since()));
+      span.last_ms = std::max(span.last_ms, span.first_ms);
+      groups.emplace_back(span, std::exchange(left, behind) - behind);
+    }
+  }
+  return groups;
+}
+
+void BatchFields::update_times(base::WallTime now) {
+  status.input_times.drop_before(first_input());
+  status.retry_times.drop_before(failures.begin);
+  if (input_jobs() > 0) {
+    status.input_times.add(untimed_span(*this, Pages::inputs, now));
+  }
+  if (failures.begin < retried_failures) {
+    status.retry_times.add(untimed_span(*this, Pages::retries, now));
+  }
+  std::erase_if(status.marked_retries, [this](const auto& mark) {
+    return !trouble || !trouble->cancelled.contains(mark.first);
+  });
+}
+
 std::uint64_t BatchFields::failed_jobs() const {
   if (status.is_accepted || status.is_cancelled) {
     return 0;
@@ -114,6 +183,10 @@ bool BatchFields::is_behind_failure() const {
   return false;
 }
 
+bool BatchFields::is_abandoned(base::WallTime now) const {
+  return takes_jobs(phase_of(*this)) && status.expires && *status.expires <= now;
+}
+
 bool BatchFields::note_news(const BatchNews& news, bool is_over, base::WallTime now) {
   if (!gate) {
     return false;
@@ -136,7 +209,7 @@ BatchStanding BatchFields::standing_at(base::WallTime now) const {
                         .is_expiring = status.expires && *status.expires <= now,
                         .is_accepted = status.is_accepted,
                         .depth = status.depth,
-                        .is_behind_failure = is_behind_failure()};
+                        .is_behind_failure = is_behind_failure() || is_abandoned(now)};
   if (has_succeeded(*this)) {
     present.state = BatchStanding::State::succeeded;
     // Its followers may read the stages before it too, so it passes their question on (G23).

@@ -7,7 +7,10 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
+#include "node/batch/arrival_times.hpp"
 #include "node/batch/backoff_jobs.hpp"
 #include "node/batch/batch_gate.hpp"
 #include "node/batch/failure_tally.hpp"
@@ -80,9 +83,16 @@ struct BatchFields {
     /// The stages before it that have told of BatchStanding::is_behind_failure.
     std::set<std::string> stuck_stages{};
     base::WallTime paged{};  ///< no job among its inputs was submitted earlier
+    // A node of 0.4.0 keeps none of these up to date.
+    ArrivalTimes input_times{};  ///< by index
+    ArrivalTimes retry_times{};  ///< by the position among the failures
+    /// That position, for the jobs in BatchTrouble::cancelled that await a retry. By index.
+    std::map<std::uint64_t, std::uint64_t> marked_retries{};
+    bool tells_schedule = false;  ///< see schedule_to_tell()
     TROUPE_MESSAGE(Status, id, to, message, size, replied, failed, running, is_closed, is_cancelled,
                    failure, created, expires, is_cut_short, is_accepted, depth, cancelled_inputs,
-                   cancelled_retries, first_failed, last_failed, retried, stuck_stages, paged)
+                   cancelled_retries, first_failed, last_failed, retried, stuck_stages, paged,
+                   input_times, retry_times, marked_retries, tells_schedule)
 
     /// A node of 0.2.0 may have given one job two results.
     [[nodiscard]] std::uint64_t open() const { return size - std::min(size, replied + failed); }
@@ -92,6 +102,7 @@ struct BatchFields {
   struct Terms : control::SubmitBatch {};
   /// Of the end of a job that has failed or was cancelled.
   enum class Standing : std::uint8_t { holds, awaits_retry, is_past };
+  enum class Pages : std::uint8_t { inputs, retries };
 
   /// A stage that has succeeded keeps those before it for those behind it, up to this depth.
   /// Without a bound, no round of an endless loop would ever expire.
@@ -153,12 +164,22 @@ struct BatchFields {
   /// For an input, or a job that awaits its retry at this position among the failures.
   [[nodiscard]] bool cancels_paged_job(std::uint64_t index,
                                        std::optional<std::uint64_t> failure) const;
+  /// For the same jobs: when one was added, at the latest. So no job seems older than it is.
+  [[nodiscard]] base::WallTime added_at(std::uint64_t index, std::optional<std::uint64_t> failure,
+                                        base::WallTime now) const;
+  /// How many of the waiting jobs came at which times, the oldest first.
+  [[nodiscard]] std::vector<std::pair<ArrivalTimes::Span, std::uint64_t>> paged_groups(
+      Pages pages, base::WallTime now) const;
+  /// Forgets the times of the jobs that have left their pages, and bounds those that are missing.
+  void update_times(base::WallTime now);
   /// Those that have failed for good, and about which nobody has decided. No cancelled one counts.
   [[nodiscard]] std::uint64_t failed_jobs() const;
   /// None of these has failed before the first time, or after the second.
   [[nodiscard]] std::pair<base::WallTime, base::WallTime> failure_times() const;
   /// Whether it cannot start until an operator acts on an earlier stage.
   [[nodiscard]] bool is_behind_failure() const;
+  /// Whether it lacks its last part, and its submitter has been silent for the whole retention.
+  [[nodiscard]] bool is_abandoned(base::WallTime now) const;
   /// See BatchGate::note().
   [[nodiscard]] bool note_news(const BatchNews& news, bool is_over, base::WallTime now);
   /// Whether a job of this batch or of one behind it may still run, also after a retry.

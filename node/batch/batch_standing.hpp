@@ -26,7 +26,7 @@ struct BatchStanding {
   std::string failure{};           ///< of one of its jobs
   bool is_accepted = false;        ///< it only counts as succeeded, and a retry may undo that
   std::uint32_t depth = 0;         ///< see BatchFields::Status
-  bool is_behind_failure = false;  ///< see BatchFields
+  bool is_behind_failure = false;  ///< or abandoned; see BatchFields
   TROUPE_MESSAGE(BatchStanding, state, is_over, is_expiring, round, cancelled_in, failure,
                  is_accepted, depth, is_behind_failure)
 };

@@ -26,7 +26,9 @@ std::int64_t ms_since_1970(base::WallTime time) {
 }
 
 std::int64_t inputs_ready_ms(const BatchFields& batch) {
-  return ms_since_1970(std::max(batch.waits_since(), batch.status.paged));
+  const ArrivalTimes::Span* const first = batch.status.input_times.find(batch.first_input());
+  return std::max(ms_since_1970(batch.waits_since()),
+                  first != nullptr ? first->first_ms : ms_since_1970(batch.status.paged));
 }
 
 }  // namespace
@@ -73,6 +75,9 @@ bool JobFeeder::ends_next_retries() const {
 void JobFeeder::add(const std::vector<base::Bytes>& messages, std::size_t first) {
   PagedLog& inputs = batch_.inputs;
   note_load(outbox_.load());
+  if (first < messages.size() && batch_.input_jobs() > 0) {
+    batch_.update_times(wall_now());
+  }
   for (std::size_t at = first; at < messages.size(); ++at) {
     const std::uint64_t index = batch_.status.size++;
     if (batch_.paged_jobs() == 0 && !batch_.is_held() && !is_late() &&
@@ -80,11 +85,18 @@ void JobFeeder::add(const std::vector<base::Bytes>& messages, std::size_t first)
       give(index, messages[at]);
     } else {
       // A new part of a batch that has been open for days is no old backlog.
-      if (index > 0 && batch_.input_jobs() == 0) {
+      if (batch_.input_jobs() == 0 &&
+          (index > 0 || wall_now() - batch_.status.created >=
+                            std::chrono::milliseconds{ArrivalTimes::resolution_ms})) {
         batch_.status.paged = wall_now();
       }
       inputs.append(values(), base::to_wire(PagedJob{index, messages[at]}));
     }
+  }
+  // A single job needs no list of times, and a store may have millions of those.
+  if (first < messages.size() && batch_.input_jobs() > 0 && batch_.status.size > 1) {
+    const std::int64_t now_ms = ms_since_1970(wall_now());
+    batch_.status.input_times.add({batch_.status.size, now_ms, now_ms});
   }
   if (!batch_.is_held() || inputs.paged > 0 || inputs.tail.size() > unpaged_input_bytes_max) {
     inputs.flush(values());
@@ -215,6 +227,7 @@ void JobFeeder::feed_unpaged_inputs() {
     }
   }
   inputs.flush(values());
+  batch_.update_times(wall_now());
 }
 
 void JobFeeder::read_pages(std::size_t jobs, bool is_retry) {
@@ -225,6 +238,7 @@ void JobFeeder::read_pages(std::size_t jobs, bool is_retry) {
     if (!life.expired()) {
       is_feeding_ = false;
       feed_from(log, until, pages);
+      batch_.update_times(wall_now());
       links_.on_change();
     }
   };
@@ -285,10 +299,12 @@ bool JobFeeder::take_paged_job(const PagedLog& log, const FailedJob& job) {
     // The exception is for marks that 0.2.0 has left behind, or this page would be read for ever.
     return false;
   } else if (is_retry) {
-    give_anew(job, job.body, batch_.status.retried);
+    give_anew(job, job.body, batch_.added_at(job.index, log.begin, wall_now()));
   } else {
     // Its time in a page counts, or a backlog would look new once its last page is read.
-    const actors::JobPause wait{.added_ms = inputs_ready_ms(batch_), .start_by = batch_.deadline()};
+    const actors::JobPause wait{
+        .added_ms = ms_since_1970(batch_.added_at(job.index, {}, wall_now())),
+        .start_by = batch_.deadline()};
     give(job.index, job.body, &wait);
   }
   return true;

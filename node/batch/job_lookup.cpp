@@ -78,6 +78,8 @@ void JobLookup::take_story(const JobStory& story) {
            if (!values.empty()) {
              in_backoff_ = base::from_wire<BackoffJobs::Job>(values[0].bytes).value();
              set_input(found_.job, in_backoff_->body);
+             found_.job.added =
+                 base::WallTime{std::chrono::milliseconds{in_backoff_->pause.added_ms}};
            }
          });
   }

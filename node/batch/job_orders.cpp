@@ -40,13 +40,33 @@ void require_release(const actors::SystemCore& system, base::Release release) {
   }
 }
 
+std::string obstacle_to_retry(const BatchFields& batch) {
+  const auto id = batch.gate ? batch.gate->expired_batch() : std::nullopt;
+  return id ? fmt::format(
+                  "it would wait for ever, because the batch '{}' before it has expired without "
+                  "success: submit both anew",
+                  *id)
+            : "";
+}
+
+std::string obstacle_to_accept(const BatchFields& batch) {
+  const BatchFields::Status& status = batch.status;
+  std::string obstacle;
+  if (batch.is_held()) {
+    // Or an accepted stage would let its followers pass the stages before it.
+    obstacle = "has not started: accept the stage in which jobs have failed";
+  } else if (!status.is_closed || status.is_cut_short) {
+    obstacle = "lacks jobs, because its submit has not ended: repeat that submit first";
+  } else if (status.open() > 0) {
+    obstacle = fmt::format("has jobs that have not ended ({}): wait for them, or cancel them",
+                           status.open());
+  }
+  return obstacle.empty() ? "" : fmt::format("the batch '{}' {}", status.id, obstacle);
+}
+
 void JobOrders::require_retryable() const {
-  if (const auto id = batch_.gate ? batch_.gate->expired_batch() : std::nullopt) {
-    throw actors::Refusal{
-        fmt::format("it would wait for ever, because the batch '{}' before it has expired without "
-                    "success: submit both anew",
-                    *id),
-        base::Errc::invalid_argument};
+  if (const std::string obstacle = obstacle_to_retry(batch_); !obstacle.empty()) {
+    throw actors::Refusal{obstacle, base::Errc::invalid_argument};
   }
 }
 
@@ -65,8 +85,14 @@ void JobOrders::cancel_all() {
 void JobOrders::retry_all() {
   require_retryable();
   batch_.failures.flush(outbox_.values());
+  const base::WallTime now = system_.clock().wall_now();
+  batch_.update_times(now);
   if (batch_.waiting_retries() == 0) {
-    batch_.status.retried = system_.clock().wall_now();
+    batch_.status.retried = now;
+  }
+  if (batch_.retried_failures < batch_.failures.end) {
+    const std::int64_t now_ms = now.time_since_epoch() / std::chrono::milliseconds{1};
+    batch_.status.retry_times.add({batch_.failures.end, now_ms, now_ms});
   }
   batch_.retried_failures = batch_.failures.end;
   batch_.retried_results = batch_.results.end;
@@ -116,19 +142,8 @@ void JobOrders::sift(const SiftFailures& order, actors::ReplyTo<FailuresSifted> 
 }
 
 void JobOrders::accept_failures() {
-  const BatchFields::Status& status = batch_.status;
-  std::string obstacle;
-  if (batch_.is_held()) {
-    // Or an accepted stage would let its followers pass the stages before it.
-    obstacle = "has not started: accept the stage in which jobs have failed";
-  } else if (!status.is_closed || status.is_cut_short) {
-    obstacle = "lacks jobs, because its submit has not ended: repeat that submit first";
-  } else if (status.open() > 0) {
-    obstacle = fmt::format("has jobs that have not ended ({}): wait for them, or cancel them",
-                           status.open());
-  }
-  if (!obstacle.empty()) {
-    throw actors::Refusal{fmt::format("the batch '{}' {}", status.id, obstacle)};
+  if (const std::string obstacle = obstacle_to_accept(batch_); !obstacle.empty()) {
+    throw actors::Refusal{obstacle};
   }
   if (!has_succeeded(batch_)) {
     require_release(system_, base::Release::v0_4);
@@ -137,17 +152,30 @@ void JobOrders::accept_failures() {
 }
 
 void JobOrders::steer_stored(const SteerPausedJobs& order) {
-  feeder_.backoff().give_order(
-      {.verb = order.cancels ? BackoffJobs::Verb::cancel : BackoffJobs::Verb::resume,
-       .failure = order.failure,
-       .only_waiting = order.only_waiting});
-  if (order.cancels && order.with_paged_jobs) {
-    batch_.status.cancelled_inputs = batch_.status.size;
-    batch_.status.cancelled_retries = batch_.retried_failures;
-    if (batch_.trouble) {
-      batch_.trouble->cancelled.clear();  // or these jobs would be counted twice
-    }
+  feeder_.backoff().give_order(order.for_backoff_jobs(), order.backoff_until);
+  if (!order.cancels || !order.with_paged_jobs) {
+    return;
   }
+  BatchFields::Status& status = batch_.status;
+  const auto extend = [](std::uint64_t& cancelled, std::optional<std::uint64_t> until,
+                         std::uint64_t end) {
+    cancelled = std::max(cancelled, std::min(until.value_or(end), end));
+  };
+  extend(status.cancelled_inputs, order.inputs_until, status.size);
+  extend(status.cancelled_retries, order.retries_until, batch_.retried_failures);
+  if (!batch_.trouble) {
+    return;
+  }
+  // A job that was cancelled by itself must not count twice. One behind the bounds keeps its mark.
+  std::erase_if(batch_.trouble->cancelled, [&](std::uint64_t index) {
+    if (index >= batch_.first_input()) {
+      return index < status.cancelled_inputs;
+    }
+    const auto at = status.marked_retries.find(index);
+    return at != status.marked_retries.end() && at->second >= batch_.failures.begin
+               ? at->second < status.cancelled_retries
+               : status.cancelled_retries == batch_.retried_failures;
+  });
 }
 
 // Single jobs.
@@ -187,8 +215,11 @@ void JobOrders::show(std::uint64_t index, actors::ReplyTo<control::JobStatus> re
     return;
   }
   const auto held = std::make_shared<actors::ReplyTo<control::JobStatus>>(std::move(reply));
-  find(index, [this, held](const std::optional<OpenJob>& /*open*/, Found found) {
+  find(index, [this, held, index](const std::optional<OpenJob>& /*open*/, Found found) {
     note_plan(batch_, found.job);
+    if (!found.job.added && !found.job.has_ended()) {
+      found.job.added = batch_.added_at(index, found.failure, system_.clock().wall_now());
+    }
     if (batch_.is_paused() || system_.runs().rules().is_paused(batch_.status.to)) {
       note_pause(found.job);
     }
@@ -222,8 +253,8 @@ void JobOrders::steer(const control::SteerJob& order, actors::ReplyTo<control::J
     }
     bool is_changed = effect != JobEffect::none;
     try {
+      check(effect, found, order.index);
       if (is_changed && !order.is_dry_run) {
-        check(effect, found, order.index);
         if (open) {
           is_changed = apply(effect, *open);
         } else {
@@ -286,8 +317,12 @@ void JobOrders::apply(JobEffect effect, const Found& found, std::uint64_t index)
     check_room_for_mark(batch_.trouble ? batch_.trouble->cancelled.size() : 0,
                         "cancel the whole batch");
     batch_.use_trouble().cancelled.insert(index);
+    if (found.failure) {
+      batch_.status.marked_retries[index] = *found.failure;
+    }
   } else {
     batch_.use_trouble().cancelled.erase(index);
+    batch_.status.marked_retries.erase(index);
   }
 }
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "actors/actor.hpp"
@@ -20,6 +21,9 @@ namespace troupe::node {
 
 /// Throws Refusal beside a node of an earlier release, which would ignore what the order stores.
 void require_release(const actors::SystemCore& system, base::Release release);
+/// Why the batch would refuse that order. Empty if it would take it.
+[[nodiscard]] std::string obstacle_to_retry(const BatchFields& batch);
+[[nodiscard]] std::string obstacle_to_accept(const BatchFields& batch);
 
 /// Carries out the cancels and retries of one batch's jobs in each place where a job may lie: the
 /// outbox, the inputs in the fields or in pages, the pages of failures, and the BackoffJobs.

@@ -98,7 +98,12 @@ void note_plan(const BatchFields& batch, control::JobStatus& job) {
   }
 }
 
-void note_batch(const BatchFields& batch, std::uint64_t tag, control::WorkRow& row) {
+void note_batch(const BatchFields& batch, std::uint64_t tag, base::WallTime now,
+                control::WorkRow& row) {
+  if (batch.gate) {  // a job may have been retried before the start
+    row.age_ms = std::clamp<std::int64_t>(
+        (now - batch.waits_since()) / std::chrono::milliseconds{1}, 0, row.age_ms);
+  }
   row.is_batch_paused = batch.is_paused();
   row.is_cancelled = row.is_cancelled && !batch.retried_tags.contains(tag);
   if (batch.gate && batch.is_held() && phase_of(row) == JobPhase::waiting) {
@@ -115,7 +120,8 @@ control::JobStatus status_of(const BatchFields& batch, std::uint64_t index) {
           .message = batch.status.message,
           .key = batch.terms.key,
           .attempts_max = batch.terms.attempts,
-          .is_cancelled = batch.status.is_cancelled || is_marked};
+          .is_cancelled = batch.status.is_cancelled || is_marked,
+          .batch_created = batch.status.created};
 }
 
 control::JobStatus status_of(const BatchFields& batch, const JobEnd& end) {
@@ -172,6 +178,7 @@ control::JobStatus status_of(const BatchFields& batch, const actors::TaggedOutbo
   set_attempts(job, actors::AttemptLog::in(entry.setbacks.attempts));
   set_input(job, entry.content.body);
   job.attempt = entry.runs;
+  job.added = std::max(time_at_ms(entry.added_ms), batch.waits_since());
   job.checkpoint_bytes = entry.setbacks.checkpoint.size();
   job.is_cancelled = entry.content.is_recalled && !batch.retried_tags.contains(entry.terms.tag);
   job.why = open.offer_failure.empty() ? entry.retry.reason : std::string{open.offer_failure};

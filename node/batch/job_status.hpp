@@ -31,7 +31,8 @@ void note_pause(control::JobStatus& job);
 /// Before the start of its batch, a job that waits is `scheduled` or `blocked`.
 void note_plan(const BatchFields& batch, control::JobStatus& job);
 /// Adds what only its batch knows to the row of a job. `tag` is 0 outside of the outbox.
-void note_batch(const BatchFields& batch, std::uint64_t tag, control::WorkRow& row);
+void note_batch(const BatchFields& batch, std::uint64_t tag, base::WallTime now,
+                control::WorkRow& row);
 
 /// A job that waits, of which nothing else is known.
 [[nodiscard]] control::JobStatus status_of(const BatchFields& batch, std::uint64_t index);

@@ -14,8 +14,8 @@ namespace troupe::node {
 /// the fields that are zero or empty. That saves a third of the state of a batch with one job.
 ///
 /// Each release reads a missing field as its initialiser. So a field with another initialiser than
-/// zero is always written.
-template <base::Message T>
+/// zero is always written. So are the first `kept_fields`.
+template <base::Message T, unsigned kept_fields = 0>
 class SparseCodec : public actors::detail::SureCodec {
  public:
   static std::string_view schema() { return "struct"; }
@@ -26,7 +26,7 @@ class SparseCodec : public actors::detail::SureCodec {
     static_assert([]<class... Fields>(base::detail::TypeList<Fields...>) {
       return (actors::detail::is_always_readable<Fields>() && ...);
     }(base::FieldTypes<T>{}));
-    static const std::uint64_t always_written = filled_fields(T{});
+    static const std::uint64_t always_written = filled_fields(T{}) | ((1U << kept_fields) - 1);
     const std::uint64_t written = always_written | filled_fields(value);
     out.map(static_cast<std::size_t>(std::popcount(written)));
     value.troupe_fields()([&](const auto&... fields) {

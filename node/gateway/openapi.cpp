@@ -636,7 +636,7 @@ constexpr std::string_view schedule_parts = R"({
     "properties": {
       "id": {"type": "string"}, "to": {"type": "string", "description": "Its pool"}, "state": {"type": "string"},
       "size": {"type": "integer"}, "replied": {"type": "integer"}, "failed": {"type": "integer"},
-      "why": {"type": "string"}}},
+      "why": {"type": "string"}, "is_expired": {"type": "boolean"}}},
   "troupe.ScheduleRun": {"type": "object",
     "required": ["due", "outcome", "batch", "why", "ended", "is_run_by_operator"],
     "properties": {

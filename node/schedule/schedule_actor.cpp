@@ -339,6 +339,7 @@ void ScheduleActor::on(const actors::Undelivered& notice) {
 
 BatchNewsTaken ScheduleActor::on(const BatchNews& m) {
   note(m.id, m.standing);
+  fields_.note_stage(m.id, m.standing);
   return {};
 }
 

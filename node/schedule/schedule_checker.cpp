@@ -37,15 +37,8 @@ std::string state_of_stage(const control::BatchStatus& batch, bool is_behind_fai
   return batch.is_paused ? "paused" : "working";
 }
 
-void add_stage(control::RunStages& run, const control::BatchStatus& batch, bool is_behind_failure) {
-  control::RunStage stage{batch.id,   batch.to,      state_of_stage(batch, is_behind_failure),
-                          batch.size, batch.replied, batch.failed};
-  stage.why = stage.state == "succeeded" ? "" : base::abridged(batch.failure);
-  if (is_behind_failure && stage.why.empty()) {
-    stage.why = "it waits for a batch that is blocked behind a failure";
-  }
+void list_stage(control::RunStages& run, control::RunStage stage) {
   ++run.count;
-  run.open += batch.is_over() ? 0 : 1;
   run.failed += stage.state == "failed" || stage.state == "stuck" ? 1 : 0;
   const auto rank = [](const control::RunStage& of) {
     return std::ranges::find(stage_states, of.state) - stage_states.begin();
@@ -55,10 +48,23 @@ void add_stage(control::RunStages& run, const control::BatchStatus& batch, bool 
   run.stages.resize(std::min(run.stages.size(), ScheduleChecker::stages_shown_max));
 }
 
+void add_stage(control::RunStages& run, const control::BatchStatus& batch, bool is_behind_failure) {
+  control::RunStage stage{batch.id,   batch.to,      state_of_stage(batch, is_behind_failure),
+                          batch.size, batch.replied, batch.failed};
+  stage.why = stage.state == "succeeded" ? "" : base::abridged(batch.failure);
+  if (is_behind_failure && stage.why.empty()) {
+    stage.why = "it waits for a batch that is blocked behind a failure";
+  }
+  run.open += batch.is_over() ? 0 : 1;
+  list_stage(run, std::move(stage));
+}
+
 }  // namespace
 
 ScheduleChecker::ScheduleChecker(const ScheduleFields& schedule, std::size_t checked_runs)
-    : schedule_(schedule.status()), decided_runs_wanted_(checked_runs) {
+    : schedule_(schedule.status()),
+      expired_(schedule.course.expired_stages),
+      decided_runs_wanted_(checked_runs) {
   for (const ScheduleFields::Run& run : schedule.course.runs) {
     if (!run.shown.batch.empty()) {
       runs_.push_back({run.shown, {.batch = run.shown.batch, .is_partial = true}, run.is_accepted});
@@ -87,6 +93,7 @@ void ScheduleChecker::take(const base::StateStore::Page& page) {
       // A schedule on a node of 0.3.0 has not noted that.
       run.is_accepted = run.is_accepted || (batch.ok() && batch->status.is_accepted);
     } else if (!is_erased && id.starts_with(run.shown.batch + '/')) {
+      std::erase_if(expired_, [&](const control::RunStage& stage) { return stage.id == id; });
       add_stage(
           run.stages,
           batch.ok()
@@ -149,8 +156,15 @@ control::ScheduleCheck ScheduleChecker::result(base::WallTime now) const {
   control::ScheduleCheck check = verdict(now);
   check.name = schedule_.name;
   for (const Run& run : runs_) {
-    if (run.stages.count > 0 || run.stages.is_partial) {
-      check.runs.push_back(run.stages);
+    // An expired stage is no trouble, because nobody can retry it. But its run has not succeeded.
+    control::RunStages stages = run.stages;
+    for (const control::RunStage& stage : expired_) {
+      if (stage.id.starts_with(stages.batch + '/')) {
+        list_stage(stages, stage);
+      }
+    }
+    if (stages.count > 0 || stages.is_partial) {
+      check.runs.push_back(std::move(stages));
     }
   }
   return check;

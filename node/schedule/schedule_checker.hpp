@@ -49,7 +49,8 @@ class ScheduleChecker {
   [[nodiscard]] control::ScheduleCheck verdict(base::WallTime now) const;
 
   control::ScheduleStatus schedule_;
-  std::vector<Run> runs_;  ///< the latest first
+  std::vector<Run> runs_;                   ///< the latest first
+  std::vector<control::RunStage> expired_;  ///< without those that are still in the store
   std::size_t decided_runs_wanted_;
   std::size_t next_run_ = 0;
   std::string after_;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "base/text/characters.hpp"
 
 namespace troupe::node {
 
@@ -60,6 +61,14 @@ bool remembers_occurrence(const ScheduleFields::Course& course, base::WallTime d
          std::ranges::any_of(course.runs, [due](const ScheduleFields::Run& run) {
            return run.shown.due == due && !run.shown.is_run_by_operator;
          });
+}
+
+const ScheduleFields::Run* run_of_stage(const ScheduleFields::Course& course,
+                                        const std::string& id) {
+  const auto at = std::ranges::find_if(course.runs, [&](const ScheduleFields::Run& run) {
+    return has_batch(run) && id.starts_with(run.shown.batch + '/');
+  });
+  return at != course.runs.end() ? &*at : nullptr;
 }
 
 }  // namespace
@@ -127,6 +136,34 @@ void ScheduleFields::add(control::ScheduleRun run) {
     const bool is_needed =
         open_run() == &runs.back() || std::ranges::find_if(runs, has_batch) == runs.end() - 1;
     runs.erase(runs.end() - (is_needed ? 2 : 1));
+    std::erase_if(course.expired_stages,
+                  [this](const auto& stage) { return run_of_stage(course, stage.id) == nullptr; });
+  }
+}
+
+void ScheduleFields::note_stage(const std::string& id, const BatchStanding& standing) {
+  using State = BatchStanding::State;
+  const Run* const run = run_of_stage(course, id);
+  const bool is_repaired = standing.state == State::succeeded && !standing.is_accepted;
+  if (run == nullptr || !(standing.is_expiring || is_repaired)) {
+    return;
+  }
+  // A later stage may keep this one beyond its retention, and a retry may still succeed then.
+  std::erase_if(course.expired_stages, [&](const auto& stage) { return stage.id == id; });
+  control::RunStage stage{.id = id,
+                          .state = standing.is_accepted ? "accepted" : "failed",
+                          .why = base::abridged(standing.failure),
+                          .is_expired = true};
+  if (standing.state == State::cancelled) {
+    stage.state = "cancelled";
+  } else if (standing.state == State::working) {
+    stage.why = "its submitter has not sent its last part";
+  }
+  const auto alike = std::ranges::count_if(course.expired_stages, [&](const auto& other) {
+    return other.state == stage.state && other.id.starts_with(run->shown.batch + '/');
+  });
+  if (!is_repaired && static_cast<std::size_t>(alike) < expired_stages_max) {
+    course.expired_stages.push_back(std::move(stage));
   }
 }
 

@@ -14,6 +14,7 @@ namespace troupe::node {
 /// The stored fields of a ScheduleActor. Views read them from the store, without the actor.
 struct ScheduleFields {
   static constexpr std::size_t runs_max = 20;
+  static constexpr std::size_t expired_stages_max = 5;  ///< of one run, in one state
   /// Clocks that differ by less are taken for right, and the schedule just waits for the slower.
   static constexpr base::Duration clock_skew_max = std::chrono::minutes{5};
   /// After a clock was set back, it waits so long at most for runs that it may have forgotten.
@@ -45,7 +46,10 @@ struct ScheduleFields {
     std::uint64_t skipped = 0;
     /// The occurrences that have come, under any clock. Sorted, and empty after a node of 0.3.0.
     std::vector<Span> passed{};
-    TROUPE_MESSAGE(Course, name, created, next, last, runs, skipped, passed)
+    /// Those of `runs` that had not succeeded when their retention ended. Not inside a Run, because
+    /// a node of 0.4.0 cannot change an item with a field that it does not know.
+    std::vector<control::RunStage> expired_stages{};
+    TROUPE_MESSAGE(Course, name, created, next, last, runs, skipped, passed, expired_stages)
   };
 
   control::SetSchedule terms{};
@@ -64,6 +68,8 @@ struct ScheduleFields {
   void note_passed(const actors::CronTimes& times, base::WallTime due);
   /// Keeps open_run() and the last run that has a batch, however many are skipped after it.
   void add(control::ScheduleRun run);
+  /// No effect unless the batch is a stage of one of its runs.
+  void note_stage(const std::string& id, const BatchStanding& standing);
   /// Null if it has none, or does not remember it.
   [[nodiscard]] Run* run_of(const std::string& batch);
   /// The latest run that is not over. An earlier one may have been retried.

@@ -73,7 +73,7 @@ bool samples_awake_batches(actors::ActorSystem& system, const ScanWork& request)
                overview_batch_senders_max;
   };
   return receiver.empty() ||
-         std::ranges::any_of(system.core().observer().work().figures(), is_large);
+         std::ranges::any_of(system.core().observer().work().all_figures(), is_large);
 }
 
 /// A page is often full after as many senders as it has rows. So only few visits go beyond these,
@@ -274,7 +274,7 @@ void SenderVisit::select(const actors::Outbox& outbox, const BatchActor* batch,
     }
     control::WorkRow row = selection.row_of(id, receiver, item.entry);
     if (batch != nullptr) {
-      note_batch(batch->fields(), item.entry.terms.tag, row);
+      note_batch(batch->fields(), item.entry.terms.tag, selection.now(), row);
     }
     const auto pause = std::max(item.resume_at, now) - now;
     row.next_ms = std::chrono::ceil<std::chrono::milliseconds>(pause).count();

@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "node/batch/steer_paused_jobs.hpp"
+#include "node/work/store_answers.hpp"
+#include "node/work/survey.hpp"
 
 namespace troupe::node {
 
@@ -22,18 +24,13 @@ milliseconds quarter_of_wait(const ScanWork& request) {
   return milliseconds{request.wait_ms / 4};
 }
 
-void drop_running_batches(const control::RunningJobsReply& running,
-                          StoredBatches::Selection& selected) {
-  std::map<std::string, std::set<std::string>> jobs_of;
-  for (const control::RunningJob& run : running.jobs) {
-    if (const std::optional<WorkId> id = WorkId::parse(run.id); id && !run.is_stopping) {
-      jobs_of[id->sender].insert(run.id);
-    }
-  }
-  std::erase_if(selected.batches, [&](const StoredBatches::Selected& batch) {
-    const auto jobs = jobs_of.find(batch.name);
-    return jobs != jobs_of.end() && batch.count_matches() == 0 && jobs->second.size() >= batch.open;
-  });
+/// Whether a node of an earlier release would apply the order to jobs that are not selected.
+bool is_order_too_new(const BatchMatch& batch, const base::ClusterRelease& release) {
+  const BackoffJobs::Narrowing& narrowing = batch.order.narrowing;
+  const bool is_narrow =
+      batch.is_narrow || (batch.lacks_backoff_jobs && narrowing != BackoffJobs::Narrowing{});
+  return (is_narrow && !release.is_at_least(base::Release::v0_5)) ||
+         (batch.order.only_waiting && !release.is_at_least(base::Release::v0_4));
 }
 
 }  // namespace
@@ -60,73 +57,123 @@ actors::Task<control::WorkChanged> BatchChanges::change(ScanWork& request) const
 }
 
 actors::Task<> BatchChanges::change_busy(ScanWork& request, control::WorkChanged& result) const {
-  const WorkDesk::View view = desk_.view();
-  const WorkSelection selection{request, system_.clock().wall_now()};
-  if (!view.has_store || !selection.wants_backoff_jobs()) {
-    co_return;
-  }
-  const StoredBatches batches{system_, view.store, now() + quarter_of_wait(request)};
-  auto selecting = batches.select_due(selection.busy_batches_due(), selection);
-  StoredBatches::Selection selected = co_await std::move(selecting);
-  if (request.filter.waiting && request.verb == WorkVerb::cancel && !request.only_matching) {
-    // The store does not tell a running job from a waiting one. A batch whose jobs all run has
-    // nothing that matches, so it must not be cancelled.
-    auto asking = running_jobs();
-    const auto told = co_await std::move(asking);
-    drop_running_batches(told.value_or({}), selected);
-  }
+  auto selecting = select(request);
+  const StoredBatches::Selection selected = co_await std::move(selecting);
   auto ordering = order(selected, request, result);
   co_await std::move(ordering);
 }
 
-actors::Ask<control::BatchStatus> BatchChanges::ask(const StoredBatches::Selected& batch,
+actors::Task<StoredBatches::Selection> BatchChanges::select(const ScanWork& request) const {
+  const WorkDesk::View view = desk_.view();
+  const WorkSelection selection{request, system_.clock().wall_now()};
+  StoredBatches::Selection selected;
+  if (view.has_store && selection.wants_backoff_jobs()) {
+    const StoredBatches batches{system_, view.store, now() + quarter_of_wait(request)};
+    auto selecting = batches.select_due(selection.busy_batches_due(), selection);
+    selected = co_await std::move(selecting);
+  }
+  if (selection.cancels_whole_batches()) {
+    auto searching = search_outboxes(selected, request);
+    co_await std::move(searching);
+  }
+  co_return selected;
+}
+
+/// A batch is cancelled as a whole only for a job that a list shows. So this reads that list.
+actors::Task<> BatchChanges::search_outboxes(StoredBatches::Selection& selected,
+                                             const ScanWork& request) const {
+  ScanWork list{.filter = request.filter, .limit = control::work_rows_max};
+  if (!is_batch_name(list.filter.sender)) {
+    list.filter.sender = control::batch_prefix;
+  }
+  std::map<std::string, BatchMatch*> undecided;
+  for (BatchMatch& batch : selected.batches) {
+    if (batch.is_whole) {
+      list.skipped.push_back(batch.shared.sender);
+    } else {
+      undecided[batch.shared.sender] = &batch;
+    }
+  }
+  const base::TimePoint deadline = now() + quarter_of_wait(request);
+  Survey::Listed listed;
+  for (bool has_more = true; has_more && !undecided.empty(); has_more = !list.after.empty()) {
+    if (now() >= deadline) {
+      selected.failure = late_store();
+      break;
+    }
+    list.wait_ms = static_cast<std::uint32_t>((deadline - now()) / milliseconds{1});
+    auto listing = Survey::run(system_, desk_.view(), listed, list);
+    const ScanResult found = co_await std::move(listing);
+    for (const control::WorkRow& row : found.page.rows) {
+      if (const auto at = undecided.find(row.sender); at != undecided.end() && !row.is_cancelled) {
+        undecided.extract(at).mapped()->is_whole = true;
+      }
+    }
+    if (!found.page.unknown.empty()) {
+      selected.failure = base::Error{base::Errc::unavailable, found.page.unknown.front()};
+    }
+    list.after = found.page.next;
+  }
+}
+
+actors::Ask<control::BatchStatus> BatchChanges::ask(const BatchMatch& batch,
                                                     const ScanWork& request) const {
   const actors::ActorRef<actors::Protocol<control::CancelBatch, SteerPausedJobs>> actor{
-      system_.core().names()->find_any(batch.name)};
-  if (batch.has_paged_match && !request.only_matching) {
-    return actor.ask(control::CancelBatch{batch.row.receiver, batch.row.message},
+      system_.core().names()->find_any(batch.shared.sender)};
+  if (batch.is_whole) {
+    return actor.ask(control::CancelBatch{batch.shared.receiver, batch.shared.message},
                      quarter_of_wait(request));
   }
-  return actor.ask(SteerPausedJobs{request.verb == WorkVerb::cancel, request.filter.failure,
-                                   request.filter.waiting, batch.has_paged_match},
-                   quarter_of_wait(request));
+  SteerPausedJobs steering = batch.order;
+  if (!system_.core().release().is_at_least(base::Release::v0_5)) {
+    steering.narrowing = {};  // it leaves out no job, and a node of 0.4.0 may load the batch
+  }
+  return actor.ask(steering, quarter_of_wait(request));
 }
 
 actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, ScanWork& request,
                                    control::WorkChanged& result) const {
-  using Selected = StoredBatches::Selected;
   selected.add_gaps(result.unknown);
-  const auto is_whole = [&](const Selected& batch) {
-    return batch.has_paged_match && !request.only_matching;
-  };
-  const auto count = [&](const Selected& batch) {
-    return is_whole(batch) ? batch.open : batch.count_matches();
-  };
-  const auto note_change = [&](const Selected& batch) {
-    result.changed += count(batch);
-    if (is_whole(batch)) {
-      result.batches.push_back(batch.name.substr(std::string_view{control::batch_prefix}.size()));
+  const auto note_change = [&](const BatchMatch& batch) {
+    result.changed += batch.is_whole ? batch.open : batch.count() - batch.unreachable;
+    if (batch.is_whole) {
+      result.batches.push_back(
+          batch.shared.sender.substr(std::string_view{control::batch_prefix}.size()));
     }
   };
-  // A node of 0.3.0 would apply this order to the failing jobs too.
-  const bool is_too_new =
-      request.filter.waiting && !system_.core().release().is_at_least(base::Release::v0_4);
-  std::vector<std::pair<const Selected*, actors::Ask<control::BatchStatus>>> asks;
-  for (const Selected& batch : selected.batches) {
-    if (is_whole(batch)) {
-      request.skipped.push_back(batch.name);
-    } else if (is_too_new) {
+  std::uint64_t too_new = 0;
+  std::uint64_t unreachable = 0;
+  std::vector<std::pair<const BatchMatch*, actors::Ask<control::BatchStatus>>> asks;
+  for (const BatchMatch& batch : selected.batches) {
+    result.matched += batch.is_whole ? batch.open : batch.count();
+    if (batch.is_whole) {
+      request.skipped.push_back(batch.shared.sender);
+    } else if (batch.count() == 0 && !batch.lacks_backoff_jobs) {
+      continue;
+    } else if (is_order_too_new(batch, system_.core().release())) {
+      too_new += batch.count();
       continue;
     }
-    result.matched += count(batch);
-    if (batch.row.is_cancelled) {
+    if (batch.shared.is_cancelled) {
       continue;
     }
+    unreachable += batch.unreachable;
     if (request.is_dry_run) {
       note_change(batch);
     } else {
       asks.emplace_back(&batch, ask(batch, request));
     }
+  }
+  if (too_new > 0) {
+    result.unknown.push_back(
+        fmt::format("stored jobs that stay as they are, because a node of an earlier release would "
+                    "change others with them: {}; upgrade all nodes first",
+                    too_new));
+  }
+  if (unreachable > 0) {
+    result.unknown.push_back(fmt::format(
+        "stored jobs that stay, because they lie behind older ones: {}; cancel them by their ids",
+        unreachable));
   }
   std::ranges::sort(request.skipped);
   std::vector<std::string> silent;
@@ -136,7 +183,7 @@ actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, Sca
       note_change(*open.first);
     } else if (told.error().kind != actors::AskError::Kind::refusal ||
                told.error().code != base::Errc::not_found) {  // else it has expired meanwhile
-      silent.push_back(open.first->name);
+      silent.push_back(open.first->shared.sender);
     }
   }
   if (!silent.empty()) {

@@ -17,6 +17,10 @@ class BatchChanges {
   /// Takes the batches that it cancels as a whole out of the request, and the time that it has
   /// used. A quarter of that time always remains.
   [[nodiscard]] actors::Task<control::WorkChanged> change(ScanWork& request) const;
+  /// The two halves of a change that needs no idle batch.
+  [[nodiscard]] actors::Task<StoredBatches::Selection> select(const ScanWork& request) const;
+  [[nodiscard]] actors::Task<> order(const StoredBatches::Selection& selected, ScanWork& request,
+                                     control::WorkChanged& result) const;
   /// A node that does not answer goes without it, and cancel_late_batches() finds its new batches.
   [[nodiscard]] actors::Task<> set_fence(FenceBatches fence) const;
   /// A job that runs may submit further batches until it has heard of the cancel. So this ends only
@@ -29,9 +33,9 @@ class BatchChanges {
   [[nodiscard]] actors::Ask<control::RunningJobsReply> running_jobs() const;
   [[nodiscard]] actors::Task<std::size_t> count_stopping_jobs(const ScanWork& request) const;
   [[nodiscard]] actors::Task<> change_busy(ScanWork& request, control::WorkChanged& result) const;
-  [[nodiscard]] actors::Task<> order(const StoredBatches::Selection& selected, ScanWork& request,
-                                     control::WorkChanged& result) const;
-  [[nodiscard]] actors::Ask<control::BatchStatus> ask(const StoredBatches::Selected& batch,
+  [[nodiscard]] actors::Task<> search_outboxes(StoredBatches::Selection& selected,
+                                               const ScanWork& request) const;
+  [[nodiscard]] actors::Ask<control::BatchStatus> ask(const BatchMatch& batch,
                                                       const ScanWork& request) const;
 
   actors::ActorSystem& system_;

@@ -43,6 +43,9 @@ std::string fault_of_stage(const base::Result<BatchFields>& batch) {
     return "it was cancelled";
   }
   const std::string failure = batch->stored_status().failure;
+  if (failure.empty() && !batch->status.is_closed) {
+    return "its submitter has not sent its last part: repeat that submit, or cancel the batch";
+  }
   return failure.empty() ? "not all of its jobs have succeeded" : failure;
 }
 

@@ -11,6 +11,7 @@
 #include "base/text/characters.hpp"
 #include "node/batch/failure_sifter.hpp"
 #include "node/batch/job_listing.hpp"
+#include "node/batch/job_orders.hpp"
 
 namespace troupe::node {
 
@@ -224,8 +225,12 @@ void FailedJobsStep::take_batch(const BatchFields& batch) {
                        request_.accepts
                            ? ask(status.id, control::AcceptBatch{status.to, status.message})
                            : ask(status.id, control::RetryBatch{status.to, status.message})});
-  } else if (!request_.accepts || status.is_over()) {
+  } else if (const std::string obstacle =
+                 request_.accepts ? obstacle_to_accept(batch) : obstacle_to_retry(batch);
+             obstacle.empty()) {
     cursor_.counts.changed += jobs;
+  } else {
+    note_miss(status.id, obstacle);
   }
 }
 

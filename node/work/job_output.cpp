@@ -39,6 +39,19 @@ bool is_known_runner(const std::string& node, const control::JobStatus& job,
          std::ranges::count(job.attempts, node, &control::JobAttempt::node) > 0;
 }
 
+/// An expired batch may have had this id. Calendars may differ, so a node keeps at least as many
+/// runs as the job's history knows there.
+void drop_runs_before_batch(std::vector<actors::RunOutput>& runs, const std::string& node,
+                            const control::JobStatus& job, base::WallTime now) {
+  constexpr std::chrono::milliseconds slack{500};  // a retention is longer
+  const auto known = std::ranges::count(job.attempts, node, &control::JobAttempt::node) +
+                     (job.state == "running" && job.node == node ? 1 : 0);
+  while (job.batch_created && std::ssize(runs) > known && runs.front().has_ended &&
+         now - runs.front().age < *job.batch_created - slack) {
+    runs.erase(runs.begin());
+  }
+}
+
 std::string note_on_silence(const control::JobStatus& job, const OutputCursor::RunsByNode& runs) {
   for (const auto& [node, of_node] : runs) {
     if (of_node.empty() || of_node.back().has_ended) {
@@ -58,8 +71,8 @@ std::string note_on_silence(const control::JobStatus& job, const OutputCursor::R
 }  // namespace
 
 actors::Task<control::JobOutput> gather_output(std::vector<WorkDesk::Peer> peers,
-                                               control::JobStatus job,
-                                               control::ReadOutput request) {
+                                               control::JobStatus job, control::ReadOutput request,
+                                               const base::Clock& clock) {
   check_output_request(request, job);
   std::optional<OutputCursor> parsed = OutputCursor::parse(request.after);
   if (!parsed) {
@@ -91,6 +104,7 @@ actors::Task<control::JobOutput> gather_output(std::vector<WorkDesk::Peer> peers
                (run.receiver != job.to ||
                 (!request.message.empty() && run.type_id != base::fnv1a(request.message)));
       });
+      drop_runs_before_batch(runs[node], node, job, clock.wall_now());
     } else if (!is_known_runner(node, job, cursor)) {
       continue;
     } else if (answers[at].error().outcome == base::Outcome::refused) {

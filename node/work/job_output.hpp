@@ -12,6 +12,7 @@ namespace troupe::node {
 /// its sender, as one of deliver() that has succeeded. Throws Refusal.
 [[nodiscard]] actors::Task<control::JobOutput> gather_output(std::vector<WorkDesk::Peer> peers,
                                                              control::JobStatus job,
-                                                             control::ReadOutput request);
+                                                             control::ReadOutput request,
+                                                             const base::Clock& clock);
 
 }  // namespace troupe::node

@@ -73,7 +73,7 @@ actors::Task<base::Result<NamedJobs::Job>> NamedJobs::find(actors::BatchJobId id
   control::WorkRow row = row_of(*status, control::batch_prefix + id.batch, now);
   constexpr std::chrono::milliseconds ms{1};
   row.priority = batch->terms.priority;
-  row.age_ms = std::max<std::int64_t>((now - batch->waits_since()) / ms, 0);
+  row.age_ms = std::max<std::int64_t>((now - status->added.value_or(batch->waits_since())) / ms, 0);
   row.timeout_ms = batch->terms.timeout / ms;
   row.is_batch_paused = batch->is_paused();
   Job job{std::move(*status), std::move(row)};
@@ -89,7 +89,7 @@ actors::Task<base::Result<bool>> NamedJobs::matches(const WorkSelection& selecti
     row.age_ms = 0;
   } else if (phase_of(row) == JobPhase::paused && selection.request().filter.waiting) {
     // This reply has the state that the pause hides.
-    const control::SteerJob question{.index = id.index, .is_dry_run = true};
+    const control::SteerJob question{.index = id.index, .cancels = true, .is_dry_run = true};
     auto asking = ask(id.batch, question);
     const auto told = co_await std::move(asking);
     if (!told.ok()) {

@@ -216,5 +216,61 @@ TEST_F(CountedPool, MarksCountOnceWhileTheNodeInChargeFreezesOrLeaves) {
   watch(8);
 }
 
+TEST_F(CountedPool, AStageIsStuckOnlyWhileTheSubmitterBeforeItIsSilent) {
+  control::SubmitBatch part{.to = "mail", .message = "SendMail", .is_last = false, .retention = 6s};
+  const auto health = [this] {
+    const auto all = ask(control::WorkLoad{.receiver = "mail", .with_health = true}).value();
+    EXPECT_EQ(
+        ask(control::Why{.name = "mail"}).value().work.value_or(control::ReceiverLoad{}).health,
+        all.receivers.at(0).health);
+    return all.receivers.at(0).health;
+  };
+  part.after = ask(part, "parts").value().next;
+  submit("join", {""}, {.after = {"parts"}});
+  world.run_for(12s);
+  EXPECT_EQ(std::tuple(gauge("behind_failure"), health()), std::tuple(1, "stuck"));
+  EXPECT_EQ(ask(control::ListBlockedBatches{}).value().batches.at(0).cause, "parts");
+  for (int empty_parts = 0; empty_parts < 3; ++empty_parts) {
+    ASSERT_TRUE(ask(part, "parts").ok());
+    settle();
+    EXPECT_EQ(health(), "idle");
+  }
+}
+
+TEST_F(CountedPool, ANumberedPoolHasItsOwnCountsOrSaysThatItLacksThem) {
+  for (const std::string pool : {"tenant/7", "mail/7"}) {
+    ASSERT_TRUE(ask(control::SteerPool{pool, true}).ok());
+    settle();
+    submit(pool, {"", ""}, {}, pool);
+    submit(pool + "/later", {""}, {.delay = 1h}, pool);
+  }
+  settle();
+  EXPECT_EQ(std::tuple(load("tenant/7").waiting, load("tenant/7").scheduled), std::tuple(2U, 1U));
+  EXPECT_TRUE(ask(control::WorkLoad{.receiver = "tenant/7"}).value().partial.empty());
+  EXPECT_EQ(ask(control::WorkLoad{.receiver = "mail/7"}).value().partial.at(0).code, "grouped");
+}
+
+TEST_F(CountedPool, ARunRemembersAFailedStageThatHasExpired) {
+  const actors::ActorRef<actors::Protocol<control::SetSchedule, control::RunSchedule>> schedule{
+      world.node("n1").find_any("system/schedule/a/b")};
+  const control::SetSchedule terms{
+      "mail", "SendMail", "0 3 * * 0", "UTC", {base::to_wire_by_name(testing::SendMail{})}};
+  ASSERT_TRUE(world.finish(schedule.ask(terms, 30s)).ok());
+  const auto run =
+      world.finish(schedule.ask(control::RunSchedule{}, 30s)).value().status.runs.at(0);
+  for (const std::string error : {"", "full"}) {
+    const control::SubmitBatch stage{.to = "mail",
+                                     .message = "SendMail",
+                                     .messages = {base::to_wire_by_name(testing::SendMail{error})},
+                                     .retention = 5s};
+    ASSERT_TRUE(ask(stage, run.batch + "/0/disk-" + error).ok());
+  }
+  world.run_for(30s);
+  EXPECT_EQ(ask(control::ListBatches{}).value().batches.size(), 1U);
+  const auto check = ask(control::ListSchedules{.checked_runs = 1}).value().checks.at(0);
+  EXPECT_EQ(std::tuple(check.trouble, check.runs.at(0).failed), std::tuple("", 1U));
+  EXPECT_THAT(check.runs.at(0).stages.at(0).why, ::testing::HasSubstr("full"));
+}
+
 }  // namespace
 }  // namespace troupe::node

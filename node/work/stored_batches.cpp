@@ -8,8 +8,6 @@
 
 #include "base/expiry_list.hpp"
 #include "base/waiting_list.hpp"
-#include "node/batch/batch_phase.hpp"
-#include "node/batch/job_status.hpp"
 #include "node/work/mark_walk.hpp"
 #include "node/work/store_answers.hpp"
 #include "node/work/stored_histories.hpp"
@@ -45,50 +43,6 @@ control::BatchStatus batch_status_in(const base::StateStore::Row& row) {
   }
   return {.id = row.name.substr(std::string_view{control::batch_prefix}.size()),
           .failure = "its state cannot be read: " + fields.error().context};
-}
-
-std::optional<StoredBatches::Selected> selected_batch(const BatchFields& batch,
-                                                      const WorkSelection& selection) {
-  const BatchFields::Status& status = batch.status;
-  const bool is_idle = status.open() == 0 && !batch.awaits_start();
-  if (!can_be_cancelled(batch) || (is_idle && !selection.wants_idle_batches())) {
-    return std::nullopt;
-  }
-  StoredBatches::Selected selected{.name = control::batch_prefix + status.id,
-                                   .open = status.open()};
-  selected.row = {.kind = "job",
-                  .state = "waiting",
-                  .sender = selected.name,
-                  .receiver = status.to,
-                  .message = status.message,
-                  .key = batch.terms.key,
-                  .priority = batch.terms.priority,
-                  .age_ms = selection.age_ms(batch.waits_since()),
-                  .is_cancelled = status.is_cancelled};
-  note_batch(batch, 0, selected.row);
-  selected.has_paged_match =
-      selection.wants_paged_jobs() && selection.test(selected.row) == WorkSelection::Match::yes;
-  if (selected.has_paged_match) {
-    selected.paged = batch.waiting_inputs() + batch.waiting_retries();
-  }
-  // The tally may lack the wanted text although some jobs have it. A change must reach those too.
-  bool may_have_backoff = false;
-  for (const PauseTally::Kind& kind : batch.pauses.tally.kinds) {
-    control::WorkRow row = selected.row;
-    row.state = to_string(kind.is_failing ? JobPhase::failing : JobPhase::waiting);
-    const auto is_selected = [&](const std::string& failure) {
-      row.failure = failure;
-      return selection.wants_backoff_jobs() && selection.test(row) == WorkSelection::Match::yes;
-    };
-    may_have_backoff = is_selected(selection.request().filter.failure + ' ') || may_have_backoff;
-    if (is_selected(kind.text.empty() && kind.is_failing ? "other failures" : kind.text)) {
-      selected.in_backoff.emplace_back(row, kind.count);
-    }
-  }
-  if (!selected.has_paged_match && !may_have_backoff) {
-    return std::nullopt;
-  }
-  return selected;
 }
 
 }  // namespace
@@ -270,7 +224,9 @@ void StoredBatches::Selection::add(const base::StateStore::Row& row,
   if (const auto batch = batch_in(row); !batch.ok()) {
     ++unreadable;
     damage = std::max(damage, "'" + row.name + "': " + batch.error().context);
-  } else if (auto selected = selected_batch(*batch, selection)) {
+  } else if (auto selected = BatchMatch::of(*batch, selection);
+             selected && (selected->count() + selected->vague > 0 || selected->lacks_backoff_jobs ||
+                          selection.cancels_whole_batches())) {
     batches.push_back(std::move(*selected));
   }
 }
@@ -286,6 +242,44 @@ void StoredBatches::Selection::add_gaps(std::vector<std::string>& unknown) const
   }
   if (failure) {
     add_new(untold_batches(*failure));
+  }
+  std::uint64_t vague = 0;
+  for (const BatchMatch& batch : batches) {
+    vague += batch.is_whole ? 0 : batch.vague;
+  }
+  if (vague > 0) {
+    add_new(
+        fmt::format("stored jobs that were left out, because their age is only roughly known and "
+                    "may not fit the filter: {}",
+                    vague));
+  }
+}
+
+actors::Task<> StoredBatches::search_backoff_jobs(Selection& found,
+                                                  const WorkSelection& selection) const {
+  const StoredValues values{system_, store_, deadline_};
+  for (BatchMatch& match : found.batches) {
+    if (!match.lacks_backoff_jobs || match.is_whole || found.failure) {
+      continue;
+    }
+    const std::string id =
+        match.shared.sender.substr(std::string_view{control::batch_prefix}.size());
+    auto reading = values.batch(id);
+    auto batch = co_await std::move(reading);
+    base::Result<void> read;
+    if (batch.ok()) {
+      BackoffSearch search{std::move(batch).value(), selection, match};
+      auto serving = values.serve(id, search);
+      read = co_await std::move(serving);
+    } else if (batch.error().code != base::Errc::not_found) {
+      read = batch.error();
+    }
+    if (!read.ok() && read.error().code == base::Errc::malformed) {
+      ++found.unreadable;
+      found.damage = "'" + match.shared.sender + "': " + read.error().context;
+    } else if (!read.ok()) {
+      found.failure = read.error();
+    }
   }
 }
 
@@ -304,7 +298,10 @@ actors::Task<StoredBatches::Selection> StoredBatches::select(
   if (const auto read = co_await std::move(reading); !read.ok()) {
     found.failure = read.error();
   }
-  std::ranges::sort(found.batches, {}, &Selected::name);
+  std::ranges::sort(found.batches, {},
+                    [](const BatchMatch& of) -> auto& { return of.shared.sender; });
+  auto searching = search_backoff_jobs(found, selection);
+  co_await std::move(searching);
   co_return found;
 }
 

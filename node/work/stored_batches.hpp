@@ -12,6 +12,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/coroutine/task.hpp"
 #include "node/batch_protocol.hpp"
+#include "node/work/batch_match.hpp"
 #include "node/work/stored_senders.hpp"
 #include "node/work/stored_values.hpp"
 
@@ -27,27 +28,9 @@ namespace troupe::node {
 /// Belongs to one coroutine. It does not keep the store alive.
 class StoredBatches {
  public:
-  struct Selected {
-    std::string name;
-    std::uint64_t open = 0;   ///< its jobs that have not ended
-    std::uint64_t paged = 0;  ///< of the selected ones, those that are not in its outbox yet
-    /// The selected ones in backoff outside of it: what each of a kind would show, and how many.
-    std::vector<std::pair<control::WorkRow, std::uint64_t>> in_backoff{};
-    bool has_paged_match =
-        false;               ///< the request selects `row`, whether or not such a job is there
-    control::WorkRow row{};  ///< what each of the paged ones would show
-
-    [[nodiscard]] std::uint64_t count_matches() const {
-      std::uint64_t all = paged;
-      for (const auto& kind : in_backoff) {
-        all += kind.second;
-      }
-      return all;
-    }
-  };
   /// What a search has found, as far as it has got.
   struct Selection {
-    std::vector<Selected> batches;  ///< sorted
+    std::vector<BatchMatch> batches;  ///< sorted
     std::size_t unreadable = 0;
     std::string damage;                  ///< of one of those
     std::optional<base::Error> failure;  ///< why it has ended early
@@ -73,7 +56,7 @@ class StoredBatches {
   using FieldsById = std::map<std::string, base::Result<BatchFields>>;
   [[nodiscard]] actors::Task<base::Result<FieldsById>> fields(std::vector<std::string> ids) const;
 
-  // The batches whose stored jobs the request selects. The arguments outlive the coroutines.
+  // The batches of which the request may select jobs. The arguments outlive the coroutines.
 
   /// Among those of the senders that are due by `until`.
   [[nodiscard]] actors::Task<Selection> select(const std::vector<StoredSenders::Sender>& senders,
@@ -90,6 +73,8 @@ class StoredBatches {
 
   [[nodiscard]] actors::Task<base::Result<void>> read_each(std::vector<std::string> ids,
                                                            const TakeRow& take) const;
+  [[nodiscard]] actors::Task<> search_backoff_jobs(Selection& found,
+                                                   const WorkSelection& selection) const;
 
   actors::ActorSystem& system_;
   const std::weak_ptr<base::StateStore> store_;

@@ -85,7 +85,7 @@ base::Result<void> SenderReading::add_message(const base::Bytes& bytes) {
     return {};
   }
   control::WorkRow row = selection_.row_of(id, receiver, *entry);
-  note_batch(batch_, entry->terms.tag, row);
+  note_batch(batch_, entry->terms.tag, selection_.now(), row);
   if (found.offer(id, std::move(row)) && found.wants_body()) {
     found.set_body(entry->content.body, entry->setbacks.attempts);
   }

@@ -275,11 +275,8 @@ actors::Task<> Survey::count_paged_jobs() {
   const StoredBatches::Selection selected = co_await std::move(selecting);
   selected.add_gaps(unknown_);
   is_late_ = is_late_ || selected.failure.has_value();
-  for (const StoredBatches::Selected& batch : selected.batches) {
-    if (batch.paged > 0) {
-      findings_.count_stored(batch.row, batch.paged);
-    }
-    for (const auto& [row, count] : batch.in_backoff) {
+  for (const BatchMatch& batch : selected.batches) {
+    for (const auto& [row, count] : batch.groups) {
       findings_.count_stored(row, count);
     }
   }
@@ -316,6 +313,7 @@ void Survey::add_counts(control::WorkPage& page, const control::WorkLoadReply& l
   page.has_true_totals = is_sample && load.partial.empty();
   page.age_ms = load.age_ms;
   page.partial = load.partial;
+  std::erase_if(page.partial, [&](const auto& gap) { return gap.code == "grouped" && !is_sample; });
   page.missing_index = load.missing_index;
   const auto open_of = [](const control::WorkTotal& of) {
     return static_cast<std::int64_t>(of.waiting + of.running + of.failing + of.scheduled +

@@ -129,7 +129,7 @@ actors::Task<control::JobOutput> WorkActor::on(control::ReadOutput request) {
     }
     absence = refusal;
   }
-  auto gathering = gather_output(desk_->view().peers, std::move(job), request);
+  auto gathering = gather_output(desk_->view().peers, std::move(job), request, system().clock());
   control::JobOutput output = co_await std::move(gathering);
   if (absence && request.after.empty() && output.parts.empty()) {
     throw actors::Refusal{*absence};
@@ -291,12 +291,24 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
     refuse_work(base::Errc::invalid_argument,
                 "`batch`, `node` and `newer_ms` are only for a list: give the ids that it shows");
   }
-  // Batches come first, or they would fill the places of cancelled jobs with further ones.
   const BatchChanges batches{system(), *desk_};
-  auto cancelling = batches.change(request);
-  control::WorkChanged changed = co_await std::move(cancelling);
-  auto surveying = survey_with_named_jobs(std::move(request));
+  control::WorkChanged changed;
+  StoredBatches::Selection resumed;
+  ScanWork of_outboxes = request;
+  if (request.verb == WorkVerb::cancel) {
+    // Batches come first, or they would fill the places of cancelled jobs with further ones.
+    auto cancelling = batches.change(of_outboxes);
+    changed = co_await std::move(cancelling);
+  } else {
+    // Here they come last, or a job that returns to its outbox would count a second time.
+    auto selecting = batches.select(request);
+    resumed = co_await std::move(selecting);
+    of_outboxes.wait_ms -= resumed.batches.empty() && !resumed.failure ? 0 : request.wait_ms / 4;
+  }
+  auto surveying = survey_with_named_jobs(std::move(of_outboxes));
   ScanResult result = co_await std::move(surveying);
+  auto ordering = batches.order(resumed, request, changed);
+  co_await std::move(ordering);
   changed.jobs = changed.changed + result.kinds.jobs;
   changed.deliveries = result.kinds.deliveries;
   changed.reminders = result.kinds.reminders;

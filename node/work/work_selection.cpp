@@ -1,6 +1,7 @@
 #include "node/work/work_selection.hpp"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "actors/durable/outbox.hpp"
@@ -140,17 +141,20 @@ base::WallTime WorkSelection::due_until() const {
 bool WorkSelection::wants_paged_jobs() const {
   const control::WorkFilter& filter = request_.filter;
   return (request_.with_totals || request_.verb == WorkVerb::cancel) && wants_stored_jobs() &&
-         !filter.failing && filter.failure.empty();
+         !filter.failing && filter.failure.empty() && filter.node.empty();
 }
 
 bool WorkSelection::wants_backoff_jobs() const {
   return (request_.with_totals || request_.verb != WorkVerb::list) && wants_stored_jobs();
 }
 
+bool WorkSelection::cancels_whole_batches() const {
+  return request_.verb == WorkVerb::cancel && !request_.only_matching && wants_paged_jobs();
+}
+
 bool WorkSelection::wants_idle_batches() const {
   // Whether a cancel stops a producer must not depend on whether the workers have caught up.
-  return request_.verb == WorkVerb::cancel && !request_.only_matching && wants_paged_jobs() &&
-         !request_.filter.waiting && request_.filter.older_ms == 0;
+  return cancels_whole_batches() && !request_.filter.waiting && request_.filter.older_ms == 0;
 }
 
 bool WorkSelection::wants_stored_jobs() const {
@@ -158,8 +162,7 @@ bool WorkSelection::wants_stored_jobs() const {
   const bool may_be_batch = is_batch_name(filter.sender) ||
                             std::string_view{control::batch_prefix}.starts_with(filter.sender);
   return may_be_batch && filter.ids.empty() && (filter.kind.empty() || filter.kind == "job") &&
-         !filter.running && !filter.overdue && filter.running_ms == 0 && filter.quiet_ms == 0 &&
-         filter.node.empty();
+         !filter.running && !filter.overdue && filter.running_ms == 0 && filter.quiet_ms == 0;
 }
 
 std::int64_t WorkSelection::age_ms(base::WallTime since) const {
@@ -172,6 +175,12 @@ control::WorkRow WorkSelection::row_of(const WorkId& id, const std::string& rece
   actors::WorkState state = actors::work_state_of(entry);
   if (state == actors::WorkState::scheduled && entry.retry.not_before <= now_) {
     state = actors::WorkState::waiting;  // the end of a delay is not worth a save
+  }
+  // The store may not know that a job has begun, and a cancel of waiting jobs must spare it.
+  if (const auto run = runs_.find(id); std::is_same_v<Entry, actors::ForeignOutboxEntry> &&
+                                       state == actors::WorkState::waiting && run != runs_.end() &&
+                                       !run->second->is_stopping) {
+    state = actors::WorkState::running;
   }
   control::WorkRow row{
       .kind = entry.is_job ? "job" : "delivery",

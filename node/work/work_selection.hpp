@@ -65,6 +65,7 @@ class WorkSelection {
   WorkSelection(ScanWork request, base::WallTime now);
 
   [[nodiscard]] const ScanWork& request() const { return request_; }
+  [[nodiscard]] base::WallTime now() const { return now_; }
   [[nodiscard]] bool changes() const {
     return request_.verb != WorkVerb::list && !request_.is_dry_run;
   }
@@ -85,6 +86,8 @@ class WorkSelection {
   [[nodiscard]] bool wants_paged_jobs() const;
   /// The same for those in backoff in the store. True whenever the paged ones matter.
   [[nodiscard]] bool wants_backoff_jobs() const;
+  /// Whether it cancels each batch that has a selected job.
+  [[nodiscard]] bool cancels_whole_batches() const;
   /// Whether it cancels an open batch whose jobs have all ended.
   [[nodiscard]] bool wants_idle_batches() const;
   [[nodiscard]] base::WallTime busy_batches_due() const { return node::busy_batches_due(now_); }

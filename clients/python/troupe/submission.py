@@ -64,6 +64,7 @@ class Submission:
         self._part: list[bytes] = []
         self._part_bytes = 0
         self._part_ends_at = 0.0
+        self._renews_at = float("inf")  # then an empty part keeps the open batch from expiring
         self._held = b""  # the first message of the next part
         self._bad_message: Exception | None = None
         self._open: deque[OpenPart] = deque()
@@ -132,7 +133,8 @@ class Submission:
         self._held = b""
 
     def is_overdue(self) -> bool:
-        return bool(self._part or self._open) and time.monotonic() > self._part_ends_at
+        due = self._part_ends_at if self._part or self._open else self._renews_at
+        return time.monotonic() > due
 
     def flush(self) -> Steps[None]:
         """Stores the jobs that are overdue. Raises only an error that will last.
@@ -143,7 +145,7 @@ class Submission:
             return
         self._has_failed_flush = True
         try:
-            if self._part:
+            if self._part or not self._open:
                 yield from self._send(is_last=False)
             yield from self._await_all()
         except TroupeError as error:
@@ -213,6 +215,7 @@ class Submission:
         self._fields["after"] = reply["next"]
         self._may_send_ahead = reply.get("knows_labels", False)
         self._status = reply["status"]
+        self._renews_at = time.monotonic() + self._fields.get("retention", float("inf")) / 1e9 / 3
         self._has_failed_flush = self._has_failed_flush and bool(self._open)
 
     def _send_alone(self, fields: dict[str, Any]) -> Steps[Any]:

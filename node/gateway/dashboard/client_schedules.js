@@ -18,7 +18,7 @@ const SEARCH_ROWS_MAX = 200;
 const PAGES_MAX = 5;
 const STATUS_PAUSE_MIN_MS = 1500;
 /** So that colour is not the only sign. @type {Record<string, string>} */
-const MARKS = { succeeded: "✓", working: "…", skipped: "–", cancelled: "–", failed: "✗", refused: "✗", stage_failed: "✗" };
+const MARKS = { succeeded: "✓", working: "…", skipped: "–", cancelled: "–", stage_cancelled: "–", failed: "✗", refused: "✗", stage_failed: "✗" };
 
 /** By the verb on its button. @type {Record<string, {message: string, fields?: object, past: string, effect: string}>} */
 const ACTIONS = {
@@ -39,8 +39,10 @@ const ACTIONS = {
 /** A run with a failed stage has not succeeded. @param {ScheduleStatus} status @param {ScheduleCheck} check @returns {Schedule} */
 function withCheck(status, check) {
   const runs = status.runs.map((run) => {
-    const failed = check.runs.find((one) => one.batch === run.batch && one.failed > 0);
-    return failed && run.outcome === "succeeded" ? { ...run, outcome: "stage_failed", why: failed.stages[0].why } : run;
+    const worst = check.runs.find((one) => one.batch === run.batch)?.stages
+      .find(({ state }) => ["failed", "stuck", "cancelled", "accepted"].includes(state));
+    if (!worst || run.outcome !== "succeeded") return run;
+    return { ...run, outcome: worst.state === "cancelled" ? "stage_cancelled" : "stage_failed", why: worst.why };
   });
   return { ...status, runs, trouble: check.trouble, why: check.why, check };
 }
@@ -153,7 +155,9 @@ async function loadSchedule(name) {
 function stagesCard({ batch, stages, count: all, is_partial: isPartial }) {
   return card(`Stages of ${batch}`, [
     table(stages, (stage) => stage.id, [
-      ["Stage", ({ id }) => h("a", { class: "name", href: address("batch", { id }) }, id.slice(batch.length + 1))],
+      ["Stage", ({ id, is_expired: isExpired }) => (isExpired
+        ? `${id.slice(batch.length + 1)} (expired)`
+        : h("a", { class: "name", href: address("batch", { id }) }, id.slice(batch.length + 1)))],
       ["State", (stage) => workBadge(stage.state)],
       ["Cause", (stage) => stage.why, "text"],
       ["Pool", (stage) => actorLink(stage.to)],
