@@ -173,7 +173,8 @@ std::unique_ptr<NodeWatch> NodeCore::make_watch() {
   };
   return std::make_unique<NodeWatch>(NodeWatch::Parts{
       system_, loop_, topics_, workers_, [this] { return store_health().commits; }, peers,
-      [this] { return open_states().lock(); }, counter, [this] { return count_pool_workers(*this); }});
+      [this] { return open_states().lock(); }, counter, [this] { return count_pool_workers(*this); },
+      make_pool_namer(*this)});
 }
 
 void NodeCore::list_states(base::StateStore::PageQuery query,

@@ -38,7 +38,7 @@ std::shared_ptr<void> AbsentReceivers::wait(const std::string& receiver, bool is
 }
 
 void AbsentReceivers::note_found(const std::string& receiver, bool is_job) {
-  const std::string group = WorkBook::group_of(receiver, is_job);
+  const std::string group = WorkBook::queue_of(receiver, is_job);
   const base::MutexLock lock{mutex_};
   if (const auto at = receivers_.find(receiver); at != receivers_.end()) {
     Receiver& absent = at->second;
@@ -90,7 +90,7 @@ void AbsentReceivers::end_round(const Turn& turn) {
     if (is_back) {
       release(turn.receiver, *absent, released);
     } else {
-      const std::string name = WorkBook::group_of(turn.receiver, absent->is_job);
+      const std::string name = WorkBook::queue_of(turn.receiver, absent->is_job);
       const auto [at, is_new] = groups_.try_emplace(name);
       Group& group = at->second;
       group.turns.push_back(turn);

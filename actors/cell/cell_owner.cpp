@@ -227,7 +227,7 @@ void CellOwner::note_schedule_run(AttemptEnd end) {
 
 AnyRef CellOwner::history_of(const std::string& receiver) const {
   Names* const names = cell_.system().names();
-  return names != nullptr ? names->find_any(history_name(WorkBook::group_of(receiver, true)))
+  return names != nullptr ? names->find_any(history_name(WorkBook::queue_of(receiver, true)))
                           : AnyRef{};
 }
 

@@ -144,7 +144,8 @@ void JobOffers::send(Job& job, OnReply on_reply) {
                           .interrupted = interrupted_run_of(entry),
                           .is_released = entry.setbacks.is_released,
                           .turn_us = place_of(job).turn_us,
-                          .has_waited = entry.may_have_arrived},
+                          .has_waited = entry.may_have_arrived,
+                          .sender_epoch = owner_.epoch()},
                  owner_.id());
   if (entry.trace) {
     add_trace(request, entry.trace, owner_.clock());
@@ -163,7 +164,7 @@ QueuePlace JobOffers::place_of(const Job& job) {
 /// Or a large batch would go to the front each time that it wakes.
 void JobOffers::take_place(const base::QueueMark& mark) {
   for (auto& [to, queue] : queues_) {
-    if (to == mark.pool || WorkBook::group_of(to, true) == mark.pool) {
+    if (to == mark.pool || WorkBook::queue_of(to, true) == mark.pool) {
       queue.served_us = mark.turn_us;
     }
   }

@@ -397,7 +397,7 @@ void Jobs::count_run(Job& job, const RunStep& step) {
   if (const QueueNews* const news = load_.begun == 0 ? context_.owner.queue_news() : nullptr;
       news != nullptr && news->has_sleepers.load(std::memory_order_relaxed)) {
     served_place_ = std::make_unique<QueuePlace>(JobOffers::place_of(job));
-    served_place_->pool = WorkBook::group_of(job.receiver(), true);
+    served_place_->pool = WorkBook::queue_of(job.receiver(), true);
   }
   offers_.note_begun(job);
   ++load_.begun;
@@ -717,14 +717,15 @@ bool Jobs::wants_worker(const Job& job) const {
 void Jobs::add_to(QueueMarks& marks) const {
   const std::string* receiver = nullptr;
   QueuePlace place;
+  std::string group;
   for (const auto& [key, job] : jobs_) {
     if (std::exchange(receiver, &job.receiver()) != &job.receiver()) {
-      place.pool = WorkBook::group_of(*receiver, true);
+      place.pool = WorkBook::queue_of(*receiver, true);
+      group = WorkBook::group_of(*receiver, true);
     }
     const OutboxEntry& entry = job.item->entry;
     const WorkState state = job.item->ticket.state();
-    marks.add(place.pool,
-              {state, 1, state == WorkState::waiting ? ready_ms_of(entry) : entry.added_ms});
+    marks.add(group, {state, 1, state == WorkState::waiting ? ready_ms_of(entry) : entry.added_ms});
     if (wants_worker(job)) {
       place.priority = entry.terms.priority;
       place.turn_us = JobOffers::place_of(job).turn_us;
@@ -745,7 +746,7 @@ std::optional<QueuePlace> Jobs::best_place() const {
     return std::nullopt;
   }
   QueuePlace place = JobOffers::place_of(*best);
-  place.pool = WorkBook::group_of(best->receiver(), true);
+  place.pool = WorkBook::queue_of(best->receiver(), true);
   return place;
 }
 

@@ -75,7 +75,7 @@ base::Result<void> QueueMarks::load(std::string_view key, const base::Bytes& /*e
 
 void QueueMarks::set_stored_jobs(std::string_view receiver, const StoredJobs& jobs) {
   if (pool_.empty() && !receiver.empty()) {
-    pool_ = WorkBook::group_of(receiver, true);
+    pool_ = receiver;
   }
   const StoredJobs before = std::exchange(stored_jobs_, jobs);
   if (before.paged != jobs.paged) {
@@ -86,11 +86,11 @@ void QueueMarks::set_stored_jobs(std::string_view receiver, const StoredJobs& jo
   }
   wanted_.clear();
   if (jobs.failed > 0 && has_store()) {
-    wanted_.push_back(
-        {pool_, MarkState::failed, 0, jobs.last_failed_us, jobs.first_failed_ms, jobs.failed});
+    wanted_.push_back({WorkBook::group_of(pool_, true), MarkState::failed, 0, jobs.last_failed_us,
+                       jobs.first_failed_ms, jobs.failed});
   }
   if (jobs.paged.state == WorkState::behind_failure) {
-    add(pool_, jobs.paged);
+    add(WorkBook::group_of(pool_, true), jobs.paged);
   }
   // The other marks can wait for a save that is needed anyway.
   is_changed_ = !std::ranges::all_of(wanted_, std::bind_front(&QueueMarks::is_saved, this)) ||
@@ -130,10 +130,11 @@ void QueueMarks::add(const QueuePlace& place) {
 
 void QueueMarks::stop() {
   has_stopped_ = true;
+  const std::string group = WorkBook::group_of(pool_, true);
   if (stored_jobs_.paged.state != WorkState::behind_failure) {
-    add(pool_, stored_jobs_.paged);
+    add(group, stored_jobs_.paged);
   }
-  add(pool_, stored_jobs_.in_backoff);
+  add(group, stored_jobs_.in_backoff);
   is_changed_ = is_outdated() || wanted_.size() != saved_.size();
 }
 

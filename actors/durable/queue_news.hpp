@@ -14,7 +14,7 @@ namespace troupe::actors {
 struct QueuePlace {
   using Rank = std::pair<std::int64_t, std::int64_t>;
 
-  std::string pool{};  ///< see WorkBook::group_of()
+  std::string pool{};  ///< see WorkBook::queue_of()
   int priority = 0;
   std::int64_t turn_us = 0;  ///< when it began to wait, or has last begun a job
 

@@ -24,7 +24,7 @@ void SenderWait::add_time(base::WallTime time) {
 
 void SenderWait::add_receiver(std::string_view receiver, bool is_job, int priority) {
   const std::uint32_t part = base::fnv1a(receiver) % parts_of_a_group;
-  Group& group = groups_.try_emplace(WorkBook::group_of(receiver, is_job), Group{part, priority})
+  Group& group = groups_.try_emplace(WorkBook::queue_of(receiver, is_job), Group{part, priority})
                      .first->second;
   group.part = group.part == part ? part : several_parts;
   group.priority = std::max(group.priority, priority);

@@ -115,6 +115,9 @@ void Dispatcher::push(Envelope offer, base::TimePoint now) {
   if (blame_ != nullptr) {
     blame_->note_offer(content);
   }
+  for (auto& [offer_class, deferred] : deferred_) {
+    deferred.drop_before(content);
+  }
   OfferQueue& queue = queue_for(offer, now);
   queue.push(std::move(offer), now);
 }

@@ -175,6 +175,7 @@ void OfferQueue::push(Envelope offer, base::TimePoint now, bool is_first) {
     sweep_at_ = now + expired_offers_interval;
     drop_expired(now);
   }
+  drop_before(content);
   if (!has_room(content, bytes) && !displace_for(content, bytes)) {
     refuse_offer(offer, base::Outcome::mailbox_full, full_queue_text);
     return;
@@ -182,6 +183,8 @@ void OfferQueue::push(Envelope offer, base::TimePoint now, bool is_first) {
   Level& level = levels_[content.terms.priority];
   const auto lane = lane_for(level, content);
   BlockList<Offer>& offers = lane->second.offers;
+  lane->second.epoch =
+      offers.empty() ? content.sender_epoch : std::min(lane->second.epoch, content.sender_epoch);
   const DeliverySerial serial = content.job.key.serial();
   const auto serial_of = [](const Offer& each) {
     return each.message->as<JobOffer>().job.key.serial();
@@ -288,6 +291,39 @@ void OfferQueue::withdraw(const RequestKey& job) {
       }
     }
     at = level.turns.empty() ? levels_.erase(at) : std::next(at);
+  }
+  book();
+}
+
+/// A sender that moves or dies withdraws nothing, and its next activation offers the same jobs.
+void OfferQueue::drop_before(const JobOffer& later) {
+  const auto level = levels_.find(later.terms.priority);
+  if (level == levels_.end()) {
+    return;
+  }
+  const auto known = level->second.lanes.find(later.job.key.text);
+  if (known == level->second.lanes.end() || known->second->second.epoch >= later.sender_epoch) {
+    return;
+  }
+  const auto lane = known->second;
+  lane->second.epoch = later.sender_epoch;
+  lane->second.offers.remove_if([&](const Offer& offer) {
+    // The sender has counted an early run as begun, so its next activation awaits that run.
+    const auto& content = offer.message->as<JobOffer>();
+    if (content.sender_epoch >= later.sender_epoch || content.early_run) {
+      return false;
+    }
+    --size_;
+    bytes_ -= offer.bytes;
+    refuse_offer(offer.message, base::Outcome::cancelled, "its sender has started anew");
+    return true;
+  });
+  if (lane->second.offers.empty()) {
+    level->second.lanes.erase(known);
+    level->second.turns.erase(lane);
+  }
+  if (level->second.turns.empty()) {
+    levels_.erase(level);
   }
   book();
 }

@@ -63,6 +63,8 @@ class OfferQueue {
   void refuse_all(const std::string& why);
   /// Refuses the offers of this job, or all of its sender; see JobOffer::withdraws.
   void withdraw(const RequestKey& job);
+  /// Refuses the offers of this priority that earlier activations of its sender have left.
+  void drop_before(const JobOffer& later);
 
   /// Calls the function with each offer, and the time since which it waits. first() comes first.
   void visit(const std::function<void(JobOffer&, base::TimePoint)>& function) const;
@@ -86,6 +88,7 @@ class OfferQueue {
   struct Lane {
     std::string sender;
     BlockList<Offer> offers{};
+    std::uint64_t epoch = 0;  ///< the lowest JobOffer::sender_epoch that its offers may have
   };
   /// A time, and a number that orders equal ones.
   using Turn = std::pair<std::int64_t, std::int64_t>;

@@ -22,6 +22,7 @@ class OfferQueueTest : public ::testing::Test {
     offer->as<JobOffer>().is_early = is_first;
     offer->as<JobOffer>().turn_us = turn_us;
     offer->as<JobOffer>().has_waited = has_waited;
+    offer->as<JobOffer>().sender_epoch = epoch;
     offer->set_reply({&senders, {1}});
     offer->deadline = now + 1h;
     queue.push(std::move(offer), now, is_first);
@@ -41,6 +42,7 @@ class OfferQueueTest : public ::testing::Test {
   base::TimePoint now{1s};
   std::int64_t turn_us = 0;
   bool has_waited = false;
+  std::uint64_t epoch = 0;
 };
 
 TEST_F(OfferQueueTest, GivesHigherPrioritiesFirstAndLetsSendersTakeTurns) {
@@ -170,6 +172,20 @@ TEST_F(OfferQueueTest, AnswersItsOffersWhenItEnds) {
     push(queue, "a1");
   }
   EXPECT_EQ(senders.got.at(0)->as<AskError>().kind, AskError::Kind::not_run);
+}
+
+TEST_F(OfferQueueTest, DropsTheOffersOfASendersEarlierActivations) {
+  OfferQueue queue;
+  push(queue, "b1");
+  for (epoch = 0; epoch < 4; ++epoch) {
+    push(queue, "a1");
+    push(queue, "a2");
+  }
+  epoch = 2;
+  push(queue, "a9");  // it comes late, and takes no place from a newer one
+  epoch = 3;
+  push(queue, "a3");
+  EXPECT_EQ(pop_all(queue), "b1 a1 a2 a3 ");
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "actors/message/ledger.hpp"
 #include "actors/observe/event_ring.hpp"
 #include "actors/observe/own_metrics.hpp"
+#include "actors/observe/pool_names.hpp"
 #include "actors/observe/span_book.hpp"
 #include "actors/observe/work_book.hpp"
 
@@ -47,6 +48,41 @@ TEST(WorkBook, HasNoReceiverForEachActor) {
     (void)book.open("typo" + std::to_string(i), true, 1);
   }
   EXPECT_EQ(book.figures().size(), WorkBook::strangers_max + 1);
+}
+
+TEST(WorkBook, CountsEachPoolBeyondTheBoundOfLabels) {
+  WorkBook book;
+  const auto waiting = [](const std::vector<WorkFigures>& all, const std::string& pool) {
+    const auto at = std::ranges::find(all, pool, &WorkFigures::receiver);
+    return at == all.end() ? 0 : at->count(WorkState::waiting);
+  };
+  std::vector<WorkBook::Ticket> early(WorkBook::strangers_max);
+  for (std::size_t i = 0; i < early.size(); ++i) {
+    early[i] = book.open("run-" + std::to_string(i), true, 1);
+  }
+  (void)book.figures();
+  const WorkBook::Ticket late = book.open("latecomers", true, 1, 40);
+  EXPECT_EQ(waiting(book.all_figures(), "latecomers"), 40U);
+  EXPECT_EQ(waiting(book.figures(), "other"), 40U);
+  early.pop_back();
+  EXPECT_EQ(waiting(book.figures(), "latecomers"), 40U);
+  for (int i = 0; i < 5'000; ++i) {
+    book.open("gone-" + std::to_string(i), true, 1).end(WorkOutcome::replied);
+  }
+  EXPECT_LT(book.all_figures().size(), 1'000U);
+  EXPECT_EQ(waiting(book.all_figures(), "latecomers"), 40U);
+}
+
+TEST(WorkBook, ShowsANumberedNameByItselfOnceItIsKnownAsAPool) {
+  WorkBook book;
+  const WorkBook::Ticket job = book.open("card/0", true, 1);
+  {
+    const PoolNames names;
+    names.set({"card/0"});
+    EXPECT_EQ(book.figures().at(0).receiver, "card/0");
+    EXPECT_EQ(WorkBook::queue_of("card/0", true), "card/*");
+  }
+  EXPECT_EQ(book.figures().at(0).receiver, "card/*");
 }
 
 TEST(EventRing, KeepsAFailureThroughAFloodOfDeadLetters) {

@@ -3,20 +3,83 @@
 #include <algorithm>
 #include <functional>
 #include <limits>
+#include <tuple>
+
+#include "actors/observe/pool_names.hpp"
 
 namespace troupe::actors {
 
 namespace {
 
 constexpr std::int64_t ms_a_second = 1'000;
+constexpr std::size_t idle_accounts_kept = 2 * WorkBook::strangers_max;
 
 constexpr std::size_t index_of(auto value) {
   return static_cast<std::size_t>(value);
 }
 
+bool is_name_of_kind(std::string_view name) {
+  return kind_name(kind_of_name(name)) == name;
+}
+
+void add_work_counters(WorkFigures& sum, const WorkFigures& more) {
+  sum.gets_jobs |= more.gets_jobs;
+  sum.failed_attempts += more.failed_attempts;
+  sum.given_up += more.given_up;
+  std::ranges::transform(sum.by_outcome, more.by_outcome, sum.by_outcome.begin(), std::plus{});
+}
+
 }  // namespace
 
+/// Of accounts that are shown as one. A mark and its jobs may be in different ones.
+struct WorkBook::Sum {
+  /// By state, and then by Counts.
+  using Tickets = std::array<std::array<std::uint64_t, 4>, work_state_count>;
+
+  void add(const Sum& more) {
+    const auto earlier = [](std::int64_t a, std::int64_t b) {
+      return a == 0 || (b != 0 && b < a) ? b : a;
+    };
+    add_work_counters(figures, more.figures);
+    figures.oldest_added_ms = earlier(figures.oldest_added_ms, more.figures.oldest_added_ms);
+    figures.waiting_since_ms = earlier(figures.waiting_since_ms, more.figures.waiting_since_ms);
+    figures.typical_run = std::max(figures.typical_run, more.figures.typical_run);
+    figures.has_recent_end |= more.figures.has_recent_end;
+    figures.has_recent_failure |= more.figures.has_recent_failure;
+    for (std::size_t state = 0; state < work_state_count; ++state) {
+      std::ranges::transform(tickets[state], more.tickets[state], tickets[state].begin(),
+                             std::plus{});
+    }
+    has_users |= more.has_users;
+    used_at = std::max(used_at, more.used_at);
+    opened_at = std::min(opened_at, more.opened_at);
+  }
+
+  [[nodiscard]] static std::vector<WorkFigures> figures_of(const std::map<std::string, Sum>& sums) {
+    std::vector<WorkFigures> all;
+    for (const auto& [name, sum] : sums) {
+      WorkFigures& shown = all.emplace_back(sum.figures);
+      shown.receiver = name;
+      for (std::size_t state = 0; state < work_state_count; ++state) {
+        const auto [deliveries, jobs, unstarted, marked] = sum.tickets[state];
+        shown.by_state[state] = deliveries + jobs - std::min(jobs, marked);
+        shown.jobs[state] = jobs + unstarted - std::min(jobs + unstarted, marked);
+      }
+    }
+    return all;
+  }
+
+  WorkFigures figures{};
+  Tickets tickets{};
+  bool has_users = false;
+  std::uint64_t used_at = 0;
+  std::uint64_t opened_at = std::numeric_limits<std::uint64_t>::max();
+};
+
 struct WorkBook::Account {
+  Account(const std::atomic<base::TimePoint>& book_time, std::uint64_t use)
+      : time(book_time), opened_at(use) {}
+
   /// The tickets that have their times in one second.
   struct Times {
     std::uint64_t count = 0;
@@ -59,13 +122,10 @@ struct WorkBook::Account {
     return at == seconds.end() ? 0 : (at->second.*which).first_ms;
   }
 
-  [[nodiscard]] WorkFigures add_up() const TROUPE_REQUIRES(mutex) {
+  [[nodiscard]] Sum add_up() const TROUPE_REQUIRES(mutex) {
     WorkFigures all = figures;
-    for (std::size_t state = 0; state < work_state_count; ++state) {
-      const auto [deliveries, jobs, unstarted, marked] = sums[state];
-      all.by_state[state] = deliveries + jobs - std::min(jobs, marked);
-      all.jobs[state] = jobs + unstarted - std::min(jobs + unstarted, marked);
-    }
+    all.has_recent_end = ended_at >= now() - recent_time;
+    all.has_recent_failure = failed_at >= now() - recent_time;
     all.oldest_added_ms = first_ms(&Second::added);
     if (sums[index_of(WorkState::waiting)][index_of(Counts::jobs)] > 0) {
       all.waiting_since_ms = first_ms(&Second::ready);
@@ -74,13 +134,22 @@ struct WorkBook::Account {
     const std::size_t known = std::min(runs, sorted.size());
     std::ranges::sort(sorted, std::greater{});
     all.typical_run = sorted[known / 2];
-    return all;
+    return {std::move(all), sums, users > 0, used_at, opened_at};
   }
 
+  [[nodiscard]] base::TimePoint now() const { return time.load(std::memory_order_relaxed); }
+
+  const std::atomic<base::TimePoint>& time;
+  /// Tickets, and calls under way. Without one, it may be freed under the book's lock.
+  std::atomic<std::uint64_t> users{0};
+  // See WorkBook::uses_. Under the book's lock.
+  const std::uint64_t opened_at;
+  std::uint64_t used_at = 0;
   base::Mutex mutex;
+  base::TimePoint ended_at TROUPE_GUARDED_BY(mutex) = base::TimePoint::min();
+  base::TimePoint failed_at TROUPE_GUARDED_BY(mutex) = base::TimePoint::min();
   WorkFigures figures TROUPE_GUARDED_BY(mutex);  ///< without what add_up() sets
-  /// By state, and then by Counts.
-  std::array<std::array<std::uint64_t, 4>, work_state_count> sums TROUPE_GUARDED_BY(mutex){};
+  Sum::Tickets sums TROUPE_GUARDED_BY(mutex){};
   std::map<std::int64_t, Second> seconds TROUPE_GUARDED_BY(mutex);
   std::array<base::Duration, 32> last_runs TROUPE_GUARDED_BY(mutex){};
   std::size_t runs TROUPE_GUARDED_BY(mutex) = 0;
@@ -130,6 +199,7 @@ void WorkBook::Ticket::note_failed_attempt() const {
   if (account_ != nullptr) {
     const base::MutexLock lock{account_->mutex};
     ++account_->figures.failed_attempts;
+    account_->failed_at = account_->now();
   }
 }
 
@@ -142,12 +212,16 @@ void WorkBook::Ticket::leave(const WorkOutcome* outcome) {
   if (account == nullptr) {
     return;
   }
-  const base::MutexLock lock{account->mutex};
-  account->count_state(*this, Account::Change::remove);
-  account->count_age(*this, Account::Change::remove);
-  if (outcome != nullptr) {
-    ++account->figures.by_outcome[index_of(*outcome)];
+  {
+    const base::MutexLock lock{account->mutex};
+    account->count_state(*this, Account::Change::remove);
+    account->count_age(*this, Account::Change::remove);
+    if (outcome != nullptr) {
+      ++account->figures.by_outcome[index_of(*outcome)];
+      account->ended_at = account->now();
+    }
   }
+  --account->users;
 }
 
 // The book.
@@ -156,6 +230,12 @@ WorkBook::WorkBook() = default;
 WorkBook::~WorkBook() = default;
 
 std::string WorkBook::group_of(std::string_view receiver, bool is_job) {
+  std::string queue = queue_of(receiver, is_job);
+  const bool is_guess = is_job && queue != receiver && kind_of_name(receiver) == other_kind;
+  return is_guess && PoolNames::contains(receiver) ? std::string{receiver} : queue;
+}
+
+std::string WorkBook::queue_of(std::string_view receiver, bool is_job) {
   if (const KindId kind = kind_of_name(receiver); kind != other_kind || receiver.empty()) {
     return std::string{kind_name(kind)};
   }
@@ -174,21 +254,62 @@ WorkBook::Account& WorkBook::account_of(std::string_view receiver, bool is_job) 
   // Pairs with the release below.
   if (Account* known = by_kind_[kind].load(std::memory_order_acquire);
       known != nullptr && !is_stranger) {
+    ++known->users;
     return *known;
   }
-  std::string name = group_of(receiver, is_job);
+  // The node may learn only later that such a name is a pool.
+  const std::string name =
+      is_stranger && is_job ? std::string{receiver} : queue_of(receiver, is_job);
   const base::MutexLock lock{mutex_};
-  if (is_stranger && !accounts_.contains(name) && strangers_++ >= strangers_max) {
-    name = kind_name(other_kind);
+  if (accounts_.size() >= 2 * std::max(accounts_kept_, idle_accounts_kept)) {
+    forget_idle_accounts();
   }
-  std::unique_ptr<Account>& account = accounts_[name];
-  if (!account) {
-    account = std::make_unique<Account>();
-  }
+  Account& account = account_named(name);
+  ++account.users;
   if (name == kind_name(kind)) {
-    by_kind_[kind].store(account.get(), std::memory_order_release);
+    by_kind_[kind].store(&account, std::memory_order_release);
   }
+  return account;
+}
+
+WorkBook::Account& WorkBook::account_named(const std::string& name) {
+  std::unique_ptr<Account>& account = accounts_[name];
+  ++uses_;
+  if (!account) {
+    account = std::make_unique<Account>(time_, uses_);
+  }
+  account->used_at = uses_;
   return *account;
+}
+
+void WorkBook::forget_idle_accounts() {
+  std::map<std::uint64_t, std::string> idle;
+  for (const auto& [name, account] : accounts_) {
+    if (account->users == 0 && !labels_.contains(name) && !is_name_of_kind(name)) {
+      idle[account->used_at] = name;
+    }
+  }
+  for (; idle.size() > idle_accounts_kept; idle.erase(idle.begin())) {
+    const auto& [used_at, name] = *idle.begin();
+    Account& account = *accounts_.at(name);
+    if (account.used_at != used_at) {
+      continue;  // it has just taken over the counters of another one
+    }
+    WorkFigures counters;
+    {
+      const base::MutexLock lock{account.mutex};
+      counters = account.figures;
+    }
+    accounts_.erase(name);
+    if (const std::string group = group_of(name, true); group != name) {
+      Account& heir = account_named(group);
+      const base::MutexLock lock{heir.mutex};
+      add_work_counters(heir.figures, counters);
+    } else {
+      add_work_counters(former_others_, counters);
+    }
+  }
+  accounts_kept_ = accounts_.size();
 }
 
 WorkBook::Ticket WorkBook::open(std::string_view receiver, bool is_job, std::int64_t added_ms,
@@ -226,8 +347,11 @@ WorkBook::Ticket WorkBook::issue(std::string_view receiver, Counts counts, WorkS
 
 void WorkBook::add_pool(std::string_view name) {
   Account& account = account_of(name, true);
-  const base::MutexLock lock{account.mutex};
-  account.figures.gets_jobs = true;
+  {
+    const base::MutexLock lock{account.mutex};
+    account.figures.gets_jobs = true;
+  }
+  --account.users;
 }
 
 void WorkBook::set_quarantined(const std::string& pool,
@@ -278,14 +402,68 @@ std::vector<std::string> WorkBook::awaiting(const std::string& pool, base::TimeP
   return jobs;
 }
 
-std::vector<WorkFigures> WorkBook::figures() const {
-  std::vector<WorkFigures> all;
-  const base::MutexLock lock{mutex_};
+std::map<std::string, WorkBook::Sum> WorkBook::add_up() const {
+  std::map<std::string, Sum> groups;
   for (const auto& [name, account] : accounts_) {
+    Sum& group = groups[group_of(name, true)];
     const base::MutexLock own_lock{account->mutex};
-    all.emplace_back(account->add_up()).receiver = name;
+    group.add(account->add_up());
   }
-  return all;
+  return groups;
+}
+
+std::vector<WorkFigures> WorkBook::all_figures() const {
+  const base::MutexLock lock{mutex_};
+  return Sum::figures_of(add_up());
+}
+
+/// Forgets the receivers that lose their labels, or their counters would look like news of "other".
+void WorkBook::assign_labels(std::map<std::string, Sum>& groups) {
+  std::erase_if(labels_, [&](const std::string& name) { return !groups.contains(name); });
+  std::set<std::tuple<bool, std::uint64_t, std::string>, std::greater<>> unlabelled;
+  std::map<std::uint64_t, std::string> idle;
+  for (const auto& [name, sum] : groups) {
+    if (!labels_.contains(name) && !is_name_of_kind(name)) {
+      unlabelled.emplace(sum.has_users, sum.used_at, name);
+    } else if (!sum.has_users && sum.used_at <= uses_at_figures_ && !is_name_of_kind(name)) {
+      idle[sum.used_at] = name;
+    }
+  }
+  for (const auto& [has_users, used_at, name] : unlabelled) {
+    if (labels_.size() >= strangers_max) {
+      if (idle.empty() || (!has_users && used_at <= uses_at_figures_)) {
+        break;
+      }
+      const std::string loser = std::move(idle.extract(idle.begin()).mapped());
+      labels_.erase(loser);
+      groups.erase(loser);
+    }
+    labels_.insert(name);
+    if (const Sum& sum = groups.at(name);
+        sum.opened_at <= uses_at_figures_ && groups.size() > strangers_max) {
+      add_work_counters(former_others_, sum.figures);
+    }
+  }
+  std::erase_if(accounts_, [&](const auto& entry) {
+    return entry.second->users == 0 && !groups.contains(group_of(entry.first, true)) &&
+           !is_name_of_kind(entry.first);
+  });
+  uses_at_figures_ = uses_;
+}
+
+std::vector<WorkFigures> WorkBook::figures() {
+  const std::string other{kind_name(other_kind)};
+  const base::MutexLock lock{mutex_};
+  std::map<std::string, Sum> groups = add_up();
+  assign_labels(groups);
+  std::map<std::string, Sum> labelled;
+  for (const auto& [name, sum] : groups) {
+    labelled[labels_.contains(name) || is_name_of_kind(name) ? name : other].add(sum);
+  }
+  if (const auto rest = labelled.find(other); rest != labelled.end()) {
+    add_work_counters(rest->second.figures, former_others_);
+  }
+  return Sum::figures_of(labelled);
 }
 
 }  // namespace troupe::actors

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -69,6 +70,9 @@ struct WorkFigures {
   base::Duration typical_run{};  ///< the median of the last runs that have replied
   /// Jobs of deliver() that have used up their attempts or their time. No batch keeps them.
   std::uint64_t given_up = 0;
+  // Within WorkBook::recent_time.
+  bool has_recent_end = false;
+  bool has_recent_failure = false;
 
   [[nodiscard]] std::uint64_t jobs_in(WorkState state) const {
     return jobs.at(static_cast<std::size_t>(state));
@@ -87,14 +91,17 @@ struct WorkFigures {
 /// Counts the entries of all outboxes of a node by their receivers, so that no view has to visit
 /// the senders. An entry costs nothing while it waits.
 ///
-/// Thread-safe, with one lock for each receiver. It outlives its tickets. Beyond `strangers_max`
-/// receivers that are no kinds, further ones count as "other".
+/// Thread-safe, with one lock for each receiver. It outlives its tickets. Each receiver with work
+/// has its own account. Of the idle ones that are no kinds, it keeps only the last few hundred.
 class WorkBook {
   struct Account;
+  struct Sum;
   enum class Counts : std::uint8_t { deliveries, jobs, unstarted_jobs, marked_jobs };
 
  public:
+  /// The labels of metrics for receivers that are no kinds.
   static constexpr std::size_t strangers_max = 128;
+  static constexpr std::chrono::seconds recent_time{30};
   static constexpr std::size_t awaiting_max = 1'000;
 
   /// One entry, which counts while the ticket lives. Not thread-safe. An empty one does nothing.
@@ -141,6 +148,12 @@ class WorkBook {
   /// The name under which all views show the work for `receiver`: the hosted name or pattern, or
   /// else the name of a pool. It is never that of one actor among many.
   [[nodiscard]] static std::string group_of(std::string_view receiver, bool is_job);
+  /// The same without regard to PoolNames, so it never changes. Senders wait under this name, and
+  /// the history is kept under it.
+  [[nodiscard]] static std::string queue_of(std::string_view receiver, bool is_job);
+
+  /// Call it about once a second.
+  void note_time(base::TimePoint now) { time_.store(now, std::memory_order_relaxed); }
 
   /// The entry waits. `receiver` is empty if it has no name in the cluster.
   /// One ticket may stand for `count` of them.
@@ -176,11 +189,19 @@ class WorkBook {
   [[nodiscard]] std::vector<std::string> awaiting(const std::string& pool,
                                                   base::TimePoint now) const;
 
-  /// Sorted by receiver. One that had work stays.
-  [[nodiscard]] std::vector<WorkFigures> figures() const;
+  /// By group_of(), sorted.
+  [[nodiscard]] std::vector<WorkFigures> all_figures() const;
+  /// The same for metrics. Beyond `strangers_max`, receivers count as "other". One that has been
+  /// idle since the last call gives its label to one with work.
+  [[nodiscard]] std::vector<WorkFigures> figures();
 
  private:
+  /// The caller is one of its users.
   [[nodiscard]] Account& account_of(std::string_view receiver, bool is_job);
+  [[nodiscard]] Account& account_named(const std::string& name) TROUPE_REQUIRES(mutex_);
+  void forget_idle_accounts() TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] std::map<std::string, Sum> add_up() const TROUPE_REQUIRES(mutex_);
+  void assign_labels(std::map<std::string, Sum>& groups) TROUPE_REQUIRES(mutex_);
   [[nodiscard]] Ticket issue(std::string_view receiver, Counts counts, WorkState state,
                              std::int64_t added_ms, std::uint64_t count);
 
@@ -197,7 +218,13 @@ class WorkBook {
   std::map<std::pair<std::string, std::string>, base::TimePoint> awaiting_
       TROUPE_GUARDED_BY(mutex_);
   base::TimePoint awaiting_pruned_at_ TROUPE_GUARDED_BY(mutex_){};
-  std::size_t strangers_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::atomic<base::TimePoint> time_{};
+  std::uint64_t uses_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< of the accounts that are no kinds
+  std::uint64_t uses_at_figures_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::size_t accounts_kept_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< by forget_idle_accounts()
+  std::set<std::string> labels_ TROUPE_GUARDED_BY(mutex_);
+  /// The counters that have left the label "other", so that its series never fall.
+  WorkFigures former_others_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::actors

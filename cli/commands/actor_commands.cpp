@@ -65,6 +65,12 @@ Report why_report(const control::WhyReply& why) {
   }
   if (const auto& work = why.work) {
     add("jobs", (why.unknown.empty() ? "" : "at least ") + job_counts_text(*work));
+    if (work->causes.empty() && !work->health.empty()) {
+      add("health", work->health);
+    }
+    for (const control::HealthCause& cause : work->causes) {
+      add("health", cause.state + ": " + cause.text);
+    }
     if (work->workers > 0) {
       add("job workers", fmt::format("{} of {} busy", work->busy_workers, work->workers));
     }

@@ -103,6 +103,8 @@ inBrowser("With stuck jobs, the dashboard", {
     await giveJob("hop/hangs", "wait");
     const age = (job) => Object.assign(job, { quiet_ms: 300_000, done: 12, total: 48 });
     await alter(page, "RunningJobs", (reply) => reply.jobs.forEach(age));
+    const quiet = { state: "no progress", text: "no output or progress for 5 min", work: "quiet", job: "hop/hangs@1.1", site: "n1" };
+    await alter(page, "WorkLoad", ({ receivers }) => receivers.find(({ receiver }) => receiver === "printer").causes.push(quiet));
     await page.goto("/#work");
     await shows(card(page, "Needs attention"), /no output or progress for 5 min.* on n1/);
     await shows(card(page, "Needs attention"), /will be tried again.*no paper/);

@@ -13,6 +13,7 @@
 #include "actors/observe/work_book.hpp"
 #include "actors/pool/pool_actor.hpp"
 #include "node/control/why.hpp"
+#include "node/watch/pool_health.hpp"
 #include "node/work/job_views.hpp"
 
 namespace troupe::node {
@@ -20,9 +21,6 @@ namespace troupe::node {
 namespace {
 
 constexpr std::size_t running_jobs_shown = 20;
-constexpr std::uint32_t running_jobs_judged = 1'000;
-/// As on the dashboard.
-constexpr std::int64_t stalled_after_ms = 60'000;
 constexpr base::Duration pool_turn_wait_max = std::chrono::milliseconds{200};
 constexpr base::Duration pool_figures_time = std::chrono::seconds{3};
 constexpr std::uint32_t pool_store_wait_ms = 500;
@@ -40,29 +38,15 @@ std::uint64_t open_jobs(const control::ReceiverLoad& load) {
   return load.waiting + load.running + load.failing + load.paused;
 }
 
-/// For how long none of the pool's runs has made progress. 0 if none runs, or not all are known.
-std::int64_t pool_quiet_ms(const control::ReceiverLoad& load,
-                           const std::vector<control::RunningJob>& runs) {
-  if (runs.empty() || runs.size() < std::min<std::uint64_t>(load.running, running_jobs_judged)) {
-    return 0;
-  }
-  return std::ranges::min_element(runs, {}, &control::RunningJob::quiet_ms)->quiet_ms;
-}
-
 /// Empty if the counters have this name together with others.
 std::optional<control::ReceiverLoad> own_counters(const control::WorkLoadReply& load,
                                                   const std::string& name) {
-  const auto named = [&](std::string_view wanted) {
-    const auto at = std::ranges::find(load.receivers, wanted, &control::ReceiverLoad::receiver);
-    return at != load.receivers.end() ? *at : control::ReceiverLoad{.receiver = name};
-  };
-  control::ReceiverLoad own = named(name);
-  const control::ReceiverLoad rest = named(actors::kind_name(actors::other_kind));
-  const bool is_among_others = !own.is_pool && rest.is_pool && open_jobs(rest) > 0;
-  if (actors::WorkBook::group_of(name, true) != name || is_among_others) {
+  if (actors::WorkBook::group_of(name, true) != name ||
+      std::ranges::count(load.partial, "grouped", &control::CountsGap::code) > 0) {
     return std::nullopt;
   }
-  return own;
+  const auto at = std::ranges::find(load.receivers, name, &control::ReceiverLoad::receiver);
+  return at != load.receivers.end() ? *at : control::ReceiverLoad{.receiver = name};
 }
 
 control::ReceiverLoad load_of(const control::WorkPage& page, const std::string& name) {
@@ -85,11 +69,7 @@ void conclude_from_jobs(control::WhyReply& reply, const control::ReceiverLoad& w
   if (reply.state == "idle" || reply.state == "unknown" || reply.state == "working") {
     reply.state = work.failing == open_jobs(work) ? "failing" : "working";
     reply.verdict = jobs;
-    if (const auto quiet_ms = pool_quiet_ms(work, reply.running_jobs);
-        quiet_ms >= stalled_after_ms) {
-      reply.state = work.waiting > 0 ? "stalled" : reply.state;
-      reply.verdict += fmt::format("; no job has reported progress for {} s", quiet_ms / 1'000);
-    }
+    reply.state = work.health == "stalled" ? work.health : reply.state;
   } else {
     reply.verdict += "; " + jobs;
   }
@@ -117,7 +97,8 @@ void qualify_counts(control::WhyReply& reply, const control::WorkLoadReply& load
         fmt::format("; the jobs of sleeping senders were counted {} s ago", load.age_ms / 1'000);
   }
   for (const control::CountsGap& gap : load.partial) {
-    if (gap.code != "node") {  // that one is in `unknown`
+    // The first is in `unknown`, and after the second the jobs were counted one by one.
+    if (gap.code != "node" && gap.code != "grouped") {
       reply.verdict += "; the counts are partial: " + gap.text;
     }
   }
@@ -211,8 +192,8 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
                                               control::WhyReply reply, bool is_surely_pool) {
   const actors::ActorRef<PoolQuestions> control{service};
   const std::string name = reply.where.name;
-  const control::WorkLoad all_pools;
-  auto asking_load = control.ask(all_pools, pool_figures_time);
+  const control::WorkLoad counts{.receiver = name};
+  auto asking_load = control.ask(counts, pool_figures_time);
   const control::RunningJobs running{name, running_jobs_judged};
   auto asking_runs = control.ask(running, pool_figures_time);
   const auto load = co_await std::move(asking_load);
@@ -220,7 +201,7 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
   std::optional<control::ReceiverLoad> work = load.ok() ? own_counters(*load, name) : std::nullopt;
   std::vector<std::string> unknown;
   std::set<std::string> silent;
-  if (load.ok() && !work && is_surely_pool) {
+  if (load.ok() && !work && (is_surely_pool || !load->partial.empty())) {
     control::ListWork request{.limit = 1, .with_totals = true, .wait_ms = pool_store_wait_ms};
     request.filter.kind = "job";
     request.filter.receiver = name;
@@ -250,6 +231,9 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
   }
   for (std::string& sentence : unknown) {
     detail::note_unknown(reply, std::move(sentence));
+  }
+  if (work) {
+    judge_health(*work, reply.running_jobs, !reply.unknown.empty() || !load->partial.empty());
   }
   reply.work = std::move(work);
   detail::conclude_pool(reply);

@@ -5,9 +5,11 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/coroutine/channel.hpp"
+#include "actors/observe/pool_names.hpp"
 #include "actors/observe/work_book.hpp"
 #include "node/external/job_queue.hpp"
 #include "node/node_core.hpp"
+#include "registry/slots.hpp"
 
 namespace troupe::node {
 
@@ -43,6 +45,37 @@ actors::Task<std::map<std::string, std::uint64_t>> count_pool_workers(NodeCore& 
   }
   (void)system.timers().cancel(timer);
   co_return workers;
+}
+
+std::function<void()> make_pool_namer(NodeCore& core) {
+  using Names = std::set<std::string, std::less<>>;
+  return [&core, names = std::make_shared<actors::PoolNames>(), external = Names{},
+          revision = ~std::uint64_t{0}]() mutable {
+    if (!core.knows_names()) {
+      return;
+    }
+    if (std::exchange(revision, core.cluster().revision()) != core.cluster().revision()) {
+      external.clear();
+      for (const auto& [name, record] : core.cluster().records()) {
+        if (record.kind == JobQueue::kind) {
+          external.insert(name);
+        }
+      }
+    }
+    Names hosted;
+    for (const registry::Member& member : core.cluster().members()) {
+      hosted.insert(member.hosts.begin(), member.hosts.end());
+    }
+    Names all = external;
+    // Alerts match a pause with the counts by their label, so both need the same one.
+    for (const auto& [pool, rule] : core.hosting().rules().all()) {
+      if (registry::host_of(pool, hosted).empty()) {
+        all.insert(pool);
+      }
+    }
+    all.merge(hosted);
+    names->set(std::move(all));
+  };
 }
 
 }  // namespace troupe::node

@@ -126,7 +126,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: >-
-            {{ or $labels.site "A node" }} fails jobs of {{ or $labels.receiver "a pool" }} that succeed elsewhere
+            {{ or $labels.site "A node" }} is in quarantine: it fails jobs of {{ or $labels.receiver "a pool" }} that succeed elsewhere
           description: >-
             {{ if $labels.site }}'troupe work ls --ended --failing --receiver {{ $labels.receiver }} --node {{ $labels.site }}'
             shows the errors.{{ else }}'troupe status' names it.{{ end }} It gets only probes until one succeeds.
@@ -147,10 +147,10 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Jobs for {{ $labels.receiver }} are blocked behind a batch that has failed"
+          summary: "Jobs for {{ $labels.receiver }} are stuck behind a batch that has failed, or has lost its submitter"
           description: >-
             'troupe work ls --behind-failure --receiver {{ $labels.receiver }}' names that batch. Retry or
-            accept it.
+            accept it, or repeat its submit.
       - alert: TroupeJobHangs
         # A long job may be silent. So that counts early only if its processes do not compute either.
         expr: >-
@@ -160,7 +160,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "A job of {{ $labels.receiver }} has given no sign of life for {{ $value | humanizeDuration }}"
+          summary: "A job of {{ $labels.receiver }} has made no progress for {{ $value | humanizeDuration }}"
           description: >-
             'troupe work ls --receiver {{ $labels.receiver }} --quiet-for 30m' names it and its node, and
             'troupe work logs' with its id shows its last words. Cancel it, and give such jobs a timeout.
@@ -208,7 +208,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "Work waits for {{ $labels.receiver }}, and none of it runs"
+          summary: "{{ $labels.receiver }} is stalled: work waits, and none of it runs"
           description: >-
             'troupe why {{ $labels.receiver }}' says whether any node has a worker for it. If none has,
             start one, or cancel the work with 'troupe work cancel --receiver' and the name.

@@ -34,6 +34,8 @@ control::ReceiverLoad& row_of_pool(control::WorkLoadReply& reply, const std::str
 void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& row) {
   sum.receiver = row.receiver;
   sum.is_pool |= row.is_pool;
+  sum.has_recent_end |= row.has_recent_end;
+  sum.has_recent_failure |= row.has_recent_failure;
   sum.waiting += row.waiting;
   sum.running += row.running;
   sum.failing += row.failing;
@@ -67,6 +69,23 @@ void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& 
   }
 }
 
+/// A pool may have a row for its rule or its workers, while jobs of it count under a pattern: a
+/// node hosts that, or their senders fell asleep before the pool was known. A node of 0.4.0 may
+/// also count them as "other".
+void note_grouped_jobs(control::WorkLoadReply& load, const std::string& pool, bool has_old_nodes) {
+  if (std::ranges::count(load.receivers, pool, &control::ReceiverLoad::receiver) == 0) {
+    return;
+  }
+  for (const control::ReceiverLoad& row : load.receivers) {
+    const bool may_cover = row.receiver == actors::WorkBook::queue_of(pool, true) ||
+                           (has_old_nodes && row.receiver == actors::kind_name(actors::other_kind));
+    if (may_cover && row.receiver != pool && node::open_jobs({{row}}) + row.failed > 0) {
+      load.partial.push_back({"grouped", "jobs of this pool may count under '" + row.receiver +
+                                             "'; `troupe work ls --pool` tells them apart"});
+    }
+  }
+}
+
 }  // namespace
 
 control::WorkLoadReply own_work_load(actors::ActorSystem& system,
@@ -74,7 +93,16 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system,
   using actors::WorkState;
   const auto now_ms = system.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1};
   control::WorkLoadReply reply;
-  for (const actors::WorkFigures& figures : system.core().observer().work().figures()) {
+  std::vector<actors::WorkFigures> receivers = system.core().observer().work().all_figures();
+  // The reply has to fit into a message.
+  if (receivers.size() > control::work_rows_max) {
+    std::ranges::stable_sort(receivers, std::greater{}, &actors::WorkFigures::by_state);
+    receivers.resize(control::work_rows_max);
+    std::ranges::sort(receivers, {}, &actors::WorkFigures::receiver);
+    reply.partial.push_back(
+        {"grouped", system.node().name + " has work for more receivers than it lists"});
+  }
+  for (const actors::WorkFigures& figures : receivers) {
     control::ReceiverLoad row{figures.receiver,
                               figures.gets_jobs,
                               figures.count(WorkState::waiting),
@@ -82,6 +110,8 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system,
                               figures.count(WorkState::failing),
                               figures.oldest_ms(now_ms),
                               figures.failed_attempts};
+    row.has_recent_end = figures.has_recent_end;
+    row.has_recent_failure = figures.has_recent_failure;
     row.paused = figures.count(WorkState::paused);
     row.scheduled =
         std::max(figures.count(WorkState::scheduled), figures.jobs_in(WorkState::scheduled));
@@ -136,6 +166,7 @@ control::WorkLoadReply whole_work_load(actors::ActorSystem& system,
   control::WorkLoadReply whole{merge_work_loads({awake, marked}).receivers, awake.unanswered,
                                marked.age_ms, marked.partial, marked.missing_index};
   whole.partial.insert(whole.partial.end(), awake.partial.begin(), awake.partial.end());
+  note_grouped_jobs(whole, receiver, !system.core().release().is_at_least(base::Release::v0_5));
   std::erase_if(whole.receivers, [&](const control::ReceiverLoad& row) {
     return !is_wanted_receiver(receiver, row.receiver, row.is_pool);
   });

@@ -68,6 +68,8 @@ void NodeWatch::follow_marks(bool acts, std::uint64_t view_version) {
 void NodeWatch::begin_second() {
   parts_.system.core().ledger().begin_second();
   sampler_.begin_second();
+  parts_.name_pools();
+  observer_.work().note_time(parts_.system.clock().now());
   parts_.system.core().runs().sample_progress();
   book_.add(read(), unix_ms(parts_.system.clock().wall_now()));
   topic_clients_.drop_unused();

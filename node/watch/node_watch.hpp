@@ -41,6 +41,8 @@ class NodeWatch {
     std::function<std::optional<Peer>()> counter;
     /// Of this node, by pool.
     std::function<actors::Task<std::map<std::string, std::uint64_t>>()> count_workers;
+    /// Called each second; see actors::PoolNames.
+    std::function<void()> name_pools = [] {};
   };
 
   explicit NodeWatch(Parts parts);

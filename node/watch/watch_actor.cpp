@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "node/watch/merging.hpp"
+#include "node/watch/pool_health.hpp"
 #include "node/watch/queues.hpp"
 
 namespace troupe::node {
@@ -221,7 +222,14 @@ actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
       break;
     }
   }
-  co_return whole_work_load(system(), awake, marked, request.receiver);
+  control::WorkLoadReply whole = whole_work_load(system(), awake, marked, request.receiver);
+  if (request.with_health) {
+    const control::RunningJobs question{request.receiver, running_jobs_judged};
+    auto asking = on(question);
+    control::RunningJobsReply runs = co_await std::move(asking);
+    judge_health(whole, std::move(runs));
+  }
+  co_return whole;
 }
 
 actors::Task<control::RunningJobsReply> WatchActor::on(control::RunningJobs request) {

@@ -47,7 +47,7 @@ function receivedWork({ work, running_jobs: jobs, unknown }, name) {
   const total = Math.max(work?.running ?? 0, jobs.length);
   return [
     incomplete(gapsOf({ unknown })),
-    work && backlogCard(backlogOf(work, jobs, unknown.length > 0)),
+    work && backlogCard(backlogOf(work, unknown.length > 0)),
     jobs.length > 0 && runningCard({ jobs, total, unanswered: [] }, name),
   ];
 }

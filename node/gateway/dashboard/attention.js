@@ -71,9 +71,9 @@ export class Attention {
   }
 
   /** The most frequent error, the batch at fault, or the job that hangs. @param {string} pool @param {Cause} cause @returns {Child[]} */
-  #detail(pool, { state, job }) {
+  #detail(pool, { state, job, site }) {
     const { failing, stuck } = this.#details;
-    if (job) return [jobLink(job.job || job.id, job.job || job.message), ` on ${job.worker || job.node}`];
+    if (job) return [jobLink(job, job), ` on ${site}`];
     const batch = state === "stuck" && stuck.value?.batches.find(({ to }) => to === pool);
     if (batch) return ["at fault: ", batchLink(batch.cause), batch.why && `: ${batch.why}`];
     const group = ((state === "failed" || state === "quarantine") && this.#details[state].value?.failures.find((one) => one.to === pool && one.job)) ||

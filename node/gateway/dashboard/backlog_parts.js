@@ -34,8 +34,8 @@ export const workLink = ({ load: { receiver } }) =>
   h("a", { class: "name", href: address("work", { receiver }) }, receiver);
 
 /** @param {Backlog} backlog @param {import("./backlog.js").Cause} cause */
-export const causeLink = ({ load: { receiver } }, { state, text, filter }) =>
-  h("a", { class: workTone(state), href: address("work", { receiver, ...filter }) }, text);
+export const causeLink = ({ load: { receiver } }, { state, text, work }) =>
+  h("a", { class: workTone(state), href: address("work", { receiver, ...(work && { state: work }) }) }, text);
 
 /** @param {Backlog} backlog */
 const limits = ({ load: { rule } }) => limitText(rule) && h("p", {}, limitText(rule));

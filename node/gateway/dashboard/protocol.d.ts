@@ -37,6 +37,7 @@ export interface ReceiverLoad {
   oldest_ms: number; failed_attempts: number; outcomes: { reason: string; count: number }[];
   paused: number; rule: PoolRule | null; scheduled: number; blocked: number; behind_failure: number; failed: number;
   oldest_waiting_ms: number; workers: number; busy_workers: number; typical_ms: number; quarantined: string[];
+  health: string; causes: { state: string; text: string; work: string; job: string; site: string }[];
 }
 interface LastRun { last_outcome: string; last_why: string; last_ago_ms: number }
 interface WorkFacts {
@@ -91,7 +92,7 @@ export interface BatchStart {
 export interface ScheduleRun {
   due: string; outcome: string; batch: string; why: string; ended: string | null; is_run_by_operator: boolean;
 }
-export interface RunStage { id: string; to: string; state: string; size: number; replied: number; failed: number; why: string }
+export interface RunStage { id: string; to: string; state: string; size: number; replied: number; failed: number; why: string; is_expired: boolean }
 export interface RunStages { batch: string; count: number; open: number; failed: number; is_partial: boolean; stages: RunStage[] }
 export interface ScheduleCheck { name: string; trouble: string; why: string; batch: string; runs: RunStages[] }
 export interface OutputPart { attempt: number; node: string; is_first: boolean; text: string; gap: string }
