@@ -109,5 +109,72 @@ TEST(ChannelInActors, SkipsAnActorThatIsStoppedWhileItWaits) {
   EXPECT_FALSE(shared->channel.try_send(std::make_unique<int>(1)));
 }
 
+/// Its pauses and timeouts often end in the same instant as those of its partner.
+class Impatient : public Actor {
+ public:
+  using Protocol = actors::Protocol<Go>;
+  Impatient(std::shared_ptr<Shared> shared, bool sends, int* timeouts)
+      : shared_(std::move(shared)), sends_(sends), timeouts_(*timeouts) {}
+  Task<> on(Go) { return sends_ ? send_all() : receive_all(); }
+
+ private:
+  base::Duration moment() { return std::chrono::milliseconds{random().below(3)}; }
+  Task<> send_all() {
+    for (int i = 0; i < values_count; ++i) {
+      for (std::optional value{std::make_unique<int>(i)}; value;) {
+        co_await delay(moment());
+        auto sent = co_await shared_->channel.send(std::move(*value), moment());
+        timeouts_ += sent.outcome == base::Outcome::expired ? 1 : 0;
+        value = std::move(sent.value);
+      }
+    }
+    shared_->channel.close();
+  }
+  Task<> receive_all() {
+    for (;;) {
+      co_await delay(moment());
+      const auto received = co_await shared_->channel.receive(moment());
+      if (received.ok()) {
+        shared_->received.push_back(**received.value);
+      } else if (received.outcome == base::Outcome::expired) {
+        ++timeouts_;
+      } else {
+        co_return;
+      }
+    }
+  }
+
+  std::shared_ptr<Shared> shared_;
+  bool sends_;
+  int& timeouts_;
+};
+
+TEST(ChannelInActors, TimeoutsLoseNoValue) {
+  testing::for_each_seed(6, [](std::uint64_t seed) {
+    testing::TestSystem system{{.seed = seed}};
+    const auto shared = std::make_shared<Shared>(seed % 2);
+    int of_sender = 0;
+    int of_receiver = 0;
+    (void)system.spawn<Impatient>({}, shared, true, &of_sender).tell(Go{});
+    (void)system.spawn<Impatient>({}, shared, false, &of_receiver).tell(Go{});
+    system.advance(std::chrono::seconds{10});
+    expect_all_in_order(shared->received);
+    EXPECT_GT(of_sender, 0);
+    EXPECT_GT(of_receiver, 0);
+  });
+}
+
+TEST(ChannelInActors, TimeoutsOfThreadsLoseNoValue) {
+  constexpr std::chrono::milliseconds moment{1};
+  const Channel<int> channel{1};
+  EXPECT_EQ(channel.receive_blocking(moment).outcome, base::Outcome::expired);
+  EXPECT_TRUE(channel.send_blocking(1, moment).ok());
+  EXPECT_EQ(channel.send_blocking(2, moment).value, 2);
+  channel.close();
+  EXPECT_EQ(channel.send_blocking(3, moment).value, 3);
+  EXPECT_EQ(channel.receive_blocking(moment).value, 1);
+  EXPECT_EQ(channel.receive_blocking(std::chrono::hours::max()).outcome, base::Outcome::stopped);
+}
+
 }  // namespace
 }  // namespace troupe::actors

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/testing/test_system.hpp"
+#include "base/log.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -86,6 +87,59 @@ TEST(CircuitBreaker, IgnoresCallsOfAnEarlierPeriod) {
   EXPECT_EQ(breaker.state(start + 1s), CircuitBreaker::State::open);
   breaker.failed(*slow, start + 4s);
   EXPECT_EQ(breaker.retry_at(), start + 5s);
+}
+
+TEST(CircuitBreaker, OpensAfterFailuresInARowHoweverSlow) {
+  CircuitBreaker breaker{{.consecutive_failures_max = 2}};
+  fail(breaker, start);
+  breaker.succeeded(*breaker.admit(start + 1min));
+  fail(breaker, start + 2min);
+  fail(breaker, start + 3min);
+  EXPECT_EQ(breaker.state(start + 3min), CircuitBreaker::State::open);
+}
+
+TEST(CircuitBreaker, OpensByTheRatioInItsWindow) {
+  CircuitBreaker breaker{{.failure_ratio = 0.5}};
+  base::TimePoint now = start;
+  for (int call = 0; const auto permit = breaker.admit(now); ++call, now += 10ms) {
+    ASSERT_LT(now, start + 66s);
+    if (call % 20 == 0 || now >= start + 1min) {
+      breaker.failed(*permit, now);
+    } else {
+      breaker.succeeded(*permit);
+    }
+  }
+  EXPECT_GT(now, start + 64s);
+}
+
+TEST(CircuitBreaker, MayAcceptALateTrialButNoEarlierCall) {
+  CircuitBreaker breaker{{.failures_max = 1, .accepts_late_trial = true}};
+  const auto earlier = breaker.admit(start);
+  fail(breaker, start);
+  const auto late = breaker.admit(start + 5s);
+  const auto next = breaker.admit(start + 10s);
+  breaker.succeeded(*earlier);
+  EXPECT_EQ(breaker.state(start + 11s), CircuitBreaker::State::half_open);
+  breaker.succeeded(*late);
+  breaker.failed(*next, start + 11s);
+  EXPECT_EQ(breaker.state(start + 11s), CircuitBreaker::State::closed);
+}
+
+TEST(CircuitBreaker, WarnsOnceIfItCannotOpen) {
+  base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "test");
+  CircuitBreaker breaker{CircuitBreakerOptions{}};
+  ::testing::internal::CaptureStderr();
+  for (int call = 0; call < 40; ++call) {
+    fail(breaker, start + call * ask_timeout_default);
+  }
+  const std::string log = ::testing::internal::GetCapturedStderr();
+  EXPECT_NE(log.find(".consecutive_failures_max"), std::string::npos);
+  EXPECT_EQ(log.find("circuit breaker"), log.rfind("circuit breaker"));
+}
+
+TEST(CircuitBreaker, ThrowsOnBadOptions) {
+  EXPECT_THROW(CircuitBreaker{{.window = -2s}}, std::invalid_argument);
+  EXPECT_THROW(CircuitBreaker{{.failure_ratio = 50}}, std::invalid_argument);
 }
 
 struct Work {

@@ -369,5 +369,82 @@ TEST_F(PipelineTest, ReportsWhyItCannotStart) {
   EXPECT_EQ(state->error(), "it could not be started: " + run.error().text());
 }
 
+struct PipedRow {
+  int number = 0;
+  TROUPE_MESSAGE(PipedRow, number)
+};
+class PipedTable : public Actor {
+ public:
+  using Protocol = actors::Protocol<PipedRow>;
+  explicit PipedTable(std::shared_ptr<std::vector<int>> rows) : rows_(std::move(rows)) {}
+  void on(const PipedRow& m) {
+    if (m.number > 20) {
+      throw Refusal{"the table is full"};
+    }
+    rows_->push_back(m.number);
+  }
+
+ private:
+  std::shared_ptr<std::vector<int>> rows_;
+};
+
+TEST_F(PipelineTest, AwaitsWhatItsSinkReturnsAndFailsWithIt) {
+  const auto error_with = [this](int count, auto sink) {
+    const auto run = pipeline_from(world.system(), count_to(count)).into(sink).value();
+    world.advance(1s);
+    return end_of(run).error;
+  };
+  const auto table = world.spawn<PipedTable>({.mailbox_messages_max = 2}, values);
+  const auto send = [table](int value) { return table.tell_when_room(PipedRow{value}); };
+  EXPECT_EQ(error_with(20, send), "");
+  EXPECT_EQ(error_with(30, [table](int value) { return table.ask(PipedRow{value}); }),
+            "the sink: the table is full");
+  EXPECT_EQ(values->size(), 40U);
+  EXPECT_EQ(error_with(3, [](int) { return detail::Pause{1ms}; }), "");
+
+  const std::string stopped = "the sink: its send has ended as stopped";
+  world.stop(table);
+  EXPECT_EQ(error_with(1, send), stopped);
+  EXPECT_EQ(error_with(1, [table](int value) { return table.tell(PipedRow{value}); }), stopped);
+  const Channel<int> next{1};
+  EXPECT_EQ(error_with(2, [next](int value) { return next.send(value, 1ms); }),
+            "the sink: its send has ended as expired");
+  next.close();
+  EXPECT_EQ(error_with(1, [next](int value) { return next.send(value); }), stopped);
+}
+
+TEST_F(PipelineTest, SinkHasSeveralWorkers) {
+  const auto run = pipeline_from(world.system(), count_to(12)).into(uneven, {.workers = 12}).value();
+  world.advance(35ms);
+  ASSERT_EQ(world.system().actor_count(), 0U);
+  EXPECT_EQ(end_of(run).count, 12U);
+}
+
+TEST_F(PipelineTest, ReportsAFailureOnlyAfterItsLastStage) {
+  auto plan = detail::plan_in(world.system());
+  const Channel<PipelineEnd> end = plan.report->end;
+  auto stages = detail::pipeline_from(std::move(plan), count_to(3), {}).then(uneven, {.workers = 3});
+  const auto sink = [](int) { throw std::runtime_error{"no"}; };
+  const auto run = std::move(stages).into(sink).value();
+  world.advance(20ms);
+  EXPECT_FALSE(end.is_closed()) << "a worker still has the third value";
+  world.advance(20ms);
+  ASSERT_TRUE(end.is_closed());
+  EXPECT_EQ(end_of(run).error, "the sink: no");
+  EXPECT_THROW((void)std::move(stages).into(sink), std::logic_error);
+}
+
+TEST_F(PipelineTest, FailureEndsASourceThatWaits) {
+  const auto source = [silent = Channel<int>{0}]() -> Task<std::optional<int>> {
+    co_return co_await silent.receive();
+  };
+  const auto run = pipeline_from(world.system(), source).into(into(values)).value();
+  world.run_until_idle();
+  run.cancel();
+  world.run_until_idle();
+  ASSERT_EQ(world.system().actor_count(), 0U);
+  EXPECT_EQ(end_of(run).error, "it was cancelled");
+}
+
 }  // namespace
 }  // namespace troupe::actors

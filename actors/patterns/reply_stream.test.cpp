@@ -314,7 +314,8 @@ TEST_F(ReplyStreamTest, StreamFailsWhenTheAnsweringActorCrashes) {
   (void)feed.tell(Next{-1});
   run();
   EXPECT_EQ(sum.get().value(),
-            "5 then may_have_run (stopped): the actor let go of the stream before its end");
+            "5 then may_have_run (stopped): the actor let go of the stream before its end: "
+            "the actor crashed: dry");
 }
 
 TEST_F(ReplyStreamTest, StreamFailsWhenTheAnsweringActorIsStopped) {
@@ -371,6 +372,82 @@ TEST_F(ReplyStreamTest, StreamForATellHasNoReader) {
   auto feed = spawn<Feed>({});
   (void)feed.tell(CountTo{10});
   EXPECT_EQ(ask(feed, Written{}).value(), 1'000'000);
+}
+
+TEST_F(ReplyStreamTest, ReplyThatIsKeptButNeverReadEndsInTime) {
+  auto feed = spawn<Feed>({});
+  const auto stream = ask(feed, CountTo{10});
+  advance(stream_open_max - 1s);
+  EXPECT_EQ(ask(feed, Written{}).value(), 0);
+  advance(2s);
+  EXPECT_EQ(ask(feed, Written{}).value(), 1'000'000);
+}
+
+TEST_F(ReplyStreamTest, SecondReaderIsRefused) {
+  const auto source = ask(spawn<Feed>({}), CountTo{10}).value().source;
+  testing::Probe first = world.probe();
+  testing::Probe second = world.probe();
+  EXPECT_EQ(source.tell(StreamDemand{1, first.ref()}), base::Outcome::accepted);
+  EXPECT_EQ(source.tell(StreamDemand{5, second.ref()}), base::Outcome::accepted);
+  EXPECT_EQ(second.expect<StreamEnd>().error.outcome, base::Outcome::refused);
+  run();
+  EXPECT_EQ(first.queued(), 1U);
+}
+
+TEST_F(ReplyStreamTest, ReaderOutsideOfAnActorThrows) {
+  EXPECT_THROW(StreamReader<std::int64_t>{Stream<std::int64_t>{}}, std::logic_error);
+}
+
+/// Each ReadDrip takes one item. Next destroys the reader.
+class SharedReader : public Actor {
+ public:
+  using Protocol = actors::Protocol<ReadDrip, Next>;
+  static constexpr bool reentrant = true;
+  explicit SharedReader(const Stream<std::int64_t>& stream) : reader_(stream) {}
+  Task<std::string> on(ReadDrip) {
+    const auto item = co_await reader_->next();
+    co_return item.ok() ? std::to_string(**item) : std::string{to_string(item.error().outcome)};
+  }
+  void on(const Next&) { reader_.reset(); }
+
+ private:
+  std::optional<StreamReader<std::int64_t>> reader_;
+};
+
+TEST_F(ReplyStreamTest, NoneOfSeveralHandlersThatReadHangs) {
+  auto feed = spawn<Feed>({});
+  auto reader = spawn<SharedReader>({}, ask(feed, Drip{}).value());
+  auto first = reader.ask(ReadDrip{});
+  EXPECT_EQ(ask(reader, ReadDrip{}).value(), "refused");
+  (void)feed.tell(Next{7});
+  run();
+  EXPECT_EQ(first.get().value(), "7");
+
+  auto orphan = reader.ask(ReadDrip{});
+  (void)reader.tell(Next{});
+  run();
+  EXPECT_EQ(orphan.get().value(), "stopped");
+}
+
+/// Gives its writer to somebody who outlives it.
+class Lender : public Actor {
+ public:
+  using Protocol = actors::Protocol<Drip>;
+  explicit Lender(std::optional<StreamWriter<std::int64_t>>* to) : to_(to) {}
+  void on(const Drip&, StreamWriter<std::int64_t> writer) {
+    to_->emplace(std::move(writer));
+    stop();
+  }
+
+ private:
+  std::optional<StreamWriter<std::int64_t>>* to_;
+};
+
+TEST_F(ReplyStreamTest, StreamEndsWithItsActorWhereverItsWriterIs) {
+  std::optional<StreamWriter<std::int64_t>> lent;
+  auto reader = spawn<Reader>({}, ActorRef<Feed>{spawn<Lender>({}, &lent)});
+  EXPECT_EQ(ask(reader, ReadDrip{}).value(),
+            "0 then may_have_run (stopped): the actor let go of the stream before its end");
 }
 
 // Pools whose workers answer with streams.
@@ -474,6 +551,13 @@ TEST_F(PoolStreams, AWorkerTooManyFinishesItsStreams) {
   advance(1s);
   EXPECT_EQ(slow.get().value(), "45");
   EXPECT_EQ(system.actor_count(), 2U);
+}
+
+TEST_F(PoolStreams, AWorkerIsBusyUntilItsHandlerReturns) {
+  const auto open = ask(pool, CountTo{10});
+  for (int i = 0; i < 4; ++i) {
+    EXPECT_EQ(ask(reader, Sum{100}).value(), "4950");
+  }
 }
 
 }  // namespace

@@ -80,5 +80,14 @@ TEST_F(ThrownOutside, TopicSurvivesAMessageThatCannotBeCopied) {
   EXPECT_EQ(system.ledger().delivered, delivered + 2);  // to the topic, and to the worker
 }
 
+TEST_F(ThrownOutside, MisuseThrowsAndAbortsNothing) {
+  EXPECT_THROW(Worker{}, std::logic_error);
+  EXPECT_THROW(Task<int>{}.start(), std::logic_error);
+  EXPECT_THROW(Task<int>{}.take(), std::logic_error);
+  EXPECT_THROW((void)detail::current_time(), std::logic_error);
+  EXPECT_THROW(detail::Pause{1s}.await_suspend({}), std::logic_error);
+  EXPECT_THROW((void)spawn<Worker>({}).ask(Job{}).take(), std::logic_error);
+}
+
 }  // namespace
 }  // namespace troupe::actors

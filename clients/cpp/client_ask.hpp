@@ -61,6 +61,13 @@ class [[nodiscard]] ClientAsk {
       : connection_(std::move(connection)), call_(connection_->start(std::move(request))) {}
   ClientAsk(ClientAsk&&) noexcept = default;
   ClientAsk& operator=(ClientAsk&&) noexcept = default;
+  ~ClientAsk() {
+    if constexpr (actors::detail::IsStream<Reply>::value) {
+      if (call_) {
+        then([](const Result& /*unread*/) {});  // its end frees the writer
+      }
+    }
+  }
 
   /// Blocks until the ask ends, at the latest 0.1 s after its timeout.
   [[nodiscard]] Result get() {

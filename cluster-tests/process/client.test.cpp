@@ -241,6 +241,12 @@ TEST_F(CppClient, AsksSendsAndReadsStreams) {
   }
   EXPECT_EQ(last, 1'000);
   EXPECT_EQ(ada.ask(Count{-1}).get().value().next().error().reason, "it cannot count down");
+
+  // Each of these would block the account for as long as the last ask may take.
+  (void)ada.ask(Count{1'000}).get();
+  (void)ada.ask(Count{1'000});
+  (void)ada.ask(Count{1'000}).to_future();
+  EXPECT_TRUE(ada.ask(Rename{"Ada"}).get().ok());
 }
 
 TEST_F(CppClient, ServesManyThreadsAndBadCallbacks) {

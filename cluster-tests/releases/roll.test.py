@@ -509,6 +509,30 @@ class BetweenReleases(StoreTest):
         self.assertEqual({visitor: self.ask(visitor, "GetEnds") for visitor in wanted}, wanted)
         self.assertNotIn('"part":"wire"', self.new.log())  # no type of Troupe's own loses data
 
+    def test_streams_end_in_each_way_in_both_directions(self):
+        ends = [(False, 20, "enough"), (False, 999, "300, the end"), (True, 999, "300, no paper")]
+        for reader, writer in (OLD, NEW), (NEW, OLD):
+            # The pool has a worker on each node.
+            for press, (refuses, wanted, end) in itertools.product(
+                (f"press-{writer}", "presses"), ends
+            ):
+                order = {"from": press, "request": {"count": 300, "refuses": refuses}}
+                found = self.ask(f"courier-{reader}", "ReadLines", wanted=wanted, **order)
+                self.assertEqual(found, end, (reader, press))
+
+    def test_a_slow_consumer_gets_every_line_in_both_directions(self):
+        count = 1500  # beyond what a node may send without credit
+
+        def has_all(press):
+            with contextlib.suppress(troupe.NotRun):  # its mailbox is full
+                return self.ask(press, "CountLines") == count
+
+        for sender, receiver in (OLD, NEW), (NEW, OLD):
+            press = f"press-{receiver}"
+            sent = self.ask(f"courier-{sender}", "FeedLines", to=press, count=count)
+            self.assertEqual(sent, count)
+            eventually(lambda p=press: has_all(p), f"all lines at {press}")
+
     def open_rooms(self):
         """Returns the key of a room on n1, and of one on n2."""
         keys = {}

@@ -296,6 +296,82 @@ class Room : public troupe::Actor {
   TROUPE_STATE(size_, seen_)
 };
 
+struct GetLines {
+  using Reply = troupe::Stream<Line>;
+  int count = 0;
+  bool refuses = false;  ///< after the last line
+  TROUPE_MESSAGE(GetLines, count, refuses)
+};
+struct CountLines {
+  using Reply = int;
+  TROUPE_MESSAGE(CountLines)
+};
+
+/// Writes lines, and takes them slowly. It counts only those that come in order.
+class Press : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<GetLines, Line, CountLines>;
+
+  troupe::Task<> on(GetLines m, troupe::StreamWriter<Line> out) {
+    for (Line line; line.number < m.count && out.is_wanted(); ++line.number) {
+      (void)co_await out.write(line);
+    }
+    m.refuses ? out.refuse("no paper") : out.finish();
+  }
+  troupe::Task<> on(Line m) {
+    co_await delay(1ms);
+    count_ += m.number == count_ ? 1 : 0;
+  }
+  [[nodiscard]] int on(const CountLines& /*unused*/) const { return count_; }
+
+ private:
+  int count_ = 0;
+};
+
+/// Reads up to `wanted` lines of the Press `from`. Returns how many came in order, and the end.
+struct ReadLines {
+  using Reply = std::string;
+  std::string from;
+  GetLines request;
+  int wanted = 0;
+  TROUPE_MESSAGE(ReadLines, from, request, wanted)
+};
+/// Returns how many lines the Press `to` has accepted.
+struct FeedLines {
+  using Reply = int;
+  std::string to;
+  int count = 0;
+  TROUPE_MESSAGE(FeedLines, to, count)
+};
+
+class Courier : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<ReadLines, FeedLines>;
+
+  troupe::Task<std::string> on(ReadLines m) {
+    const auto opened = co_await find<Press>(m.from).ask(m.request, 1min);
+    troupe::StreamReader<Line> lines{opened.value(), {.window = 8, .item_max = 1min}};
+    for (int count = 0; count < m.wanted; ++count) {
+      const auto line = co_await lines.next();
+      if (line.value_or({}).value_or(Line{-1}).number != count) {
+        co_return std::to_string(count) + ", " + (line.ok() ? "the end" : line.error().text());
+      }
+    }
+    co_return "enough";
+  }
+  troupe::Task<int> on(FeedLines m) {
+    const auto press = find<Press>(m.to);
+    Line line;
+    for (; line.number < m.count; ++line.number) {
+      const troupe::Outcome outcome = co_await press.tell_when_room(line, 1min);
+      if (outcome != troupe::Outcome::accepted) {
+        break;
+      }
+    }
+    co_return line.number;
+  }
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -310,5 +386,8 @@ int main(int argc, char** argv) {
   node.host<Visitor>("visitor-" + config.arguments.at(0) + "/*");
   node.host<Room>("room-" + config.arguments.at(0) + "/*");
   node.host<Room>("room/*", {.fails_over = true});
+  node.host<Press>("press-" + config.arguments.at(0), {.mailbox_messages_max = 100});
+  node.host<Press>("presses", {.workers = 1});
+  node.host<Courier>("courier-" + config.arguments.at(0));
   return node.run();
 }
