@@ -87,6 +87,7 @@ troupe_module(actors
     message/block_pool.cpp message/chain.cpp message/envelope.cpp message/ledger.cpp
     message/readable_types.cpp message/sink_memory.cpp
     patterns/circuit_breaker.cpp patterns/pipeline.cpp patterns/reply_stream.cpp
+    patterns/stream_inbox.cpp patterns/stream_source.cpp rules/rate_limiter.cpp
     message/protocol.cpp patterns/topic_namesakes.cpp
     patterns/topic.cpp patterns/topic_history.cpp patterns/topic_relay.cpp patterns/watchdog.cpp
     pool/pool_actor.cpp pool/pool_job.cpp pool/room_index.cpp
@@ -177,6 +178,7 @@ if(TROUPE_TESTS)
       durable/setbacks.test.cpp jobs/busy_keys.test.cpp jobs/blame.test.cpp jobs/site.test.cpp jobs/quarantine.test.cpp
       durable/failure_notes.test.cpp jobs/pool_rules.test.cpp observe/event_ring.test.cpp
       state/attempt_log.test.cpp state/unknown_fields.test.cpp scheduler/no_waiting.test.cpp
+      state/state_changes.test.cpp state/value_reader.test.cpp
     LINKS troupe::actors)
   # Apart from the others, because Beast takes long to compile.
   troupe_tests(boost-tests SOURCES patterns/asio_boost.test.cpp

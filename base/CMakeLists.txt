@@ -9,7 +9,7 @@ troupe_module(base
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/former_fields.hpp wire/listed_fields.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
     cluster_release.hpp expiry_list.hpp queue_mark.hpp thread_name.hpp waiting_list.hpp wake_signal.hpp
-    expiry_store.hpp cgroup.hpp log_journal.hpp wire/whole_floats.hpp
+    expiry_store.hpp cgroup.hpp log_journal.hpp wire/whole_floats.hpp wire/read_notes.hpp
   SOURCES
     backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp log_hook.cpp mutex.cpp name_hash.cpp
     packed_entries.cpp queue_mark.cpp state_store.cpp thread_name.cpp transit_budget.cpp wake_signal.cpp
@@ -17,7 +17,7 @@ troupe_module(base
     wire/field_types.cpp
     wire/former_fields.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
-    cgroup.cpp log_journal.cpp wire/whole_floats.cpp
+    cgroup.cpp log_journal.cpp wire/whole_floats.cpp wire/read_notes.cpp
   TESTS
     backoff.test.cpp clock.test.cpp cluster_release.test.cpp either.test.cpp errors.test.cpp
     line_writer.test.cpp log.test.cpp log_hook.test.cpp mutex.test.cpp

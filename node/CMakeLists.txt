@@ -62,6 +62,7 @@ troupe_module(node
     child/process_worker.hpp child/worker_channel.hpp child/worker_loop.hpp
     child/worker_numbers.hpp schedule/schedule_checker.hpp schedule/schedule_watch.hpp
     work/job_output.hpp work/output_cursor.hpp work/output_text.hpp
+    check/check_report.hpp check/state_check.hpp check/state_trial.hpp
     process/job_access.hpp
   SOURCES
     cluster_loop.cpp cluster_thread.cpp demo_actors.cpp leaving.cpp node.cpp node_core.cpp
@@ -122,6 +123,7 @@ troupe_module(node
     schedule/schedule_actor.cpp schedule/schedule_fields.cpp schedule/schedule_sweep.cpp
     batch/stranded_batches.cpp batch/mark_repair.cpp batch/batch_expiry.cpp hosting/expirer.cpp
     hosting/queued_senders.cpp hosting/sleeper_queues.cpp
+    check/check_report.cpp check/state_check.cpp check/state_trial.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp embedding.test.cpp node.test.cpp
     config/config.test.cpp node_core.test.cpp
@@ -156,6 +158,7 @@ troupe_module(node
     gateway/route.test.cpp watch/otlp_settings.test.cpp watch/otlp_verdict.test.cpp
     program.test.cpp config/pool_settings.test.cpp child/child_process.test.cpp
     child/command_template.test.cpp child/worker_channel.test.cpp process/job_access.test.cpp
+    check/check_report.test.cpp check/state_trial.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_beast> troupe_prometheus troupe_toml

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <condition_variable>
+#include <cstdio>
 #include <cstdlib>
 #include <iostream>
 #include <optional>
 #include <stop_token>
 #include <utility>
 
+#include "actors/cell/actor_cell.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/patterns/watchdog.hpp"
 #include "actors/scheduler/own_thread.hpp"
@@ -21,6 +23,7 @@
 #include "base/log.hpp"
 #include "base/log_hook.hpp"
 #include "base/mutex.hpp"
+#include "node/check/state_check.hpp"
 #include "node/child/command_worker.hpp"
 #include "node/child/own_program.hpp"
 #include "node/child/process_worker.hpp"
@@ -272,7 +275,7 @@ struct Node::Real {
   }
 };
 
-/// The parts of a Node in the process of a worker. None of them is ever started.
+/// The parts of a Node in the process of a worker, or of a check of states. None is ever started.
 struct Node::Idle {
   base::SteadyClock clock;
   actors::StepScheduler scheduler{base::Random{1}};
@@ -297,6 +300,15 @@ Node::Node(Config config) {
   const auto variable = [](const std::string& name) { return std::getenv(name.c_str()); };
   for (const std::string& warning : detail::ignored_variables(variable)) {
     base::log(LogLevel::warn, "node", "{}", warning);
+  }
+  if (config.check_states > 0) {
+    // A running node may have this address and these folders.
+    base::Log::wait_for_reader();
+    make_idle_core(std::move(config));
+    if (core_->config().demo) {
+      bring_demo();
+    }
+    return;
   }
   const auto incarnation = next_incarnation(config.data, base::wall_clock_ms());
   if (!incarnation.ok() && !incomplete_) {
@@ -355,16 +367,35 @@ void Node::become_worker_later(Config config) {
   base::Log::configure(config.log_level, order.log_format, order.node);
   base::Log::wait_for_reader();
   incomplete_.reset();  // a folder that only the node needs may have gone since
-  idle_ = std::make_unique<Idle>();
-  core_ = std::make_unique<NodeCore>(
-      std::move(config),
-      NodeParts{.clock = idle_->clock, .transport = *idle_->transport, .scheduler = idle_->scheduler});
-  system().set_names(this);
+  make_idle_core(std::move(config));
   kinds().set_isolation([&order](Kind& kind) {
     if (kind.name == order.pool) {
       WorkerLoop::serve(kind, order.node);
     }
   });
+}
+
+void Node::make_idle_core(Config config) {
+  idle_ = std::make_unique<Idle>();
+  core_ = std::make_unique<NodeCore>(
+      std::move(config),
+      NodeParts{.clock = idle_->clock, .transport = *idle_->transport, .scheduler = idle_->scheduler});
+  system().set_names(this);
+}
+
+/// The rest of main() expects a running node, so this must not return.
+void Node::check_states_and_exit() {
+  int exit_code = 0;
+  if (const auto loaded = incomplete_ ? *incomplete_ : load_plugins(); loaded.ok()) {
+    exit_code = check_stored_states(core_->config(), kinds());
+  } else {
+    const StartFailure failure = failure_of_start(loaded.error());
+    std::cerr << failure.report(program_invocation_short_name);
+    exit_code = failure.exit_code;
+  }
+  base::LogHook::flush_all();
+  (void)std::fflush(nullptr);
+  std::_Exit(exit_code);  // other threads of the program may still use its static objects
 }
 
 Node::Node(Config config, NodeParts parts) {
@@ -395,6 +426,10 @@ Kinds& Node::kinds() {
 }
 
 base::Result<void> Node::start() {
+  // The constructor of a checked actor may use the node, and must not wait for its own check.
+  if (idle_ && core_->config().check_states > 0 && actors::ActorCell::current() != nullptr) {
+    return {};
+  }
   std::call_once(starting_, [this] {
     started_ = start_now();
     is_started_ = started_.ok();
@@ -405,14 +440,24 @@ base::Result<void> Node::start() {
   return started_;
 }
 
-base::Result<void> Node::start_now() {
-  if (incomplete_) {
-    return *incomplete_;
-  }
+base::Result<void> Node::load_plugins() {
   for (const std::string& path : core_->config().plugins) {
     if (auto loaded = load_plugin(path, kinds()); !loaded.ok()) {
       return loaded;
     }
+  }
+  return {};
+}
+
+base::Result<void> Node::start_now() {
+  if (idle_ && core_->config().check_states > 0) {
+    check_states_and_exit();
+  }
+  if (incomplete_) {
+    return *incomplete_;
+  }
+  if (auto loaded = load_plugins(); !loaded.ok()) {
+    return loaded;
   }
   if (idle_) {
     return Error{Errc::refused,
@@ -627,7 +672,8 @@ void Node::start_or_log() {
   if (is_started_.load(std::memory_order_acquire) && !has_ended_.load(std::memory_order_relaxed)) {
     return;
   }
-  if (const auto started = real_ ? start() : base::Result<void>{}; !started.ok()) {
+  const bool starts_by_itself = real_ || (idle_ && core_->config().check_states > 0);
+  if (const auto started = starts_by_itself ? start() : base::Result<void>{}; !started.ok()) {
     base::log(LogLevel::error, "node", "cannot start: {}", started.error().text());
   }
 }

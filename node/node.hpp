@@ -106,7 +106,7 @@ class Node : public actors::Names {
   /// Starts to listen and joins the cluster. spawn(), find() and run() call it if necessary.
   /// system() does not: actors that you spawn there run only after start(). Fails with
   /// address_in_use, invalid_argument, refused (other machines without `insecure`), not_found (a
-  /// plugin) or closed (the node has ended).
+  /// plugin) or closed (the node has ended). With Config::check_states, it ends the process.
   base::Result<void> start();
   /// Runs the node until SIGTERM, SIGINT, SIGHUP or `troupe node drain`, then leaves the cluster.
   /// Handles these signals only from this call on. A second signal ends the program at once.
@@ -207,6 +207,9 @@ class Node : public actors::Names {
   struct Real;
   struct Idle;
   void become_worker_later(Config config);
+  void make_idle_core(Config config);
+  [[noreturn]] void check_states_and_exit();
+  base::Result<void> load_plugins();
   base::Result<void> start_now();
   base::Result<void> start_real();
   void end(bool leaves);

@@ -207,7 +207,7 @@ struct DefaultCodec<T>
 
   static std::vector<Entry> to(const T& map) {
     std::vector<Entry> entries(map.begin(), map.end());
-    // The unknown fields of a stored list belong to positions, which must not depend on a hash.
+    // Equal maps must have equal bytes, so the order must not depend on a hash.
     std::ranges::sort(entries, std::less<>{}, &Entry::first);
     return entries;
   }
@@ -217,6 +217,17 @@ struct DefaultCodec<T>
       map[std::move(entry.first)] = std::move(entry.second);
     }
     return map;
+  }
+  static bool decode(WireReader& in, T& map) {
+    WireReader header{in.remaining(), nullptr, {.elements_max = UINT32_MAX}};
+    if (!EncodedAs<std::vector<Entry>>::decode(in, map)) {
+      return false;
+    }
+    if (std::uint32_t count = 0; in.notes != nullptr && header.enter_array(count)) {
+      in.note_map(WireReader::Note::keyed_list, header.position(),
+                  static_cast<std::size_t>(map.size()) < count);
+    }
+    return true;
   }
   static std::size_t held_bytes(const T& map) { return held_by_entries(map); }
 };

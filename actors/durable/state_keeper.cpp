@@ -266,7 +266,7 @@ bool StateKeeper::load(base::Result<base::StateStore::State>& opened) {
 void StateKeeper::restore(Actor& actor) {
   is_unchanged_ = was_waiting_ = false;
   release_savepoint();
-  values_.restore(actor);
+  values_.restore(actor, owner_.label());
 }
 
 void StateKeeper::begin() {

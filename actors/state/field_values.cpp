@@ -12,11 +12,21 @@ namespace troupe::actors {
 namespace {
 
 constexpr std::string_view version_field = "$version";
+constexpr std::string_view renames_field = "$renamed";
 constexpr std::size_t stack_bytes = 2'048;
 
 base::ByteView value_of_field(const std::vector<EncodedField>& fields, std::string_view name) {
   const auto field = std::ranges::find(fields, name, &EncodedField::name);
   return field == fields.end() ? base::ByteView{} : field->value;
+}
+
+/// Troupe's own actors follow the rules of its releases, on which no user can act.
+bool is_actor_of_troupe(std::string_view name) {
+  return name.starts_with("system/");
+}
+
+std::string place_of_field(std::string_view name) {
+  return std::string{"/"}.append(name);
 }
 
 /// The place of an error in a deep tree has thousands of parts.
@@ -40,6 +50,24 @@ base::Bytes fields_with_floats(base::ByteView compact, const std::vector<std::ui
   return base::with_floats_outside_of_rows(compact, offsets);
 }
 
+int stored_version(const std::vector<EncodedField>& fields) {
+  const base::ByteView stored = value_of_field(fields, version_field);
+  const auto version = stored.empty() ? base::Result<int>{1} : base::from_wire<int>(stored);
+  if (!version.ok()) {
+    throw std::runtime_error{"the $version of its stored state is no number"};
+  }
+  return version.value();
+}
+
+void note_assigned_fields(StateChanges& changes, const std::vector<EncodedField>& before,
+                          base::ByteView after) {
+  for (const auto& [name, value] : split_fields(after)) {
+    if (!std::ranges::equal(value, value_of_field(before, name))) {
+      changes.note_assigned(name);
+    }
+  }
+}
+
 }  // namespace
 
 FieldValues::Rare& FieldValues::rare() {
@@ -50,9 +78,25 @@ FieldValues::Rare& FieldValues::rare() {
 }
 
 MapEntries& FieldValues::map_of(std::string_view field) {
+  field = stored_name(field);
   const auto known = rare().maps.find(field);
   return known != rare_->maps.end() ? known->second
                                     : rare_->maps.emplace(field, field).first->second;
+}
+
+std::string_view FieldValues::stored_name(std::string_view field) const {
+  return rare_ && rare_->spellings.contains(field) ? rare_->spellings.find(field)->second : field;
+}
+
+std::string_view FieldValues::listed_name(std::string_view stored) const {
+  if (rare_) {
+    for (const auto& [listed, spelling] : rare_->spellings) {
+      if (spelling == stored) {
+        return listed;
+      }
+    }
+  }
+  return stored;
 }
 
 void FieldValues::load_entry(std::string_view key, const base::Bytes& value) {
@@ -61,7 +105,12 @@ void FieldValues::load_entry(std::string_view key, const base::Bytes& value) {
 
 void FieldValues::encode(const Actor& actor, base::WireWriter& out) const {
   detail::write_as_stored(out);
-  fields_.encode(actor, out, fields_.version > 1 ? 1 : 0);
+  const bool has_renames = rare_ && !rare_->renames.empty();
+  fields_.encode(actor, out, (fields_.version > 1 ? 1 : 0) + (has_renames ? 1 : 0));
+  if (has_renames) {
+    out.text(renames_field);
+    out.raw(rare_->renames);
+  }
   if (fields_.version > 1) {
     out.text(version_field);
     out.signed_integer(fields_.version);
@@ -79,19 +128,35 @@ base::Bytes FieldValues::encode(const Actor& actor) const {
 
 // From the store into an object.
 
-void FieldValues::restore(Actor& actor) {
+void FieldValues::restore(Actor& actor, std::string_view name) {
+  const StateChanges changes = restore_quietly(actor, name);
+  if (!changes.all().empty() && !is_actor_of_troupe(name)) {
+    changes.warn(&fields_, name);
+    if (rare_) {
+      rare_->actor = name;
+    }
+  }
+}
+
+StateChanges FieldValues::restore_quietly(Actor& actor, std::string_view name) {
   if (!good_) {
     load(std::move(known_));
   }
   known_.clear();
-  Reading reading = begin_reading();
+  Reading reading = begin_reading(name);
+  if (base::Bytes renames = reading.reader.names().encoded(); rare_ || !renames.empty()) {
+    rare().renames = std::move(renames);
+  }
+  find_spellings(reading);
   read_maps(actor, reading);
   read_fields(actor, reading);
+  find_missing(reading);
   base::Bytes known = encode(actor);
-  const base::Bytes before = reading.has_unknown ? known : base::Bytes{};
+  const base::Bytes before = reading.partial.empty() ? base::Bytes{} : known;
   if (reading.version < fields_.version) {
     upgrade(actor, reading);
-    known = encode(actor);
+    const base::Bytes unconverted = std::exchange(known, encode(actor));
+    note_assigned_fields(reading.reader.changes(), split_fields(unconverted), known);
   }
   for (const auto& [field, why] : reading.misfits) {
     if (!reading.taken.contains(field)) {
@@ -101,48 +166,75 @@ void FieldValues::restore(Actor& actor) {
           "it with `troupe state set`"};
     }
   }
-  if (reading.has_unknown) {
-    std::erase_if(reading.stored, [&](const EncodedField& field) {
-      return reading.taken.contains(field.name) || reading.maps.contains(field.name);
-    });
-    rare().merged = keep_unknown_fields({join_fields(reading.stored), before, known});
-  } else if (rare_) {
-    rare_->merged.clear();
-  }
+  keep_unknown(reading, {.stored = {}, .before = before, .after = known});
   if (known != *good_) {
     check(actor, known);
   } else {
     good_.reset();
   }
   known_ = std::move(known);
+  reading.reader.changes().find_renames();
+  return std::move(reading.reader.changes());
 }
 
-FieldValues::Reading FieldValues::begin_reading() const {
-  if (bytes().empty()) {
-    return {.stored = {}, .version = fields_.version};
+FieldValues::Reading FieldValues::begin_reading(std::string_view actor) const {
+  std::vector<EncodedField> stored;
+  int version = fields_.version;
+  if (!bytes().empty()) {
+    stored = split_fields(bytes());
+    version = stored_version(stored);
   }
-  Reading reading{.stored = split_fields(bytes())};
-  if (const base::ByteView stored = value_of_field(reading.stored, version_field);
-      !stored.empty()) {
-    const auto version = base::from_wire<int>(stored);
-    if (!version.ok()) {
-      throw std::runtime_error{"the $version of its stored state is no number"};
-    }
-    reading.version = version.value();
-  }
-  if (reading.version > fields_.version) {
-    throw std::runtime_error{"its stored state has version " + std::to_string(reading.version) +
+  if (version > fields_.version) {
+    throw std::runtime_error{"its stored state has version " + std::to_string(version) +
                              ", and this program has state_version " +
                              std::to_string(fields_.version) + ". Run the newer program here"};
   }
-  return reading;
+  FormerNames names;
+  if (fields_.list_former_fields != nullptr) {
+    fields_.list_former_fields(names);
+  }
+  // A higher version keeps the old programs away, and may use their names for other fields.
+  if (version == fields_.version) {
+    names.add_encoded(value_of_field(stored, renames_field));
+  }
+  return {std::move(stored), version, {context_, std::move(names), is_actor_of_troupe(actor)}};
+}
+
+bool FieldValues::is_stored(const Reading& reading, std::string_view name) const {
+  return !value_of_field(reading.stored, name).empty() ||
+         (rare_ && rare_->maps.contains(name) && rare_->maps.find(name)->second.has_entries());
+}
+
+/// A field keeps its stored spelling, because a program of 0.4.0 finds it only under that.
+void FieldValues::find_spellings(const Reading& reading) {
+  if (rare_) {
+    rare_->spellings.clear();
+  }
+  for (const std::string_view listed : std::span{fields_.names, fields_.count}) {
+    const std::string_view name = detail::state_name(listed);
+    if (is_stored(reading, name)) {
+      continue;
+    }
+    const auto consider = [&](std::string_view other) {
+      if (is_same_member(name, other) && !fields_.has(other) && is_stored(reading, other) &&
+          listed_name(other) == other) {
+        rare().spellings.emplace(name, other);
+      }
+    };
+    std::ranges::for_each(reading.stored, consider, &EncodedField::name);
+    if (rare_) {
+      for (const auto& [other, entries] : rare_->maps) {
+        consider(other);
+      }
+    }
+  }
 }
 
 void FieldValues::read_maps(Actor& actor, Reading& reading) {
   fields_.visit_maps(actor, [&](std::string_view name, AnyStoredMap& map) {
     reading.maps.emplace(name);
-    std::string why = map_of(name).restore(map, value_of_field(reading.stored, name), context_);
-    if (!why.empty()) {
+    const base::ByteView whole = value_of_field(reading.stored, stored_name(name));
+    if (std::string why = map_of(name).restore(map, whole, reading.reader); !why.empty()) {
       reading.misfits.emplace(name, std::move(why));
     }
   });
@@ -150,52 +242,137 @@ void FieldValues::read_maps(Actor& actor, Reading& reading) {
     return;
   }
   rare_->dropped_maps.clear();
-  for (const auto& [name, entries] : rare_->maps) {
-    if (!entries.is_empty() && !reading.maps.contains(name) && fields_.has(name)) {
-      reading.misfits.emplace(name, "/" + name + ": it was stored as a StoredMap");
+  for (const auto& [stored, entries] : rare_->maps) {
+    const std::string_view name = listed_name(stored);
+    if (entries.is_empty() || reading.maps.contains(name)) {
+      continue;
+    }
+    if (fields_.has(name)) {
+      reading.misfits.emplace(name, misfit_inside(name, "it was stored as a StoredMap"));
+    } else {
+      reading.reader.changes().add({place_of_field(name), FieldChange::Kind::unknown});
     }
   }
 }
 
 void FieldValues::read_fields(Actor& actor, Reading& reading) {
   const base::Bytes initial = reading.version < fields_.version ? encode(actor) : base::Bytes{};
-  for (const auto& [name, value] : reading.stored) {
-    if (name == version_field || reading.maps.contains(name)) {
+  for (const auto& [stored, value] : reading.stored) {
+    const std::string_view name = listed_name(stored);
+    if (name == version_field || name == renames_field || reading.maps.contains(name)) {
       continue;
     }
-    base::WireReader in{value, context_, detail::stored_limits};
-    const StateFields::Read read = fields_.decode(actor, name, in);
-    reading.has_unknown |= read == StateFields::Read::unknown || in.has_unknown_fields;
-    if (read != StateFields::Read::failed) {
-      continue;
+    StateFields::Read outcome{};
+    const auto decode = [&](base::WireReader& in) {
+      outcome = fields_.decode(actor, name, in);
+      return outcome != StateFields::Read::failed;
+    };
+    const auto encode_field = [&] {
+      base::Bytes all = encode(actor);
+      return take_field(all, name);
+    };
+    ValueReader::Result read = reading.reader.read({.stored = value,
+                                                    .field = name,
+                                                    .decode = std::ref(decode),
+                                                    .encode = std::ref(encode_field)});
+    if (outcome == StateFields::Read::unknown) {
+      reading.partial.emplace_back(name, base::Bytes{value.begin(), value.end()});
+      reading.reader.changes().add({place_of_field(name), FieldChange::Kind::unknown});
+    } else if (!read.partial.empty()) {
+      reading.partial.emplace_back(name, std::move(read.partial));
+      reading.lists.add(std::move(read.lists));
+    } else if (!read.misfit.empty()) {
+      reading.misfits.emplace(name, misfit_inside(name, read.misfit));
+      if (!initial.empty()) {  // it may be half read
+        base::WireReader again{value_of_field(split_fields(initial), name), context_,
+                               detail::stored_limits};
+        (void)fields_.decode(actor, name, again);
+      }
     }
-    in.fail_inside(name);
-    reading.misfits.emplace(name, in.error().context);
-    if (!initial.empty()) {  // it may be half read
-      base::WireReader again{value_of_field(split_fields(initial), name), context_,
-                             detail::stored_limits};
-      (void)fields_.decode(actor, name, again);
+  }
+}
+
+void FieldValues::find_missing(Reading& reading) const {
+  if (bytes().empty()) {
+    return;
+  }
+  StateChanges& changes = reading.reader.changes();
+  // An empty StoredMap has no entries either. It counts only if another map may have been it.
+  const bool has_unknown_map =
+      rare_ && std::ranges::any_of(rare_->maps, [&](const auto& map) {
+        return !map.second.is_empty() && !reading.maps.contains(listed_name(map.first));
+      });
+  const bool may_lack_map =
+      has_unknown_map || std::ranges::any_of(reading.partial, [&](const auto& field) {
+        return base::WireReader{field.second}.peek() == base::WireReader::Kind::map &&
+               !fields_.has(field.first);
+      });
+  for (const std::string_view listed : std::span{fields_.names, fields_.count}) {
+    const std::string_view name = detail::state_name(listed);
+    if (!is_stored(reading, stored_name(name)) && (may_lack_map || !reading.maps.contains(name))) {
+      changes.add({place_of_field(name), FieldChange::Kind::missing});
     }
   }
 }
 
 void FieldValues::upgrade(Actor& actor, Reading& reading) {
-  const auto find = [&](std::string_view name) {
+  std::set<std::string> unread = reading.reader.cut_and_partial();
+  const auto find = [&](std::string_view field) {
+    unread.erase(std::string{field});
+    const std::string_view name = stored_name(field);
     const base::ByteView plain = value_of_field(reading.stored, name);
     const bool is_map = plain.empty() && rare().maps.contains(name) && !map_of(name).is_empty();
     return is_map ? map_of(name).whole() : base::Bytes{plain.begin(), plain.end()};
   };
   OldState old{reading.version, find, reading.taken, context_};
   fields_.upgrade(actor, old);
+  // drop() may be meant only for the unknown parts of a list, and must not discard its items.
+  for (const std::string& name : unread) {
+    reading.taken.erase(name);
+  }
+  StateChanges& changes = reading.reader.changes();
+  changes.note_upgrade();
+  for (const std::string& name : reading.taken) {
+    if (is_stored(reading, stored_name(name))) {
+      changes.note_taken(listed_name(name));
+    }
+  }
+  // No older program reads the state any more, so it gets the spellings of this class.
+  for (const auto& [name, stored] : rare_ ? std::exchange(rare_->spellings, {}) : Spellings{}) {
+    if (reading.taken.contains(stored) ||
+        (reading.maps.contains(name) && !reading.misfits.contains(name))) {
+      reading.taken.insert(name);
+    }
+    reading.taken.insert(stored);
+  }
   fields_.visit_maps(actor, [&](std::string_view name, AnyStoredMap& map) {
     if (reading.taken.contains(name)) {
       map_of(name).replace(map);
+    }
+    if (MapEntries::is_touched(map)) {
+      changes.note_assigned(name);
     }
   });
   for (const std::string& name : reading.taken) {
     if (rare().maps.contains(name) && !reading.maps.contains(name)) {
       rare_->dropped_maps.insert(name);
     }
+  }
+}
+
+void FieldValues::keep_unknown(Reading& reading, const ValueChange& converted) {
+  std::vector<EncodedField> kept;
+  for (const auto& [name, value] : reading.partial) {
+    if (!reading.taken.contains(name)) {
+      kept.push_back({name, value});
+    }
+  }
+  if (!kept.empty()) {
+    rare().lists = std::move(reading.lists);
+    rare_->merged =
+        keep_unknown_fields({join_fields(kept), converted.before, converted.after, &rare_->lists});
+  } else if (rare_) {
+    rare_->merged.clear();
   }
 }
 
@@ -222,11 +399,12 @@ bool FieldValues::note_changes(Actor& actor, bool is_waiting) {
   const bool fits = known.size() <= known_.capacity() && known.size() >= known_.capacity() / 2;
   base::Bytes resized;
   base::Bytes merged;
+  std::vector<std::string> inherited;
   const bool have_fields_changed = base::as_text(known) != base::as_text(known_);
   if (have_fields_changed) {
     check(actor, known);
     if (rare_ && !rare_->merged.empty()) {
-      merged = keep_unknown_fields({rare_->merged, known_, known});
+      merged = keep_unknown_fields({rare_->merged, known_, known, &rare_->lists, &inherited});
     }
     if (const std::size_t bytes = std::max(known.size(), merged.size());
         bytes > detail::stored_bytes_max) {
@@ -240,8 +418,9 @@ bool FieldValues::note_changes(Actor& actor, bool is_waiting) {
   }
   if (rare_) {
     fields_.visit_maps(actor, [&](std::string_view name, AnyStoredMap& map) {
-      map_of(name).compare(map, is_waiting, context_);
+      map_of(name).compare(map, is_waiting, context_, inherited);
     });
+    warn_of_inherited(inherited);
     // Nothing throws from here on.
     for (auto& [name, entries] : rare_->maps) {
       entries.keep(rare_->unsaved);
@@ -262,11 +441,29 @@ bool FieldValues::note_changes(Actor& actor, bool is_waiting) {
   return true;
 }
 
+void FieldValues::warn_of_inherited(std::vector<std::string>& places) const {
+  if (places.empty() || rare_->actor.empty()) {
+    return;
+  }
+  StateChanges changes;
+  for (std::string& place : places) {
+    changes.add({std::move(place), FieldChange::Kind::inherited});
+  }
+  changes.warn(&fields_, rare_->actor);
+}
+
 void FieldValues::adopt() {
   if (rare_ && !rare_->merged.empty()) {
     load(rare_->merged);
   } else {
     good_.reset();
+  }
+  if (rare_ && !rare_->spellings.empty() && !bytes().empty()) {
+    std::vector<EncodedField> all = split_fields(bytes());
+    for (EncodedField& field : all) {
+      field.name = stored_name(field.name);
+    }
+    load(join_fields(all));
   }
   if (rare_) {
     for (const std::string& name : std::exchange(rare_->dropped_maps, {})) {
@@ -310,7 +507,11 @@ void FieldValues::roll_back(Actor& actor) {
     }
   }
   fields_.visit_maps(actor, [&](std::string_view name, AnyStoredMap& map) {
-    map_of(name).roll_back(map, context_);
+    MapEntries& entries = map_of(name);
+    FormerNames names;
+    names.add_encoded(rare_->renames);
+    ValueReader reader{context_, std::move(names), true};  // restore() has judged the items
+    entries.roll_back(map, reader);
   });
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "actors/state/map_entries.hpp"
@@ -27,7 +28,10 @@ class FieldValues {
   /// An entry for which MapEntries::field_of() names a field.
   void load_entry(std::string_view key, const base::Bytes& value);
   /// Gives the values to a new object. Throws std::runtime_error if a field does not fit.
-  void restore(Actor& actor);
+  /// `name` is the actor's, for warnings.
+  void restore(Actor& actor, std::string_view name);
+  /// The same, but returns the differences instead of warning.
+  [[nodiscard]] StateChanges restore_quietly(Actor& actor, std::string_view name);
 
   /// Whether the object differs from the last good values, which it then replaces. Throws if they
   /// cannot be stored. `is_waiting`: a coroutine is open.
@@ -46,19 +50,28 @@ class FieldValues {
   void roll_back(Actor& actor);
 
  private:
+  using Spellings = std::map<std::string, std::string, std::less<>>;
   /// What few actors need.
   struct Rare {
     std::map<std::string, MapEntries, std::less<>> maps;
     Entries unsaved;
     OldState::Names dropped_maps;
     base::Bytes merged;  ///< known_ with the fields that the class lacks. Empty if there are none
+    PartialLists lists;  ///< of `merged`
     base::Bytes at_mark;
+    base::Bytes renames;  ///< FormerNames::encoded()
+    /// The stored names that differ from those of the class, as "this->credit" from "credit".
+    Spellings spellings;
+    std::string actor;  ///< its name, if it has unknown fields
   };
   /// What restore() finds.
   struct Reading {
     std::vector<EncodedField> stored;
     int version = 1;
-    bool has_unknown = false;
+    ValueReader reader;
+    /// The fields that are unknown, or have unknown ones inside.
+    std::vector<std::pair<std::string, base::Bytes>> partial{};
+    PartialLists lists{};
     std::map<std::string, std::string, std::less<>> misfits{};  ///< why, by field
     OldState::Names maps{};                                     ///< of the class
     OldState::Names taken{};                                    ///< by on_upgrade()
@@ -68,10 +81,17 @@ class FieldValues {
   [[nodiscard]] MapEntries& map_of(std::string_view field);
   void encode(const Actor& actor, base::WireWriter& out) const;
   [[nodiscard]] base::Bytes encode(const Actor& actor) const;
-  [[nodiscard]] Reading begin_reading() const;
+  [[nodiscard]] Reading begin_reading(std::string_view actor) const;
+  [[nodiscard]] std::string_view stored_name(std::string_view field) const;
+  [[nodiscard]] std::string_view listed_name(std::string_view stored) const;
+  [[nodiscard]] bool is_stored(const Reading& reading, std::string_view name) const;
+  void find_spellings(const Reading& reading);
+  void find_missing(Reading& reading) const;
   void read_maps(Actor& actor, Reading& reading);
   void read_fields(Actor& actor, Reading& reading);
   void upgrade(Actor& actor, Reading& reading);
+  void keep_unknown(Reading& reading, const ValueChange& converted);
+  void warn_of_inherited(std::vector<std::string>& places) const;
   void check(const Actor& actor, base::ByteView all) const;
 
   const StateFields& fields_;

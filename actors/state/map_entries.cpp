@@ -69,7 +69,7 @@ base::Bytes MapEntries::whole() const {
   return out.take();
 }
 
-std::string MapEntries::restore(AnyStoredMap& map, base::ByteView whole, const void* context) {
+std::string MapEntries::restore(AnyStoredMap& map, base::ByteView whole, ValueReader& reader) {
   partial_.clear();
   watched_.clear();
   at_mark_.reset();
@@ -77,40 +77,69 @@ std::string MapEntries::restore(AnyStoredMap& map, base::ByteView whole, const v
   has_initialiser_ = map.item_count() > 0;
   map.is_replaced_ = !whole.empty() || (has_initialiser_ && !is_initialised_ && good_.empty());
   if (map.is_replaced_) {
-    return whole.empty() ? std::string{} : restore_whole(map, whole, context);
+    return whole.empty() ? std::string{} : restore_whole(map, whole, reader);
   }
   map.erase_all();
   for (const auto& [key, value] : good_) {
-    base::WireReader in{value, context, detail::stored_limits};
-    if (!map.decode_item(key, in)) {
-      in.fail_inside(item_key_text(key));
-      in.fail_inside(field_);
+    if (std::string misfit = read_item(map, key, value, reader); !misfit.empty()) {
       map.erase_all();
-      return in.error().context;
-    }
-    if (in.has_unknown_fields) {
-      partial_[key] = {value, map.encode_item(key)};
+      return misfit;
     }
   }
   return {};
 }
 
-std::string MapEntries::restore_whole(AnyStoredMap& map, base::ByteView whole,
-                                      const void* context) {
-  base::WireReader in{whole, context, detail::stored_limits};
-  if (!map.decode_whole(in)) {
-    in.fail_inside(field_);
-    map.erase_all();
-    return in.error().context;
+std::string MapEntries::read_item(AnyStoredMap& map, const std::string& key, base::ByteView value,
+                                  ValueReader& reader) {
+  ValueReader::Result read =
+      reader.read({.stored = value,
+                   .field = field_,
+                   .is_item = true,
+                   .decode = [&](base::WireReader& in) { return map.decode_item(key, in); },
+                   .encode = [&] { return map.encode_item(key); }});
+  if (!read.misfit.empty()) {
+    return misfit_inside(field_, misfit_inside(item_key_text(key), read.misfit));
   }
-  if (in.has_unknown_fields) {
-    Entries by_text;
-    for (const EncodedField& item : split_fields(whole)) {
-      by_text[std::string{item.name}].assign(item.value.begin(), item.value.end());
-    }
-    map.touch_all();
-    for (const std::string& key : map.touched_) {
-      partial_[key] = {by_text[item_key_text(key)], map.encode_item(key)};
+  if (!read.partial.empty()) {
+    partial_[key] = {std::move(read.partial), map.encode_item(key), std::move(read.lists)};
+  }
+  return {};
+}
+
+std::string MapEntries::restore_whole(AnyStoredMap& map, base::ByteView whole,
+                                      ValueReader& reader) {
+  std::string misfit;
+  if (base::WireReader in{whole, reader.context(), detail::stored_limits}; !map.decode_whole(in)) {
+    in.fail_inside(field_);
+    misfit = in.error().context;
+  } else {
+    misfit = read_items_again(map, whole, reader);
+  }
+  if (misfit.empty()) {
+    reader.changes().add({"/" + field_, FieldChange::Kind::made_stored_map});
+  } else {
+    map.erase_all();
+  }
+  return misfit;
+}
+
+/// Only the whole map can turn the texts into keys, and only single items are judged.
+std::string MapEntries::read_items_again(AnyStoredMap& map, base::ByteView whole,
+                                         ValueReader& reader) {
+  const std::vector<base::ByteView> members = split_members(whole);
+  if (map.item_count() < members.size() / 2) {
+    return misfit_inside(field_, "expected keys that differ in their new type too");
+  }
+  std::map<std::string, base::ByteView> by_text;
+  for (std::size_t i = 0; i < members.size(); i += 2) {
+    by_text[item_key_text(base::as_text(members[i]))] = members[i + 1];
+  }
+  map.touch_all();
+  for (const std::string& key : map.touched_) {
+    const auto item = by_text.find(item_key_text(key));
+    if (std::string misfit = item == by_text.end() ? "" : read_item(map, key, item->second, reader);
+        !misfit.empty()) {
+      return misfit;
     }
   }
   return {};
@@ -131,7 +160,8 @@ void MapEntries::collect_touched(AnyStoredMap& map) {
   }
 }
 
-void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context) {
+void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context,
+                         std::vector<std::string>& inherited) {
   if (is_waiting) {
     watched_.insert(watched_.end(), map.touched_.begin(), map.touched_.end());
   }
@@ -145,8 +175,9 @@ void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context
     Change change{key, map.encode_item(key), {}};
     if (const auto old = partial_.find(key); old != partial_.end() && !change.value.empty()) {
       change.known = std::move(change.value);
-      change.value = keep_unknown_fields({old->second.stored, old->second.known, change.known},
-                                         "/" + field_ + "/" + item_key_text(key));
+      change.value = keep_unknown_fields(
+          {old->second.stored, old->second.known, change.known, &old->second.lists, &inherited},
+          "/" + field_ + "/" + item_key_text(key));
     }
     if (const base::ByteView good = item_in(good_, key); !std::ranges::equal(good, change.value)) {
       check(map, change, context);
@@ -196,7 +227,9 @@ void MapEntries::keep(Entries& unsaved) {
     if (change.known.empty()) {
       partial_.erase(change.key);
     } else {
-      partial_[change.key] = {change.value, std::move(change.known)};
+      Partial& partial = partial_[change.key];
+      partial.stored = change.value;
+      partial.known = std::move(change.known);
     }
     if (change.value.empty()) {
       good_.erase(good);
@@ -221,7 +254,7 @@ void MapEntries::set_mark(bool is_set) {
   at_mark_ = is_set ? std::optional{Entries{}} : std::nullopt;
 }
 
-void MapEntries::roll_back(AnyStoredMap& map, const void* context) {
+void MapEntries::roll_back(AnyStoredMap& map, ValueReader& reader) {
   collect_touched(map);
   const Entries earlier = std::exchange(at_mark_, std::nullopt).value_or(Entries{});
   for (const auto& [key, value] : earlier) {
@@ -229,10 +262,7 @@ void MapEntries::roll_back(AnyStoredMap& map, const void* context) {
   }
   for (const std::string& key : map.touched_) {
     const base::ByteView value = item_in(earlier.contains(key) ? earlier : good_, key);
-    base::WireReader in{value, context, detail::stored_limits};
-    if (map.decode_item(key, in) && in.has_unknown_fields) {
-      partial_[key] = {{value.begin(), value.end()}, map.encode_item(key)};
-    }
+    (void)read_item(map, key, value, reader);
   }
 }
 

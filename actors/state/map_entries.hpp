@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/state/stored_map.hpp"
+#include "actors/state/value_reader.hpp"
 #include "base/state_store.hpp"
 
 namespace troupe::actors {
@@ -30,24 +31,30 @@ class MapEntries {
   [[nodiscard]] static std::string_view field_of(std::string_view key);
   void load(std::string_view key, const base::Bytes& value);
   [[nodiscard]] bool is_empty() const { return good_.empty(); }
+  [[nodiscard]] bool has_entries() const { return !good_.empty() || is_initialised_; }
   /// As a std::map is stored.
   [[nodiscard]] base::Bytes whole() const;
 
   /// Fills the map of a new object, from `whole` unless that is empty. Returns what does not fit.
-  [[nodiscard]] std::string restore(AnyStoredMap& map, base::ByteView whole, const void* context);
+  [[nodiscard]] std::string restore(AnyStoredMap& map, base::ByteView whole, ValueReader& reader);
+  /// Whether the map may have changed since restore() or compare().
+  [[nodiscard]] static bool is_touched(const AnyStoredMap& map) {
+    return map.is_replaced_ || !map.touched_.empty();
+  }
   /// The next compare() looks at all items, and keeps no unknown fields.
   void replace(AnyStoredMap& map);
 
   /// Finds the changes. Throws if they cannot be stored. While a coroutine `is_waiting`, it may
-  /// hold references to the last values that it has changed.
-  void compare(AnyStoredMap& map, bool is_waiting, const void* context);
+  /// hold references to the last values that it has changed. For `inherited`, see ValueChange.
+  void compare(AnyStoredMap& map, bool is_waiting, const void* context,
+               std::vector<std::string>& inherited);
   /// Makes the changes of compare() the good items, and adds what has to be saved.
   void keep(Entries& unsaved);
   void erase_all(Entries& unsaved);
 
   /// From now on, or no more, roll_back() returns to the present items.
   void set_mark(bool is_set);
-  void roll_back(AnyStoredMap& map, const void* context);
+  void roll_back(AnyStoredMap& map, ValueReader& reader);
 
  private:
   static constexpr std::size_t watched_max = 64;
@@ -60,11 +67,17 @@ class MapEntries {
   struct Partial {
     base::Bytes stored;
     base::Bytes known;
+    PartialLists lists;
   };
 
   [[nodiscard]] std::string entry_of(std::string_view key) const;
   [[nodiscard]] std::string restore_whole(AnyStoredMap& map, base::ByteView whole,
-                                          const void* context);
+                                          ValueReader& reader);
+  /// Returns what does not fit.
+  [[nodiscard]] std::string read_item(AnyStoredMap& map, const std::string& key,
+                                      base::ByteView value, ValueReader& reader);
+  [[nodiscard]] std::string read_items_again(AnyStoredMap& map, base::ByteView whole,
+                                             ValueReader& reader);
   void collect_touched(AnyStoredMap& map);
   void check(const AnyStoredMap& map, const Change& change, const void* context) const;
 

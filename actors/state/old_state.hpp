@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <set>
 #include <stdexcept>
 #include <string>
@@ -46,21 +47,20 @@ class OldState {
   /// state. Throws std::runtime_error if the field is not stored, or is no T.
   template <base::Serialisable T>
   [[nodiscard]] T get(std::string_view field) const {
-    const base::Bytes bytes = find_(detail::state_name(field));
-    base::WireReader in{bytes, context_, detail::stored_limits};
     T value{};
-    if (bytes.empty() ? !base::detail::MapLike<T> : !base::wire_decode(in, value)) {
-      throw std::runtime_error{"on_upgrade() cannot read the field '" + std::string{field} +
-                               "' of version " + std::to_string(version_) + ": " +
-                               (bytes.empty() ? "it is not stored" : in.error().context)};
-    }
-    drop(field);
+    const Decode decode = [](base::WireReader& in, void* into) {
+      return base::wire_decode(in, *static_cast<T*>(into));
+    };
+    read(field, std::addressof(value), decode, base::detail::MapLike<T>);
     return value;
   }
   /// Gives up what the class cannot read of this field.
   void drop(std::string_view field) const { taken_.emplace(detail::state_name(field)); }
 
  private:
+  using Decode = bool (*)(base::WireReader& in, void* value);
+  void read(std::string_view field, void* value, Decode decode, bool is_map) const;
+
   int version_;
   Find find_;
   Names& taken_;

@@ -33,6 +33,11 @@ struct StateFields {
   bool (*has)(std::string_view name) = nullptr;
   int version = 1;
   void (*upgrade)(Actor& actor, OldState& old) = nullptr;
+  using ListFormerFields = void (*)(detail::FormerFieldSink& sink);
+  /// Null if no struct in the state has `former_fields`.
+  ListFormerFields list_former_fields = nullptr;
+  /// `count` names, as they are listed.
+  const std::string_view* names = nullptr;
 };
 
 namespace detail {
@@ -165,6 +170,32 @@ struct StateOf {
     }
   }
 
+  /// Whether a base has a state_version that A neither inherits nor exceeds.
+  template <class A, class... Base>
+  static constexpr bool hides_version(base::detail::TypeList<Base...>) {
+    return ((version<Base>() > 1 && version<Base>() >= version<A>() && !shares_version<A, Base>()) ||
+            ...);
+  }
+  template <class A, class Base>
+  static constexpr bool shares_version() {
+    return requires {
+      requires std::is_same_v<Address<&A::state_version>, Address<&Base::state_version>>;
+    };
+  }
+  template <auto>
+  struct Address;
+
+  template <class A>
+  static constexpr StateFields::ListFormerFields former_fields() {
+    using Types =
+        decltype(Listed<A>::visit(std::declval<A&>(), base::detail::ListQualifiedTypes{}));
+    if constexpr (find_former_fields(nullptr, Types{})) {
+      return [](FormerFieldSink& sink) { find_former_fields(&sink, Types{}); };
+    } else {
+      return nullptr;
+    }
+  }
+
   template <class A>
   static void upgrade(Actor& actor, OldState& old) {
     if constexpr (requires(A & own) { own.on_upgrade(old); }) {
@@ -191,8 +222,12 @@ struct StateOf {
       constexpr auto& listed = Listed<A>::names;
       constexpr bool repeats = wire::repeats_a_name<StateOf>(listed);
       wire::warn_once<A, repeats ? wire::Loss::repeated_field : Listed<A>::loss>();
+      if constexpr (hides_version<A>(typename Listed<A>::Bases{})) {
+        wire::warn_once<A, wire::Loss::hidden_version>();
+      }
       static constexpr StateFields all{listed.size(), &encode<A>, &decode<A>,
-                                       &trial<A>, &visit_maps<A>, &has<A>, version<A>(), &upgrade<A>};
+                                       &trial<A>, &visit_maps<A>, &has<A>, version<A>(), &upgrade<A>,
+                                       former_fields<A>(), listed.data()};
       return &all;
     } else {
       // Two bases have the macro, or a private one. Such a class has always run without a store,

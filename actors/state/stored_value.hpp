@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <span>
+#include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -58,6 +60,79 @@ constexpr bool is_always_readable() {
     return is_always_readable<typename T::value_type, T, Outer...>();
   } else {
     return true;
+  }
+}
+
+/// Receives the `former_fields` of structs.
+class FormerFieldSink {
+ public:
+  virtual void add(std::span<const base::FormerField> fields) = 0;
+
+ protected:
+  ~FormerFieldSink() = default;
+};
+
+/// The types directly inside T, as a TypeList.
+template <class T>
+auto inner_types() {
+  namespace wire = base::detail;
+  if constexpr (wire::HasForm<T>) {
+    return wire::TypeList<typename base::CodecOf<T>::TroupeForm>{};
+  } else if constexpr (wire::HasParts<T>) {
+    return typename base::CodecOf<T>::TroupeParts{};
+  } else if constexpr (base::HasCodec<T>) {
+    return wire::TypeList<>{};
+  } else if constexpr (wire::IsVariant<T>::value) {
+    return []<class... Held>(std::type_identity<std::variant<Held...>>) {
+      return wire::TypeList<Held...>{};
+    }(std::type_identity<T>{});
+  } else if constexpr (base::Message<T>) {
+    return base::FieldTypes<T>{};
+  } else if constexpr (requires { typename T::mapped_type; }) {
+    return wire::TypeList<typename T::mapped_type>{};
+  } else if constexpr (requires { typename T::value_type; }) {
+    return wire::TypeList<typename T::value_type>{};
+  } else {
+    return wire::TypeList<>{};
+  }
+}
+
+template <class T>
+constexpr bool add_former_fields([[maybe_unused]] FormerFieldSink* sink) {
+  if constexpr (base::detail::HasFormerFields<T>) {
+    if (sink != nullptr) {
+      sink->add(T::former_fields);
+    }
+  }
+  return base::detail::HasFormerFields<T>;
+}
+template <class... Bases>
+constexpr bool add_former_fields([[maybe_unused]] FormerFieldSink* sink,
+                                 base::detail::TypeList<Bases...>) {
+  return (0 + ... + int{add_former_fields<Bases>(sink)}) > 0;
+}
+
+template <class T, class... Outer>
+constexpr bool find_former_fields(FormerFieldSink* sink);
+
+/// Whether a struct in these types has `former_fields`. Gives all to `sink`, unless that is null.
+template <class... Outer, class... T>
+constexpr bool find_former_fields([[maybe_unused]] FormerFieldSink* sink,
+                                  base::detail::TypeList<T...>) {
+  return (0 + ... + int{find_former_fields<std::remove_const_t<T>, Outer...>(sink)}) > 0;
+}
+
+template <class T, class... Outer>
+constexpr bool find_former_fields([[maybe_unused]] FormerFieldSink* sink) {
+  if constexpr (std::is_scalar_v<T> || std::is_same_v<T, std::string> ||
+                (std::is_same_v<T, Outer> || ...)) {
+    return false;
+  } else {
+    bool is_found = add_former_fields<T>(sink);
+    if constexpr (base::Message<T> && !base::HasCodec<T>) {
+      is_found |= add_former_fields(sink, typename base::detail::MessageFields<T>::Bases{});
+    }
+    return find_former_fields<T, Outer...>(sink, decltype(inner_types<T>()){}) || is_found;
   }
 }
 

@@ -55,6 +55,19 @@ std::map<std::string_view, base::ByteView> by_encoded_key(base::ByteView map) {
   return values;
 }
 
+/// The same for a list of keys with their values. Empty if it has other elements.
+std::optional<std::map<std::string_view, base::ByteView>> by_entry_key(base::ByteView list) {
+  std::map<std::string_view, base::ByteView> values;
+  for (const base::ByteView entry : split_members(list)) {
+    const std::vector<base::ByteView> pair = split_members(entry);
+    if (kind_of_value(entry) != ValueKind::array || pair.size() != 2 ||
+        !values.emplace(base::as_text(pair[0]), pair[1]).second) {
+      return std::nullopt;
+    }
+  }
+  return values;
+}
+
 /// Whether two structs have equal numbers and texts in the fields that both have.
 bool may_be_same_element(base::ByteView stored, base::ByteView before) {
   if (kind_of_value(stored) != ValueKind::map || kind_of_value(before) != ValueKind::map) {
@@ -66,13 +79,6 @@ bool may_be_same_element(base::ByteView stored, base::ByteView before) {
     return other == known.end() || is_container(field.second) ||
            is_same_value(field.second, other->second);
   });
-}
-
-/// Whether the map is a variant whose alternative has its name in C++; see VariantTags.
-bool has_namesake_tag(const std::map<std::string_view, base::ByteView>& map) {
-  return map.size() == 1 && base::from_wire<std::string>(base::as_bytes(map.begin()->first))
-                                    .value_or("")
-                                    .find_first_of(":< ") != std::string::npos;
 }
 
 // NOLINTBEGIN(misc-no-recursion): as deep as the value, which the reader limits
@@ -190,7 +196,8 @@ std::vector<base::ByteView> in_order_of(const std::vector<base::ByteView>& read,
 
 class FieldMerger {
  public:
-  explicit FieldMerger(std::string_view place) : place_(place) {}
+  FieldMerger(const ValueChange& whole, std::string_view place)
+      : lists_(whole.lists), inherited_(whole.inherited), place_(place) {}
 
   base::Bytes merged(const ValueChange& change) {
     base::WireWriter out;
@@ -208,24 +215,23 @@ class FieldMerger {
   void write(const ValueChange& change, base::WireWriter& out) {
     const ValueKind kind = kind_of_value(change.after);
     if (!is_container(change.after) || kind != kind_of_value(change.stored) ||
-        kind != kind_of_value(change.before) || is_same_value(change.stored, change.before)) {
+        kind != kind_of_value(change.before) || is_same_value(change.stored, change.before) ||
+        (kind == ValueKind::array && lists_ != nullptr && !lists_->contains(path_))) {
       out.raw(change.after);
     } else if (kind == ValueKind::map) {
       write_map(change, out);
     } else {
-      write_list(change, out);
+      const PartialLists::Path list = std::exchange(path_, PartialLists::element_of(path_));
+      if (lists_ == nullptr || !lists_->is_keyed(list) || !write_entries(change, out)) {
+        write_list(change, out);
+      }
+      path_ = list;
     }
   }
 
   void write_map(const ValueChange& change, base::WireWriter& out) {
-    auto stored = by_encoded_key(change.stored);
+    const auto stored = by_encoded_key(change.stored);
     const auto before = by_encoded_key(change.before);
-    // An alternative changes its tag when it gains or loses a namesake. The old tag is no unknown
-    // field: no program could read a variant with both.
-    if (stored.size() == 1 && before.size() == 1 &&
-        (has_namesake_tag(stored) || has_namesake_tag(before))) {
-      stored = {{before.begin()->first, stored.begin()->second}};
-    }
     const std::vector<base::ByteView> after = members_of(change.after, ValueKind::map);
     auto unknown = stored;
     std::erase_if(unknown, [&](const auto& field) { return before.contains(field.first); });
@@ -238,9 +244,12 @@ class FieldMerger {
       out.raw(after[i]);
       if (stored.contains(key) && before.contains(key)) {
         const std::size_t outer = place_.size();
-        place_ += '/' + base::from_wire<std::string>(after[i]).value_or("?");
+        const std::string name = base::from_wire<std::string>(after[i]).value_or("?");
+        const PartialLists::Path map = std::exchange(path_, PartialLists::member_of(path_, name));
+        place_.append("/").append(name);
         write({stored.at(key), before.at(key), after[i + 1]}, out);
         place_.resize(outer);
+        path_ = map;
       } else {
         out.raw(after[i + 1]);
       }
@@ -248,7 +257,41 @@ class FieldMerger {
     for (const auto& [key, value] : unknown) {
       out.raw(base::as_bytes(key));
       out.raw(value);
+      // The bytes do not show whether the handler has changed this struct, or replaced it.
+      if (inherited_ != nullptr && !place_.empty() && !is_same_value(change.before, change.after)) {
+        inherited_->push_back(place_ + '/' +
+                              base::from_wire<std::string>(base::as_bytes(key)).value_or("?"));
+      }
     }
+  }
+
+  /// For a map that is stored as a list of pairs. Writes nothing, and returns false, if the keys
+  /// cannot be matched by their bytes.
+  bool write_entries(const ValueChange& change, base::WireWriter& out) {
+    const auto stored = by_entry_key(change.stored);
+    const auto before = by_entry_key(change.before);
+    const auto has_same_key = [](const auto& a, const auto& b) { return a.first == b.first; };
+    if (!stored || !before || !by_entry_key(change.after) ||
+        !std::ranges::equal(*stored, *before, has_same_key)) {
+      return false;
+    }
+    const std::size_t outer = place_.size();
+    place_ += "/*";
+    path_ = PartialLists::element_of(path_);
+    const auto after = split_members(change.after);
+    out.array(after.size());
+    for (const base::ByteView entry : after) {
+      const auto pair = split_members(entry);
+      if (const std::string_view key = base::as_text(pair[0]); stored->contains(key)) {
+        out.array(2);
+        out.raw(pair[0]);
+        write({stored->at(key), before->at(key), pair[1]}, out);
+      } else {
+        out.raw(entry);
+      }
+    }
+    place_.resize(outer);
+    return true;
   }
 
   void write_list(const ValueChange& change, base::WireWriter& out) {
@@ -306,11 +349,32 @@ class FieldMerger {
         "the program that wrote them, or give them up with old.drop() in on_upgrade()"};
   }
 
+  const PartialLists* lists_;
+  std::vector<std::string>* inherited_;
   std::string place_;
+  PartialLists::Path path_ = 0;
 };
 // NOLINTEND(misc-no-recursion)
 
 }  // namespace
+
+PartialLists::Path PartialLists::member_of(Path map, std::string_view key) {
+  return hash_with(map, std::hash<std::string_view>{}(key));
+}
+
+PartialLists::Path PartialLists::element_of(Path list) {
+  return hash_with(list, 0);
+}
+
+void PartialLists::add(Path list, bool has_keys) {
+  // The elements of a tuple share a path, and only some of them may be maps.
+  is_keyed_.try_emplace(list, true).first->second &= has_keys;
+}
+
+std::vector<base::ByteView> split_members(base::ByteView value) {
+  return is_container(value) ? members_of(value, kind_of_value(value))
+                             : std::vector<base::ByteView>{};
+}
 
 std::vector<EncodedField> split_fields(base::ByteView map) {
   const std::vector<base::ByteView> members = members_of(map, ValueKind::map);
@@ -363,7 +427,7 @@ base::Bytes with_field(base::ByteView map, const EncodedField& field) {
 }
 
 base::Bytes keep_unknown_fields(const ValueChange& change, std::string_view place) {
-  return FieldMerger{place}.merged(change);
+  return FieldMerger{change, place}.merged(change);
 }
 
 }  // namespace troupe::actors

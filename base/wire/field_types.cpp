@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "base/log.hpp"
+#include "base/wire/read_notes.hpp"
 #include "base/wire/wire.hpp"
 
 namespace troupe::base::detail {
@@ -67,6 +68,10 @@ std::string_view explanation(Loss loss) {
     case Loss::coarse_time:
       return "cannot hold a value that has arrived, so that was cut to its unit and range. A plain "
              "number counts as nanoseconds. Give the field the same type in sender and receiver";
+    case Loss::hidden_version:
+      return "hides the state_version of a base class, so raising that converts no state. Give "
+             "this class a higher state_version than its bases, raise it whenever they raise "
+             "theirs, and call their on_upgrade() from its own";
   }
   return "loses nothing";
 }
@@ -124,6 +129,39 @@ std::vector<std::size_t> VariantTags::find(std::string_view tag) const {
     }
   }
   return found;
+}
+
+std::size_t VariantTags::choose(std::string_view tag, const WireReader& in, void* scratch,
+                                Decode decode) const {
+  std::vector<std::size_t> found = find(tag);
+  if (found.empty() && tag == "int") {
+    found = find("float");  // an integer may become a float, as in a field
+  }
+  if (found.size() > 1) {
+    // The writer had no namesakes, or could not tell them apart. The fields must leave no doubt.
+    std::vector<std::size_t> exact;
+    std::erase_if(found, [&](std::size_t index) {
+      ReadNotes notes;
+      WireReader trial = in;
+      trial.notes = &notes;
+      trial.has_unknown_fields = false;
+      const bool fits = decode(trial, scratch, index) && !trial.has_unknown_fields;
+      if (fits && notes.all.empty()) {
+        exact.push_back(index);
+      }
+      return !fits;
+    });
+    if (exact.size() == 1) {
+      found = exact;
+    }
+  }
+  if (found.size() != 1) {
+    return std::variant_npos;
+  }
+  if (const std::string& present = all_[found.front()].tag; in.notes != nullptr && present != tag) {
+    in.note(WireReader::Note::renamed_tag, in.position(), present);
+  }
+  return found.front();
 }
 
 std::string VariantTags::text() const {

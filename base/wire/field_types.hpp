@@ -203,6 +203,10 @@ class VariantTags {
   [[nodiscard]] const std::string& operator[](std::size_t index) const { return all_[index].tag; }
   /// The alternatives that a tag may mean. Its writer may have had more namesakes, or fewer.
   [[nodiscard]] std::vector<std::size_t> find(std::string_view tag) const;
+  using Decode = bool (*)(WireReader& in, void* variant, std::size_t index);
+  /// The one of these that the next value of `in` fits, or std::variant_npos. Changes `scratch`.
+  [[nodiscard]] std::size_t choose(std::string_view tag, const WireReader& in, void* scratch,
+                                   Decode decode) const;
   /// "Circle|Square"
   [[nodiscard]] std::string text() const;
 
@@ -263,6 +267,7 @@ enum class Loss : std::uint8_t {
   wide_number,
   empty_in_optional,
   coarse_time,
+  hidden_version,
 };
 
 /// Logs the type, what it loses, and the cure.

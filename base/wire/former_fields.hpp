@@ -50,7 +50,8 @@ concept HasFormerFields = requires { std::span<const FormerField>{T::former_fiel
 
 /// Whether T lists `key` as a former field. If that was renamed, `key` becomes its present name.
 template <class T>
-bool follow_former_field([[maybe_unused]] std::string_view& key,
+bool follow_former_field([[maybe_unused]] const WireReader& in,
+                         [[maybe_unused]] std::string_view& key,
                          [[maybe_unused]] std::span<const std::string_view> names,
                          [[maybe_unused]] std::span<const bool> were_given) {
   bool is_former = false;
@@ -61,7 +62,12 @@ bool follow_former_field([[maybe_unused]] std::string_view& key,
         // If the bytes have both names, the present one counts.
         const auto now = static_cast<std::size_t>(
             std::find(names.begin(), names.end(), former.now) - names.begin());
-        key = now != names.size() && !were_given[now] ? names[now] : key;
+        if (now != names.size()) {
+          using Note = WireReader::Note;
+          in.note(were_given[now] ? Note::superseded_field : Note::renamed_field, in.position(),
+                  names[now]);
+          key = were_given[now] ? key : names[now];
+        }
       }
     }
   }
@@ -70,12 +76,12 @@ bool follow_former_field([[maybe_unused]] std::string_view& key,
 
 /// The same for base classes, whose former names the derived class may have for its own fields.
 template <class... Bases>
-bool follow_inherited_field(TypeList<Bases...>, std::string_view& key,
-                            std::span<const std::string_view> names,
+bool follow_inherited_field(TypeList<Bases...>, [[maybe_unused]] const WireReader& in,
+                            std::string_view& key, std::span<const std::string_view> names,
                             [[maybe_unused]] std::span<const bool> were_given) {
   return (HasFormerFields<Bases> || ...) &&
          std::find(names.begin(), names.end(), key) == names.end() &&
-         (follow_former_field<Bases>(key, names, were_given) || ...);
+         (follow_former_field<Bases>(in, key, names, were_given) || ...);
 }
 
 /// The type of a field, as far as its encoded value shows it. That of an optional begins with "?".

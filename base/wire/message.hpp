@@ -421,10 +421,13 @@ namespace detail {
 /// are skipped.
 template <Message T>
 bool decode_array(WireReader& in, T& value) {
-  constexpr auto names = MessageFields<T>::names;
+  constexpr auto& names = MessageFields<T>::names;
   std::uint32_t count = 0;
   if (!in.enter_array(count)) {
     return false;
+  }
+  if (count != names.size()) [[unlikely]] {
+    in.note_length(names.data(), count, names.size());
   }
   std::uint32_t read = 0;
   const bool ok = MessageFields<T>::visit(value, [&](auto&... fields) {
@@ -453,6 +456,7 @@ bool decode_map(WireReader& in, T& value) {
   if (!in.enter_map(count)) {
     return false;
   }
+  const std::byte* const header = in.position();
   std::array<bool, names.size()> were_given{};
   std::vector<UnknownField> unknown;
   for (std::uint32_t i = 0; i < count; ++i) {
@@ -464,11 +468,11 @@ bool decode_map(WireReader& in, T& value) {
     if constexpr (HasFormerFields<T>) {
       static_assert(are_former_fields_of(T::former_fields, names, T::troupe_field_names().size()),
                     "in former_fields, `name` is no field of the message any more, and `now` is one");
-      is_former = follow_former_field<T>(key, names, were_given);
+      is_former = follow_former_field<T>(in, key, names, were_given);
     }
     if constexpr (!PlainStruct<T>) {
-      is_former = is_former ||
-                  follow_inherited_field(typename MessageFields<T>::Bases{}, key, names, were_given);
+      is_former = is_former || follow_inherited_field(typename MessageFields<T>::Bases{}, in, key,
+                                                      names, were_given);
     }
     bool known = false;
     const bool ok = MessageFields<T>::visit(value, [&](auto&... fields) {
@@ -483,6 +487,7 @@ bool decode_map(WireReader& in, T& value) {
     }
     if (!known) [[unlikely]] {
       in.has_unknown_fields = true;
+      in.note(WireReader::Note::unknown_field, in.position());
       if (in.is_stored_message && !is_former) {
         unknown.push_back({key, in});
       }
@@ -492,6 +497,9 @@ bool decode_map(WireReader& in, T& value) {
     }
   }
   in.leave();
+  if (in.notes != nullptr) [[unlikely]] {
+    in.note_missing(header, MessageFields<T>::names.data(), were_given.data(), names.size());
+  }
   return unknown.empty() ||
          check_unknown_fields(
              in, unknown, {T::troupe_message_name(), names, wire_kinds(FieldTypes<T>{}), were_given});
@@ -503,6 +511,7 @@ bool decode_list(WireReader& in, T& value) {
   if (!in.enter_array(count)) {
     return false;
   }
+  [[maybe_unused]] const std::byte* const header = in.position();
   if constexpr (IsArray<T>::value) {
     value = {};
     if (count > value.size()) {
@@ -522,6 +531,11 @@ bool decode_list(WireReader& in, T& value) {
       value.insert(value.end(), std::move(element));
     }
   }
+  if constexpr (requires { typename T::key_type; value.size(); }) {
+    if (static_cast<std::size_t>(value.size()) < count) [[unlikely]] {
+      in.note(WireReader::Note::merged_elements, header);
+    }
+  }
   in.leave();
   return true;
 }
@@ -532,6 +546,7 @@ bool decode_entries(WireReader& in, T& value) {
   if (!in.enter_map(count)) {
     return false;
   }
+  const std::byte* const header = in.position();
   value.clear();
   std::string digits;
   for (std::uint32_t i = 0; i < count; ++i) {
@@ -547,6 +562,9 @@ bool decode_entries(WireReader& in, T& value) {
       return in.fail_inside(text);
     }
   }
+  if (in.notes != nullptr) {
+    in.note_map(WireReader::Note::map, header, static_cast<std::size_t>(value.size()) < count);
+  }
   in.leave();
   return true;
 }
@@ -561,17 +579,10 @@ bool decode_alternative(WireReader& in, Variant& value, std::size_t index,
 template <class... T>
 std::size_t find_namesake(const WireReader& in, std::variant<T...>& scratch, const VariantTags& tags,
                           std::string_view tag) {
-  auto found = tags.find(tag);
-  if (found.size() > 1) {
-    // The writer had no namesakes, or could not tell them apart. The fields must leave no doubt.
-    std::erase_if(found, [&](std::size_t index) {
-      WireReader trial = in;
-      trial.has_unknown_fields = false;
-      return !decode_alternative(trial, scratch, index, std::index_sequence_for<T...>{}) ||
-             trial.has_unknown_fields;
-    });
-  }
-  return found.size() == 1 ? found.front() : std::variant_npos;
+  return tags.choose(tag, in, &scratch, [](WireReader& trial, void* variant, std::size_t index) {
+    return decode_alternative(trial, *static_cast<std::variant<T...>*>(variant), index,
+                              std::index_sequence_for<T...>{});
+  });
 }
 
 template <class Held, class Variant>
@@ -654,6 +665,8 @@ bool wire_decode(WireReader& in, T& value) {
     }
     value = static_cast<T>(number);
     return true;
+  } else if constexpr (std::is_same_v<T, float>) {
+    return in.floating32(value);
   } else if constexpr (std::is_floating_point_v<T>) {
     double number = 0;
     if (!in.floating(number)) {

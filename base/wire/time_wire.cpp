@@ -133,7 +133,7 @@ bool read_count_list(WireReader& in, TimeCount& time) {
   const bool is_whole = in.peek() == WireReader::Kind::integer &&
                         WireReader{in}.signed_integer(whole, INT64_MIN, INT64_MAX);
   double real = 0;
-  if (!in.floating(real) || !in.signed_integer(time.num, 1, INT64_MAX) ||
+  if (!(is_whole ? in.skip() : in.floating(real)) || !in.signed_integer(time.num, 1, INT64_MAX) ||
       !in.signed_integer(time.den, 1, INT64_MAX)) {
     return false;
   }
@@ -161,6 +161,24 @@ bool read_count_text(WireReader& in, TimeCount& time, const TimeType& type) {
   return fits_ns(std::round(time.ns())) || (count >= type.min && count <= type.max) ||
          in.fail(type.is_point ? "time within the range of the field's type"
                                : "duration within the range of the field's type");
+}
+
+void note_loss(const WireReader& in, const TimeType& type, const TimeCount& time) {
+  if (in.notes == nullptr) {
+    return;
+  }
+  const FittedCount fitted = fit_count(type, time);
+  // A floating type writes nanoseconds that it can hold, and gets its count back from these.
+  const long double ns = time.ns();
+  const bool holds_ns = type.float_digits == std::numeric_limits<float>::digits
+                            ? static_cast<float>(ns) == ns
+                            : static_cast<double>(ns) == ns;
+  if (fitted.is_cut) {
+    in.note(WireReader::Note::cut_time, in.position());
+  } else if (type.float_digits != 0 && !holds_ns &&
+             std::abs(TimeCount{fitted.count, type.num, type.den}.ns() - ns) >= 1) {
+    in.note(WireReader::Note::rounded_time, in.position());
+  }
 }
 
 }  // namespace
@@ -240,6 +258,9 @@ bool detail::read_count(WireReader& in, long double& count, const TimeType& type
       return false;
     }
     time = of_ns(static_cast<long double>(ns.count()));
+    if (ns != Duration{}) {  // zero is the same in each unit
+      in.note(WireReader::Note::number_as_time, in.position());
+    }
   } else {
     if (const auto far = read_far_time(in)) {
       time = far->time;
@@ -252,9 +273,14 @@ bool detail::read_count(WireReader& in, long double& count, const TimeType& type
     }
     if (type.float_digits != 0) {
       count = time.in_unit(type.num, type.den);
+      if (type.float_digits == std::numeric_limits<float>::digits &&
+          std::abs(static_cast<float>(count) - count) > 0) {
+        in.note(WireReader::Note::rounded_time, in.position());
+      }
       return true;
     }
   }
+  note_loss(in, type, time);
   count = count_in(type, time);
   return true;
 }

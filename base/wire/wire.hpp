@@ -97,6 +97,8 @@ struct WireLimits {
   bool counts_numbers = false;
 };
 
+struct ReadNotes;
+
 /// Reads one MessagePack message from the network. Checks every length against the remaining bytes
 /// before it allocates. Does not own the bytes. Not thread-safe.
 ///
@@ -123,6 +125,8 @@ class WireReader {
   [[nodiscard]] bool unsigned_integer(std::uint64_t& value, std::uint64_t max);
   /// Also an integer.
   [[nodiscard]] bool floating(double& value);
+  /// The same, but rounds. Fails beyond the range of a float.
+  [[nodiscard]] bool floating32(float& value);
   /// The view is valid as long as the bytes given to the constructor.
   [[nodiscard]] bool text(std::string_view& value);
   /// The key of a map: a text, or an integer, whose text then lies in `digits`.
@@ -151,6 +155,40 @@ class WireReader {
   [[nodiscard]] Error error() const;
   [[nodiscard]] const void* context() const { return context_; }
 
+  /// How the bytes differ from the type that reads them, although it can read them.
+  enum class Note : std::uint8_t {
+    unknown_field,     ///< at a key
+    renamed_field,     ///< at a key, with the present name
+    superseded_field,  ///< at a former key, with the present name, which the bytes have too
+    renamed_tag,       ///< at the tag of a variant, with the present one
+    missing_field,     ///< at a struct, with the field's name
+    surplus_elements,  ///< at a list that is longer than the struct that has read it
+    merged_elements,   ///< at a list whose duplicates a set has dropped
+    merged_keys,       ///< at a map of which two keys have become one
+    rounded_to_float,
+    rounded_to_double,
+    rounded_time,
+    cut_time,
+    number_as_time,
+    // These only describe the containers around other notes.
+    map,
+    keyed_list,  ///< a list of keys with their values
+  };
+  /// The end of the key, plain value or header that was read last.
+  [[nodiscard]] const std::byte* position() const { return at_; }
+  /// Adds to `notes`, if there are any. `at` is a position().
+  [[gnu::cold]] void note(Note kind, const std::byte* at, std::string_view name = {}) const;
+  /// Notes the names that were not given, of `count` in all.
+  void note_missing(const std::byte* at, const std::string_view* names, const bool* were_given,
+                    std::size_t count) const;
+  /// Notes how the list just entered, of `given` elements, differs from a struct of `count` fields.
+  [[gnu::cold]] void note_length(const std::string_view* names, std::size_t given,
+                                 std::size_t count) const;
+  /// Notes a Note::map or a Note::keyed_list.
+  void note_map(Note kind, const std::byte* at, bool has_lost_keys) const;
+
+  /// Null for messages. An actor's state is written back, so its reader must know what it changes.
+  ReadNotes* notes = nullptr;
   /// A struct had a field that its type lacks.
   bool has_unknown_fields = false;
   /// The bytes are a stored message, which can wait. So reading fails if a field may have been
@@ -169,6 +207,7 @@ class WireReader {
   static const std::array<Kind, 256> kinds;
 
   bool enter(Kind kind, std::string_view expected, unsigned values_each, std::uint32_t& count);
+  bool read_floating(double& value);
   bool fail_kind(std::string_view expected);
 
   const std::byte* at_;

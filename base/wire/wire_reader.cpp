@@ -3,9 +3,12 @@
 #include <bit>
 #include <cmath>
 #include <cstddef>
+#include <limits>
 #include <string>
 #include <tuple>
 #include <utility>
+
+#include "base/wire/read_notes.hpp"
 
 namespace troupe::base {
 
@@ -163,6 +166,14 @@ template <class Number>
   return std::pair{real < 0 ? 0 - size : size, real < 0};
 }
 
+/// For an integer that was read as a double. Returns true.
+[[gnu::noinline]] bool note_rounding(const WireReader& in, std::uint64_t size) {
+  if (static_cast<double>(size) != static_cast<long double>(size)) {
+    in.note(WireReader::Note::rounded_to_double, in.position());
+  }
+  return true;
+}
+
 [[gnu::cold, gnu::noinline]] bool fail_limit(WireReader& in, std::uint32_t max,
                                              std::string_view what) {
   in.is_over_limits = true;
@@ -205,6 +216,41 @@ Error WireReader::error() const {
   const auto& [place, problem] = *failure_;
   return {has_renamed_field ? Errc::version_mismatch : Errc::malformed,
           place.empty() ? problem : place + ": " + problem};
+}
+
+void WireReader::note(Note kind, const std::byte* at, std::string_view name) const {
+  if (notes != nullptr) {
+    notes->all.push_back({kind, at, std::string{name}});
+  }
+}
+
+void WireReader::note_missing(const std::byte* at, const std::string_view* names,
+                              const bool* were_given, std::size_t count) const {
+  for (std::size_t i = 0; i < count; ++i) {
+    if (!were_given[i]) {
+      note(Note::missing_field, at, names[i]);
+    }
+  }
+}
+
+void WireReader::note_length(const std::string_view* names, std::size_t given,
+                             std::size_t count) const {
+  for (std::size_t i = given; i < count; ++i) {
+    note(Note::missing_field, at_, names[i]);
+  }
+  if (given > count) {
+    note(Note::surplus_elements, at_);
+  }
+}
+
+void WireReader::note_map(Note kind, const std::byte* at, bool has_lost_keys) const {
+  if (has_lost_keys) {
+    note(Note::merged_keys, at);
+  }
+  // A value that fits its type gets no notes, and so needs no memory.
+  if (notes != nullptr && !notes->all.empty() && notes->all.back().at > at) {
+    note(kind, at);
+  }
 }
 
 bool WireReader::nil() {
@@ -263,7 +309,7 @@ bool WireReader::unsigned_integer(std::uint64_t& value, std::uint64_t max) {
   return true;
 }
 
-bool WireReader::floating(double& value) {
+[[gnu::always_inline]] inline bool WireReader::read_floating(double& value) {
   const Kind kind = peek();
   if (kind != Kind::floating && kind != Kind::integer) {
     return fail_kind("float");
@@ -277,7 +323,7 @@ bool WireReader::floating(double& value) {
     }
     value = is_negative ? static_cast<double>(static_cast<std::int64_t>(bits))
                         : static_cast<double>(bits);
-    return true;
+    return notes == nullptr || note_rounding(*this, is_negative ? 0 - bits : bits);
   }
   const std::uint8_t first = source.first();
   if (!source.number(0xC8, first, bits)) {
@@ -286,6 +332,25 @@ bool WireReader::floating(double& value) {
   value = first == 0xCA
               ? static_cast<double>(std::bit_cast<float>(static_cast<std::uint32_t>(bits)))
               : std::bit_cast<double>(bits);
+  return true;
+}
+
+bool WireReader::floating(double& value) {
+  return read_floating(value);
+}
+
+bool WireReader::floating32(float& value) {
+  double number = 0;
+  if (!read_floating(number)) {
+    return false;
+  }
+  if (std::abs(number) > std::numeric_limits<float>::max() && std::isfinite(number)) {
+    return fail("float of 32 bits");
+  }
+  value = static_cast<float>(number);
+  if (notes != nullptr && std::islessgreater(value, number)) [[unlikely]] {
+    note(Note::rounded_to_float, at_);
+  }
   return true;
 }
 
@@ -361,7 +426,11 @@ bool WireReader::skip() {
       bool ignored = false;
       return boolean(ignored);
     }
-    case Kind::integer:
+    case Kind::integer: {
+      std::uint64_t ignored = 0;
+      bool is_negative = false;
+      return Source{at_, end_}.integer(ignored, is_negative) || fail(more_bytes);
+    }
     case Kind::floating: {
       double ignored = 0;
       return floating(ignored);

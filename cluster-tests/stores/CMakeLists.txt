@@ -3,8 +3,14 @@ if(NOT TARGET trouped OR NOT TARGET troupe OR TROUPE_SANITIZE)
   return()
 endif()
 
+add_executable(class-changes class_changes.cpp)
+target_link_libraries(class-changes PRIVATE troupe::troupe)
+troupe_warnings(class-changes)
+# Its many classes each handle one message, so optimising them would only take time.
+target_compile_options(class-changes PRIVATE -O0 -g0)
+
 # Debian's own Python, for which the packages of the client are.
-foreach(name applications backup deployment failover full_disk going_back identity machines postgres_settings postgres_faults promotions stages witness)
+foreach(name applications backup class_changes deployment failover full_disk going_back identity machines postgres_settings postgres_faults promotions stages witness)
   add_test(NAME stores.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
   set_tests_properties(stores.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600 ENVIRONMENT

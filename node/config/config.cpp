@@ -84,6 +84,7 @@ Config::Parsed parse_as(const std::string& program, const std::vector<std::strin
 
   Config config;
   config.demo = is_trouped;
+  config.check_states = flags->check_states;
   config.arguments = std::move(flags->rest);
   for (const auto& setting : detail::settings()) {
     const std::string key{setting.key};

@@ -96,6 +96,8 @@ struct Config {
     std::string keys{};
     /// When the command has exited, the rest of its process group gets any time, not only `grace`.
     bool waits_for_group = false;
+    /// The rest of the group is killed at once instead. `waits_for_group` wins over it.
+    bool kills_group_at_exit = false;
   };
   std::map<std::string, CommandPool> pools{};
   /// Whether an idle worker may spin for the next message of another node, while such messages
@@ -113,6 +115,9 @@ struct Config {
   /// Whether this node finds the others through its store, and stays outside if it cannot join them.
   /// False: only `seeds` count, so one store may get several clusters that cannot reach each other.
   bool discovers_by_store = true;
+  /// Above 0, the node does not start. It reads about so many stored states with this program's
+  /// classes, prints a report, and ends the process; see docs/new-versions.md. UINT64_MAX: all.
+  std::uint64_t check_states = 0;
 
   /// The program that reads its command line: `trouped`, or one with its own flags.
   enum class Program { trouped, users };

@@ -2,6 +2,8 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <charconv>
+#include <limits>
 
 #include "base/text/suggest.hpp"
 #include "base/version.hpp"
@@ -34,6 +36,16 @@ void add_option(CLI::App& app, const Setting& setting, Config::Program whose, Sl
   }
 }
 
+/// The size of the sample in the value of --check-states. 0 for a wrong value.
+std::uint64_t sample_of_flag(const std::string& value) {
+  if (value == "true") {  // the flag alone
+    return std::numeric_limits<std::uint64_t>::max();
+  }
+  std::uint64_t count = 0;
+  const char* const end = value.data() + value.size();
+  return std::from_chars(value.data(), end, count).ptr == end ? count : 0;
+}
+
 }  // namespace
 
 Mistake unknown_argument(const std::string& program, const std::string& argument) {
@@ -41,7 +53,7 @@ Mistake unknown_argument(const std::string& program, const std::string& argument
     return {fmt::format("unexpected argument '{}'", argument), "all settings are given as --NAME",
             fmt::format("{} --help", program)};
   }
-  std::vector<std::string> known{"--config", "--help", "--version", "--no-demo"};
+  std::vector<std::string> known{"--config", "--help", "--version", "--no-demo", "--check-states"};
   for (const auto& key : setting_keys()) {
     known.push_back("--" + key);
   }
@@ -80,6 +92,11 @@ base::Result<CommandLine, Mistake> read_flags(const std::string& program,
     add_option(app, all[i], whose, slots[i]);
   }
   app.add_option("--config", result.file, "read settings from this TOML file")->option_text("FILE");
+  // It is no setting: in a shared file or environment, it would keep all nodes from starting.
+  const CLI::Option* const check = app.add_flag(
+      whose == Config::Program::users ? "--troupe-check-states" : "--check-states",
+      "read the stored states with this program's classes, report, and exit; =N reads a sample of "
+      "about N. Only a flag");
   try {
     app.parse(std::vector<std::string>{arguments.rbegin(), arguments.rend()});
   } catch (const CLI::CallForHelp&) {
@@ -93,6 +110,13 @@ base::Result<CommandLine, Mistake> read_flags(const std::string& program,
                    fmt::format("{} --help", program)};
   }
   result.rest = app.remaining();
+  for (const std::string& value : check->results()) {
+    result.check_states = sample_of_flag(value);
+    if (result.check_states == 0) {
+      return Mistake{fmt::format("{}: '{}' is not allowed", check->get_name(), value),
+                     "a sample is a number of states above 0", check->get_name() + "=10000"};
+    }
+  }
   for (std::size_t i = 0; i < all.size(); ++i) {
     Slot& slot = slots[i];
     if (slot.option->count() == 0) {

@@ -76,6 +76,7 @@ struct CommandLine {
   std::vector<std::string> rest;  ///< arguments that are no settings, in their order
   std::optional<std::string> file;
   std::optional<std::string> text;
+  std::uint64_t check_states = 0;
 };
 
 /// `arguments` without the program's name. The help text uses `program`.

@@ -1,0 +1,297 @@
+#include "actors/state/value_reader.hpp"
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "base/wire/read_notes.hpp"
+#include "base/wire/whole_floats.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// Follows the notes of one reading through the bytes, to give each its place.
+class NoteWalk {
+ public:
+  NoteWalk(base::ByteView value, base::ReadNotes&& notes, const FormerNames& names,
+           std::string place)
+      : value_(value),
+        notes_(std::move(notes.all)),
+        names_(names),
+        place_(std::move(place)),
+        outer_bytes_(place_.size()) {
+    std::ranges::stable_sort(notes_, {}, &Note::at);
+  }
+
+  /// Returns whether the value has unknown fields.
+  bool run(PartialLists::Path path) { return visit(value_, path, Parent::other); }
+
+  /// The value with the keys of `found_keys` replaced.
+  [[nodiscard]] base::Bytes with_found_keys() const { return edited(found_keys_); }
+  [[nodiscard]] bool has_found_keys() const { return !found_keys_.empty(); }
+  [[nodiscard]] base::Bytes as_read() const { return edited(edits_); }
+
+  std::string misfit;
+  StateChanges changes;
+  StateChanges found_names;
+  PartialLists lists;
+
+ private:
+  using Note = base::ReadNotes::Note;
+  using Noted = base::WireReader::Note;
+  using Change = FieldChange::Kind;
+  using Members = std::vector<base::ByteView>;
+  /// By their beginnings: the sizes of the replaced parts, and the new bytes.
+  using Edits = std::map<const std::byte*, std::pair<std::size_t, base::Bytes>>;
+  enum class Parent : std::uint8_t { other, keyed_list };
+
+  static const std::byte* end_of(base::ByteView part) { return part.data() + part.size(); }
+  static std::string_view text_in(base::ByteView key) {
+    std::string_view text;
+    return base::WireReader{key}.text(text) ? text : "?";
+  }
+  static bool has(std::span<const Note> notes, Noted kind) {
+    return std::ranges::find(notes, kind, &Note::kind) != notes.end();
+  }
+  [[nodiscard]] std::span<const Note> notes_in(base::ByteView part) const {
+    return {std::ranges::upper_bound(notes_, part.data(), {}, &Note::at),
+            std::ranges::upper_bound(notes_, end_of(part), {}, &Note::at)};
+  }
+
+  // NOLINTBEGIN(misc-no-recursion): as deep as the value, which the reader limits
+  bool visit(base::ByteView value, PartialLists::Path path, Parent parent) {
+    if (notes_in(value).empty()) {
+      return false;
+    }
+    const Members members = split_members(value);
+    const auto own =
+        notes_in({value.data(), members.empty() ? end_of(value) : members.front().data()});
+    for (const Note& note : own) {
+      judge(note, value);
+    }
+    return is_map(value) ? visit_map(members, own, path) : visit_list(members, own, path, parent);
+  }
+
+  bool visit_list(const Members& elements, std::span<const Note> own, PartialLists::Path path,
+                  Parent parent) {
+    const bool is_keyed = has(own, Noted::keyed_list);
+    const bool is_entry = parent == Parent::keyed_list;
+    const bool was_in_list = std::exchange(is_in_list_, is_in_list_ || (!is_keyed && !is_entry));
+    const std::size_t outer = place_.size();
+    place_ += is_entry ? "" : "/*";
+    bool has_unknown = false;
+    for (const base::ByteView element : elements) {
+      has_unknown |= visit(element, PartialLists::element_of(path),
+                           is_keyed ? Parent::keyed_list : Parent::other);
+    }
+    place_.resize(outer);
+    is_in_list_ = was_in_list;
+    if (has_unknown) {
+      lists.add(path, is_keyed);
+    }
+    return has_unknown;
+  }
+
+  bool visit_map(const Members& members, std::span<const Note> own, PartialLists::Path path) {
+    const std::size_t outer = place_.size();
+    bool has_unknown = false;
+    for (std::size_t i = 0; i < members.size(); i += 2) {
+      std::string_view name = text_in(members[i]);
+      place_.append("/").append(has(own, Noted::map) ? "*" : name);
+      const Member member = judge_key(members, members[i], own, name);
+      has_unknown |= member == Member::read
+                         ? visit(members[i + 1], PartialLists::member_of(path, name), Parent::other)
+                         : member == Member::kept;
+      place_.resize(outer);
+    }
+    return has_unknown;
+  }
+  // NOLINTEND(misc-no-recursion)
+
+  static bool is_map(base::ByteView value) {
+    return base::WireReader{value}.peek() == base::WireReader::Kind::map;
+  }
+
+  enum class Member : std::uint8_t { read, kept, ignored };
+  /// Sets `name` to the one that this class writes.
+  Member judge_key(const Members& members, base::ByteView key, std::span<const Note> of_struct,
+                   std::string_view& name) {
+    const auto notes = notes_in(key);
+    if (notes.empty()) {
+      return Member::read;
+    }
+    const Note& note = notes.front();
+    if (note.kind == Noted::unknown_field) {
+      judge_unknown(key, of_struct);
+      return Member::kept;
+    }
+    if (note.kind == Noted::superseded_field || has_key(members, note.name)) {
+      changes.add({place_, Change::superseded, note.name});
+      // It may hold updates of an old program. But in a list it would forbid changes of its item.
+      return is_in_list_ ? Member::ignored : Member::kept;
+    }
+    if (note.kind == Noted::renamed_field || note.kind == Noted::renamed_tag) {
+      // Under its stored name it would pass for an unknown field, and be stored twice.
+      name = note.name;
+      edits_[key.data()] = {key.size(), base::to_wire(note.name)};
+      const bool is_tag = note.kind == Noted::renamed_tag;
+      changes.add({place_, is_tag ? Change::other_name : Change::former_name, note.name});
+    }
+    return Member::read;
+  }
+
+  static bool has_key(const Members& members, std::string_view name) {
+    for (std::size_t i = 0; i < members.size(); i += 2) {
+      if (text_in(members[i]) == name) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  void judge_unknown(base::ByteView key, std::span<const Note> of_struct) {
+    const std::string_view name = text_in(key);
+    const auto wanted = std::ranges::find_if(of_struct, [&](const Note& note) {
+      return note.kind == Noted::missing_field && note.name != name &&
+             (names_.is_renamed(note.name, name) || is_same_member(note.name, name));
+    });
+    if (wanted != of_struct.end() && claimed_.insert(&*wanted).second) {
+      found_keys_[key.data()] = {key.size(), base::to_wire(wanted->name)};
+      found_names.add({place_, Change::other_name, wanted->name});
+    }
+    changes.add({place_, names_.is_dropped(name) ? Change::retired : Change::unknown});
+    if (is_in_list_) {
+      changes.add({place_, Change::unknown_in_list});
+    }
+  }
+
+  void judge(const Note& note, base::ByteView value) {
+    switch (note.kind) {
+      case Noted::missing_field: changes.add({place_ + "/" + note.name, Change::missing}); break;
+      // The manual allows these changes of a type, so the actor starts.
+      case Noted::merged_elements: changes.add({place_, Change::deduplicated}); break;
+      case Noted::rounded_time: changes.add({place_, Change::rounded}); break;
+      case Noted::rounded_to_double: round<double>(value); break;
+      case Noted::rounded_to_float: round<float>(value); break;
+      // The next save would destroy these values.
+      case Noted::number_as_time: refuse("a time or duration, got a number without a unit"); break;
+      case Noted::cut_time: refuse("a time or duration that its unit and range can hold"); break;
+      case Noted::surplus_elements: refuse("a struct, got a list with more elements"); break;
+      case Noted::merged_keys: refuse("keys that differ in their new type too"); break;
+      default: break;
+    }
+  }
+
+  /// The items of a list are matched by their known values, so these must have the new bytes.
+  template <class Float>
+  void round(base::ByteView value) {
+    edits_[value.data()] = {value.size(), base::to_wire(base::from_wire<Float>(value).value_or(0))};
+    changes.add({place_, Change::rounded});
+  }
+
+  void refuse(std::string_view expected) {
+    if (misfit.empty()) {
+      misfit = place_.substr(outer_bytes_);
+      misfit.append(misfit.empty() ? "expected " : ": expected ").append(expected);
+    }
+  }
+
+  [[nodiscard]] base::Bytes edited(const Edits& edits) const {
+    base::WireWriter out;
+    const std::byte* from = value_.data();
+    for (const auto& [at, edit] : edits) {
+      out.raw({from, at});
+      out.raw(edit.second);
+      from = at + edit.first;
+    }
+    out.raw({from, end_of(value_)});
+    return out.take();
+  }
+
+  base::ByteView value_;
+  std::vector<Note> notes_;
+  const FormerNames& names_;
+  std::string place_;
+  std::size_t outer_bytes_;
+  bool is_in_list_ = false;
+  Edits edits_;
+  Edits found_keys_;               ///< unknown keys that are other names of missing fields
+  std::set<const Note*> claimed_;  ///< those missing fields
+};
+
+}  // namespace
+
+bool is_same_member(std::string_view a, std::string_view b) {
+  // Left::id and Right::id are two members.
+  return base::detail::member_name(a) == base::detail::member_name(b) &&
+         (a.find("::") == std::string_view::npos || b.find("::") == std::string_view::npos);
+}
+
+std::string misfit_inside(std::string_view name, std::string_view misfit) {
+  return std::string{"/"}.append(name).append(misfit.starts_with('/') ? "" : ": ").append(misfit);
+}
+
+void FormerNames::add(std::span<const base::FormerField> fields) {
+  for (const base::FormerField& field : fields) {
+    if (field.now.empty()) {
+      dropped_.insert(field.name);
+    } else {
+      renamed_.emplace(field.name, field.now);
+    }
+  }
+}
+
+void FormerNames::add_encoded(base::ByteView renames) {
+  if (!renames.empty()) {
+    renamed_.merge(base::from_wire<decltype(renamed_)>(renames).value_or({}));
+  }
+}
+
+base::Bytes FormerNames::encoded() const {
+  return renamed_.empty() ? base::Bytes{} : base::to_wire(renamed_);
+}
+
+bool FormerNames::is_renamed(std::string_view former, std::string_view now) const {
+  return renamed_.contains({std::string{former}, std::string{now}});
+}
+
+ValueReader::Result ValueReader::read(const Value& value) {
+  base::ByteView bytes = value.stored;
+  base::Bytes renamed;
+  // Each round can only find the names one level further inside.
+  for (std::uint32_t round = 0;; ++round) {
+    base::ReadNotes notes;
+    base::WireReader in{bytes, context_, detail::stored_limits};
+    in.notes = &notes;
+    if (!value.decode(in)) {
+      in.fail("another value");  // if a program's codec has not said more
+      return {.misfit = in.error().context};
+    }
+    if (notes.all.empty()) {
+      return {};
+    }
+    NoteWalk walk{bytes, std::move(notes), names_,
+                  std::string{"/"}.append(value.field).append(value.is_item ? "/*" : "")};
+    const bool has_unknown = walk.run(value.is_item ? 0 : PartialLists::member_of(0, value.field));
+    if (walk.has_found_keys() && round < detail::stored_limits.depth_max) {
+      changes_.add(walk.found_names);
+      renamed = walk.with_found_keys();
+      bytes = renamed;
+      continue;
+    }
+    // A program's codec may store a duration as a number, and write that back.
+    if (!walk.misfit.empty() && !is_lenient_ &&
+        base::without_whole_floats(value.encode()) != base::without_whole_floats(bytes)) {
+      if (has_unknown) {
+        cut_and_partial_.emplace(value.field);
+      }
+      return {.misfit = std::move(walk.misfit)};
+    }
+    changes_.add(walk.changes);
+    return {.partial = has_unknown ? walk.as_read() : base::Bytes{},
+            .lists = std::move(walk.lists)};
+  }
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,85 @@
+#pragma once
+
+#include <functional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "actors/state/state_changes.hpp"
+#include "actors/state/stored_value.hpp"
+#include "actors/state/unknown_fields.hpp"
+
+namespace troupe::actors {
+
+/// Whether two listed names, such as "credit" and "this->credit", mean one member.
+[[nodiscard]] bool is_same_member(std::string_view a, std::string_view b);
+
+/// The `former_fields` of the structs in a state.
+///
+/// A state carries the renames of each program that has written it. So an older program, whose
+/// struct has only the former name, finds its value too.
+class FormerNames final : public detail::FormerFieldSink {
+ public:
+  void add(std::span<const base::FormerField> fields) override;
+  /// Takes what encoded() has returned in another program. Ignores other bytes.
+  void add_encoded(base::ByteView renames);
+  /// Empty if nothing was renamed.
+  [[nodiscard]] base::Bytes encoded() const;
+
+  [[nodiscard]] bool is_renamed(std::string_view former, std::string_view now) const;
+  [[nodiscard]] bool is_dropped(std::string_view name) const { return dropped_.contains(name); }
+
+ private:
+  std::set<std::pair<std::string, std::string>> renamed_;
+  std::set<std::string_view> dropped_;
+};
+
+/// Reads the fields of a state and the items of its maps, and finds what that changes.
+///
+/// The codec is lenient, because a message is read once. A state is written back, so here a value
+/// that would be cut is a misfit. Not thread-safe.
+class ValueReader {
+ public:
+  struct Value {
+    base::ByteView stored;
+    std::string_view field;
+    bool is_item = false;  ///< of a StoredMap
+    /// Reads into the object. May be called several times.
+    std::function<bool(base::WireReader&)> decode;
+    /// Writes what was read.
+    std::function<base::Bytes()> encode;
+  };
+  struct Result {
+    std::string misfit{};  ///< such as "/id: expected int"; empty if the value was read
+    /// For keep_unknown_fields(): the value with the names and numbers of this class. Empty unless
+    /// it has unknown fields.
+    base::Bytes partial{};
+    PartialLists lists{};
+  };
+
+  /// `context` resolves references to actors. A lenient reader accepts all that the codec does.
+  ValueReader(const void* context, FormerNames names, bool is_lenient)
+      : context_(context), names_(std::move(names)), is_lenient_(is_lenient) {}
+
+  [[nodiscard]] Result read(const Value& value);
+  /// Of all values that were read.
+  [[nodiscard]] StateChanges& changes() { return changes_; }
+  /// The fields that have unknown parts, and are misfits only because a value would be cut.
+  [[nodiscard]] const std::set<std::string>& cut_and_partial() const { return cut_and_partial_; }
+  [[nodiscard]] const FormerNames& names() const { return names_; }
+  [[nodiscard]] const void* context() const { return context_; }
+
+ private:
+  const void* context_;
+  FormerNames names_;
+  bool is_lenient_;
+  StateChanges changes_;
+  std::set<std::string> cut_and_partial_;
+};
+
+/// The misfit of a value inside the field or the key `name`.
+[[nodiscard]] std::string misfit_inside(std::string_view name, std::string_view misfit);
+
+}  // namespace troupe::actors
