@@ -6,7 +6,7 @@ troupe_module(actors
     calendar/time_zone.hpp calendar/zone_rule.hpp
     cell/observer.hpp cell/timed_handler.hpp message/kind_table.hpp message/trace_scope.hpp
     observe/event_ring.hpp observe/kind_figures.hpp observe/own_metrics.hpp observe/span_book.hpp
-    observe/work_book.hpp
+    observe/work_book.hpp observe/pool_names.hpp
     cell/actor_cell.hpp cell/behaviour.hpp cell/cell_parts.hpp cell/cell_table.hpp cell/control.hpp
     cell/dispatch.hpp cell/errands.hpp cell/inbox.hpp cell/lease.hpp cell/maker.hpp
     cell/handler_scope.hpp cell/suspects.hpp rules/bans.hpp scheduler/thread_guard.hpp
@@ -102,6 +102,7 @@ troupe_module(actors
     sessions.cpp
     reporting.cpp cell/observer.cpp cell/timed_handler.cpp message/kind_table.cpp
     observe/event_ring.cpp observe/own_metrics.cpp observe/span_book.cpp observe/work_book.cpp
+    observe/pool_names.cpp
     cell/cell_owner.cpp cell/stored_actor.cpp state/work_entries.cpp durable/answer_archive.cpp
     durable/answer_index.cpp durable/attempts.cpp durable/backlog.cpp durable/deduplicator.cpp
     durable/deliveries.cpp durable/entry_reader.cpp durable/jobs.cpp durable/name_orders.cpp
