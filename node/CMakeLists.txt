@@ -44,7 +44,7 @@ troupe_module(node
     work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
     work/queue_counts.hpp work/mark_walk.hpp work/blocked_batches.hpp work/failed_jobs_step.hpp
     batch/failure_sifter.hpp control/pool_workers.hpp
-    work/store_answers.hpp work/stored_batches.hpp
+    work/store_answers.hpp work/stored_batches.hpp work/batch_match.hpp batch/arrival_times.hpp watch/pool_health.hpp
     batch/batch_fields.hpp batch/batch_reading.hpp batch/end_recorder.hpp batch/failure_tally.hpp
     batch/job_ends.hpp batch/job_listing.hpp batch/job_lookup.hpp batch/job_status.hpp
     batch/job_story.hpp batch/result_readers.hpp history/history_actor.hpp hosting/rule_keeper.hpp
@@ -104,6 +104,7 @@ troupe_module(node
     batch/batch_actor.cpp batch/paged_log.cpp batch/submission.cpp
     batch/batch_window.cpp batch/pause_tally.cpp batch/backoff_jobs.cpp hosting/waiting_lists.cpp
     work/stored_batches.cpp control/overload.cpp watch/worker_load.cpp
+    work/batch_match.cpp batch/arrival_times.cpp watch/pool_health.cpp
     hosting/evictor.cpp hosting/load_balancer.cpp hosting/relief_plan.cpp hosting/wake_pacer.cpp
     process/process_memory.cpp process/witness_link.cpp process/stop_signals.cpp process/heap.cpp
     program.cpp config/pool_settings.cpp child/child_process.cpp child/command_template.cpp
@@ -150,6 +151,7 @@ troupe_module(node
     batch/batch_reading.test.cpp batch/failure_tally.test.cpp batch/spare_memory.test.cpp
     batch/batch_phase.test.cpp batch/job_phase.test.cpp work/work_selection.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
+    batch/arrival_times.test.cpp watch/pool_health.test.cpp
     process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp
     process/heap.test.cpp
     gateway/access.test.cpp gateway/event_text.test.cpp gateway/openapi.test.cpp
