@@ -43,6 +43,8 @@ nav:
   - Actors:
       - actor-life.md
       - topics.md
+      - streams.md
+      - resilience.md
       - sessions.md
       - state.md
       - messages.md

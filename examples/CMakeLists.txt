@@ -19,7 +19,7 @@ function(example_test name)
 endfunction()
 
 foreach(name counter users requests mailbox streams supervisor pool pipeline rate_limit retry
-        circuit_breaker asio two_nodes sensors prices)
+        circuit_breaker asio two_nodes sensors importer prices)
   example(${name})
   example_test(${name} $<TARGET_FILE:example-${name}> --name ${name} --listen tcp://127.0.0.1:0)
 endforeach()
@@ -35,6 +35,7 @@ target_link_libraries(example-rooms PRIVATE troupe_beast)
 example(bank)
 example(fleet)
 example(jobs)
+example(log_pipeline)
 example(orders)
 example(worker)
 foreach(name compute kmeans media senders sql_table tiles)
@@ -46,6 +47,10 @@ if(TARGET troupe)
     $<TARGET_FILE:example-bank> $<TARGET_FILE:troupe>)
   example_test(worker ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/worker.test.py
     $<TARGET_FILE:example-worker> $<TARGET_FILE:troupe>)
+  # Debian's own Python, for which the packages of the client are.
+  example_test(log_pipeline ${CMAKE_COMMAND} -E env TROUPE_BIN=$<TARGET_FILE_DIR:troupe>
+    PYTHONPATH=${PROJECT_SOURCE_DIR}/clients/python:${PROJECT_SOURCE_DIR}/cluster-tests/stores
+    /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/log_pipeline.test.py)
 endif()
 
 add_subdirectory(twins)

@@ -64,6 +64,9 @@ std::vector<std::string> Cluster::nodes() const {
 }
 
 void Cluster::start(const std::string& name) {
+  if (name.empty()) {
+    fail("start() needs the name of a node, such as n4");
+  }
   if (is_running(name)) {
     fail("the node " + name + " runs already");
   }
