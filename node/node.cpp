@@ -551,6 +551,9 @@ int Node::run() {
     std::cerr << failure.report(program_invocation_short_name);
     return failure.exit_code;
   }
+  if (real_ == nullptr) {
+    throw std::logic_error{"run() cannot wait for a simulated node: use Cluster::run_for()"};
+  }
   real_->is_program = true;
   if (handles_signals) {
     real_->catch_signals().wait();
@@ -589,7 +592,9 @@ void Node::end(bool leaves) {
 }
 
 control::DrainReply Node::leave() {
-  TROUPE_CHECK(real_ != nullptr, "leave() waits: a node driven from outside uses its parts");
+  if (real_ == nullptr) {
+    throw std::logic_error{"leave() cannot wait for a simulated node: use Cluster::drain()"};
+  }
   // A handler or a callback would wait for its own thread. The destructor does the rest.
   if (real_->workers.is_current()) {
     if (!has_left()) {
@@ -776,6 +781,9 @@ base::TimePoint Node::step() {
 }
 
 void Node::set_waker(std::function<void()> waker) {
+  if (!waker) {
+    throw std::invalid_argument{"set_waker() needs a function"};
+  }
   core_->loop().set_waker(waker);
   system().timers().set_waker([waker](base::TimePoint) { waker(); });
 }
