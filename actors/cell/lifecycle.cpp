@@ -597,9 +597,9 @@ void ActorCell::pass_on(Envelope message) {
   // The next actor has ticks of its own. After a stop, one of them would start it again.
   const ActorTimers::Source timer = ActorTimers::source_of(*message);
   const std::uint64_t number = ActorTimers::take_number(*message);
-  // After a freeze or a restart, it would come behind its own Missed, and later messages (G16).
+  // After a freeze, it would come behind its own Missed, and later messages (G16).
   const bool is_stale = epoch() != 0 && is_from_topic(*message) && !parts_->rare().successor &&
-                        (exit_reason() == ExitReason::killed || state_ == State::failed);
+                        exit_reason() == ExitReason::killed;
   const bool goes_on =
       parts_ && !is_stale && timer != ActorTimers::Source::first &&
       (number == 0 || parts_->use_timers(*this).note_taken(number)) &&

@@ -666,6 +666,9 @@ void PoolActor::give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Jo
 }
 
 bool PoolActor::route_by_key(const Job& job, std::uint64_t key) {
+  if (!job->is_offer && !earlier_keys_) {
+    return false;
+  }
   if (!job->is_offer && queue_for_key(job, key)) {
     return true;
   }
@@ -743,6 +746,16 @@ PoolKey* PoolActor::key_in_use(std::uint64_t key) const {
              : nullptr;
 }
 
+std::vector<std::uint64_t> PoolActor::keys_of_messages() const {
+  std::vector<std::uint64_t> keys;
+  for (const auto& [key, place] : keys_) {
+    if (place && place->jobs.load() > (place->has_offer.load() ? 1U : 0U)) {
+      keys.push_back(key);
+    }
+  }
+  return keys;
+}
+
 bool PoolActor::is_key_busy(std::uint64_t key) {
   if (const auto queue = key_queues_.find(key); queue != key_queues_.end() && queue->second.is_due()) {
     return true;
@@ -762,6 +775,9 @@ bool PoolActor::is_key_busy(std::uint64_t key) {
 /// Whether further messages of the key would take room from other keys. They wait by themselves
 /// then, so that one busy key delays only itself.
 bool PoolActor::has_its_share(std::uint64_t key, bool has_queue) const {
+  if (earlier_keys_ && earlier_keys_->contains(key)) {
+    return true;  // at another crew, they would overtake those of the pool's last actor (G2)
+  }
   const PoolKey* const place = key_in_use(key);
   // A crew gets no more than that share. Among many workers, another key finds one of its own.
   if (place == nullptr || is_ending_ || setup_->is_crew || index_) {

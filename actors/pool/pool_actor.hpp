@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <unordered_map>
 #include <vector>
 
@@ -80,6 +81,8 @@ class PoolActor : public Actor {
   /// Those, and all messages and jobs that workers have.
   [[nodiscard]] std::size_t open_messages() const;
   [[nodiscard]] std::size_t jobs_behind_keys() const { return dispatcher_.busy_keys().size(); }
+  /// Those of which a worker has an ask or a tell.
+  [[nodiscard]] std::vector<std::uint64_t> keys_of_messages() const;
   /// See Dispatcher::held_text().
   [[nodiscard]] std::string obstacle() const;
 
@@ -110,6 +113,10 @@ class PoolActor : public Actor {
   }
   /// So many jobs run that an earlier actor of this name has given out.
   void set_earlier_jobs(std::uint64_t count) { earlier_jobs_ = count; }
+  /// Of the messages that it has given out. Later ones of these keys wait; while the keys are
+  /// unknown, all with a key do.
+  using EarlierKeys = std::optional<std::set<std::uint64_t>>;
+  void set_earlier_keys(EarlierKeys keys) { earlier_keys_ = std::move(keys); }
   [[nodiscard]] Blame& blame() { return blame_; }
 
  private:
@@ -184,6 +191,7 @@ class PoolActor : public Actor {
   Blame blame_;
   Dispatcher dispatcher_;
   std::uint64_t earlier_jobs_ = 0;
+  EarlierKeys earlier_keys_{std::in_place};
   std::size_t bound_ = 0;  ///< how many wait for one worker; see PoolWorker::bound
   std::unordered_map<std::uint64_t, std::shared_ptr<PoolKey>> keys_;
   std::map<std::uint64_t, KeyQueue> key_queues_;

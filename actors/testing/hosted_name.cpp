@@ -29,6 +29,11 @@ HostedName::HostedName(actors::ActorSystem& actors, Host host)
   if (!options.on_left) {
     options.on_left = [this](Envelope&& message) {
       system().count_sent();
+      if (actor_ && actor_.sink()->local_cell()->is_alive()) {
+        system().dead_letter(std::move(message), {AskError::Kind::not_run, Outcome::stopped,
+                                                  "the actor restarts without it"});
+        return;
+      }
       waiting_.insert(waiting_.begin() + left_++, std::move(message));
     };
   }

@@ -698,6 +698,10 @@ void ControlActor::on(const EndActivation& message, actors::ReplyTo<bool> reply)
                       [shared](bool was_active) { shared->send(was_active); });
 }
 
+void ControlActor::on(const CountJobs& message, actors::ReplyTo<JobCount> reply) {
+  core_->crews().count(message, std::move(reply));
+}
+
 base::Result<Crew> ControlActor::on(const FindCrew& message) {
   return core_->crews().find(message);
 }

@@ -91,7 +91,7 @@ class ControlActor final : public actors::Actor {
   actors::Task<bool> on(AwaitRules message);
   base::Result<Crew> on(const FindCrew& message);
   actors::Task<Stashed> on(const CountStashed& message);
-  JobCount on(const CountJobs& message) { return count_jobs(system(), message); }
+  void on(const CountJobs& message, actors::ReplyTo<JobCount> reply);
   void on(const AskNames& message, actors::ReplyTo<registry::StoreAnswer> reply);
   void on(const MarksChanged& /*unused*/);
   void on(const FenceBatches& message);

@@ -15,8 +15,20 @@ using actors::detail::PoolActor;
 using base::Errc;
 using base::Error;
 
-JobCount count_jobs(actors::ActorSystem& system, const CountJobs& wanted) {
-  return {static_cast<std::uint32_t>(system.core().runs().count_open(wanted.name, wanted.age))};
+void Crews::count(const CountJobs& wanted, actors::ReplyTo<JobCount> reply) {
+  const auto jobs =
+      static_cast<std::uint32_t>(system_.core().runs().count_open(wanted.name, wanted.age));
+  const auto entry = crews_.find(wanted.name);
+  if (!wanted.wants_keys || entry == crews_.end() || !is_alive(entry->second.crew.ref)) {
+    reply.send(JobCount{jobs});
+    return;
+  }
+  const auto shared = std::make_shared<actors::ReplyTo<JobCount>>(std::move(reply));
+  (void)system_.call(entry->second.crew.ref, [desk = entry->second.desk, jobs, shared] {
+    if (desk->actor != nullptr) {
+      shared->send(JobCount{jobs, desk->actor->keys_of_messages()});
+    }
+  });
 }
 
 bool Crews::is_alive(const actors::AnyRef& crew) {

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "actors/actor_system.hpp"
 #include "base/clock.hpp"
@@ -43,7 +44,8 @@ struct FindCrew {
 
 struct JobCount {
   std::uint32_t jobs = 0;
-  TROUPE_MESSAGE(JobCount, jobs)
+  std::vector<std::uint64_t> keys{};  ///< of the asks and tells that the crew has not finished
+  TROUPE_MESSAGE(JobCount, jobs, keys)
 };
 /// From a pool's new actor to the control service of each node: how many of its jobs have run there
 /// for at least `age`. They keep their workers, and count against SpawnOptions::running_jobs_max.
@@ -51,9 +53,9 @@ struct CountJobs {
   using Reply = JobCount;
   std::string name;
   base::Duration age{};
-  TROUPE_MESSAGE(CountJobs, name, age)
+  bool wants_keys = false;
+  TROUPE_MESSAGE(CountJobs, name, age, wants_keys)
 };
-[[nodiscard]] JobCount count_jobs(actors::ActorSystem& system, const CountJobs& wanted);
 
 /// The crews of this node. Belongs to the cluster thread.
 class Crews {
@@ -64,6 +66,7 @@ class Crews {
   Crews(actors::ActorSystem& system, const Kinds& kinds) : system_(system), kinds_(kinds) {}
 
   [[nodiscard]] base::Result<Crew> find(const FindCrew& wanted);
+  void count(const CountJobs& wanted, actors::ReplyTo<JobCount> reply);
   /// The node leaves: lets the crews finish what they have.
   void end_all();
   /// After end_all(): stops the crews now. Each calls `report` in its turn, with the asks and tells

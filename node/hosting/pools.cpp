@@ -36,6 +36,9 @@ void PoolOfCrews::on_start() {
   // The crews have gone on with their jobs. Until a node has answered, it may run all that are allowed.
   for (const base::NodeId& node : hosted_.members_with(kind_)) {
     earlier_jobs_at_[node] = unknown_count;
+    if (setup().routing == actors::Routing::by_key) {
+      earlier_keys_at_[node] = std::nullopt;
+    }
   }
   look();
 }
@@ -54,17 +57,25 @@ void PoolOfCrews::apply_earlier_jobs() {
 
 void PoolOfCrews::count_earlier_jobs() {
   const std::vector<base::NodeId> members = hosted_.members_with(kind_);
-  std::erase_if(earlier_jobs_at_, [&](const auto& node) {
+  const auto has_gone = [&](const auto& node) {
     return std::ranges::find(members, node.first) == members.end();
-  });
+  };
+  std::erase_if(earlier_jobs_at_, has_gone);
+  std::erase_if(earlier_keys_at_, has_gone);
   apply_earlier_jobs();
-  for (const auto& [node, count] : earlier_jobs_at_) {
+  apply_earlier_keys();
+  for (const base::NodeId& node : members) {
+    const bool wants_keys = earlier_keys_at_.contains(node);
+    if (!wants_keys && !earlier_jobs_at_.contains(node)) {
+      continue;
+    }
     const actors::ActorRef<actors::Protocol<CountJobs>> control{
         actors::AnyRef{*router_.sink_for({node, control_actor_id, {}}), control_actor_id}};
-    control.ask(CountJobs{name(), now() - gives_from_}, crew_wait_max)
+    control.ask(CountJobs{name(), now() - gives_from_, wants_keys}, crew_wait_max)
         .then([desk = desk(), from = node](const actors::AskResult<JobCount>& answer) {
           desk->call([from, answer](PoolActor& pool) {
             static_cast<PoolOfCrews&>(pool).take_count(from, answer);
+            static_cast<PoolOfCrews&>(pool).take_keys(from, answer);
           });
         });
   }
@@ -86,6 +97,38 @@ void PoolOfCrews::take_count(const base::NodeId& node, const actors::AskResult<J
   }
   apply_earlier_jobs();
   go_on();
+}
+
+void PoolOfCrews::take_keys(const base::NodeId& node, const actors::AskResult<JobCount>& count) {
+  const auto known = earlier_keys_at_.find(node);
+  // A silent node holds up only the keys that it has named before.
+  if (known == earlier_keys_at_.end() || (known->second && !count.ok())) {
+    return;
+  }
+  const JobCount answer = count.value_or({});
+  std::set<std::uint64_t> keys{answer.keys.begin(), answer.keys.end()};
+  if (const EarlierKeys& before = known->second) {  // further keys are of this actor
+    std::erase_if(keys, [&](std::uint64_t key) { return !before->contains(key); });
+  }
+  if (keys.empty()) {
+    earlier_keys_at_.erase(known);
+  } else {
+    known->second = std::move(keys);
+  }
+  apply_earlier_keys();
+  go_on();
+}
+
+void PoolOfCrews::apply_earlier_keys() {
+  std::set<std::uint64_t> all;
+  for (const auto& [node, keys] : earlier_keys_at_) {
+    if (!keys) {
+      set_earlier_keys(std::nullopt);
+      return;
+    }
+    all.insert(keys->begin(), keys->end());
+  }
+  set_earlier_keys(std::move(all));
 }
 
 base::Result<actors::AnyRef> spawn_pool(actors::ActorSystem& system, const Kind& kind,
@@ -143,7 +186,7 @@ void PoolOfCrews::follow_hosts() {
 
 void PoolOfCrews::look() {
   follow_hosts();
-  if (!earlier_jobs_at_.empty()) {
+  if (!earlier_jobs_at_.empty() || !earlier_keys_at_.empty()) {
     count_earlier_jobs();
   }
   go_on();  // a link may have room again

@@ -52,6 +52,8 @@ class PoolOfCrews final : public actors::detail::PoolActor {
   void count_earlier_jobs();
   void apply_earlier_jobs();
   void take_count(const base::NodeId& node, const actors::AskResult<JobCount>& count);
+  void take_keys(const base::NodeId& node, const actors::AskResult<JobCount>& count);
+  void apply_earlier_keys();
   void ask_all();
   void retire(const std::shared_ptr<actors::detail::PoolWorker>& crew);
   void ask(const base::NodeId& node, Place& place);
@@ -64,6 +66,8 @@ class PoolOfCrews final : public actors::detail::PoolActor {
   base::TimePoint gives_from_ = now();
   /// The nodes that may still run jobs of an earlier actor of this name, and how many.
   std::map<base::NodeId, std::uint32_t> earlier_jobs_at_;
+  /// The same for the keys of its asks and tells.
+  std::map<base::NodeId, EarlierKeys> earlier_keys_at_;
   /// Of the last Resize that this pool knows.
   std::uint64_t revision_ = 0;
   bool has_resized_ = false;

@@ -540,6 +540,12 @@ actors::LeftHook Router::to_successor(const std::string& name) {
 actors::LeftHook Router::to_own_successor() {
   return [this](Envelope&& message) {
     const actors::ActorCell& ended = system_.cell(static_cast<std::uint32_t>(message->target.value));
+    if (ended.is_alive()) {  // it restarts, so the name would wait for a successor in vain
+      system_.count_sent();
+      system_.dead_letter(std::move(message), {actors::AskError::Kind::not_run, Outcome::stopped,
+                                               "the actor restarts without it"});
+      return;
+    }
     to_successor(std::string{ended.label()})(std::move(message));
   };
 }
