@@ -513,8 +513,12 @@ class Trial {
   }
   void change_by_filter() {
     (void)compare_list(random_filter(true));
-    const control::WorkFilter filter = random_filter(false);
-    const Jobs jobs = compare_list(filter);
+    control::WorkFilter filter;
+    Jobs jobs;
+    for (std::size_t tries = 1 + below(3); tries > 0 && jobs.empty(); --tries) {
+      filter = random_filter(false);
+      jobs = compare_list(filter);
+    }
     const std::size_t verb = below(4);
     note(verb == 0 ? "retry" : "cancel",
          fmt::format("{} jobs by a filter ({})", jobs.size(), verb));

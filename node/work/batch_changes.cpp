@@ -145,19 +145,19 @@ actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, Sca
   std::uint64_t unreachable = 0;
   std::vector<std::pair<const BatchMatch*, actors::Ask<control::BatchStatus>>> asks;
   for (const BatchMatch& batch : selected.batches) {
+    unreachable += batch.order.cancels ? batch.unreachable : 0;
     result.matched += batch.is_whole ? batch.open : batch.count();
     if (batch.is_whole) {
       request.skipped.push_back(batch.shared.sender);
-    } else if (batch.count() == 0 && !batch.lacks_backoff_jobs) {
+    } else if (batch.count() == batch.unreachable && !batch.lacks_backoff_jobs) {
       continue;
     } else if (is_order_too_new(batch, system_.core().release())) {
-      too_new += batch.count();
+      too_new += batch.count() - batch.unreachable;
       continue;
     }
     if (batch.shared.is_cancelled) {
       continue;
     }
-    unreachable += batch.unreachable;
     if (request.is_dry_run) {
       note_change(batch);
     } else {

@@ -39,6 +39,7 @@ void match_paged_jobs(const BatchFields& batch, const WorkSelection& selection, 
                       BatchFields::Pages pages) {
   std::optional<std::uint64_t>& until =
       pages == BatchFields::Pages::inputs ? match.order.inputs_until : match.order.retries_until;
+  const bool is_retry = selection.request().verb == WorkVerb::retry;
   bool has_left_out = false;
   for (const auto& [span, count] : batch.paged_groups(pages, selection.now())) {
     control::WorkRow row = match.shared;
@@ -52,12 +53,12 @@ void match_paged_jobs(const BatchFields& batch, const WorkSelection& selection, 
     const bool is_vague =
         has_newest != has_oldest && span.last_ms - span.first_ms >= ArrivalTimes::resolution_ms;
     if (is_vague || !has_newest) {
-      match.vague += is_vague ? count : 0;
+      match.vague += is_vague && !is_retry ? count : 0;
       has_left_out = true;
       continue;
     }
     match.groups.emplace_back(std::move(row), count);
-    if (has_left_out) {
+    if (has_left_out || is_retry) {
       match.unreachable += count;
     } else {
       until = span.end;

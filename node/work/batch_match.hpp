@@ -25,8 +25,10 @@ struct BatchMatch {
   std::uint64_t open = 0;     ///< its jobs that have not ended
   /// The selected jobs: what the oldest of a group would show, and how many it has.
   std::vector<std::pair<control::WorkRow, std::uint64_t>> groups{};
-  std::uint64_t vague = 0;        ///< left out, because their age is not known well enough
-  std::uint64_t unreachable = 0;  ///< selected, but in pages behind older jobs that are not
+  std::uint64_t vague = 0;  ///< left out, because their age is not known well enough
+  /// Selected jobs in pages that `order` leaves as they are: for a retry all, because they have no
+  /// backoff. For a cancel those behind older jobs that are not selected.
+  std::uint64_t unreachable = 0;
   /// The tally cannot tell which jobs in backoff match. A BackoffSearch adds them.
   bool lacks_backoff_jobs = false;
   /// A node of 0.4.0 would apply `order` to further jobs.

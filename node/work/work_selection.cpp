@@ -140,8 +140,7 @@ base::WallTime WorkSelection::due_until() const {
 
 bool WorkSelection::wants_paged_jobs() const {
   const control::WorkFilter& filter = request_.filter;
-  return (request_.with_totals || request_.verb == WorkVerb::cancel) && wants_stored_jobs() &&
-         !filter.failing && filter.failure.empty() && filter.node.empty();
+  return wants_backoff_jobs() && !filter.failing && filter.failure.empty() && filter.node.empty();
 }
 
 bool WorkSelection::wants_backoff_jobs() const {
