@@ -128,6 +128,7 @@ std::optional<AskError> send_to_reader(const AnyRef& reader, base::ActorId write
   if (outcome == base::Outcome::accepted) {
     return std::nullopt;
   }
+  // NOLINTNEXTLINE(bugprone-use-after-move): a refused message stays with the caller
   if (outcome != base::Outcome::mailbox_full && reader && sent) {
     reader.sink()->system().reject(sent, outcome);
   }

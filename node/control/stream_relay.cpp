@@ -77,8 +77,8 @@ class StreamRelay final : public actors::Actor {
     if (const base::ActorId connection = client_.asker()) {
       watch(system().ref_of(connection));
     }
-    const actors::ActorRef<actors::Protocol<actors::StreamByName>> source{
-        actors::AnyRef{stream_.source}};
+    const actors::AnyRef& any = stream_.source;
+    const actors::ActorRef<actors::Protocol<actors::StreamByName>> source{any};
     auto asking = source.ask(actors::StreamByName{});
     const auto told = co_await std::move(asking);
     if (told.ok()) {
