@@ -18,6 +18,8 @@ void OldState::read(std::string_view field, void* value, Decode decode, bool is_
   } else if (notes.has(Note::number_as_time) && notes.has(Note::cut_time)) {
     // The number cannot have meant nanoseconds, and the next save would destroy it.
     problem = "it has a number without a unit. Read it with its old type, and convert that";
+  } else if (notes.has(Note::cut_time)) {
+    base::detail::warn_once<OldState, base::detail::Loss::coarse_time>(field);
   }
   if (!problem.empty()) {
     throw std::runtime_error{"on_upgrade() cannot read the field '" + std::string{field} +

@@ -163,10 +163,8 @@ bool read_count_text(WireReader& in, TimeCount& time, const TimeType& type) {
                                : "duration within the range of the field's type");
 }
 
-void note_loss(const WireReader& in, const TimeType& type, const TimeCount& time) {
-  if (in.notes == nullptr) {
-    return;
-  }
+/// As count_in(), but the owner of the notes decides what follows from a loss.
+long double noted_count(const WireReader& in, const TimeType& type, const TimeCount& time) {
   const FittedCount fitted = fit_count(type, time);
   // A floating type writes nanoseconds that it can hold, and gets its count back from these.
   const long double ns = time.ns();
@@ -179,6 +177,7 @@ void note_loss(const WireReader& in, const TimeType& type, const TimeCount& time
              std::abs(TimeCount{fitted.count, type.num, type.den}.ns() - ns) >= 1) {
     in.note(WireReader::Note::rounded_time, in.position());
   }
+  return fitted.count;
 }
 
 }  // namespace
@@ -280,8 +279,7 @@ bool detail::read_count(WireReader& in, long double& count, const TimeType& type
       return true;
     }
   }
-  note_loss(in, type, time);
-  count = count_in(type, time);
+  count = in.notes == nullptr ? count_in(type, time) : noted_count(in, type, time);
   return true;
 }
 

@@ -113,7 +113,7 @@ using InStoredMap = InClass<Field<troupe::StoredMap<int, Item>>>;
 struct Upgraded : Renamed {
   static constexpr int state_version = 2;
   void on_upgrade(const troupe::OldState& old) { m = old.get<int>("n"); }
-  TROUPE_STATE()
+  TROUPE_STATE()  // NOLINT(bugprone-derived-method-shadowing-base-method)
 };
 struct WronglyUpgraded : Timed<std::chrono::seconds> {
   static constexpr int state_version = 2;
@@ -191,8 +191,16 @@ class Table {
   }
 
   void step() {
+    const auto ask = [this](const std::string& row) {
+      return node_.find<troupe::Protocol<Step>>(row, 1).ask(Step{}, wait);
+    };
+    // All at once, because a refused actor tries for a second to start.
+    std::map<std::string, decltype(ask(""))> asks;
     for (const std::string& row : rows_) {
-      const auto reply = node_.find<troupe::Protocol<Step>>(row, 1).ask(Step{}, wait).get();
+      asks.emplace(row, ask(row));
+    }
+    for (auto& [row, open] : asks) {
+      const auto reply = std::move(open).get();
       std::cout << row;
       if (reply.ok()) {
         std::cout << " ok";

@@ -1,6 +1,6 @@
 """Each ordinary change of a class goes through old, new, old and new, with a write at each step.
 
-Each confirmed value survives, or the actor does not start, or the log names the actor and the field.
+Each confirmed value survives, or the actor does not start, or the log names the actor and field.
 Before each step, --troupe-check-states must predict it. class_changes.cpp has the classes.
 """
 

@@ -16,8 +16,10 @@ namespace troupe::node {
 
 namespace {
 
-/// What the objects leave behind, such as timers and children, ends only with their sandbox.
-constexpr std::size_t trials_per_sandbox = 256;
+/// What the objects leave behind, such as timers and children, ends only with their sandbox. But
+/// each ended sandbox keeps some kilobytes too; see sink_memory.hpp.
+constexpr std::size_t sandbox_bytes_max = std::size_t{8} << 20U;
+constexpr std::size_t bytes_per_trial = 1'024;
 
 /// Takes the place of the tried object in its cell, so that on_start() and on_stop() do not run.
 class TrialStandIn : public actors::Actor {
@@ -127,16 +129,19 @@ StateTrial::~StateTrial() = default;
 
 StateTrial::Verdict StateTrial::run(const Kind& kind, const std::string& name,
                                     base::StateStore::State state) {
-  if (runs_++ % trials_per_sandbox == 0) {
+  if (!sandbox_ || sandbox_bytes_ > sandbox_bytes_max) {
+    sandbox_bytes_ = 0;
     sandbox_.reset();
     sandbox_ = std::make_unique<Sandbox>(kinds_);
   }
+  sandbox_bytes_ += bytes_per_trial + state.fields.size();
   Verdict verdict{.refusal = "its object was not made"};
   sandbox_->construct(kind, name, [&] {
     std::unique_ptr<actors::Actor> object;
     try {
       actors::FieldValues values{*kind.type->state, actors::ActorCell::current()->decode_context()};
       for (const auto& [key, entry] : std::exchange(state.entries, {})) {
+        sandbox_bytes_ += key.size() + entry.size();
         values.load_entry(key, entry);
       }
       values.load(actors::without_stored_work(std::move(state.fields)));

@@ -37,7 +37,7 @@ class StateTrial {
 
   const Kinds& kinds_;
   std::unique_ptr<Sandbox> sandbox_;
-  std::size_t runs_ = 0;
+  std::size_t sandbox_bytes_ = 0;  ///< an estimate of what it may hold
 };
 
 }  // namespace troupe::node
