@@ -303,7 +303,8 @@ class CommandPools(ChildrenTest):
         node = self.start("say=echo {word}")
         first = ['{"word": "old"}', "--id", "b", "--retention", "1s"]
         node.command("work", "submit", "say", "Run", *first).check_returncode()
-        eventually(lambda: "has expired" in node.command("work", "show", "--batch", "b").stderr, "its expiry", 0.2)
+        show = ["work", "show", "--batch", "b"]
+        eventually(lambda: "has expired" in node.command(*show).stderr, "its expiry", 0.2)
         self.run_one(node, "say", "--id", "b", word="new")
         self.assertEqual(node.command("work", "logs", "b/0").stdout, "new\n")
 

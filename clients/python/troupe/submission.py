@@ -215,7 +215,7 @@ class Submission:
         self._fields["after"] = reply["next"]
         self._may_send_ahead = reply.get("knows_labels", False)
         self._status = reply["status"]
-        self._renews_at = time.monotonic() + self._fields.get("retention", float("inf")) / 1e9 / 3
+        self._renews_at = time.monotonic() + float(self._fields.get("retention", "inf")) / 1e9 / 3
         self._has_failed_flush = self._has_failed_flush and bool(self._open)
 
     def _send_alone(self, fields: dict[str, Any]) -> Steps[Any]:
