@@ -2,7 +2,6 @@
 // slow for some of the updates. See docs/topics.md.
 #include <iostream>
 #include <map>
-#include <thread>
 #include <troupe/sessions.hpp>
 #include <troupe/troupe.hpp>
 
@@ -101,8 +100,9 @@ int main(int argc, char** argv) try {
   const Prices truth = exchange.ask(GetPrices{}, 30s).get().value();
   Prices shown;
   while (shown.version < truth.version) {
-    std::this_thread::sleep_for(50ms);
-    shown = node.find<Board>("board").ask(GetPrices{}).get().value_or({});
+    const auto board = node.find<Board>("board");
+    (void)board.send(GetPrices{}, 30s).get();  // waits for room, which an ask does not
+    shown = board.ask(GetPrices{}).get().value_or({});
   }
   std::cout << "the board shows " << shown.cents.size() << " prices\n";
   return shown.cents == truth.cents ? 0 : 1;

@@ -23,11 +23,11 @@ namespace troupe::actors {
 
 struct StageOptions {
   std::string name = "stage";
-  /// How many actors share the stage's work. Each has its own copy of the function. The source has
-  /// one worker, and so has a sink whose function cannot be copied.
+  /// How many actors share the stage's work. Each has its own copy of the function. The source and
+  /// the sink have one worker.
   std::uint32_t workers = 1;
   /// Whether several workers pass on their results in the order of the values. If so, a slow value
-  /// delays those behind it. Not used by the sink, whose workers run side by side.
+  /// delays those behind it.
   bool keeps_order = true;
   /// How many results may wait for the next stage. With 0, each worker waits until the next stage
   /// takes its result. Not used by the sink.
@@ -70,10 +70,13 @@ struct PipelineReport {
   PipelineReport(const PipelineReport&) = delete;
   PipelineReport& operator=(const PipelineReport&) = delete;
   ~PipelineReport();
+  /// For the sink. Its own code has seen the loss, and may mean to go on.
+  void warn_of(const std::optional<std::string>& loss);
 
   const std::shared_ptr<PipelineState> state;
   Channel<PipelineEnd> end{1};
   std::atomic<std::uint64_t> count{0};
+  bool has_warned = false;
 };
 
 /// A channel between workers. One that waits for it has no work, and the one before it holds a drain.
@@ -126,28 +129,31 @@ template <class T>
 concept IsAwaitable =
     requires(T& it) { it.await_ready(); } || requires(T& it) { it.operator co_await(); };
 
-/// Throws if the result of a sink says that its value has not arrived.
+/// Why the result of a sink says that its value has not arrived, if it does.
 template <class Result>
-void check_sink_result(const Result& result) {
+std::optional<std::string> loss_in(const Result& result) {
   if constexpr (std::is_same_v<Result, base::Outcome>) {
     if (result != base::Outcome::accepted) {
-      throw std::runtime_error{"its send has ended as " + std::string{base::to_string(result)}};
+      return "its send has ended as " + std::string{base::to_string(result)};
     }
-  } else if constexpr (IsResult<Result>::value) {
+  } else if constexpr (IsResult<Result>::value && requires { std::string{result.error().text()}; }) {
     if (!result.ok()) {
-      throw std::runtime_error{result.error().text()};
+      return std::string{result.error().text()};
     }
   }
+  return std::nullopt;
 }
+
+void throw_if_lost(const std::optional<std::string>& loss);
 
 /// Calls a sink's function, and awaits what it returns if that can be awaited.
 template <class F, class T>
-Task<> call_sink(F& function, T value) {
+Task<> call_sink(F& function, T value, PipelineReport& report) {
   using Returned = std::invoke_result_t<F&, T>;
   if constexpr (std::is_void_v<Returned>) {
     function(std::move(value));
   } else if constexpr (!IsAwaitable<Returned>) {
-    check_sink_result(function(std::move(value)));
+    report.warn_of(loss_in(function(std::move(value))));
   } else {
     Returned awaited = function(std::move(value));
     if constexpr (requires { { awaited.await_resume() } -> std::same_as<void>; } ||
@@ -155,10 +161,12 @@ Task<> call_sink(F& function, T value) {
       co_await awaited;
     } else {
       const auto result = co_await awaited;
-      if constexpr (requires { Returned::troupe_outcome_of(result); }) {
-        check_sink_result(Returned::troupe_outcome_of(result));
+      if constexpr (IsTask<Returned>::value) {
+        report.warn_of(loss_in(result));
+      } else if constexpr (requires { Returned::troupe_outcome_of(result); }) {
+        throw_if_lost(loss_in(Returned::troupe_outcome_of(result)));
       } else {
-        check_sink_result(result);
+        throw_if_lost(loss_in(result));
       }
     }
   }
@@ -342,7 +350,7 @@ class SourceActor final : public Actor {
   std::shared_ptr<Stage<T, T, F>> stage_;
 };
 
-/// One worker of the sink. It is made before the worker's actor. So the pipeline also fails if that
+/// The worker of the sink. It is made before the worker's actor. So the pipeline also fails if that
 /// actor is stopped or never starts. Shared by the actor and its maker; used by one thread at a
 /// time.
 template <class F>
@@ -378,7 +386,7 @@ class SinkActor final : public Actor {
         if (!value) {
           break;
         }
-        Task<> calling = call_sink(worker_->function, std::move(*value));
+        Task<> calling = call_sink(worker_->function, std::move(*value), *worker_->report);
         co_await std::move(calling);
         worker_->report->count.fetch_add(1, std::memory_order_relaxed);
       }
@@ -512,18 +520,14 @@ class Pipeline {
   /// Adds the sink and starts the pipeline. Fails like ActorSystem::spawn().
   ///
   /// `function` takes a value. If it returns something to await, such as a Task, a send or an ask,
-  /// the sink awaits it. A Result with an error, or an Outcome other than `accepted`, fails the
-  /// pipeline like an exception.
+  /// the sink awaits it. A send or an ask that fails there ends the pipeline like an exception. An
+  /// error that the function or its Task returns only gets a warning.
   template <class F>
   [[nodiscard]] base::Result<PipelineRun> into(F function,
                                                StageOptions options = {.name = "sink"}) && {
     plan_.check_unused();
     const Channel<PipelineEnd> end = plan_.report->end;
-    if constexpr (std::is_copy_constructible_v<F>) {
-      for (std::uint32_t i = 1; i < options.workers; ++i) {
-        plan_.add_sink(function, options, out_);
-      }
-    } else if (options.workers > 1) {
+    if (options.workers > 1) {
       detail::warn_of_single_sink(options);
     }
     plan_.add_sink(std::move(function), options, out_);

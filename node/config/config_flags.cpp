@@ -93,8 +93,9 @@ base::Result<CommandLine, Mistake> read_flags(const std::string& program,
   }
   app.add_option("--config", result.file, "read settings from this TOML file")->option_text("FILE");
   // It is no setting: in a shared file or environment, it would keep all nodes from starting.
-  const CLI::Option* const check = app.add_flag(
-      whose == Config::Program::users ? "--troupe-check-states" : "--check-states",
+  CLI::Option* const check =
+      app.add_flag(whose == Config::Program::users ? "--troupe-check-states" : "--check-states");
+  check->description(
       "read the stored states with this program's classes, report, and exit; =N reads a sample of "
       "about N. Only a flag");
   try {
