@@ -312,10 +312,14 @@ void RunBook::note_grace(std::uint64_t run, bool begins) {
   const base::MutexLock lock{mutex_};
   if (const auto known = handlers_.find(run); known != handlers_.end()) {
     Handler& handler = known->second;
-    if (begins && handler.open_graces++ == 0) {
-      handler.grace_began = clock_.now();
-    } else if (!begins && handler.open_graces > 0 && --handler.open_graces == 0) {
-      handler.graces += clock_.now() - handler.grace_began;
+    if (begins) {
+      handler.grace_began = handler.open_graces == 0 ? clock_.now() : handler.grace_began;
+      ++handler.open_graces;
+    } else if (handler.open_graces > 0) {
+      --handler.open_graces;
+      if (handler.open_graces == 0) {
+        handler.graces += clock_.now() - handler.grace_began;
+      }
     }
   }
 }

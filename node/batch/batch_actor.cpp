@@ -130,6 +130,10 @@ void BatchActor::on_start() {
   // A node of 0.2.0 may have doubled a job. That must not end each node that loads the batch.
   was_sound_ = check_invariants(fields_).ok() &&
                status_.open() == fields_.stored_jobs() + outbox().load().all;
+  // Or the age of a backlog that an earlier release has stored would stay in doubt while it waits.
+  if (status_.size > 1 && !fields_.is_held()) {
+    fields_.update_times(wall_now());
+  }
   // So a look at a batch that is over costs no save.
   reminded_at_ = behind_.are_told() ? status_.expires : std::nullopt;
   const bool has_overslept = reminded_at_ && *reminded_at_ <= wall_now();
