@@ -393,7 +393,12 @@ void ActorCell::end_object(ExitReason reason) {
 }
 
 void ActorCell::stop_if_idle() {
-  if (!parts_ || (parts_->drain_tasks().empty() && parts_->rare().streams.is_empty())) {
+  if (family_) {
+    family_->collect();
+  }
+  // A handler that only waits may wait for the stages of its pipeline, which still have values.
+  if (!parts_ || (parts_->drain_tasks().empty() && parts_->rare().streams.is_empty() &&
+                  (parts_->tasks.empty() || !has_children()))) {
     SystemCore::stop(ref());
   }
 }

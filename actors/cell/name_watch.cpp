@@ -13,8 +13,9 @@ bool is_watch_awaiting_start(MessageBlock& message) {
 void answer_name_watch(Envelope watch, const AnyRef& holder) {
   const auto from = value_in<TroupeNameWatch>(*watch);
   RefResolver* const resolver = holder ? holder.sink()->system().resolver() : nullptr;
+  // Without a watcher, it only asks who has the name.
   // Now, and not when the watcher has the reply: its next message may end the actor.
-  if (from.ok() && resolver != nullptr) {
+  if (from.ok() && from->actor != 0 && resolver != nullptr) {
     const AnyRef watcher = resolver->ref_for({{from->node, from->incarnation}, {from->actor}, {}});
     (void)holder.deliver(control_envelope(Control::watch, holder.id(), WatchOrder{watcher}));
   }

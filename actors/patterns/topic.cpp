@@ -22,6 +22,8 @@ constexpr base::Duration first_kept = std::chrono::seconds{10};
 constexpr base::Duration timer_lateness_max = std::chrono::milliseconds{100};
 /// The mailbox of the earlier life, and the messages that waited for the name, come before them.
 constexpr std::size_t first_max = 50'000;
+/// So that a move loses nothing of an ordinary flow, however small the node is.
+constexpr std::size_t kept_bytes_min = std::size_t{4} << 20U;
 /// How long the earlier life may take to say which series it had.
 constexpr base::Duration before_wait = std::chrono::milliseconds{1'500};
 /// All topics share the relay. A copy that finds no room there costs its topic a timer and a turn.
@@ -91,7 +93,7 @@ void TopicActor::take_messages_if_room() {
 void TopicActor::on_start() {
   topic_ = key();
   series_ = base::Random{epoch() ^ self().id().value * 0x9E3779B97F4A7C15U}.next();
-  kept_bytes_max_ = system().core().budget().limit() / 8;
+  kept_bytes_max_ = std::max(system().core().budget().limit() / 8, kept_bytes_min);
   started_ = now();
   forget_at_ = started_ + first_kept;
   set_receive_timeout(idle_max);

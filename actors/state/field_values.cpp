@@ -509,6 +509,9 @@ void FieldValues::roll_back(Actor& actor) {
   fields_.visit_maps(actor, [&](std::string_view name, AnyStoredMap& map) {
     MapEntries& entries = map_of(name);
     FormerNames names;
+    if (fields_.list_former_fields != nullptr) {
+      fields_.list_former_fields(names);
+    }
     names.add_encoded(rare_->renames);
     ValueReader reader{context_, std::move(names), true};  // restore() has judged the items
     entries.roll_back(map, reader);

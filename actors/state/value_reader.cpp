@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/wire/read_notes.hpp"
-#include "base/wire/whole_floats.hpp"
 
 namespace troupe::actors {
 
@@ -32,7 +31,7 @@ class NoteWalk {
   [[nodiscard]] bool has_found_keys() const { return !found_keys_.empty(); }
   [[nodiscard]] base::Bytes as_read() const { return edited(edits_); }
 
-  std::string misfit;
+  std::set<std::string> misfits;
   StateChanges changes;
   StateChanges found_names;
   PartialLists lists;
@@ -191,10 +190,8 @@ class NoteWalk {
   }
 
   void refuse(std::string_view expected) {
-    if (misfit.empty()) {
-      misfit = place_.substr(outer_bytes_);
-      misfit.append(misfit.empty() ? "expected " : ": expected ").append(expected);
-    }
+    std::string misfit = place_.substr(outer_bytes_);
+    misfits.insert(misfit.append(misfit.empty() ? "expected " : ": expected ").append(expected));
   }
 
   [[nodiscard]] base::Bytes edited(const Edits& edits) const {
@@ -220,6 +217,23 @@ class NoteWalk {
   std::set<const Note*> claimed_;  ///< those missing fields
 };
 
+/// A program's codec may store a duration as a number. What it writes back then seems a misfit
+/// too, although nothing is cut.
+void erase_own_misfits(std::set<std::string>& misfits, const ValueReader::Value& value,
+                       const void* context) {
+  const base::Bytes written = value.encode();
+  base::ReadNotes notes;
+  base::WireReader in{written, context, detail::stored_limits};
+  in.notes = &notes;
+  if (!value.decode(in)) {
+    return;
+  }
+  const FormerNames no_names;
+  NoteWalk walk{written, std::move(notes), no_names, {}};
+  walk.run(0);
+  std::erase_if(misfits, [&](const std::string& misfit) { return walk.misfits.contains(misfit); });
+}
+
 }  // namespace
 
 bool is_same_member(std::string_view a, std::string_view b) {
@@ -238,6 +252,7 @@ void FormerNames::add(std::span<const base::FormerField> fields) {
       dropped_.insert(field.name);
     } else {
       renamed_.emplace(field.name, field.now);
+      declared_.emplace(field.name, field.now);
     }
   }
 }
@@ -253,7 +268,8 @@ base::Bytes FormerNames::encoded() const {
 }
 
 bool FormerNames::is_renamed(std::string_view former, std::string_view now) const {
-  return renamed_.contains({std::string{former}, std::string{now}});
+  return renamed_.contains({std::string{former}, std::string{now}}) &&
+         !declared_.contains({former, now});
 }
 
 ValueReader::Result ValueReader::read(const Value& value) {
@@ -280,13 +296,14 @@ ValueReader::Result ValueReader::read(const Value& value) {
       bytes = renamed;
       continue;
     }
-    // A program's codec may store a duration as a number, and write that back.
-    if (!walk.misfit.empty() && !is_lenient_ &&
-        base::without_whole_floats(value.encode()) != base::without_whole_floats(bytes)) {
+    if (!walk.misfits.empty() && !is_lenient_) {
+      erase_own_misfits(walk.misfits, value, context_);
+    }
+    if (!walk.misfits.empty() && !is_lenient_) {
       if (has_unknown) {
         cut_and_partial_.emplace(value.field);
       }
-      return {.misfit = std::move(walk.misfit)};
+      return {.misfit = *walk.misfits.begin()};
     }
     changes_.add(walk.changes);
     return {.partial = has_unknown ? walk.as_read() : base::Bytes{},

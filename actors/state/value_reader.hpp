@@ -28,11 +28,13 @@ class FormerNames final : public detail::FormerFieldSink {
   /// Empty if nothing was renamed.
   [[nodiscard]] base::Bytes encoded() const;
 
+  /// By a newer program. If this one declares a rename, a struct with the former name is another.
   [[nodiscard]] bool is_renamed(std::string_view former, std::string_view now) const;
   [[nodiscard]] bool is_dropped(std::string_view name) const { return dropped_.contains(name); }
 
  private:
   std::set<std::pair<std::string, std::string>> renamed_;
+  std::set<std::pair<std::string_view, std::string_view>> declared_;
   std::set<std::string_view> dropped_;
 };
 

@@ -88,6 +88,16 @@ TEST_F(ValueReaders, FollowTheRenameOfANewerProgram) {
   EXPECT_EQ(row.cents, 5);
 }
 
+TEST_F(ValueReaders, ApplyTheirOwnRenameToNoOtherStruct) {
+  FormerNames names;
+  names.add(AmountRow::former_fields);
+  names.add_encoded(names.encoded());
+  reader_ = {nullptr, names, false};
+  CentsRow fee;
+  EXPECT_FALSE(read(AnyRow{{"amount", 12}}, fee).partial.empty());
+  EXPECT_EQ(fee.cents, 0);
+}
+
 TEST_F(ValueReaders, KeepAFormerFieldBesideThePresentOne) {
   AmountRow row;
   EXPECT_FALSE(read(AnyRow{{"amount", 501}, {"cents", 10}}, row).partial.empty());

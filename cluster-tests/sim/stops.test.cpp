@@ -53,5 +53,20 @@ TEST(StopsByName, EndTheOlderActorAndSpareTheYounger) {
   });
 }
 
+TEST(StopsByName, EndTheActorThatAnEarlierMessageStarts) {
+  troupe::testing::for_each_seed(5, [](std::uint64_t seed) {
+    troupe::testing::Cluster cluster{seed, host_carts};
+    for (const std::string& node : cluster.nodes()) {
+      const auto cart = cluster.node(node).find<Cart>("cart/1");
+      EXPECT_EQ(cluster.ask(cart, AddItem{}).value(), 1) << "before " << node;
+      cluster.node(node).stop("cart/1");
+      cluster.run_for(500ms);
+      EXPECT_EQ(cart.tell(AddItem{}), base::Outcome::accepted);
+      cluster.node(node).stop("cart/1");
+      cluster.run_for(500ms);
+    }
+  });
+}
+
 }  // namespace
 }  // namespace troupe::harness::stops

@@ -206,10 +206,10 @@ TEST_F(Subscribers, AreAwaitedByAllTopicsWithinOneBound) {
     cluster.node(node).system().core().budget().set_limit(800'000);
   }
   for (int i = 0; i < 500; ++i) {
-    ASSERT_EQ(n1().publish(std::to_string(i / 5), Quote{i, std::string(10'000, 'x')}),
+    ASSERT_EQ(n1().publish(std::to_string(i / 5), Quote{i, std::string(50'000, 'x')}),
               Outcome::accepted);
     cluster.run_for(2ms);
-    ASSERT_LE(kept_bytes(), 3U * 100'000);
+    ASSERT_LE(kept_bytes(), 3 * (4U << 20U));
   }
   EXPECT_GT(kept_bytes(), 0U);
   cluster.run_for(11s);

@@ -50,7 +50,7 @@ std::vector<base::NodeId> HostedKinds::members_with(const std::string& kind) con
   std::vector<base::NodeId> nodes;
   base::MutexLock lock{mutex_};
   for (const registry::Member& member : members_) {
-    if (registry::does_host(member, kind)) {
+    if (!registry::is_dead(member) && registry::does_host(member, kind)) {
       nodes.push_back(member.id);
     }
   }

@@ -123,15 +123,15 @@ void Hosting::give_order(actors::Names::Order order, const std::string& name,
       recorded();
     }
   };
-  parts_.loop.post([this, verb, name, done, now = parts_.system.clock().now()] {
-    orders_.give(verb, name, done, now);
-  });
+  const auto time = verb == Orders::Verb::stop ? orders_.time_of_stop(name, parts_.names) : nullptr;
+  parts_.loop.post([this, verb, name, done, time] { orders_.give(verb, name, done, time); });
 }
 
 void Hosting::stop(const std::string& name, Done done) {
-  parts_.loop.post([this, name, done = std::move(done), now = parts_.system.clock().now()] {
-    orders_.give(Orders::Verb::stop_and_wait, name, done, now);
-  });
+  parts_.loop.post(
+      [this, name, done = std::move(done), time = orders_.time_of_stop(name, parts_.names)] {
+        orders_.give(Orders::Verb::stop_and_wait, name, done, time);
+      });
 }
 
 void Hosting::check_class(const std::string& name, const actors::Names::Expected& as) const {

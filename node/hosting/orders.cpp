@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/cell/actor_cell.hpp"
+#include "actors/cell/name_watch.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
@@ -15,6 +17,7 @@ using base::Error;
 namespace {
 
 constexpr base::Duration order_interval = std::chrono::milliseconds{300};
+constexpr base::Duration one_stamp = std::chrono::microseconds{1};
 constexpr base::Duration record_poll = std::chrono::milliseconds{2};
 
 /// Whether a stop has to wait until its slot has a holder. The store may say that the name is
@@ -39,12 +42,36 @@ void Orders::Order::operator()(const base::Result<control::NameRow>& result) con
   }
 }
 
-void Orders::give(Verb verb, const std::string& name, Claims::Done done, base::TimePoint ordered) {
-  if (catalog_.actor_of(name) && ordered != base::time_never) {
-    // This actor is older, even if the clock has not moved since its start.
-    ordered = system_.clock().now() + std::chrono::microseconds{1};
+Orders::StopTime Orders::time_of_stop(const std::string& name, NameDirectory& names) const {
+  // The actor that an earlier message is about to start counts as older.
+  if (names.parked_for(name) > 0) {
+    return {};
   }
-  add({verb, name, done ? std::vector{std::move(done)} : std::vector<Claims::Done>{}, ordered});
+  const base::TimePoint now = system_.clock().now();
+  auto time = std::make_shared<std::atomic<base::TimePoint>>(now);
+  const actors::ActorRef<actors::Protocol<actors::TroupeNameWatch>> to{names.known_ref(name)};
+  const auto holder = to ? to.sink()->reached({}) : actors::MessageSink::Reached{};
+  if (holder.sink != nullptr && !holder.actor &&
+      system_.core().release().is_at_least(base::Release::v0_5)) {
+    // Such a message may be on its way to another node. This question travels behind it.
+    *time = base::TimePoint::min();
+    actors::ActorCell::call_outside([&] {
+      to.ask(actors::TroupeNameWatch{}, record_wait_max)
+          .then([time, now, &clock = system_.clock()](const auto& found) {
+            *time = !found.ok() ? base::time_never : found.value() ? clock.now() + one_stamp : now;
+          });
+    });
+  }
+  return time;
+}
+
+void Orders::give(Verb verb, const std::string& name, Claims::Done done, StopTime ordered) {
+  if (ordered && catalog_.actor_of(name)) {
+    // This actor is older, even if the clock has not moved since its start.
+    *ordered = system_.clock().now() + one_stamp;
+  }
+  add({verb, name, done ? std::vector{std::move(done)} : std::vector<Claims::Done>{},
+       std::move(ordered)});
 }
 
 bool Orders::defer_behind_stop(const std::string& name, const std::function<void()>& then) {
@@ -206,7 +233,12 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
     return;
   }
   // A start before the stop keeps every actor of the name awake, whatever has begun it.
-  const base::TimePoint ordered = was_kept ? base::time_never : lines_.at(name).front().ordered;
+  const StopTime& time = lines_.at(name).front().ordered;
+  const base::TimePoint ordered = was_kept || !time ? base::time_never : time->load();
+  if (ordered == base::TimePoint::min()) {
+    run_after(system_, record_poll, [this, name, was_kept] { end_activation(name, was_kept); });
+    return;
+  }
   if (catalog_.is_woken_since(name, ordered)) {
     answer(false);
     return;

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <list>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -47,9 +49,13 @@ class Orders {
         catalog_(catalog),
         trees_(trees) {}
 
-  /// `done` may be empty. A stop spares an actor that a message has started since `ordered`.
-  void give(Verb verb, const std::string& name, Claims::Done done,
-            base::TimePoint ordered = base::time_never);
+  /// A stop spares an actor that a message has started at this time or later. It is
+  /// TimePoint::min() until it is known.
+  using StopTime = std::shared_ptr<std::atomic<base::TimePoint>>;
+  /// For the thread that orders the stop, before it sends anything else.
+  [[nodiscard]] StopTime time_of_stop(const std::string& name, NameDirectory& names) const;
+  /// `done` may be empty, and so may `ordered`, which then spares none.
+  void give(Verb verb, const std::string& name, Claims::Done done, StopTime ordered = {});
   /// If the last order for the name is a stop under way, calls `then` after it, and returns true.
   [[nodiscard]] bool defer_behind_stop(const std::string& name, const std::function<void()>& then);
   /// The node knows the names of its cluster now, or a member may host other names.
@@ -64,7 +70,7 @@ class Orders {
     Verb verb;
     std::string name;
     std::vector<Claims::Done> waiting;
-    base::TimePoint ordered = base::time_never;
+    StopTime ordered{};
     void operator()(const base::Result<control::NameRow>& result) const;
   };
 
