@@ -2,7 +2,8 @@
 troupe_tests(places-tests
   SOURCES stage.cpp asks.test.cpp lives.test.cpp patterns.test.cpp references.test.cpp
           stashes.test.cpp timers.test.cpp watches.test.cpp clients.test.cpp differences.test.cpp
-          flows.test.cpp streams.test.cpp trees.test.cpp values.test.cpp alignment.test.cpp
+          trees.test.cpp values.test.cpp alignment.test.cpp
+          streams.test.cpp flows.test.cpp
   LINKS cluster_harness troupe::client troupe_json)
 target_compile_definitions(places-tests PRIVATE
   TROUPE_DIFFERENCES_PAGE="${PROJECT_SOURCE_DIR}/docs/differences.md")
