@@ -6,8 +6,6 @@ endif()
 add_executable(class-changes class_changes.cpp)
 target_link_libraries(class-changes PRIVATE troupe::troupe)
 troupe_warnings(class-changes)
-# Its many classes each handle one message, so optimising them would only take time.
-target_compile_options(class-changes PRIVATE -O0 -g0)
 
 # Debian's own Python, for which the packages of the client are.
 foreach(name applications backup class_changes deployment failover full_disk going_back identity machines postgres_settings postgres_faults promotions stages witness)
