@@ -83,6 +83,7 @@ PoolActor::~PoolActor() {
   for (auto* group : {&retired_, &workers_}) {
     for (const auto& worker : *group) {
       returned_.insert(returned_.end(), worker->bound.begin(), worker->bound.end());
+      worker->bound.clear();  // their keys own the worker
     }
   }
   for (const auto& [key, queue] : key_queues_) {
