@@ -145,10 +145,22 @@ void link_to_witness(NodeCore& core, const NodeKeys& keys, const DeathWatch& dea
 }
 
 std::unique_ptr<gateway::HttpPort> make_gateway(NodeCore& core, const NodeKeys& keys) {
+  const Config& config = core.config();
+  NameDirectory& names = core.names();
+  const auto deliver = [&names](const std::string& name, actors::Envelope&& message) {
+    return names.deliver(name, std::move(message));
+  };
   return std::make_unique<gateway::HttpPort>(gateway::Gateway::Parts{
-      .config = core.config(),
+      .options = {.cluster = config.cluster,
+                  .node = config.name,
+                  .address = config.http,
+                  .pages = config.http_pages,
+                  .threads = config.http_threads,
+                  .workers = config.workers,
+                  .has_keys = !config.keys.empty(),
+                  .is_public = config.gateway && (!config.keys.empty() || config.insecure)},
       .system = core.system().core(),
-      .names = core.names(),
+      .names = {.deliver = deliver, .relay = [&names] { return names.relay(); }},
       .kind_of = [&core](const std::string& name) { return core.hosting().host_of(name); },
       .allowed = [&keys] { return keys.allowed(); },
       .is_member = [&core] { return core.is_member(); },

@@ -8,7 +8,6 @@
 #include "base/traceparent.hpp"
 #include "node/batch_protocol.hpp"
 #include "node/routing/lost_ask.hpp"
-#include "node/routing/name_directory.hpp"
 
 namespace troupe::node::gateway {
 
@@ -90,9 +89,9 @@ class Calls::Inbox {
   Answers answers_ TROUPE_GUARDED_BY(mutex_);
 };
 
-Calls::Calls(actors::SystemCore& system, NameDirectory& names, RunAfter run_after)
+Calls::Calls(actors::SystemCore& system, Names names, RunAfter run_after)
     : system_(system),
-      names_(names),
+      names_(std::move(names)),
       run_after_(std::move(run_after)),
       inbox_(std::make_shared<Inbox>(*this)) {}
 

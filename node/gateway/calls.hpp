@@ -21,9 +21,6 @@
 namespace troupe::actors {
 class SystemCore;
 }
-namespace troupe::node {
-class NameDirectory;
-}
 
 namespace troupe::node::gateway {
 
@@ -52,7 +49,15 @@ class Calls {
  public:
   using Answered = std::function<void(Checked<base::Bytes>)>;
 
-  Calls(actors::SystemCore& system, NameDirectory& names, RunAfter run_after);
+  /// The node's way to a name. Both functions are thread-safe.
+  struct Names {
+    /// Takes the message only if it is accepted.
+    std::function<base::Outcome(const std::string& name, actors::Envelope&&)> deliver;
+    /// A node that leaves waits while somebody holds the result.
+    std::function<std::shared_ptr<void>()> relay;
+  };
+
+  Calls(actors::SystemCore& system, Names names, RunAfter run_after);
   ~Calls();
   Calls(const Calls&) = delete;
   Calls& operator=(const Calls&) = delete;
@@ -117,7 +122,7 @@ class Calls {
   void finish(std::uint64_t number, Answer answer);
 
   actors::SystemCore& system_;
-  NameDirectory& names_;
+  const Names names_;
   const RunAfter run_after_;
   std::shared_ptr<Inbox> inbox_;  ///< shared with the open requests
   actors::BlockHashMap<std::uint64_t, Open> open_;

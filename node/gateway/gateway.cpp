@@ -89,7 +89,6 @@ Gateway::Gateway(Parts parts, Shared& shared, RunAfter run_after, base::Random r
       schedules_(calls_, schemas_, room_, converter_) {}
 
 HttpServer::Callbacks Gateway::callbacks() {
-  const Config& config = parts_.config;
   HttpServer::Callbacks all = parts_.probes;
   all.request = [this](const std::shared_ptr<HttpExchange>& http) { handle(http); };
   all.refusal = [this](const HttpExchange& http, int status, const base::Error& why) {
@@ -103,7 +102,7 @@ HttpServer::Callbacks Gateway::callbacks() {
   all.body_limit = [this](const HttpExchange& http) { return body_limit(http); };
   // A node may have left before a Feed has checked its readers again.
   all.last_event = error_event({503, "unavailable", "ask another node: it has left the cluster"});
-  all.is_public = config.gateway && (!config.keys.empty() || config.insecure);
+  all.is_public = parts_.options.is_public;
   return all;
 }
 
@@ -136,9 +135,7 @@ void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
     case What::listen:
     case What::events: follow(request); break;
     case What::openapi: with_types(&Gateway::describe_routes); break;
-    case What::file:
-      answer(request, serve_file(request.route.name, parts_.config.http_pages));
-      break;
+    case What::file: answer(request, serve_file(request.route.name, parts_.options.pages)); break;
     case What::pause_batch:
     case What::resume_batch:
     case What::accept_batch:
@@ -484,8 +481,8 @@ void Gateway::describe_routes(const Request& request, const control::TypesReply&
     }
     std::vector<control::KindRow> kinds = all;
     kinds.push_back(public_part(**service));
-    const Config& config = parts_.config;
-    answer(request, json_response(openapi_document(config.cluster, kinds, !config.keys.empty())));
+    const Options& options = parts_.options;
+    answer(request, json_response(openapi_document(options.cluster, kinds, options.has_keys)));
   });
 }
 

@@ -1,11 +1,11 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
 
-#include "node/config/config.hpp"
 #include "node/gateway/access.hpp"
 #include "node/gateway/batch_routes.hpp"
 #include "node/gateway/calls.hpp"
@@ -24,10 +24,21 @@ namespace troupe::node::gateway {
 /// Owned by that thread. The parts outlive it, and their functions are thread-safe.
 class Gateway {
  public:
+  struct Options {
+    std::string cluster;
+    std::string node;
+    std::string address;        ///< HOST:PORT
+    std::string pages;          ///< the folder behind /pages/; empty: none
+    std::uint32_t threads = 0;  ///< 0: by the cores and `workers`
+    std::uint32_t workers = 0;  ///< the node's threads for actors; 0: one a core
+    bool has_keys = false;
+    bool is_public = false;  ///< other machines may use it
+  };
+
   struct Parts {
-    const Config& config;
+    Options options;
     actors::SystemCore& system;
-    NameDirectory& names;
+    Calls::Names names;
     Schemas::KindOf kind_of;
     Access::Allowed allowed;
     /// Whether the node has joined and does not leave.
