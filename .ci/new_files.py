@@ -14,6 +14,13 @@ SUFFIXES = {
 }
 INTERPRETERS = {"python": rb"python[\d.]*", "shell": rb"(ba|da)?sh", "javascript": rb"node"}
 FROZEN = re.compile(r"cluster-tests/releases/[^/]+/")
+# Moves that the content does not show: a forwarder has the old path, or the file has changed much.
+MOVED = {
+    "node/actor.hpp": "actors/api/actor.hpp",
+    "node/cluster_loop.hpp": "node/loop/cluster_loop.hpp",
+    "node/control_protocol.hpp": "protocol/control_protocol.hpp",
+    "node/process/http.cpp": "gateway/http/http.cpp",
+}
 
 
 def language_of(path: Path) -> str | None:
@@ -62,7 +69,7 @@ def new_files(root: Path) -> list[str]:
     """The sources that are neither in .ci/old-files.txt, nor moved from there, nor frozen."""
     lines = (root / ".ci/old-files.txt").read_text().splitlines()
     rows = (line.split() for line in lines if line and not line.startswith("#"))
-    old = {name: set(sample) for name, *sample in rows}
+    old = {MOVED.get(name, name): set(sample) for name, *sample in rows}
     new = {
         name: line_hashes(root / name)
         for name in sorted(sources(root))

@@ -12,7 +12,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 
 FOLDERS = ["base", "actors", "transport", "registry", "node", "cli", "cluster-tests", "examples",
-           "bench", "docs", "cmake", "clients"]
+           "bench", "docs", "cmake", "clients", "protocol", "jobs", "gateway"]
 NOT_OURS = (".git", "build", "node_modules")
 README_LINES_MAX = 40
 SUFFIXES = (".hpp", ".cpp", ".md", ".txt", ".cmake", ".py", ".yml", ".json")

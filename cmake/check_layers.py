@@ -20,7 +20,7 @@ NOT_CODE = re.compile("|".join([
 class Rules:
     def __init__(self, path):
         self.layers, self.libraries, self.forbidden, self.testing = {}, [], [], []
-        self.frozen = []
+        self.frozen, self.with_node = [], []
         self.orders, self.entries = {}, {}
         for number, line in enumerate(path.read_text().splitlines(), 1):
             if line.strip() and not line.startswith("#"):
@@ -52,6 +52,8 @@ class Rules:
             self.forbidden.append((re.compile(pattern), where.split(), homes.split(), reason))
         elif kind == "testing":
             self.testing = rest.removeprefix("in ").split()
+        elif kind == "with-node":
+            self.with_node = rest.removeprefix("in ").split()
         elif kind == "frozen":
             self.frozen = rest.removeprefix("in ").split()
         else:
@@ -71,7 +73,7 @@ def layer_of(rules, name):
 
 def may_include(rules, name, header):
     if matches(name, rules.testing):  # a test may use all that its folder and the rooms in it may
-        top = name.split("/")[0]
+        top = "node" if matches(name, rules.with_node) else name.split("/")[0]
         inside = [layer for layer in rules.layers if layer.split("/")[0] == top]
         allowed = [top] + [entry for layer in inside for entry in rules.layers[layer]]
     else:

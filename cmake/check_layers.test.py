@@ -37,13 +37,16 @@ class CheckLayers(unittest.TestCase):
         self.assert_refused("actors/a.cpp", '#include "transport/link.hpp"', "'actors' must not")
         self.assert_refused("registry/a.cpp", '#include "node/node.hpp"', "'registry' must not")
         self.assert_refused("cli/a.cpp", '#include "node/node.hpp"', "'cli' must not")
+        for name in "protocol/a", "jobs/batch/a", "gateway/api/a":
+            self.assert_refused(f"{name}.cpp", '#include "node/node.hpp"', "must not")
+            self.assert_allowed(f"{name}.test.cpp", '#include "node/node.hpp"')
         self.assert_refused("base/a.hpp", '#include <troupe/troupe.hpp>', "'base' must not")
 
     def test_lets_a_layer_include_what_lies_below(self):
         self.assert_allowed("actors/a.hpp", '#include "base/ids.hpp"')
         self.assert_allowed("actors/a.hpp", '#include "actors/cell/actor_cell.hpp"')
         self.assert_allowed("node/a.cpp", '#include "registry/names/names.hpp"')
-        self.assert_allowed("cli/a.cpp", '#include "node/control_protocol.hpp"')
+        self.assert_allowed("cli/a.cpp", '#include "protocol/control_protocol.hpp"')
         self.assert_allowed("examples/a.cpp", "#include <troupe/troupe.hpp>")
 
     def test_keeps_the_floors_inside_a_folder(self):
@@ -58,8 +61,8 @@ class CheckLayers(unittest.TestCase):
     def test_keeps_the_order_of_the_files_of_a_folder(self):
         self.assert_allowed("node/hosting/locator.hpp", '#include "node/hosting/catalog.hpp"')
         self.assert_refused("node/hosting/catalog.cpp", '#include "node/hosting/locator.hpp"', "before")
-        self.assert_allowed("node/a.cpp", '#include "node/hosting/hosting.hpp"')
-        self.assert_refused("node/a.cpp", '#include "node/hosting/catalog.hpp"', "is inside")
+        self.assert_allowed("node/a.cpp", '#include "node/sleep/waker.hpp"')
+        self.assert_refused("node/a.cpp", '#include "node/sleep/expirer.hpp"', "is inside")
         self.assert_allowed("actors/cell/a.cpp", '#include "actors/durable/outbox.hpp"')
         self.assert_refused("actors/cell/a.cpp", '#include "actors/durable/jobs.hpp"', "is inside")
         self.assert_refused("actors/durable/jobs.cpp", '#include "actors/cell/inbox.hpp"', "must not")

@@ -45,9 +45,9 @@ if(TARGET troupe_troupe)
   install(FILES ${PROJECT_BINARY_DIR}/troupe.pc ${PROJECT_BINARY_DIR}/troupe-client.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT library)
 endif()
-install(FILES node/gateway/dashboard/notices.txt
+install(FILES gateway/dashboard/notices.txt
   DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)
-install(FILES node/watch/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe COMPONENT programs)
+install(FILES node/monitoring/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe COMPONENT programs)
 # The site of the manual, if docs/build has made it.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/build/site/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/html
   COMPONENT programs OPTIONAL PATTERN "*.map" EXCLUDE)

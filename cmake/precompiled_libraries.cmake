@@ -22,4 +22,4 @@ endfunction()
 
 troupe_share_header(standard HEADERS ${standard} MODULES base transport registry store)
 troupe_share_header(actors HEADERS ${standard} ${PROJECT_SOURCE_DIR}/actors/actor_system.hpp
-  MODULES actors node client compat cli)
+  MODULES actors node protocol jobs gateway client compat cli)

@@ -1,5 +1,5 @@
 # What a user links: troupe::troupe, where <troupe/troupe.hpp> is node/troupe.hpp, and
-# <troupe/actor.hpp>, for files that only define actors, is node/actor.hpp; for tests
+# <troupe/actor.hpp>, for files that only define actors, is actors/api/actor.hpp; for tests
 # troupe::testing, where <troupe/testing.hpp> is actors/testing/testing.hpp; for handlers that await
 # Asio's operations troupe::asio, where <troupe/asio.hpp> is node/asio.hpp. troupe::client has
 # <troupe/client.hpp>, which is clients/cpp/client.hpp. troupe::troupe includes it, for
@@ -44,7 +44,7 @@ endif()
 foreach(name codec json protobuf)
   troupe_face_header(troupe_troupe ${name} actors/codec/${name}.hpp)
 endforeach()
-troupe_face_header(troupe_troupe actor node/actor.hpp)
+troupe_face_header(troupe_troupe actor actors/api/actor.hpp)
 troupe_face_header(troupe_troupe sessions actors/sessions.hpp)
 troupe_face_header(troupe_troupe program node/program.hpp)
 troupe_face_header(troupe_client client clients/cpp/client.hpp)

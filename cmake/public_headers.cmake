@@ -45,7 +45,8 @@ endfunction()
 # system folder to the compiler.
 function(troupe_write_public_headers folder)
   cmake_parse_arguments(PARSE_ARGV 1 ARG "" "SOURCE;FACE_SOURCE;COPIED" "FACES")
-  set(roots "")
+  # Releases had these paths, which only forward now.
+  set(roots node/actor.hpp node/batch_protocol.hpp node/control_protocol.hpp)
   foreach(face IN LISTS ARG_FACES)
     troupe_included_headers(included "${ARG_FACE_SOURCE}/${face}")
     list(APPEND roots ${included})

@@ -1,10 +1,11 @@
-# troupe_module(NAME [INTERNAL] [HEADERS …] [SOURCES …] [TESTS …] [LINKS …] [TEST_LINKS …]
-#               [PRIVATE_LINKS …])
+# troupe_module(NAME [INTERNAL | PART_OF MODULE] [HEADERS …] [SOURCES …] [TESTS …] [LINKS …]
+#               [TEST_LINKS …] [PRIVATE_LINKS …])
 #
 # Declares the library troupe::NAME of the folder that calls it, proves that its headers compile
 # alone, and builds its tests into the program NAME-tests, whose cases ctest finds. A header with a
 # source of the same name needs no proof of its own, because that source includes it first.
 # The library is installed, unless the module is INTERNAL. public_headers.cmake chooses the headers.
+# A part has no library file of its own: its objects lie in that of MODULE, which programs link.
 include(GoogleTest)
 include(test_selection)
 
@@ -45,10 +46,18 @@ function(troupe_warnings target)
 endfunction()
 
 function(troupe_module name)
-  cmake_parse_arguments(ARG "INTERNAL" "" "HEADERS;SOURCES;TESTS;LINKS;PRIVATE_LINKS;TEST_LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "INTERNAL" "PART_OF"
+    "HEADERS;SOURCES;TESTS;LINKS;PRIVATE_LINKS;TEST_LINKS" ${ARGN})
   set(target troupe_${name})
-  add_library(${target} STATIC ${ARG_SOURCES})
-  add_library(troupe::${name} ALIAS ${target})
+  if(ARG_PART_OF)
+    set(library troupe::${ARG_PART_OF})
+    add_library(${target} OBJECT ${ARG_SOURCES})
+    target_sources(troupe_${ARG_PART_OF} PRIVATE $<TARGET_OBJECTS:${target}>)
+  else()
+    set(library troupe::${name})
+    add_library(${target} STATIC ${ARG_SOURCES})
+    add_library(${library} ALIAS ${target})
+  endif()
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name} OUTPUT_NAME troupe_${name}
     LINKER_LANGUAGE CXX
     UNITY_BUILD "${TROUPE_UNITY}" UNITY_BUILD_BATCH_SIZE ${troupe_sources_a_batch})
@@ -56,7 +65,7 @@ function(troupe_module name)
   if(PROJECT_IS_TOP_LEVEL)
     target_include_directories(${target} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
   endif()
-  if(NOT ARG_INTERNAL)
+  if(NOT ARG_INTERNAL AND NOT ARG_PART_OF)
     set_property(GLOBAL APPEND PROPERTY TROUPE_LIBRARIES ${target})
   endif()
   foreach(header ${ARG_HEADERS})
@@ -84,7 +93,7 @@ function(troupe_module name)
     target_compile_options(${target} PRIVATE -fno-semantic-interposition -ftls-model=initial-exec)
   endif()
   if(TROUPE_TESTS AND ARG_TESTS)
-    troupe_tests(${name}-tests SOURCES ${ARG_TESTS} LINKS troupe::${name} ${ARG_TEST_LINKS})
+    troupe_tests(${name}-tests SOURCES ${ARG_TESTS} LINKS ${library} ${ARG_TEST_LINKS})
   endif()
 endfunction()
 
@@ -134,7 +143,7 @@ function(troupe_tests name)
   if(TROUPE_SANITIZE STREQUAL "thread")
     troupe_leave_out_one_thread_tests(ARG_SOURCES)
   elseif(TROUPE_LEAVE_TESTS_TO_ASAN
-      AND name MATCHES "^(base|transport|registry|store|cli|work|hosting|node)-tests$")
+      AND name MATCHES "^(base|transport|registry|store|cli|work|hosting|node|protocol|jobs|gateway)-tests$")
     # Users compile coroutines and messages with GCC too.
     troupe_leave_tests_to_asan(ARG_SOURCES "co_(await|return|yield)" "TROUPE_(MESSAGE|STATE)")
   elseif(TROUPE_LEAVE_TESTS_TO_ASAN AND name MATCHES "^(sim|lifecycle|durable)-tests$")

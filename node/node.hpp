@@ -16,7 +16,7 @@
 #include "base/clock.hpp"
 #include "base/errors.hpp"
 #include "node/config/config.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 #include "node/hosting/kinds.hpp"
 #include "node/names/names_store.hpp"
 #include "registry/options.hpp"

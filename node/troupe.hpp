@@ -6,7 +6,7 @@
 #include "actors/coroutine/channel.hpp"
 #include "actors/patterns/ask_future.hpp"
 #include "actors/patterns/pipeline.hpp"
-#include "node/actor.hpp"
+#include "actors/api/actor.hpp"
 #include "node/config/config.hpp"
 #include "node/node.hpp"
 #include "node/process/plugin.hpp"

@@ -8,9 +8,9 @@
 
 #include "cli/payload/duration.hpp"
 #include "clients/cpp/connection.hpp"
-#include "node/control_protocol.hpp"
-#include "node/stream_protocol.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/control_protocol.hpp"
+#include "protocol/stream_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::cli {
 

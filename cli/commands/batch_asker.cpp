@@ -8,7 +8,7 @@
 
 #include "base/text/characters.hpp"
 #include "cli/store/progress_bar.hpp"
-#include "node/routing/failed_request.hpp"
+#include "protocol/failed_request.hpp"
 
 namespace troupe::cli {
 

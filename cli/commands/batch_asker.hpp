@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/context.hpp"
-#include "node/batch_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
 
 namespace troupe::cli {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::cli {
 

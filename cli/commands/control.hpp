@@ -3,10 +3,10 @@
 #include "cli/cluster/cluster.hpp"
 #include "cli/payload/json.hpp"
 #include "cli/problem.hpp"
-#include "node/batch_protocol.hpp"
-#include "node/control_protocol.hpp"
-#include "node/watch_protocol.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
+#include "protocol/control_protocol.hpp"
+#include "protocol/watch_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::cli {
 

@@ -14,7 +14,7 @@
 #include "cli/payload/json.hpp"
 #include "cli/payload/payload_reader.hpp"
 #include "cli/payload/payload_source.hpp"
-#include "node/stream_protocol.hpp"
+#include "protocol/stream_protocol.hpp"
 
 namespace troupe::cli {
 

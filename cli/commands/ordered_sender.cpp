@@ -5,7 +5,7 @@
 
 #include "actors/message/repeatable.hpp"
 #include "base/wire/record.hpp"
-#include "node/routing/lost_ask.hpp"
+#include "protocol/lost_ask.hpp"
 
 namespace troupe::cli {
 

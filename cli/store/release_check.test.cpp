@@ -6,7 +6,7 @@
 #include "actors/state/work_entries.hpp"
 #include "base/waiting_list.hpp"
 #include "cli/store/export_writer.hpp"
-#include "node/batch/batch_fields.hpp"
+#include "jobs/batch/batch_fields.hpp"
 
 namespace troupe::cli {
 namespace {

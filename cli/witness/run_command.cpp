@@ -6,7 +6,7 @@
 #include "base/log_journal.hpp"
 #include "cli/witness/witness.hpp"
 #include "clients/cpp/connection.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::cli {
 

@@ -9,7 +9,7 @@
 
 #include "base/cgroup.hpp"
 #include "base/errors.hpp"
-#include "node/witness_protocol.hpp"
+#include "protocol/witness_protocol.hpp"
 
 namespace troupe::cli {
 

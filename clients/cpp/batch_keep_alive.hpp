@@ -4,7 +4,7 @@
 #include <future>
 
 #include "clients/cpp/client_thread.hpp"
-#include "node/batch_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
 
 namespace troupe::clients {
 

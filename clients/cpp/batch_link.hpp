@@ -14,7 +14,7 @@
 
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
-#include "node/batch_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
 
 namespace troupe {
 

@@ -7,7 +7,7 @@
 #include "clients/cpp/old_nodes.hpp"
 #include "clients/cpp/pool_link.hpp"
 #include "clients/cpp/schedule_link.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe {
 

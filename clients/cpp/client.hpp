@@ -15,11 +15,11 @@
 #include <utility>
 #include <vector>
 
+#include "actors/api/actor.hpp"
 #include "clients/cpp/client_batch.hpp"
 #include "clients/cpp/client_ref.hpp"
 #include "clients/cpp/state_scan.hpp"
 #include "clients/cpp/topic_link.hpp"
-#include "node/actor.hpp"
 
 namespace troupe {
 

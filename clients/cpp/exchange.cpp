@@ -6,9 +6,9 @@
 #include "actors/message/repeatable.hpp"
 #include "clients/cpp/node_check.hpp"
 #include "clients/cpp/node_link.hpp"
-#include "node/control_protocol.hpp"
-#include "node/routing/lost_ask.hpp"
-#include "node/routing/turned_away.hpp"
+#include "protocol/control_protocol.hpp"
+#include "protocol/lost_ask.hpp"
+#include "protocol/turned_away.hpp"
 #include "transport/client.hpp"
 #include "transport/frame.hpp"
 

@@ -14,7 +14,7 @@
 #include "clients/cpp/dialer.hpp"
 #include "clients/cpp/node_check.hpp"
 #include "clients/cpp/patient_ask.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 #include "transport/client.hpp"
 #include "transport/testing/recording_sink.hpp"
 #include "transport/zmq/zmq_transport.hpp"

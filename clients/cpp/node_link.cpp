@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/wire/record.hpp"
-#include "node/stream_protocol.hpp"
+#include "protocol/stream_protocol.hpp"
 #include "transport/client.hpp"
 #include "transport/frame.hpp"
 

@@ -7,7 +7,7 @@
 #include <deque>
 
 #include "clients/cpp/exchange.hpp"
-#include "node/routing/turned_away.hpp"
+#include "protocol/turned_away.hpp"
 #include "transport/client.hpp"
 
 namespace troupe::clients {

@@ -2,7 +2,7 @@
 
 #include "base/cluster_release.hpp"
 #include "clients/cpp/connection.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::clients {
 

@@ -5,8 +5,8 @@
 
 #include "base/log.hpp"
 #include "clients/cpp/connection.hpp"
-#include "node/batch_protocol.hpp"
-#include "node/routing/failed_request.hpp"
+#include "protocol/batch_protocol.hpp"
+#include "protocol/failed_request.hpp"
 
 namespace troupe::clients {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "clients/cpp/client_options.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 // Requests about the jobs of pools. They block, and throw ClientError.
 

@@ -8,7 +8,7 @@
 #include "actors/message/protocol.hpp"
 #include "base/log.hpp"
 #include "clients/cpp/old_nodes.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::clients {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "clients/cpp/client_options.hpp"
-#include "node/batch_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
 
 namespace troupe::clients {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "clients/cpp/client_options.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::clients {
 

@@ -4,8 +4,8 @@
 
 #include "clients/cpp/client_error.hpp"
 #include "clients/cpp/connection.hpp"
-#include "node/control_protocol.hpp"
-#include "node/stream_protocol.hpp"
+#include "protocol/control_protocol.hpp"
+#include "protocol/stream_protocol.hpp"
 
 namespace troupe::clients {
 

@@ -7,8 +7,8 @@
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "clients/cpp/signal_mask.hpp"
-#include "node/control_protocol.hpp"
-#include "node/watch_protocol.hpp"
+#include "protocol/control_protocol.hpp"
+#include "protocol/watch_protocol.hpp"
 
 namespace troupe::clients {
 

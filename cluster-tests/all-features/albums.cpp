@@ -10,7 +10,7 @@
 
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/chronicle.hpp"
-#include "node/batch/batch_actor.hpp"
+#include "jobs/batch/batch_actor.hpp"
 
 namespace troupe::all_features {
 

@@ -8,7 +8,7 @@
 
 #include "actors/durable/outbox_entries.hpp"
 #include "base/waiting_list.hpp"
-#include "node/batch/batch_fields.hpp"
+#include "jobs/batch/batch_fields.hpp"
 
 namespace troupe::all_features {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cluster-tests/all-features/application.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::all_features {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "cluster-tests/all-features/application.hpp"
-#include "node/batch_protocol.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::all_features {
 

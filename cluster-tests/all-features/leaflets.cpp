@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "cluster-tests/all-features/application.hpp"
-#include "node/batch_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
 
 namespace troupe::all_features {
 

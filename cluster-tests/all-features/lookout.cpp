@@ -3,8 +3,8 @@
 #include <set>
 
 #include "cluster-tests/all-features/application.hpp"
-#include "node/watch_protocol.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/watch_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::all_features {
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "cluster-tests/all-features/application.hpp"
-#include "node/batch/batch_actor.hpp"
-#include "node/schedule/schedule_actor.hpp"
+#include "jobs/batch/batch_actor.hpp"
+#include "jobs/schedule/schedule_actor.hpp"
 
 namespace troupe::all_features {
 

@@ -10,9 +10,9 @@
 #include "cluster-tests/all-features/scenario.hpp"
 #include "cluster-tests/harness/seeds.hpp"
 #include "cluster-tests/harness/world.hpp"
+#include "node/monitoring/metrics.hpp"
 #include "node/node_core.hpp"
-#include "node/process/metrics.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::all_features {
 namespace {

@@ -28,7 +28,7 @@ foreach(module base transport registry)
   fuzz_object(${module} ${CMAKE_CURRENT_BINARY_DIR}/${module}.cpp)
 endforeach()
 
-set(sources node/gateway/message_body node/gateway/problem node/gateway/route
+set(sources gateway/api/message_body gateway/api/problem gateway/api/route
   cluster-tests/fuzz/gateway)
 list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1.cpp\"")
 list(JOIN sources "\n" text)

@@ -10,7 +10,7 @@
 #include "base/wire/ids_wire.hpp"
 #include "base/wire/message.hpp"
 #include "cluster-tests/fuzz/gateway.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 #include "registry/cluster.hpp"
 #include "registry/messages.hpp"
 #include "transport/engine.hpp"

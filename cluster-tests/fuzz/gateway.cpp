@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/json/json.hpp"
-#include "node/gateway/message_body.hpp"
-#include "node/gateway/route.hpp"
+#include "gateway/api/message_body.hpp"
+#include "gateway/api/route.hpp"
 
 namespace troupe::fuzz {
 

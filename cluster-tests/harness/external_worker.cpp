@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "actors/cell/system_core.hpp"
-#include "node/external/count_frames.hpp"
+#include "protocol/count_frames.hpp"
 
 namespace troupe::harness {
 

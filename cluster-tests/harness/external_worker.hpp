@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "actors/state/job_context.hpp"
-#include "node/control_protocol.hpp"
 #include "node/node.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::harness {
 

@@ -7,7 +7,7 @@
 
 #include "base/check.hpp"
 #include "base/log.hpp"
-#include "node/memory_meter.hpp"
+#include "node/sleep/memory_meter.hpp"
 #include "node/node_core.hpp"
 #include "registry/cluster.hpp"
 #include "registry/member.hpp"

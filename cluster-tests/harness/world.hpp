@@ -16,7 +16,7 @@
 #include "cluster-tests/harness/simulated_names.hpp"
 #include "node/hosting/name_options.hpp"
 #include "node/node.hpp"
-#include "node/witness_protocol.hpp"
+#include "protocol/witness_protocol.hpp"
 #include "registry/record.hpp"
 #include "store/testing/simulated_table.hpp"
 #include "transport/memory/memory_network.hpp"

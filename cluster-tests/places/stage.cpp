@@ -7,8 +7,8 @@
 
 #include "base/log.hpp"
 #include "cluster-tests/harness/seeds.hpp"
-#include "node/control_protocol.hpp"
 #include "node/node_core.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::places {
 

@@ -17,8 +17,8 @@ troupe_tests(lifecycle-tests
 troupe_tests(durable-tests SOURCES durable_work.test.cpp steered_jobs.test.cpp batches.test.cpp
   backlog.test.cpp bad_jobs.test.cpp history.test.cpp planned_work.test.cpp
   # These lie beside their classes, which need a node.
-  ../../node/batch/job_orders.test.cpp ../../node/batch/submitter.test.cpp
-  ../../node/batch/stranded_batches.test.cpp
-  ../../node/work/queue_counts.test.cpp ../../node/work/failed_jobs_step.test.cpp
-  ../../node/work/batch_changes.test.cpp ../../node/work/survey.test.cpp
+  ../../jobs/batch/job_orders.test.cpp ../../jobs/batch/submitter.test.cpp
+  ../../jobs/batch/stranded_batches.test.cpp
+  ../../jobs/admin/queue_counts.test.cpp ../../jobs/admin/failed_jobs_step.test.cpp
+  ../../jobs/admin/batch_changes.test.cpp ../../jobs/admin/survey.test.cpp
   LINKS cluster_harness)

@@ -17,7 +17,7 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/observer.hpp"
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/batch_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
 
 namespace troupe::harness {
 namespace {

@@ -9,9 +9,9 @@
 
 #include "base/transit_budget.hpp"
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/batch_protocol.hpp"
 #include "node/node_core.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::harness::backlog {
 namespace {

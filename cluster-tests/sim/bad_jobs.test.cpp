@@ -11,9 +11,9 @@
 
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/batch/batch_actor.hpp"
+#include "jobs/batch/batch_actor.hpp"
 #include "node/node_core.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::harness::bad_jobs {
 namespace {

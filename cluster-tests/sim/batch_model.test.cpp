@@ -18,7 +18,7 @@
 #include "base/random.hpp"
 #include "base/transit_budget.hpp"
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::harness::modelled {
 namespace {

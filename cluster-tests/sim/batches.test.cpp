@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/batch/batch_actor.hpp"
-#include "node/work_protocol.hpp"
+#include "jobs/batch/batch_actor.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::harness::batches {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "cluster-tests/harness/fixture.hpp"
 #include "node/control/control_actor.hpp"
-#include "node/process/metrics.hpp"
+#include "node/monitoring/metrics.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::harness::capacity {

@@ -14,10 +14,10 @@
 #include "actors/state/failure_note.hpp"
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/batch/batch_window.hpp"
+#include "jobs/batch/batch_window.hpp"
 #include "node/node_core.hpp"
-#include "node/watch_protocol.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/watch_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::harness::history {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/batch_protocol.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::harness::keyed_jobs {
 namespace {

@@ -16,7 +16,7 @@
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/seeds.hpp"
 #include "cluster-tests/harness/world.hpp"
-#include "node/batch_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
 
 namespace troupe::harness::long_jobs {
 namespace {

@@ -14,9 +14,9 @@
 #include "base/transit_budget.hpp"
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/batch_protocol.hpp"
 #include "node/node_core.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::harness::one_queue {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::harness::open_runs {
 namespace {

@@ -11,8 +11,8 @@
 #include "base/transit_budget.hpp"
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/watch_protocol.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/watch_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::harness::steered {
 namespace {

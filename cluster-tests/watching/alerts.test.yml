@@ -1,4 +1,4 @@
-rule_files: [../../node/watch/alerts.yml]
+rule_files: [../../node/monitoring/alerts.yml]
 evaluation_interval: 30s
 tests:
   - name: what passes quickly raises no alert

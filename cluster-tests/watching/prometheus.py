@@ -7,7 +7,7 @@ from pathlib import Path
 from nodes import StoreTest
 from shop import free_address
 
-RULES = Path(__file__).resolve().parents[2] / "node/watch/alerts.yml"
+RULES = Path(__file__).resolve().parents[2] / "node/monitoring/alerts.yml"
 
 
 def start_prometheus(test: StoreTest, rules: str, targets: list[str]) -> str:

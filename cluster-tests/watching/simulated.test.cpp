@@ -5,7 +5,7 @@
 #include "actors/cell/runtime_requests.hpp"
 #include "cluster-tests/watching/shop.hpp"
 #include "node/testing/cluster.hpp"
-#include "node/watch_protocol.hpp"
+#include "protocol/watch_protocol.hpp"
 
 namespace troupe::shop {
 namespace {

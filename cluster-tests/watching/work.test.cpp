@@ -6,9 +6,9 @@
 
 #include "cluster-tests/harness/world.hpp"
 #include "cluster-tests/watching/studio.hpp"
-#include "node/batch_protocol.hpp"
-#include "node/watch_protocol.hpp"
-#include "node/work/work_findings.hpp"
+#include "jobs/admin/work_findings.hpp"
+#include "protocol/batch_protocol.hpp"
+#include "protocol/watch_protocol.hpp"
 
 namespace troupe::studio {
 namespace {

@@ -50,7 +50,7 @@ list(FILTER installed INCLUDE REGEX "/include/troupe-[0-9]+/troupe/")
 # Only a user who asks for one of these compiles it. That is checked below.
 string(JOIN "|" optional "(codec|json|protobuf|boost_asio|log_hook|spdlog|sessions)"
   "actors/codec/(codec|json|protobuf)" "actors/patterns/asio_(operation|boost)" "actors/sessions"
-  "base/log_(hook|to_spdlog)")
+  "base/log_(hook|to_spdlog)" "node/(actor|batch_protocol|control_protocol)")
 set(optional "/troupe/(${optional})\\.hpp")
 list(FILTER installed EXCLUDE REGEX "${optional}$")
 list(LENGTH installed count)

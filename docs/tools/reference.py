@@ -23,7 +23,7 @@ class Header(NamedTuple):
 
 
 HEADERS = (
-    Header("actor", "node/actor.hpp", "TROUPE_MESSAGE TROUPE_STATE"),
+    Header("actor", "actors/api/actor.hpp", "TROUPE_MESSAGE TROUPE_STATE"),
     Header(
         "troupe",
         "node/troupe.hpp",

@@ -11,7 +11,7 @@
 #include "base/clock.hpp"
 #include "base/cluster_release.hpp"
 #include "base/state_store.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::node {
 

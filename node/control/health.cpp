@@ -9,9 +9,9 @@
 #include "base/transit_budget.hpp"
 #include "base/version.hpp"
 #include "node/node_core.hpp"
-#include "node/schedule/schedule_watch.hpp"
-#include "node/watch/node_watch.hpp"
-#include "node/work/queue_counts.hpp"
+#include "jobs/schedule/schedule_watch.hpp"
+#include "node/monitoring/node_watch.hpp"
+#include "jobs/admin/queue_counts.hpp"
 
 // What a node tells of itself: its health, its figures, and why its named actors pause.
 

@@ -10,9 +10,9 @@
 #include "actors/coroutine/channel.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
+#include "jobs/admin/job_views.hpp"
+#include "jobs/admin/work_selection.hpp"
 #include "node/control/why.hpp"
-#include "node/work/job_views.hpp"
-#include "node/work/work_selection.hpp"
 
 namespace troupe::node {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/actor_system.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 
 // How the control service reaches the messages that an actor has given to deliver() and remind().
 

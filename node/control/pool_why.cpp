@@ -12,9 +12,9 @@
 #include "actors/coroutine/channel.hpp"
 #include "actors/observe/work_book.hpp"
 #include "actors/pool/pool_actor.hpp"
+#include "jobs/admin/job_views.hpp"
 #include "node/control/why.hpp"
-#include "node/watch/pool_health.hpp"
-#include "node/work/job_views.hpp"
+#include "node/monitoring/pool_health.hpp"
 
 namespace troupe::node {
 

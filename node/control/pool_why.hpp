@@ -4,7 +4,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/jobs/pool_rules.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 // What `why` says of a pool, and of a name for workers that are no actors.
 

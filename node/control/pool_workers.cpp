@@ -7,7 +7,7 @@
 #include "actors/coroutine/channel.hpp"
 #include "actors/observe/pool_names.hpp"
 #include "actors/observe/work_book.hpp"
-#include "node/external/job_queue.hpp"
+#include "jobs/external/job_queue.hpp"
 #include "node/node_core.hpp"
 #include "registry/slots.hpp"
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "actors/actor_system.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 
 // The part of `troupe why` that finds messages in stashes.
 

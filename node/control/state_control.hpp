@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/errors.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 
 // How the control service shows stored states. No actor wakes for it. Call these functions on the
 // cluster thread; they answer on any thread.

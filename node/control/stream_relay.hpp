@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "actors/actor_system.hpp"
-#include "node/stream_protocol.hpp"
+#include "protocol/stream_protocol.hpp"
 
 namespace troupe::node {
 

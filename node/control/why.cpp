@@ -8,7 +8,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/cell/observer.hpp"
 #include "node/node_core.hpp"
-#include "node/watch/queues.hpp"
+#include "node/monitoring/queues.hpp"
 
 namespace troupe::node {
 

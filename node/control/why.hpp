@@ -3,8 +3,8 @@
 #include <optional>
 #include <string>
 
-#include "node/control_protocol.hpp"
-#include "node/external/job_queue.hpp"
+#include "protocol/control_protocol.hpp"
+#include "jobs/external/job_queue.hpp"
 
 namespace troupe::node {
 

@@ -10,10 +10,10 @@
 #include "base/log.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/control/why.hpp"
-#include "node/external/job_queue.hpp"
+#include "jobs/external/job_queue.hpp"
 #include "node/node_core.hpp"
 #include "node/routing/client_gate.hpp"
-#include "node/work/job_views.hpp"
+#include "jobs/admin/job_views.hpp"
 
 // How workers that are no actors get messages, and how operators steer pools.
 

@@ -6,9 +6,9 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/exit_report.hpp"
-#include "node/cluster_loop.hpp"
 #include "node/hosting/hosted_kinds.hpp"
 #include "node/hosting/kinds.hpp"
+#include "node/loop/cluster_loop.hpp"
 #include "node/routing/router.hpp"
 #include "registry/record.hpp"
 

@@ -6,8 +6,8 @@
 #include "base/check.hpp"
 #include "base/expiry_list.hpp"
 #include "base/log.hpp"
-#include "node/batch_protocol.hpp"
 #include "node/hosting/run_after.hpp"
+#include "protocol/batch_protocol.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::node {

@@ -12,9 +12,9 @@
 
 #include "actors/rules/after_exit.hpp"
 #include "base/waiting_list.hpp"
-#include "node/control/past_ends.hpp"
 #include "node/hosting/activator.hpp"
 #include "node/hosting/claims.hpp"
+#include "node/hosting/past_ends.hpp"
 #include "node/hosting/supervision.hpp"
 #include "node/routing/name_directory.hpp"
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "actors/actor_system.hpp"
-#include "node/control_protocol.hpp"
 #include "node/hosting/hosted_kinds.hpp"
+#include "protocol/control_protocol.hpp"
 #include "registry/cluster.hpp"
 
 namespace troupe::node {

@@ -6,7 +6,7 @@
 #include "actors/scheduler/thread_number.hpp"
 #include "actors/state/failure_note.hpp"
 #include "base/wire/record.hpp"
-#include "node/batch_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::node {

@@ -6,7 +6,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/observer.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::node {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
-#include "node/cluster_loop.hpp"
+#include "node/loop/cluster_loop.hpp"
 #include "node/names/names_store.hpp"
 
 namespace troupe::node {

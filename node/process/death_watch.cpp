@@ -13,8 +13,8 @@
 #include "base/log.hpp"
 #include "base/log_hook.hpp"
 #include "base/thread_name.hpp"
-#include "node/control_protocol.hpp"
 #include "node/process/fatal_signals.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::node {
 

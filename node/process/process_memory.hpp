@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/clock.hpp"
-#include "node/memory_meter.hpp"
+#include "node/sleep/memory_meter.hpp"
 
 namespace troupe::node {
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "node/witness_protocol.hpp"
+#include "protocol/witness_protocol.hpp"
 
 namespace troupe::node {
 

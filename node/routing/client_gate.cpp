@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "node/control_protocol.hpp"
 #include "node/routing/peer_sink.hpp"
 #include "node/routing/remote_sink.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::node {
 

@@ -8,7 +8,7 @@
 #include "actors/cell/system_core.hpp"
 #include "base/log.hpp"
 #include "base/name_hash.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 #include "node/routing/name_directory.hpp"
 
 namespace troupe::node {

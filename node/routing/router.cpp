@@ -9,12 +9,12 @@
 #include "actors/rules/name_rule.hpp"
 #include "base/log.hpp"
 #include "base/wire/message.hpp"
-#include "node/control_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 #include "node/routing/client_gate.hpp"
 #include "node/routing/envelope_codec.hpp"
 #include "node/routing/peer/inflow.hpp"
 #include "node/routing/peer_table.hpp"
-#include "node/routing/permissions.hpp"
+#include "protocol/permissions.hpp"
 
 namespace troupe::node {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "cluster-tests/harness/world.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::node::testing {
 

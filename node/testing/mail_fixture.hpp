@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cluster-tests/harness/world.hpp"
-#include "node/work_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::node::testing {
 

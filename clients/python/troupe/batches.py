@@ -1,4 +1,4 @@
-"""Following a batch: its results and its progress. node/batch_protocol.hpp has the messages."""
+"""Following a batch: its results and its progress. protocol/batch_protocol.hpp has the messages."""
 
 from __future__ import annotations
 

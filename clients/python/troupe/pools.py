@@ -1,4 +1,4 @@
-"""Counting and steering a pool. node/work_protocol.hpp has the messages."""
+"""Counting and steering a pool. protocol/work_protocol.hpp has the messages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Schedules, which submit a batch at each occurrence. node/batch_protocol.hpp has the messages."""
+"""Schedules, which submit a batch at each occurrence. See protocol/batch_protocol.hpp."""
 
 from __future__ import annotations
 

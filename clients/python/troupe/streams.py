@@ -1,4 +1,4 @@
-"""A streamed reply, for the blocking client. node/stream_protocol.hpp has the messages."""
+"""A streamed reply, for the blocking client. protocol/stream_protocol.hpp has the messages."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "node/hosting/testing/lone_node.hpp"
-#include "node/hosting/wake_pacer.hpp"
+#include "node/sleep/wake_pacer.hpp"
 
 namespace troupe::node::lone {
 

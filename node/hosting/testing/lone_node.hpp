@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "actors/scheduler/step_scheduler.hpp"
-#include "node/hosting/hosting.hpp"
+#include "node/hosting.hpp"
 #include "registry/names/store_state.hpp"
 #include "store/testing/simulated_store.hpp"
 

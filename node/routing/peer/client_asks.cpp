@@ -6,11 +6,11 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/jobs/run_book.hpp"
-#include "node/control_protocol.hpp"
-#include "node/external/count_frames.hpp"
+#include "protocol/control_protocol.hpp"
+#include "protocol/count_frames.hpp"
 #include "node/routing/peer/peer_replies.hpp"
-#include "node/routing/turned_away.hpp"
-#include "node/stream_protocol.hpp"
+#include "protocol/turned_away.hpp"
+#include "protocol/stream_protocol.hpp"
 
 namespace troupe::node {
 

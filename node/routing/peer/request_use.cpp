@@ -2,11 +2,11 @@
 
 #include <unordered_map>
 
-#include "node/batch_protocol.hpp"
-#include "node/control_protocol.hpp"
-#include "node/routing/permissions.hpp"
-#include "node/stream_protocol.hpp"
-#include "node/watch_protocol.hpp"
+#include "protocol/batch_protocol.hpp"
+#include "protocol/control_protocol.hpp"
+#include "protocol/permissions.hpp"
+#include "protocol/stream_protocol.hpp"
+#include "protocol/watch_protocol.hpp"
 
 namespace troupe::node {
 

@@ -1,0 +1,293 @@
+#include "gateway/api/batch_routes.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "gateway/api/event_cursor.hpp"
+#include "gateway/api/event_text.hpp"
+#include "gateway/api/feed.hpp"
+#include "gateway/api/job_json.hpp"
+
+namespace troupe::node::gateway {
+
+namespace {
+
+void answer_batch(const BatchRoutes::Request& request, const HttpResponse& response) {
+  request.answered(response.status);
+  request.http->respond(response);
+}
+
+void answer_batch(const BatchRoutes::Request& request, const Problem& problem) {
+  request.answered(problem.status);
+  request.http->respond(response_for(*request.http, problem));
+}
+
+}  // namespace
+
+Call BatchRoutes::call_to(const Request& request, const std::string& id, bool may_repeat) const {
+  return {.name = control::batch_prefix + id,
+          .deadline = calls_.now() + request.route.timeout,
+          .may_repeat = may_repeat,
+          .traceparent = std::string{request.http->header("traceparent")},
+          .client = request.http};
+}
+
+template <class Message>
+void BatchRoutes::relay(const Request& request, Call call, const Message& message) {
+  calls_.ask(std::move(call), message, [this, request](const auto& reply) {
+    if (reply.ok()) {
+      answer(request, batch_json(*reply));
+    } else {
+      answer_batch(request, response_of(reply.error()));
+    }
+  });
+}
+
+void BatchRoutes::answer(const Request& request, std::string json, AnswerRoom::Booking booking) {
+  json += '\n';
+  room_.hold(request.http, json.size(), std::move(booking));
+  answer_batch(request, HttpResponse{200, std::move(json), "application/json"});
+}
+
+void BatchRoutes::handle(Request request) {
+  const Route& route = request.route;
+  if (route.what == Route::What::submit_batch) {
+    submit(actors::make_shared_block<Upload>(Upload{std::move(request)}));
+  } else if (route.what == Route::What::list_batches) {
+    relay(request, {.name = control::actor_name, .deadline = calls_.now() + route.timeout},
+          control::ListBatches{route.prefix, route.after, route.limit});
+  } else if (route.what == Route::What::show_batch) {
+    relay(request, call_to(request, route.name, true), control::ShowBatch{});
+  } else if (route.what == Route::What::cancel_batches) {
+    cancel_prefix(request);
+  } else if (route.what == Route::What::cancel_batch || route.what == Route::What::retry_batch) {
+    // A field such as "dry_run" must not lead to a real change.
+    const std::string_view body = request.http->body();
+    converter_.run(
+        body.size(), request.http, [body, id = route.name] { return check_no_selection(body, id); },
+        [this, request](const Checked<void>& checked) {
+          if (checked.ok()) {
+            find(request);
+          } else {
+            answer_batch(request, checked.error());
+          }
+        });
+  } else {
+    find(request);
+  }
+}
+
+/// Only the batch knows its pool, by which the patterns of a key decide.
+void BatchRoutes::find(const Request& request) {
+  calls_.ask(call_to(request, request.route.name, true), control::ShowBatch{},
+             [this, request](const Checked<control::BatchStatus>& status) {
+               const auto allowed =
+                   status.ok() ? request.check(status->to, status->message) : status.error();
+               if (allowed.ok()) {
+                 use(request, *status);
+               } else {
+                 answer_batch(request, allowed.error());
+               }
+             });
+}
+
+void BatchRoutes::cancel_prefix(const Request& request) {
+  const std::string_view body = request.http->body();
+  converter_.run(
+      body.size(), request.http, [body] { return parse_cancel_of_prefix(body); },
+      [this, request](Checked<control::CancelWork> order) {
+        if (!order.ok()) {
+          answer_batch(request, order.error());
+          return;
+        }
+        // The service has to give up before this request does, or a partial answer would be lost.
+        const base::Duration timeout = request.route.timeout;
+        order->wait_ms = static_cast<std::uint32_t>(
+            std::max<std::int64_t>(timeout * 2 / 3 / std::chrono::milliseconds{1}, 1));
+        relay(request, {.name = control::actor_name, .deadline = calls_.now() + timeout}, *order);
+      });
+}
+
+void BatchRoutes::submit(const std::shared_ptr<Upload>& upload) {
+  const MessageText text = message_text(*upload->request.http, {});
+  converter_.run(
+      text.json.size(), upload->request.http, [text] { return parse_batch(text); },
+      [this, upload](Checked<PostedBatch> batch) {
+        if (batch.ok()) {
+          encode(upload, std::move(*batch));
+        } else {
+          answer_batch(upload->request, batch.error());
+        }
+      });
+}
+
+void BatchRoutes::encode(const std::shared_ptr<Upload>& upload, PostedBatch batch) {
+  const Request& request = upload->request;
+  upload->pool = batch.terms.to;
+  upload->id = std::move(batch.id);
+  upload->after = batch.terms.after;
+  upload->plan = std::move(batch.plan);
+  const auto allowed = request.check(upload->pool, batch.terms.message);
+  const auto schema =
+      upload->fresh_schema != nullptr ? upload->fresh_schema : schemas_.recall(upload->pool);
+  auto then = [this, upload, allowed,
+               allows_unhosted = batch.allows_unhosted](Checked<PostedParts> parts) {
+    if (!allowed.ok()) {
+      answer_batch(upload->request, allowed.error());
+    } else if (parts.ok()) {
+      if (upload->id.empty()) {
+        upload->id = fmt::format("http-{:016x}", random_.next());
+      }
+      upload->parts = std::move(*parts);
+      send_part(upload);
+    } else if (upload->fresh_schema != nullptr) {
+      answer_batch(upload->request, parts.error());
+    } else {
+      // A remembered schema refuses nothing. The body is parsed again afterwards, so that only one
+      // request at a time holds parsed JSON.
+      const auto take = [this, upload](const Checked<Schemas::Schema>& described) {
+        if (described.ok()) {
+          upload->fresh_schema = *described;
+          submit(upload);
+        } else {
+          answer_batch(upload->request, described.error());
+        }
+      };
+      schemas_.describe_pool(upload->pool, allows_unhosted, take);
+    }
+  };
+  // To free a million values takes long too, so the converter gets them in any case.
+  auto work = [schema, is_allowed = allowed.ok(),
+               batch = std::move(batch)]() mutable -> Checked<PostedParts> {
+    const PostedBatch own = std::move(batch);
+    return is_allowed && schema != nullptr ? encode_batch(*schema, own) : Problem{};
+  };
+  converter_.run(request.http->body().size(), request.http, std::move(work), std::move(then));
+}
+
+void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
+  auto& earlier = upload->parts.earlier;
+  const bool is_last = earlier.empty();
+  auto part = is_last ? std::move(upload->parts.last)
+                      : base::from_wire<control::SubmitBatch>(earlier.front()).value();
+  if (!is_last) {
+    earlier.pop_front();
+  }
+  part.after = upload->after;
+  auto take = [this, upload, is_last](const Checked<control::BatchSubmitted>& reply) {
+    if (!reply.ok()) {
+      answer_batch(upload->request, problem_of_upload(reply.error(), *upload));
+    } else if (is_last) {
+      HttpResponse accepted{202, batch_json(*reply) + "\n", "application/json",
+                            upload->parts.warnings};
+      accepted.headers.emplace_back("Location", batch_path(upload->id));
+      answer_batch(upload->request, accepted);
+    } else {
+      upload->after = reply->next;
+      upload->has_begun = true;
+      send_part(upload);
+    }
+  };
+  Call call = call_to(upload->request, upload->id, true);
+  if (!part.after.empty() || upload->plan == control::BatchPlan{}) {
+    calls_.ask(std::move(call), std::move(part), std::move(take));
+    return;
+  }
+  control::PlanBatch first{.to = part.to, .message = part.message, .plan = upload->plan};
+  first.part = std::move(part);
+  calls_.ask(std::move(call), std::move(first), std::move(take));
+}
+
+Problem BatchRoutes::problem_of_upload(Problem problem, const Upload& upload) const {
+  if (upload.has_begun && problem.outcome == "not_run") {
+    problem.outcome = "may_have_run";
+  }
+  // A request without an id learns the one with which it can be repeated or cancelled.
+  if (upload.has_begun || problem.outcome == "may_have_run") {
+    problem.headers.emplace_back("Location", batch_path(upload.id));
+    problem.detail += fmt::format(
+        "; the batch {} may be incomplete: repeat the request with this id, or cancel it",
+        upload.id);
+  } else if (upload.after.empty()) {
+    return with_old_node_named(std::move(problem), calls_.release());
+  } else if (problem.status == 400 || problem.status == 404) {
+    problem.detail += after_as_list_advice;
+  }
+  return problem;
+}
+
+void BatchRoutes::use(const Request& request, const control::BatchStatus& status) {
+  const Route& route = request.route;
+  Call call = call_to(request, status.id, route.what != Route::What::retry_batch);
+  if (route.what == Route::What::cancel_batch) {
+    relay(request, std::move(call), control::CancelBatch{status.to, status.message});
+  } else if (route.what == Route::What::retry_batch) {
+    relay(request, std::move(call), control::RetryBatch{status.to, status.message});
+  } else if (route.what == Route::What::read_batch || route.what == Route::What::read_replies) {
+    read(request, status);
+  } else {
+    follow(request, status);
+  }
+}
+
+void BatchRoutes::read(const Request& request, const control::BatchStatus& status) {
+  const Route& route = request.route;
+  const auto take = [this, request](Checked<BatchReads::Page> page) {
+    if (!page.ok()) {
+      answer_batch(request, response_of(with_old_node_named(page.error(), calls_.release())));
+      return;
+    }
+    converter_.run(
+        page->bytes, request.http,
+        [results = std::move(page->results)]() mutable {
+          return batch_json(std::exchange(results, {}));
+        },
+        [this, request, booking = std::move(page->booking)](std::string json) mutable {
+          answer(request, std::move(json), std::move(booking));
+        });
+  };
+  Call call = call_to(request, status.id, true);
+  if (route.what == Route::What::read_replies) {
+    reads_.read(std::move(call),
+                control::ReadBatchInOrder{status.to, status.message, route.from, route.limit,
+                                          route.waits, route.job},
+                status.is_over() ? status.size : 0, take);
+  } else if (const auto from = position_in(status, route.from); from.ok()) {
+    reads_.read(
+        std::move(call),
+        control::ReadBatch{status.to, status.message, *from, route.limit, route.waits, route.job},
+        status.ended(), take);
+  } else {
+    answer_batch(request, from.error());
+  }
+}
+
+void BatchRoutes::follow(const Request& request, const control::BatchStatus& status) {
+  std::uint64_t from = request.route.from;
+  if (const std::string_view text = request.http->header("Last-Event-ID"); !text.empty()) {
+    const auto last = parse_count(text);
+    if (!last || *last == std::numeric_limits<std::uint64_t>::max()) {
+      answer_batch(request,
+                   Problem{400, "invalid_argument", "Last-Event-ID is the position of a result"});
+      return;
+    }
+    from = *last + 1;
+  }
+  const auto position = position_in(status, from);
+  if (!position.ok()) {
+    answer_batch(request, position.error());
+    return;
+  }
+  // A reader may come back to any node, and one of 0.2.0 would refuse a cursor.
+  const bool has_cursors = calls_.release().is_at_least(base::Release::v0_3);
+  auto check = [check = request.check, status] { return check(status.to, status.message); };
+  std::make_shared<Feed>(run_after_, room_,
+                         batch_source(calls_, reads_, converter_, status, *position, has_cursors),
+                         Feed::Pace::wait)
+      ->add({request.http, std::move(check), request.answered});
+}
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,241 @@
+#include "gateway/api/event_source.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "gateway/api/batch_json.hpp"
+#include "gateway/api/event_cursor.hpp"
+#include "gateway/api/event_text.hpp"
+#include "gateway/api/message_body.hpp"
+#include "protocol/stream_protocol.hpp"
+#include "protocol/watch_protocol.hpp"
+
+namespace troupe::node::gateway {
+
+namespace {
+
+constexpr std::uint32_t poll_wait_ms = 2'000;
+constexpr base::Duration poll_timeout = std::chrono::seconds{10};
+
+void add_event(EventBatch& batch, std::string_view type, base::ByteView body) {
+  const auto text = reply_json(body);
+  batch.text += text.ok() ? event_text(type, *text) : error_event(text.error());
+  ++batch.count;
+}
+
+class TopicSource final : public EventSource {
+ public:
+  TopicSource(Calls& calls, std::string topic) : calls_(calls), request_{std::move(topic)} {}
+
+  void next(Got got) override {
+    calls_.ask_control(request_, poll_timeout, [this, got = std::move(got)](const auto& reply) {
+      got(reply.ok() ? Checked<EventBatch>{take(*reply)} : reply.error());
+    });
+  }
+
+ private:
+  EventBatch take(const control::ListenReply& reply) {
+    request_.after = reply.next;
+    request_.wait_ms = poll_wait_ms;
+    EventBatch batch{.missed = reply.missed};
+    for (const control::HeardMessage& heard : reply.messages) {
+      batch.text += "id: " + heard.id + "\n";
+      add_event(batch, heard.message, heard.body);
+    }
+    return batch;
+  }
+
+  Calls& calls_;
+  control::Listen request_;
+};
+
+class ProblemSource final : public EventSource {
+ public:
+  explicit ProblemSource(Calls& calls) : calls_(calls) {}
+
+  void next(Got got) override {
+    calls_.ask_control(request_, poll_timeout, [this, got = std::move(got)](const auto& reply) {
+      got(reply.ok() ? Checked<EventBatch>{take(*reply)} : reply.error());
+    });
+  }
+
+ private:
+  EventBatch take(const control::EventsReply& reply) {
+    request_.after = reply.next;
+    request_.wait_ms = poll_wait_ms;
+    // In a crash loop, a group has always grown.
+    EventBatch batch{.pause = std::chrono::milliseconds{250}};
+    for (const control::EventRow& row : reply.events) {
+      add_event(batch, "message", base::to_wire_by_name(row));
+    }
+    return batch;
+  }
+
+  Calls& calls_;
+  control::Events request_;
+};
+
+class StreamSource final : public EventSource {
+ public:
+  StreamSource(Calls& calls, Converter& converter, base::Bytes stream)
+      : calls_(calls), converter_(converter), request_{std::move(stream)} {}
+
+  void next(Got got) override {
+    calls_.ask_control(request_, poll_timeout, [this, got = std::move(got)](const auto& reply) {
+      if (reply.ok()) {
+        take(*reply, got);
+      } else {
+        got(EventBatch{.text = error_event(reply.error()), .is_last = true});
+      }
+    });
+  }
+
+  void close() override {
+    request_.close = true;
+    calls_.ask_control(request_, poll_timeout, [](const auto&) {});
+  }
+
+ private:
+  void take(const control::StreamItems& reply, const Got& got) {
+    request_ = {.reader = reply.reader};
+    std::size_t bytes = 0;
+    for (const base::Bytes& item : reply.items) {
+      bytes += item.size();
+    }
+    auto convert = [reply] {
+      EventBatch batch{.is_last = reply.is_over};
+      for (const base::Bytes& item : reply.items) {
+        add_event(batch, "message", item);
+      }
+      batch.text += reply.is_over ? event_text("end", "{}") : "";
+      return batch;
+    };
+    converter_.run(bytes, nullptr, std::move(convert), got);
+  }
+
+  Calls& calls_;
+  Converter& converter_;
+  control::ReadStream request_;
+};
+
+/// Its pages grow while the reader takes them at once. So a slow reader holds little of the budget.
+class BatchSource final : public EventSource {
+ public:
+  BatchSource(Calls& calls, BatchReads& reads, Converter& converter, control::BatchStatus batch,
+              std::uint64_t from, bool has_cursors)
+      : calls_(calls),
+        reads_(reads),
+        converter_(converter),
+        batch_(std::move(batch)),
+        request_{batch_.to, batch_.message, from},
+        has_cursors_(has_cursors) {}
+
+  void next(Got got) override {
+    const bool was_quick = calls_.now() - given_at_ < quick_page_time;
+    page_bytes_ = std::clamp(was_quick ? page_bytes_ * 2 : page_bytes_ / 4, page_bytes_min,
+                             AnswerRoom::page_bytes_max);
+    request_.limit =
+        static_cast<std::uint32_t>(std::max<std::size_t>(page_bytes_ / result_bytes_, 1));
+    reads_.read({.name = control::batch_prefix + batch_.id,
+                 .deadline = calls_.now() + poll_timeout,
+                 .may_repeat = true},
+                request_, batch_.ended(), [this, got = std::move(got)](auto page) {
+                  if (!page.ok()) {
+                    got(fail(page.error()));
+                  } else if (page->results.status.created != batch_.created) {
+                    got(fail(replaced_batch()));
+                  } else {
+                    take(std::move(*page), got);
+                  }
+                });
+  }
+
+ private:
+  static constexpr std::size_t page_bytes_min = 32'768;
+  static constexpr base::Duration quick_page_time = std::chrono::milliseconds{200};
+
+  void take(BatchReads::Page read, const Got& got) {
+    control::BatchResults& page = read.results;
+    batch_ = page.status;
+    request_.from = page.next;
+    request_.waits = true;
+    // A small page says little about the pace of its reader.
+    page_bytes_ = std::min(page_bytes_, std::max(read.bytes, page_bytes_min));
+    if (!page.results.empty()) {
+      result_bytes_ = read.bytes / page.results.size();
+    }
+    std::string last_event;
+    // The first status follows the results that were there at the beginning.
+    const bool is_cut =
+        last_status_.empty() && page.results.size() == request_.limit && page.next < batch_.ended();
+    if (std::string status = batch_json(batch_);
+        page.is_over || (status != last_status_ && !is_cut)) {
+      last_event = event_text(page.is_over ? "end" : "status", status);
+      last_status_ = std::move(status);
+    }
+    auto convert = [page = std::move(page), last_event, has_cursors = has_cursors_]() mutable {
+      EventBatch batch{.is_last = page.is_over};
+      for (const control::BatchResult& result : std::exchange(page.results, {})) {
+        batch.text += fmt::format("id: {}\n{}", result.position,
+                                  event_text("result", batch_json(result, page.status.id)));
+        // The event keeps its position as its id. An id without data is no event, but it is the
+        // one that a reader sends when it connects again.
+        if (has_cursors) {
+          batch.text += fmt::format("id: {}\n\n", cursor_of(page.status, result.position));
+        }
+      }
+      batch.text += last_event;
+      return batch;
+    };
+    converter_.run(read.bytes, nullptr, std::move(convert),
+                   [this, got, booking = std::move(read.booking)](EventBatch batch) mutable {
+                     batch.booking = std::move(booking);
+                     given_at_ = calls_.now();
+                     got(std::move(batch));
+                   });
+  }
+
+  /// The feed makes the first error its answer, and asks again after a later one.
+  [[nodiscard]] Checked<EventBatch> fail(const Problem& problem) const {
+    if (!request_.waits || problem.may_pass()) {
+      return problem;
+    }
+    return EventBatch{.text = error_event(problem), .is_last = true};
+  }
+
+  Calls& calls_;
+  BatchReads& reads_;
+  Converter& converter_;
+  control::BatchStatus batch_;
+  control::ReadBatch request_;
+  const bool has_cursors_;
+  std::size_t page_bytes_ = page_bytes_min;
+  std::size_t result_bytes_ = AnswerRoom::page_bytes_max;  ///< on average, in the last page
+  base::TimePoint given_at_{};
+  std::string last_status_;
+};
+
+}  // namespace
+
+std::unique_ptr<EventSource> topic_source(Calls& calls, std::string topic) {
+  return std::make_unique<TopicSource>(calls, std::move(topic));
+}
+
+std::unique_ptr<EventSource> problem_source(Calls& calls) {
+  return std::make_unique<ProblemSource>(calls);
+}
+
+std::unique_ptr<EventSource> stream_source(Calls& calls, Converter& converter, base::Bytes stream) {
+  return std::make_unique<StreamSource>(calls, converter, std::move(stream));
+}
+
+std::unique_ptr<EventSource> batch_source(Calls& calls, BatchReads& reads, Converter& converter,
+                                          control::BatchStatus batch, std::uint64_t from,
+                                          bool has_cursors) {
+  return std::make_unique<BatchSource>(calls, reads, converter, std::move(batch), from,
+                                       has_cursors);
+}
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,113 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "gateway/api/access.hpp"
+#include "gateway/api/batch_routes.hpp"
+#include "gateway/api/calls.hpp"
+#include "gateway/api/feed.hpp"
+#include "gateway/api/job_routes.hpp"
+#include "gateway/api/message_body.hpp"
+#include "gateway/api/route.hpp"
+#include "gateway/api/schedule_routes.hpp"
+#include "gateway/api/schemas.hpp"
+#include "gateway/http/http.hpp"
+
+namespace troupe::node::gateway {
+
+/// Turns the requests of one HTTP thread into messages, and replies into JSON.
+///
+/// Owned by that thread. The parts outlive it, and their functions are thread-safe.
+class Gateway {
+ public:
+  struct Options {
+    std::string cluster;
+    std::string node;
+    std::string address;        ///< HOST:PORT
+    std::string pages;          ///< the folder behind /pages/; empty: none
+    std::uint32_t threads = 0;  ///< 0: by the cores and `workers`
+    std::uint32_t workers = 0;  ///< the node's threads for actors; 0: one a core
+    bool has_keys = false;
+    bool is_public = false;  ///< other machines may use it
+  };
+
+  struct Parts {
+    Options options;
+    actors::SystemCore& system;
+    Calls::Names names;
+    Schemas::KindOf kind_of;
+    Access::Allowed allowed;
+    /// Whether the node has joined and does not leave.
+    std::function<bool()> is_member;
+    HttpServer::Callbacks probes;
+  };
+
+  /// What the gateways of one node have in common.
+  struct Shared {
+    std::shared_ptr<AnswerQueue> answers = std::make_shared<AnswerQueue>();
+    Schemas::Cache schemas;
+    BatchReads::Looks looks;
+    JsonThread json;
+  };
+
+  Gateway(Parts parts, Shared& shared, RunAfter run_after, base::Random random);
+  Gateway(const Gateway&) = delete;
+  Gateway& operator=(const Gateway&) = delete;
+
+  [[nodiscard]] HttpServer::Callbacks callbacks();
+
+ private:
+  struct Request {
+    std::shared_ptr<HttpExchange> http;
+    Route route{};
+    base::TimePoint deadline{};
+    Schemas::Schema schema{};       ///< of the receiver, once it is known
+    AnswerRoom::Booking booking{};  ///< for a reply that is known to be large
+    HttpHeaders warnings{};
+  };
+
+  void handle(const std::shared_ptr<HttpExchange>& http);
+  [[nodiscard]] Checked<void> admit(Request& request);
+  [[nodiscard]] Checked<void> check_key(std::string_view authorization, const Route& route);
+  /// For a message to a batch or a schedule, whose body names the pool.
+  [[nodiscard]] Checked<void> check_batch_key(std::string_view authorization, std::string_view name,
+                                              std::uint32_t type, base::ByteView body);
+  [[nodiscard]] std::size_t body_limit(const HttpExchange& http);
+  [[nodiscard]] Checked<void> check_member() const;
+
+  void send_message(Request request);
+  void describe_and_encode(const Request& request);
+  /// Encodes the message by the request's schema, and sends it.
+  void encode(Request request, bool is_schema_fresh);
+  void call(Request request, MessageBody body);
+  template <class Read>
+  void read_batch(const Request& request, Call message);
+  void answer_json(Request request, base::Bytes reply);
+  void publish(const Request& request, const control::TypesReply& types);
+  void follow(const Request& request);
+  [[nodiscard]] BatchRoutes::Request batch_request(const Request& request);
+  void describe_routes(const Request& request, const control::TypesReply& types);
+
+  [[nodiscard]] Feed::Reader reader_of(const Request& request);
+  void answer(const Request& request, const Checked<HttpResponse>& response);
+  void count(const Schemas::Schema& schema, int status);
+
+  Parts parts_;
+  const RunAfter run_after_;
+  Access access_;
+  Calls calls_;
+  Schemas schemas_;
+  AnswerRoom room_;
+  BatchReads reads_;
+  Converter converter_;
+  BatchRoutes batches_;
+  JobRoutes jobs_;
+  ScheduleRoutes schedules_;
+  std::map<std::string, std::weak_ptr<Feed>> feeds_;  ///< by topic; "" for the cluster's events
+};
+
+}  // namespace troupe::node::gateway

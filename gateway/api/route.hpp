@@ -1,0 +1,97 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/clock.hpp"
+#include "gateway/api/problem.hpp"
+
+namespace troupe::node::gateway {
+
+/// What the method and the URL of a request ask for.
+struct Route {
+  enum class What : std::uint8_t {
+    ask,
+    send,
+    publish,
+    listen,
+    events,
+    openapi,
+    file,
+    submit_batch,
+    list_batches,
+    show_batch,
+    read_batch,
+    read_replies,
+    follow_batch,
+    cancel_batch,
+    cancel_batches,
+    retry_batch,
+    pause_batch,
+    resume_batch,
+    accept_batch,
+    show_job,
+    read_output,
+    retry_job,
+    cancel_job,
+    pause_pool,
+    resume_pool,
+    limit_pool,
+    list_pools,
+    show_pool,
+    list_failed_jobs,
+    retry_pool,
+    accept_pool,
+    set_schedule,
+    list_schedules,
+    show_schedule,
+    run_schedule,
+    pause_schedule,
+    resume_schedule,
+    remove_schedule,
+  };
+  What what = What::file;
+  std::string name{};  ///< of an actor, a topic, a pool, a schedule or a file; the id of a batch
+  std::string message{};
+  base::Duration timeout = std::chrono::seconds{5};
+  // As in control::ReadBatch and control::ListBatches.
+  std::uint64_t from = 0;
+  std::uint32_t limit = 0;
+  bool waits = false;
+  std::string prefix{};
+  std::string after{};
+  // As in control::EndedFilter.
+  std::string failure{};
+  std::optional<base::WallTime> since{};
+  std::optional<base::WallTime> until{};
+  std::uint64_t index = 0;  ///< of a job
+  std::string job{};        ///< the id of the job that reads
+
+  [[nodiscard]] bool is_for_batches() const {
+    return what >= What::submit_batch && what < What::pause_pool;
+  }
+  [[nodiscard]] bool is_for_pools() const {
+    return what >= What::pause_pool && !is_for_schedules();
+  }
+  [[nodiscard]] bool is_for_schedules() const { return what >= What::set_schedule; }
+};
+
+/// No part of a file's name begins with a dot, so it cannot leave its folder.
+[[nodiscard]] Checked<Route> parse_route(std::string_view method, std::string_view target);
+
+/// A name as it stands in a URL. Slashes stay.
+[[nodiscard]] std::string url_encoded(std::string_view name);
+
+/// The path of a batch. The slashes of its id are encoded.
+[[nodiscard]] std::string batch_path(std::string_view id);
+[[nodiscard]] Checked<void> check_batch_id(std::string_view id);
+/// The same two for a schedule.
+[[nodiscard]] std::string schedule_path(std::string_view name);
+[[nodiscard]] Checked<void> check_schedule_name(std::string_view name);
+
+/// Empty unless the text has only digits, and fits.
+[[nodiscard]] std::optional<std::uint64_t> parse_count(std::string_view text);
+
+}  // namespace troupe::node::gateway

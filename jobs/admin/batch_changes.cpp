@@ -1,0 +1,270 @@
+#include "jobs/admin/batch_changes.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "jobs/admin/store_answers.hpp"
+#include "jobs/admin/survey.hpp"
+#include "jobs/batch/steer_paused_jobs.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr base::Duration late_batches_interval = milliseconds{100};
+
+milliseconds quarter_of_wait(const ScanWork& request) {
+  return milliseconds{request.wait_ms / 4};
+}
+
+/// Whether a node of an earlier release would apply the order to jobs that are not selected.
+bool is_order_too_new(const BatchMatch& batch, const base::ClusterRelease& release) {
+  const BackoffJobs::Narrowing& narrowing = batch.order.narrowing;
+  const bool is_narrow =
+      batch.is_narrow || (batch.lacks_backoff_jobs && narrowing != BackoffJobs::Narrowing{});
+  return (is_narrow && !release.is_at_least(base::Release::v0_5)) ||
+         (batch.order.only_waiting && !release.is_at_least(base::Release::v0_4));
+}
+
+}  // namespace
+
+actors::Task<control::WorkChanged> BatchChanges::change(ScanWork& request) const {
+  control::WorkChanged result;
+  const base::TimePoint start = now();
+  const base::Duration time_max = 3 * quarter_of_wait(request);
+  // These first, because the search for idle batches may pass over very many finished ones.
+  auto changing = change_busy(request, result);
+  co_await std::move(changing);
+  const WorkDesk::View view = desk_.view();
+  const WorkSelection others{request, system_.clock().wall_now()};
+  if (view.has_store && others.wants_idle_batches()) {
+    const StoredBatches batches{system_, view.store, start + time_max};
+    auto selecting = batches.select_idle(others);
+    const StoredBatches::Selection selected = co_await std::move(selecting);
+    auto ordering = order(selected, request, result);
+    co_await std::move(ordering);
+  }
+  request.wait_ms -=
+      static_cast<std::uint32_t>(std::min(now() - start, time_max) / milliseconds{1});
+  co_return result;
+}
+
+actors::Task<> BatchChanges::change_busy(ScanWork& request, control::WorkChanged& result) const {
+  auto selecting = select(request);
+  const StoredBatches::Selection selected = co_await std::move(selecting);
+  auto ordering = order(selected, request, result);
+  co_await std::move(ordering);
+}
+
+actors::Task<StoredBatches::Selection> BatchChanges::select(const ScanWork& request) const {
+  const WorkDesk::View view = desk_.view();
+  const WorkSelection selection{request, system_.clock().wall_now()};
+  StoredBatches::Selection selected;
+  if (view.has_store && selection.wants_backoff_jobs()) {
+    const StoredBatches batches{system_, view.store, now() + quarter_of_wait(request)};
+    auto selecting = batches.select_due(selection.busy_batches_due(), selection);
+    selected = co_await std::move(selecting);
+  }
+  if (selection.cancels_whole_batches()) {
+    auto searching = search_outboxes(selected, request);
+    co_await std::move(searching);
+  }
+  co_return selected;
+}
+
+/// A batch is cancelled as a whole only for a job that a list shows. So this reads that list.
+actors::Task<> BatchChanges::search_outboxes(StoredBatches::Selection& selected,
+                                             const ScanWork& request) const {
+  ScanWork list{.filter = request.filter, .limit = control::work_rows_max};
+  if (!is_batch_name(list.filter.sender)) {
+    list.filter.sender = control::batch_prefix;
+  }
+  std::map<std::string, BatchMatch*> undecided;
+  for (BatchMatch& batch : selected.batches) {
+    if (batch.is_whole) {
+      list.skipped.push_back(batch.shared.sender);
+    } else {
+      undecided[batch.shared.sender] = &batch;
+    }
+  }
+  const base::TimePoint deadline = now() + quarter_of_wait(request);
+  Survey::Listed listed;
+  for (bool has_more = true; has_more && !undecided.empty(); has_more = !list.after.empty()) {
+    if (now() >= deadline) {
+      selected.failure = late_store();
+      break;
+    }
+    list.wait_ms = static_cast<std::uint32_t>((deadline - now()) / milliseconds{1});
+    auto listing = Survey::run(system_, desk_.view(), listed, list);
+    const ScanResult found = co_await std::move(listing);
+    for (const control::WorkRow& row : found.page.rows) {
+      if (const auto at = undecided.find(row.sender); at != undecided.end() && !row.is_cancelled) {
+        undecided.extract(at).mapped()->is_whole = true;
+      }
+    }
+    if (!found.page.unknown.empty()) {
+      selected.failure = base::Error{base::Errc::unavailable, found.page.unknown.front()};
+    }
+    list.after = found.page.next;
+  }
+}
+
+actors::Ask<control::BatchStatus> BatchChanges::ask(const BatchMatch& batch,
+                                                    const ScanWork& request) const {
+  const actors::ActorRef<actors::Protocol<control::CancelBatch, SteerPausedJobs>> actor{
+      system_.core().names()->find_any(batch.shared.sender)};
+  if (batch.is_whole) {
+    return actor.ask(control::CancelBatch{batch.shared.receiver, batch.shared.message},
+                     quarter_of_wait(request));
+  }
+  SteerPausedJobs steering = batch.order;
+  if (!system_.core().release().is_at_least(base::Release::v0_5)) {
+    steering.narrowing = {};  // it leaves out no job, and a node of 0.4.0 may load the batch
+  }
+  return actor.ask(steering, quarter_of_wait(request));
+}
+
+actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, ScanWork& request,
+                                   control::WorkChanged& result) const {
+  selected.add_gaps(result.unknown);
+  const auto note_change = [&](const BatchMatch& batch) {
+    result.changed += batch.is_whole ? batch.open : batch.count() - batch.unreachable;
+    if (batch.is_whole) {
+      result.batches.push_back(
+          batch.shared.sender.substr(std::string_view{control::batch_prefix}.size()));
+    }
+  };
+  std::uint64_t too_new = 0;
+  std::uint64_t unreachable = 0;
+  std::vector<std::pair<const BatchMatch*, actors::Ask<control::BatchStatus>>> asks;
+  for (const BatchMatch& batch : selected.batches) {
+    unreachable += batch.order.cancels ? batch.unreachable : 0;
+    result.matched += batch.is_whole ? batch.open : batch.count();
+    if (batch.is_whole) {
+      request.skipped.push_back(batch.shared.sender);
+    } else if (batch.count() == batch.unreachable && !batch.lacks_backoff_jobs) {
+      continue;
+    } else if (is_order_too_new(batch, system_.core().release())) {
+      too_new += batch.count() - batch.unreachable;
+      continue;
+    }
+    if (batch.shared.is_cancelled) {
+      continue;
+    }
+    if (request.is_dry_run) {
+      note_change(batch);
+    } else {
+      asks.emplace_back(&batch, ask(batch, request));
+    }
+  }
+  if (too_new > 0) {
+    result.unknown.push_back(
+        fmt::format("stored jobs that stay as they are, because a node of an earlier release would "
+                    "change others with them: {}; upgrade all nodes first",
+                    too_new));
+  }
+  if (unreachable > 0) {
+    result.unknown.push_back(fmt::format(
+        "stored jobs that stay, because they lie behind older ones: {}; cancel them by their ids",
+        unreachable));
+  }
+  std::ranges::sort(request.skipped);
+  std::vector<std::string> silent;
+  for (auto& open : asks) {
+    const auto told = co_await std::move(open.second);
+    if (told.ok()) {
+      note_change(*open.first);
+    } else if (told.error().kind != actors::AskError::Kind::refusal ||
+               told.error().code != base::Errc::not_found) {  // else it has expired meanwhile
+      silent.push_back(open.first->shared.sender);
+    }
+  }
+  if (!silent.empty()) {
+    result.unknown.push_back(
+        fmt::format("batches that did not answer, so they may go on: {}, such as '{}'",
+                    silent.size(), silent.front()));
+  }
+}
+
+actors::Task<> BatchChanges::set_fence(FenceBatches fence) const {
+  std::vector<actors::Ask<void>> asks;
+  const WorkDesk::View view = desk_.view();
+  asks.reserve(view.peers.size());
+  for (const WorkDesk::Peer& peer : view.peers) {
+    asks.push_back(actors::ActorRef<actors::Protocol<FenceBatches>>{peer.control}.ask(
+        fence, scan_answer_time));
+  }
+  for (actors::Ask<void>& open : asks) {
+    (void)co_await std::move(open);
+  }
+}
+
+actors::Ask<control::RunningJobsReply> BatchChanges::running_jobs() const {
+  return actors::ActorRef<actors::Protocol<control::RunningJobs>>{desk_.view().own_control}.ask(
+      control::RunningJobs{{}, control::work_rows_max}, scan_answer_time);
+}
+
+/// Of the batches that the request skips.
+actors::Task<std::size_t> BatchChanges::count_stopping_jobs(const ScanWork& request) const {
+  auto asking = running_jobs();
+  const auto told = co_await std::move(asking);
+  const control::RunningJobsReply running = told.value_or({});
+  std::set<std::string> stopping;
+  for (const control::RunningJob& run : running.jobs) {
+    const std::optional<WorkId> id = WorkId::parse(run.id);
+    if (run.is_stopping && id && std::ranges::binary_search(request.skipped, id->sender)) {
+      stopping.insert(run.id);
+    }
+  }
+  co_return stopping.size();
+}
+
+actors::Task<> BatchChanges::cancel_late_batches(ScanWork request, base::TimePoint deadline,
+                                                 control::WorkChanged& changed) const {
+  const base::TimePoint patient_until = now() + (deadline - now()) / 4;
+  for (bool was_quiet = changed.matched == 0;;) {
+    actors::detail::Pause pause{late_batches_interval};
+    co_await pause;
+    if (now() + late_batches_interval >= deadline) {
+      changed.unknown.emplace_back(
+          "not all of these batches were over in time, so their jobs may have submitted further "
+          "ones: cancel them again");
+      co_return;
+    }
+    ScanWork again = request;
+    again.wait_ms = static_cast<std::uint32_t>((deadline - now()) / milliseconds{1});
+    control::WorkChanged more;
+    auto cancelling = change_busy(again, more);
+    co_await std::move(cancelling);
+    changed.matched += more.changed;
+    changed.changed += more.changed;
+    changed.jobs += more.changed;
+    std::ranges::move(more.batches, std::back_inserter(changed.batches));
+    // A gap that the reply names anyway, such as an unreadable batch, is not worth the whole wait.
+    std::erase_if(more.unknown, [&](const std::string& gap) {
+      return std::ranges::count(changed.unknown, gap) > 0;
+    });
+    bool has_heard = again.skipped.empty();
+    if (!has_heard && now() >= patient_until && more.batches.empty() &&
+        more.matched <= control::work_rows_max) {
+      // A command may have minutes of grace, in which its submits are refused.
+      auto counting = count_stopping_jobs(again);
+      const std::size_t stopping = co_await std::move(counting);
+      has_heard = stopping >= more.matched;
+    }
+    // Twice, because a submit of the last job may have been on its way.
+    const bool is_quiet = has_heard && more.unknown.empty();
+    if (std::exchange(was_quiet, is_quiet) && is_quiet) {
+      co_return;
+    }
+  }
+}
+
+}  // namespace troupe::node

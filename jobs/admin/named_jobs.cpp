@@ -1,0 +1,167 @@
+#include "jobs/admin/named_jobs.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "actors/names.hpp"
+#include "jobs/admin/job_views.hpp"
+#include "jobs/batch/job_lookup.hpp"
+#include "jobs/batch/job_status.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr std::size_t named_job_gaps_max = 5;
+
+base::Error error_of_batch(const actors::AskError& error) {
+  return {error.kind == actors::AskError::Kind::refusal ? error.code : base::Errc::unavailable,
+          error.reason};
+}
+
+void note_gap(ScanResult& result, const std::string& id, const base::Error& error) {
+  if (result.page.unknown.size() < named_job_gaps_max) {
+    result.page.unknown.push_back(fmt::format("'{}': {}", id, error.context));
+  }
+}
+
+}  // namespace
+
+template <class M>
+actors::Ask<typename M::Reply> NamedJobs::ask(const std::string& batch, M message) const {
+  const actors::ActorRef<actors::Protocol<M>> actor{
+      system_.core().names()->find_any(control::batch_prefix + batch)};
+  return actor.ask(std::move(message), std::max<base::Duration>(deadline_ - system_.clock().now(),
+                                                                std::chrono::milliseconds{1}));
+}
+
+actors::Task<base::Result<NamedJobs::Job>> NamedJobs::find(actors::BatchJobId id) const {
+  auto reading = store_.batch(id.batch);
+  const auto batch = co_await std::move(reading);
+  if (!batch.ok()) {
+    co_return batch.error();
+  }
+  if (id.index >= batch->status.size) {
+    co_return base::Error{base::Errc::not_found,
+                          fmt::format("the batch '{}' has {} jobs, which count from 0", id.batch,
+                                      batch->status.size)};
+  }
+  std::optional<control::JobStatus> status;
+  // Then the store knows all, and the batch need not wake.
+  if (batch->status.open() == 0) {
+    JobLookup lookup{*batch, id.index};
+    auto serving = store_.serve(id.batch, lookup);
+    if (const auto served = co_await std::move(serving); !served.ok()) {
+      co_return served.error();
+    }
+    if (JobLookup::Found found = lookup.take_found(); found.place != JobLookup::Place::unknown) {
+      status = std::move(found.job);
+    }
+  }
+  if (!status) {
+    auto asking = ask(id.batch, control::ShowJob{.index = id.index});
+    auto told = co_await std::move(asking);
+    if (!told.ok()) {
+      co_return error_of_batch(told.error());
+    }
+    status = std::move(told).value();
+  }
+  const base::WallTime now = system_.clock().wall_now();
+  control::WorkRow row = row_of(*status, control::batch_prefix + id.batch, now);
+  constexpr std::chrono::milliseconds ms{1};
+  row.priority = batch->terms.priority;
+  row.age_ms = std::max<std::int64_t>((now - status->added.value_or(batch->waits_since())) / ms, 0);
+  row.timeout_ms = batch->terms.timeout / ms;
+  row.is_batch_paused = batch->is_paused();
+  Job job{std::move(*status), std::move(row)};
+  co_return job;
+}
+
+/// The filter gets the row as an outbox would give it, so that it selects the same with an id.
+actors::Task<base::Result<bool>> NamedJobs::matches(const WorkSelection& selection,
+                                                    actors::BatchJobId id,
+                                                    control::WorkRow row) const {
+  if (is_held(phase_of(row))) {
+    row.failure.clear();
+    row.age_ms = 0;
+  } else if (phase_of(row) == JobPhase::paused && selection.request().filter.waiting) {
+    // This reply has the state that the pause hides.
+    const control::SteerJob question{.index = id.index, .cancels = true, .is_dry_run = true};
+    auto asking = ask(id.batch, question);
+    const auto told = co_await std::move(asking);
+    if (!told.ok()) {
+      co_return error_of_batch(told.error());
+    }
+    row.state = told->job.state;
+  }
+  co_return selection.test(row) == WorkSelection::Match::yes;
+}
+
+actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const {
+  if (request.filter.ids.empty()) {
+    co_return true;
+  }
+  const std::vector<std::string> ids = std::exchange(request.filter.ids, {});
+  const WorkSelection selection{request, system_.clock().wall_now()};
+  std::vector<std::string> others;
+  std::set<std::string> seen;
+  for (const std::string& text : ids) {
+    const std::optional<actors::BatchJobId> id = actors::BatchJobId::parse(text);
+    base::Result<Job> found = base::Error{base::Errc::not_found, {}};
+    if (id && seen.insert(id->text()).second) {
+      auto finding = find(*id);
+      found = co_await std::move(finding);
+    }
+    // The id of a reminder may look the same.
+    if (!found.ok() && WorkId::parse(text)) {
+      others.push_back(text);
+    } else if (!found.ok() && found.error().code != base::Errc::not_found) {
+      note_gap(result, text, found.error());
+    }
+    if (!found.ok() || !id || !request.after.empty() ||
+        !selection.wants_sender(found->row.sender)) {
+      continue;
+    }
+    auto testing = matches(selection, *id, found->row);
+    const base::Result<bool> is_match = co_await std::move(testing);
+    if (!is_match.ok()) {
+      note_gap(result, text, is_match.error());
+    }
+    if (!is_match.value_or(false)) {
+      continue;
+    }
+    ++result.matched;
+    if (request.verb == WorkVerb::list) {
+      result.page.rows.push_back(std::move(found->row));
+    } else {
+      auto changing = change(request, std::move(found).value(), result);
+      co_await std::move(changing);
+    }
+  }
+  request.filter.ids = std::move(others);
+  co_return !request.filter.ids.empty();
+}
+
+actors::Task<> NamedJobs::change(const ScanWork& request, Job job, ScanResult& result) const {
+  const actors::BatchJobId id =
+      actors::BatchJobId::parse(job.status.id).value_or(actors::BatchJobId{});
+  const control::SteerJob order{.index = id.index,
+                                .cancels = request.verb == WorkVerb::cancel,
+                                .is_dry_run = request.is_dry_run};
+  auto asking = ask(id.batch, order);
+  const auto told = co_await std::move(asking);
+  if (!told.ok()) {
+    note_gap(result, job.status.id, error_of_batch(told.error()));
+  } else if (told->is_changed) {
+    ++result.changed;
+    ++result.kinds.jobs;
+    if (result.page.rows.size() < request.limit) {
+      result.page.rows.push_back(std::move(job.row));
+    }
+  }
+}
+
+}  // namespace troupe::node

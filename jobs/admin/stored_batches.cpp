@@ -1,0 +1,348 @@
+#include "jobs/admin/stored_batches.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+
+#include "base/expiry_list.hpp"
+#include "base/waiting_list.hpp"
+#include "jobs/admin/mark_walk.hpp"
+#include "jobs/admin/store_answers.hpp"
+#include "jobs/admin/stored_histories.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr std::uint32_t batches_a_page = 1'000;
+constexpr std::uint32_t overview_batches_max = 200;
+constexpr std::size_t overview_failed_max = 50;
+constexpr std::size_t overview_open_max = 1'000;
+
+control::BatchStatus listed_status(const BatchFields& batch) {
+  control::BatchStatus status = batch.stored_status();
+  status.failures = batch.failure_groups();
+  return status;
+}
+
+/// An erased batch may keep a row without fields for a while. Its id is empty then.
+base::Result<BatchFields> batch_in(const base::StateStore::Row& row) {
+  if (!row.damage.empty()) {
+    return base::Error{base::Errc::malformed, row.damage};
+  }
+  return row.fields.empty() ? BatchFields{} : base::from_wire<BatchFields>(row.fields);
+}
+
+/// A batch that cannot be read is listed too, with the reason as its failure.
+control::BatchStatus batch_status_in(const base::StateStore::Row& row) {
+  const auto fields = batch_in(row);
+  if (fields.ok()) {
+    return listed_status(*fields);
+  }
+  return {.id = row.name.substr(std::string_view{control::batch_prefix}.size()),
+          .failure = "its state cannot be read: " + fields.error().context};
+}
+
+}  // namespace
+
+actors::Task<base::Result<control::BatchList>> StoredBatches::list(
+    control::ListBatches request) const {
+  const StoreAnswers<base::Result<base::StateStore::Page>> answers{system_, deadline_};
+  if (const auto store = store_.lock()) {
+    store->list_page(
+        {control::batch_prefix + request.prefix, request.after,
+         request.limit == 0 ? batches_a_page : std::min(request.limit, batches_a_page), true},
+        [to = answers.channel](auto page) { (void)to.try_send(std::move(page)); });
+  } else {
+    co_return closed_store();
+  }
+  auto page = co_await answers.channel.receive();
+  if (!page || !page->ok()) {
+    co_return page ? page->error() : late_store();
+  }
+  control::BatchList list{.next = page->value().next};
+  for (const base::StateStore::Row& row : page->value().rows) {
+    if (control::BatchStatus status = batch_status_in(row); !status.id.empty()) {
+      list.batches.push_back(std::move(status));
+    }
+  }
+  co_return list;
+}
+
+actors::Task<base::Result<std::vector<std::string>>> StoredBatches::busy_ids(
+    std::string prefix, bool with_unstarted, std::size_t count_max) const {
+  const StoredSenders senders{system_, store_, deadline_};
+  auto listing = senders.list(busy_batches_due(system_.clock().wall_now()),
+                              control::batch_prefix + prefix, count_max);
+  auto listed = co_await std::move(listing);
+  if (!listed.ok()) {
+    co_return listed.error();
+  }
+  const auto has_started = [](const StoredSenders::Sender& sender) {
+    return !base::WaitingList::holds(sender.due) ||
+           base::WaitingList::at(sender.due).number != base::WaitingList::unstarted;
+  };
+  // A hundred thousand batches that wait for their time must not hide those that work. One that
+  // waits for other batches has no time, and may need a person.
+  const auto urgency = [](const StoredSenders::Sender& sender) {
+    const base::WallTime time = base::WaitingList::at(sender.due).time;
+    return time == base::WallTime::max() ? base::WallTime{} : time;
+  };
+  const auto unstarted = std::stable_partition(listed->begin(), listed->end(), has_started);
+  if (with_unstarted) {
+    std::ranges::stable_sort(unstarted, listed->end(), {}, urgency);
+  } else {
+    listed->erase(unstarted, listed->end());
+  }
+  std::vector<std::string> ids;
+  for (const StoredSenders::Sender& sender : *listed) {
+    ids.push_back(sender.name.substr(std::string_view{control::batch_prefix}.size()));
+  }
+  co_return ids;
+}
+
+actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::string prefix) const {
+  const control::ListBatches first_page{.prefix = prefix, .limit = overview_batches_max};
+  auto listing = list(first_page);
+  auto first = co_await std::move(listing);
+  if (!first.ok() || first->next.empty()) {
+    co_return first;
+  }
+  const StoredValues values{system_, store_, deadline_};
+  const StoredHistories histories{values};
+  const StoredHistories::Query latest{.shelves = {actors::FailureNote::Shelf::failed_batches},
+                                      .count = overview_failed_max};
+  auto reading = histories.read(latest);
+  const auto failed = co_await std::move(reading);
+  auto finding = busy_ids(prefix, true, overview_open_max + 1);
+  auto ids = co_await std::move(finding);
+  if (!failed.ok() || !ids.ok()) {
+    co_return failed.ok() ? ids.error() : failed.error();
+  }
+  control::BatchList shown{.omitted = {"batches that have ended without a failure are left out"}};
+  if (ids->size() > overview_open_max) {
+    shown.omitted.emplace_back("so are further batches with open jobs");
+    ids->resize(overview_open_max);
+    // A backlog must not hide the batches that need a person.
+    const MarkWalk walk{values, {}, base::MarkState::behind_failure};
+    auto sampling = walk.sample({overview_failed_max, overview_batches_max});
+    const auto stuck = co_await std::move(sampling);
+    if (!stuck.ok()) {
+      co_return stuck.error();
+    }
+    for (const MarkWalk::Found& found : *stuck) {
+      if (found.batch().starts_with(prefix)) {
+        ids->push_back(found.batch());
+      }
+    }
+  }
+  if (failed->has_more) {
+    shown.omitted.push_back(
+        fmt::format("so are those with failures before the last {}", failed->notes.size()));
+  }
+  for (const StoredHistories::Note& note : failed->notes) {
+    if (note.content.id.starts_with(prefix)) {
+      ids->push_back(note.content.id);
+    }
+  }
+  std::ranges::sort(*ids);
+  ids->erase(std::unique(ids->begin(), ids->end()), ids->end());
+  const TakeRow add = [&shown](const base::StateStore::Row& row) {
+    const auto batch = batch_in(row);
+    if (!batch.ok() || batch->status.open() > 0 || batch->status.failed > 0 ||
+        batch->awaits_start()) {
+      shown.batches.push_back(batch.ok() ? listed_status(*batch) : batch_status_in(row));
+    }
+  };
+  auto adding = read_each(std::move(ids).value(), add);
+  if (const auto added = co_await std::move(adding); !added.ok()) {
+    co_return added.error();
+  }
+  std::ranges::sort(shown.batches, {}, &control::BatchStatus::id);
+  co_return shown;
+}
+
+actors::Task<base::Result<StoredBatches::FieldsById>> StoredBatches::fields(
+    std::vector<std::string> ids) const {
+  FieldsById all;
+  const TakeRow add = [&all](const base::StateStore::Row& row) {
+    if (auto batch = batch_in(row); !batch.ok() || !batch->status.id.empty()) {
+      all.emplace(row.name.substr(std::string_view{control::batch_prefix}.size()),
+                  std::move(batch));
+    }
+  };
+  auto reading = read_each(std::move(ids), add);
+  if (const auto read = co_await std::move(reading); !read.ok()) {
+    co_return read.error();
+  }
+  co_return all;
+}
+
+/// In any order. It passes over a batch that has expired meanwhile.
+actors::Task<base::Result<void>> StoredBatches::read_each(std::vector<std::string> ids,
+                                                          const TakeRow& take) const {
+  using Answer = std::pair<std::string, base::Result<base::StateStore::State>>;
+  const StoreAnswers<Answer> answers{system_, deadline_};
+  auto next = ids.begin();
+  for (std::size_t open = 0;; --open) {
+    for (; next != ids.end() && open < open_store_reads_max; ++next, ++open) {
+      const auto store = store_.lock();
+      if (!store) {
+        co_return closed_store();
+      }
+      std::string name = control::batch_prefix + *next;
+      store->read(name, [name, to = answers.channel](auto state) {
+        (void)to.try_send(Answer{name, std::move(state)});
+      });
+    }
+    if (open == 0) {
+      co_return base::Result<void>{};
+    }
+    auto answer = co_await answers.channel.receive();
+    if (!answer) {
+      co_return late_store();
+    }
+    base::Result<base::StateStore::State>& state = answer->second;
+    if (state.ok()) {
+      take({.name = answer->first, .fields = std::move(state->fields)});
+    } else if (state.error().code == base::Errc::malformed) {
+      take({.name = answer->first, .damage = state.error().context});
+    } else if (state.error().code != base::Errc::not_found) {
+      co_return state.error();
+    }
+  }
+}
+
+void StoredBatches::Selection::add(const base::StateStore::Row& row,
+                                   const WorkSelection& selection) {
+  if (!selection.wants_sender(row.name)) {
+    return;
+  }
+  // One damaged batch must not keep an order from all others.
+  if (const auto batch = batch_in(row); !batch.ok()) {
+    ++unreadable;
+    damage = std::max(damage, "'" + row.name + "': " + batch.error().context);
+  } else if (auto selected = BatchMatch::of(*batch, selection);
+             selected && (selected->count() + selected->vague > 0 || selected->lacks_backoff_jobs ||
+                          selection.cancels_whole_batches())) {
+    batches.push_back(std::move(*selected));
+  }
+}
+
+void StoredBatches::Selection::add_gaps(std::vector<std::string>& unknown) const {
+  const auto add_new = [&unknown](std::string gap) {
+    if (std::ranges::count(unknown, gap) == 0) {
+      unknown.push_back(std::move(gap));
+    }
+  };
+  if (unreadable > 0) {
+    add_new(fmt::format("batches that cannot be read: {}, such as {}", unreadable, damage));
+  }
+  if (failure) {
+    add_new(untold_batches(*failure));
+  }
+  std::uint64_t vague = 0;
+  for (const BatchMatch& batch : batches) {
+    vague += batch.is_whole ? 0 : batch.vague;
+  }
+  if (vague > 0) {
+    add_new(
+        fmt::format("stored jobs that were left out, because their age is only roughly known and "
+                    "may not fit the filter: {}",
+                    vague));
+  }
+}
+
+actors::Task<> StoredBatches::search_backoff_jobs(Selection& found,
+                                                  const WorkSelection& selection) const {
+  const StoredValues values{system_, store_, deadline_};
+  for (BatchMatch& match : found.batches) {
+    if (!match.lacks_backoff_jobs || match.is_whole || found.failure) {
+      continue;
+    }
+    const std::string id =
+        match.shared.sender.substr(std::string_view{control::batch_prefix}.size());
+    auto reading = values.batch(id);
+    auto batch = co_await std::move(reading);
+    base::Result<void> read;
+    if (batch.ok()) {
+      BackoffSearch search{std::move(batch).value(), selection, match};
+      auto serving = values.serve(id, search);
+      read = co_await std::move(serving);
+    } else if (batch.error().code != base::Errc::not_found) {
+      read = batch.error();
+    }
+    if (!read.ok() && read.error().code == base::Errc::malformed) {
+      ++found.unreadable;
+      found.damage = "'" + match.shared.sender + "': " + read.error().context;
+    } else if (!read.ok()) {
+      found.failure = read.error();
+    }
+  }
+}
+
+actors::Task<StoredBatches::Selection> StoredBatches::select(
+    const std::vector<StoredSenders::Sender>& senders, base::WallTime until,
+    const WorkSelection& selection) const {
+  std::vector<std::string> ids;
+  for (const StoredSenders::Sender& sender : senders) {
+    if (is_batch_name(sender.name) && sender.due <= until && selection.wants_sender(sender.name)) {
+      ids.push_back(sender.name.substr(std::string_view{control::batch_prefix}.size()));
+    }
+  }
+  Selection found;
+  const TakeRow add = [&](const base::StateStore::Row& row) { found.add(row, selection); };
+  auto reading = read_each(std::move(ids), add);
+  if (const auto read = co_await std::move(reading); !read.ok()) {
+    found.failure = read.error();
+  }
+  std::ranges::sort(found.batches, {},
+                    [](const BatchMatch& of) -> auto& { return of.shared.sender; });
+  auto searching = search_backoff_jobs(found, selection);
+  co_await std::move(searching);
+  co_return found;
+}
+
+actors::Task<StoredBatches::Selection> StoredBatches::select_due(
+    base::WallTime until, const WorkSelection& selection) const {
+  const StoredSenders senders{system_, store_, deadline_};
+  auto listing = senders.list(until, control::batch_prefix);
+  const auto listed = co_await std::move(listing);
+  if (!listed.ok()) {
+    Selection none;
+    none.failure = listed.error();
+    co_return none;
+  }
+  auto selecting = select(*listed, until, selection);
+  co_return co_await std::move(selecting);
+}
+
+actors::Task<StoredBatches::Selection> StoredBatches::select_idle(
+    const WorkSelection& selection) const {
+  const std::string& prefix = selection.request().filter.sender;
+  if (!is_batch_name(prefix)) {
+    auto selecting = select_due(base::ExpiryList::first_due, selection);
+    co_return co_await std::move(selecting);
+  }
+  // By name, because 0.3.0 has stored an idle open batch among those that only expire.
+  const StoredValues values{system_, store_, deadline_};
+  base::StateStore::PageQuery query{.prefix = prefix, .with_fields = true};
+  Selection found;
+  for (bool has_more = true; has_more; has_more = !query.after.empty()) {
+    auto listing = values.page(query);
+    const auto page = co_await std::move(listing);
+    if (!page.ok()) {
+      found.failure = page.error();
+      break;
+    }
+    for (const base::StateStore::Row& row : page->rows) {
+      found.add(row, selection);
+    }
+    query.after = page->next;
+  }
+  co_return found;
+}
+
+}  // namespace troupe::node

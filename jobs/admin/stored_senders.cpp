@@ -1,0 +1,204 @@
+#include "jobs/admin/stored_senders.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "actors/state/unknown_fields.hpp"
+#include "base/expiry_list.hpp"
+#include "base/waiting_list.hpp"
+#include "jobs/admin/store_answers.hpp"
+#include "jobs/batch/job_status.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+using Store = base::StateStore;
+
+constexpr std::size_t names_a_page = 10'000;
+constexpr std::size_t entries_a_page = 5'000;
+
+/// One sender, whose pages are read one after the other: first its outbox, then its reminders.
+class SenderReading {
+ public:
+  SenderReading(const StoredSenders::Sender& sender, const WorkSelection& selection,
+                WorkFindings empty)
+      : found(std::move(empty)), selection_(selection) {
+    query.name = sender.name;
+    query.prefix = sender.may_have_outbox && selection.wants_outbox()
+                       ? actors::OutboxEntry::prefix
+                       : actors::ReminderEntry::prefix;
+    query.count_max = entries_a_page;
+  }
+
+  /// Returns whether `query` asks for a further page.
+  [[nodiscard]] base::Result<bool> take(base::Result<Store::EntryPage>& page);
+
+  Store::EntryQuery query;
+  WorkFindings found;
+
+ private:
+  [[nodiscard]] base::Result<void> add_message(const base::Bytes& bytes);
+  [[nodiscard]] base::Result<void> add_reminder(const base::Bytes& bytes);
+
+  const WorkSelection& selection_;
+  BatchFields batch_;  ///< empty for any other sender
+};
+
+base::Result<bool> SenderReading::take(base::Result<Store::EntryPage>& page) {
+  if (!page.ok()) {
+    return page.error().code == base::Errc::not_found ? base::Result<bool>{false} : page.error();
+  }
+  const bool is_outbox = query.prefix == actors::OutboxEntry::prefix;
+  if (is_batch_name(query.name) && query.from.empty()) {
+    batch_ = base::from_wire<BatchFields>(page->state.fields).value_or({});
+  }
+  if (!is_outbox && query.from.empty()) {
+    page->state.entries[std::string{actors::ReminderEntry::field}] =
+        actors::take_field(page->state.fields, actors::ReminderEntry::field);
+  }
+  for (const auto& [key, bytes] : page->state.entries) {
+    if (bytes.empty()) {
+      continue;
+    }
+    if (const auto added = is_outbox ? add_message(bytes) : add_reminder(bytes); !added.ok()) {
+      return added.error();
+    }
+  }
+  query.from = page->next;
+  if (query.from.empty() && is_outbox && selection_.wants_reminders_of(query.name)) {
+    query.prefix = actors::ReminderEntry::prefix;
+    return true;
+  }
+  return !query.from.empty();
+}
+
+base::Result<void> SenderReading::add_message(const base::Bytes& bytes) {
+  const auto entry = base::from_wire<actors::ForeignOutboxEntry>(bytes);
+  if (!entry.ok()) {
+    return entry.error();
+  }
+  const WorkId id{.sender = query.name, .serial = entry->content.key.serial()};
+  const std::string receiver = entry->to.value_or(actors::StoredAddress{}).name;
+  if (!found.wants(id)) {
+    return {};
+  }
+  control::WorkRow row = selection_.row_of(id, receiver, *entry);
+  note_batch(batch_, entry->terms.tag, selection_.now(), row);
+  if (found.offer(id, std::move(row)) && found.wants_body()) {
+    found.set_body(entry->content.body, entry->setbacks.attempts);
+  }
+  return {};
+}
+
+base::Result<void> SenderReading::add_reminder(const base::Bytes& bytes) {
+  const auto entry = base::from_wire<actors::ReminderEntry>(bytes);
+  if (!entry.ok()) {
+    return entry.error();
+  }
+  const WorkId id{.sender = query.name,
+                  .part = WorkId::Part::reminder,
+                  .reminder = entry->type + "/" + entry->key};
+  if (found.wants(id) && found.offer(id, selection_.row_of(id, *entry)) && found.wants_body()) {
+    found.set_body(entry->message_body(), entry->runs);
+  }
+  return {};
+}
+
+}  // namespace
+
+actors::Task<base::Result<std::vector<StoredSenders::Sender>>> StoredSenders::list(
+    base::WallTime until, std::string prefix, std::size_t count_max) const {
+  const StoreAnswers<base::Result<std::vector<Store::Due>>> answers{system_, deadline_};
+  const bool is_bounded = count_max != 0;
+  Store::DueQuery query{.until = std::min(until, base::ExpiryList::first_due - base::Duration{1}),
+                        .count_max = is_bounded ? std::min(count_max, names_a_page) : names_a_page};
+  query.slots.set();
+  std::vector<Sender> senders;
+  for (bool has_more = true; has_more;) {
+    if (const auto store = store_.lock()) {
+      store->list_due(query,
+                      [to = answers.channel](auto page) { (void)to.try_send(std::move(page)); });
+    } else {
+      co_return closed_store();
+    }
+    auto page = co_await answers.channel.receive();
+    if (!page) {
+      co_return late_store();
+    }
+    if (!page->ok()) {
+      co_return page->error();
+    }
+    has_more = page->value().size() == query.count_max;
+    if (has_more) {
+      query.after = page->value().back();
+      query.count_max = std::min(2 * query.count_max, names_a_page);  // few may have the prefix
+    } else if (query.until < until && until > base::ExpiryList::last_due) {
+      has_more = true;
+      query.until = until;
+      query.after = {base::ExpiryList::last_due + base::Duration{1}};
+    }
+    for (Store::Due& due : page->value()) {
+      if (due.name.starts_with(prefix)) {
+        senders.push_back({std::move(due.name), base::may_have_outbox(due.time), due.time});
+      }
+    }
+    has_more = has_more && (count_max == 0 || senders.size() < count_max);
+  }
+  // A name that is saved between two pages may come twice.
+  std::ranges::stable_sort(senders, {}, &Sender::name);
+  const auto is_same = [](const Sender& a, const Sender& b) { return a.name == b.name; };
+  senders.erase(std::unique(senders.begin(), senders.end(), is_same), senders.end());
+  co_return senders;
+}
+
+actors::Task<StoredSenders::Outcome> StoredSenders::read(const std::vector<Sender>& senders,
+                                                         const WorkSelection& selection,
+                                                         const WorkFindings& findings,
+                                                         Take take) const {
+  using Answer = std::pair<std::size_t, base::Result<Store::EntryPage>>;
+  const StoreAnswers<Answer> answers{system_, deadline_};
+  std::map<std::size_t, SenderReading> open;
+  const auto ask = [&](std::size_t at) {
+    const auto tell = [at, to = answers.channel](base::Result<Store::EntryPage> page) {
+      (void)to.try_send(Answer{at, std::move(page)});
+    };
+    const auto store = store_.lock();
+    if (store) {
+      store->read_entries(open.at(at).query, tell);
+    } else {
+      tell(closed_store());
+    }
+  };
+  Outcome outcome;
+  for (std::size_t next = 0;;) {
+    for (; next < senders.size() && open.size() < open_store_reads_max &&
+           findings.wants_sender(senders[next].name);
+         ++next) {
+      open.try_emplace(next, senders[next], selection, findings.fork());
+      ask(next);
+    }
+    outcome.ended = open.empty() ? next : open.begin()->first;
+    if (open.empty()) {
+      co_return outcome;
+    }
+    auto answer = co_await answers.channel.receive();
+    if (!answer) {
+      outcome.is_late = true;
+      co_return outcome;
+    }
+    const std::size_t at = answer->first;
+    const base::Result<bool> has_more = open.at(at).take(answer->second);
+    if (has_more.value_or(false)) {
+      ask(at);
+      continue;
+    }
+    if (!has_more.ok() && outcome.failed++ == 0) {
+      outcome.failure = "'" + senders[at].name + "': " + has_more.error().context;
+    }
+    take(senders[at], std::move(open.extract(at).mapped().found));
+  }
+}
+
+}  // namespace troupe::node

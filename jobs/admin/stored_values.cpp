@@ -1,0 +1,116 @@
+#include "jobs/admin/stored_values.hpp"
+
+#include <stdexcept>
+
+#include "actors/cell/observer.hpp"
+#include "jobs/admin/store_answers.hpp"
+
+namespace troupe::node {
+
+template <class T>
+actors::Task<base::Result<T>> StoredValues::ask(Call<T> call) const {
+  if (system_.clock().now() >= deadline_) {
+    co_return late_store();
+  }
+  const StoreAnswers<base::Result<T>> answers{system_, deadline_};
+  if (const auto store = store_.lock()) {
+    call(*store,
+         [to = answers.channel](base::Result<T> got) { (void)to.try_send(std::move(got)); });
+  } else {
+    co_return closed_store();
+  }
+  auto answer = co_await answers.channel.receive();
+  if (!answer) {
+    co_return late_store();
+  }
+  co_return std::move(*answer);
+}
+
+actors::Task<base::Result<StoredValues::Store::Page>> StoredValues::page(
+    Store::PageQuery query) const {
+  return ask<Store::Page>(
+      [query = std::move(query)](Store& store, Store::Callback<Store::Page> done) {
+        store.list_page(query, std::move(done));
+      });
+}
+
+actors::Task<base::Result<StoredValues::Store::EntryPage>> StoredValues::entries(
+    Store::EntryQuery query) const {
+  return ask<Store::EntryPage>(
+      [query = std::move(query)](Store& store, Store::Callback<Store::EntryPage> done) {
+        store.read_entries(query, std::move(done));
+      });
+}
+
+actors::Task<base::Result<base::MarkPage>> StoredValues::marks(base::MarkQuery query) const {
+  return ask<base::MarkPage>(
+      [query = std::move(query)](Store& store, const Store::Callback<base::MarkPage>& done) {
+        store.list_marks(query, done);
+      });
+}
+
+bool StoredValues::has_all_marks() const {
+  const auto store = store_.lock();
+  return store && store->reads_marks() && !system_.core().observer().work().are_marks_partial();
+}
+
+actors::Task<base::Result<StoredValues::Values>> StoredValues::values(
+    std::string name, BatchReading::Query query) const {
+  Store::EntryQuery next = actors::DeferredValues::entry_query(std::move(name), query);
+  actors::DeferredValues::Assembly parts;
+  do {
+    auto reading = entries(next);
+    const auto found = co_await std::move(reading);
+    if (!found.ok() && found.error().code == base::Errc::not_found) {
+      co_return Values{};
+    }
+    if (!found.ok()) {
+      co_return found.error();
+    }
+    for (const auto& [key, entry] : found->state.entries) {
+      parts.add(key, entry);
+    }
+    next.from = found->next;
+  } while (parts.whole.empty() && !next.from.empty());
+  Values all{std::move(parts.whole), !next.from.empty()};
+  co_return all;
+}
+
+actors::Task<base::Result<BatchFields>> StoredValues::batch(std::string id) const {
+  const Call<Store::State> call = [&id](Store& store, Store::Callback<Store::State> done) {
+    store.read(control::batch_prefix + id, std::move(done));
+  };
+  auto reading = ask<Store::State>(call);
+  const auto state = co_await std::move(reading);
+  const base::Error absent{base::Errc::not_found, "there is no batch '" + id +
+                                                      "': it was never submitted, or has expired"};
+  if (!state.ok()) {
+    co_return state.error().code == base::Errc::not_found ? absent : state.error();
+  }
+  if (state->fields.empty()) {
+    co_return absent;
+  }
+  auto fields = base::from_wire<BatchFields>(state->fields);
+  if (fields.ok() && fields->status.id.empty()) {
+    co_return absent;
+  }
+  co_return fields;
+}
+
+actors::Task<base::Result<void>> StoredValues::serve(std::string id, BatchReading& search) const {
+  for (auto query = search.wanted(); query; query = search.wanted()) {
+    auto reading = values(control::batch_prefix + id, *query);
+    auto found = co_await std::move(reading);
+    if (!found.ok()) {
+      co_return found.error();
+    }
+    try {
+      search.take(std::move(found->values));
+    } catch (const std::exception& damage) {
+      co_return base::Error{base::Errc::malformed, damage.what()};
+    }
+  }
+  co_return base::Result<void>{};
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "actors/actor_system.hpp"
+#include "actors/coroutine/task.hpp"
+#include "base/queue_mark.hpp"
+#include "jobs/batch/batch_reading.hpp"
+
+namespace troupe::node {
+
+/// Reads the fields and the values of any actor from the store, and wakes none. Each function ends
+/// at the deadline, also if the store hangs.
+///
+/// Belongs to one coroutine. It does not keep the store alive.
+class StoredValues {
+ public:
+  using Store = base::StateStore;
+  struct Values {
+    BatchReading::Values values{};
+    bool has_more = false;
+  };
+
+  StoredValues(actors::ActorSystem& system, std::weak_ptr<Store> store, base::TimePoint deadline)
+      : system_(system), store_(std::move(store)), deadline_(deadline) {}
+
+  [[nodiscard]] actors::Task<base::Result<Store::Page>> page(Store::PageQuery query) const;
+  [[nodiscard]] actors::Task<base::Result<Store::EntryPage>> entries(Store::EntryQuery query) const;
+  [[nodiscard]] actors::Task<base::Result<base::MarkPage>> marks(base::MarkQuery query) const;
+  /// Whether each job that should have a mark has one.
+  [[nodiscard]] bool has_all_marks() const;
+  /// As DeferredValues::read() does. A state that is gone has none.
+  [[nodiscard]] actors::Task<base::Result<Values>> values(std::string name,
+                                                          BatchReading::Query query) const;
+  /// Fails with not_found if there is no such batch.
+  [[nodiscard]] actors::Task<base::Result<BatchFields>> batch(std::string id) const;
+  /// Makes all reads that a search through this batch wants. The search outlives the coroutine.
+  [[nodiscard]] actors::Task<base::Result<void>> serve(std::string id, BatchReading& search) const;
+
+ private:
+  template <class T>
+  using Call = std::function<void(Store&, Store::Callback<T>)>;
+  template <class T>
+  [[nodiscard]] actors::Task<base::Result<T>> ask(Call<T> call) const;
+
+  actors::ActorSystem& system_;
+  const std::weak_ptr<Store> store_;
+  const base::TimePoint deadline_;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,442 @@
+#include "jobs/admin/work_actor.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <iterator>
+
+#include "actors/jobs/run_book.hpp"
+#include "actors/state/attempt_log.hpp"
+#include "base/json/json.hpp"
+#include "base/json/json_payload.hpp"
+#include "base/text/characters.hpp"
+#include "jobs/admin/batch_changes.hpp"
+#include "jobs/admin/blocked_batches.hpp"
+#include "jobs/admin/ended_jobs.hpp"
+#include "jobs/admin/failed_jobs_step.hpp"
+#include "jobs/admin/job_output.hpp"
+#include "jobs/admin/job_views.hpp"
+#include "jobs/admin/named_jobs.hpp"
+#include "jobs/admin/stored_schedules.hpp"
+#include "jobs/batch/job_orders.hpp"
+#include "jobs/batch/job_status.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr std::uint32_t work_rows_default = 100;
+constexpr std::uint32_t work_examples_max = 20;
+constexpr std::size_t failure_groups_shown = 50;
+constexpr std::uint32_t store_wait_default_ms = 3'000;
+constexpr std::uint32_t work_wait_max_ms = 600'000;
+
+[[noreturn]] void refuse_work(base::Errc code, const std::string& text) {
+  throw actors::Refusal{base::Error{code, text}.text(), code};
+}
+
+void check_scan(const ScanWork& request) {
+  if (const std::string why = check_selection(request.filter, request.after); !why.empty()) {
+    refuse_work(base::Errc::invalid_argument, why);
+  }
+}
+
+std::uint32_t bounded_wait_ms(std::uint32_t given, std::uint32_t usual) {
+  return given == 0 ? usual : std::min(given, work_wait_max_ms);
+}
+
+/// Empty if it has no such form, or is too large to show.
+std::string json_of_value(base::ByteView value) {
+  if (value.size() > shown_input_bytes_max) {
+    return {};
+  }
+  const auto decoded = base::json::decode_reply(value);
+  return decoded.ok() ? base::json::to_json(*decoded) : "";
+}
+
+control::WorkDetails details_of_job(control::WorkRow row, control::JobStatus job) {
+  control::WorkDetails details{.row = std::move(row),
+                               .body = json_of_value(std::exchange(job.input, {})),
+                               .reply = json_of_value(std::exchange(job.reply, {}))};
+  details.job = std::move(job);
+  return details;
+}
+
+template <class Request>
+ScanWork change_of(const Request& request, WorkVerb verb) {
+  return {.filter = request.filter,
+          .verb = verb,
+          .is_dry_run = request.is_dry_run,
+          .limit = work_examples_max,
+          .wait_ms = bounded_wait_ms(request.wait_ms, scan_wait_default_ms)};
+}
+
+}  // namespace
+
+// The requests.
+
+actors::Task<control::WorkPage> WorkActor::on(control::ListWork request) {
+  ScanWork scan{.filter = std::move(request.filter),
+                .after = std::move(request.after),
+                .limit = request.limit == 0 ? work_rows_default
+                                            : std::min(request.limit, control::work_rows_max),
+                .with_totals = request.with_totals,
+                .wait_ms = bounded_wait_ms(request.wait_ms, store_wait_default_ms),
+                .sleeping_max = request.sleeping_max};
+  if (!scan.filter.batch.empty() && scan.filter.sender.empty()) {
+    scan.filter.sender = control::batch_prefix + scan.filter.batch;  // for nodes of 0.2.0
+  }
+  auto surveying = survey_with_named_jobs(std::move(scan));
+  ScanResult result = co_await std::move(surveying);
+  result.page.failures.resize(std::min(result.page.failures.size(), failure_groups_shown));
+  co_return std::move(result.page);
+}
+
+actors::Task<control::WorkDetails> WorkActor::on(control::ShowWork request) {
+  auto showing = show(std::move(request.id));
+  co_return co_await std::move(showing);
+}
+
+actors::Task<control::WorkDetails> WorkActor::on(control::OutlineWork request) {
+  auto showing = show(std::move(request.id));
+  control::WorkDetails details = co_await std::move(showing);
+  details.body.clear();
+  details.reply.clear();
+  if (details.job) {
+    hide_contents(*details.job);
+  }
+  co_return details;
+}
+
+actors::Task<control::JobOutput> WorkActor::on(control::ReadOutput request) {
+  control::JobStatus job;
+  std::optional<actors::Refusal> absence;
+  try {
+    auto showing = show(request.id);
+    control::WorkDetails details = co_await std::move(showing);
+    if (!details.job) {
+      refuse_work(base::Errc::invalid_argument,
+                  "only a job has output, and this is a " + details.row.kind);
+    }
+    job = std::move(*details.job);
+  } catch (const actors::Refusal& refusal) {
+    // A job of deliver() that succeeds is forgotten at once, but its runner has its last words.
+    if (refusal.error().code != base::Errc::not_found || !request.to.empty()) {
+      throw;
+    }
+    absence = refusal;
+  }
+  auto gathering = gather_output(desk_->view().peers, std::move(job), request, system().clock());
+  control::JobOutput output = co_await std::move(gathering);
+  if (absence && request.after.empty() && output.parts.empty()) {
+    throw actors::Refusal{*absence};
+  }
+  co_return output;
+}
+
+ReadRunOutputs::Reply WorkActor::on(const ReadRunOutputs& request) {
+  return system().core().runs().read_output(request.job, request.from);
+}
+
+actors::Task<control::EndedJobs> WorkActor::on(control::ListEndedJobs request) {
+  const WorkDesk::View view = desk_->view();
+  if (!view.store_failure.empty()) {
+    refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);
+  }
+  const base::TimePoint deadline =
+      now() + milliseconds{bounded_wait_ms(request.wait_ms, store_wait_default_ms)};
+  const StoredValues values{system(), view.store, deadline};
+  const StoredBatches batches{system(), view.store, deadline};
+  const control::WorkLoad question{.receiver = request.filter.receiver};
+  EndedJobsPage page{values, batches, wall_now(), std::move(request)};
+  if (!view.has_store) {
+    co_return control::EndedJobs{};
+  }
+  auto reading = page.read();
+  control::EndedJobs ended = co_await std::move(reading);
+  if (page.has_unread_jobs()) {
+    auto asking = actors::ActorRef<actors::Protocol<control::WorkLoad>>{view.own_control}.ask(
+        question, scan_answer_time);
+    const auto load = co_await std::move(asking);
+    page.add_unread_jobs(ended.failures, load.value_or({}));
+  }
+  co_return ended;
+}
+
+actors::Task<control::FailedJobsSteered> WorkActor::on(control::SteerFailedJobs request) {
+  FailedJobsStep step{system(), view_with_marks(), std::move(request)};
+  auto running = step.run();
+  co_return co_await std::move(running);
+}
+
+actors::Task<control::BlockedBatches> WorkActor::on(control::ListBlockedBatches request) {
+  if (!view_with_marks().has_store) {
+    co_return control::BlockedBatches{};
+  }
+  const StoredValues values = stored_values(store_wait_default_ms);
+  auto listing = list_blocked_batches(values, std::move(request));
+  auto page = co_await std::move(listing);
+  if (!page.ok()) {
+    refuse_work(base::Errc::unavailable, untold_batches(page.error()));
+  }
+  co_return std::move(page).value();
+}
+
+actors::Task<control::WorkChanged> WorkActor::on(control::RetryWork request) {
+  const auto is_reminder = [](const std::string& id) {
+    return WorkId::parse(id).value_or(WorkId{}).part == WorkId::Part::reminder;
+  };
+  const std::vector<std::string>& ids = request.filter.ids;
+  if (request.runs_now && (ids.empty() || !std::ranges::all_of(ids, is_reminder))) {
+    refuse_work(base::Errc::invalid_argument,
+                "only reminders and schedules can run before their time, and only by their ids; "
+                "'troupe work ls --kind reminder' shows those");
+  }
+  auto changing =
+      change(change_of(request, request.runs_now ? WorkVerb::run : WorkVerb::retry), request.all);
+  co_return co_await std::move(changing);
+}
+
+actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
+  const ScanWork scan = change_of(request, WorkVerb::cancel);
+  const base::TimePoint deadline = now() + milliseconds{scan.wait_ms};
+  const std::string& sender = request.filter.sender;
+  const control::WorkFilter only_sender{.sender = sender};
+  // Only on request: with that filter alone, a client of 0.2.0 cancels what is there, and no more.
+  const bool is_by_prefix =
+      request.all && !request.is_dry_run && is_batch_name(sender) && request.filter == only_sender;
+  const BatchChanges batches{system(), *desk_};
+  FenceBatches fence{random().next() ^
+                     static_cast<std::uint64_t>(wall_now().time_since_epoch().count())};
+  if (is_by_prefix) {
+    fence.prefix = sender.substr(std::string_view{control::batch_prefix}.size());
+    fence.time = milliseconds{scan.wait_ms};
+    auto fencing = batches.set_fence(fence);
+    co_await std::move(fencing);
+  }
+  auto changing = change(scan, request.all);
+  control::WorkChanged changed = co_await std::move(changing);
+  if (is_by_prefix) {
+    auto cancelling = batches.cancel_late_batches(scan, deadline, changed);
+    co_await std::move(cancelling);
+    fence.time = {};
+    auto lifting = batches.set_fence(fence);
+    co_await std::move(lifting);
+  }
+  co_return changed;
+}
+
+actors::Task<control::WorkChanged> WorkActor::on(control::CancelMatchingWork request) {
+  require_release(system().core(), base::Release::v0_4);
+  ScanWork scan = change_of(request.cancel, WorkVerb::cancel);
+  scan.only_matching = true;
+  auto changing = change(std::move(scan), request.cancel.all);
+  co_return co_await std::move(changing);
+}
+
+actors::Task<control::BatchList> WorkActor::on(control::ListBatches request) {
+  const WorkDesk::View view = desk_->view();
+  if (!view.store_failure.empty()) {
+    refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);
+  }
+  if (!view.has_store) {
+    co_return control::BatchList{};
+  }
+  const StoredBatches store{system(), view.store, now() + milliseconds{store_wait_default_ms}};
+  auto listing = request.is_overview ? store.overview(request.prefix) : store.list(request);
+  auto list = co_await std::move(listing);
+  if (!list.ok()) {
+    refuse_work(base::Errc::unavailable, untold_batches(list.error()));
+  }
+  co_return std::move(list).value();
+}
+
+actors::Task<control::ScheduleList> WorkActor::on(control::ListSchedules request) {
+  const WorkDesk::View view = desk_->view();
+  if (!view.store_failure.empty()) {
+    refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);
+  }
+  if (!view.has_store) {
+    co_return control::ScheduleList{};
+  }
+  auto listing = list_stored_schedules(
+      system(), view.store, now() + milliseconds{store_wait_default_ms}, std::move(request));
+  auto list = co_await std::move(listing);
+  if (!list.ok()) {
+    refuse_work(base::Errc::unavailable,
+                "the store has not told the schedules: " + list.error().context);
+  }
+  co_return std::move(list).value();
+}
+
+actors::Task<ScanResult> WorkActor::on(ScanWork request) {
+  check_scan(request);
+  auto scanning = scan_awake_senders(system(), awake_, std::move(request), desk_->view().has_store);
+  co_return co_await std::move(scanning);
+}
+
+actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allows_all) {
+  if (request.filter == control::WorkFilter{} && !allows_all) {
+    refuse_work(base::Errc::invalid_argument,
+                "the filter is empty; to change all work of the cluster, set 'all'");
+  }
+  check_scan(request);
+  // A node of 0.2.0 would change all that the rest of the filter selects.
+  if (const control::WorkFilter& filter = request.filter;
+      !request.only_matching &&
+      (!filter.batch.empty() || !filter.node.empty() || filter.newer_ms != 0)) {
+    refuse_work(base::Errc::invalid_argument,
+                "`batch`, `node` and `newer_ms` are only for a list: give the ids that it shows");
+  }
+  const BatchChanges batches{system(), *desk_};
+  control::WorkChanged changed;
+  StoredBatches::Selection resumed;
+  ScanWork of_outboxes = request;
+  if (request.verb == WorkVerb::cancel) {
+    // Batches come first, or they would fill the places of cancelled jobs with further ones.
+    auto cancelling = batches.change(of_outboxes);
+    changed = co_await std::move(cancelling);
+  } else {
+    // Here they come last, or a job that returns to its outbox would count a second time.
+    auto selecting = batches.select(request);
+    resumed = co_await std::move(selecting);
+    of_outboxes.wait_ms -= resumed.batches.empty() && !resumed.failure ? 0 : request.wait_ms / 4;
+  }
+  auto surveying = survey_with_named_jobs(std::move(of_outboxes));
+  ScanResult result = co_await std::move(surveying);
+  auto ordering = batches.order(resumed, request, changed);
+  co_await std::move(ordering);
+  changed.jobs = changed.changed + result.kinds.jobs;
+  changed.deliveries = result.kinds.deliveries;
+  changed.reminders = result.kinds.reminders;
+  changed.schedules = result.kinds.schedules;
+  changed.schedule_ids = std::move(result.kinds.schedule_ids);
+  changed.matched += result.matched;
+  changed.changed += result.changed;
+  changed.examples = std::move(result.page.rows);
+  changed.unanswered = std::move(result.page.unanswered);
+  std::ranges::move(result.page.unknown, std::back_inserter(changed.unknown));
+  co_return changed;
+}
+
+// Their steps.
+
+WorkDesk::View WorkActor::view_with_marks() const {
+  if (!system().core().release().is_at_least(base::Release::v0_4)) {
+    refuse_work(base::Errc::version_mismatch,
+                "a node of 0.3.0 keeps no index of such jobs: upgrade all nodes first");
+  }
+  WorkDesk::View view = desk_->view();
+  if (!view.store_failure.empty()) {
+    refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);
+  }
+  return view;
+}
+
+StoredValues WorkActor::stored_values(std::uint32_t wait_ms) const {
+  return {system(), desk_->view().store, now() + milliseconds{wait_ms}};
+}
+
+/// A job may be in its batch, in an outbox, or in the history of its pool, to which it comes last.
+actors::Task<control::WorkDetails> WorkActor::show(std::string id) {
+  check_scan({.filter = {.ids = {id}}});
+  const bool has_store = desk_->view().has_store;
+  std::string absence = "no work has the id '" + base::abridged(id) + "'; it may have ended";
+  std::vector<std::string> unknown;
+  if (const auto of_batch = actors::BatchJobId::parse(id); of_batch && has_store) {
+    const StoredValues values = stored_values(store_wait_default_ms);
+    const NamedJobs jobs{system(), values, now() + milliseconds{store_wait_default_ms}};
+    auto finding = jobs.find(*of_batch);
+    auto found = co_await std::move(finding);
+    if (found.ok()) {
+      co_return details_of_job(std::move(found->row), std::move(found->status));
+    }
+    if (found.error().code != base::Errc::not_found) {
+      unknown.push_back(found.error().context);
+    } else if (!WorkId::parse(id)) {
+      absence = found.error().context;
+    }
+  }
+  if (const std::optional<WorkId> of_sender = WorkId::parse(id)) {
+    auto showing = show_open(id, unknown);
+    if (auto open = co_await std::move(showing)) {
+      co_return std::move(*open);
+    }
+    if (has_store && of_sender->part == WorkId::Part::outbox) {
+      const StoredValues values = stored_values(store_wait_default_ms);
+      const StoredHistories histories{values};
+      auto finding = histories.find(of_sender->text());
+      const auto found = co_await std::move(finding);
+      if (const std::optional<actors::FailureNote> note = found.value_or(std::nullopt)) {
+        const control::JobStatus job = status_of(*note);
+        co_return details_of_job(row_of(job, note->sender, wall_now()), job);
+      }
+      if (!found.ok()) {
+        unknown.push_back("the store has not told the failed jobs: " + found.error().context);
+      }
+    }
+  }
+  if (unknown.empty()) {
+    refuse_work(base::Errc::not_found, absence);
+  }
+  refuse_work(base::Errc::unavailable,
+              fmt::format("'{}' is unknown: {}", base::abridged(id), fmt::join(unknown, "; ")));
+}
+
+actors::Task<std::optional<control::WorkDetails>> WorkActor::show_open(
+    std::string id, std::vector<std::string>& unknown) {
+  ScanWork scan{.limit = 1, .wait_ms = store_wait_default_ms};
+  scan.filter.ids.push_back(std::move(id));
+  auto surveying = Survey::run(system(), desk_->view(), listed_, std::move(scan));
+  ScanResult result = co_await std::move(surveying);
+  control::WorkPage& page = result.page;
+  if (page.rows.empty()) {
+    std::ranges::move(page.unknown, std::back_inserter(unknown));
+    for (const std::string& node : page.unanswered) {
+      unknown.push_back(node + " did not answer");
+    }
+    co_return std::nullopt;
+  }
+  control::WorkDetails details{std::move(page.rows.front()), json_of_value(result.body)};
+  if (details.row.kind == "job") {
+    control::JobStatus job = status_of(details.row, result.attempts, wall_now());
+    job.is_input_cut = result.is_body_cut;
+    details.job = std::move(job);
+  } else {
+    details.runs = attempts_of(actors::AttemptLog::in(result.attempts), true);
+  }
+  co_return details;
+}
+
+actors::Task<ScanResult> WorkActor::survey_with_named_jobs(ScanWork request) {
+  check_scan(request);
+  ScanResult named;
+  const StoredValues values = stored_values(request.wait_ms);
+  const NamedJobs jobs{system(), values, now() + milliseconds{request.wait_ms}};
+  bool selects_more = true;
+  if (desk_->view().has_store) {
+    auto serving = jobs.serve(request, named);
+    selects_more = co_await std::move(serving);
+  } else if (std::erase_if(request.filter.ids, [](const auto& id) { return !WorkId::parse(id); }) >
+             0) {
+    selects_more = !request.filter.ids.empty();  // without ids, it would select all
+  }
+  ScanResult result;
+  result.page.total = request.with_totals ? 0 : -1;
+  if (selects_more) {
+    auto surveying = Survey::run(system(), desk_->view(), listed_, std::move(request));
+    result = co_await std::move(surveying);
+  }
+  result.matched += named.matched;
+  result.changed += named.changed;
+  result.kinds.add(named.kinds);
+  result.page.total += result.page.total >= 0 ? static_cast<std::int64_t>(named.matched) : 0;
+  std::ranges::move(named.page.rows, std::back_inserter(result.page.rows));
+  std::ranges::move(named.page.unknown, std::back_inserter(result.page.unknown));
+  co_return result;
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,36 @@
+#include "jobs/admin/work_selection.hpp"
+
+#include <gtest/gtest.h>
+
+namespace troupe::node {
+namespace {
+
+WorkSelection cancel_of(control::WorkFilter filter) {
+  return {{.filter = std::move(filter), .verb = WorkVerb::cancel}, {}};
+}
+
+TEST(WorkSelection, TakesTheIdOfABatchWholeAndASenderAsAPrefix) {
+  const control::WorkRow row{.kind = "job", .state = "waiting", .sender = "system/batch/film-10"};
+  EXPECT_EQ(cancel_of({.batch = "film-1"}).test(row), WorkSelection::Match::no);
+  EXPECT_FALSE(cancel_of({.batch = "film-1"}).wants_sender(row.sender));
+  EXPECT_FALSE(is_wanted_sender(control::EndedFilter{.batch = "film-1"}, row.sender));
+  EXPECT_EQ(cancel_of({.batch = "film-10"}).test(row), WorkSelection::Match::yes);
+  EXPECT_EQ(cancel_of({.sender = "system/batch/film-1"}).test(row), WorkSelection::Match::yes);
+}
+
+TEST(WorkSelection, ReachesIdleBatchesUnlessTheFilterDescribesSingleJobs) {
+  EXPECT_TRUE(cancel_of({.receiver = "mail"}).wants_idle_batches());
+  EXPECT_FALSE(cancel_of({.waiting = true}).wants_idle_batches());
+  EXPECT_FALSE(cancel_of({.failing = true}).wants_idle_batches());
+  EXPECT_FALSE(cancel_of({.older_ms = 1}).wants_idle_batches());
+  EXPECT_FALSE(cancel_of({.kind = "reminder"}).wants_idle_batches());
+}
+
+TEST(WorkSelection, CountsTheJobsInBackoffInADryRunToo) {
+  const WorkSelection planned{{.verb = WorkVerb::retry, .is_dry_run = true}, {}};
+  EXPECT_TRUE(planned.wants_backoff_jobs());
+  EXPECT_FALSE(planned.changes());
+}
+
+}  // namespace
+}  // namespace troupe::node

@@ -1,0 +1,135 @@
+#include "jobs/batch/job_listing.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/durable/retry.hpp"
+#include "jobs/batch/job_status.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr std::uint64_t ends_a_step = 2'048;
+constexpr std::size_t stories_a_step_min = 100;
+/// Jobs are stored about in the order of their times, which their runners have told.
+constexpr base::Duration end_disorder_max = std::chrono::hours{1};
+
+}  // namespace
+
+bool is_selected_end(const control::EndedFilter& filter, const control::JobStatus& job) {
+  if ((!filter.state.empty() && filter.state != job.state) ||
+      (filter.since && job.ended && *job.ended < *filter.since) ||
+      (filter.until && job.ended && *job.ended > *filter.until)) {
+    return false;
+  }
+  const bool wants_failure = filter.has_failures || !filter.failure.empty();
+  const auto is_wanted = [&](const control::JobAttempt& attempt) {
+    const bool has_failed = attempt.outcome != "succeeded" && attempt.outcome != "cancelled";
+    return (filter.node.empty() || filter.node == attempt.node) &&
+           (!wants_failure || (has_failed && actors::has_failure(attempt.why, filter.failure)));
+  };
+  const bool is_wanted_anyway = !wants_failure || (phase_of(job) == JobPhase::failed &&
+                                                   actors::has_failure(job.why, filter.failure));
+  return (filter.node.empty() && is_wanted_anyway) || std::ranges::any_of(job.attempts, is_wanted);
+}
+
+JobListing::JobListing(BatchFields fields, control::EndedFilter filter,
+                       std::optional<std::uint64_t> from, std::size_t limit)
+    : BatchReading(std::move(fields)), filter_(std::move(filter)), limit_(limit) {
+  const bool wants_failure =
+      filter_.state == "failed" || filter_.has_failures || !filter_.failure.empty();
+  if (!wants_failure || !has_all_ends()) {
+    next_ = std::min(from.value_or(batch().results.end), batch().results.end);
+    read_ends();
+  } else if (batch().trouble) {
+    next_ = from.value_or(0);
+    read_stories();
+  }
+}
+
+void JobListing::offer(control::JobStatus job) {
+  if (job.has_ended() && is_selected_end(filter_, job)) {
+    hide_contents(job);
+    jobs_.push_back(std::move(job));
+  }
+}
+
+void JobListing::read_stories() {
+  const std::string& life = batch().life();
+  read({.folder = JobStory::folder(life),
+        .from = JobStory::folder(life, next_.value_or(0)),
+        .parts = std::max(limit_ + 1, stories_a_step_min)},
+       [this](const Values& values) {
+         if (values.empty()) {
+           next_.reset();
+           return;
+         }
+         for (const actors::DeferredValues::Value& value : values) {
+           const JobStory story = base::from_wire<JobStory>(value.bytes).value();
+           if (jobs_.size() >= limit_) {
+             return;
+           }
+           if (is_present(story)) {
+             offer(status_of(batch(), story));
+           }
+           next_ = story.index + 1;
+         }
+         read_stories();
+       });
+}
+
+void JobListing::read_ends() {
+  const std::uint64_t until = next_.value_or(0);
+  if (until == 0) {
+    next_.reset();
+    return;
+  }
+  const auto keep = [this](JobEnd end) {
+    unseen_.push_back(std::move(end));
+    return true;
+  };
+  walk_ends(until - std::min(until, ends_a_step), until, keep, [this] {
+    if (unseen_.empty()) {
+      next_.reset();  // the batch has expired meanwhile
+    } else {
+      take_ends();
+    }
+  });
+}
+
+void JobListing::take_ends() {
+  while (!unseen_.empty() && jobs_.size() < limit_) {
+    const JobEnd end = std::move(unseen_.back());
+    unseen_.pop_back();
+    control::JobStatus job = status_of(batch(), end);
+    // A FailureSifter moves old failures behind later ends.
+    if (end.outcome == JobOutcome::succeeded && filter_.since && job.ended &&
+        *job.ended + end_disorder_max < *filter_.since) {
+      next_.reset();
+      return;
+    }
+    const bool holds =
+        end.outcome == JobOutcome::succeeded ||
+        batch().standing_of(end.position, end.failure) == BatchFields::Standing::holds;
+    const control::EndedFilter by_end{
+        .state = filter_.state, .since = filter_.since, .until = filter_.until};
+    if (holds && end.has_story && is_selected_end(by_end, job)) {
+      read_story(end.index, [this, end](const std::optional<JobStory>& story) {
+        offer(story ? status_of(batch(), *story) : status_of(batch(), end));
+        next_ = end.position;
+        take_ends();
+      });
+      return;
+    }
+    if (holds && !end.has_story) {
+      offer(std::move(job));
+    }
+    next_ = end.position;
+  }
+  if (jobs_.size() < limit_ || next_ == std::optional<std::uint64_t>{0}) {
+    read_ends();
+  }
+}
+
+}  // namespace troupe::node

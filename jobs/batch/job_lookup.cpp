@@ -1,0 +1,153 @@
+#include "jobs/batch/job_lookup.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.hpp"
+#include "jobs/batch/job_status.hpp"
+
+namespace troupe::node {
+
+JobLookup::JobLookup(BatchFields fields, std::uint64_t index)
+    : BatchReading(std::move(fields)), index_(index), found_{.job = status_of(batch(), index)} {
+  TROUPE_CHECK(index < batch().status.size, "only a job that was submitted is looked up");
+  if (index_ >= batch().first_input()) {
+    find_input();
+    return;
+  }
+  read_story(index_, [this](const std::optional<JobStory>& story) {
+    if (story) {
+      take_story(*story);
+    } else {
+      find_end();
+    }
+  });
+}
+
+bool JobLookup::update(const BatchFields& present) {
+  using Standing = BatchFields::Standing;
+  using Verb = BackoffJobs::Verb;
+  control::JobStatus& job = found_.job;
+  if (found_.place == Place::inputs) {
+    job.is_cancelled = present.cancels_paged_job(index_, std::nullopt);
+    return index_ >= present.first_input();
+  }
+  if (found_.place == Place::ended) {
+    if (found_.position >= batch().results.end) {
+      return false;  // it has ended during the search, which so has missed its reply or its message
+    }
+    job.is_cancelled = !job.has_ended() && present.cancels_paged_job(index_, found_.failure);
+    return phase_of(job) == JobPhase::succeeded ||
+           present.standing_of(found_.position, found_.failure) ==
+               (job.has_ended() ? Standing::holds : Standing::awaits_retry);
+  }
+  if (!in_backoff_) {
+    return false;
+  }
+  const std::optional<Verb> verb = present.pauses.verb_for(*in_backoff_);
+  job.is_cancelled = present.status.is_cancelled || verb == Verb::cancel;
+  if (verb && verb != Verb::shorten) {
+    job.next_time.reset();
+  }
+  // A retry must not go to the place from which a cancel has just taken the job.
+  return batch().pauses.verb_for(*in_backoff_) != Verb::cancel ||
+         present.results.end == batch().results.end;
+}
+
+void JobLookup::find_input() {
+  const std::uint64_t position = batch().inputs_begin() + (index_ - batch().first_input());
+  const auto take_input = [this](std::uint64_t /*position*/, base::ByteView record) {
+    found_.place = Place::inputs;
+    set_input(found_.job, base::from_wire<PagedJob>(record).value().body);
+    return false;
+  };
+  walk(batch().inputs, position, position + 1, take_input, [] {});
+}
+
+void JobLookup::take_story(const JobStory& story) {
+  found_.job = status_of(batch(), story);
+  found_.position = story.position;
+  found_.place = story.outcome ? Place::ended : Place::backoff;
+  if (story.outcome == JobOutcome::succeeded) {
+    read_result(story.position, [] {});
+  } else if (story.outcome) {
+    read_failure(story.failure);
+  } else {
+    read({.folder = story.pause_key, .parts = 1, .largest = batch().pauses.largest},
+         [this](const Values& values) {
+           if (!values.empty()) {
+             in_backoff_ = base::from_wire<BackoffJobs::Job>(values[0].bytes).value();
+             set_input(found_.job, in_backoff_->body);
+             found_.job.added =
+                 base::WallTime{std::chrono::milliseconds{in_backoff_->pause.added_ms}};
+           }
+         });
+  }
+}
+
+void JobLookup::find_end() {
+  const auto look_at = [this](JobEnd end) {
+    if (end.index == index_ &&
+        (end.outcome == JobOutcome::succeeded ||
+         batch().standing_of(end.position, end.failure) != BatchFields::Standing::is_past)) {
+      end_ = std::move(end);
+    }
+    return !end_;
+  };
+  const std::uint64_t first = has_all_ends() ? index_ - std::min(index_, batch().ends.lead) : 0;
+  walk_ends(first, batch().results.end, look_at, [this] {
+    if (end_) {
+      take_end(*end_);
+    }
+  });
+}
+
+void JobLookup::take_end(const JobEnd& end) {
+  found_.place = Place::ended;
+  found_.position = end.position;
+  if (end.outcome == JobOutcome::succeeded) {
+    found_.job = status_of(batch(), end);
+    read_result(end.position, [] {});
+  } else if (batch().standing_of(end.position, end.failure) == BatchFields::Standing::holds) {
+    found_.job = status_of(batch(), end);
+    read_result(end.position, [this, failure = end.failure] { read_failure(failure); });
+  } else {
+    read_failure(end.failure);
+  }
+}
+
+void JobLookup::read_result(std::uint64_t position, const Then& then) {
+  const auto take_result = [this](std::uint64_t /*position*/, base::ByteView record) {
+    auto result = base::from_wire<control::BatchResult>(record).value();
+    control::JobStatus& job = found_.job;
+    // Both together must fit into one message.
+    if (result.reply.size() + 2 * JobStory::bytes_max > control::batch_value_bytes_max) {
+      job.omitted_attempts += static_cast<std::uint32_t>(std::exchange(job.attempts, {}).size());
+    }
+    job.reply = std::move(result.reply);
+    job.reason = std::move(result.reason);
+    job.why = std::move(result.why);
+    job.code = result.code;
+    return false;
+  };
+  walk(batch().results, position, position + 1, take_result, then);
+}
+
+/// 0.2.0 has not noted where the message of a failed job is. Its last one is behind all retries.
+void JobLookup::read_failure(std::optional<std::uint64_t> failure) {
+  const auto look_at = [this](std::uint64_t position, base::ByteView record) {
+    FailedJob failed = base::from_wire<FailedJob>(record).value();
+    if (failed.index != index_ ||
+        (batch().trouble && batch().trouble->retried.contains(position))) {
+      return true;
+    }
+    set_input(found_.job, failed.body);
+    found_.failure = position;
+    found_.record = std::move(failed);
+    return false;
+  };
+  walk(batch().failures, failure.value_or(batch().retried_failures),
+       failure ? *failure + 1 : batch().failures.end, look_at, [] {});
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,33 @@
+#include "jobs/batch/job_phase.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace troupe::node {
+namespace {
+
+/// A letter for each phase: nothing, cancel, resume or new attempts.
+std::string effects(JobOrder order, control::JobStatus job) {
+  std::string all;
+  for (const std::string_view name : job_phase_names) {
+    job.state = name;
+    EXPECT_EQ(to_string(phase_of(job)), name);
+    all += "-crn"[static_cast<int>(effect_of(order, job))];
+  }
+  return all;
+}
+
+TEST(JobPhase, DecidesWhatAnOrderDoes) {
+  EXPECT_EQ(effects(JobOrder::cancel, {}), "cccccc---");
+  EXPECT_EQ(effects(JobOrder::retry, {}), "-------nn");
+  EXPECT_EQ(effects(JobOrder::retry, {.next_time = base::WallTime{}}), "--r-rr-nn");
+}
+
+TEST(JobPhase, TreatsACancelledJobAlikeBeforeAndAfterItsEnd) {
+  EXPECT_EQ(effects(JobOrder::cancel, {.is_cancelled = true}), "---------");
+  EXPECT_EQ(effects(JobOrder::retry, {.is_cancelled = true}), "nnnnnnnnn");
+}
+
+}  // namespace
+}  // namespace troupe::node

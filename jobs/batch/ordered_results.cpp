@@ -1,0 +1,107 @@
+#include "jobs/batch/ordered_results.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/check.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+/// Passing over so many results costs less than a further read.
+constexpr std::uint64_t result_gap_max = 16;
+
+std::size_t weight_of_result(const control::BatchResult& result) {
+  return result.reply.size() + result.why.size();
+}
+
+}  // namespace
+
+OrderedResults::OrderedResults(BatchFields fields, std::uint64_t from, std::uint64_t until)
+    : BatchReading(std::move(fields)), from_(from), until_(until) {
+  TROUPE_CHECK(from <= until && until <= batch().status.size, "only submitted jobs have results");
+  positions_.resize(until - from);
+  const auto look_at = [this](const JobEnd& end) {
+    // A failure that was retried is no result any more.
+    if (end.index >= from_ && end.index < until_ && !positions_[end.index - from_] &&
+        (end.outcome == JobOutcome::succeeded ||
+         batch().standing_of(end.position, end.failure) == BatchFields::Standing::holds)) {
+      positions_[end.index - from_] = end.position;
+      ++found_;
+    }
+    return found_ < positions_.size();
+  };
+  const std::uint64_t first = has_all_ends() ? from - std::min(from, batch().ends.lead) : 0;
+  walk_ends(first, from == until ? first : batch().results.end, look_at,
+            [this] { choose_positions(); });
+}
+
+void OrderedResults::choose_positions() {
+  until_ = from_;
+  for (const std::optional<std::uint64_t>& position : positions_) {
+    if (!position) {
+      break;
+    }
+    unread_.emplace(*position, until_++);
+  }
+  read_results();
+}
+
+void OrderedResults::read_results() {
+  if (unread_.empty()) {
+    return;
+  }
+  auto last = unread_.begin();
+  while (std::next(last) != unread_.end() &&
+         std::next(last)->first - last->first <= result_gap_max) {
+    ++last;
+  }
+  walk(
+      batch().results, unread_.begin()->first, last->first + 1,
+      [this](std::uint64_t position, base::ByteView record) {
+        return take_result(position, record);
+      },
+      [this, count = unread_.size()] {
+        if (unread_.size() == count) {
+          PagedLog::throw_missing_page();
+        }
+        read_results();
+      });
+}
+
+/// Returns false if the page has become shorter, so that the walk has to be planned anew.
+bool OrderedResults::take_result(std::uint64_t position, base::ByteView record) {
+  const auto wanted = unread_.extract(position);
+  if (!wanted) {
+    return true;
+  }
+  auto result = base::from_wire<control::BatchResult>(record).value();
+  bytes_ += weight_of_result(result);
+  results_.emplace(wanted.mapped(), std::move(result));
+  if (bytes_ <= bytes_max) {
+    return true;
+  }
+  while (bytes_ > bytes_max && !results_.empty() && results_.rbegin()->first > from_) {
+    const auto highest = results_.extract(std::prev(results_.end()));
+    bytes_ -= weight_of_result(highest.mapped());
+    until_ = highest.key();
+  }
+  if (bytes_ > bytes_max) {
+    until_ = from_ + 1;
+  }
+  std::erase_if(unread_, [this](const auto& each) { return each.second >= until_; });
+  return false;
+}
+
+std::vector<control::BatchResult> OrderedResults::take_results() {
+  std::vector<control::BatchResult> all;
+  all.reserve(results_.size());
+  for (auto& [index, result] : results_) {
+    all.push_back(std::move(result));
+  }
+  return all;
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,536 @@
+#include "node/hosting.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <stdexcept>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/state/unknown_fields.hpp"
+#include "actors/state/work_entries.hpp"
+#include "base/log.hpp"
+#include "base/waiting_list.hpp"
+#include "jobs/external/job_queue.hpp"
+#include "node/hosting/pools.hpp"
+#include "node/hosting/run_after.hpp"
+#include "node/name_pages.hpp"
+#include "node/routing/options_codec.hpp"
+#include "registry/placement.hpp"
+#include "registry/slots.hpp"
+
+namespace troupe::node {
+
+using base::Errc;
+using base::Error;
+using registry::NameState;
+
+Hosting::Hosting(Parts parts)
+    : parts_(std::move(parts)),
+      claims_(parts_.registry, parts_.system, hosted_),
+      activator_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.router, parts_.states),
+      trees_(parts_.loop, parts_.system, parts_.kinds, parts_.names, claims_, catalog_),
+      catalog_(parts_.system, parts_.names, parts_.router, claims_, activator_, trees_,
+               parts_.on_slot_closed),
+      locator_(parts_.loop, parts_.system, parts_.names, parts_.router, hosted_, claims_, catalog_,
+               trees_),
+      handover_(parts_.loop, parts_.system, parts_.names, parts_.router, claims_, locator_),
+      orders_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, trees_),
+      evictor_(parts_.loop, parts_.system, catalog_, parts_.memory),
+      pacer_(parts_.loop, parts_.system, parts_.names, catalog_, evictor_, parts_.states),
+      waker_(parts_.loop, parts_.system, parts_.kinds, claims_, catalog_, locator_, pacer_,
+             parts_.states, parts_.may_delete),
+      rebalancer_(parts_.loop, parts_.system, claims_, catalog_, locator_, trees_),
+      balancer_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_,
+                parts_.gauges),
+      drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_,
+               parts_.crews) {
+  parts_.names.set_starter(locator_);
+  locator_.set_defer_behind_stop(std::bind_front(&Orders::defer_behind_stop, &orders_));
+  catalog_.set_on_listed([this](base::WallTime due) { waker_.on_listed(due); });
+  waker_.listen_to_senders();
+}
+
+// Requests of programs and of the command line.
+
+void Hosting::spawn(OwnActor own, bool may_respawn, Done done) {
+  if (own.options.restarts_subtree) {
+    base::log(base::LogLevel::warn, "node",
+              "restarts_subtree of '{}' has no effect with spawn(): host() and start() it",
+              own.options.name);
+  }
+  if (std::exchange(own.options.fails_over, false)) {
+    base::log(base::LogLevel::warn, "node",
+              "fails_over of '{}' has no effect with spawn(): host() a pattern instead",
+              own.options.name);
+  }
+  registry::Claim claim{.name = own.options.name, .placement = "local"};
+  for (const auto& kind : parts_.kinds.all()) {
+    if (may_respawn && kind->type == own.type && own.options.workers == 0) {
+      claim.kind = kind->name;
+      claim.options = encode_options(own.options);
+      claim.respawn = true;
+    }
+  }
+  const auto actor = std::make_shared<base::ActorId>();
+  const Claims::Grant grant = [this, actor, own = std::move(own)](const registry::Record& record) {
+    catalog_.receive(record);
+    catalog_.open(record, &own);
+    *actor = catalog_.actor_of(record.name);
+  };
+  const Done answer = [this, actor, done = std::move(done)](const auto& result) {
+    if (!result.ok() && result.error().code == Errc::timed_out && *actor) {
+      parts_.system.stop(parts_.system.ref_of(*actor));
+    }
+    done(result);
+  };
+  parts_.loop.post([this, claim, answer, grant] { claims_.claim(claim, answer, grant); });
+}
+
+void Hosting::start_kind(const std::string& kind, NameOptions options, Done done) {
+  parts_.loop.post([this, kind, options = std::move(options), done = std::move(done)] {
+    std::string placement = options.placement;
+    if (!placement.empty() && !registry::parse_placement(placement).ok()) {
+      if (std::ranges::none_of(claims_.cluster().members(), [&](const registry::Member& member) {
+            return member.id.name == placement && registry::is_live(member);
+          })) {
+        done(Error{Errc::not_found, "no node '" + placement + "' in the cluster"});
+        return;
+      }
+      placement = "node:" + placement;
+    }
+    if (!hosted_.contains(kind)) {
+      done(Error{Errc::not_found, "no kind '" + kind + "' on any node"});
+      return;
+    }
+    claims_.claim({.name = options.name,
+                   .kind = kind,
+                   .args = options.args,
+                   .respawn = options.respawn,
+                   .placement = placement},
+                  done);
+  });
+}
+
+void Hosting::give_order(actors::Names::Order order, const std::string& name,
+                         std::function<void()> recorded) {
+  const auto verb = order == actors::Names::Order::start ? Orders::Verb::start : Orders::Verb::stop;
+  FreshStarts& fresh = parts_.names.fresh_starts();
+  fresh.remove(name);
+  const std::uint64_t start = verb == Orders::Verb::start ? fresh.add(name) : 0;
+  const Done done = [this, name, start, recorded = std::move(recorded)](const auto& result) {
+    parts_.names.fresh_starts().note_recorded(name, start, parts_.system.clock().now());
+    if (recorded && (result.ok() || result.error().code != Errc::closed)) {
+      recorded();
+    }
+  };
+  const auto time = verb == Orders::Verb::stop ? orders_.time_of_stop(name, parts_.names) : nullptr;
+  parts_.loop.post([this, verb, name, done, time] { orders_.give(verb, name, done, time); });
+}
+
+void Hosting::stop(const std::string& name, Done done) {
+  parts_.loop.post(
+      [this, name, done = std::move(done), time = orders_.time_of_stop(name, parts_.names)] {
+        orders_.give(Orders::Verb::stop_and_wait, name, done, time);
+      });
+}
+
+void Hosting::check_class(const std::string& name, const actors::Names::Expected& as) const {
+  const auto kind = parts_.kinds.host_of(name);
+  if (kind == nullptr || kind->type->protocol == as.protocol) {
+    return;
+  }
+  const auto& has = kind->description.messages;
+  for (const actors::MessageInfo& wanted : as.protocol().messages) {
+    // A pool of commands that takes any fields does not describe its message.
+    if (!kind->type->understands(base::fnv1a(wanted.name)) &&
+        std::ranges::none_of(has, [&](const auto& each) { return each.name == wanted.name; })) {
+      throw std::logic_error{"'" + name + "' is of the class " + std::string{kind->type->name} +
+                             ", which has no message '" + std::string{wanted.name} + "' of " +
+                             std::string{as.name}};
+    }
+  }
+}
+
+void Hosting::replace_state(const std::string& name, const base::Bytes& fields,
+                            const Erased& done) {
+  const Place place = claims_.place_of(name);
+  const registry::Record* record = claims_.cluster().find(place.slot);
+  const Catalog::LockedWork erase = [this, name, fields, done](const auto& unlock) {
+    replace_now(name, fields, [done, unlock](const auto& result) {
+      unlock();
+      done(result);
+    });
+  };
+  if (place.is_single && record == nullptr && !place.slot.empty() &&
+      registry::is_placeable(claims_.cluster().self())) {
+    replace_free_name(name, fields, done);
+  } else if (!place.is_single && record != nullptr && registry::is_held(record->state) &&
+             catalog_.epoch_of(place.slot) == 0) {
+    done(Error{Errc::unavailable, "'" + name + "' is moving to another node; try again"});
+  } else if (record == nullptr || (!place.is_single && !registry::is_held(record->state))) {
+    replace_now(name, fields, done);
+  } else if (place.is_single || !catalog_.lock(name, erase)) {
+    done(Error{Errc::already_exists, "'" + name + "' runs on " + record->holder.name});
+  }
+}
+
+/// Holds the name meanwhile, so that no node starts its actor.
+void Hosting::replace_free_name(const std::string& name, const base::Bytes& fields,
+                                const Erased& done) {
+  // Empty until the name is granted. The claim ends when the name is free again.
+  const auto erased = std::make_shared<std::optional<base::Result<bool>>>();
+  claims_.claim(
+      {.name = name, .placement = "local"},
+      [this, name, fields, erased, done](const auto& claimed) {
+        if (*erased) {
+          done(**erased);
+        } else if (claimed.error().code == Errc::already_exists ||
+                   claimed.error().code == Errc::timed_out) {
+          done(claimed.error());
+        } else {
+          replace_now(name, fields, done);  // this node gets no names; the store fences a holder
+        }
+      },
+      [this, fields, erased](const registry::Record& record) {
+        *erased = Error{Errc::timed_out, "the store has not answered; the state may be changed"};
+        replace_now(record.name, fields, [this, record, erased](const auto& result) {
+          *erased = result;
+          claims_.report_stopped(record.name, record.epoch);
+        });
+      });
+}
+
+void Hosting::replace_now(const std::string& name, const base::Bytes& fields, const Erased& done) {
+  const auto store = parts_.states();
+  if (!store.ok() || store.value() == nullptr) {
+    done(Error{Errc::unavailable, store.ok() ? "this node stores nothing" : store.error().context});
+    return;
+  }
+  if (!fields.empty()) {
+    store.value()->read(name, [this, &loop = parts_.loop, name, fields, done](const auto& old) {
+      loop.post([=, this] { set_fields(name, fields, old, done); });
+    });
+    return;
+  }
+  const auto erase = [this, name, done](bool had_work) {
+    base::StateStore* const same = parts_.states().value_or(nullptr);
+    if (same == nullptr) {
+      done(Error{Errc::unavailable, "this node has lost its store"});
+      return;
+    }
+    same->erase(name, [&loop = parts_.loop, name, had_work, done](const auto& erased) {
+      if (erased.ok() && had_work) {
+        base::log(base::LogLevel::warn, "node", "'{}' was erased with unfinished work", name);
+      }
+      loop.post([=] { done(erased.ok() ? base::Result<bool>{had_work} : erased.error()); });
+    });
+  };
+  store.value()->read_entries(
+      {.name = name, .prefix = std::string{actors::ReminderEntry::prefix}, .count_max = 1},
+      [&loop = parts_.loop, erase](auto page) {
+        actors::WaitingWork work{{}};
+        if (page.ok()) {
+          work.add(page->state);
+        }
+        const bool had_work =
+            !work.is_empty() || (page.ok() && base::may_have_outbox(page->state.due));
+        loop.post([erase, had_work] { erase(had_work); });
+      });
+}
+
+/// Keeps the reminder among the old fields, unless they are damaged.
+void Hosting::set_fields(const std::string& name, base::Bytes fields,
+                         base::Result<base::StateStore::State> old, const Erased& done) {
+  base::StateStore* const store = parts_.states().value_or(nullptr);
+  if (store == nullptr ||
+      (!old.ok() && old.error().code != Errc::not_found && old.error().code != Errc::malformed)) {
+    done(old.ok() ? Error{Errc::unavailable, "this node has lost its store"} : old.error());
+    return;
+  }
+  store->set_fields(
+      name, actors::with_stored_work(std::move(fields), old.ok() ? old->fields : base::Bytes{}),
+      [&loop = parts_.loop, done](const auto& set) {
+        loop.post([=] { done(set.ok() ? base::Result<bool>{false} : set.error()); });
+      });
+}
+
+void Hosting::wake_listed(const std::string& name, const std::function<void()>& then) {
+  base::StateStore* const store = parts_.states().value_or(nullptr);
+  if (store == nullptr || catalog_.actor_of(name) || waiting_lists() == 0) {
+    then();
+    return;
+  }
+  store->read(name, [this, &loop = parts_.loop, name, then](const auto& state) {
+    loop.post([this, name, then, is_listed = state.ok() && base::WaitingList::holds(state->due)] {
+      constexpr int looks_a_second = 20;
+      await_start(name, is_listed && waker_.wake(name) ? looks_a_second : 0, then);
+    });
+  });
+}
+
+void Hosting::await_start(const std::string& name, int looks, const std::function<void()>& then) {
+  if (looks == 0) {
+    then();
+    return;
+  }
+  // An actor that has started needs a moment to load its state.
+  const int left = catalog_.actor_of(name) ? 0 : looks - 1;
+  run_after(parts_.system, std::chrono::milliseconds{50},
+            [this, name, left, then] { await_start(name, left, then); });
+}
+
+void Hosting::plan_moves(std::function<void(std::vector<control::MoveRow>)> done) {
+  rebalancer_.plan([this, done = std::move(done)](const std::vector<control::MoveRow>& by_share) {
+    balancer_.plan([done, by_share](std::vector<control::MoveRow> all) {
+      all.insert(all.begin(), by_share.begin(), by_share.end());
+      done(std::move(all));
+    });
+  });
+}
+
+void Hosting::rebalance_now() {
+  balancer_.move_planned();
+  rebalancer_.move_now();
+}
+
+// News of the registry.
+
+void Hosting::on_members(const std::vector<registry::Member>& members) {
+  hosted_.add(members);
+  follow_release(members);
+  parts_.loop.post([this] { orders_.resume(); });
+}
+
+void Hosting::follow_release(const std::vector<registry::Member>& members) {
+  const base::ClusterRelease release = registry::release_of(members);
+  parts_.system.core().set_release(release);
+  trees_.on_release(release);
+  std::vector<base::NodeId> readers;
+  for (const registry::Member& member : members) {
+    if (registry::release_of(member) >= base::Release::v0_4) {
+      readers.push_back(member.id);
+    }
+  }
+  parts_.router.set_readers_of_stops(std::move(readers));
+}
+
+void Hosting::on_returned(const base::NodeId& holder) {
+  for (const auto& [name, record] : claims_.cluster().records()) {
+    if (record.holder == holder && record.state == NameState::bound) {
+      locator_.follow(record);
+    }
+  }
+}
+
+void Hosting::on_ready() {
+  rules_.follow();
+  orders_.resume();
+  waker_.start();
+  if (!std::exchange(was_ready_, true)) {
+    rebalancer_.start();
+    balancer_.start();
+    evictor_.start();
+  }
+}
+
+void Hosting::on_event(const registry::Event& event) {
+  if (const auto* start = std::get_if<registry::StartHere>(&event)) {
+    on_start_here(*start);
+  } else if (const auto* stop = std::get_if<registry::StopHere>(&event)) {
+    if (is_draining_) {
+      handover_.owe(stop->name);
+    }
+    drainer_.close(*stop);
+  } else if (const auto* bound = std::get_if<registry::NameBound>(&event)) {
+    on_record(bound->record);
+  } else if (const auto* released = std::get_if<registry::NameReleased>(&event)) {
+    on_record(released->record);
+  } else if (const auto* changed = std::get_if<registry::TreeChanged>(&event)) {
+    trees_.on_changed(*changed);
+    return;
+  } else if (const auto* lost = std::get_if<registry::TreeEventLost>(&event)) {
+    trees_.on_lost(*lost);
+  } else if (const auto* done = std::get_if<registry::ClaimDone>(&event)) {
+    claims_.on_done(*done);
+    return;
+  } else if (const auto* news = std::get_if<registry::MemberChanged>(&event)) {
+    if (news->member.state == registry::MemberState::suspect) {
+      (void)handover_.heard_members();  // its silence counts from now, so a later drain waits less
+    }
+    tell_pools_of_hosts();
+  } else if (std::holds_alternative<registry::MemberDown>(event) ||
+             std::holds_alternative<registry::MemberLeft>(event)) {
+    (void)handover_.heard_members();  // forgets its silence, while it is still among the members
+  } else if (std::holds_alternative<registry::SettingsChanged>(event)) {
+    rules_.follow();
+  }
+  trees_.reconcile_soon();
+}
+
+/// A pool looks at its hosts only from time to time, but a cordon holds from the next job on.
+void Hosting::tell_pools_of_hosts() {
+  for (const auto& [slot_name, slot] : catalog_.slots()) {
+    const auto kind = parts_.kinds.find(slot.kind);
+    if (kind == nullptr || kind->options.workers == 0) {
+      continue;
+    }
+    for (const auto& [name, actor] : catalog_.actors_in(slot_name)) {
+      (void)parts_.system.call(parts_.system.ref_of(actor), [] {
+        if (auto* pool = dynamic_cast<PoolOfCrews*>(&actors::ActorCell::current()->object())) {
+          pool->follow_hosts();
+        }
+      });
+    }
+  }
+}
+
+void Hosting::on_start_here(const registry::StartHere& order) {
+  locator_.follow(order.record);  // this node may have passed messages on to the former holder
+  if (!claims_.on_granted(order)) {
+    catalog_.receive(order.record);
+    handover_.take(order.record, [this, record = order.record] {
+      catalog_.open(record);
+      trees_.reconcile_soon();
+    });
+  }
+}
+
+void Hosting::on_record(const registry::Record& record) {
+  if (!is_single(record.name) || record.kind == record.name) {
+    hosted_.add_stored(record.kind);
+  }
+  locator_.follow(record, true);
+  handover_.follow(record);
+  if (record.state == NameState::bound || record.state == NameState::released) {
+    catalog_.on_settled(record);
+    waker_.on_settled(record);
+  }
+  // A pool's first worker has come. Until their next tries, the senders of each node would leave it
+  // idle, or to younger jobs.
+  if (record.state == NameState::bound && record.kind == JobQueue::kind) {
+    parts_.system.core().absent_receivers().note_found(record.name, true);
+  }
+  rebalancer_.on_changed(record);
+}
+
+// The end of the node, or of its time in the cluster.
+
+void Hosting::drain(base::Duration time, std::function<void()> leave) {
+  is_draining_ = true;
+  handover_.begin_drain();
+  rebalancer_.stop();
+  balancer_.stop();
+  drainer_.start(time, [this, leave = std::move(leave)] {
+    waker_.stop();  // until now, the reminders of the kinds that work on come here
+    leave();
+  });
+}
+
+std::map<std::string, std::uint32_t> Hosting::cut_off() const {
+  std::map<std::string, std::uint32_t> all = drainer_.cut_off();
+  for (const std::string& name : catalog_.not_resumed()) {
+    ++all[name];
+  }
+  return all;
+}
+
+void Hosting::close() {
+  waker_.stop();
+  rebalancer_.stop();
+  balancer_.stop();
+  evictor_.stop();
+  claims_.close();
+  catalog_.proceed_all();
+}
+
+void Hosting::reset() {
+  catalog_.reset();
+  locator_.reset();
+  trees_.reset();
+  rebalancer_.reset();
+}
+
+// Queries.
+
+NameStatus Hosting::status(const std::string& name) const {
+  using State = NameStatus::State;
+  const Place place = claims_.place_of(name);
+  const registry::Record* record = claims_.cluster().find(place.slot);
+  const bool is_bound = record != nullptr && record->state == NameState::bound;
+  if (place.is_single && record != nullptr) {
+    return {is_bound ? State::running : State::starting, row_of(*record)};
+  }
+  const base::ActorId actor = catalog_.actor_of(name);
+  const bool has_node = is_bound || (actor && record != nullptr);
+  return {actor                                                ? State::running
+          : place.kind.empty()                                 ? State::unknown
+          : is_bound && record->holder != parts_.system.node() ? State::elsewhere
+                                                               : State::asleep,
+          {name, place.kind, has_node ? record->holder.name : "", has_node ? record->epoch : 0,
+           actor.value, actor ? "running" : "asleep"}};
+}
+
+std::vector<control::NameRow> Hosting::single_rows() const {
+  return list_singles({}).names;
+}
+
+std::vector<control::NameRow> Hosting::rows() const {
+  return list_actors({}).names;
+}
+
+control::ListReply Hosting::list_singles(const control::List& request) const {
+  return page_of_singles(claims_.cluster(), request);
+}
+
+control::ListReply Hosting::list_actors(const control::List& request) const {
+  return page_of_actors(catalog_, parts_.system.node(), request);
+}
+
+std::vector<std::string> Hosting::held_names() const {
+  std::vector<std::string> names;
+  for (const auto& [name, slot] : catalog_.slots()) {
+    if (slot.is_single) {
+      names.push_back(name);
+    }
+  }
+  return names;
+}
+
+std::vector<Hosting::Movable> Hosting::movable_actors(std::size_t names_max) const {
+  std::vector<Movable> all;
+  for (const auto& [name, slot] : catalog_.slots()) {
+    const registry::Record* record = claims_.cluster().find(name);
+    if (record == nullptr || !record->respawn || slot.kind == topic_pattern || slot.actors == 0) {
+      continue;
+    }
+    const auto kind = parts_.kinds.find(slot.kind);
+    Movable movable{name, slot.actors,
+                    kind != nullptr && kind->type->state != nullptr && kind->options.workers == 0};
+    movable.is_pool = slot.kind == JobQueue::kind || (kind != nullptr && kind->options.workers > 0);
+    for (auto at = slot.names.begin();
+         at != slot.names.end() && movable.first_names.size() < names_max; ++at) {
+      if (slot.actors == slot.names.size() || catalog_.actor_of(*at)) {
+        movable.first_names.push_back(*at);
+      }
+    }
+    all.push_back(std::move(movable));
+  }
+  return all;
+}
+
+std::string Hosting::name_of(base::ActorId actor) const {
+  const auto& all = catalog_.activations();
+  const auto found =
+      std::ranges::find_if(all, [&](const auto& each) { return each.second.actor == actor; });
+  return actor && found != all.end() ? found->first : "";
+}
+
+std::optional<control::KindRow> Hosting::describe_holder(const std::string& name) const {
+  const Catalog::Slot* slot = catalog_.find_slot(name);
+  if (slot == nullptr || slot->own_type == nullptr) {
+    return std::nullopt;
+  }
+  return detail::describe(slot->kind, slot->own_type->protocol());
+}
+
+}  // namespace troupe::node

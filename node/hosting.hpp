@@ -1,0 +1,209 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/names.hpp"
+#include "node/hosting/name_options.hpp"
+#include "node/hosting/orders.hpp"
+#include "node/migration/drainer.hpp"
+#include "node/migration/handover.hpp"
+#include "node/migration/load_balancer.hpp"
+#include "node/migration/rebalancer.hpp"
+#include "node/rule_keeper.hpp"
+#include "node/sleep/waker.hpp"
+
+namespace troupe::node {
+
+/// What this node knows of a name.
+struct NameStatus {
+  enum class State : std::uint8_t {
+    unknown,    ///< it has no record, and nothing hosts it
+    asleep,     ///< the next message starts it
+    elsewhere,  ///< `row.node` holds its slot, and knows whether its actor runs
+    starting,
+    running,
+  };
+  State state = State::unknown;
+  control::NameRow row;  ///< for a reply
+};
+
+/// Runs the named actors of a node. It owns the other classes of this folder, and is the only one
+/// of them that NodeCore and the control service call.
+///
+/// Functions below "Cluster thread" belong to that thread, and all callbacks run there.
+class Hosting {
+ public:
+  /// They outlive it.
+  struct Parts {
+    ClusterLoop& loop;
+    actors::ActorSystem& system;
+    const Kinds& kinds;
+    NameDirectory& names;
+    Router& router;
+    Crews& crews;
+    Claims::Registry registry;
+    OpenStates states;
+    std::function<void()> on_slot_closed;
+    MemoryMeter* memory = nullptr;
+    LoadBalancer::Gauges gauges{};
+    Expirer::MayDelete may_delete{};
+  };
+  using Done = Claims::Done;
+
+  explicit Hosting(Parts parts);
+
+  /// Starts an actor here after the cluster has granted its name. With `may_respawn`, other nodes
+  /// may start it again if its class is a kind. Fails with timed_out after Claims::grant_wait_max.
+  void spawn(OwnActor own, bool may_respawn, Done done);
+  /// Starts an actor of a kind on the node that the options choose.
+  void start_kind(const std::string& kind, NameOptions options, Done done);
+  /// See actors::Names::give_order(). `recorded` may be empty.
+  void give_order(actors::Names::Order order, const std::string& name,
+                  std::function<void()> recorded);
+  /// Stops a name on any node; see Orders::Verb::stop_and_wait.
+  void stop(const std::string& name, Done done);
+  /// Throws std::logic_error if this node hosts the name with a class that lacks a message of `as`.
+  void check_class(const std::string& name, const actors::Names::Expected& as) const;
+  /// The kind that hosts the name, or empty.
+  [[nodiscard]] std::string host_of(const std::string& name) const { return hosted_.host_of(name); }
+
+  // Cluster thread.
+  void on_members(const std::vector<registry::Member>& members);
+  /// The part of on_members() for which nodes that are still joining count too.
+  void follow_release(const std::vector<registry::Member>& members);
+  /// The names that this node holds lead to its new link.
+  void on_returned(const base::NodeId& holder);
+  /// The node knows the names of its cluster.
+  void on_ready();
+  /// See Locator.
+  void ask_awaited_holders() { locator_.ask_awaited_holders(); }
+  void on_event(const registry::Event& event);
+  void on(const PassMessages& m, const Handover::Then& reply) { handover_.on(m, reply); }
+  void on(const HoldMessages& m, const Handover::Then& reply) { handover_.on(m, reply); }
+  void on(const EndActivation& m, base::TimePoint deadline,
+          const std::function<void(bool)>& reply) {
+    orders_.on(m, deadline, parts_.system.clock().now() + Orders::record_wait_max, reply);
+  }
+  /// Erases a stored state while no actor can start with it. Fails with already_exists if one runs,
+  /// and with unavailable while its slot moves. Not for a name that is `elsewhere`.
+  /// The result says whether the state had unfinished work.
+  using Erased = std::function<void(const base::Result<bool>&)>;
+  void erase_state(const std::string& name, const Erased& done) { replace_state(name, {}, done); }
+  /// The same, but with `fields` it replaces only those.
+  void replace_state(const std::string& name, const base::Bytes& fields, const Erased& done);
+  [[nodiscard]] RuleKeeper& rules() { return rules_; }
+  [[nodiscard]] const RuleKeeper& rules() const { return rules_; }
+  /// See Waker::wake().
+  void wake(const std::string& name) { (void)waker_.wake(name); }
+  /// Wakes a sender that sleeps on a waiting list of this node. Calls `then` when it runs, after a
+  /// second, or when it is on no list.
+  void wake_listed(const std::string& name, const std::function<void()>& then);
+  /// Tells what would move: to even out the shares, and by load.
+  void plan_moves(std::function<void(std::vector<control::MoveRow>)> done);
+  /// Begins those moves.
+  void rebalance_now();
+  /// See Drainer::start().
+  void drain(base::Duration time, std::function<void()> leave);
+  [[nodiscard]] Handover& handover() { return handover_; }
+  /// Whether a node that has given its slots away still has to pass on messages or orders.
+  [[nodiscard]] bool is_handing_over() {
+    return handover_.owes_messages() || orders_.is_busy() || claims_.awaits_sync();
+  }
+  /// By name: the handlers that a drain has cut off, and one for a timer or watch that it has lost.
+  [[nodiscard]] std::map<std::string, std::uint32_t> cut_off() const;
+  /// See Drainer::awaits_stopped_jobs().
+  [[nodiscard]] bool awaits_stopped_jobs() const { return drainer_.awaits_stopped_jobs(); }
+  /// The node has left or ends. Nothing starts any more, and all waits for names end.
+  void close();
+  /// Other nodes have all slots now, and this one joins again.
+  void reset();
+
+  [[nodiscard]] NameStatus status(const std::string& name) const;
+  /// The record that decides where the actor of a name runs, or null.
+  [[nodiscard]] const registry::Record* record_of(const std::string& name) const {
+    return claims_.record_of(name);
+  }
+  /// The names without "*" of the whole cluster.
+  [[nodiscard]] std::vector<control::NameRow> single_rows() const;
+  /// The actors of patterns that run here.
+  [[nodiscard]] std::vector<control::NameRow> rows() const;
+  /// The names without "*" that this node holds.
+  [[nodiscard]] std::vector<std::string> held_names() const;
+  [[nodiscard]] std::size_t names_held() const { return catalog_.singles(); }
+  [[nodiscard]] bool holds_slots() const { return !catalog_.slots().empty(); }
+  /// The actors of one slot that another node can go on with.
+  struct Movable {
+    std::string slot;
+    std::uint32_t actors = 0;
+    bool remembers = false;                  ///< they have TROUPE_STATE
+    std::vector<std::string> first_names{};  ///< at least one
+    bool is_pool = false;
+  };
+  /// Names at most `names_max` actors of each slot.
+  [[nodiscard]] std::vector<Movable> movable_actors(std::size_t names_max) const;
+  /// Pages of single_rows() and of rows().
+  [[nodiscard]] control::ListReply list_singles(const control::List& request) const;
+  [[nodiscard]] control::ListReply list_actors(const control::List& request) const;
+  /// See Rebalancer::pins().
+  [[nodiscard]] const std::string& pins() const { return rebalancer_.pins(); }
+  [[nodiscard]] std::uint64_t moves_by_load() const { return rebalancer_.moves_by_load(); }
+  [[nodiscard]] const Evictor& evictor() const { return evictor_; }
+  /// See registry::Cluster::set(). The caller sees in the settings whether it has worked.
+  void set(registry::Settings change) {
+    claims_.set(std::move(change), [](const base::Result<control::NameRow>& /*unused*/) {});
+  }
+  [[nodiscard]] Expirer::Figures expiry() const { return waker_.expiry(); }
+  /// See WaitingLists::size().
+  [[nodiscard]] std::size_t waiting_lists() const { return waker_.lists().size(); }
+  /// See WakePacer::refusal().
+  [[nodiscard]] std::string memory_refusal() const { return pacer_.refusal(); }
+  /// The name of an actor of this node, or empty.
+  [[nodiscard]] std::string name_of(base::ActorId actor) const;
+  /// The messages of a named actor that this node's program has spawned.
+  [[nodiscard]] std::optional<control::KindRow> describe_holder(const std::string& name) const;
+  [[nodiscard]] const PastEnds& past_ends() const { return catalog_.past_ends(); }
+  [[nodiscard]] const std::map<std::string, registry::Tree>& trees() const { return trees_.all(); }
+  [[nodiscard]] const registry::Tree* tree_of(const std::string& name) const {
+    return trees_.tree_of(name);
+  }
+  /// When the actor of a name of a tree began to run on this node. 0 if it does not run here.
+  [[nodiscard]] base::TimePoint runs_since(const std::string& name) const {
+    return trees_.runs_since(name);
+  }
+
+ private:
+  void await_start(const std::string& name, int looks, const std::function<void()>& then);
+  void on_start_here(const registry::StartHere& order);
+  void on_record(const registry::Record& record);
+  void tell_pools_of_hosts();
+  void replace_free_name(const std::string& name, const base::Bytes& fields, const Erased& done);
+  void set_fields(const std::string& name, base::Bytes fields,
+                  base::Result<base::StateStore::State> old, const Erased& done);
+  void replace_now(const std::string& name, const base::Bytes& fields, const Erased& done);
+
+  const Parts parts_;
+  HostedKinds hosted_;
+  Claims claims_;
+  Activator activator_;
+  TreeSupervisor trees_;  ///< before the Catalog, which needs it as Supervision
+  Catalog catalog_;
+  Locator locator_;
+  Handover handover_;
+  Orders orders_;
+  Evictor evictor_;
+  WakePacer pacer_;
+  Waker waker_;
+  Rebalancer rebalancer_;
+  LoadBalancer balancer_;
+  Drainer drainer_;
+  RuleKeeper rules_{parts_.system, claims_, catalog_};
+  bool was_ready_ = false;
+  bool is_draining_ = false;
+};
+
+}  // namespace troupe::node

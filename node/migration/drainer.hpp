@@ -1,0 +1,140 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "node/hosting/catalog.hpp"
+#include "node/hosting/crews.hpp"
+#include "node/migration/child_work.hpp"
+#include "node/migration/drain_pacer.hpp"
+
+namespace troupe::node {
+
+/// Ends the actors of a node that leaves, each when its open handlers have ended and its children
+/// have no work.
+///
+/// An actor begins no new message, unless an open handler may wait for it:
+///
+/// - a request from an actor of this node that has an open handler
+/// - a message without a reply, while the actor holds a ReplyTo
+/// - in a few short windows, any message from an actor, because a chain may pass other nodes
+///
+/// Such a message also starts its actor again, if open handlers keep its slot on this node.
+///
+/// If only this node hosts some kinds, it stays a full member while open handlers and jobs may need
+/// them. Meanwhile the kinds that other nodes host too work on as before, and so do batches and
+/// schedules. The last node stays until its jobs have ended, and those of its batches on nodes that
+/// leave, because they may submit and read.
+///
+/// An actor with running jobs waits a moment for the news that other nodes leave too. If it has no
+/// node to move to, it waits for its jobs on the nodes that leave.
+///
+/// Owned by the cluster thread.
+class Drainer {
+ public:
+  Drainer(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
+          const HostedKinds& hosted, const NameDirectory& names, const Claims& claims,
+          Catalog& catalog, Crews& crews)
+      : loop_(loop),
+        system_(system),
+        kinds_(kinds),
+        hosted_(hosted),
+        names_(names),
+        claims_(claims),
+        catalog_(catalog),
+        crews_(crews),
+        pacer_(loop, system, claims, catalog) {}
+
+  /// Cuts off the handlers that are still open after `time`. Calls `leave` when the slots may go:
+  /// at once, or after the open handlers if only this node hosts some of the names that they may
+  /// need.
+  void start(base::Duration time, std::function<void()> leave);
+  /// Closes a slot, now or in its turn.
+  void close(const registry::StopHere& order) { pacer_.close(order); }
+  /// The number of handlers that were cut off, by the names of their actors.
+  [[nodiscard]] const std::map<std::string, std::uint32_t>& cut_off() const { return cut_off_; }
+  /// Whether the time is over, and a sender that cannot move still waits for the end of a job.
+  [[nodiscard]] bool awaits_stopped_jobs() const;
+
+ private:
+  /// Which messages may begin in one round. Shared with the actors.
+  struct Admission {
+    std::set<std::uint64_t> open_actors;
+    bool is_wide = false;
+    [[nodiscard]] bool admits(const actors::MessageBlock& message) const;
+  };
+  struct Progress {
+    base::ActorId actor{};
+    bool is_asked = false;
+    bool is_open = false;
+    std::uint32_t handlers = 0;
+    std::shared_ptr<ChildWork> children{};  ///< null if it has had none
+    std::set<base::NodeId> job_nodes{};     ///< where its jobs run
+    bool is_kept_overdue = false;
+  };
+  /// An actor that works on, and may still have a handler from before the drain.
+  struct Earlier {
+    base::ActorId actor{};
+    bool is_asked = false;
+  };
+  using Round = std::shared_ptr<const Admission>;
+
+  void shut_slots();
+  void leave();
+  void watch_earlier_handlers();
+  void ask_for_earlier_handlers(const std::string& name, base::ActorId actor, bool is_first);
+  void watch_jobs_of_leavers();
+  void run_round();
+  [[nodiscard]] Round plan_round();
+  void start_needed(const Round& round);
+  void inspect(const std::string& name, const Round& round, bool is_new);
+  void inspect_queue(const std::string& name);
+  void on_inspected(const std::string& name, Progress progress,
+                    const std::vector<base::ActorId>& children);
+  void await_turn(base::TimePoint turn);
+  void begin();
+  void cut_off_workers();
+  void note_cut_off(const std::string& name, const Progress& progress);
+  void leave_if_done();
+  [[nodiscard]] bool finish_jobs();
+  [[nodiscard]] bool finish_results();
+  [[nodiscard]] bool is_last_node() const;
+  [[nodiscard]] bool only_passes_on(const std::string& kind) const;
+  [[nodiscard]] bool stays_open(const std::string& kind) const;
+  [[nodiscard]] bool has_other_host(const std::string& kind) const;
+  [[nodiscard]] bool must_await_jobs(const std::string& name,
+                                     const std::set<base::NodeId>& nodes) const;
+  [[nodiscard]] base::Duration waited_for_streams() const;
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  const Kinds& kinds_;
+  const HostedKinds& hosted_;
+  const NameDirectory& names_;
+  const Claims& claims_;
+  Catalog& catalog_;
+  Crews& crews_;
+  DrainPacer pacer_;
+  std::function<void()> leave_;  ///< until it is called
+  base::TimePoint began_at_{};
+  base::TimePoint ends_at_{};
+  bool is_overdue_ = false;  ///< set when the jobs are stopped, so that no actor ends before that
+  bool have_handlers_ended_ = false;
+  bool are_crews_ending_ = false;
+  bool is_only_host_ = false;         ///< of some kind of the program
+  bool may_crews_need_node_ = false;  ///< only this node hosts some kind that is no pool
+  int idle_surveys_ = 0;              ///< begun since a job was seen on a node that leaves
+  /// Shared with each batch that has yet to tell where its jobs run.
+  std::shared_ptr<bool> survey_ = std::make_shared<bool>();
+  /// The kinds with another host, while they work on here.
+  std::set<std::string> working_on_;
+  std::map<std::string, Earlier> earlier_;
+  std::map<std::string, Progress> progress_;
+  std::map<std::string, std::uint32_t> cut_off_;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,330 @@
+#include "node/migration/rebalancer.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "base/log.hpp"
+#include "node/hosting/run_after.hpp"
+#include "registry/slots.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr base::Duration rebalance_interval = std::chrono::seconds{1};
+/// How long the actors of a slot may take to finish their work. Meanwhile none of the slot's other
+/// actors starts.
+constexpr base::Duration move_time_max = std::chrono::milliseconds{500};
+/// How long the other node may take to take over.
+constexpr base::Duration takeover_time_max = std::chrono::seconds{5};
+/// Between two attempts to move the same slot. Doubles with each.
+constexpr base::Duration move_back_off_min = std::chrono::seconds{10};
+constexpr base::Duration move_back_off_max = std::chrono::minutes{10};
+
+/// Slots of a batch times members, each of which hears of each slot. Messages wait meanwhile.
+constexpr std::size_t batch_notices_max = 256;
+
+/// After a batch whose last slot is pinned.
+constexpr base::Duration after_pinned = std::chrono::milliseconds{20};
+
+std::string_view remedy_for(actors::Tie tie) {
+  switch (tie) {
+    case actors::Tie::watch:
+      return "declare `static constexpr bool restores_on_start = true;` in a class whose "
+             "on_start() "
+             "sets its subscriptions and watches again; for watches, also host its pattern with "
+             "`.fails_over = true`";
+    case actors::Tie::timer:
+      return "use remind() instead of a timer, or declare `static constexpr bool restores_on_start "
+             "= true;` in a class whose on_start() sets its timers and subscriptions again";
+    case actors::Tie::memory: return "give its class TROUPE_STATE, maybe an empty one";
+    default: return "such actors move only when they end, or when their node is drained";
+  }
+}
+
+/// A value that several answers fill. Whoever holds it last calls `done`.
+template <class T, class Done>
+std::shared_ptr<T> collected(Done done) {
+  return {new T, [done = std::move(done)](T* value) { done(*std::unique_ptr<T>{value}); }};
+}
+
+}  // namespace
+
+struct Rebalancer::Plan {
+  std::vector<registry::Misplaced> left;
+  std::function<void(std::vector<control::MoveRow>)> done;
+  std::map<std::pair<std::string, std::string>, control::MoveRow> rows{};
+};
+
+void Rebalancer::start() {
+  describe_pins();
+  if (!is_stopped_) {
+    move_next();
+    run_after(system_, rebalance_interval, [this] { start(); });
+  }
+}
+
+void Rebalancer::reset() {
+  moves_.clear();
+  reliefs_.clear();
+  guests_.clear();
+  back_offs_.clear();
+  pinned_.clear();
+}
+
+void Rebalancer::move_now() {
+  back_offs_.clear();
+  moves_now_ = true;
+  move_next();
+}
+
+void Rebalancer::move_for_load(const std::string& slot, const base::NodeId& to) {
+  if (reliefs_.empty()) {
+    loop_.post([this] { move_next(); });
+  }
+  reliefs_[slot] = to;
+}
+
+bool Rebalancer::has_come_within(const std::string& slot, base::Duration time) const {
+  const auto guest = guests_.find(slot);
+  return guest != guests_.end() && system_.clock().now() < guest->second.since + time;
+}
+
+void Rebalancer::note_busy(const std::string& slot) {
+  if (const auto guest = guests_.find(slot); guest != guests_.end()) {
+    guest->second.busy_at = system_.clock().now();
+  }
+}
+
+/// Without the guests that are still needed here, so that no move by load swings back.
+std::vector<registry::Misplaced> Rebalancer::misplaced(bool is_quiet) const {
+  const base::TimePoint now = system_.clock().now();
+  std::vector<registry::Misplaced> all = claims_.cluster().misplaced(now, is_quiet);
+  std::erase_if(all, [&](const registry::Misplaced& each) {
+    const auto guest = guests_.find(each.name);
+    return guest != guests_.end() && now < guest->second.busy_at + guest_idle_max;
+  });
+  return all;
+}
+
+void Rebalancer::move_next() {
+  if (is_stopped_ || !moves_.empty()) {
+    return;
+  }
+  std::size_t actors = 0;
+  std::size_t slots_max = 0;
+  const auto add = [&](const std::string& slot, const base::NodeId& relief) {
+    const Catalog::Slot* held = catalog_.find_slot(slot);
+    actors += held != nullptr ? held->actors : 0;
+    if (moves_.empty()) {
+      const auto members = std::ranges::count_if(claims_.cluster().members(), registry::is_live);
+      slots_max = std::clamp<std::size_t>(batch_notices_max / std::max<std::size_t>(members, 1), 1,
+                                          batch_slots_max);
+    } else if (moves_.size() == slots_max || actors > batch_actors_max) {
+      return false;
+    }
+    moves_.try_emplace(slot, Move{slot, ++moves_begun_, relief});
+    return true;
+  };
+  while (!reliefs_.empty() && add(reliefs_.begin()->first, reliefs_.begin()->second)) {
+    reliefs_.erase(reliefs_.begin());
+  }
+  const base::TimePoint now = system_.clock().now();
+  for (const registry::Misplaced& each : misplaced(moves_now_)) {
+    const auto back_off = back_offs_.find(each.name);
+    if ((back_off == back_offs_.end() || back_off->second.until <= now) && !add(each.name, {})) {
+      break;
+    }
+  }
+  moves_now_ = moves_now_ && !moves_.empty();
+  for (const auto& [slot, each] : moves_) {
+    survey(slot, [this, move = each](const Pins& pins) { begin(move, pins); });
+    // An actor whose handler hangs must not hold up the moves of all other slots.
+    run_after(system_, takeover_time_max, [this, move = each] { give_up(move); });
+  }
+}
+
+void Rebalancer::end_move(const std::string& slot, base::Duration pause) {
+  moves_.erase(slot);
+  if (!moves_.empty()) {
+    return;
+  }
+  const auto go_on = [this] { move_next(); };
+  if (pause > base::Duration{}) {
+    run_after(system_, pause, go_on);
+  } else {
+    loop_.post(go_on);
+  }
+}
+
+/// Work pins no actor, because it comes to an end.
+void Rebalancer::survey(const std::string& slot, std::function<void(const Pins&)> done) {
+  using Ties = std::map<std::string, actors::Tie>;
+  const auto ties = collected<Ties>([&loop = loop_, done = std::move(done)](const Ties& all) {
+    Pins pins{all.size(), {}};
+    for (const auto& [name, tie] : all) {
+      if (pins.first.empty() && tie != actors::Tie::none && tie != actors::Tie::work) {
+        pins.first = "'" + name + "' " + std::string{actors::to_string(tie)};
+        pins.tie = tie;
+      }
+    }
+    loop.post([done, pins] { done(pins); });
+  });
+  for (const auto& [name, actor] : catalog_.actors_in(slot)) {
+    (void)system_.call(system_.ref_of(actor),
+                       [ties, &tie = (*ties)[name]] { tie = actors::ActorCell::current()->tie(); });
+  }
+}
+
+void Rebalancer::plan(std::function<void(std::vector<control::MoveRow>)> done) {
+  plan_next(std::make_shared<Plan>(Plan{misplaced(true), std::move(done)}));
+}
+
+/// One slot after another, so that other work goes on in between.
+void Rebalancer::plan_next(const std::shared_ptr<Plan>& plan) {
+  while (!plan->left.empty() && catalog_.find_slot(plan->left.back().name) == nullptr) {
+    plan->left.pop_back();  // it has moved meanwhile
+  }
+  if (plan->left.empty()) {
+    std::vector<control::MoveRow> sorted;
+    sorted.reserve(plan->rows.size());
+    for (const auto& [key, row] : plan->rows) {
+      sorted.push_back(row);
+    }
+    plan->done(std::move(sorted));
+    return;
+  }
+  const registry::Misplaced each = std::move(plan->left.back());
+  plan->left.pop_back();
+  const bool is_alone = is_single(each.name);
+  const std::string names = is_alone ? each.name : catalog_.find_slot(each.name)->kind;
+  control::MoveRow& row = plan->rows[{names, each.wanted.name}];
+  row.names = names;
+  row.from = system_.node().name;
+  row.to = each.wanted.name;
+  row.slots_all = is_alone ? 0 : registry::slots_of_a_pattern;
+  survey(each.name, [this, plan, &row](const Pins& pins) {
+    if (pins.first.empty()) {
+      ++row.slots;
+      row.actors += static_cast<std::uint32_t>(pins.actors);
+    } else {
+      ++row.stay;
+      row.why = pins.first;
+    }
+    plan_next(plan);
+  });
+}
+
+void Rebalancer::describe_pins() {
+  pins_.clear();
+  if (pinned_.empty() || is_stopped_) {
+    return;
+  }
+  struct Owed {
+    std::size_t slots = 0;
+    std::size_t pinned = 0;
+    Pins example;
+  };
+  std::map<std::pair<std::string, base::NodeId>, Owed> owed;  // by kind and node
+  const std::map<std::string, Pins> before = std::exchange(pinned_, {});
+  for (const registry::Misplaced& each : misplaced(true)) {
+    if (is_single(each.name) || each.name.starts_with("system/")) {
+      continue;
+    }
+    Owed& to = owed[{claims_.cluster().find(each.name)->kind, each.wanted}];
+    ++to.slots;
+    if (const auto found = before.find(each.name); found != before.end()) {
+      pinned_.insert(*found);
+      ++to.pinned;
+      to.example = found->second;
+    }
+  }
+  for (const auto& [key, to] : owed) {
+    if (2 * to.pinned > to.slots && !has_half_its_share(key.second, key.first)) {
+      pins_ += fmt::format(
+          "{}{} has less than half of its share of {}, because pinned actors keep {} slots here "
+          "({}): {}",
+          pins_.empty() ? "" : "; ", key.second.name, key.first, to.pinned, to.example.first,
+          remedy_for(to.example.tie));
+    }
+  }
+}
+
+bool Rebalancer::has_half_its_share(const base::NodeId& node, const std::string& kind) const {
+  const std::vector<base::NodeId> dealt = registry::deal_slots(kind, claims_.cluster().members());
+  std::size_t share = 0;
+  std::size_t missing = 0;
+  for (std::size_t number = 0; number < dealt.size(); ++number) {
+    if (dealt[number] == node) {
+      const registry::Record* record = claims_.cluster().find(registry::slot_name(kind, number));
+      ++share;
+      missing += record != nullptr && record->holder != node ? 1 : 0;
+    }
+  }
+  return 2 * missing <= share;
+}
+
+void Rebalancer::begin(const Move& move, const Pins& pins) {
+  if (!is_current(move)) {
+    return;
+  }
+  pinned_.erase(move.slot);
+  if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
+    end_move(move.slot, after_pinned);  // it ends without us
+  } else if (pins.first.empty()) {
+    run_after(system_, move_time_max, [this, move] { give_up(move); });
+    catalog_.begin_move(move.slot, move.relief);
+  } else {
+    base::log(base::LogLevel::debug, "node", "'{}' stays here: {}", move.slot, pins.first);
+    pinned_[move.slot] = pins;
+    give_up(move);
+  }
+}
+
+/// If some actors are still at work, they stay here, and so does the slot.
+void Rebalancer::give_up(const Move& move) {
+  if (!is_current(move)) {
+    return;
+  }
+  if (catalog_.find_slot(move.slot) == nullptr) {
+    // The other node takes over now. If that takes long, other slots need not wait for it.
+    run_after(system_, takeover_time_max, [this, move] {
+      if (is_current(move)) {
+        end_move(move.slot, {});
+      }
+    });
+    return;
+  }
+  end_move(move.slot, after_pinned);
+  BackOff& back_off = back_offs_[move.slot];
+  back_off.pause = std::clamp(2 * back_off.pause, move_back_off_min, move_back_off_max);
+  back_off.until = system_.clock().now() + back_off.pause;
+  catalog_.call_off_move(move.slot);
+  if (const registry::Record* record = claims_.cluster().find(move.slot)) {
+    locator_.follow(*record);
+  }
+  trees_.reconcile_soon();
+}
+
+void Rebalancer::on_changed(const registry::Record& record) {
+  // A start or a stop changes the record of a slot that is still moving.
+  const Catalog::Slot* held = catalog_.find_slot(record.name);
+  const auto move = moves_.find(record.name);
+  const bool is_here = registry::is_held(record.state) && record.holder == system_.node();
+  if (is_here && registry::was_moved_for_load(record)) {
+    const base::TimePoint now = system_.clock().now();
+    guests_.try_emplace(record.name, Guest{now, now});
+  } else {
+    guests_.erase(record.name);
+  }
+  if (move != moves_.end() && record.state != registry::NameState::starting &&
+      (held == nullptr || held->state != Catalog::Slot::State::moving)) {
+    moves_by_load_ += !is_here && !move->second.relief.name.empty() ? 1 : 0;
+    back_offs_.erase(record.name);
+    end_move(record.name, {});
+  }
+}
+
+}  // namespace troupe::node

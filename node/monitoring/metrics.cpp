@@ -1,0 +1,419 @@
+#include "node/monitoring/metrics.hpp"
+
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <ctime>
+#include <fstream>
+#include <limits>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "actors/message/readable_types.hpp"
+#include "actors/state/attempt_log.hpp"
+#include "base/outcome.hpp"
+#include "base/text/characters.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+using Label = prometheus::ClientMetric::Label;
+
+/// Collects the families, in the order of the output.
+class Families {
+ public:
+  void gauge(std::string name, std::string help) {
+    families_.push_back({std::move(name), std::move(help), prometheus::MetricType::Gauge, {}});
+  }
+  void counter(std::string name, std::string help) {
+    families_.push_back({std::move(name), std::move(help), prometheus::MetricType::Counter, {}});
+  }
+  void histogram(std::string name, std::string help) {
+    families_.push_back({std::move(name), std::move(help), prometheus::MetricType::Histogram, {}});
+  }
+  /// Adds a value to the last family.
+  void value(double value, std::vector<Label> labels = {}) {
+    prometheus::ClientMetric metric;
+    metric.label = std::move(labels);
+    metric.gauge.value = value;
+    metric.counter.value = value;
+    families_.back().metric.push_back(std::move(metric));
+  }
+  void value(std::uint64_t number, std::vector<Label> labels = {}) {
+    value(static_cast<double>(number), std::move(labels));
+  }
+  void value(const base::Histogram& times, std::vector<Label> labels = {}) {
+    value(0.0, std::move(labels));
+    auto& histogram = families_.back().metric.back().histogram;
+    const auto& bounds = base::Histogram::bounds_seconds;
+    for (std::size_t i = 0; i < times.counts.size(); ++i) {
+      histogram.sample_count += times.counts[i];
+      histogram.bucket.push_back({histogram.sample_count,
+                                  i < bounds.size() ? bounds[i] : std::numeric_limits<double>::infinity()});
+    }
+    histogram.sample_sum = times.sum_seconds;
+  }
+  [[nodiscard]] std::string text() const {
+    return prometheus::TextSerializer{}.Serialize(families_);
+  }
+
+ private:
+  std::vector<prometheus::MetricFamily> families_;
+};
+
+void add_node(Families& to, const MetricsSnapshot& from) {
+  to.gauge("troupe_info", "Always 1; the labels say what runs.");
+  to.value(1.0, {{"cluster", from.cluster}, {"node", from.node}, {"version", from.version}});
+  to.gauge("troupe_uptime_seconds", "Time since the node started.");
+  to.value(std::chrono::duration<double>(from.uptime).count());
+  to.gauge("troupe_ready", "1 if the node is part of a cluster and takes work.");
+  to.value(from.is_ready ? 1.0 : 0.0);
+  to.gauge("troupe_condition", "1 while the node has this condition.");
+  for (const auto& [code, is_present] : from.conditions) {
+    to.value(is_present ? 1.0 : 0.0, {{"code", code}});
+  }
+  to.gauge("troupe_members", "Members of the cluster as this node sees them.");
+  for (const auto& [state, count] : from.members) {
+    to.value(count, {{"state", state}});
+  }
+  to.gauge("troupe_names_held", "Names whose actor runs on this node.");
+  to.value(from.names_held);
+}
+
+void add_actors(Families& to, const MetricsSnapshot& from) {
+  to.gauge("troupe_actors", "Actors alive on this node.");
+  to.value(from.actors);
+  to.gauge("troupe_asks_open", "Requests from this node that wait for their reply.");
+  to.value(from.open_asks);
+  to.counter("troupe_messages_sent_total", "Messages that were sent on this node.");
+  to.value(from.ledger.sent);
+  to.counter("troupe_messages_delivered_total",
+             "Messages handed to a handler, or to the link towards another node.");
+  to.value(from.ledger.delivered);
+  to.gauge("troupe_messages_in_flight", "Messages that wait in mailboxes.");
+  to.value(from.ledger.in_flight);
+  to.counter("troupe_dead_letters_total", "Messages that nobody handled, by reason.");
+  for (std::uint8_t i = 0; i < base::outcome_count; ++i) {
+    const auto reason = static_cast<base::Outcome>(i);
+    if (reason != base::Outcome::accepted) {
+      to.value(from.ledger.dead[i], {{"reason", std::string{base::to_string(reason)}}});
+    }
+  }
+}
+
+void add_capacity(Families& to, const CapacityFigures& from) {
+  to.gauge("troupe_overloaded", "1 while the node is overloaded by this cause.");
+  for (const auto& [cause, is_present] : from.overloads) {
+    to.value(is_present ? 1.0 : 0.0, {{"cause", cause}});
+  }
+  to.counter("troupe_asks_shed_total", "Asks that were not run because of an overload, by cause.");
+  for (const auto& [cause, count] : from.shed) {
+    to.value(count, {{"cause", cause}});
+  }
+  to.gauge("troupe_load", "Actors that run or wait for a worker, for each worker; at most 8.");
+  to.value(from.load);
+  to.gauge("troupe_memory_bound_bytes", "The bound of the node's memory; 0 without one.");
+  to.value(from.memory_bound);
+  to.gauge("troupe_memory_used_bytes", "The memory that counts for the bound; 0 without one.");
+  to.value(from.memory_used);
+  to.counter("troupe_evictions_total", "Actors that slept early, because memory was short.");
+  to.value(from.evictions);
+  to.gauge("troupe_waiting_lists", "Groups of senders that sleep while their work waits.");
+  to.value(from.waiting_lists);
+  to.counter("troupe_moves_by_load_total", "Slots that this node gave away for their load.");
+  to.value(from.moves_by_load);
+  to.counter("troupe_expiry_deletions_total", "Expired batches that were deleted in their sleep.");
+  to.value(from.expiry_deletions);
+  to.counter("troupe_expiry_wakes_total", "Batches that had to be woken for their expiry.");
+  to.value(from.expiry_wakes);
+  to.gauge("troupe_expiry_lag_seconds", "How far the deleting of expired batches is behind.");
+  to.value(from.expiry_lag_seconds);
+}
+
+void add_transit(Families& to, const MetricsSnapshot& from) {
+  to.gauge("troupe_transit_limit_bytes", "The node's budget for work in transit.");
+  to.value(from.transit_limit);
+  to.gauge("troupe_transit_used_bytes", "The bytes of that budget that are booked, by use.");
+  for (const auto& [use, figures] : from.transit) {
+    to.value(figures.used_bytes, {{"use", use}});
+  }
+  to.gauge("troupe_transit_waiting", "Bookings that wait for room in that budget, by use.");
+  for (const auto& [use, figures] : from.transit) {
+    to.value(figures.waiting, {{"use", use}});
+  }
+}
+
+void add_store(Families& to, const MetricsSnapshot& from) {
+  to.gauge("troupe_store_waiting", "States of actors that are not stored yet.");
+  to.value(from.store_waiting);
+  to.gauge("troupe_store_failing_seconds", "For how long states could not be stored; 0 if they can.");
+  to.value(std::chrono::duration<double>(from.store_failing).count());
+  to.gauge("troupe_store_oldest_seconds", "Age of the oldest request that waits for the store.");
+  to.value(std::chrono::duration<double>(from.store_oldest).count());
+  to.histogram("troupe_store_commit_seconds", "Time of each commit of states.");
+  to.value(from.commits);
+  to.gauge("troupe_deliveries_waiting", "Messages of deliver() in the outboxes of this node.");
+  to.value(from.deliveries_waiting);
+}
+
+void add_kinds(Families& to, const actors::FiguresByKind& kinds) {
+  using Figures = actors::KindFigures;
+  const auto label = [](actors::KindId id) { return Label{"kind", std::string{actors::kind_name(id)}}; };
+  const auto by_kind = [&](auto figure_of) {
+    for (const auto& [kind, figures] : kinds) {
+      to.value(std::invoke(figure_of, figures), {label(kind)});
+    }
+  };
+  const auto by_reason = [&](Figures::ByOutcome Figures::*counts) {
+    for (const auto& [kind, figures] : kinds) {
+      for (std::uint8_t i = 1; i < base::outcome_count; ++i) {
+        const std::string reason{base::to_string(static_cast<base::Outcome>(i))};
+        to.value((figures.*counts)[i], {label(kind), {"reason", reason}});
+      }
+    }
+  };
+  to.gauge("troupe_kind_actors", "Actors alive on this node, by kind.");
+  by_kind(&Figures::actors);
+  to.counter("troupe_messages_total", "Messages that the actors of a kind have handled.");
+  by_kind(&Figures::messages);
+  to.counter("troupe_busy_seconds_total", "Time on a worker or an own thread, from samples.");
+  by_kind([](const Figures& of) { return std::chrono::duration<double>(of.busy).count(); });
+  to.counter("troupe_starts_total", "Actors that were started or woken, without restarts.");
+  by_kind(&Figures::starts);
+  to.counter("troupe_failures_total", "Crashes of actors.");
+  by_kind(&Figures::failures);
+  to.counter("troupe_workers_replaced_total", "Processes of workers that were replaced, by cause.");
+  for (const auto& [kind, figures] : kinds) {
+    for (const auto& [cause, count] : figures.replaced) {
+      to.value(count, {label(kind), {"cause", cause}});
+    }
+  }
+  to.counter("troupe_schedule_runs_total", "Attempts of cron schedules, by their outcome.");
+  for (const auto& [kind, figures] : kinds) {
+    for (std::size_t end = 0; end < figures.schedule_runs.size(); ++end) {
+      const std::string outcome{to_string(static_cast<actors::AttemptEnd>(end))};
+      to.value(figures.schedule_runs.at(end), {label(kind), {"outcome", outcome}});
+    }
+  }
+  to.counter("troupe_kind_dead_letters_total", "Dead letters, by the kind of their receiver.");
+  by_reason(&Figures::dead_letters);
+  to.counter("troupe_asks_failed_total", "Asks without reply or refusal, by the asker's kind.");
+  by_reason(&Figures::failed_asks);
+  to.counter("troupe_http_requests_total", "Requests to the gateway, by the receiver's kind.");
+  for (const auto& [kind, figures] : kinds) {
+    for (const auto& [status, count] : figures.http_requests) {
+      to.value(count, {label(kind), {"status", std::to_string(status)}});
+    }
+  }
+  to.histogram("troupe_handler_seconds", "Time of handlers until their end, from samples.");
+  for (const auto& [kind, figures] : kinds) {
+    for (const auto& [type, times] : figures.handlers) {
+      to.value(times, {label(kind), {"message", actors::message_name(type)}});
+    }
+  }
+}
+
+void add_counts_quality(Families& to, const MarkFigures& from) {
+  to.gauge("troupe_work_counts_node", "1 on the node that counts sleeping and failed jobs.");
+  to.value(std::uint64_t{from.is_in_charge ? 1U : 0U});
+  to.gauge("troupe_work_counts_age_seconds", "Those counts may lack the changes of this time.");
+  to.value(static_cast<double>(from.age_ms) / 1e3);
+  to.gauge("troupe_work_counts_partial", "1 while an upgrade or the store keeps them incomplete.");
+  to.value(std::uint64_t{from.is_partial ? 1U : 0U});
+  to.gauge("troupe_work_counts_index_missing", "1 if the store lacks the index for them.");
+  to.value(std::uint64_t{from.lacks_index ? 1U : 0U});
+}
+
+void add_work(Families& to, const MetricsSnapshot& from) {
+  using actors::WorkFigures;
+  using actors::WorkState;
+  const auto by_receiver = [&](auto figure_of) {
+    for (const WorkFigures& figures : from.work) {
+      to.value(std::invoke(figure_of, figures), {{"receiver", base::escaped(figures.receiver)}});
+    }
+  };
+  const auto marked = [&](const WorkFigures& of) {
+    const auto at = from.marks.by_receiver.find(of.receiver);
+    return at == from.marks.by_receiver.end() ? MarkedJobs{} : at->second;
+  };
+  const auto by_pool = [&](auto figure_of) {
+    for (const WorkFigures& figures : from.work) {
+      if (figures.gets_jobs) {
+        to.value(figure_of(figures), {{"receiver", base::escaped(figures.receiver)}});
+      }
+    }
+  };
+  to.gauge("troupe_work_waiting", "Jobs and deliveries that wait. Sum it over all nodes.");
+  by_receiver([&](auto& of) { return of.count(WorkState::waiting) + marked(of).waiting; });
+  to.gauge("troupe_work_running", "Jobs of this node's senders that a worker has begun.");
+  by_receiver([](auto& of) { return of.count(WorkState::running); });
+  to.gauge("troupe_work_failing", "Jobs and deliveries that have failed, and will be tried again.");
+  by_receiver([&](auto& of) { return of.count(WorkState::failing) + marked(of).failing; });
+  to.gauge("troupe_work_paused", "Jobs of paused batches that do not run.");
+  by_receiver([&](auto& of) { return of.count(WorkState::paused) + marked(of).paused; });
+  to.gauge("troupe_work_scheduled", "Jobs whose delay is not over.");
+  by_pool([&](auto& of) { return of.jobs_in(WorkState::scheduled) + marked(of).scheduled; });
+  to.gauge("troupe_work_blocked", "Jobs that wait for other batches.");
+  by_pool([&](auto& of) {
+    return of.jobs_in(WorkState::blocked) + of.jobs_in(WorkState::behind_failure) + marked(of).blocked;
+  });
+  to.gauge("troupe_work_behind_failure", "Blocked jobs that cannot begin until an operator acts.");
+  by_pool([&](auto& of) { return of.jobs_in(WorkState::behind_failure) + marked(of).behind_failure; });
+  to.gauge("troupe_work_failed", "Stored jobs that have failed for good, and are not accepted.");
+  by_pool([&](auto& of) { return marked(of).failed; });
+  to.gauge("troupe_pool_paused", "1 for each pool or pattern that an operator has paused.");
+  actors::PoolRules rules;
+  rules.set(from.rules);
+  std::map<std::string, bool> pauses;
+  for (const auto& [pool, rule] : from.rules) {
+    pauses[pool] = rules.is_paused(pool);
+  }
+  for (const WorkFigures& figures : from.work) {
+    if (figures.gets_jobs) {
+      pauses[figures.receiver] = rules.is_paused(figures.receiver);
+    }
+  }
+  for (const auto& [pool, is_paused] : pauses) {
+    to.value(std::uint64_t{is_paused ? 1U : 0U}, {{"receiver", base::escaped(pool)}});
+  }
+  to.gauge("troupe_work_oldest_seconds", "Age of the oldest job or delivery; 0 without one.");
+  const std::int64_t now_ms = from.time.time_since_epoch() / std::chrono::milliseconds{1};
+  by_receiver([&](auto& of) {
+    return static_cast<double>(std::max(of.oldest_ms(now_ms), marked(of).oldest_ms)) / 1e3;
+  });
+  to.gauge("troupe_work_oldest_waiting_seconds", "Longest wait of a job that could begin.");
+  by_pool([&](auto& of) {
+    return static_cast<double>(std::max(of.waiting_ms(now_ms), marked(of).oldest_waiting_ms)) / 1e3;
+  });
+  add_counts_quality(to, from.marks);
+  to.counter("troupe_work_failed_attempts_total", "Attempts of jobs and deliveries that failed.");
+  by_receiver(&WorkFigures::failed_attempts);
+  to.counter("troupe_work_given_up_total", "Jobs of deliver() without attempts or time left.");
+  by_receiver(&WorkFigures::given_up);
+  to.counter("troupe_work_ended_total", "Jobs and deliveries that have ended, by their outcome.");
+  for (const WorkFigures& figures : from.work) {
+    for (std::size_t i = 0; i < figures.by_outcome.size(); ++i) {
+      to.value(figures.by_outcome.at(i),
+               {{"receiver", base::escaped(figures.receiver)},
+                {"outcome", std::string{actors::work_outcome_names.at(i)}}});
+    }
+  }
+}
+
+/// These series exist only while there is something to tell.
+void add_troubles(Families& to, const MetricsSnapshot& from) {
+  const auto by_receiver = [&](base::Duration SilenceFigures::*time) {
+    for (const auto& [pool, figures] : from.silences) {
+      to.value(std::chrono::duration<double>(figures.*time).count(),
+               {{"receiver", base::escaped(pool)}});
+    }
+  };
+  to.gauge("troupe_work_quiet_seconds", "Longest time without progress or output of a job here.");
+  by_receiver(&SilenceFigures::quiet);
+  to.gauge("troupe_work_idle_seconds", "The same while its child processes did not compute.");
+  by_receiver(&SilenceFigures::idle);
+  to.gauge("troupe_pool_quarantined", "1 for a node or worker that fails the jobs of a pool.");
+  constexpr std::size_t sites_max = 100;
+  std::size_t count = 0;
+  for (const auto& [pool, sites] : from.quarantined) {
+    for (auto site = sites.begin(); site != sites.end() && count++ < sites_max; ++site) {
+      to.value(1.0, {{"receiver", base::escaped(pool)}, {"site", base::escaped(*site)}});
+    }
+  }
+  to.gauge("troupe_schedule_trouble", "1 for a schedule of a client that needs a person.");
+  for (const TroubledSchedule& schedule : from.schedules) {
+    to.value(1.0, {{"schedule", base::escaped(schedule.name)},
+                   {"receiver", base::escaped(actors::WorkBook::group_of(schedule.receiver, true))},
+                   {"trouble", schedule.trouble}});
+  }
+}
+
+void add_process(Families& to, const MetricsSnapshot& from) {
+  to.gauge("troupe_process_resident_memory_bytes", "Memory of the process that is in RAM.");
+  to.value(from.process.resident_bytes);
+  to.counter("troupe_process_cpu_seconds_total", "Processor time of the process.");
+  to.value(from.process.cpu_seconds);
+  to.counter("troupe_spans_dropped_total", "Spans that did not reach the collector.");
+  to.value(from.spans_dropped);
+  for (const auto& [name, series] : from.own) {
+    to.counter(name, "Counted by the program.");
+    for (const auto& [labels, count] : series) {
+      std::vector<Label> all;
+      for (const auto& [key, value] : labels) {
+        all.push_back({key, value});
+      }
+      to.value(count, std::move(all));
+    }
+  }
+}
+
+void add_transport(Families& to, const transport::TransportCounters& from) {
+  using Counters = transport::TransportCounters;
+  struct Row {
+    std::string_view name;
+    std::string_view help;
+    std::uint64_t Counters::*figure;
+  };
+  static constexpr Row rows[] = {
+      {"frames_sent", "Frames written to other nodes, without repetitions.",
+       &Counters::frames_sent},
+      {"frames_received", "Frames that arrived.", &Counters::frames_received},
+      {"sent_bytes", "Bytes of the frames written.", &Counters::bytes_sent},
+      {"received_bytes", "Bytes of the frames that arrived.", &Counters::bytes_received},
+      {"records_sent", "Records (messages, replies, notices) inside sent frames.",
+       &Counters::records_sent},
+      {"records_received", "Records inside received frames.", &Counters::records_received},
+      {"records_undelivered", "Records whose peer was lost before it acknowledged them.",
+       &Counters::records_undelivered},
+      {"frames_resent", "Frames written again after a broken connection.",
+       &Counters::frames_resent},
+      {"frames_duplicate", "Frames that arrived again and were dropped.",
+       &Counters::frames_duplicate},
+      {"frames_after_gap", "Frames dropped because an earlier one was missing.",
+       &Counters::frames_after_gap},
+      {"frames_stale", "Frames of another session, dropped.", &Counters::frames_stale},
+      {"frames_malformed", "Frames that do not follow the protocol, dropped.",
+       &Counters::frames_malformed},
+      {"connections_refused", "Connections refused: another cluster, version or secret.",
+       &Counters::connections_refused},
+      {"spins", "Waits for the sockets that began with a spin.", &Counters::spins},
+      {"spins_missed", "Spins after which the worker had to sleep.", &Counters::spins_missed},
+  };
+  for (const Row& row : rows) {
+    to.counter("troupe_transport_" + std::string{row.name} + "_total", std::string{row.help});
+    to.value(from.*row.figure);
+  }
+  to.counter("troupe_transport_spin_seconds_total", "Time that idle workers have spun.");
+  to.value(std::chrono::duration<double>{from.spin_time}.count());
+}
+
+}  // namespace
+
+ProcessUsage process_usage() {
+  std::uint64_t mapped_pages = 0;
+  std::uint64_t resident_pages = 0;
+  std::ifstream{"/proc/self/statm"} >> mapped_pages >> resident_pages;
+  return {resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)),
+          static_cast<double>(std::clock()) / CLOCKS_PER_SEC};
+}
+
+std::string metrics_text(const MetricsSnapshot& snapshot) {
+  Families families;
+  add_node(families, snapshot);
+  add_actors(families, snapshot);
+  add_kinds(families, snapshot.kinds);
+  add_process(families, snapshot);
+  add_store(families, snapshot);
+  add_capacity(families, snapshot.capacity);
+  add_transit(families, snapshot);
+  add_work(families, snapshot);
+  add_troubles(families, snapshot);
+  add_transport(families, snapshot.transport);
+  return families.text();
+}
+
+}  // namespace troupe::node

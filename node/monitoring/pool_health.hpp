@@ -1,0 +1,21 @@
+#pragma once
+
+#include <vector>
+
+#include "protocol/work_protocol.hpp"
+
+// The one verdict on a pool or another receiver, for `troupe why` and the dashboard. Pure
+// functions.
+
+namespace troupe::node {
+
+inline constexpr std::uint32_t running_jobs_judged = 1'000;
+
+/// Sets `health` and `causes`. `runs` are the receiver's running jobs, or the longest of them.
+/// With `is_partial`, the figures are lower bounds.
+void judge_health(control::ReceiverLoad& load, const std::vector<control::RunningJob>& runs,
+                  bool is_partial);
+/// The same for each receiver.
+void judge_health(control::WorkLoadReply& load, control::RunningJobsReply runs);
+
+}  // namespace troupe::node

@@ -1,0 +1,262 @@
+#include "node/monitoring/watch_actor.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "node/monitoring/merging.hpp"
+#include "node/monitoring/pool_health.hpp"
+#include "node/monitoring/queues.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr base::Duration node_answer_time = std::chrono::milliseconds{800};
+constexpr base::Duration fresh_sum_wait_max = std::chrono::milliseconds{500};
+constexpr base::Duration fresh_sum_look_interval = std::chrono::milliseconds{1};
+constexpr int work_load_rounds_max = 2;
+constexpr base::Duration walk_interval = std::chrono::seconds{1};
+constexpr base::Duration events_interval = std::chrono::milliseconds{500};
+constexpr std::uint32_t top_actors_default = 20;
+constexpr std::uint32_t running_jobs_default = 100;
+
+[[noreturn]] void refuse_argument(const std::string& text) {
+  throw actors::Refusal{"invalid_argument: " + text, base::Errc::invalid_argument};
+}
+
+/// A cursor has this, a number and a comma for each node.
+std::string cursor_key(const base::NodeId& node) {
+  return fmt::format("{:08x}:", base::fnv1a(node.text()));
+}
+
+std::string place_in(const std::string& cursor, const base::NodeId& node) {
+  const std::string key = cursor_key(node);
+  const std::size_t at = cursor.find(key);
+  return at == std::string::npos
+             ? "0"
+             : cursor.substr(at + key.size(), cursor.find(',', at) - at - key.size());
+}
+
+}  // namespace
+
+template <class Request>
+actors::Task<std::vector<typename Request::Reply>> WatchActor::ask_nodes(
+    Request request, std::vector<std::string>& unanswered) {
+  request.here = true;
+  const std::vector<NodeWatch::Peer> peers = watch_.peers();
+  std::vector<actors::Ask<typename Request::Reply>> asks;
+  asks.reserve(peers.size());
+  for (const NodeWatch::Peer& peer : peers) {
+    asks.push_back(actors::ActorRef<Protocol>{peer.control}.ask(request, node_answer_time));
+  }
+  std::vector<typename Request::Reply> replies;
+  for (std::size_t i = 0; i < peers.size(); ++i) {
+    auto told = co_await std::move(asks[i]);
+    if (told.ok()) {
+      replies.push_back(std::move(told).value());
+    } else {
+      unanswered.push_back(peers[i].node.name);
+    }
+  }
+  co_return replies;
+}
+
+actors::Task<control::TopReply> WatchActor::on(control::Top request) {
+  if (!is_top_order(request.by)) {
+    refuse_argument("cannot order by '" + request.by + "': use busy, mailbox, waiting or failures");
+  }
+  request.limit = request.limit == 0 ? top_actors_default
+                                     : std::min<std::uint32_t>(request.limit, top_actors_max);
+  std::vector<control::TopReply> parts;
+  std::vector<std::string> unanswered;
+  if (request.here) {
+    if (now() >= next_walk_) {
+      next_walk_ = now() + walk_interval;
+      queues_ = co_await walk_queues(system());
+    }
+    parts.push_back(watch_.load(queues_));
+  } else {
+    auto asking = ask_nodes(request, unanswered);
+    parts = co_await std::move(asking);
+  }
+  control::TopReply reply = merge_top(parts, request);
+  reply.unanswered = std::move(unanswered);
+  co_return reply;
+}
+
+actors::Task<control::EventsReply> WatchActor::collect_events(control::Events request) {
+  const std::vector<NodeWatch::Peer> peers = watch_.peers();
+  std::vector<actors::Ask<control::EventsReply>> asks;
+  for (const NodeWatch::Peer& peer : peers) {
+    const control::Events part{place_in(request.after, peer.node), request.actor, 0, true};
+    asks.push_back(actors::ActorRef<Protocol>{peer.control}.ask(part, node_answer_time));
+  }
+  control::EventsReply reply;
+  for (std::size_t i = 0; i < peers.size(); ++i) {
+    const base::NodeId& node = peers[i].node;
+    auto told = co_await std::move(asks[i]);
+    reply.next += cursor_key(node) + (told.ok() ? told->next : place_in(request.after, node)) + ",";
+    if (told.ok()) {
+      std::ranges::move(told.value().events, std::back_inserter(reply.events));
+    } else {
+      reply.unanswered.push_back(node.name);
+    }
+  }
+  sort_events(reply.events, unix_ms(wall_now()));
+  co_return reply;
+}
+
+actors::Task<control::EventsReply> WatchActor::on(control::Events request) {
+  if (request.here) {
+    co_return watch_.events(request);
+  }
+  const base::TimePoint until =
+      now() + std::chrono::milliseconds{std::min(request.wait_ms, control::wait_ms_max)};
+  for (;;) {
+    auto collecting = collect_events(request);
+    control::EventsReply reply = co_await std::move(collecting);
+    if (!reply.events.empty() || now() >= until) {
+      co_return reply;
+    }
+    request.after = reply.next;
+    const base::Duration pause = std::min(events_interval, until - now());
+    co_await delay(pause);
+  }
+}
+
+actors::Task<control::HistoryReply> WatchActor::on(control::History request) {
+  if (request.here) {
+    co_return watch_.history();
+  }
+  std::vector<std::string> unanswered;
+  auto asking = ask_nodes(request, unanswered);
+  const auto parts = co_await std::move(asking);
+  control::HistoryReply reply = merge_history(parts);
+  reply.unanswered = std::move(unanswered);
+  co_return reply;
+}
+
+actors::Task<control::SpansReply> WatchActor::on(control::Spans request) {
+  const auto trace = base::parse_traceparent("00-" + request.trace + "-0000000000000001-01");
+  if (!trace) {
+    refuse_argument("the id of a trace has 32 hexadecimal digits in lower case");
+  }
+  if (request.here) {
+    co_return watch_.spans(*trace);
+  }
+  control::SpansReply reply;
+  auto asking = ask_nodes(request, reply.unanswered);
+  auto parts = co_await std::move(asking);
+  for (control::SpansReply& part : parts) {
+    std::ranges::move(part.spans, std::back_inserter(reply.spans));
+    reply.has_more = reply.has_more || part.has_more;
+  }
+  std::ranges::stable_sort(reply.spans, {}, &control::SpanRow::arrived_unix_ns);
+  co_return reply;
+}
+
+actors::Task<control::WorkLoadReply> WatchActor::on(SumMarks /*unused*/) {
+  QueueCounts& counts = watch_.queue_counts();
+  const base::TimePoint until = now() + fresh_sum_wait_max;
+  for (const std::uint64_t sum = counts.next_sum(); counts.pursue(sum) && now() < until;) {
+    co_await delay(fresh_sum_look_interval);
+  }
+  co_return counts.read().load(wall_now());
+}
+
+actors::Task<control::WorkLoadReply> WatchActor::count_awake_work() {
+  std::vector<std::string> unanswered;
+  auto asking = ask_nodes(control::WorkLoad{}, unanswered);
+  const auto parts = co_await std::move(asking);
+  control::WorkLoadReply reply = merge_work_loads(parts);
+  for (const control::WorkLoadReply& part : parts) {
+    reply.partial.insert(reply.partial.end(), part.partial.begin(), part.partial.end());
+  }
+  for (const std::string& node : unanswered) {
+    reply.partial.push_back({"node", node + " did not answer"});
+  }
+  reply.unanswered = std::move(unanswered);
+  co_return reply;
+}
+
+/// One answer counts, so no mark counts twice while the members disagree about who is in charge.
+actors::Task<control::WorkLoadReply> WatchActor::count_marked_jobs(
+    std::vector<std::string> unanswered) {
+  const std::optional<NodeWatch::Peer> counter = watch_.counter();
+  if (counter && counter->node != system().node() &&
+      std::ranges::count(unanswered, counter->node.name) == 0) {
+    auto asking = actors::ActorRef<Protocol>{counter->control}.ask(SumMarks{}, node_answer_time);
+    auto told = co_await std::move(asking);
+    if (told.ok()) {
+      co_return std::move(told).value();
+    }
+  }
+  auto summing = on(SumMarks{});
+  co_return co_await std::move(summing);
+}
+
+actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
+  if (request.here) {
+    auto counting_workers = watch_.count_workers();
+    const auto workers = co_await std::move(counting_workers);
+    co_return own_work_load(system(), workers);
+  }
+  auto counting = count_awake_work();
+  control::WorkLoadReply awake = co_await std::move(counting);
+  control::WorkLoadReply marked;
+  const base::TimePoint until = now() + fresh_sum_wait_max / 2;
+  // A sender that falls asleep between the two counts is in both, and one that wakes is in neither.
+  for (int round = 0; round < work_load_rounds_max && watch_.counter(); ++round) {
+    auto summing = count_marked_jobs(awake.unanswered);
+    marked = co_await std::move(summing);
+    if (!awake.unanswered.empty() || now() >= until) {
+      break;
+    }
+    auto checking = count_awake_work();
+    control::WorkLoadReply again = co_await std::move(checking);
+    std::swap(awake, again);
+    if (open_jobs(awake) == open_jobs(again)) {
+      break;
+    }
+  }
+  control::WorkLoadReply whole = whole_work_load(system(), awake, marked, request.receiver);
+  if (request.with_health) {
+    const control::RunningJobs question{request.receiver, running_jobs_judged};
+    auto asking = on(question);
+    control::RunningJobsReply runs = co_await std::move(asking);
+    judge_health(whole, std::move(runs));
+  }
+  co_return whole;
+}
+
+actors::Task<control::RunningJobsReply> WatchActor::on(control::RunningJobs request) {
+  request.limit =
+      request.limit == 0 ? running_jobs_default : std::min(request.limit, control::work_rows_max);
+  std::vector<control::RunningJobsReply> parts;
+  std::vector<std::string> unanswered;
+  if (request.here) {
+    parts.push_back(own_running_jobs(system(), request.receiver));
+  } else {
+    auto asking = ask_nodes(request, unanswered);
+    parts = co_await std::move(asking);
+  }
+  control::RunningJobsReply reply = merge_running_jobs(std::move(parts), request.limit);
+  reply.unanswered = std::move(unanswered);
+  co_return reply;
+}
+
+actors::Task<std::string> WatchActor::on(NameMessage request) {
+  std::string name = watch_.topic_clients().name_of(request.type);
+  if (name.empty() && !request.here) {
+    std::vector<std::string> unanswered;
+    auto asking = ask_nodes(request, unanswered);
+    const auto names = co_await std::move(asking);
+    name = names.empty() ? "" : std::ranges::max(names);
+  }
+  co_return name;
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,148 @@
+#include "node/rule_keeper.hpp"
+
+#include <fmt/format.h>
+
+#include <cmath>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/jobs/run_book.hpp"
+#include "actors/pool/pool_actor.hpp"
+#include "base/text/characters.hpp"
+#include "base/wire/record.hpp"
+#include "jobs/external/job_queue.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+// A setting has one of these, and the name of the pool. So no order undoes another one.
+constexpr std::string_view pause_setting = "pause/";
+constexpr std::string_view running_setting = "running/";
+constexpr std::string_view rate_setting = "rate/";
+
+actors::PoolRules::All rules_in(const registry::Settings& settings) {
+  actors::PoolRules::All rules;
+  for (const auto& setting : settings) {
+    const auto read = [&]<class T>(std::string_view prefix,
+                                   std::optional<T> actors::PoolRule::* field) {
+      if (const auto value = base::from_wire<T>(setting.second);
+          setting.first.starts_with(prefix) && value.ok()) {
+        rules[setting.first.substr(prefix.size())].*field = value.value();
+      }
+    };
+    read(pause_setting, &actors::PoolRule::paused_since);
+    read(running_setting, &actors::PoolRule::running_max);
+    read(rate_setting, &actors::PoolRule::per_second);
+  }
+  return rules;
+}
+
+/// In the actor's turn. One without workers of its own looks at its offers after any call.
+void look_at_offers_again() {
+  actors::Actor* const actor = &actors::ActorCell::current()->object();
+  if (auto* const pool = dynamic_cast<actors::detail::PoolActor*>(actor)) {
+    pool->go_on();
+  } else if (auto* const queue = dynamic_cast<JobQueue*>(actor)) {
+    queue->go_on();
+  }
+}
+
+}  // namespace
+
+base::Result<void> RuleKeeper::check(const control::SteerPool& order) const {
+  const auto wrong = [](std::string why) {
+    return base::Error{base::Errc::invalid_argument, std::move(why)};
+  };
+  const std::string& pool = order.pool;
+  const std::size_t star = pool.find('*');
+  if (pool.empty() || pool.size() > base::record_name_bytes_max || pool.starts_with("system/") ||
+      (star != std::string::npos && (star + 1 != pool.size() || !pool.ends_with("/*")))) {
+    return wrong("'" + base::abridged(pool) +
+                 "' is neither the name of a pool nor a pattern such as render/*");
+  }
+  if (order.jobs_per_second &&
+      !(std::isfinite(*order.jobs_per_second) && *order.jobs_per_second >= 0)) {
+    return wrong("jobs_per_second is a number from 0 on, where 0 means no limit");
+  }
+  const bool adds = order.pauses.value_or(false) || order.running_jobs_max || order.jobs_per_second;
+  // A pool on such a node would go on, and nobody would know.
+  if (adds && !system_.core().release().is_at_least(base::Release::v0_3)) {
+    return base::Error{base::Errc::version_mismatch,
+                       "a node of 0.2.0 would ignore this: upgrade all nodes first"};
+  }
+  if (adds && registry::settings_in(claims_.cluster().find(registry::settings_record)).size() >=
+                  settings_max) {
+    return base::Error{base::Errc::limit_exceeded,
+                       fmt::format("the cluster has {} pauses and limits: reset some, or use a "
+                                   "pattern such as render/*",
+                                   settings_max)};
+  }
+  return {};
+}
+
+void RuleKeeper::steer(const control::SteerPool& order, const Done& done) {
+  if (const base::Result<void> checked = check(order); !checked.ok()) {
+    done(checked.error());
+    return;
+  }
+  registry::Settings change;
+  const auto setting = [&](std::string_view prefix) -> base::Bytes& {
+    return change[std::string{prefix} + order.pool];
+  };
+  if (order.resets_limits) {
+    setting(running_setting) = setting(rate_setting) = base::Bytes{};
+  }
+  if (order.pauses == std::optional{false}) {
+    setting(pause_setting) = base::Bytes{};
+  } else if (order.pauses) {
+    // A second pause keeps the time of the first.
+    setting(pause_setting) =
+        base::to_wire(all()[order.pool].paused_since.value_or(system_.clock().wall_now()));
+  }
+  if (order.running_jobs_max) {
+    setting(running_setting) = base::to_wire(*order.running_jobs_max);
+  }
+  if (order.jobs_per_second) {
+    setting(rate_setting) = base::to_wire(*order.jobs_per_second);
+  }
+  claims_.set(std::move(change), [this, done](const base::Result<control::NameRow>& stored) {
+    if (stored.ok()) {
+      done(revision_);
+    } else {
+      done(stored.error());
+    }
+  });
+}
+
+actors::PoolRules::All RuleKeeper::all() const {
+  return system_.core().runs().rules().all();
+}
+
+void RuleKeeper::follow() {
+  const registry::Record* const record = claims_.cluster().find(registry::settings_record);
+  revision_ = record != nullptr ? record->revision : 0;
+  actors::PoolRules& rules = system_.core().runs().rules();
+  actors::PoolRules before;
+  before.set(rules.all());
+  actors::PoolRules::All present = rules_in(registry::settings_in(record));
+  if (present == before.all()) {
+    return;
+  }
+  rules.set(std::move(present));
+  for (const auto& [slot_name, slot] : catalog_.slots()) {
+    for (const auto& [name, actor] : catalog_.actors_in(slot_name)) {
+      const actors::ActorCell* const cell = system_.cell_of(actor);
+      if (cell != nullptr && cell->remembers()) {
+        break;  // it gets no jobs, nor do the others of its slot
+      }
+      if (rules.of(name) != before.of(name)) {
+        (void)system_.call(system_.ref_of(actor), look_at_offers_again);
+      }
+    }
+  }
+}
+
+}  // namespace troupe::node

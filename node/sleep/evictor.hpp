@@ -1,0 +1,89 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/actor_system.hpp"
+#include "node/hosting/catalog.hpp"
+#include "node/loop/cluster_loop.hpp"
+#include "node/sleep/memory_meter.hpp"
+#include "node/sleep/queued_senders.hpp"
+
+namespace troupe::node {
+
+/// Keeps the process below its bound of memory: from 90 % of it on, the longest idle actors sleep
+/// until 80 % are left. If such an actor waits for a pool, the last sender in that pool's queue
+/// sleeps in its place. So the oldest jobs stay on offer.
+///
+/// The memory that is in use while no actor of a pattern runs is the program's own. A default bound
+/// rises so far that actors have half of what the program leaves of its limit.
+///
+/// Owned by the cluster thread. Actors do not report their work. Each one has a time before which
+/// it was last known to be needed, and tells a later one when it is asked to sleep.
+class Evictor {
+ public:
+  /// Without a meter there is no bound.
+  Evictor(ClusterLoop& loop, actors::ActorSystem& system, const Catalog& catalog,
+          MemoryMeter* meter)
+      : loop_(loop), system_(system), catalog_(catalog), meter_(meter) {}
+
+  /// Looks at the memory from time to time, until stop().
+  void start();
+  void stop() { is_stopped_ = true; }
+  /// An actor that may sleep has started.
+  void add(base::ActorId actor);
+  /// Reads the memory, and lets actors sleep if that is needed.
+  void look();
+
+  /// 0: there is none.
+  [[nodiscard]] std::uint64_t bound() const;
+  /// At the last look.
+  [[nodiscard]] std::uint64_t used() const { return used_; }
+  /// Whether so much is free that actors may wake which nobody needs yet.
+  [[nodiscard]] bool has_room() const { return meter_ == nullptr || used_ < mark(7); }
+  /// Whether the bound is reached, and no actor could sleep for a while.
+  [[nodiscard]] bool is_stuck() const;
+  [[nodiscard]] std::uint64_t evictions() const { return evictions_; }
+
+ private:
+  /// The time for which it is known that the actor was needed.
+  using Entry = std::pair<base::TimePoint, base::ActorId>;
+  struct Round;
+
+  void measure();
+  [[nodiscard]] std::uint64_t mark(std::uint64_t tenths) const;
+  void begin_round();
+  [[nodiscard]] std::shared_ptr<Round> make_round(void (Evictor::*end)(const Round&));
+  void end_round(const Round& round);
+  void ask_for_places();
+  void evict_last_senders(const Round& survey);
+  void end_senders_round(const Round& round);
+  void await_ends(std::vector<base::ActorId> ending);
+  void look_again();
+  void tidy();
+  void push(Entry entry);
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  const Catalog& catalog_;
+  MemoryMeter* const meter_;
+  std::vector<Entry> heap_;  ///< the oldest first; some of them have ended
+  QueuedSenders senders_;
+  std::map<std::string, std::size_t> owed_;  ///< so many senders of each pool are to sleep
+  std::size_t tidied_size_ = 0;
+  std::uint64_t used_ = 0;
+  std::uint64_t own_ = 0;       ///< the program's part of used_, if that raises the bound
+  std::uint64_t budgeted_ = 0;  ///< the memory from which the node's TransitBudget has its limit
+  std::uint64_t evictions_ = 0;
+  base::TimePoint next_round_at_{};
+  base::TimePoint rests_until_{};  ///< so that giving memory back takes little of the time
+  base::TimePoint relieved_at_{};  ///< when the memory was last below the bound, or an actor slept
+  bool is_stopped_ = false;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,85 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "actors/cell/load_shedder.hpp"
+#include "node/hosting/catalog.hpp"
+#include "node/sleep/evictor.hpp"
+
+namespace troupe::node {
+
+/// Lets the actors of patterns start as fast as the memory, the store and the cluster thread can
+/// take them. The others wait here, those with messages first, and those with asks in a line of
+/// their own. It fails the asks that would wait in vain. At the bound, a few actors still start for
+/// stored work, and sleep again at once.
+///
+/// Owned by the cluster thread. It is the Catalog's gate.
+class WakePacer final : public Catalog::Gate {
+ public:
+  /// So many started names begin before other work of the cluster thread has its turn.
+  static constexpr std::uint32_t slice = 256;
+  /// What an actor may take with the largest fields. So many bytes are kept for each one that
+  /// loads.
+  static constexpr std::uint64_t actor_bytes_max = std::uint64_t{2} << 20U;
+  static constexpr std::uint64_t loading_min = 8;
+  /// So many actors run beyond the bound.
+  static constexpr std::size_t reserve_max = 8;
+
+  WakePacer(ClusterLoop& loop, actors::ActorSystem& system, NameDirectory& names, Catalog& catalog,
+            Evictor& evictor, OpenStates states);
+
+  [[nodiscard]] bool admit(const std::string& name, Wanted wanted) override;
+  void on_awake(base::ActorId actor) override;
+
+  /// Whether names wait for which messages have come, or whose states are due.
+  [[nodiscard]] bool is_backed_up() const { return !demanded_names_.empty(); }
+  /// Whether so many wait that a further name would only take memory, or would be turned away.
+  [[nodiscard]] bool is_behind_by(std::size_t names) const;
+  [[nodiscard]] bool has_much_room() const override { return evictor_.has_room(); }
+  /// Why no actor starts, as a sentence. Empty if they do.
+  [[nodiscard]] std::string refusal() const;
+
+ private:
+  struct Waiting {
+    std::string name;
+    bool had_messages = false;
+  };
+  using Verdict = std::function<bool(const actors::MessageBlock& ask)>;
+
+  [[nodiscard]] bool has_room();
+  [[nodiscard]] bool is_worth_loading(const std::string& name, bool had_messages, bool is_stored);
+  [[nodiscard]] bool may_use_reserve(const std::string& name, bool had_messages);
+  [[nodiscard]] bool has_request(const std::string& name, const Verdict& fits);
+  void look_at_reserve();
+  void fail_asks(const std::string& name, actors::LoadShedder::Cause cause,
+                 const actors::AskError& error, const Verdict& is_lost);
+  void serve_after(base::Duration delay);
+  void serve();
+  [[nodiscard]] std::deque<Waiting>& next_queue();
+  void retry(std::deque<Waiting>& queue);
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  NameDirectory& names_;
+  Catalog& catalog_;
+  Evictor& evictor_;
+  const OpenStates states_;
+  std::deque<Waiting> asked_;
+  std::deque<Waiting> demanded_;          ///< by other messages, or because their states are due
+  std::set<std::string> demanded_names_;  ///< of both
+  std::deque<Waiting> started_;
+  const Waiting* served_ = nullptr;  ///< whose turn it is
+  std::uint64_t credit_ = 0;         ///< of starts, until the next look at the memory
+  std::uint32_t started_in_slice_ = 0;
+  std::vector<base::ActorId> reserve_;
+  bool is_next_in_reserve_ = false;
+  bool will_serve_ = false;
+  bool was_asked_served_ = false;
+};
+
+}  // namespace troupe::node

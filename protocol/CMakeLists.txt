@@ -1,0 +1,15 @@
+troupe_module(protocol PART_OF node
+  HEADERS
+    batch_protocol.hpp control_protocol.hpp count_frames.hpp failed_request.hpp lost_ask.hpp
+    permissions.hpp stream_protocol.hpp turned_away.hpp watch_protocol.hpp witness_protocol.hpp
+    work_protocol.hpp
+  SOURCES
+    permissions.cpp
+  TESTS
+    failed_request.test.cpp lost_ask.test.cpp permissions.test.cpp
+  LINKS troupe::actors troupe::transport)
+
+if(TARGET protocol-tests)
+  target_compile_definitions(protocol-tests PRIVATE TROUPE_DOCS="${PROJECT_SOURCE_DIR}/docs"
+    TROUPE_REPEAT_VECTORS="${PROJECT_SOURCE_DIR}/docs/repeat-vectors.txt")
+endif()
