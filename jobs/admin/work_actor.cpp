@@ -440,3 +440,5 @@ actors::Task<ScanResult> WorkActor::survey_with_named_jobs(ScanWork request) {
 }
 
 }  // namespace troupe::node
+
+template const troupe::actors::ActorType& troupe::actors::actor_type<troupe::node::WorkActor>();

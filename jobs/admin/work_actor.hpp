@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "actors/cell/dispatch.hpp"
 #include "jobs/admin/awake_senders.hpp"
 #include "jobs/admin/output_cursor.hpp"
 #include "jobs/admin/stored_batches.hpp"
@@ -66,3 +67,7 @@ class WorkActor final : public actors::Actor {
 };
 
 }  // namespace troupe::node
+
+// Its dispatch is compiled once, beside its handlers.
+extern template const troupe::actors::ActorType&
+troupe::actors::actor_type<troupe::node::WorkActor>();

@@ -616,3 +616,5 @@ void BatchActor::on(const WakeBatchReaders& /*unused*/) {
 }
 
 }  // namespace troupe::node
+
+template const troupe::actors::ActorType& troupe::actors::actor_type<troupe::node::BatchActor>();

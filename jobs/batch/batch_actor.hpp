@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "actors/cell/dispatch.hpp"
 #include "actors/cell/tagged_outbox.hpp"
 #include "jobs/batch/backoff_jobs.hpp"
 #include "jobs/batch/batch_fences.hpp"
@@ -144,3 +145,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
 };
 
 }  // namespace troupe::node
+
+// Its dispatch is compiled once, beside its handlers.
+extern template const troupe::actors::ActorType&
+troupe::actors::actor_type<troupe::node::BatchActor>();

@@ -123,3 +123,5 @@ void HistoryActor::on(const TidyHistory& /*unused*/) {
 }
 
 }  // namespace troupe::node
+
+template const troupe::actors::ActorType& troupe::actors::actor_type<troupe::node::HistoryActor>();

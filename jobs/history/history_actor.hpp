@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "actors/cell/dispatch.hpp"
 #include "actors/state/failure_note.hpp"
 #include "actors/state/stored_map.hpp"
 
@@ -69,3 +70,7 @@ class HistoryActor final : public actors::Actor {
 };
 
 }  // namespace troupe::node
+
+// Its dispatch is compiled once, beside its handlers.
+extern template const troupe::actors::ActorType&
+troupe::actors::actor_type<troupe::node::HistoryActor>();

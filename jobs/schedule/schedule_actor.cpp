@@ -385,3 +385,5 @@ void ScheduleActor::tell_operators(const control::ScheduleRun& run) {
 }
 
 }  // namespace troupe::node
+
+template const troupe::actors::ActorType& troupe::actors::actor_type<troupe::node::ScheduleActor>();

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "actors/actor.hpp"
+#include "actors/cell/dispatch.hpp"
 #include "jobs/schedule/schedule_fields.hpp"
 
 namespace troupe::node {
@@ -54,3 +55,7 @@ class ScheduleActor final : public actors::Actor {
 };
 
 }  // namespace troupe::node
+
+// Its dispatch is compiled once, beside its handlers.
+extern template const troupe::actors::ActorType&
+troupe::actors::actor_type<troupe::node::ScheduleActor>();

@@ -735,3 +735,5 @@ void ControlActor::on(const SyncNames& /*message*/, actors::ReplyTo<std::uint64_
 }
 
 }  // namespace troupe::node
+
+template const troupe::actors::ActorType& troupe::actors::actor_type<troupe::node::ControlActor>();

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/cell/dispatch.hpp"
 #include "actors/actor.hpp"
 #include "actors/patterns/gather.hpp"
 #include "base/clock.hpp"
@@ -180,3 +181,6 @@ class ControlActor final : public actors::Actor {
 };
 
 }  // namespace troupe::node
+
+// Its dispatch is compiled once, beside its handlers.
+extern template const troupe::actors::ActorType& troupe::actors::actor_type<troupe::node::ControlActor>();
