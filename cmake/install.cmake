@@ -26,7 +26,6 @@ if(TARGET troupe_troupe)
     DESTINATION ${TROUPE_CMAKE} COMPONENT library)
   file(RELATIVE_PATH TROUPE_PREFIX_FROM_PC /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
   # A module is declared after those that it links, and a linker wants it before them.
-  # A library precedes those that it needs, and one build declares the node's first.
   list(REVERSE libraries)
   list(REMOVE_ITEM libraries troupe_cluster_test_kit troupe_compat troupe_node)
   list(PREPEND libraries troupe_compat troupe_cluster_test_kit troupe_node)

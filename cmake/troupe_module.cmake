@@ -9,19 +9,12 @@
 include(GoogleTest)
 include(test_selection)
 
-# Each batch instantiates the same templates again. So where only a build from nothing counts, Clang
-# gets a whole library at once, and needs less than half the time. GCC gets large batches.
+# Each batch of tests instantiates the same templates again.
 if(TROUPE_ONLY_TESTS MATCHES "\\.cpp$")
-  set(troupe_sources_a_batch 12)  # somebody edits these files, and waits for each batch
-  set(troupe_tests_a_batch 1)
-elseif(TROUPE_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  set(troupe_sources_a_batch 0)
-  set(troupe_tests_a_batch 32)
+  set(troupe_tests_a_batch 1)  # somebody edits these files, and waits for each batch
 elseif(TROUPE_PRECOMPILE)
-  set(troupe_sources_a_batch 64)
   set(troupe_tests_a_batch 32)
 else()
-  set(troupe_sources_a_batch 16)
   set(troupe_tests_a_batch 8)
 endif()
 
@@ -59,8 +52,8 @@ function(troupe_module name)
     add_library(${library} ALIAS ${target})
   endif()
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name} OUTPUT_NAME troupe_${name}
-    LINKER_LANGUAGE CXX
-    UNITY_BUILD "${TROUPE_UNITY}" UNITY_BUILD_BATCH_SIZE ${troupe_sources_a_batch})
+    LINKER_LANGUAGE CXX UNITY_BUILD OFF)  # see units.cmake
+  set_property(GLOBAL APPEND PROPERTY TROUPE_MODULES ${name})
   target_sources(${target} PRIVATE ${ARG_HEADERS})
   if(PROJECT_IS_TOP_LEVEL)
     target_include_directories(${target} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)

@@ -41,5 +41,6 @@ add_custom_command(OUTPUT ${embedded} DEPENDS ${embed} ${dashboard_paths} VERBAT
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=${embedded} "-DFILES=${TROUPE_DASHBOARD_FILES}"
     -DHEADER=gateway/api/pages.hpp -DNAMESPACE=troupe::node::gateway -DFUNCTION=dashboard_files
     -P ${embed})
-set_source_files_properties(${embedded} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
+set_source_files_properties(${embedded} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings
+  SKIP_UNITY_BUILD_INCLUSION ON)
 target_sources(troupe_gateway PRIVATE ${embedded})

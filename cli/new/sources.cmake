@@ -14,4 +14,5 @@ set(embed ${PROJECT_SOURCE_DIR}/cmake/embed_files.cmake)
 add_custom_command(OUTPUT ${embedded} DEPENDS ${embed} ${project_paths} VERBATIM
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=${embedded} "-DFILES=${project_files}"
     -DHEADER=cli/new/project_files.hpp -DNAMESPACE=troupe::cli -DFUNCTION=project_files -P ${embed})
+set_source_files_properties(${embedded} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_sources(troupe_cli PRIVATE ${embedded})
