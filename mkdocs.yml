@@ -42,50 +42,62 @@ nav:
       - tutorial/jobs-5-schedule.md
   - Actors:
       - actor-life.md
+      - messages.md
+      - sending.md
+      - state.md
+      - once.md
+      - durable-work.md
+      - supervision.md
       - topics.md
       - streams.md
       - resilience.md
       - sessions.md
-      - state.md
-      - messages.md
-      - sending.md
-      - durable-work.md
-      - supervision.md
+      - Plugins: plugins.md
+      - testing.md
   - Jobs:
       - Workers and batches: workers.md
+      - command-pools.md
+      - python.md
       - retries.md
       - Delays and schedules: schedules.md
-      - Stages: stages.md
+      - Workflows: stages.md
       - isolation.md
       - bad-jobs.md
+      - manage-jobs.md
       - history.md
-  - Understand:
-      - Guarantees: guarantees.md
-      - Failure model: failure-model.md
-      - Differences: differences.md
-      - coming-from.md
-  - Operate:
-      - three-machines.md
-      - Deploy: deploy.md
-      - operating.md
-      - overload.md
-      - postgresql.md
-      - Security: security.md
-      - New versions: new-versions.md
-      - Backup and restore: backup.md
-      - A full disk: full-disk.md
-      - troubleshooting.md
-      - Metrics, events and traces: watching.md
-      - Dashboard: dashboard.md
-  - Look up:
-      - how-to.md
-      - Examples: source/examples/README.md
-      - reference.md
+      - testing-workers.md
+  - Clients:
       - clients.md
       - Command line: commands.md
       - HTTP: gateway.md
       - C++ client: client.md
-      - python.md
+  - Understand:
+      - Guarantees: guarantees.md
+      - Failure model: failure-model.md
+      - Local and remote: differences.md
+      - coming-from.md
+  - Deploy:
+      - operating.md
+      - three-machines.md
+      - Compose, systemd, Kubernetes: deploy.md
+      - postgresql.md
+      - security.md
+      - New versions: new-versions.md
+      - upgrade.md
+  - Operate:
+      - watching.md
+      - Dashboard: dashboard.md
+      - troubleshooting.md
+      - overload.md
+      - backup.md
+      - A full disk: full-disk.md
+  - Look up:
+      - how-to.md
+      - Examples: source/examples/README.md
+      - reference.md
+      - job-options.md
+      - settings.md
+      - metrics.md
       - Wire protocol: wire-protocol.md
       - Store format: store-format.md
       - Benchmarks: benchmarks.md

@@ -13,13 +13,15 @@ endforeach()
 # The quick tests type only the README, which has real nodes and a kill.
 set_target_properties(bank1 bank2 bank4 bank5 bank-test PROPERTIES LABELS long)
 
-# page_test(NAME PAGE [LABEL])
+# page_test(NAME PAGE [LABEL] [FILES FILE…]): the files are linked into the folder of the commands.
 function(page_test name page)
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" FILES)
   add_test(NAME ${TROUPE_TEST_PREFIX}manual.${name}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tools/run_page.py
-      ${CMAKE_CURRENT_SOURCE_DIR}/${page} $<TARGET_FILE_DIR:troupe> $<TARGET_FILE_DIR:bank1>)
-  set_tests_properties(${TROUPE_TEST_PREFIX}manual.${name} PROPERTIES LABELS "examples;${ARGN}"
-    TIMEOUT 180)
+      ${CMAKE_CURRENT_SOURCE_DIR}/${page} $<TARGET_FILE_DIR:troupe> $<TARGET_FILE_DIR:bank1>
+      ${arg_FILES})
+  set_tests_properties(${TROUPE_TEST_PREFIX}manual.${name} PROPERTIES
+    LABELS "examples;${arg_UNPARSED_ARGUMENTS}" TIMEOUT 180)
 endfunction()
 
 page_test(readme ../README.md)
@@ -29,6 +31,12 @@ foreach(chapter 1-account 2-durable-state 3-three-nodes 4-transfer 5-background-
 endforeach()
 foreach(page retries schedules stages)
   page_test(${page} ${page}.md long)
+endforeach()
+foreach(page new-versions operating overload plugins security troubleshooting upgrade watching)
+  page_test(${page} ${page}.md long
+    FILES $<TARGET_FILE:example-bank_v2> $<TARGET_FILE:example-plugin>)
+  # These pages kill no node. With a long lease, a machine that stalls costs no job its attempt.
+  set_property(TEST ${TROUPE_TEST_PREFIX}manual.${page} APPEND PROPERTY ENVIRONMENT TROUPE_LEASE=1m)
 endforeach()
 troupe_cluster_tests()
 

@@ -33,6 +33,7 @@ example(auction)
 example(rooms)  # cluster-tests/browser runs it
 target_link_libraries(example-rooms PRIVATE troupe_beast)
 example(bank)
+example(bank_v2)  # docs/new-versions.md runs it
 example(fleet)
 example(jobs)
 example(log_pipeline)

@@ -1,17 +1,18 @@
-"""run_page.py PAGE FOLDER…: types the commands of a page's `console` blocks into one shell.
+"""run_page.py PAGE PATH…: types the commands of a page's `console` blocks into one shell.
 
-The shell begins in an empty folder, with the FOLDERs on its PATH. Each command must print the lines
-that follow it on the page, and exit with 0. Blanks between words do not count, and `…` stands for
-any text within a line. A line that has only `…` stands for any number of lines. A comment after a
-command changes the rule:
+The shell begins in a new folder. A PATH that is a file is linked into it, and a folder is searched
+for programs. Each command must print the lines that follow it on the page, and exit with 0. Blanks
+between words do not count, and `…` stands for any text within a line. A line that has only `…`
+stands for any number of lines. A comment after a command changes the rule:
 
     # exits with N      the exit code
     # a moment later    the command is repeated until its output fits
 
-A `python` block whose first line is a comment such as `# count.py` is saved under that name first,
-and finds the package of clients/python.
+A `python` or `toml` block whose first line is a comment such as `# count.py` is saved under that
+name first. Python finds the package of clients/python.
 
-Free ports take the place of 7400 to 7409, so that several pages can run at once.
+Free ports take the place of 7400 to 7409 and of 8400, so that several pages can run at once.
+Of Troupe's variables, only TROUPE_LEASE is passed on.
 """
 
 import os
@@ -29,9 +30,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 WAIT_SECONDS = 60
-PORT = re.compile(r"(?<=:)740\d\b")
+PORT = re.compile(r"(?<=:)(740\d|8400)\b")
 END = re.compile(r"(.*)\x1e(\d+)")
-SCRIPT = re.compile(r"^```python\n(# (\w+\.py)\n.*?)^```", re.DOTALL | re.MULTILINE)
+SCRIPT = re.compile(r"^```(?:python|toml)\n(# (\w+\.(?:py|toml))\n.*?)^```", re.DOTALL | re.MULTILINE)
 JOB_NOTICE = re.compile(r"bash: line \d+: +\d+ (Killed|Terminated)\b.*")
 
 
@@ -135,9 +136,9 @@ def reserve_port(stack: ExitStack) -> str:
 
 
 def main() -> int:
-    page, *folders = map(Path, sys.argv[1:])
+    page, *paths = map(Path, sys.argv[1:])
     with ExitStack() as stack:
-        ports = {str(port): reserve_port(stack) for port in range(7400, 7410)}
+        ports = {str(port): reserve_port(stack) for port in [*range(7400, 7410), 8400]}
         text = PORT.sub(lambda port: ports[port[0]], page.read_text("utf-8"))
         steps = list(steps_of(text))
         if not steps:
@@ -146,6 +147,9 @@ def main() -> int:
         work = stack.enter_context(tempfile.TemporaryDirectory())
         for script, name in SCRIPT.findall(text):
             Path(work, name).write_text(script, "utf-8")
+        for file in filter(Path.is_file, paths):
+            Path(work, file.name).symlink_to(file.resolve())
+        folders = [path for path in paths if path.is_dir()]
         folders.append(Path("/usr/bin"))  # Debian's own Python, for which its packages are
         default_address = f"tcp://127.0.0.1:{ports['7400']}"
         environment = {
@@ -157,6 +161,8 @@ def main() -> int:
             "TROUPE_LISTEN": default_address,
             "TROUPE_SERVER": default_address,
         }
+        if lease := os.environ.get("TROUPE_LEASE"):
+            environment["TROUPE_LEASE"] = lease
         shell = Shell(work, environment)
         stack.callback(shell.close)
         for step in steps:

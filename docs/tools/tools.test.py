@@ -9,12 +9,12 @@ from pathlib import Path
 from reference import comment_at, markdown_of
 
 
-def run_page(block, before=""):
+def run_page(block, before="", paths=()):
     with tempfile.TemporaryDirectory() as folder:
         page = Path(folder, "page.md")
         page.write_text(f"# Title\n\n{before}```console\n{block}```\n", "utf-8")
         script = Path(__file__).with_name("run_page.py")
-        done = subprocess.run([sys.executable, script, page], capture_output=True, text=True)
+        done = subprocess.run([sys.executable, script, page, *paths], capture_output=True, text=True)
         return done.returncode, done.stdout.replace(f"{folder}/", "")
 
 
@@ -41,6 +41,10 @@ class RunPage(unittest.TestCase):
     def test_saves_a_python_block_that_names_its_file(self):
         script = "```python\n# seven.py\nprint(7)\n```\n"
         self.assertEqual(run_page("$ python3 seven.py\n7\n", script)[0], 0)
+
+    def test_saves_settings_and_links_a_file(self):
+        settings = "```toml\n# n2.toml\nweight = 2\n```\n"
+        self.assertEqual(run_page("$ ls\nn2.toml\ntools.test.py\n", settings, [__file__])[0], 0)
 
     def test_repeats_only_a_command_for_a_moment_later(self):
         self.assertEqual(run_page("$ echo $((++n))  # a moment later\n3\n")[0], 0)
