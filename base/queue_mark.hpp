@@ -18,7 +18,7 @@ enum class MarkState : char {
   scheduled = 's',
   blocked = 'b',
   behind_failure = 'x',
-  backoff = 'r',
+  failing = 'r',
   paused = 'p',
   failed = 'f',
 };

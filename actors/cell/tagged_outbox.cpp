@@ -30,7 +30,7 @@ void TaggedOutbox::add(const AnyRef& to, Job job, const DeliveryOptions& options
                 .tag = job.tag,
                 .saves_memory = job.saves_memory,
                 .start_by = job.start_by},
-               job.ended_pause);
+               job.ended_backoff);
 }
 
 void TaggedOutbox::cancel(const std::string& type, const std::string& key) {
@@ -105,6 +105,10 @@ void TaggedOutbox::set_backoff_jobs_max(std::size_t count) {
 
 JobLoad TaggedOutbox::load() const {
   return outbox().load_of_jobs();
+}
+
+bool TaggedOutbox::has_further_end() const {
+  return outbox().has_further_end();
 }
 
 std::size_t TaggedOutbox::running() const {

@@ -35,9 +35,9 @@ class TaggedOutbox {
     base::Bytes body{};  ///< by field name
     /// It was checked against the struct of its type. So it waits for a worker that can read it.
     bool is_typed = false;
-    bool saves_memory = false;              ///< see DeliveryTraits
-    const JobPause* ended_pause = nullptr;  ///< what TaggingSender::on_paused() has got
-    base::WallTime start_by{};              ///< see OutboxEntry
+    bool saves_memory = false;                ///< see DeliveryTraits
+    const JobPause* ended_backoff = nullptr;  ///< what TaggingSender::on_paused() has got
+    base::WallTime start_by{};                ///< see OutboxEntry
   };
   /// Why jobs do not end.
   struct Obstacle {
@@ -94,6 +94,8 @@ class TaggedOutbox {
   /// With the jobs that the running handler has added.
   [[nodiscard]] JobLoad load() const;
   [[nodiscard]] std::size_t running() const;
+  /// In TaggingSender::on_ended(): whether another such call follows before the commit.
+  [[nodiscard]] bool has_further_end() const;
 
   // These visit each job, so a handler has to call them before add().
   [[nodiscard]] std::optional<Obstacle> obstacle() const;

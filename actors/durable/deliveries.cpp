@@ -93,19 +93,20 @@ void Deliveries::begin_round(const std::string& to, Queue& queue) {
   queue.sent = queue.open = 0;
   queue.has_failed = queue.reads_next = queue.reads_first = false;
   // Neither a restart nor a full outbox shortens a backoff, which would use up the attempts.
-  const base::Duration pause =
-      queue.messages.empty() ? base::Duration{} : entries_.pause_left(*queue.messages.front().item);
-  queue.is_pausing = pause > base::Duration{};
+  const base::Duration pause = queue.messages.empty()
+                                   ? base::Duration{}
+                                   : entries_.backoff_left(*queue.messages.front().item);
+  queue.is_in_backoff = pause > base::Duration{};
   queue.turn.reset();
   if (queue.timer != 0) {
     context_.owner.cancel_timer(std::exchange(queue.timer, 0));
   }
-  if (queue.is_pausing) {
+  if (queue.is_in_backoff) {
     queue.timer =
         context_.owner.set_timer(pause, InTurn::while_running, [this, to, round = queue.round] {
           if (Queue* rested = find(to, round)) {
             rested->timer = 0;
-            end_pause(to, *rested);
+            end_backoff(to, *rested);
           }
           context_.committer.skip_comparison();
         });
@@ -114,7 +115,7 @@ void Deliveries::begin_round(const std::string& to, Queue& queue) {
 }
 
 /// Whatever keeps a receiver away for long, its senders must not all poll it.
-void Deliveries::end_pause(const std::string& to, Queue& queue) {
+void Deliveries::end_backoff(const std::string& to, Queue& queue) {
   const OutboxEntry& first = queue.messages.front().item->entry;
   if (!waits_for_receiver(first) || first.retry.failures < own_failures_max) {
     begin_round(to, queue);
@@ -141,20 +142,20 @@ bool Deliveries::describe_wait(SenderWait& wait) const {
   const base::WallTime now = context_.owner.clock().wall_now();
   for (const auto& [to, queue] : queues_) {
     // A sender that slept during a request might never be awake for an answer.
-    if (!queue.is_pausing) {
+    if (!queue.is_in_backoff) {
       return false;
     }
     if (const OutboxItem& first = *queue.messages.front().item; waits_for_receiver(first.entry)) {
       wait.add_receiver(to, false, 0);
     } else {
-      wait.add_time(now + entries_.pause_left(first));
+      wait.add_time(now + entries_.backoff_left(first));
     }
   }
   return true;
 }
 
 bool Deliveries::may_send_next(const Queue& queue) {
-  return !queue.is_held && !queue.has_failed && !queue.is_pausing && !queue.reads_next &&
+  return !queue.is_held && !queue.has_failed && !queue.is_in_backoff && !queue.reads_next &&
          queue.sent < std::min(queue.window, queue.messages.size()) &&
          queue.messages[queue.sent].item->is_stored();
 }

@@ -79,7 +79,7 @@ class Deliveries {
     std::size_t window = window_first;
     /// A request of this round has failed. Nothing is sent before the next round.
     bool has_failed = false;
-    bool is_pausing = false;  ///< a timer begins that round
+    bool is_in_backoff = false;  ///< a timer begins that round
     std::uint64_t timer = 0;
     std::shared_ptr<void> turn{};  ///< see WorkOwner::await_receiver()
     bool has_awaited = false;      ///< since the receiver's last answer
@@ -105,7 +105,7 @@ class Deliveries {
 
   [[nodiscard]] Queue* find(const std::string& to, std::uint64_t round);
   void begin_round(const std::string& to, Queue& queue);
-  void end_pause(const std::string& to, Queue& queue);
+  void end_backoff(const std::string& to, Queue& queue);
   void send_window(const std::string& to, Queue& queue);
   [[nodiscard]] static bool may_send_next(const Queue& queue);
   void read_next(const std::string& to, Queue& queue);

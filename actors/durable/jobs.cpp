@@ -25,9 +25,12 @@ constexpr base::Duration offer_answer_time = std::chrono::milliseconds{250};
 /// From so many ends on their way to the store, no job is offered.
 constexpr std::size_t unstored_ends_max = 512;
 
-/// With so many jobs that wait, a batch's rate counts, and not the time of one result. With so many
-/// ends on their way, a commit is worth its cost.
-constexpr std::size_t full_commit_jobs = 64;
+/// With so many jobs, a batch's rate counts, and not the time of one result.
+constexpr std::size_t large_batch_jobs = 64;
+/// With so many ends on their way, a commit has to begin, or the offers would soon stop.
+constexpr std::size_t full_commit_ends = unstored_ends_max / 2;
+/// So many permits or results take about a millisecond, in which no other actor gets the thread.
+constexpr std::size_t job_group_max = 128;
 
 using Reason = Undelivered::Reason;
 
@@ -44,6 +47,33 @@ bool may_adopt(const OutboxEntry& entry, const RunStep& inquiry) {
   return inquiry.runner && inquiry.run != 0 && inquiry.attempt == next_attempt(entry) &&
          entry.content.attempts == 0 && entry.start_by == base::WallTime{} &&
          !entry.content.is_recalled;
+}
+
+/// Whether a reply would end this job in the usual way, with nothing to read or to give up.
+bool can_end_in_group(const OutboxItem& item) {
+  const OutboxEntry& entry = item.entry;
+  return entry.terms.tag != 0 && !item.is_large() && !entry.content.is_recalled &&
+         entry.notice.kind == FailingNotice::Kind::none &&
+         entry.notice.recalled == FailingNotice::Kind::none;
+}
+
+/// Whether the last element is the first of its group.
+template <class T>
+bool begins_job_group(const BlockList<T>& gathered) {
+  return gathered.size() % job_group_max == 1;
+}
+
+template <class T>
+BlockList<T> take_job_group(BlockList<T>& gathered) {
+  BlockList<T> group;
+  while (!gathered.empty() && group.size() < job_group_max) {
+    group.splice(group.end(), gathered, gathered.begin());
+  }
+  return group;
+}
+
+void refuse_for_move(ReplyRight& worker) {
+  worker.fail({AskError::Kind::not_run, base::Outcome::stopped, "the sender moves"});
 }
 
 }  // namespace
@@ -87,7 +117,11 @@ void Jobs::on_ended(const OutboxItem& item) {
 /// Only for a batch. Any other sender may have askers, whose replies wait for the same save.
 bool Jobs::can_wait_for_store(const OutboxItem& item) const {
   return item.entry.terms.tag != 0 && !item.is_large() &&
-         jobs_.size() - load_.used >= full_commit_jobs && unstored_ends_ < full_commit_jobs;
+         jobs_.size() - load_.used >= large_batch_jobs && unstored_ends_ < full_commit_ends;
+}
+
+bool Jobs::is_large_batch() const {
+  return jobs_.size() >= large_batch_jobs && jobs_.begin()->second.item->entry.terms.tag != 0;
 }
 
 // Steps.
@@ -95,6 +129,12 @@ bool Jobs::can_wait_for_store(const OutboxItem& item) const {
 Jobs::Job* Jobs::find(DeliverySerial serial) {
   const auto at = jobs_.lower_bound({serial, 0});
   return at != jobs_.end() && at->first.first == serial ? &at->second : nullptr;
+}
+
+/// Null if the job has gone on since that step.
+Jobs::Job* Jobs::find_in_step(const Key& key, std::uint64_t step) {
+  const auto at = jobs_.find(key);
+  return at != jobs_.end() && at->second.step == step ? &at->second : nullptr;
 }
 
 void Jobs::enter(Job& job, Activity activity) {
@@ -132,8 +172,8 @@ std::function<bool()> Jobs::is_in_step(const Job& job) const {
 /// In the actor's turn. Does nothing if the job has gone on since that step.
 template <class Function>
 void Jobs::call_in_step(const Key& key, std::uint64_t step, const Function& function) {
-  if (const auto at = jobs_.find(key); at != jobs_.end() && at->second.step == step) {
-    function(at->second);
+  if (Job* const job = find_in_step(key, step)) {
+    function(*job);
   }
   if (!entries_.has_ended()) {
     context_.committer.skip_comparison();
@@ -152,14 +192,41 @@ void Jobs::after(base::Duration delay, Job& job, std::function<void(Job&)> funct
       context_.owner.set_timer(delay, InTurn::while_running, in_step(job, std::move(function)));
 }
 
-OnReply Jobs::expect(const Job& job, void (Jobs::*take)(Job&, Envelope&)) {
-  return [this, take, port = context_.owner.port(), key = job.item->key(),
-          step = job.step](Envelope&& reply) {
-    port.post(InTurn::while_running,
-              [this, take, key, step, held = make_shared_block<Envelope>(std::move(reply))] {
-                call_in_step(key, step, [&](Job& same) { (this->*take)(same, *held); });
-              });
+OnReply Jobs::expect(const Job& job, TakeReply take) {
+  return [this, take, port = context_.owner.port(), key = job.item->key(), step = job.step,
+          gathers = is_large_batch()](Envelope&& reply) {
+    auto held = make_shared_block<Envelope>(std::move(reply));
+    if (gathers) {
+      // No commit follows such a call. Most answers to offers come too late to mean anything.
+      port.post(InTurn::always, [this, take, key, step, held = std::move(held)] {
+        if (Job* const same = find_in_step(key, step)) {
+          gather_reply(*same, take, held);
+        }
+      });
+      return;
+    }
+    port.post(InTurn::while_running, [this, take, key, step, held = std::move(held)] {
+      call_in_step(key, step, [&](Job& same) { (this->*take)(same, *held); });
+    });
   };
+}
+
+/// A small result joins the next group. Any other reply gets a commit of its own.
+void Jobs::gather_reply(Job& job, TakeReply take, const std::shared_ptr<Envelope>& reply) {
+  const TurnPort port = context_.owner.port();
+  if (job.activity == Activity::awaited && !job.result && (*reply)->kind == BlockKind::reply) {
+    if (auto report = value_in<RunReport>(**reply);
+        report.ok() && report->state == RunReport::State::replied &&
+        report->reply.size() <= pushed_reply_bytes_max && can_end_in_group(*job.item)) {
+      gathered_results_.push_back({job.item->key(), job.step, std::move(report).value()});
+      if (begins_job_group(gathered_results_)) {
+        port.post(InTurn::while_running, [this] { take_gathered_results(); });
+      }
+      return;
+    }
+  }
+  port.post(InTurn::while_running,
+            in_step(job, [this, take, reply](Job& same) { (this->*take)(same, *reply); }));
 }
 
 void Jobs::begin() {
@@ -202,7 +269,7 @@ void Jobs::resume(Job& job) {
   job.result.reset();
   const bool is_late = deadlines_.is_missed(entry);
   deadlines_.watch();
-  const base::Duration pause = entries_.pause_left(*job.item);
+  const base::Duration pause = entries_.backoff_left(*job.item);
   if (pause == base::Duration{} && is_scheduled(entry)) {
     entry.retry = {};
     entries_.count(*job.item);
@@ -330,7 +397,7 @@ void Jobs::permit_waiting_workers() {
     waiting_workers_.pop_front();
     context_.owner.port().post(InTurn::while_running, [this, next] {
       if (context_.owner.is_leaving()) {
-        next->worker.fail({AskError::Kind::not_run, base::Outcome::stopped, "the sender moves"});
+        refuse_for_move(next->worker);
       } else {
         context_.committer.skip_comparison();
         permit(next->step, std::move(next->worker));
@@ -340,6 +407,32 @@ void Jobs::permit_waiting_workers() {
 }
 
 void Jobs::permit(const RunStep& step, ReplyRight worker) {
+  if (is_large_batch() || !gathered_workers_.empty()) {
+    gathered_workers_.push_back({step, std::move(worker)});
+    if (begins_job_group(gathered_workers_)) {
+      context_.owner.port().post(InTurn::while_running, [this] { permit_gathered_workers(); });
+    }
+  } else if (grant(step, std::move(worker)) != Granted::no) {
+    context_.committer.save_entries();
+  }
+}
+
+/// The commit after this call saves all their attempts.
+void Jobs::permit_gathered_workers() {
+  context_.committer.skip_comparison();
+  bool is_save_awaited = false;
+  for (WaitingWorker& next : take_job_group(gathered_workers_)) {
+    if (context_.owner.is_leaving()) {
+      refuse_for_move(next.worker);
+    } else if (grant(next.step, std::move(next.worker)) == Granted::when_stored) {
+      is_save_awaited = true;
+    }
+  }
+  can_save_wait_ = can_save_wait_ && !is_save_awaited;
+}
+
+/// A save has to follow each permit.
+Jobs::Granted Jobs::grant(const RunStep& step, ReplyRight worker) {
   Job* const found = find(step.job);
   // A job that was cancelled while it waited never begins, nor does one of a paused batch (G20).
   // An offer of an earlier holder of the name may come beyond the limit, and any offer too late.
@@ -353,7 +446,7 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
       (step.attempt != 0 && step.attempt != next_attempt(found->item->entry)) ||
       worker.deadline() < context_.owner.clock().coarse_now()) {
     worker.fail({AskError::Kind::not_run, base::Outcome::cancelled, "the job does not wait"});
-    return;
+    return Granted::no;
   }
   Job& job = *found;
   OutboxEntry& entry = job.item->entry;
@@ -361,11 +454,11 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   if (is_large && !step.takes_body) {
     worker.fail({AskError::Kind::not_run, base::Outcome::cancelled,
                  "a message above 64 KiB needs a worker on a node of a later release"});
-    return;
+    return Granted::no;
   }
   if (is_behind_with_results(step)) {
     waiting_workers_.push_back({step, std::move(worker)});
-    return;
+    return Granted::no;
   }
   count_run(job, step);
   const auto agree = [this, is_large, key = job.item->key(), checkpoint = entry.setbacks.checkpoint,
@@ -381,15 +474,16 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   // An attempt that a death forgets breaks no promise, unless attempts or runs are limited, the
   // handler sees their number (G19), or the job could then end as not started. And no further
   // results may pile up before a slow store.
-  if (entry.content.attempts > 0 || step.shows_attempt || running_max_ != 0 ||
-      entry.start_by != base::WallTime{} || unstored_ends_ >= unstored_ends_max) {
+  const bool awaits_save = entry.content.attempts > 0 || step.shows_attempt || running_max_ != 0 ||
+      entry.start_by != base::WallTime{} || unstored_ends_ >= unstored_ends_max;
+  if (awaits_save) {
     context_.committer.call_when_stored(agree);
   } else {
-    context_.owner.call_outside(agree);
+    context_.owner.call_outside(std::cref(agree));
     can_save_wait_ = can_wait_for_store(*job.item);
   }
   await(job);
-  context_.committer.save_entries();
+  return awaits_save ? Granted::when_stored : Granted::at_once;
 }
 
 void Jobs::count_run(Job& job, const RunStep& step) {
@@ -514,6 +608,34 @@ void Jobs::on_report(Job& job, Envelope& reply) {
     report = {error.kind == AskError::Kind::may_have_run ? State::too_large : State::unknown,
               error.reason};
   }
+  take_report(job, report, std::move(booked));
+}
+
+/// Tells the batch of several ends. The commit after this call stores all of them, or none.
+void Jobs::take_gathered_results() {
+  BlockList<GatheredResult> group = take_job_group(gathered_results_);
+  // A job that was cancelled meanwhile has asked for its report again.
+  group.remove_if([this](const auto& each) { return find_in_step(each.key, each.step) == nullptr; });
+  try {
+    while (!group.empty()) {
+      has_further_end_ = group.size() > 1;
+      take_report(jobs_.at(group.front().key), group.front().report, {});
+      group.pop_front();
+    }
+  } catch (...) {
+    // The roll-back resumes the jobs of which the batch was told. The others must not hang (G19).
+    has_further_end_ = false;
+    group.pop_front();
+    for (const GatheredResult& untold : group) {
+      await(jobs_.at(untold.key));
+    }
+    throw;
+  }
+}
+
+void Jobs::take_report(Job& job, RunReport& report, BookingQueue::Booked booked) {
+  using State = RunReport::State;
+  const OutboxEntry& entry = job.item->entry;
   report.why = with_message_name(std::move(report.why), entry);
   // A runner of the release bb915d7 knows no cancel.
   if (report.state == State::running && entry.content.is_recalled) {
@@ -607,7 +729,7 @@ void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
   // During a backoff, other jobs would fill the restarted site. This one would then go to a site
   // whose turn is still to come, and lose a second attempt to one deployment.
   if (report.details.is_interrupted && entry.content.attempts > 0) {
-    entries_.end_pause(*job.item);
+    entries_.end_backoff(*job.item);
   }
   resume(job);
   if (job.activity == Activity::held && load_.paused > backoff_jobs_max_ &&
@@ -679,7 +801,7 @@ void Jobs::forget_run_when_stored(const OutboxEntry& entry) {
 // Sleep.
 
 bool Jobs::describe_wait(SenderWait& wait) const {
-  if (!running_.empty() || unstored_ends_ > 0 || !waiting_workers_.empty()) {
+  if (!running_.empty() || unstored_ends_ > 0 || !waiting_workers_.empty() || !gathered_workers_.empty()) {
     return false;
   }
   const base::Clock& clock = context_.owner.clock();
@@ -693,7 +815,7 @@ bool Jobs::describe_wait(SenderWait& wait) const {
     if (job.activity == Activity::offered && now < job.offered_at + offer_answer_time) {
       return false;
     }
-    const base::Duration pause = entries_.pause_left(*job.item);
+    const base::Duration pause = entries_.backoff_left(*job.item);
     if (job.activity == Activity::held && (pause == base::Duration{} || !job.item->is_stored())) {
       return false;  // it is being stored, or it ends
     }
@@ -762,6 +884,10 @@ void Jobs::withdraw() {
 
 void Jobs::stop() {
   deadlines_.stop();
+  // Without an answer, their nodes would keep a report for a run that nobody has counted.
+  for (WaitingWorker& next : std::exchange(gathered_workers_, {})) {
+    context_.owner.call_outside([&next] { refuse_for_move(next.worker); });
+  }
   for (auto& [key, job] : jobs_) {
     cancel_timer(job);
   }

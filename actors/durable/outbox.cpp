@@ -145,7 +145,7 @@ void Outbox::add(const AnyRef& to, const MessageBlock& message, const DeliveryOp
 }
 
 void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& options,
-                 const DeliveryTraits& traits, const JobPause* ended_pause) {
+                 const DeliveryTraits& traits, const JobPause* ended_backoff) {
   WorkOwner& owner = context_.owner;
   if (context_.committer.store() != nullptr && to && to.address().name.empty()) {
     throw std::invalid_argument{"deliver() needs a reference from find()"};
@@ -200,8 +200,8 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
        .start_by = traits.start_by,
        .free_stops = options.free_stops},
       traits.saves_memory ? small_body_bytes_max : LargeBody::inline_bytes_max);
-  if (ended_pause != nullptr) {
-    continue_after(item.entry, *ended_pause);
+  if (ended_backoff != nullptr) {
+    continue_after(item.entry, *ended_backoff);
   }
   if (plans_start(options)) {
     plan_start(item, options);
@@ -225,7 +225,7 @@ void Outbox::plan_start(OutboxItem& item, const DeliveryOptions& options) {
       std::max(options.start_at.value_or(now + options.delay), base::WallTime{});
   OutboxEntry& entry = item.entry;
   if (start > now) {
-    begin_pause(entry.retry, now, start - now);
+    begin_backoff(entry.retry, now, start - now);
     item.resume_at = clock.now() + (start - now);
     // Alerts and the autoscaler go by the age of the oldest job, and this one does not wait yet.
     entry.added_ms = start.time_since_epoch() / std::chrono::milliseconds{1};
@@ -293,6 +293,10 @@ void Outbox::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
 
 bool Outbox::roll_back(const std::string& reason, Savepoint /*savepoint*/) {
   added_large_bytes_ = 0;
+  // Their runners keep the reports until the ends are stored (G19).
+  for (const OutboxItem* earlier : entries_.roll_back_earlier_ends()) {
+    jobs_->resume(*earlier);
+  }
   const OutboxItem* const item = entries_.roll_back(reason);
   if (item == nullptr) {
     return false;
@@ -400,7 +404,7 @@ bool Outbox::describe_wait(SenderWait& wait) const {
     const base::Duration awake = context_.owner.clock().coarse_now() - woken_at_;
     for (const auto& [key, item] : entries_.items()) {
       if (item.entry.is_job && item.entry.runs > 0 && awake < job_hold_max &&
-          entries_.pause_left(item) == base::Duration{}) {
+          entries_.backoff_left(item) == base::Duration{}) {
         return false;
       }
     }
@@ -482,7 +486,7 @@ bool Outbox::retry(const OutboxItem::Key& key) {
   if (at == entries_.items().end() || !at->second.is_stored()) {
     return false;
   }
-  const bool has_paused = entries_.end_pause(at->second) || deliveries_.awaits_turn(at->second);
+  const bool has_paused = entries_.end_backoff(at->second) || deliveries_.awaits_turn(at->second);
   if (has_paused) {
     at->second.entry.setbacks.losses = 0;  // the operator vouches for the job
     on_changed(at->second);

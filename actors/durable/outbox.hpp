@@ -47,9 +47,9 @@ class Outbox final : public WorkTable {
     std::uint32_t shape = 0;
     base::Bytes body{};
   };
-  /// With `ended_pause`, the job goes on with the attempts and the failure that it had.
+  /// With `ended_backoff`, the job goes on with the attempts and the failure that it had.
   void add(const AnyRef& to, Encoded message, const DeliveryOptions& options,
-           const DeliveryTraits& traits, const JobPause* ended_pause = nullptr);
+           const DeliveryTraits& traits, const JobPause* ended_backoff = nullptr);
   /// Throws what add() throws for bad options.
   [[nodiscard]] static DeliveryTerms terms_of(const DeliveryOptions& options,
                                               const DeliveryTraits& traits);
@@ -88,6 +88,7 @@ class Outbox final : public WorkTable {
   void set_running_max(std::size_t count) { jobs().set_running_max(count); }
   void set_paused(bool is_paused) { jobs().set_paused(is_paused); }
   [[nodiscard]] bool is_paused() const { return entries_.is_paused(); }
+  [[nodiscard]] bool has_further_end() const { return jobs_ && jobs_->has_further_end(); }
   /// See Jobs::details().
   [[nodiscard]] const RunDetails* details(const OutboxItem& job) const {
     return jobs_->details(job);

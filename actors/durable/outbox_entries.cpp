@@ -6,6 +6,7 @@
 #include "actors/message/trace_scope.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/state/job_id.hpp"
+#include "base/check.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {
@@ -62,11 +63,13 @@ void OutboxEntries::read_body(const OutboxItem& item,
                        entry.terms.priority, std::move(is_wanted), std::move(take)});
 }
 
-OutboxItem& OutboxEntries::insert(OutboxItem item) {
+OutboxItem& OutboxEntries::insert(OutboxItem&& item) {
   body_bytes_ += item.entry.content.body.size();
   const OutboxItem::Key key = item.key();
   OutboxItem& placed = items_.emplace_hint(items_.end(), key, std::move(item))->second;
-  if (!placed.entry.terms.key.empty()) {
+  if (placed.entry.terms.tag != 0) {
+    has_tags_ = true;
+  } else if (!placed.entry.terms.key.empty()) {
     keyed_.emplace(placed.entry.terms.key, key);
   }
   return placed;
@@ -168,7 +171,7 @@ void OutboxEntries::fail(OutboxItem& item, const FailedTry& failure) {
   }
 }
 
-base::Duration OutboxEntries::pause_left(const OutboxItem& item) const {
+base::Duration OutboxEntries::backoff_left(const OutboxItem& item) const {
   return item.resume_at == base::TimePoint{}
              ? base::Duration{}
              : std::max(item.resume_at - owner_.clock().now(), base::Duration{});
@@ -180,11 +183,11 @@ void OutboxEntries::recall(OutboxItem& item, Recaller recaller) {
   note_change(item);
 }
 
-bool OutboxEntries::end_pause(OutboxItem& item) {
-  if (pause_left(item) == base::Duration{}) {
+bool OutboxEntries::end_backoff(OutboxItem& item) {
+  if (backoff_left(item) == base::Duration{}) {
     return false;
   }
-  actors::end_pause(item.entry);
+  actors::end_backoff(item.entry);
   item.resume_at = {};
   note_change(item);
   return true;
@@ -229,8 +232,9 @@ void OutboxEntries::cancel(std::uint32_t type_id, const std::string& key) {
       cancelled_.push_back(item.key());
     }
   };
-  if (key.empty()) {
+  if (key.empty() || has_tags_) {
     std::ranges::for_each(items_, [&](const auto& each) { note(each.second); });
+    return;
   }
   for (auto at = keyed_.lower_bound({key, {}}); at != keyed_.end() && at->first == key; ++at) {
     note(items_.at(at->second));
@@ -238,6 +242,10 @@ void OutboxEntries::cancel(std::uint32_t type_id, const std::string& key) {
 }
 
 OutboxEntries::Told OutboxEntries::end(OutboxItem& item, DeliveryEnd ending, base::Bytes body) {
+  if (ended_ != nullptr) {
+    TROUPE_CHECK(outcome_ == WorkOutcome::replied, "only replies share a commit");
+    replied_.push_back(std::exchange(ended_, nullptr));
+  }
   if (!item.is_large()) {
     return tell(item, item.entry, std::move(ending));
   }
@@ -308,6 +316,10 @@ void OutboxEntries::fail_notice(OutboxItem& item, const std::string& reason) {
 void OutboxEntries::commit(WorkTable::Entries& save, const Visit& on_added, const Visit& on_ended,
                            const Visit& on_cancelled) {
   if (OutboxItem* const ended = std::exchange(ended_, nullptr)) {
+    for (OutboxItem* earlier : std::exchange(replied_, {})) {
+      on_ended(*earlier);
+      remove(*earlier);
+    }
     on_ended(*ended);
     remove(*ended, outcome_);
   }

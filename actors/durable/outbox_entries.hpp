@@ -105,12 +105,12 @@ class OutboxEntries {
   void tell_failure(const OutboxEntry& entry, const std::string& why) const;
   /// Counts the failure, tells operators, and begins the pause.
   void fail(OutboxItem& item, const FailedTry& failure);
-  [[nodiscard]] base::Duration pause_left(const OutboxItem& item) const;
+  [[nodiscard]] base::Duration backoff_left(const OutboxItem& item) const;
   /// Ends its pause too. A notice that fails is given up: Replied for Undelivered, and Undelivered
   /// for a dead letter.
   void recall(OutboxItem& item, Recaller recaller);
   /// Ends its pause. Returns false if it has none.
-  bool end_pause(OutboxItem& item);
+  bool end_backoff(OutboxItem& item);
   /// For an entry that ends without a notice.
   /// Without an outcome, it has only left the outbox.
   void remove(OutboxItem& item, std::optional<WorkOutcome> outcome = WorkOutcome::replied);
@@ -121,7 +121,7 @@ class OutboxEntries {
   /// Recalls the entries of this type and key at the commit, unless they have ended.
   void cancel(std::uint32_t type_id, const std::string& key);
   /// Calls the handler of Replied or Undelivered, whose exception passes through. Once for each
-  /// commit. `body` is what BodyReader has read, if the notice needs that.
+  /// commit, but any number of times for the replies to a TaggingSender. `body` is what BodyReader has read, if the notice needs that.
   [[nodiscard]] Told end(OutboxItem& item, DeliveryEnd ending, base::Bytes body = {});
   /// Gives a job that pauses back to its TaggingSender, whose exception passes through. It takes
   /// the place of end() for this commit.
@@ -138,11 +138,14 @@ class OutboxEntries {
   /// `on_ended` gets the item before it is removed.
   void commit(WorkTable::Entries& save, const Visit& on_added, const Visit& on_ended,
               const Visit& on_cancelled = {});
+  /// Precedes roll_back(). Returns the items that have ended before the last one. They stay as they
+  /// were.
+  [[nodiscard]] BlockVector<OutboxItem*> roll_back_earlier_ends() { return std::exchange(replied_, {}); }
   /// Returns the item whose notice the handler had, or null. The item pauses now.
   [[nodiscard]] OutboxItem* roll_back(const std::string& reason);
 
  private:
-  OutboxItem& insert(OutboxItem item);
+  OutboxItem& insert(OutboxItem&& item);
   void erase(const OutboxItem& item);
   [[nodiscard]] Told tell(OutboxItem& item, const OutboxEntry& entry, DeliveryEnd ending);
   void fail_notice(OutboxItem& item, const std::string& reason);
@@ -152,16 +155,19 @@ class OutboxEntries {
   Items items_;
   std::size_t body_bytes_ = 0;
   std::unique_ptr<BodyReader> large_bodies_;
-  /// Those with a key of DeliveryOptions, which the text points to.
+  /// Those with a key of DeliveryOptions, which the text points to. Without those that have a tag:
+  /// all jobs of a batch have the same key.
   std::set<std::pair<std::string_view, OutboxItem::Key>> keyed_;
   std::uint64_t next_place_ = 0;
   bool is_paused_ = false;
+  bool has_tags_ = false;
   WorkTable::Entries unsaved_;
   // Of the running handler.
   BlockVector<OutboxItem*> added_;
   WorkTable::Entries added_bodies_;
   BlockVector<OutboxItem::Key> cancelled_;
   OutboxItem* ended_ = nullptr;
+  BlockVector<OutboxItem*> replied_;  ///< they have ended before that one
   std::optional<WorkOutcome> outcome_;
   FailingNotice::Kind notice_ = FailingNotice::Kind::none;
 };

@@ -14,7 +14,7 @@ using MarkedState = std::pair<WorkState, MarkState>;
 
 constexpr std::array<MarkedState, 6> marked_states{{
     {WorkState::waiting, MarkState::waiting},
-    {WorkState::failing, MarkState::backoff},
+    {WorkState::failing, MarkState::failing},
     {WorkState::paused, MarkState::paused},
     {WorkState::scheduled, MarkState::scheduled},
     {WorkState::blocked, MarkState::blocked},

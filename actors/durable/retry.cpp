@@ -88,14 +88,14 @@ void note_failure(OutboxEntry& entry, const FailedTry& failure, base::WallTime n
   const base::Backoff backoff = backoff_after(failure.kind, entry.backoff);
   if (failure.kind == FailureKind::postponed) {
     retry.failures = 0;
-    begin_pause(retry, now, failure.delay);
+    begin_backoff(retry, now, failure.delay);
   } else if (failure.kind == FailureKind::attempt) {
     // The receiver was reached, so the row of other failures ends. Only attempts lengthen the
     // backoff that the sender has chosen, and waiting does not (G19).
     retry.failures = 0;
-    begin_pause(retry, now, std::max(backoff.delay(entry.runs, random), failure.delay));
+    begin_backoff(retry, now, std::max(backoff.delay(entry.runs, random), failure.delay));
   } else {
-    begin_pause(retry, now, backoff.delay(++retry.failures, random));
+    begin_backoff(retry, now, backoff.delay(++retry.failures, random));
   }
 }
 
@@ -105,9 +105,9 @@ void note_failure(ReminderEntry& entry, const FailedTry& failure, base::WallTime
   retry.reason = cut_reason(failure.reason);
   if (failure.kind == FailureKind::postponed) {
     retry.failures = 1;  // only then is the pause of a reminder stored and kept
-    begin_pause(retry, now, failure.delay);
+    begin_backoff(retry, now, failure.delay);
   } else {
-    begin_pause(retry, now, backoff_after(failure.kind).delay(++retry.failures, random));
+    begin_backoff(retry, now, backoff_after(failure.kind).delay(++retry.failures, random));
   }
 }
 
@@ -122,7 +122,7 @@ bool bound_pause(RetryState& retry, base::WallTime now, base::Duration longest) 
   if (retry.not_before <= now + pause) {
     return false;
   }
-  begin_pause(retry, now, pause);
+  begin_backoff(retry, now, pause);
   return true;
 }
 

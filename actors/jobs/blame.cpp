@@ -92,8 +92,8 @@ void Blame::note_end(const std::string& site, const SiteRun& run, RunReport::Sta
 }
 
 void Blame::look(base::TimePoint now) {
-  if (!quarantine_.is_empty() && now >= look_at_) {
-    look_at_ = now + evidence_interval;
+  if (!quarantine_.is_empty() && now >= next_look_) {
+    next_look_ = now + evidence_interval;
     quarantine_.look(now);
   }
 }

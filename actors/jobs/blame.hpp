@@ -70,7 +70,7 @@ class Blame {
   bool is_enabled_ = true;
   Sites sites_;
   Quarantine quarantine_{sites_};
-  base::TimePoint look_at_{};
+  base::TimePoint next_look_{};
 };
 
 }  // namespace troupe::actors

@@ -10,7 +10,7 @@ std::string_view to_string(WorkPhase phase) {
   switch (phase) {
     case WorkPhase::waiting: return "waiting";
     case WorkPhase::running: return "running";
-    case WorkPhase::pausing: return "pausing";
+    case WorkPhase::backoff: return "backoff";
     case WorkPhase::retried: return "retried";
     case WorkPhase::cancelling: return "cancelling";
     case WorkPhase::notice_fails: break;
@@ -70,7 +70,7 @@ void end_run(OutboxEntry& entry, RunEnd end) {
   entry.notice = {};
 }
 
-void begin_pause(RetryState& retry, base::WallTime now, base::Duration pause) {
+void begin_backoff(RetryState& retry, base::WallTime now, base::Duration pause) {
   retry.pause = pause;
   retry.not_before = now + pause;
 }
@@ -85,7 +85,7 @@ void continue_after(OutboxEntry& entry, const JobPause& pause) {
   entry.start_by = pause.start_by;
 }
 
-void end_pause(OutboxEntry& entry) {
+void end_backoff(OutboxEntry& entry) {
   entry.retry.not_before = {};
 }
 
@@ -101,7 +101,7 @@ void recall(OutboxEntry& entry, Recaller recaller) {
   // Only a notice that the operator could see failing is given up. One that fails later comes
   // again.
   entry.notice.recalled = entry.notice.kind;
-  end_pause(entry);
+  end_backoff(entry);
 }
 
 void fail_notice(OutboxEntry& entry, FailingNotice::Kind notice) {

@@ -9,6 +9,10 @@
 // The phases of a delivery or a job, and the steps between them. Pure functions.
 // docs/decisions/a-job-belongs-to-its-sender.md has the diagram.
 //
+// A *backoff* is a wait that ends at a known time. Users see the job as *failing* meanwhile, if it
+// has had a failure. A *pause* is an operator's order, except in the stored names JobPause,
+// PauseTally and `retry.pause`, which describe a backoff.
+//
 // No phase is stored. It follows from the fields that all releases write. Each step checks its
 // precondition, and keeps these invariants:
 //
@@ -21,8 +25,8 @@ namespace troupe::actors {
 enum class WorkPhase : std::uint8_t {
   waiting,       ///< for its receiver, or for a worker
   running,       ///< a job whose sender has permitted a run
-  pausing,       ///< it has failed, was postponed or has a delay, until `retry.not_before`
-  retried,       ///< an operator has ended that pause
+  backoff,       ///< it has failed, was postponed or has a delay, until `retry.not_before`
+  retried,       ///< an operator has ended that backoff
   cancelling,    ///< it never begins again. A run that it has is being stopped
   notice_fails,  ///< it has ended, but its sender's Replied or Undelivered has failed
 };
@@ -40,7 +44,7 @@ template <class Ref>
     return WorkPhase::running;
   }
   if (entry.retry.not_before != base::WallTime{}) {
-    return WorkPhase::pausing;
+    return WorkPhase::backoff;
   }
   return entry.retry.pause > base::Duration{} ? WorkPhase::retried : WorkPhase::waiting;
 }
@@ -60,13 +64,13 @@ template <class Ref>
 [[nodiscard]] std::uint32_t failure_count(const BasicOutboxEntry<Ref>& entry) {
   return entry.runs - (has_run(entry) && entry.runs != 0 ? 1 : 0) + entry.retry.failures;
 }
-/// Whether its pause is the delay that its sender has chosen. Any other pause has a reason.
+/// Whether its backoff is the delay that its sender has chosen. Any other has a reason.
 template <class Ref>
 [[nodiscard]] bool is_scheduled(const BasicOutboxEntry<Ref>& entry) {
-  return entry.is_job && phase_of(entry) == WorkPhase::pausing && failure_count(entry) == 0 &&
+  return entry.is_job && phase_of(entry) == WorkPhase::backoff && failure_count(entry) == 0 &&
          entry.retry.reason.empty();
 }
-/// Whether it pauses because its receiver did not take it, and not for a time that a handler or the
+/// Whether it waits because its receiver did not take it, and not for a time that a handler or the
 /// sender has chosen.
 [[nodiscard]] inline bool waits_for_receiver(const OutboxEntry& entry) {
   return entry.retry.failures > 0 && phase_of(entry) != WorkPhase::notice_fails;
@@ -99,18 +103,18 @@ enum class RunEnd : std::uint8_t {
 /// The job is to begin again. Requires a run, and after a failure an attempt that is left.
 void end_run(OutboxEntry& entry, RunEnd end);
 
-void begin_pause(RetryState& retry, base::WallTime now, base::Duration pause);
-/// For a new entry. It takes the place of a job whose pause has ended outside of the outbox.
+void begin_backoff(RetryState& retry, base::WallTime now, base::Duration pause);
+/// For a new entry. It takes the place of a job whose backoff has ended outside of the outbox.
 void continue_after(OutboxEntry& entry, const JobPause& pause);
 /// For an operator's retry.
-void end_pause(OutboxEntry& entry);
+void end_backoff(OutboxEntry& entry);
 
 enum class Recaller : std::uint8_t {
   sender,           ///< Actor::cancel()
   operator_cancel,  ///< `troupe work cancel`
   operator_recall,  ///< `troupe recall`, which takes no place from a running handler
 };
-/// Ends its pause too. An operator also gives up a notice that fails. A sender cannot, so that
+/// Ends its backoff too. An operator also gives up a notice that fails. A sender cannot, so that
 /// requires an entry that has not ended.
 void recall(OutboxEntry& entry, Recaller recaller);
 /// The sender's handler of this notice has failed.

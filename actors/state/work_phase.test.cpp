@@ -22,10 +22,10 @@ TEST(WorkPhase, FollowsTheStepsOfAJob) {
   EXPECT_EQ(next_attempt(job), 1U);
   begin_run(job, {}, 8);
   end_run(job, RunEnd::failed);
-  begin_pause(job.retry, base::WallTime{1h}, 1s);
-  EXPECT_EQ(phase_of(job), WorkPhase::pausing);
+  begin_backoff(job.retry, base::WallTime{1h}, 1s);
+  EXPECT_EQ(phase_of(job), WorkPhase::backoff);
   EXPECT_EQ(failure_count(job), 1U);
-  end_pause(job);
+  end_backoff(job);
   EXPECT_EQ(phase_of(job), WorkPhase::retried);
   begin_run(job, {}, 9);
   EXPECT_TRUE(has_used_attempts(job));
@@ -68,10 +68,10 @@ TEST(WorkPhase, OutlivesTheStoreAfterAnySteps) {
       } else if (choice == 1) {
         fail_notice(job, FailingNotice::Kind::replied);
       } else if (choice == 2) {
-        end_pause(job);
+        end_backoff(job);
       } else if (has_run(job)) {
         end_run(job, has_used_attempts(job) || choice < 6 ? RunEnd::not_begun : RunEnd::failed);
-        begin_pause(job.retry, base::WallTime{1h}, 1s);
+        begin_backoff(job.retry, base::WallTime{1h}, 1s);
       } else if (!job.content.is_recalled) {
         begin_run(job, {}, 7);
       }

@@ -25,7 +25,7 @@ namespace {
 
 constexpr std::size_t open_visits_min = 64;
 constexpr std::size_t open_visits_max = 2'048;
-constexpr base::Duration visit_patience = std::chrono::seconds{1};
+constexpr base::Duration visit_timeout = std::chrono::seconds{1};
 constexpr base::Duration visit_check_interval = std::chrono::milliseconds{1};
 constexpr base::Duration awake_senders_kept = std::chrono::seconds{30};
 
@@ -406,7 +406,7 @@ actors::Task<ScanResult> scan_awake_senders(actors::ActorSystem& system, AwakeSe
       system.run_in_turn(scan->senders[begun].actor,
                          [visit = std::make_shared<SenderVisit>(scan, begun)] { visit->run(); });
     }
-    if (begun == ended || clock.now() >= std::min(deadline, advanced_at + visit_patience)) {
+    if (begun == ended || clock.now() >= std::min(deadline, advanced_at + visit_timeout)) {
       ScanResult result = scan->finish(system.node().name, has_store);
       result.page.is_partial = is_sample;
       co_return result;

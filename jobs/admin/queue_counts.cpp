@@ -69,14 +69,14 @@ control::WorkLoadReply QueueCounts::Reading::load(base::WallTime now) const {
         row.waiting = sum.jobs;
         row.oldest_waiting_ms = age_ms;
         break;
-      case MarkState::backoff: row.failing = sum.jobs; break;
+      case MarkState::failing: row.failing = sum.jobs; break;
       case MarkState::paused: row.paused = sum.jobs; break;
       case MarkState::scheduled: row.scheduled = sum.jobs; break;
       case MarkState::behind_failure: row.behind_failure = sum.jobs; [[fallthrough]];
       case MarkState::blocked: row.blocked += sum.jobs; break;
       case MarkState::failed: row.failed = sum.jobs; break;
     }
-    if (state == MarkState::waiting || state == MarkState::backoff || state == MarkState::paused) {
+    if (state == MarkState::waiting || state == MarkState::failing || state == MarkState::paused) {
       row.oldest_ms = std::max(row.oldest_ms, age_ms);
     }
   }

@@ -26,7 +26,7 @@ constexpr base::Duration paged_jobs_wait_min = milliseconds{250};
 constexpr base::Duration waking_interval = milliseconds{50};
 constexpr std::size_t woken_at_once_max = 1'000;
 constexpr std::size_t sampled_sleepers_of_pool = 50;
-constexpr std::array sampled_mark_states{base::MarkState::waiting, base::MarkState::backoff};
+constexpr std::array sampled_mark_states{base::MarkState::waiting, base::MarkState::failing};
 
 /// Whether control::WorkLoad counts the same jobs as the totals of this request.
 bool has_counted_totals(const ScanWork& request) {

@@ -28,7 +28,7 @@ void BackoffJobs::add(actors::DeferredValues& values, Job job) {
   const base::Bytes value = base::to_wire(job);
   values.put(key, value);
   const actors::JobPause& pause = job.pause;
-  values.put(JobStory::key_of_pause(life_, job.index, job.number),
+  values.put(JobStory::key_of_backoff(life_, job.index, job.number),
              base::to_wire(JobStory{.index = job.index,
                                     .runs = pause.runs,
                                     .attempts = pause.setbacks.attempts,
@@ -45,7 +45,7 @@ void BackoffJobs::add(actors::DeferredValues& values, Job job) {
 void BackoffJobs::remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value,
                          const Job& job) {
   values.remove(value.key, value.bytes.size());
-  values.remove(JobStory::key_of_pause(life_, job.index, job.number), JobStory::bytes_max);
+  values.remove(JobStory::key_of_backoff(life_, job.index, job.number), JobStory::bytes_max);
   stored_.tally.remove(job.kind);
   if (--stored_.count == 0) {
     stored_ = {.added = stored_.added};

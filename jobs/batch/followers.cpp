@@ -36,7 +36,7 @@ void Followers::note(Stored& stored, const BatchStanding& present) {
   next_.reset();
   has_ended_pass_ = false;
   passes_ = 0;
-  pauses_until_ = {};
+  rest_until_ = {};
 }
 
 BatchStanding Followers::add(actors::DeferredValues& values, const std::string& follower,
@@ -60,7 +60,7 @@ BatchStanding Followers::add(actors::DeferredValues& values, const std::string& 
 }
 
 void Followers::hurry() {
-  pauses_until_ = {};
+  rest_until_ = {};
   is_hurried_ = is_busy_;  // an answer that is on its way may be out of date
 }
 
@@ -68,7 +68,7 @@ base::WallTime Followers::next_time() const {
   if (are_told()) {
     return base::StateStore::never_due;
   }
-  return is_busy_ ? looks_at_ : pauses_until_;
+  return is_busy_ ? next_look_ : rest_until_;
 }
 
 void Followers::go_on(actors::DeferredValues& values, const BatchStanding& present,
@@ -79,13 +79,13 @@ void Followers::go_on(actors::DeferredValues& values, const BatchStanding& prese
   Stored& stored = *stored_;
   note(stored, present);
   if (std::exchange(has_ended_pass_, false) && !std::exchange(is_hurried_, false)) {
-    pauses_until_ = now + (is_needed_ ? keeping_time
-                                      : base::Backoff{pause_min, pause_max}.exact_delay(++passes_));
+    rest_until_ = now + (is_needed_ ? keeping_time
+                                    : base::Backoff{pause_min, pause_max}.exact_delay(++passes_));
   }
-  if (looks_at_ <= now) {
-    looks_at_ = now + pause_min;
+  if (next_look_ <= now) {
+    next_look_ = now + pause_min;
   }
-  if (is_busy_ || are_told() || now < pauses_until_) {
+  if (is_busy_ || are_told() || now < rest_until_) {
     return;
   }
   is_busy_ = true;

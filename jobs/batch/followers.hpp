@@ -80,8 +80,8 @@ class Followers {
   bool is_hurried_ = false;
   bool is_needed_ = false;
   std::uint32_t passes_ = 0;  ///< that have left a follower untold
-  base::WallTime pauses_until_{};
-  base::WallTime looks_at_{};
+  base::WallTime rest_until_{};
+  base::WallTime next_look_{};
   const std::shared_ptr<void> life_ = std::make_shared<int>();
 };
 

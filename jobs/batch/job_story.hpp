@@ -45,8 +45,8 @@ struct JobStory {
                                               std::uint64_t result) {
     return fmt::format("{}/{:012}", folder(life, job), result);
   }
-  [[nodiscard]] static std::string key_of_pause(const std::string& life, std::uint64_t job,
-                                                std::uint64_t number) {
+  [[nodiscard]] static std::string key_of_backoff(const std::string& life, std::uint64_t job,
+                                                  std::uint64_t number) {
     return fmt::format("{}/p{}", folder(life, job), number);
   }
 };

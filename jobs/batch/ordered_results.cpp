@@ -13,7 +13,7 @@ namespace {
 /// Passing over so many results costs less than a further read.
 constexpr std::uint64_t result_gap_max = 16;
 
-std::size_t weight_of_result(const control::BatchResult& result) {
+std::size_t bytes_of_result(const control::BatchResult& result) {
   return result.reply.size() + result.why.size();
 }
 
@@ -78,14 +78,14 @@ bool OrderedResults::take_result(std::uint64_t position, base::ByteView record) 
     return true;
   }
   auto result = base::from_wire<control::BatchResult>(record).value();
-  bytes_ += weight_of_result(result);
+  bytes_ += bytes_of_result(result);
   results_.emplace(wanted.mapped(), std::move(result));
   if (bytes_ <= bytes_max) {
     return true;
   }
   while (bytes_ > bytes_max && !results_.empty() && results_.rbegin()->first > from_) {
     const auto highest = results_.extract(std::prev(results_.end()));
-    bytes_ -= weight_of_result(highest.mapped());
+    bytes_ -= bytes_of_result(highest.mapped());
     until_ = highest.key();
   }
   if (bytes_ > bytes_max) {

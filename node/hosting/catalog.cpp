@@ -144,7 +144,7 @@ void Catalog::begin_move(const std::string& slot, base::NodeId relief) {
   finish_if_empty(slot);
 }
 
-void Catalog::call_off_move(const std::string& slot) {
+void Catalog::cancel_move(const std::string& slot) {
   const auto found = slots_.find(slot);
   if (found == slots_.end() || found->second.state != Slot::State::moving) {
     return;
@@ -209,7 +209,7 @@ void Catalog::begin_drain(std::function<bool(const std::string&)> stays_open,
 
 /// Ends the pauses. The next holder finds in the stores what has to run.
 void Catalog::shut(Slot& slot, Slot::State state) {
-  TROUPE_CHECK(state != Slot::State::open, "only call_off_move() opens a slot again");
+  TROUPE_CHECK(state != Slot::State::open, "only cancel_move() opens a slot again");
   TROUPE_CHECK(slot.state != Slot::State::closing || state == Slot::State::closing,
                "a slot that closes neither moves nor drains");
   slot.state = state;
@@ -510,7 +510,7 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
   const bool is_open = held.state == Slot::State::open;
   if (exit.is_outdated && is_open && !was_ordered && claims_.report_outdated(name)) {
     names_.expect(name);
-    ++back_offs_;
+    ++backoffs_;
     wait_in(slot, name, Activation::State::backing_off, AfterExit::pause_max,
             [this, slot, name] { activate_in(slot, name); });
     return;
@@ -577,7 +577,7 @@ void Catalog::follow_table(const std::string& slot, const std::string& name, End
     release_if_unused(name);
   } else if (after.back_off > base::Duration{0}) {
     names_.refuse(name, why, after.drops_messages);
-    ++back_offs_;
+    ++backoffs_;
     wait_in(slot, name, Activation::State::backing_off, after.back_off,
             std::bind_front(go_on, slot, name));
   } else {

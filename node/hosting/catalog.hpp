@@ -120,7 +120,7 @@ class Catalog {
   /// Gives the slot away when its actors have ended, each as soon as it loses nothing by that.
   /// For `relief`, see registry::Cluster::give_away().
   void begin_move(const std::string& slot, base::NodeId relief = {});
-  void call_off_move(const std::string& slot);
+  void cancel_move(const std::string& slot);
   /// Ends the actors, and then the slot. During a drain, Drainer ends the actors.
   void close(const registry::StopHere& order);
   /// Frees a slot with one name, unless its actor runs.
@@ -165,7 +165,7 @@ class Catalog {
     return activations_;
   }
   /// How often an activation has begun to back off.
-  [[nodiscard]] std::uint64_t back_offs() const { return back_offs_; }
+  [[nodiscard]] std::uint64_t backoffs() const { return backoffs_; }
   /// 0 unless this node holds the slot and may start actors in it.
   [[nodiscard]] std::uint64_t epoch_of(const std::string& slot) const;
   [[nodiscard]] base::ActorId actor_of(const std::string& name) const;
@@ -241,7 +241,7 @@ class Catalog {
   std::function<bool(const std::string&)> stays_open_;  ///< empty unless the node drains
   std::map<std::string, Slot> slots_;
   std::map<std::string, Activation> activations_;
-  std::uint64_t back_offs_ = 0;
+  std::uint64_t backoffs_ = 0;
   std::map<std::string, FailedStarts> failed_starts_;
   std::map<std::string, LockedWork> wanted_locks_;  ///< for actors that are stopping
   /// Ended actors whose names are not free yet, with the functions that tell their watchers.

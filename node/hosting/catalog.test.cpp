@@ -68,7 +68,7 @@ TEST_F(CatalogTest, MovesASlotAfterTheWorkOfItsActorsUnlessThatIsCalledOff) {
     catalog.begin_move(slot);
     run_for(100ms);
     if (is_called_off) {
-      catalog.call_off_move(slot);
+      catalog.cancel_move(slot);
     }
     run_for(300ms);
     EXPECT_EQ(catalog.epoch_of(slot) == epoch, is_called_off);

@@ -21,7 +21,7 @@ constexpr base::Duration claim_interval = std::chrono::milliseconds{300};
 /// The same if no node could make the actor.
 constexpr base::Duration failed_claim_interval = std::chrono::seconds{2};
 /// Nodes that start together have met by then, and an ask with the default deadline still waits.
-constexpr base::Duration host_patience = std::chrono::seconds{1};
+constexpr base::Duration host_timeout = std::chrono::seconds{1};
 
 bool is_stored_delivery(const actors::MessageBlock& request) {
   return request.type_id == actors::message_type<actors::StoredDelivery>.id ||
@@ -40,7 +40,7 @@ void warn_if_no_host_comes(actors::ActorSystem& system, const HostedKinds& hoste
   if (kind.empty() || kind.starts_with("system/") || hosted.contains(kind)) {
     return;
   }
-  run_after(system, host_patience, [&system, &hosted, &names, name, kind] {
+  run_after(system, host_timeout, [&system, &hosted, &names, name, kind] {
     if (hosted.contains(kind) || names.parked_for(name) == 0) {
       return;
     }

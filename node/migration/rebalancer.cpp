@@ -70,12 +70,12 @@ void Rebalancer::reset() {
   moves_.clear();
   reliefs_.clear();
   guests_.clear();
-  back_offs_.clear();
+  backoffs_.clear();
   pinned_.clear();
 }
 
 void Rebalancer::move_now() {
-  back_offs_.clear();
+  backoffs_.clear();
   moves_now_ = true;
   move_next();
 }
@@ -133,8 +133,8 @@ void Rebalancer::move_next() {
   }
   const base::TimePoint now = system_.clock().now();
   for (const registry::Misplaced& each : misplaced(moves_now_)) {
-    const auto back_off = back_offs_.find(each.name);
-    if ((back_off == back_offs_.end() || back_off->second.until <= now) && !add(each.name, {})) {
+    const auto back_off = backoffs_.find(each.name);
+    if ((back_off == backoffs_.end() || back_off->second.until <= now) && !add(each.name, {})) {
       break;
     }
   }
@@ -298,10 +298,10 @@ void Rebalancer::give_up(const Move& move) {
     return;
   }
   end_move(move.slot, after_pinned);
-  BackOff& back_off = back_offs_[move.slot];
+  BackOff& back_off = backoffs_[move.slot];
   back_off.pause = std::clamp(2 * back_off.pause, move_back_off_min, move_back_off_max);
   back_off.until = system_.clock().now() + back_off.pause;
-  catalog_.call_off_move(move.slot);
+  catalog_.cancel_move(move.slot);
   if (const registry::Record* record = claims_.cluster().find(move.slot)) {
     locator_.follow(*record);
   }
@@ -322,7 +322,7 @@ void Rebalancer::on_changed(const registry::Record& record) {
   if (move != moves_.end() && record.state != registry::NameState::starting &&
       (held == nullptr || held->state != Catalog::Slot::State::moving)) {
     moves_by_load_ += !is_here && !move->second.relief.name.empty() ? 1 : 0;
-    back_offs_.erase(record.name);
+    backoffs_.erase(record.name);
     end_move(record.name, {});
   }
 }

@@ -101,7 +101,7 @@ class Rebalancer {
   std::map<std::string, Move> moves_;            ///< of the present batch
   std::map<std::string, base::NodeId> reliefs_;  ///< for the next one
   std::map<std::string, Guest> guests_;
-  std::map<std::string, BackOff> back_offs_;
+  std::map<std::string, BackOff> backoffs_;
   std::map<std::string, Pins> pinned_;  ///< by slot, as of its last attempt to move
   std::string pins_;
   std::uint64_t moves_begun_ = 0;

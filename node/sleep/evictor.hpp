@@ -81,7 +81,7 @@ class Evictor {
   std::uint64_t budgeted_ = 0;  ///< the memory from which the node's TransitBudget has its limit
   std::uint64_t evictions_ = 0;
   base::TimePoint next_round_at_{};
-  base::TimePoint rests_until_{};  ///< so that giving memory back takes little of the time
+  base::TimePoint rest_until_{};   ///< so that giving memory back takes little of the time
   base::TimePoint relieved_at_{};  ///< when the memory was last below the bound, or an actor slept
   bool is_stopped_ = false;
 };

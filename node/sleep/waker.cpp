@@ -134,8 +134,8 @@ void Waker::query_after(base::Duration delay) {
       }
       const bool wants_all = std::exchange(wants_all_, false);
       // The mark may have passed an actor that was loading, and nothing else wakes it (G19).
-      const bool has_failed = wants_all && back_offs_ != catalog_.back_offs() && has_old_snapshot();
-      back_offs_ = wants_all ? catalog_.back_offs() : back_offs_;
+      const bool has_failed = wants_all && backoffs_ != catalog_.backoffs() && has_old_snapshot();
+      backoffs_ = wants_all ? catalog_.backoffs() : backoffs_;
       Due after{mark};
       reads_expiries_ = is_new || has_failed || now >= whole_query_at_ || !has_old_snapshot();
       if (reads_expiries_) {

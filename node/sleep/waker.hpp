@@ -126,9 +126,9 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host, pri
   std::set<Due> planned_;                         ///< with a timer
   base::TimePoint senders_read_at_;               ///< when those that are due at once are read next
   base::TimePoint whole_query_at_;
-  base::WallTime mark_;          ///< the actors of all states that were due before it are awake
-  std::uint64_t back_offs_ = 0;  ///< of the Catalog, at the last query of all slots
-  std::string last_inherited_;   ///< the sender whose start makes the counts whole; or empty
+  base::WallTime mark_;         ///< the actors of all states that were due before it are awake
+  std::uint64_t backoffs_ = 0;  ///< of the Catalog, at the last query of all slots
+  std::string last_inherited_;  ///< the sender whose start makes the counts whole; or empty
   bool reads_new_slots_ = false;
   bool wants_all_ = false;
   bool reads_senders_next_ = false;

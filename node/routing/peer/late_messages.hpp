@@ -31,7 +31,7 @@ class LateMessages {
     std::vector<std::uint64_t> expired;  ///< these must not go on
   };
 
-  void note_accepted(const std::string& name) { ++lines_[name].accepted; }
+  void note_accepted(const std::string& name) { ++queues_[name].accepted; }
   void note_answer(const std::string& name);
   /// The accepted messages for this name can no longer be overtaken.
   void note_arrival(const std::string& name);
@@ -50,14 +50,14 @@ class LateMessages {
   [[nodiscard]] std::map<std::string, std::uint32_t> accepted() const;
 
  private:
-  struct Line {
+  struct Queue {
     std::uint32_t accepted = 0;
     bool has_arrived = false;
     bool is_free = false;
     std::vector<Request> held;
   };
 
-  std::map<std::string, Line, std::less<>> lines_;
+  std::map<std::string, Queue, std::less<>> queues_;
   std::size_t held_ = 0;
   std::vector<std::uint64_t> last_freed_;
 };
