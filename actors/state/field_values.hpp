@@ -14,8 +14,24 @@
 
 namespace troupe::actors {
 
-/// The last good values of the fields of TROUPE_STATE, encoded, with what other versions of the
-/// class have stored. Belongs to the actor's turn, and outlives its object.
+/// An encoded copy of the fields that an actor lists in TROUPE_STATE: their *last good values*.
+///
+/// Handlers change plain C++ members, and report nothing. So note_changes() encodes the fields
+/// after each handler, and compares them with this copy to learn whether a save is needed. After a
+/// failure, restore() or roll_back() gives the copy back to the actor.
+///
+/// The copy also keeps the fields that the class lacks, so that an old program loses no data of a
+/// newer one during an upgrade. For a class that has only `cents`:
+///
+///     step                              the object   bytes()
+///     load(), restore()                 cents = 5    {cents: 5, limit: 9}
+///     a handler adds 1; note_changes()  cents = 6    {cents: 6, limit: 9}
+///     a handler adds 1, and throws      cents = 7    {cents: 6, limit: 9}
+///     roll_back()                       cents = 6    {cents: 6, limit: 9}
+///
+/// A StoredMap is not part of bytes(). Each of its items is an entry of its own: see MapEntries.
+///
+/// Not thread-safe: it belongs to the actor's turn. It outlives the actor's object.
 class FieldValues {
  public:
   using Entries = base::StateStore::Entries;
@@ -44,7 +60,7 @@ class FieldValues {
   /// The changed items of maps.
   [[nodiscard]] Entries take_unsaved();
 
-  /// From now on, or no more, roll_back() returns to the present values.
+  /// While the mark is set, roll_back() returns to the values at the time of this call.
   void set_mark(bool is_set);
   /// Gives the present object the last good values, or those at the mark.
   void roll_back(Actor& actor);
@@ -96,8 +112,8 @@ class FieldValues {
 
   const StateFields& fields_;
   const void* const context_;
-  std::unique_ptr<base::Bytes> good_;  ///< null: as known_
-  base::Bytes known_;                  ///< the same as the class encodes it
+  std::unique_ptr<base::Bytes> good_;  ///< as the store gets them. Null if equal to known_
+  base::Bytes known_;                  ///< as this version of the class encodes them
   std::unique_ptr<Rare> rare_;
 };
 

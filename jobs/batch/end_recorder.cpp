@@ -13,7 +13,7 @@ namespace troupe::node {
 
 namespace {
 
-/// Counts it too.
+/// Also counts the job as replied or failed in the batch's status.
 control::BatchResult result_of_end(BatchFields& batch, std::uint64_t index,
                                    const actors::DeliveryEnd& end) {
   control::BatchResult result{.position = batch.results.end, .index = index};
@@ -66,11 +66,13 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
     ended_ms = end.is_reply ? last.ended_ms : ended_ms;
   }
   brief.ended_ms = ended_ms - batch.status.created.time_since_epoch() / ms;
+  // Most jobs succeed at once. Their JobEnd says all, so they cost no stored value of their own.
   const bool is_plain = end.is_reply && log.kept.size() <= 1 && end.runs <= 1 && result.why.empty();
   brief.has_story = brief.outcome == JobOutcome::failed || (!is_plain && !log.kept.empty());
   batch.ends.append(values, batch.life(), brief);
 
   if (!end.is_reply) {
+    // The outbox drops the message and the checkpoint now, but a retry needs both.
     FailedJob failed{index, {message.begin(), message.end()}, log.bytes()};
     failed.checkpoint.assign(end.checkpoint.begin(), end.checkpoint.end());
     if (brief.has_story) {

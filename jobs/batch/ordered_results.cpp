@@ -33,6 +33,7 @@ OrderedResults::OrderedResults(BatchFields fields, std::uint64_t from, std::uint
     }
     return found_ < positions_.size();
   };
+  // No job has ended more than `lead` places early, so earlier positions have no wanted index.
   const std::uint64_t first = has_all_ends() ? from - std::min(from, batch().ends.lead) : 0;
   walk_ends(first, from == until ? first : batch().results.end, look_at,
             [this] { choose_positions(); });
@@ -83,6 +84,8 @@ bool OrderedResults::take_result(std::uint64_t position, base::ByteView record) 
   if (bytes_ <= bytes_max) {
     return true;
   }
+  // The page must have no gap, so the highest indexes go. The first result stays however large it
+  // is, or the reader could never get past it.
   while (bytes_ > bytes_max && !results_.empty() && results_.rbegin()->first > from_) {
     const auto highest = results_.extract(std::prev(results_.end()));
     bytes_ -= bytes_of_result(highest.mapped());

@@ -15,9 +15,22 @@ namespace troupe::node {
 
 /// Gives slots to the nodes that should hold them: after a node has joined, or for their load.
 ///
-/// Owned by the cluster thread. Slots move in batches, which share their commits. A slot moves only
-/// if none of its actors is pinned: each has to lose nothing by the move. A slot that cannot move
-/// is tried again after a back-off.
+/// The names of a pattern such as "account/*" are divided into 256 slots, and a node holds whole
+/// slots. For example, n1 holds all of them when n2 joins. Both compute that n2 should have half,
+/// so the Rebalancer of n1 takes each of those slots through these steps:
+///
+/// 1. survey() asks the slot's awake actors whether one is *pinned*: it has something that a move
+///    would lose, such as a timer, or state that is not stored.
+/// 2. If none is, the Catalog lets the actors finish their work, and hands the slot over.
+/// 3. on_changed() learns that n2 holds the slot, which ends the move.
+///
+/// Balance is worth neither a loss nor a long wait. So a slot stays if an actor is pinned or takes
+/// too long, and is tried again after a backoff. Slots move in batches, which share their commits.
+///
+/// The LoadBalancer also sends busy slots to a node with less load, the *relief*. Such a slot is a
+/// *guest* there. It stays while it is busy, or the steps above would send it straight back.
+///
+/// Owned by the cluster thread.
 class Rebalancer {
  public:
   /// Of the actors of one slot.
@@ -45,7 +58,7 @@ class Rebalancer {
   void start();
   void stop() { is_stopped_ = true; }
   void reset();
-  /// Does not wait until no node comes or goes.
+  /// Begins at once, without waiting for backoffs or for the membership to settle.
   void move_now();
   /// Tells what would move.
   void plan(std::function<void(std::vector<control::MoveRow>)> done);
