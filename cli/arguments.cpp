@@ -1,5 +1,7 @@
 #include "cli/arguments.hpp"
 
+#include <fmt/format.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <functional>
@@ -134,6 +136,7 @@ class Parser {
     const CLI::App* app = &app_;
     const CLI::Option* open = nullptr;  // its value follows
     std::vector<std::string> places;
+    bool is_help = false;  // only the names of commands follow
     for (std::size_t i = 0; i + 1 < words.size(); ++i) {
       const std::string& word = words[i];
       if (open != nullptr) {
@@ -142,6 +145,8 @@ class Parser {
       } else if (word.starts_with('-') && word.size() > 1) {
         open = option_named(*app, word);
         open = open != nullptr && open->get_items_expected_max() > 0 ? open : nullptr;
+      } else if (app == &app_ && word == "help" && !is_help) {
+        is_help = true;
       } else if (const auto* sub = places.empty() ? subcommand(*app, word) : nullptr) {
         app = sub;
       } else {
@@ -151,7 +156,11 @@ class Parser {
     if (open != nullptr) {
       choose_value(open->get_type_name(), places, command);
     } else if (command.typed.starts_with('-')) {
-      choose_options(*app, command);
+      choose_options(is_help ? app_ : *app, command);
+    } else if (is_help) {
+      for (const std::string& name : command_names(*app)) {
+        command.choices.push_back({name, {}});
+      }
     } else {
       choose_place(*app, places, command);
     }
@@ -168,7 +177,7 @@ class Parser {
       // The last word comes first.
       app_.parse(std::vector<std::string>{std::make_reverse_iterator(end), words.rend()});
     } catch (const CLI::CallForHelp&) {
-      return Arguments{{}, HelpCommand{help_text()}};
+      return help_of(parsed_path());
     } catch (const CLI::CallForVersion&) {
       return Arguments{{}, VersionCommand{}};
     } catch (const CLI::ParseError& error) {
@@ -176,6 +185,9 @@ class Parser {
         return Arguments{{}, RunCommand{}};  // which says that it needs "--"
       }
       return usage_problem(error, words);
+    }
+    if (app_.got_subcommand("help")) {
+      return help_of(help_path_);
     }
     auto settings = understand(given_, environment);
     if (!settings.ok()) {
@@ -187,15 +199,17 @@ class Parser {
 
  private:
   void global_options() {
-    app_.add_option("-s,--server", given_.server, "Nodes to ask, in this order (127.0.0.1:7400)")
+    app_.add_option("-s,--server", given_.server,
+                    "Nodes to try in order, separated by commas (127.0.0.1:7400)")
         ->type_name("LIST");
     app_.add_option("--cluster", given_.cluster, "Refuse nodes of another cluster")
         ->type_name("NAME");
     app_.add_option("--keys", given_.keys,
                     "Folder of the cluster's keys, or one NAME.key in it (none)")
         ->type_name("PATH");
-    app_.add_option("--timeout", given_.timeout,
-                    "Give up after this time: 500ms, 2s (5s; wait: 30s)")
+    app_.add_option(
+            "--timeout", given_.timeout,
+            "How long to wait for the cluster (5s; wait, work and schedule: 30s; node drain: 2m)")
         ->type_name("TIME");
     app_.add_option("-o,--output", given_.format, "table, wide, json, jsonl, yaml or name")
         ->type_name("FORMAT");
@@ -259,12 +273,12 @@ class Parser {
           ->excludes(lines);
     }
     sub.add_option("--name-from", command.name_from,
-                   "Append this field of each line to NAME, which is such as account/")
+                   "Append this field of each line to NAME, a prefix such as account/")
         ->needs(lines)
         ->option_text("FIELD");
     sub.add_option("--in-flight", command.in_flight,
-                   command.wants_reply ? "Send at most so many lines at a time (1024; to a pool, 1)"
-                                       : "Send at most so many lines at a time (1024)")
+                   command.wants_reply ? "Maximum number of unanswered lines (1024; to a pool, 1)"
+                                       : "Maximum number of unconfirmed lines (1024)")
         ->needs(lines)
         ->check(CLI::Range(1, 16'384))
         ->option_text("COUNT");
@@ -272,15 +286,17 @@ class Parser {
 
   void message_commands() {
     ask_.wants_reply = true;
-    message_options(add("send", "Send a message to an actor", [this] { return send_; }), send_);
+    message_options(add("send", "Send a message to an actor, without waiting for its handler",
+                        [this] { return send_; }),
+                    send_);
     message_options(add("ask", "Send a message and print the reply", [this] { return ask_; }),
                     ask_);
   }
 
   void topic_commands() {
-    auto& sub = add("sub", "Print the messages of a topic as they come", [this] { return sub_; });
+    auto& sub = add("sub", "Subscribe to a topic, and print its messages", [this] { return sub_; });
     place(sub, "TOPIC", sub_.topic, "The topic's name")->required();
-    sub.add_option("--count", sub_.count, "End after so many messages")
+    sub.add_option("--count", sub_.count, "Exit after this number of messages")
         ->check(CLI::Range(1, 1'000'000'000))
         ->option_text("COUNT");
 
@@ -291,9 +307,9 @@ class Parser {
   }
 
   void watch_commands() {
-    auto& top = add("top", "Show the busiest kinds and actors", [this] { return top_; });
+    auto& top = add("top", "Monitor the busiest kinds, actors and pools", [this] { return top_; });
     top.add_option("--kind", top_.kind, "Only this kind")->type_name("KIND");
-    top.add_option("--by", top_.by, "busy, mailbox, waiting or failures (busy)")
+    top.add_option("--by", top_.by, "Sort by busy, mailbox, waiting or failures (busy)")
         ->type_name("ORDER");
     top.add_option("--limit", top_.limit, "Number of actors (10)")
         ->check(CLI::Range(1, 100))
@@ -302,12 +318,14 @@ class Parser {
 
     auto& events =
         add("events", "Show failures, dead letters and other problems", [this] { return events_; });
-    place(events, "NAME", events_.actor, "Only those of this actor, prefix (cart/), kind or WHAT");
-    events.add_flag("-f,--follow", events_.follows, "Go on printing new ones");
+    place(events, "NAME", events_.actor,
+          "Only this actor, prefix (cart/), kind, or type of event (the column WHAT)");
+    events.add_flag("-f,--follow", events_.follows, "Keep printing new events");
   }
 
   void actor_commands() {
-    auto& spawn = add("spawn", "Start an actor under a name", [this] { return spawn_; });
+    auto& spawn =
+        add("spawn", "Create an actor under a name of your choice", [this] { return spawn_; });
     place(spawn, "KIND", spawn_.kind, "A kind that 'troupe types' lists")->required();
     spawn.add_option("--name", spawn_.name, "The actor's name in the cluster")
         ->type_name("TEXT")
@@ -323,27 +341,28 @@ class Parser {
         "Do not start the actor again if its node dies");
 
     auto& start =
-        add("start", "Let the actor of a hosted name always run", [this] { return start_; });
+        add("start", "Start a hosted actor, and keep it running", [this] { return start_; });
     place(start, "NAME", start_.name, "The actor's name")->required();
 
     auto& stop =
-        add("stop", "Stop an actor and those below it. A message or its parent may start it again",
+        add("stop", "Stop an actor and its children. A message or its parent may start it again",
             [this] { return stop_; });
     place(stop, "NAME", stop_.name, "The actor's name")->required();
 
-    auto& list = add("ls", "List the named actors", [this] { return list_; });
+    auto& list = add("ls", "List the named actors in memory. 'state ls' also has those that sleep",
+                     [this] { return list_; });
     place(list, "NAME", list_.name,
-          "The beginning of the names. For a started tree, also why its names do not run");
-    list.add_option("--limit", list_.limit, "List only the first names")
+          "A prefix of the names. For a supervision tree, also shows why an actor does not run");
+    list.add_option("--limit", list_.limit, "Maximum number of names")
         ->check(CLI::Range(1, 1'000'000'000))
         ->option_text("COUNT");
 
-    auto& where = add("where", "Show where an actor lives", [this] { return where_; });
+    auto& where = add("where", "Show the node of an actor", [this] { return where_; });
     place(where, "NAME", where_.name, "The actor's name")->required();
 
     auto& why = add("why", "Show why an actor or a pool does not answer, such as a deadlock",
                     [this] { return why_; });
-    place(why, "NAME", why_.name, "The actor's name")->required();
+    place(why, "NAME", why_.name, "The name of the actor or pool")->required();
 
     state_commands();
 
@@ -363,8 +382,9 @@ class Parser {
     CLI::App* state =
         app_.add_subcommand("state", "Show, set and delete the state of actors")->group("Commands");
     state->require_subcommand(1);
-    auto& list = add_to(state, "ls", "List what is stored; no actor wakes", state_, What::list);
-    place(list, "NAME", state_.name, "The beginning of the names");
+    auto& list =
+        add_to(state, "ls", "List stored states, without waking actors", state_, What::list);
+    place(list, "NAME", state_.name, "A prefix of the names");
     list.add_option("--where", state_.where, "Only states with FIELD=VALUE, or FIELD!=VALUE")
         ->allow_extra_args(false)
         ->type_name("FILTER");
@@ -372,7 +392,7 @@ class Parser {
         ->allow_extra_args(false)
         ->delimiter(',')
         ->type_name("FIELDS");
-    list.add_option("--limit", state_.limit, "List only the first states")
+    list.add_option("--limit", state_.limit, "Maximum number of states")
         ->check(CLI::Range(1, 1'000'000'000))
         ->option_text("COUNT");
     const auto add_state = [&](const char* name, const char* text, What what) -> CLI::App& {
@@ -382,10 +402,10 @@ class Parser {
     };
     add_state("get", "Show the stored fields of an actor", What::get)
         .add_flag("--exact", state_.is_exact, "As JSON that 'state set' stores unchanged");
-    place(add_state("set", "Replace all fields of an actor that does not run", What::set), "JSON",
+    place(add_state("set", "Replace all fields of a stopped actor", What::set), "JSON",
           state_.fields, "The fields: JSON, @FILE or -")
         ->required();
-    add_state("rm", "Delete the state of an actor that does not run", What::remove);
+    add_state("rm", "Delete the state, deliveries and reminders of a stopped actor", What::remove);
   }
 
   /// An empty value, as of a variable that is not set, must not count as a missing option.
@@ -398,94 +418,95 @@ class Parser {
 
   /// What a batch and a schedule share.
   static void job_options(CLI::App& sub, SubmitCommand& jobs, const char* about_retention) {
-    place(sub, "POOL", jobs.pool, "The name of the pool or of the workers")->required();
+    place(sub, "POOL", jobs.pool, "The pool's name")->required();
     place(sub, "TYPE", jobs.message, "The message's type")->required();
     place(sub, "JSON", jobs.payload, "The message's fields: JSON, @FILE or -. {} for none");
     auto* lines = sub.add_flag("--each-line", jobs.each_line,
                                "One job for each line of the input: JSON, CSV or plain");
     input_options(sub, lines, jobs.input);
     sub.add_option("--attempts", jobs.attempts,
-                   "How often each job may begin (no limit: a failing job is retried for ever)")
+                   "Maximum attempts of each job, the first included (no limit: retries never end)")
         ->check(CLI::Range(0, 1'000'000'000))
         ->option_text("COUNT");
     sub.add_flag("--free-stops", jobs.free_stops,
                  "A run that a drain or a worker's shutdown stops uses no attempt");
     text_option(sub, "--backoff", jobs.backoff,
-                "The pause after a job's first failure (1s). Later ones are longer")
+                "The wait before the first retry (1s). It doubles, up to ten times this value")
         ->type_name("TIME");
     text_option(sub, "--attempt-timeout", jobs.attempt_timeout,
-                "How long each attempt may run (no limit)")
+                "The time limit of each attempt (none). --timeout does not limit jobs")
         ->type_name("TIME");
     text_option(sub, "--start-within", jobs.start_within,
-                "Fail the jobs that have not begun so long after the batch's start (no limit)")
+                "Fail jobs that have not begun within this time of the batch's start (no limit)")
         ->type_name("TIME");
     sub.add_option("--running-max", jobs.running_max,
-                   "So many jobs of the batch may run at a time (0: no limit)")
+                   "Concurrency limit: maximum running jobs of the batch (0: no limit)")
         ->check(CLI::Range(0, 1'000'000'000))
         ->option_text("COUNT");
     sub.add_option("--priority", jobs.priority, "From -128 to 127. Higher ones begin first (0)")
         ->check(CLI::Range(-128, 127))
         ->option_text("NUMBER");
-    text_option(sub, "--key", jobs.key, "The key of the jobs, for filters (the batch's id)")
+    text_option(sub, "--key", jobs.key,
+                "A label for filters. It prevents no duplicates (the batch's id)")
         ->type_name("TEXT");
     text_option(sub, "--retention", jobs.retention, about_retention)->type_name("TIME");
     sub.add_flag("--allow-unhosted", jobs.allows_unhosted,
-                 "Go on also if nothing has the name POOL yet. The jobs wait, unchecked");
+                 "Accept a pool that has never had a worker. The jobs wait, unchecked");
   }
 
   void schedule_commands() {
     using What = ScheduleCommand::What;
-    CLI::App* schedule =
-        app_.add_subcommand("schedule", "Submit a batch each night, or by another cron text")
-            ->group("Commands");
+    CLI::App* schedule = app_.add_subcommand("schedule", "Run periodic jobs by a cron expression")
+                             ->group("Commands");
     schedule->require_subcommand(1);
     const auto add_named = [&](const char* name, const char* text, What what) -> CLI::App& {
       CLI::App& sub = add_to(schedule, name, text, schedule_, what);
       place(sub, "SCHEDULE", schedule_.name, "The schedule's name")->required();
       return sub;
     };
-    auto& set = add_named("set", "Create or change a schedule. It keeps its runs", What::set);
+    auto& set = add_named(
+        "set", "Create or update a schedule. Omitted options return to their defaults", What::set);
     place(set, "CRON", schedule_.cron,
-          "Minute, hour, day of the month (L: its last), month and weekday, in quotes")
+          "A cron expression in quotes: minute, hour, day of the month (L: last), month, weekday")
         ->required();
     text_option(set, "--zone", schedule_.zone, "The time zone of CRON: Europe/Berlin (UTC)")
         ->type_name("ZONE");
     set.add_flag("--overlap", schedule_.overlaps,
-                 "Do not skip an occurrence while the last run is not over");
-    job_options(set, schedule_.jobs, "How long the results of each run stay (7d)");
+                 "Start a run even if the previous one has not finished");
+    job_options(set, schedule_.jobs, "How long the results of each run are kept (7d)");
     place(add_to(schedule, "ls", "List the schedules, with their next times and last runs",
                  schedule_, What::list),
-          "SCHEDULE", schedule_.name, "The beginning of the names");
+          "SCHEDULE", schedule_.name, "A prefix of the names");
     add_named("show", "Show a schedule, with its messages and its last 20 runs", What::show);
-    add_named("run", "Submit a batch of a schedule now. Its next time stays", What::run);
-    add_named("pause", "Leave out the next occurrences. Submitted batches go on", What::pause);
-    add_named("resume", "End the pause of a schedule", What::resume);
-    add_named("rm", "Remove a schedule. Its batches stay, and go on", What::remove);
+    add_named("run", "Start an extra run now. The next regular run does not move", What::run);
+    add_named("pause", "Skip all runs until 'resume'. Submitted batches continue", What::pause);
+    add_named("resume", "Resume a paused schedule", What::resume);
+    add_named("rm", "Remove a schedule. Submitted batches continue", What::remove);
   }
 
   void batch_commands(CLI::App* work) {
     auto& submit = add(
-        "submit", "Store a batch of jobs for a pool: for now, for later, or after other batches",
+        "submit", "Enqueue a batch of jobs: for now, for later, or as a stage of a workflow",
         [this] { return submit_; }, work);
-    job_options(submit, submit_, "How long the results stay after the last job (24h)");
+    job_options(submit, submit_, "How long results are kept after the last job ends (24h)");
     submit.add_flag("--wait", submit_.waits, "Then print the results, as 'troupe work wait' does");
     text_option(submit, "--id", submit_.id,
-                "The batch's id (a new one). A repeat adds no job twice")
+                "The batch's id (random). Repeating a submit with it adds no duplicates")
         ->type_name("TEXT");
     CLI::Option* delay =
-        text_option(submit, "--delay", submit_.delay, "Start so much later: 30s, 1h, 7d")
+        text_option(submit, "--delay", submit_.delay, "Start after this delay: 30s, 1h, 7d")
             ->type_name("TIME");
     text_option(submit, "--start-at", submit_.start_at,
-                "Start at this time of the wall clock: '2027-01-04 03:00' (UTC)")
+                "Start at this time: '2027-01-04 03:00' (UTC)")
         ->excludes(delay)
         ->type_name("TIME");
     text_option(submit, "--after", submit_.after,
-                "Start when all jobs of this batch have replied; may be repeated")
+                "Start when all jobs of this batch have succeeded; may be repeated")
         ->allow_extra_args(false)
         ->type_name("BATCH");
 
     auto& wait = add(
-        "wait", "Print the results of a batch as JSON lines, until all its jobs have ended",
+        "wait", "Print the results of a batch as JSON lines, in the order of completion",
         [this] { return follow_; }, work);
     place(wait, "BATCH", follow_.id, "The batch's id")->required();
     wait.add_option("--from", follow_.from, "Begin with the result at this position (0)")
@@ -493,17 +514,17 @@ class Parser {
         ->option_text("POSITION");
 
     auto& results = add(
-        "results", "Wait for the end of a batch, and print its results in the order of its jobs",
+        "results", "Wait for a batch to finish, and print its results in the order of submission",
         [this] { return results_; }, work);
     place(results, "BATCH", results_.id, "The batch's id")->required();
     results.add_option("--from", results_.from, "Begin with the job of this index (0)")
         ->check(CLI::Range(std::int64_t{0}, std::int64_t{1'000'000'000'000}))
         ->option_text("INDEX");
-    results.add_option("--limit", results_.limit, "Print only so many")
+    results.add_option("--limit", results_.limit, "Maximum number of results")
         ->check(CLI::Range(std::int64_t{1}, std::int64_t{1'000'000'000'000}))
         ->option_text("COUNT");
     results.add_flag("--raw", results_.is_raw,
-                     "Print only the replies, and texts as they are. Stops at a failed job");
+                     "Print only the replies, and strings without quotes. Stops at a failed job");
   }
 
   void work_filters(CLI::App& sub) {
@@ -514,54 +535,59 @@ class Parser {
     place(sub, "ID", work_.ids, "Only the work with these ids");
     text("--kind", work_.kind, "WORK", "Only job, delivery or reminder");
     text("--receiver,--pool,--to", work_.receiver, "RECEIVER",
-         "Only for this name, or a prefix and *");
-    text("--sender", work_.sender, "NAME", "Only of senders whose names begin so");
+         "Only for this pool or actor, or a pattern such as 'render/*'");
+    text("--sender", work_.sender, "NAME", "Only from senders with this prefix");
     text("--key", work_.key, "TEXT", "Only with this key");
     text("--message", work_.message, "TEXT", "Only messages of this type");
-    text("--failure", work_.failure, "TEXT", "Only if the last failure has this text");
+    text("--failure", work_.failure, "TEXT",
+         "Only if the last error contains this text. # matches a word with a digit");
     sub.add_flag("--waiting", work_.waiting,
-                 "Only what has neither begun nor failed, and is not scheduled or blocked");
-    sub.add_flag("--running", work_.running, "Only what runs now");
-    sub.add_flag("--failing", work_.failing, "Only what has failed, also if it runs again");
-    sub.add_flag("--overdue", work_.overdue, "Only late reminders, and jobs that do not stop");
-    text("--older-than", work_.older_than, "TIME", "Only what was added so long ago: 10m, 2h");
-    text("--running-for", work_.runs_for, "TIME", "Only jobs whose attempt runs so long");
+                 "Only work that has neither begun nor failed, and is not scheduled or blocked");
+    sub.add_flag("--running", work_.running, "Only running work");
+    sub.add_flag("--failing", work_.failing,
+                 "Only work that has failed an attempt, and is being retried");
+    sub.add_flag("--overdue", work_.overdue, "Only late reminders, and jobs that ignore a stop");
+    text("--older-than", work_.older_than, "TIME", "Only work of at least this age: 10m, 2h");
+    text("--running-for", work_.runs_for, "TIME",
+         "Only jobs whose attempt has run for at least this time");
     text("--quiet-for", work_.quiet_for, "TIME",
-         "Only jobs that run, and have had no progress or output for so long");
+         "Only running jobs without progress or output for at least this time");
   }
 
   void work_list_options(CLI::App& list) {
     work_filters(list);
-    list.add_option("--limit", work_.limit, "List only so many (20 in a table, else all)")
+    list.add_option("--limit", work_.limit, "Maximum number of rows (20 in a table, else all)")
         ->check(CLI::Range(1, 1'000'000'000))
         ->option_text("COUNT");
-    list.add_option("--after", work_.after, "Go on behind this id, or as the page before says")
+    list.add_option("--after", work_.after,
+                    "The next page: an id, or the cursor that the last page printed")
         ->type_name("ID");
     text_option(list, "--batch", work_.batch, "Only this batch and its jobs, also the failed ones")
         ->excludes("--sender")
         ->type_name("BATCH");
     list.add_flag("--ended", work_.is_ended,
-                  "List the jobs that have ended. With --failing: after a failed attempt");
+                  "List finished jobs. With --failing: those that had a failed attempt");
     const auto add_end = [&](const std::string& state, const char* about) {
       return list.add_flag_callback(
           "--" + state, [this, state] { work_.end_state = state; }, about);
     };
-    CLI::Option* failed = add_end("failed", "List the jobs that have failed for good");
+    CLI::Option* failed = add_end("failed", "List the jobs that have failed permanently");
     CLI::Option* succeeded = add_end("succeeded", "List the jobs of batches that have succeeded");
     add_end("cancelled", "List the jobs that were cancelled")
         ->excludes(failed)
         ->excludes(succeeded);
     succeeded->excludes(failed);
     list.add_flag("--only-open", work_.only_open,
-                  "In the sums, leave out the pools that have only failed jobs");
+                  "In the totals, omit the pools that have only failed jobs");
     list.add_flag("--behind-failure", work_.is_behind_failure,
                   "List the batches that are blocked behind a failure, with the batch at fault");
     text_option(list, "--node", work_.node, "Only jobs that run, have run or have failed there")
         ->type_name("NODE");
-    text_option(list, "--since", work_.since,
-                "Only what has ended, or else was added, since: 12h, '2026-12-28 22:00' (UTC)")
+    text_option(
+        list, "--since", work_.since,
+        "Only work added since 12h or '2026-12-28 22:00' (UTC). For finished jobs: ended since")
         ->type_name("TIME");
-    text_option(list, "--until", work_.until, "The same, up to this time")->type_name("TIME");
+    text_option(list, "--until", work_.until, "As --since, but up to this time")->type_name("TIME");
   }
 
   void work_change_options(CLI::App& sub, const char* about_batch) {
@@ -574,21 +600,20 @@ class Parser {
   void work_commands() {
     using What = WorkCommand::What;
     CLI::App* work =
-        app_.add_subcommand("work",
-                            "Submit batches, read their results, and show and steer jobs and pools")
+        app_.add_subcommand("work", "Submit jobs, read their results, and manage jobs and pools")
             ->group("Commands");
     work->require_subcommand(1);
     batch_commands(work);
-    work_list_options(add_to(work, "ls", "Sum up and list open work, or ended jobs; no actor wakes",
+    work_list_options(add_to(work, "ls", "List and count unfinished work, or list finished jobs",
                              work_, What::list));
 
-    auto& logs = add_to(work, "logs", "Print the end of what a job's process prints", work_,
-                        What::logs);
+    auto& logs =
+        add_to(work, "logs", "Print the latest output of a job's process", work_, What::logs);
     place(logs, "ID", work_.ids, "The id of a job, such as BATCH/INDEX")
         ->required()
         ->expected(1)
         ->allow_extra_args(false);
-    logs.add_flag("-f,--follow", work_.follows, "Go on through all attempts, until the job ends");
+    logs.add_flag("-f,--follow", work_.follows, "Follow all attempts, until the job ends");
 
     auto& show = add_to(work, "show", "Show a job with its attempts, other work, or a batch", work_,
                         What::show);
@@ -597,16 +622,16 @@ class Parser {
         ->allow_extra_args(false);
     text_option(show, "--batch", work_.batch, "Show this batch instead")->type_name("BATCH");
 
-    auto& retry = add_to(work, "retry", "End the backoff of failing work, or run failed jobs again",
-                         work_, What::retry);
-    work_change_options(retry, "Instead, run the failed jobs of this batch again");
+    auto& retry = add_to(work, "retry", "Retry failing work now, or run failed jobs again", work_,
+                         What::retry);
+    work_change_options(retry, "Run the failed and cancelled jobs of this batch again");
     const auto select_failed = [this] { work_.end_state = "failed"; };
     CLI::Option* failed = retry.add_flag_callback(
-        "--failed", select_failed, "Instead, run all failed jobs of the pool of --receiver again");
+        "--failed", select_failed, "Run all permanently failed jobs of --pool again");
     text_option(retry, "--since", work_.since, "Only jobs that have failed since: 12h, 2026-12-28")
         ->needs(failed)
         ->type_name("TIME");
-    text_option(retry, "--until", work_.until, "The same, up to this time")
+    text_option(retry, "--until", work_.until, "As --since, but up to this time")
         ->needs(failed)
         ->type_name("TIME");
 
@@ -614,9 +639,13 @@ class Parser {
         work, "cancel",
         "Cancel whole batches with a matching job, or jobs, deliveries, reminders and schedules",
         work_, What::cancel);
-    work_change_options(cancel, "Instead, cancel this whole batch, and those that wait for it");
+    work_change_options(cancel, "Cancel this whole batch, and those that wait for it");
+    cancel.get_option("--waiting")
+        ->description(
+            "Select waiting work. Also cancels the running jobs of its batches, unless you add "
+            "--only-matching");
     text_option(cancel, "--prefix", work_.prefix,
-                "Instead, cancel all batches whose ids begin so, also those that their jobs submit")
+                "Cancel all batches whose ids have this prefix, such as a whole workflow")
         ->excludes("--batch")
         ->type_name("BATCH");
     cancel
@@ -624,19 +653,20 @@ class Parser {
                   "Cancel just what 'ls' shows with these filters, and no whole batch")
         ->excludes("--prefix");
 
-    auto& accept = add_to(work, "accept", "Let the batches behind one begin despite its failed jobs",
-                          work_, What::accept);
+    auto& accept =
+        add_to(work, "accept", "Dismiss failed jobs, and let later stages begin without them",
+               work_, What::accept);
     text_option(accept, "--batch", work_.batch, "The batch in which jobs have failed")
         ->type_name("BATCH");
-    failed = accept.add_flag_callback("--failed", select_failed,
-                                      "Instead, dismiss all failed jobs of the pool of --receiver");
-    text_option(accept, "--receiver,--pool,--to", work_.receiver, "The pool, or a prefix and *")
+    failed =
+        accept.add_flag_callback("--failed", select_failed, "Dismiss all failed jobs of --pool");
+    text_option(accept, "--receiver,--pool,--to", work_.receiver, "The pool, or a pattern")
         ->needs(failed)
         ->type_name("RECEIVER");
     accept.add_flag("--dry-run", work_.is_dry_run, "Only show what would change")->needs(failed);
 
     auto& run =
-        add_to(work, "run", "Run an actor's reminder or schedule now. A schedule keeps its time",
+        add_to(work, "run", "Run an actor's reminder now. A periodic one keeps its next time",
                work_, What::run);
     place(run, "REMINDER", work_.ids, "Ids that 'troupe work ls --kind reminder' shows")
         ->required();
@@ -648,21 +678,23 @@ class Parser {
     using What = PoolCommand::What;
     const char* const about_pool = "The name of the pool, or a pattern such as 'render/*'";
     for (CLI::App* sub :
-         {&add_to(work, "pause", "Let no job of a pool or a batch begin. Running jobs go on", pool_,
+         {&add_to(work, "pause", "Pause a pool or a batch. Running jobs continue", pool_,
                   What::pause),
-          &add_to(work, "resume", "End the pause of a pool or a batch", pool_, What::resume)}) {
+          &add_to(work, "resume", "Resume a paused pool or batch", pool_, What::resume)}) {
       CLI::Option* pool = place(*sub, "POOL", pool_.pool, about_pool);
       text_option(*sub, "--batch", pool_.batch, "This batch instead")
           ->excludes(pool)
           ->type_name("BATCH");
     }
-    auto& limit = add_to(work, "limit", "Set or show a pool's limits, which win over its program's",
+    auto& limit = add_to(work, "limit",
+                         "Override a pool's concurrency and rate limits, or show the overrides",
                          pool_, What::limit);
     place(limit, "POOL", pool_.pool, about_pool)->required();
     text_option(limit, "--running", pool_.running,
-                "So many jobs may run at a time, in the whole cluster. 0: no limit")
+                "Maximum running jobs in the whole cluster. 0: no limit")
         ->type_name("COUNT");
-    text_option(limit, "--per-second", pool_.per_second, "So many may begin a second. 0: no limit")
+    text_option(limit, "--per-second", pool_.per_second,
+                "Maximum jobs that begin per second in the whole cluster. 0: no limit")
         ->type_name("RATE");
     limit.add_flag("--reset", pool_.resets, "Go back to the limits of the program");
   }
@@ -676,27 +708,29 @@ class Parser {
       CLI::App& sub = add_to(store, name, text, store_, what);
       sub.add_option("--store", store_.store, "The nodes' folder or PostgreSQL URL (TROUPE_STORE)")
           ->type_name("PLACE");
-      sub.add_option("--data", store_.data, "Without --store: that of a node (TROUPE_DATA)")
+      sub.add_option("--data", store_.data, "Without --store: a node's --data folder (TROUPE_DATA)")
           ->type_name("PATH");
       return sub;
     };
-    auto& out = add_store("export", "Write a store as JSON lines, also while its nodes run",
+    auto& out = add_store("export", "Back up a store as JSON lines, also while its nodes run",
                           What::export_lines);
     place(out, "FILE", store_.file, "Where to write them (standard output)");
     out.add_flag("--skip-damaged", store_.skips_damaged, "Export what is left of a damaged store");
-    place(add_store("import", "Make a new store from an export", What::import_lines), "FILE",
+    place(add_store("import", "Restore an export into a new store", What::import_lines), "FILE",
           store_.file, "The export (standard input)");
     text_option(add_store("check", "Read all of a store, and list its damage", What::check),
-                "--release", store_.release, "Also list what this earlier release would get wrong")
+                "--release", store_.release, "Also list what prevents a downgrade to this release")
         ->type_name("VERSION");
   }
 
   void cluster_commands() {
-    add("status", "Show the cluster", [] { return StatusCommand{}; });
+    add("status", "Show the cluster's nodes, store and warnings", [] { return StatusCommand{}; });
 
     auto& health = add("health", "Check the health of a node", [this] { return health_; });
-    auto* live = health.add_flag("--live", health_.only_live, "Check only whether the node runs");
-    health.add_flag("--ready", health_.only_ready, "Check only whether the node accepts work")
+    auto* live =
+        health.add_flag("--live", health_.only_live, "Liveness: check only that the node runs");
+    health
+        .add_flag("--ready", health_.only_ready, "Readiness: check only that the node accepts work")
         ->excludes(live);
 
     auto& wait = add("wait", "Wait until a condition is true", [this] { return wait_; });
@@ -729,8 +763,8 @@ class Parser {
           node);
       place(cordon, "NODE", cordon_.node, "The node's name")->required();
     };
-    add_cordon("cordon", "Give a node no new actors. It keeps those that it has", true);
-    add_cordon("uncordon", "Give a node new actors again", false);
+    add_cordon("cordon", "Give a node no new actors or jobs. Running ones continue", true);
+    add_cordon("uncordon", "Give a node new actors and jobs again", false);
   }
 
   void keys_commands() {
@@ -749,7 +783,7 @@ class Parser {
     place(*adding, "ROLE", keys_.role, "observe, operate, admin, work, or member for a node")
         ->required();
     place(*adding, "PATTERN", keys_.patterns,
-          "Allow only these messages: 'account/*:Transfer'. For work, the names to work for");
+          "Allow only these messages: 'account/*:Transfer'. For the role work: only these pools");
     for (CLI::App* changing :
          {add_keys("token", "Print a key's secret for HTTP's Authorization: Bearer",
                    KeysCommand::What::token),
@@ -768,7 +802,8 @@ class Parser {
                         [this] { return new_; });
     place(project, "FOLDER", new_.folder, "A new folder; its name is that of the program")
         ->required();
-    auto& dev = add("dev", "Run a cluster on this machine until ctrl-c", [this] { return dev_; });
+    auto& dev = add("dev", "Run a local cluster with a temporary store, until Ctrl-C",
+                    [this] { return dev_; });
     dev.add_option_function<std::string>(
            "PROGRAM", [this](const std::string& path) { dev_.program = path; },
            "The path of your own program (trouped). Each node also gets the words after --")
@@ -785,7 +820,7 @@ class Parser {
     dev.add_option("--pool-option", dev_.pool_options, "An option of such a pool; may be repeated")
         ->allow_extra_args(false)
         ->option_text("NAME.KEY=VALUE");
-    add("run", "Run the node after --, and tell its cluster at once if it dies",
+    add("run", "Run the node program after --, and report its death for a faster failover",
         [this] { return RunCommand{dev_.arguments}; });
     auto& completion =
         add("completion", "Print the completion script of a shell", [this] { return completion_; });
@@ -794,19 +829,50 @@ class Parser {
         ->check(CLI::IsMember({"bash", "zsh"}))
         ->option_text("REQUIRED");
     add("version", "Print the version", [] { return VersionCommand{}; });
+    CLI::App* help = app_.add_subcommand("help", "Show the help of a command")->group("Commands");
+    place(*help, "COMMAND", help_path_, "Such as: work submit");
   }
 
-  /// For the innermost command of the line.
-  [[nodiscard]] std::string help_text() const {
+  /// The commands of the line, such as {"work", "submit"}.
+  [[nodiscard]] std::vector<std::string> parsed_path() const {
+    std::vector<std::string> path;
+    for (const CLI::App* app = &app_; !app->get_subcommands().empty();) {
+      app = app->get_subcommands().front();
+      path.push_back(app->get_name());
+    }
+    return path;
+  }
+
+  /// The help of the command that `words` name, or of the program if there are none.
+  [[nodiscard]] Checked<Arguments> help_of(const std::vector<std::string>& words) const {
     const CLI::App* app = &app_;
     std::string path;
-    while (!app->get_subcommands().empty()) {
-      app = app->get_subcommands().front();
-      path += (path.empty() ? "" : " ") + app->get_name();
+    for (const std::string& word : words) {
+      const CLI::App* sub = subcommand(*app, word);
+      path += path.empty() ? "" : " ";
+      if (sub == nullptr) {
+        const std::string hint = base::did_you_mean(word, command_names(*app));
+        return Problem{ExitCode::usage,
+                       fmt::format("there is no command '{}{}'", path, word),
+                       {},
+                       hint.empty() ? fmt::format("troupe {}--help", path) : hint};
+      }
+      app = sub;
+      path += app->get_name();
     }
-    std::string text = app_.help();
+    // App::help() would describe the command that was parsed, which may be `help` itself.
+    std::string text = app->get_formatter()->make_help(
+        app, path.empty() ? "troupe" : "troupe " + path, CLI::AppFormatMode::Normal);
     text.erase(text.find_last_not_of('\n') + 1);
-    return text + "\n\n" + help_footer(path);
+    return Arguments{{}, HelpCommand{text + "\n\n" + help_footer(path)}};
+  }
+
+  static std::vector<std::string> command_names(const CLI::App& app) {
+    std::vector<std::string> names;
+    for (const CLI::App* sub : app.get_subcommands(nullptr)) {
+      names.push_back(sub->get_name());
+    }
+    return names;
   }
 
   static const CLI::App* subcommand(const CLI::App& app, const std::string& name) {
@@ -914,7 +980,7 @@ class Parser {
       const std::string& cron = schedule_.cron;
       if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError) && !cron.empty() &&
           !cron.starts_with('@') && cron.find_first_of(" \t") == std::string::npos) {
-        return {ExitCode::usage, path + " set: the cron text is only '" + cron + "'",
+        return {ExitCode::usage, path + " set: the cron expression is only '" + cron + "'",
                 "the shell splits a text without quotes, and puts the names of files for each *",
                 "put all five fields in quotes: '0 3 * * *'"};
       }
@@ -927,10 +993,7 @@ class Parser {
     if (word.empty()) {
       return {ExitCode::usage, error.what(), {}, "'troupe --help' lists all commands"};
     }
-    std::vector<std::string> names;
-    for (const auto* sub : app_.get_subcommands(nullptr)) {
-      names.push_back(sub->get_name());
-    }
+    const std::vector<std::string> names = command_names(app_);
     const std::string hint = base::did_you_mean(word, names);
     const bool known = std::find(names.begin(), names.end(), word) != names.end();
     return {ExitCode::usage,
@@ -972,6 +1035,7 @@ class Parser {
   DevCommand dev_;
   KeysCommand keys_;
   CompletionCommand completion_;
+  std::vector<std::string> help_path_;
   Make chosen_;
 };
 

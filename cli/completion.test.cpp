@@ -54,6 +54,13 @@ TEST(Completion, OffersTheChoicesOfEachArgument) {
   }
 }
 
+TEST(Completion, OffersOnlyCommandsAfterHelp) {
+  Session session;
+  EXPECT_EQ(offered(session, {"help", "wo"}), Words{"work"});
+  EXPECT_EQ(offered(session, {"help", "node", "d"}), Words{"drain"});
+  EXPECT_EQ(offered(session, {"help", "where", ""}), Words{});
+}
+
 TEST(Completion, AsksTheServerOfTheLine) {
   Session session;
   offered(session, {"-s", "n7:1", "where", ""});

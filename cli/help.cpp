@@ -25,6 +25,7 @@ struct CommandHelp {
   Sort sort;
   std::vector<const char*> examples;
   ExitMeanings codes{};
+  std::string_view note{};  ///< lines on what no single option explains
 };
 
 constexpr const char* program_footer = R"(Examples:
@@ -34,7 +35,7 @@ constexpr const char* program_footer = R"(Examples:
 
 A payload is JSON, @FILE, or - for standard input. Variables: TROUPE_SERVER, TROUPE_CLUSTER,
 TROUPE_KEYS, TROUPE_TIMEOUT, TROUPE_OUTPUT, TROUPE_JOB_ID, NO_COLOR.
-Exit codes: 0 means done, and 70 a bug of Troupe. 'troupe COMMAND --help' has those of each command.
+Exit codes: 0 means done, and 70 a bug of Troupe. 'troupe help COMMAND' has those of each command.
 )";
 
 constexpr const char* wrapper_codes = R"(Exit codes:
@@ -43,6 +44,22 @@ constexpr const char* wrapper_codes = R"(Exit codes:
   126 the program cannot be run
   127 there is no such program
 )";
+
+constexpr const char* global_options_note =
+    "Global options: --server, --cluster, --keys, --timeout, --output, --quiet; see 'troupe "
+    "help'.\n\n";
+
+constexpr const char* endless_wait_note =
+    "It waits for jobs without a time limit. --timeout limits only an outage of the cluster.\n";
+
+constexpr const char* retry_note =
+    "Filters select only unfinished work, and end its backoff. For jobs that have failed\n"
+    "permanently, give their ids, --batch or --failed.\n";
+
+constexpr const char* cancel_note =
+    "A filter cancels each matching batch as a whole, including its running jobs, unless you give\n"
+    "ids, --only-matching, or a filter for running or failing jobs. It also removes the matching\n"
+    "reminders and schedules of actors, unless you give --kind job. Try --dry-run first.\n";
 
 constexpr const char* partial_result =
     "a node or the store did not answer, so the result is partial";
@@ -61,8 +78,8 @@ const std::vector<CommandHelp>& command_helps() {
         R"(troupe work submit join Run '{"to": "film.mkv"}' --id film-7/join --after film-7/parts)",
         "troupe work submit mailers Email @cart.json --delay 1h --start-within 24h"},
        {{Code::done,
-         "the batch is stored, or had finished before. With --wait: all jobs have replied"},
-        {Code::negative, "another batch has this id"},
+         "the batch is stored, or had finished before. With --wait: all jobs have succeeded"},
+        {Code::negative, "a batch with other jobs or options has this id"},
         {Code::partly_done, "with --wait: a job has failed or was cancelled"},
         {Code::payload, "the JSON does not fit the message"},
         {Code::input_file, "the input cannot be read"},
@@ -70,19 +87,21 @@ const std::vector<CommandHelp>& command_helps() {
       {"work wait",
        Sort::asks,
        {"troupe work wait film-7 > results.jsonl"},
-       {{Code::done, "all jobs have replied"},
+       {{Code::done, "all jobs have succeeded"},
         {Code::partly_done, "a job has failed, was cancelled or is missing"},
-        {Code::unknown, "there is no such batch"}}},
+        {Code::unknown, "there is no such batch"}},
+       endless_wait_note},
       {"work results",
        Sort::asks,
        {"troupe work results film-7/parts --raw > parts.txt",
         "troupe work results film-7/parts --from 7 --limit 1"},
-       {{Code::done, "all of these jobs have replied, or the batch is accepted"},
+       {{Code::done, "all of these jobs have succeeded, or the batch is accepted"},
         {Code::partly_done, "one of them has failed, was cancelled or is missing"},
-        {Code::unknown, "there is no such batch"}}},
+        {Code::unknown, "there is no such batch"}},
+       endless_wait_note},
       {"work ls",
        Sort::asks,
-       {"troupe work ls --receiver renderers --failing",
+       {"troupe work ls --pool renderers --failing",
         "troupe work ls --failed --node n2 --since 12h"},
        {{Code::partly_done, partial_result},
         {Code::unknown, "the batch of --batch or the job of --after is gone"}}},
@@ -97,17 +116,19 @@ const std::vector<CommandHelp>& command_helps() {
       {"work retry",
        Sort::asks,
        {"troupe work retry film-7/12", "troupe work retry --batch film-7",
-        "troupe work retry --failed --receiver mail --since 2h",
+        "troupe work retry --failed --pool mail --since 2h",
         "troupe work retry --failure 'disk # is full'"},
-       {{Code::partly_done, partial_result}, {Code::unknown, "there is no such work or batch"}}},
+       {{Code::partly_done, partial_result}, {Code::unknown, "there is no such work or batch"}},
+       retry_note},
       {"work cancel",
        Sort::asks,
        {"troupe work cancel film-7/12", "troupe work cancel --prefix film-7/",
-        "troupe work cancel --kind job --waiting --dry-run"},
-       {{Code::partly_done, partial_result}, {Code::unknown, "there is no such work or batch"}}},
+        "troupe work cancel --kind job --waiting --only-matching --dry-run"},
+       {{Code::partly_done, partial_result}, {Code::unknown, "there is no such work or batch"}},
+       cancel_note},
       {"work accept",
        Sort::asks,
-       {"troupe work accept --batch film-7/parts", "troupe work accept --failed --receiver mail"},
+       {"troupe work accept --batch film-7/parts", "troupe work accept --failed --pool mail"},
        {{Code::partly_done, partial_result}, {Code::unknown, "there is no such batch"}}},
       {"work run",
        Sort::asks,
@@ -116,19 +137,19 @@ const std::vector<CommandHelp>& command_helps() {
       {"work pause",
        Sort::asks,
        {"troupe work pause renderers", "troupe work pause --batch film-7"},
-       {{Code::partly_done, "a node did not answer, and obeys later"},
+       {{Code::partly_done, "a node did not answer, and applies the change later"},
         {Code::unknown, "there is no such batch"}}},
       {"work resume",
        Sort::asks,
        {"troupe work resume renderers", "troupe work resume --batch film-7"},
        {{Code::negative, "the pause of a pattern still holds the pool"},
-        {Code::partly_done, "a node did not answer, and obeys later"},
+        {Code::partly_done, "a node did not answer, and applies the change later"},
         {Code::unknown, "there is no such batch"}}},
       {"work limit",
        Sort::asks,
        {"troupe work limit renderers --running 4 --per-second 0.5",
         "troupe work limit renderers --reset"},
-       {{Code::partly_done, "a node did not answer, and obeys later"}}},
+       {{Code::partly_done, "a node did not answer, and applies the change later"}}},
       {"schedule",
        Sort::parent,
        {"troupe schedule set nightly '0 3 * * *' reports Report '{}' --attempts 3",
@@ -139,7 +160,7 @@ const std::vector<CommandHelp>& command_helps() {
         "--attempts 3",
         "troupe schedule set invoices '0 18 L * *' billing Bill --each-line @customers.csv"},
        {{Code::negative, "the schedule exists with another pool or message"},
-        {Code::usage, "the command line, the cron text or the zone is wrong"},
+        {Code::usage, "the command line, the cron expression or the zone is wrong"},
         {Code::payload, "the JSON does not fit the message"},
         {Code::input_file, "the input cannot be read"},
         {Code::unknown, "there is no such pool or message"}}},
@@ -155,7 +176,7 @@ const std::vector<CommandHelp>& command_helps() {
        Sort::asks,
        {"troupe schedule run nightly"},
        {{Code::done, "the batch is submitted"},
-        {Code::negative, "the last run is not over, or the batch was refused"},
+        {Code::negative, "the last run has not finished, or the batch was refused"},
         {Code::unknown, "there is no such schedule"}}},
       {"schedule pause",
        Sort::asks,
@@ -306,7 +327,7 @@ const std::vector<CommandHelp>& command_helps() {
       {"store check",
        Sort::local,
        {"troupe store check --store state", "troupe store check --store state --release 0.3.0"},
-       {{Code::done, "the store is sound"},
+       {{Code::done, "the store is intact"},
         {Code::negative, "it is damaged, or not fit for that release"},
         {Code::unknown, "there is no such store"},
         {Code::unreachable, "the store cannot be reached"},
@@ -347,7 +368,7 @@ const std::vector<CommandHelp>& command_helps() {
        Sort::local,
        {"troupe keys rotate shop --keys keys",
         "troupe keys rotate cluster --step prepare --keys keys"},
-       {{Code::negative, "it is not the turn of this step"},
+       {{Code::negative, "this step is out of order"},
         {Code::input_file, "a file of the keys is missing"},
         {Code::unknown, "there is no such key"},
         {Code::configuration, "the folder of the keys cannot be used"}}},
@@ -366,6 +387,7 @@ const std::vector<CommandHelp>& command_helps() {
        Sort::local,
        {"troupe completion bash > ~/.local/share/bash-completion/completions/troupe"}},
       {"version", Sort::local, {"troupe version -o json"}},
+      {"help", Sort::local, {"troupe help work submit"}},
   };
   return all;
 }
@@ -393,11 +415,11 @@ std::string exit_codes_text(const CommandHelp& help) {
 
 const std::vector<CommandGroup>& command_groups() {
   static const std::vector<CommandGroup> groups{
-      {"Get started", {"dev", "new", "completion", "version"}},
+      {"Get started", {"dev", "new", "completion", "version", "help"}},
       {"Run jobs", {"work", "schedule"}},
       {"Send messages", {"ask", "send", "pub", "sub"}},
       {"Manage actors", {"ls", "types", "where", "spawn", "start", "stop", "state"}},
-      {"Find a fault", {"status", "top", "events", "why", "ledger", "recall"}},
+      {"Monitor and troubleshoot", {"status", "top", "events", "why", "ledger", "recall"}},
       {"Operate a cluster", {"health", "wait", "node", "rebalance", "run", "store", "keys"}}};
   return groups;
 }
@@ -410,7 +432,11 @@ std::string help_footer(std::string_view path) {
   if (help == command_helps().end()) {
     return {};
   }
-  std::string text = help->examples.size() == 1 ? "Example:\n" : "Examples:\n";
+  std::string text = help->note.empty() ? "" : fmt::format("{}\n", help->note);
+  if (help->sort == CommandHelp::Sort::asks) {
+    text += global_options_note;
+  }
+  text += help->examples.size() == 1 ? "Example:\n" : "Examples:\n";
   for (const char* example : help->examples) {
     text += fmt::format("  {}\n", example);
   }

@@ -73,6 +73,40 @@ TEST(Help, HasExamplesOfEachCommandThatAreRight) {
   }
 }
 
+TEST(Help, IsAlsoACommand) {
+  for (const std::string path : {"", "work", "work submit", "keys list", "run", "help"}) {
+    const auto arguments = parse_example("-s n7:1 help " + path);
+    ASSERT_TRUE(arguments.ok()) << path;
+    EXPECT_EQ(std::get<HelpCommand>(arguments->command).text, help_of_path(path));
+  }
+  EXPECT_NE(help_of_path("work submit").find("\nUsage: troupe work submit ["), std::string::npos);
+}
+
+TEST(Help, RefusesAnUnknownCommand) {
+  const auto typo = parse_example("help work sumbit");
+  ASSERT_FALSE(typo.ok());
+  EXPECT_EQ(typo.error().code, ExitCode::usage);
+  EXPECT_EQ(typo.error().what, "there is no command 'work sumbit'");
+  EXPECT_EQ(typo.error().todo, "did you mean 'submit'?");
+  EXPECT_EQ(parse_example("help ask hits").error().todo, "troupe ask --help");
+}
+
+TEST(Help, MayStillBeTheNameOfAnActorOrABatch) {
+  EXPECT_EQ(std::get<MessageCommand>(parse_example("ask help Get")->command).actor, "help");
+  EXPECT_EQ(std::get<ListCommand>(parse_example("ls help")->command).name, "help");
+  EXPECT_EQ(std::get<WorkCommand>(parse_example("work ls help")->command).ids.at(0), "help");
+}
+
+TEST(Help, NamesTheServerOnlyForCommandsThatConnect) {
+  EXPECT_NE(help_of_path("work ls").find("--server"), std::string::npos);
+  EXPECT_EQ(help_of_path("store check").find("--server"), std::string::npos);
+}
+
+TEST(Help, WarnsThatACancelOfWaitingWorkStopsRunningJobs) {
+  EXPECT_NE(help_of_path("work cancel").find("Also cancels the running jobs"), std::string::npos);
+  EXPECT_EQ(help_of_path("work ls").find("Also cancels"), std::string::npos);
+}
+
 TEST(Help, HasOnlyTheExitCodesOfItsCommand) {
   EXPECT_TRUE(help_of_path("version").ends_with(
       "Exit codes:\n  0   done\n  64  the command line is wrong\n"));

@@ -69,8 +69,8 @@ base::Result<CommandLine, Mistake> read_flags(const std::string& program,
                                               const std::vector<std::string>& arguments,
                                               Config::Program whose) {
   CLI::App app{
-      "Runs one node of a cluster of actors. Without flags it is alone and serves this machine "
-      "only.",
+      "Runs one node of a cluster for actors and jobs. Without flags it serves only this machine,\n"
+      "and its store is temporary.",
       program};
   app.set_help_flag("-h,--help", "print this and exit");
   app.set_version_flag("--version", fmt::format("{} {}", program, base::version),
@@ -84,7 +84,8 @@ base::Result<CommandLine, Mistake> read_flags(const std::string& program,
       (whose == Config::Program::users
            ? "Variables and keys leave out the prefix: TROUPE_LEASE and lease for --troupe-lease.\n"
            : "") +
-      "SIGTERM makes the node hand over its named actors and leave. A second one ends it at once.");
+      "SIGTERM drains the node: it finishes its jobs within --drain-timeout, hands over its named\n"
+      "actors, and exits. A second SIGTERM ends it at once.");
   CommandLine result;
   const auto& all = settings();
   std::vector<Slot> slots(all.size());
@@ -96,8 +97,8 @@ base::Result<CommandLine, Mistake> read_flags(const std::string& program,
   CLI::Option* const check =
       app.add_flag(whose == Config::Program::users ? "--troupe-check-states" : "--check-states");
   check->description(
-      "read the stored states with this program's classes, report, and exit; =N reads a sample of "
-      "about N. Only a flag");
+      "check that this program can read the stored states, and exit; =N reads a sample of about N. "
+      "It has no variable or key");
   try {
     app.parse(std::vector<std::string>{arguments.rbegin(), arguments.rend()});
   } catch (const CLI::CallForHelp&) {

@@ -236,41 +236,44 @@ const std::vector<Setting>& settings() {
        "store: nodes find each other through their store and their seeds, and form no second "
        "cluster on one store; seeds: only the seeds count [store]"},
       {"data", Kind::text, "DIR", "a folder", "/var/lib/troupe",
-       "folder for what must survive a restart [none]"},
+       "this node's own folder, which remembers its store. Without --store, a new cluster keeps "
+       "its jobs and state here [none]"},
       {"store", Kind::text, "DIR", "a folder, or postgresql://USER@HOST/DATABASE",
        "/var/lib/troupe-state",
-       "where names and the state of actors are kept: a folder that all nodes of this machine "
-       "share, or postgresql://USER@HOST/DATABASE [in DIR of --data]"},
+       "where jobs and the state of actors are kept: a folder that all nodes of this machine "
+       "share, or postgresql://USER@HOST/DATABASE. Without --store or --data, both are lost when "
+       "the last node stops [in --data, else temporary]"},
       {"cluster", Kind::text, "NAME", "1 to 64 letters, digits, '.', '_' or '-'", "troupe",
        "nodes of different clusters refuse each other [troupe]"},
       {"keys", Kind::text, "DIR", "a folder", "/etc/troupe/keys",
        "folder of the cluster's keys, made by 'troupe keys init'; connections are encrypted then "
        "[none]"},
       {"insecure", Kind::flag, "", "true or false", "true",
-       "allow other machines to connect, without keys"},
+       "allow other machines to connect without authentication or encryption"},
       {"workers", Kind::number, "N", "a whole number from 0 to 1024 (0: one a core)", "4",
-       "threads that run actors, 0 for one a core [0]"},
+       "threads that run actors, 0 for one per core. These are not the workers of a pool [0]"},
       {"http", Kind::text, "HOST:PORT", "HOST:PORT, where HOST is a numeric address or localhost",
        "127.0.0.1:9100",
-       "serve /livez, /readyz and /metrics here; on loopback also the gateway and the dashboard "
-       "[off]"},
+       "serve /livez, /readyz and /metrics for monitoring; on loopback or with the gateway "
+       "setting, also the HTTP API and the dashboard [off]"},
       {"gateway", Kind::flag, "", "true or false", "true",
-       "serve the gateway and the dashboard of --http to other machines"},
+       "serve the HTTP API and the dashboard of --http to other machines"},
       {"http-pages", Kind::text, "DIR", "a folder", "/srv/pages",
        "folder of your own web pages, which the gateway serves below /pages/ [none]"},
       {"http-threads", Kind::number, "N", "a whole number from 0 to 64 (0: one for two cores)", "4",
-       "threads that serve --http, 0 for one for each two cores, up to 16 [0]"},
+       "threads that serve --http; 0 for one per two cores, at most 16 [0]"},
       {"otlp", Kind::text, "URL", "http://HOST:PORT", "http://127.0.0.1:4318",
-       "send traces to this collector of OpenTelemetry [off]"},
+       "send traces to this OpenTelemetry collector [off]"},
       {"trace-ratio", Kind::ratio, "SHARE", "a number from 0 to 1", "0.01",
-       "share of the messages from outside that begin a trace [0]"},
+       "sampling rate, from 0 to 1: the share of messages from outside that begin a trace [0]"},
       {"log-level", Kind::text, "LEVEL", "debug, info, warn, error or off", "info",
        "debug, info, warn, error or off [info]"},
       {"log-format", Kind::text, "FORMAT", "text or json", "json",
        "text or json [text on a terminal, else json]"},
       {"load", Kind::list, "FILE", "the path of a plugin (.so)", "./greeter.so",
        "load a plugin with actor kinds; may be repeated"},
-      {"pool", Kind::lines, "NAME=COMMAND", "NAME=COMMAND", "thumbs=convert {from} -resize 640 {to}",
+      {"pool", Kind::lines, "NAME=COMMAND", "NAME=COMMAND",
+       "thumbs=convert {from} -resize 640 {to}",
        "host a pool that runs the command for each message Run, whose fields fill the "
        "{placeholders}; may be repeated"},
       {"pool-option", Kind::lines, "NAME.KEY=VALUE", "NAME.KEY=VALUE", "thumbs.workers=4",
@@ -280,23 +283,23 @@ const std::vector<Setting>& settings() {
       {"demo", Kind::flag, "", "true or false", "true",
        "offer the kinds counter, users, echo, square and the pool squares [on in trouped]"},
       {"drain-timeout", Kind::text, "TIME", "a time up to an hour, such as 500ms, 20s or 2m", "20s",
-       "how long leaving may take [20s]"},
+       "time limit of a graceful shutdown; jobs that run longer are stopped [20s]"},
       {"lease", Kind::text, "TIME", "a time from 1s to 1m, such as 1500ms or 10s", "10s",
-       "how long a node may be out of reach and keep its names; the cluster uses the longest "
-       "lease of its nodes [3s]"},
+       "how long a node may be unreachable before its actors fail over; the cluster uses the "
+       "longest lease of its nodes [3s]"},
       {"memory", Kind::text, "SIZE", "a size such as 512M or 2G, or auto, or off", "2G",
-       "near this memory the longest idle actors sleep; off for no bound [80 % of the limit of "
-       "the cgroup or the rlimit]"},
+       "soft memory limit, or off: near it, idle actors sleep. Child processes do not count [80 % "
+       "of the cgroup's limit or the rlimit, else off]"},
       {"weight", Kind::number, "N", "a whole number from 1 to 100", "2",
-       "this node gets slots in proportion to its weight [1]"},
+       "this node gets slots (shards of actors) in proportion to its weight [1]"},
       {"rebalance", Kind::text, "BY", "load or slots", "slots",
        "load: an overloaded node also gives busy slots away; slots: only their number counts "
        "[load]"},
       {"spin", Kind::text, "MODE", "auto or off", "off",
-       "auto: an idle worker spins briefly while remote asks follow each other closely, but not "
+       "auto: an idle thread spins briefly between remote asks to lower their latency, but not "
        "under a CPU quota; off: never [auto]"},
       {"seed", Kind::number, "N", "a whole number of at most 64 bits (0: a new one each start)",
-       "42", "seed of all random numbers, 0 for a new one each start [0]"},
+       "42", "random seed, 0 for a new one at each start. To join a cluster, see --seeds [0]"},
   };
   return all;
 }
