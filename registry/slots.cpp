@@ -174,10 +174,6 @@ std::set<std::string> kept_names(const Record& slot) {
   return {names.begin(), names.end()};
 }
 
-void set_kept_names(Record& slot, const std::set<std::string>& names) {
-  set_kept_views(slot, {names.begin(), names.end()});
-}
-
 std::vector<base::NodeId> deal_slots(const std::string& pattern,
                                      const std::vector<Member>& members) {
   std::vector<const Member*> hosts;

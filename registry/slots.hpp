@@ -42,7 +42,6 @@ inline constexpr std::size_t slots_of_a_pattern = 256;
 
 /// The names of a slot whose actors always run. Its record keeps them as `args`.
 [[nodiscard]] std::set<std::string> kept_names(const Record& slot);
-void set_kept_names(Record& slot, const std::set<std::string>& names);
 /// The same in order, without copies.
 [[nodiscard]] std::vector<std::string_view> kept_views(const Record& slot);
 void set_kept_views(Record& slot, const std::vector<std::string_view>& names);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "base/backoff.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
@@ -19,9 +20,8 @@ constexpr base::Duration rebalance_interval = std::chrono::seconds{1};
 constexpr base::Duration move_time_max = std::chrono::milliseconds{500};
 /// How long the other node may take to take over.
 constexpr base::Duration takeover_time_max = std::chrono::seconds{5};
-/// Between two attempts to move the same slot. Doubles with each.
-constexpr base::Duration move_back_off_min = std::chrono::seconds{10};
-constexpr base::Duration move_back_off_max = std::chrono::minutes{10};
+/// Between two attempts to move the same slot.
+constexpr base::Backoff move_backoff{std::chrono::seconds{10}, std::chrono::minutes{10}};
 
 /// Slots of a batch times members, each of which hears of each slot. Messages wait meanwhile.
 constexpr std::size_t batch_notices_max = 256;
@@ -133,8 +133,8 @@ void Rebalancer::move_next() {
   }
   const base::TimePoint now = system_.clock().now();
   for (const registry::Misplaced& each : misplaced(moves_now_)) {
-    const auto back_off = backoffs_.find(each.name);
-    if ((back_off == backoffs_.end() || back_off->second.until <= now) && !add(each.name, {})) {
+    const auto retry = backoffs_.find(each.name);
+    if ((retry == backoffs_.end() || retry->second.until <= now) && !add(each.name, {})) {
       break;
     }
   }
@@ -298,9 +298,8 @@ void Rebalancer::give_up(const Move& move) {
     return;
   }
   end_move(move.slot, after_pinned);
-  BackOff& back_off = backoffs_[move.slot];
-  back_off.pause = std::clamp(2 * back_off.pause, move_back_off_min, move_back_off_max);
-  back_off.until = system_.clock().now() + back_off.pause;
+  Retry& retry = backoffs_[move.slot];
+  retry.until = system_.clock().now() + move_backoff.exact_delay(++retry.failures);
   catalog_.cancel_move(move.slot);
   if (const registry::Record* record = claims_.cluster().find(move.slot)) {
     locator_.follow(*record);

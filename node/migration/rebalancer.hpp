@@ -86,9 +86,9 @@ class Rebalancer {
     base::TimePoint since{};
     base::TimePoint busy_at{};
   };
-  struct BackOff {
+  struct Retry {
     base::TimePoint until{};
-    base::Duration pause{0};
+    std::uint32_t failures = 0;
   };
   struct Plan;
 
@@ -114,7 +114,7 @@ class Rebalancer {
   std::map<std::string, Move> moves_;            ///< of the present batch
   std::map<std::string, base::NodeId> reliefs_;  ///< for the next one
   std::map<std::string, Guest> guests_;
-  std::map<std::string, BackOff> backoffs_;
+  std::map<std::string, Retry> backoffs_;
   std::map<std::string, Pins> pinned_;  ///< by slot, as of its last attempt to move
   std::string pins_;
   std::uint64_t moves_begun_ = 0;
