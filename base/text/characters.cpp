@@ -22,6 +22,23 @@ std::size_t printable_length(std::string_view text) {
   return code >= least && code <= 0x10FFFF && (code < 0xD800 || code > 0xDFFF) ? length : 0;
 }
 
+bool is_valid_utf8(std::string_view text) {
+  while (!text.empty()) {
+    const std::string_view two = text.substr(0, 2);
+    std::size_t length = printable_length(text);
+    if (static_cast<unsigned char>(text.front()) < 0x80) {
+      length = 1;
+    } else if (two >= "\xC2\x80" && two <= "\xC2\x9F") {  // the controls U+0080 to U+009F
+      length = 2;
+    }
+    if (length == 0) {
+      return false;
+    }
+    text.remove_prefix(length);
+  }
+  return true;
+}
+
 bool starts_with_layout_control(std::string_view text) {
   const std::string_view first = text.substr(0, 3);
   // U+2028 to U+202E, and U+2066 to U+2069. The marks that ordinary Arabic and Hebrew use stay.

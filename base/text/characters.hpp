@@ -10,6 +10,9 @@ namespace troupe::base {
 /// or not UTF-8 by RFC 3629.
 [[nodiscard]] std::size_t printable_length(std::string_view text);
 
+/// By RFC 3629. Control characters are valid.
+[[nodiscard]] bool is_valid_utf8(std::string_view text);
+
 /// Whether the text begins with a character that makes a terminal reorder or break the rest of the
 /// line, such as U+202E. Each has three bytes.
 [[nodiscard]] bool starts_with_layout_control(std::string_view text);

@@ -250,7 +250,7 @@ PayloadReader::Next PayloadReader::take_name(const std::string& name) {
                  "the input seems to be a list of lines",
                  "use find -print0, or --input-format lines"});
   }
-  if (!terms_.fields && !is_valid_utf8(name)) {
+  if (!terms_.fields && !base::is_valid_utf8(name)) {
     return Problem{ExitCode::payload, "this name is not in UTF-8",
                    "a receiver with unknown fields gets JSON or text, which cannot hold it",
                    "rename the file, or give it to a command with a placeholder"};

@@ -20,23 +20,6 @@ bool is_ascii_byte(char c) {
 
 }  // namespace
 
-bool is_valid_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const bool is_control = text.size() > 1 && text[0] == '\xC2' &&
-                            (static_cast<unsigned char>(text[1]) & 0xE0U) == 0x80U;
-    const std::size_t length = is_ascii_byte(text[0]) ? 1
-                               : is_control           ? 2
-                               : base::starts_with_layout_control(text)
-                                   ? 3
-                                   : base::printable_length(text);
-    if (length == 0) {
-      return false;
-    }
-    text.remove_prefix(length);
-  }
-  return true;
-}
-
 void append_utf8(std::string& text, std::uint32_t code_point) {
   constexpr std::uint32_t first_bits[] = {0, 0xC0, 0xE0, 0xF0};
   unsigned rest = code_point < 0x80 ? 0 : code_point < 0x800 ? 1 : code_point < 0x10000 ? 2 : 3;
@@ -55,7 +38,7 @@ Checked<std::string> TextEncoding::decode(std::string_view line) {
   if (std::all_of(line.begin(), line.end(), is_ascii_byte)) {
     return std::string{line};
   }
-  const bool is_valid = is_valid_utf8(line);
+  const bool is_valid = base::is_valid_utf8(line);
   if (is_valid ? is_windows_ : is_utf8_) {
     return Problem{ExitCode::payload, "the input mixes encodings",
                    is_valid ? "this line is in UTF-8, and an earlier one is not"

@@ -9,7 +9,6 @@
 namespace troupe::cli {
 
 void append_utf8(std::string& text, std::uint32_t code_point);
-[[nodiscard]] bool is_valid_utf8(std::string_view text);
 
 /// Tells UTF-8 from Windows-1252 by the first line that is not ASCII, and holds the other lines to
 /// that. Not thread-safe.

@@ -59,27 +59,10 @@ base::json::Value fields_of_run(const actors::MessageBlock& message, const void*
       base::Errc::malformed};
 }
 
-bool is_utf8_output(std::string_view text) {
-  while (!text.empty()) {
-    const std::string_view two = text.substr(0, 2);
-    std::size_t length = base::printable_length(text);
-    if (static_cast<unsigned char>(text.front()) < 0x80) {
-      length = 1;
-    } else if (two >= "\xC2\x80" && two <= "\xC2\x9F") {  // control characters too
-      length = 2;
-    }
-    if (length == 0) {
-      return false;
-    }
-    text.remove_prefix(length);
-  }
-  return true;
-}
-
 /// Readers in Python and JSON cannot take other bytes for a text.
 actors::Envelope reply_of_output(std::string output) {
   using actors::BlockKind;
-  if (is_utf8_output(output)) {
+  if (base::is_valid_utf8(output)) {
     return actors::Envelope::of(BlockKind::reply, actors::message_type<std::string>,
                                 std::move(output));
   }

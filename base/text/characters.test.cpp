@@ -1,0 +1,21 @@
+#include "base/text/characters.hpp"
+
+#include <gtest/gtest.h>
+
+namespace troupe::base {
+namespace {
+
+TEST(Characters, ControlsAreValidUtf8) {
+  for (const char* text : {"", "a\n\x7F", "\xC2\x80\xC2\x9F", "\xE2\x80\xA8", "\xF4\x8F\xBF\xBF"}) {
+    EXPECT_TRUE(is_valid_utf8(text)) << escaped(text);
+  }
+}
+
+TEST(Characters, CutOverlongAndSurrogateSequencesAreNotUtf8) {
+  for (const char* text : {"\x80", "a\xC2", "\xC0\x80", "\xED\xA0\x80", "\xF4\x90\x80\x80"}) {
+    EXPECT_FALSE(is_valid_utf8(text)) << escaped(text);
+  }
+}
+
+}  // namespace
+}  // namespace troupe::base
