@@ -41,7 +41,7 @@ troupe_module(jobs PART_OF node
     schedule/schedule_actor.cpp schedule/schedule_checker.cpp schedule/schedule_fields.cpp
     schedule/schedule_sweep.cpp schedule/schedule_watch.cpp
   TESTS
-    admin/output_cursor.test.cpp admin/work_selection.test.cpp
+    admin/output_cursor.test.cpp admin/work_scan.test.cpp admin/work_selection.test.cpp
     batch/arrival_times.test.cpp batch/backoff_jobs.test.cpp batch/batch_fences.test.cpp
     batch/batch_gate.test.cpp batch/batch_phase.test.cpp batch/batch_reading.test.cpp
     batch/batch_window.test.cpp batch/failure_tally.test.cpp batch/followers.test.cpp
@@ -49,6 +49,7 @@ troupe_module(jobs PART_OF node
     batch/spare_memory.test.cpp batch/sparse_codec.test.cpp batch/submission.test.cpp
     external/place_index.test.cpp external/unheard_runs.test.cpp external/worker_roster.test.cpp
     external/worker_runs.test.cpp external/worker_sites.test.cpp
+    history/history_actor.test.cpp
     schedule/schedule_checker.test.cpp schedule/schedule_fields.test.cpp
     schedule/schedule_sweep.test.cpp schedule/schedule_watch.test.cpp
   LINKS troupe::actors

@@ -8,6 +8,10 @@
 namespace troupe::base {
 namespace {
 
+TEST(Record, TheFlowOfANameIsTheSameInAllReleases) {
+  EXPECT_EQ(flow_of_name("café/7"), 0xE38ED7D1D4AC81DFU);
+}
+
 TEST(Record, SurvivesARoundTrip) {
   Bytes frame;
   const To to{.target = 1, .sender = 2, .type = 3, .shape = 4};

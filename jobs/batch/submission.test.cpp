@@ -54,6 +54,10 @@ TEST(SubmissionTest, TakesAPartAheadOfItsReplyOnlyBehindThePartThatItNames) {
   EXPECT_FALSE(labels.next_of("other").has_value());
 }
 
+TEST(SubmissionTest, TheStoredHashIsTheSameInAllReleases) {
+  EXPECT_EQ(Submission{}.follow(part_of({200}), false).after.hash, 0x832414018C4A7D38U);
+}
+
 TEST(SubmissionTest, RefusesBadInput) {
   const std::vector<std::function<void(control::SubmitBatch&)>> mistakes{
       [](auto& part) { part.after = "7"; },

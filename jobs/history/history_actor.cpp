@@ -20,7 +20,9 @@ std::size_t number_of(HistoryActor::Shelf shelf) {
   return static_cast<std::size_t>(shelf);
 }
 
-std::string order_of(const actors::FailureNote& note) {
+}  // namespace
+
+std::string HistoryActor::order_of(const actors::FailureNote& note) {
   std::uint64_t hash = 0xCBF29CE484222325U;  // FNV-1a
   for (const char letter : note.id) {
     hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001B3U;
@@ -29,8 +31,6 @@ std::string order_of(const actors::FailureNote& note) {
                      latest_note_ms - std::clamp<std::int64_t>(note.ended_ms, 0, latest_note_ms),
                      hash);
 }
-
-}  // namespace
 
 std::string HistoryActor::folder_of(Shelf shelf) {
   return fmt::format("shelf-{}", number_of(shelf));

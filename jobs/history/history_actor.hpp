@@ -48,6 +48,8 @@ class HistoryActor final : public actors::Actor {
   };
 
   [[nodiscard]] static std::string folder_of(Shelf shelf);
+  /// Place::order. It is a part of a stored key, so it never changes.
+  [[nodiscard]] static std::string order_of(const actors::FailureNote& note);
   /// The key of the entry that has the Place of a job of deliver().
   [[nodiscard]] static std::string entry_of_job(std::string_view id);
 
