@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <cstring>
 #include <span>
 #include <string_view>
@@ -19,6 +20,15 @@ inline void append(Bytes& to, ByteView from) { to.insert(to.end(), from.begin(),
 
 [[nodiscard]] inline std::string_view as_text(ByteView bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+/// 64-bit FNV-1a (Fowler, Noll, Vo). Its results are stored and sent, so it never changes.
+[[nodiscard]] constexpr std::uint64_t fnv1a_64(std::string_view text) {
+  std::uint64_t hash = 0xCBF29CE484222325U;
+  for (const char c : text) {
+    hash = (hash ^ static_cast<std::uint8_t>(c)) * 0x100000001B3U;
+  }
+  return hash;
 }
 
 /// Appends an unsigned integer in little-endian order: the fixed headers of the wire.

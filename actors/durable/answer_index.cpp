@@ -50,11 +50,8 @@ std::size_t first_item_from(const AnswerIndex::Page& page, std::uint64_t item) {
 }  // namespace
 
 std::uint64_t AnswerIndex::hash_of(std::string_view id) {
-  // FNV-1a with 64 bits, and the finisher of SplitMix64, which spreads close ids.
-  std::uint64_t hash = 0xCBF29CE484222325U;
-  for (const char c : id) {
-    hash = (hash ^ static_cast<std::uint8_t>(c)) * 0x100000001B3U;
-  }
+  std::uint64_t hash = base::fnv1a_64(id);
+  // The finalizer of SplitMix64 spreads close ids.
   hash = (hash ^ (hash >> 30U)) * 0xBF58476D1CE4E5B9U;
   hash = (hash ^ (hash >> 27U)) * 0x94D049BB133111EBU;
   return hash ^ (hash >> 31U);

@@ -92,14 +92,9 @@ inline constexpr std::size_t places_max = 64;
 /// be exceeded by so many for each node. With fewer, a `tell` in a loop would soon be refused.
 inline constexpr std::uint32_t first_credit = 1'000;
 
-/// The number of a name in Credit and `done`. Numbers of actors lack the highest bit. FNV-1a: Fowler,
-/// Noll and Vo.
+/// The number of a name in Credit and `done`. Numbers of actors lack the highest bit.
 [[nodiscard]] constexpr std::uint64_t flow_of_name(std::string_view name) {
-  std::uint64_t hash = 0xCBF29CE484222325U;
-  for (const char letter : name) {
-    hash = (hash ^ static_cast<std::uint8_t>(letter)) * 0x100000001B3U;
-  }
-  return hash | std::uint64_t{1} << 63U;
+  return fnv1a_64(name) | std::uint64_t{1} << 63U;
 }
 
 /// How many places the messages to an actor may fill.

@@ -76,13 +76,9 @@ struct ScanWork {
                  senders, skipped, sleeping_max, only_matching)
 };
 
-/// FNV-1a with 64 bits. A million names would not fit into a message.
+/// Stands for the name, because a million names would not fit into a message.
 [[nodiscard]] constexpr std::uint64_t sender_hash(std::string_view name) {
-  std::uint64_t hash = 0xcbf29ce484222325;
-  for (const char c : name) {
-    hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
-  }
-  return hash;
+  return base::fnv1a_64(name);
 }
 
 }  // namespace troupe::node

@@ -96,10 +96,7 @@ std::uint64_t hash_of_value(base::WireReader& in, base::ByteView body) {
     }
     in.leave();
   } else if (const base::ByteView rest = body.last(in.remaining_bytes()); in.skip()) {
-    hash = 0xCBF29CE484222325U;  // FNV-1a
-    for (const std::byte each : rest.first(rest.size() - in.remaining_bytes())) {
-      hash = (hash ^ static_cast<std::uint64_t>(each)) * 0x100000001B3U;
-    }
+    hash = base::fnv1a_64(base::as_text(rest.first(rest.size() - in.remaining_bytes())));
   }
   return hash;
 }

@@ -23,13 +23,9 @@ std::size_t number_of(HistoryActor::Shelf shelf) {
 }  // namespace
 
 std::string HistoryActor::order_of(const actors::FailureNote& note) {
-  std::uint64_t hash = 0xCBF29CE484222325U;  // FNV-1a
-  for (const char letter : note.id) {
-    hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001B3U;
-  }
   return fmt::format("{:013}-{:016x}",
                      latest_note_ms - std::clamp<std::int64_t>(note.ended_ms, 0, latest_note_ms),
-                     hash);
+                     base::fnv1a_64(note.id));
 }
 
 std::string HistoryActor::folder_of(Shelf shelf) {
