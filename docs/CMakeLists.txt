@@ -29,8 +29,10 @@ foreach(chapter 1-account 2-durable-state 3-three-nodes 4-transfer 5-background-
     jobs-1-commands jobs-2-worker jobs-3-failures jobs-4-stages jobs-5-schedule)
   page_test(${chapter} tutorial/${chapter}.md long)
 endforeach()
-foreach(page retries schedules stages)
+foreach(page bad-jobs command-pools commands history isolation job-options manage-jobs retries
+    schedules stages testing-workers workers)
   page_test(${page} ${page}.md long)
+  set_property(TEST ${TROUPE_TEST_PREFIX}manual.${page} APPEND PROPERTY ENVIRONMENT TROUPE_LEASE=1m)
 endforeach()
 foreach(page new-versions operating overload plugins security troubleshooting upgrade watching)
   page_test(${page} ${page}.md long
@@ -38,8 +40,15 @@ foreach(page new-versions operating overload plugins security troubleshooting up
   # These pages kill no node. With a long lease, a machine that stalls costs no job its attempt.
   set_property(TEST ${TROUPE_TEST_PREFIX}manual.${page} APPEND PROPERTY ENVIRONMENT TROUPE_LEASE=1m)
 endforeach()
+foreach(page actor-life clients failure-model gateway guarantees once python state)
+  page_test(${page} ${page}.md long)
+endforeach()
 troupe_cluster_tests()
 
 add_test(NAME ${TROUPE_TEST_PREFIX}manual.tools
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tools/tools.test.py)
 set_tests_properties(${TROUPE_TEST_PREFIX}manual.tools PROPERTIES LABELS house TIMEOUT 120)
+
+add_test(NAME ${TROUPE_TEST_PREFIX}manual.glossary
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tools/glossary.test.py)
+set_tests_properties(${TROUPE_TEST_PREFIX}manual.glossary PROPERTIES LABELS house TIMEOUT 120)
