@@ -10,8 +10,11 @@ void StateStore::State::apply(State save) {
   packed = std::move(save.packed);
   due = save.due;
   is_gone = save.is_gone;
-  for (auto& [key, value] : save.entries) {
-    entries.insert_or_assign(key, std::move(value));
+  while (!save.entries.empty()) {
+    if (auto placed = entries.insert(save.entries.extract(save.entries.begin()));
+        !placed.inserted) {
+      placed.position->second = std::move(placed.node.mapped());
+    }
   }
 }
 

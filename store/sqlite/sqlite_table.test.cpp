@@ -15,6 +15,7 @@
 
 #include "base/mutex.hpp"
 #include "base/random.hpp"
+#include "base/wire/message.hpp"
 #include "store/commit_thread.hpp"
 #include "store/sqlite/sqlite_connection.hpp"
 #include "store/sqlite/state_file.hpp"
@@ -56,6 +57,32 @@ void count_for_ever(const std::string& folder, std::uint64_t epoch,
     ++state.version;
     ok = save(*table, "hits", epoch, state);
     report('.');
+  }
+}
+
+TEST(SqliteTable, WritesAndDeletesRunsOfOutboxEntriesBesideOthers) {
+  struct Places {
+    int first;
+    int end;
+    std::string value;
+  };
+  const TestFolder folder;
+  const auto table = open_sqlite_table(folder.path()).value();
+  State state;
+  ASSERT_TRUE(open(*table, "batch", 1, state));
+  StateStore::Entries expected;
+  const std::vector<Places> saves{
+      {105, 140, "a"}, {100, 200, "b"}, {0, 100, "c"}, {0, 15, ""}, {123, 250, ""}};
+  for (const auto& [first, end, value] : saves) {
+    state = {.version = state.version + 1, .fields = {std::byte{'f'}}};
+    for (int place = first; place < end; ++place) {
+      const std::string key = "to/" + std::to_string(place);
+      expected[key] = state.entries[key] =
+          value.empty() ? base::Bytes{} : base::to_wire(value + key);
+    }
+    std::erase_if(expected, [](const auto& entry) { return entry.second.empty(); });
+    ASSERT_TRUE(save(*table, "batch", 1, state));
+    EXPECT_EQ(testing::all_entries(*table, "batch"), expected);
   }
 }
 
