@@ -12,6 +12,7 @@
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/retry.hpp"
 #include "actors/jobs/offer_queue.hpp"
+#include "actors/jobs/prefetch.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/names.hpp"
 #include "actors/request/coded_reason.hpp"
@@ -64,7 +65,7 @@ RunReport report_of(const Envelope& reply, const StoredDelivery& job) {
 /// begin() belongs to the cell's turn. The others may be called on any thread.
 class ActorRun : public std::enable_shared_from_this<ActorRun> {
  public:
-  ActorRun(ActorCell& worker, JobOffer offer, const MessageBlock& message)
+  ActorRun(ActorCell& worker, JobOffer&& offer, const MessageBlock& message)
       : cell_(worker),
         offer_(std::move(offer)),
         trace_(message.trace() != nullptr ? message.trace()->context : base::TraceContext{}),
@@ -123,8 +124,9 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
            .code = base::Errc::invalid_argument});
       return;
     }
+    began_ = system.clock().now();
     if (offer_.terms.timeout > base::Duration{}) {
-      times_out_at_ = base::later(system.clock().now(), offer_.terms.timeout);
+      times_out_at_ = base::later(began_, offer_.terms.timeout);
     }
     job_ = system.runs().begin(number_, offer_, [weak = weak_from_this()](bool keeps_place) {
       if (const std::shared_ptr<ActorRun> run = weak.lock()) {
@@ -201,12 +203,26 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
         CodedReason::in(report.why).code == ReasonCode::retry_after) {
       state = RunReport::State::cancelled;
     }
+    Envelope answer = has_begun ? answer_for_pool(state) : not_begun_answer();
     if (report.state == RunReport::State::unknown) {
       book.drop(number_);
     } else {
       book.note(number_, std::move(report));
     }
-    free_place(has_begun ? answer_after_run(state) : not_begun_answer());
+    free_place(std::move(answer));
+  }
+
+  /// A pool of an earlier release reads only the state.
+  [[nodiscard]] Envelope answer_for_pool(RunReport::State state) const {
+    const base::Duration ran = cell_.system().clock().now() - began_;
+    // A node that fails its jobs at once must not get more of them for that.
+    const bool is_sample =
+        state == RunReport::State::replied && number_ % Prefetch::tiny_jobs_a_sample == 0;
+    if (ran < Prefetch::tiny_time && !is_sample) {
+      return answer_after_run(state);
+    }
+    return Envelope::of(BlockKind::reply, message_type<RunReport>,
+                        RunReport{.state = state, .details = {.ran = ran}});
   }
 
   void free_place(Envelope answer) {
@@ -225,6 +241,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
   base::ActorId request_;
   std::shared_ptr<detail::JobState> job_;
   std::atomic<const detail::JobState*> shared_job_{nullptr};  ///< the same, for other threads
+  base::TimePoint began_{};
   base::TimePoint times_out_at_ = base::time_never;
   // These two belong to the thread that sets is_place_free_.
   ReplyRight place_;
@@ -314,13 +331,15 @@ Envelope answer_after_run(RunReport::State state) {
              : Envelope::of(BlockKind::reply, message_type<RunReport>, RunReport{state});
 }
 
-RunReport::State state_in_answer(MessageBlock& answer) {
+RunAnswer read_run_answer(MessageBlock& answer) {
   if (answer.type == &message_type<Done>) {
-    return RunReport::State::replied;
+    return {};
   }
   // Done from another node reads as a report without fields.
-  const RunReport::State state = value_in<RunReport>(answer).value_or({}).state;
-  return state == RunReport::State::running ? RunReport::State::replied : state;
+  const auto report = value_in<RunReport>(answer);
+  return report.ok() && report->state != RunReport::State::running
+             ? RunAnswer{report->state, report->details.ran}
+             : RunAnswer{};
 }
 
 Envelope answer_to_find(bool is_at_work) {

@@ -29,8 +29,12 @@ struct ActorType;
 [[nodiscard]] Envelope not_begun_answer();
 /// The answer to an offer whose run has ended in this state.
 [[nodiscard]] Envelope answer_after_run(RunReport::State state);
+struct RunAnswer {
+  RunReport::State state = RunReport::State::replied;
+  base::Duration ran{-1};  ///< negative unless the worker has told it; see Prefetch
+};
 /// Reads such an answer. Nodes of 0.2.0 give the same one for all states, which reads as `replied`.
-[[nodiscard]] RunReport::State state_in_answer(MessageBlock& answer);
+[[nodiscard]] RunAnswer read_run_answer(MessageBlock& answer);
 /// See RunStep::Verb::find.
 [[nodiscard]] Envelope answer_to_find(bool is_at_work);
 

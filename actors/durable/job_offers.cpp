@@ -68,7 +68,9 @@ void JobOffers::enter(Job& job, Activity activity) {
       (setbacks.was_interrupted || setbacks.is_released)) {
     ++job.queue->extra_offers;
   }
-  job.queue->waiting.erase({-priority, key});
+  if (job.activity == Activity::queued) {
+    job.queue->waiting.erase({-priority, key});
+  }
   if (activity == Activity::offered) {
     ++job.queue->offered[priority];
     job.queue->extra_offers -= job.queue->extra_offers > 0 ? 1 : 0;
@@ -77,7 +79,7 @@ void JobOffers::enter(Job& job, Activity activity) {
     job.queue->offered.erase(priority);
   }
   if (activity == Activity::queued) {
-    job.queue->waiting.emplace(-priority, key);
+    job.queue->waiting.emplace_hint(job.queue->waiting.end(), -priority, key);
   }
   if (!job.queue->waiting.empty()) {
     changed_queues_.insert(job.queue->to);

@@ -475,7 +475,8 @@ Jobs::Granted Jobs::grant(const RunStep& step, ReplyRight worker) {
   // handler sees their number (G19), or the job could then end as not started. And no further
   // results may pile up before a slow store.
   const bool awaits_save = entry.content.attempts > 0 || step.shows_attempt || running_max_ != 0 ||
-      entry.start_by != base::WallTime{} || unstored_ends_ >= unstored_ends_max;
+                           entry.start_by != base::WallTime{} ||
+                           unstored_ends_ >= unstored_ends_max;
   if (awaits_save) {
     context_.committer.call_when_stored(agree);
   } else {
@@ -615,7 +616,8 @@ void Jobs::on_report(Job& job, Envelope& reply) {
 void Jobs::take_gathered_results() {
   BlockList<GatheredResult> group = take_job_group(gathered_results_);
   // A job that was cancelled meanwhile has asked for its report again.
-  group.remove_if([this](const auto& each) { return find_in_step(each.key, each.step) == nullptr; });
+  group.remove_if(
+      [this](const auto& each) { return find_in_step(each.key, each.step) == nullptr; });
   try {
     while (!group.empty()) {
       has_further_end_ = group.size() > 1;
@@ -801,7 +803,8 @@ void Jobs::forget_run_when_stored(const OutboxEntry& entry) {
 // Sleep.
 
 bool Jobs::describe_wait(SenderWait& wait) const {
-  if (!running_.empty() || unstored_ends_ > 0 || !waiting_workers_.empty() || !gathered_workers_.empty()) {
+  if (!running_.empty() || unstored_ends_ > 0 || !waiting_workers_.empty() ||
+      !gathered_workers_.empty()) {
     return false;
   }
   const base::Clock& clock = context_.owner.clock();

@@ -26,6 +26,9 @@ class QueueMarks;
 /// Carries the entries of an outbox to receivers without state. It offers each job, lets one worker
 /// begin it, counts that, and waits for the end of the run.
 ///
+/// A large batch gathers the requests of workers and the results that have already arrived, and
+/// makes one save for each such group. It never waits for a group to fill.
+///
 /// Belongs to the actor's turn. Owns no entry.
 class Jobs {
  public:
@@ -58,6 +61,8 @@ class Jobs {
   /// The job has ended, and its entry is about to be removed.
   void on_ended(const OutboxItem& item);
 
+  /// See TaggedOutbox::has_further_end().
+  [[nodiscard]] bool has_further_end() const { return has_further_end_; }
   /// For the save that is being made; see StateStore::State::can_wait.
   [[nodiscard]] bool take_patience() { return std::exchange(can_save_wait_, false); }
 
@@ -120,6 +125,13 @@ class Jobs {
     RunStep step;
     ReplyRight worker;
   };
+  struct GatheredResult {
+    Key key;
+    std::uint64_t step = 0;
+    RunReport report;
+  };
+  enum class Granted : std::uint8_t { no, at_once, when_stored };
+  using TakeReply = void (Jobs::*)(Job&, Envelope&);
 
   [[nodiscard]] Job* find(DeliverySerial serial);
   void enter(Job& job, Activity activity);
@@ -127,7 +139,10 @@ class Jobs {
   void call_in_step(const Key& key, std::uint64_t step, const Function& function);
   [[nodiscard]] std::function<void()> in_step(const Job& job, std::function<void(Job&)> function);
   void after(base::Duration delay, Job& job, std::function<void(Job&)> function);
-  [[nodiscard]] OnReply expect(const Job& job, void (Jobs::*take)(Job&, Envelope&));
+  [[nodiscard]] Job* find_in_step(const Key& key, std::uint64_t step);
+  [[nodiscard]] bool is_large_batch() const;
+  [[nodiscard]] OnReply expect(const Job& job, TakeReply take);
+  void gather_reply(Job& job, TakeReply take, const std::shared_ptr<Envelope>& reply);
   void cancel_timer(Job& job);
   void note_use(Job& job);
   [[nodiscard]] bool can_wait_for_store(const OutboxItem& item) const;
@@ -138,6 +153,8 @@ class Jobs {
   void on_offer_ended(Job& job, Envelope& reply);
   [[nodiscard]] bool is_behind_with_results(const RunStep& step) const;
   void permit_waiting_workers();
+  void permit_gathered_workers();
+  [[nodiscard]] Granted grant(const RunStep& step, ReplyRight worker);
   void count_run(Job& job, const RunStep& step);
   void send_body(const Key& key, const std::shared_ptr<ReplyRight>& worker);
   void await(Job& job, std::size_t reply_bytes_max = pushed_reply_bytes_max);
@@ -145,6 +162,8 @@ class Jobs {
   void hand_back(Job& job);
   [[nodiscard]] std::function<bool()> is_in_step(const Job& job) const;
   void on_report(Job& job, Envelope& reply);
+  void take_report(Job& job, RunReport& report, BookingQueue::Booked booked);
+  void take_gathered_results();
   void try_again(Job& job, const RunReport& report, bool is_lost = false);
   void await_left_handlers(Job& job);
   void finish(Job& job, const DeliveryEnd& end, std::optional<base::Bytes> body = {});
@@ -159,12 +178,15 @@ class Jobs {
   StartDeadlines deadlines_;
   BookingQueue results_;
   std::list<WaitingWorker> waiting_workers_;  ///< until results are stored
+  BlockList<WaitingWorker> gathered_workers_;
+  BlockList<GatheredResult> gathered_results_;
   JobLoad load_;
   std::unique_ptr<QueuePlace> served_place_;
   std::size_t backoff_jobs_max_ = std::numeric_limits<std::size_t>::max();
   std::size_t unstored_ends_ = 0;  ///< a large reply counts as several
   std::size_t reply_bytes_ = 0;    ///< of the job whose notice is being handled
   bool can_save_wait_ = false;
+  bool has_further_end_ = false;
 };
 
 }  // namespace troupe::actors

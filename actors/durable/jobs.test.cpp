@@ -261,5 +261,80 @@ TEST_F(JobsTest, ARetryEndsThePause) {
   owner.handle([&] { EXPECT_FALSE(outbox().retry(key)); });
 }
 
+/// A batch whose jobs are all offered.
+class JobGroups : public testing::OutboxTest {
+ protected:
+  JobGroups() {
+    owner.handle([this] {
+      for (std::uint64_t tag = 1; tag <= 200; ++tag) {
+        outbox().add(owner.find("b"), *testing::coin(7), {.attempts = 3, .key = "all"},
+                     {.is_idempotent = true, .lacks_state = true, .tag = tag});
+      }
+    });
+  }
+  /// These two leave the batch no turn.
+  void ask_to_begin_all() {
+    for (const auto& offer : std::exchange(owner.requests, {})) {
+      const DeliverySerial job = offer.message->as<JobOffer>().job.key.serial();
+      outbox().permit({RunStep::Verb::begin, 5, job, owner.find("runner")},
+                      {{&owner.sink("worker"), {1}}, false, base::time_never});
+    }
+  }
+  void report_all() {
+    for (const auto& request : std::exchange(owner.requests, {})) {
+      request.on_reply(Envelope::of(BlockKind::reply, message_type<RunReport>,
+                                    RunReport{RunReport::State::replied}));
+    }
+  }
+  [[nodiscard]] auto answers(BlockKind kind) {
+    return std::ranges::count(owner.sink("worker").got, kind,
+                              [](const Envelope& answer) { return answer->kind; });
+  }
+};
+
+TEST_F(JobGroups, ShareTheirSaves) {
+  const std::uint64_t before = owner.disk.state.version;
+  ask_to_begin_all();
+  owner.run_for({});
+  EXPECT_EQ(answers(BlockKind::reply), 200);
+  report_all();
+  owner.run_for({});
+  EXPECT_EQ(owner.disk.state.version, before + 4);
+  EXPECT_EQ(owner.notices.size(), 200U);
+  EXPECT_TRUE(owner.disk.state.entries.empty());
+}
+
+TEST_F(JobGroups, BeginOnlyWhenTheirAttemptsAreStored) {
+  owner.is_store_slow = true;
+  ask_to_begin_all();
+  owner.run_for({});
+  EXPECT_TRUE(owner.sink("worker").got.empty());
+}
+
+TEST_F(JobGroups, NeverBeginAfterACancel) {
+  ask_to_begin_all();
+  owner.handle([this] { outbox().cancel(message_type<testing::Coin>.id, "all"); });
+  EXPECT_EQ(answers(BlockKind::failure), 200);
+}
+
+TEST_F(JobGroups, AreRefusedWhenTheirSenderStops) {
+  ask_to_begin_all();
+  outbox().stop();
+  ASSERT_EQ(answers(BlockKind::failure), 200);
+  EXPECT_EQ(detail::error_of(owner.sink("worker").got.back()).kind, AskError::Kind::not_run);
+}
+
+TEST_F(JobGroups, LoseNoResultIfTheBatchThrowsInTheMiddle) {
+  ask_to_begin_all();
+  owner.run_for({});
+  owner.throwing_notice = 50;
+  report_all();
+  owner.run_for(1min);
+  EXPECT_EQ(outbox().size(), 128U) << "the first group is rolled back as a whole";
+  report_all();
+  owner.run_for({});
+  EXPECT_TRUE(owner.disk.state.entries.empty());
+}
+
 }  // namespace
 }  // namespace troupe::actors

@@ -121,7 +121,8 @@ class OutboxEntries {
   /// Recalls the entries of this type and key at the commit, unless they have ended.
   void cancel(std::uint32_t type_id, const std::string& key);
   /// Calls the handler of Replied or Undelivered, whose exception passes through. Once for each
-  /// commit, but any number of times for the replies to a TaggingSender. `body` is what BodyReader has read, if the notice needs that.
+  /// commit, but any number of times for the replies to a TaggingSender. `body` is what BodyReader
+  /// has read, if the notice needs that.
   [[nodiscard]] Told end(OutboxItem& item, DeliveryEnd ending, base::Bytes body = {});
   /// Gives a job that pauses back to its TaggingSender, whose exception passes through. It takes
   /// the place of end() for this commit.
@@ -140,7 +141,9 @@ class OutboxEntries {
               const Visit& on_cancelled = {});
   /// Precedes roll_back(). Returns the items that have ended before the last one. They stay as they
   /// were.
-  [[nodiscard]] BlockVector<OutboxItem*> roll_back_earlier_ends() { return std::exchange(replied_, {}); }
+  [[nodiscard]] BlockVector<OutboxItem*> roll_back_earlier_ends() {
+    return std::exchange(replied_, {});
+  }
   /// Returns the item whose notice the handler had, or null. The item pauses now.
   [[nodiscard]] OutboxItem* roll_back(const std::string& reason);
 

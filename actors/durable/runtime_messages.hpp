@@ -31,8 +31,11 @@ template <class T>
     return block.as<T>();
   }
   base::Bytes encoded;
-  encode_body(block, encoded, true);
-  return base::from_wire<T>(encoded, context);
+  if (block.type != nullptr) {
+    encode_body(block, encoded, true);
+  }
+  return base::from_wire<T>(block.type != nullptr ? base::ByteView{encoded} : block.body(),
+                            context);
 }
 
 /// The body of a reminder. Throws std::length_error if it takes more than 64 KiB, or is nested too

@@ -241,7 +241,7 @@ std::size_t PoolActor::open_messages() const {
 
 void PoolActor::go_on() {
   apply_size();
-  if (!give_what_waits()) {
+  if (!give_what_waits() && !desk_->wants_room.load(std::memory_order_seq_cst)) {
     // Once more: a job that ended before the wish was seen woke nobody. Pairs with end_job().
     desk_->wants_room.store(true, std::memory_order_seq_cst);
     if (give_what_waits()) {
@@ -331,7 +331,10 @@ bool PoolActor::is_turn_of_offers() const {
   if (!returned_.empty()) {
     return false;
   }
-  if (!setup_->is_by_priority || waiting_.empty()) {
+  if (waiting_.empty()) {
+    return true;
+  }
+  if (!setup_->is_by_priority) {
     return dispatcher_.is_turn_of_jobs();
   }
   const auto priority_of = setup_->worker_type->priority_of;
@@ -349,9 +352,11 @@ bool PoolActor::has_room_for_offer(const PoolWorker& worker, bool is_early) cons
     return worker.has_room() && taken < places;
   }
   // A worker that a long ask keeps has no offer, and is no reason for an early one.
-  const std::uint8_t offers_max = worker.offers_a_worker.load(std::memory_order_relaxed);
+  const std::uint32_t offers_max = worker.prefetch.offers_a_worker();
+  // A new burst needs room for all its offers.
+  const std::uint64_t wanted = worker.burst_left > 0 ? 1 : burst_size(worker);
   return worker.is_alive && worker.takes_early_offers && offers_max > 1 &&
-         taken < places * offers_max;
+         taken + wanted <= places * offers_max;
 }
 
 bool PoolActor::has_room_for_offer() {
@@ -371,7 +376,24 @@ bool PoolActor::give_offer() {
   }
   // An early job might come back, and lose its place in the order of its key.
   return give_offer_to_a_crew(false) ||
-         (setup_->routing != Routing::by_key && give_offer_to_a_crew(true));
+         (setup_->routing != Routing::by_key && (continue_burst() || give_offer_to_a_crew(true)));
+}
+
+std::uint64_t PoolActor::burst_size(const PoolWorker& crew) const {
+  const std::uint64_t places = crew.room / room_of_worker();
+  return std::max<std::uint64_t>(places * crew.prefetch.burst_a_worker(), 1);
+}
+
+/// False: no burst is under way, or its crew may not have the next job.
+bool PoolActor::continue_burst() {
+  for (const auto& crew : workers_) {
+    if (crew->burst_left > 0 && burst_size(*crew) > 1 && has_room_for_offer(*crew, true) &&
+        give_offer_to(crew, true)) {
+      return true;
+    }
+    crew->burst_left = 0;
+  }
+  return false;
 }
 
 /// The routing chooses the crew that is tried first. Which job it may have depends on its site.
@@ -412,6 +434,9 @@ bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_e
   Envelope offer = dispatcher_.next(room, time);
   if (!offer) {
     return false;
+  }
+  if (is_early) {
+    crew->burst_left = (crew->burst_left > 0 ? crew->burst_left : burst_size(*crew)) - 1;
   }
   const auto job = make_shared_block<PoolJob>();
   job->is_early = is_early;

@@ -139,6 +139,8 @@ class PoolActor : public Actor {
   void give_bound(const std::shared_ptr<PoolWorker>& worker);
   bool give_message();
   bool give_offer();
+  [[nodiscard]] std::uint64_t burst_size(const PoolWorker& crew) const;
+  bool continue_burst();
   bool give_offer_to_a_crew(bool is_early);
   bool give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_early);
   [[nodiscard]] bool is_turn_of_offers() const;

@@ -17,19 +17,6 @@ const char* const pool_has_ended = "the pool has ended";
 /// Longer than the pause of a job that has not begun.
 constexpr base::Duration decline_time = std::chrono::seconds{15};
 
-/// By the time from an offer to its end. After a long job it does not matter how long its worker
-/// waits for the next one. Many brief ones fit into the commit that permits them, so their number
-/// grows until they begin to wait for each other.
-std::uint8_t offers_a_worker_after(base::Duration time, int before) {
-  using namespace std::chrono_literals;
-  constexpr int brief_min = 8;
-  constexpr int brief_max = 64;
-  if (time < 10ms || (time < 30ms && before > brief_min)) {
-    return static_cast<std::uint8_t>(std::clamp(before + (time < 10ms ? 1 : -1), brief_min, brief_max));
-  }
-  return time < 100ms ? 2 : 1;
-}
-
 /// How a job ended, on its way to the pool. If the pool is gone, the asker gets it.
 struct Return {
   Return(std::shared_ptr<PoolJob> of, SystemCore& in, Envelope content)
@@ -54,10 +41,8 @@ struct Return {
 
 /// Tells the pool how a run at a crew has ended. Most successes would change nothing there, and cost
 /// it a turn each.
-void tell_end_of_run(PoolDesk& desk, PoolJob& job, const SiteRun& run,
-                     MessageBlock& answer) {
+void tell_end_of_run(PoolDesk& desk, PoolJob& job, const SiteRun& run, RunReport::State state) {
   constexpr base::Duration success_interval = std::chrono::seconds{1};
-  const RunReport::State state = state_in_answer(answer);
   std::atomic<base::TimePoint>& tells_at = job.worker->tells_success_at;
   if (state == RunReport::State::replied) {
     const base::TimePoint now = desk.system->clock().coarse_now();
@@ -80,21 +65,24 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
              Envelope&& reply) {
   const bool is_answered = reply->kind != BlockKind::message && is_answer(reply);
   PoolWorker& worker = *job->worker;
+  std::optional<RunAnswer> run_end;
   // A stale offer is refused at once, which says nothing about the time of jobs.
-  if (job->is_offer && worker.is_pool && (!is_answered || reply->kind == BlockKind::reply)) {
-    const base::Duration time = desk->system->clock().coarse_now() - job->offered_at;
-    const int before = worker.offers_a_worker.load(std::memory_order_relaxed);
-    worker.offers_a_worker.store(is_answered ? offers_a_worker_after(time, before) : 1,
-                                 std::memory_order_relaxed);
+  if (job->is_offer && reply->kind == BlockKind::reply && (worker.is_pool || job->run)) {
+    run_end = read_run_answer(*reply);
+    if (run_end->ran >= base::Duration{}) {
+      worker.prefetch.note_run(run_end->ran);
+    }
+    worker.prefetch.note_end(desk->system->clock().coarse_now() - job->offered_at);
+  } else if (job->is_offer && !is_answered) {
+    worker.prefetch.note_return();
   }
   if (job->run && !job->is_early &&
-      (!is_answered || (reply->kind == BlockKind::reply &&
-                        state_in_answer(*reply) == RunReport::State::not_begun))) {
+      (!is_answered || (run_end && run_end->state == RunReport::State::not_begun))) {
     worker.declines_until = desk->system->clock().coarse_now() + decline_time;
   }
   // It ends before the pool can see the free worker.
-  if (const auto run = std::exchange(job->run, nullptr); run && reply->kind == BlockKind::reply) {
-    tell_end_of_run(*desk, *job, *run, *reply);
+  if (const auto run = std::exchange(job->run, nullptr); run && run_end) {
+    tell_end_of_run(*desk, *job, *run, run_end->state);
   }
   if (is_answered) {
     job->answer(std::move(reply));

@@ -10,6 +10,7 @@
 
 #include "actors/actor_ref.hpp"
 #include "actors/cell/system_core.hpp"
+#include "actors/jobs/prefetch.hpp"
 #include "actors/jobs/site.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/reply_right.hpp"
@@ -65,8 +66,8 @@ struct PoolWorker {
   /// Its workers have so many jobs of an earlier actor of the pool's name.
   std::uint32_t earlier_offers = 0;
   bool takes_early_offers = false;  ///< see JobOffer::is_early
-  /// How many offers it may have for each of its workers. The time of its last job decides.
-  std::atomic<std::uint8_t> offers_a_worker{1};
+  Prefetch prefetch{};
+  std::uint64_t burst_left = 0;  ///< so many further early offers go to it before any other crew
   /// It gets no more, and ends when it has no jobs.
   std::atomic<bool> is_retired{false};
   bool is_alive = true;

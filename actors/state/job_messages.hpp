@@ -30,8 +30,8 @@ struct InterruptedRun {
 enum class JobHold : std::uint8_t { none, failing_site, suspect, deployment };
 
 /// Passes its receiver's mailbox, and waits for a worker in an OfferQueue. Its answer only frees
-/// its place: Done if the job has replied, a refusal if it did not begin, and else a RunReport
-/// with its state. A second offer of the same job does no harm.
+/// its place: a refusal if the job did not begin, and else a RunReport with its state and perhaps
+/// its time. Done stands for `replied`. A second offer of the same job does no harm.
 struct JobOffer {
   StoredDelivery job;
   AnyRef sender;

@@ -466,7 +466,9 @@ void BatchActor::on_ended(std::uint64_t tag, base::ByteView message,
   } else {
     record_end(fields_, values(), tag - 1, message, end, wall_now());
   }
-  go_on();
+  if (!outbox().has_further_end()) {
+    go_on();
+  }
 }
 
 /// After each change.

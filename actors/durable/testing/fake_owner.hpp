@@ -281,7 +281,8 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   std::vector<std::pair<std::string, std::function<void()>>> orders;
   std::string lost;
   std::string throwing;  ///< the handlers of notices that begin with it throw, unless it is empty
-  WorkTable::Savepoint savepoint;  ///< of the next commit
+  std::size_t throwing_notice = 0;  ///< so does this one, counted from 1
+  WorkTable::Savepoint savepoint;   ///< of the next commit
   std::int64_t waiting = 0;
   std::uint32_t woken = 0;  ///< senders of its list
   int turns_awaited = 0;
@@ -300,7 +301,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   }
   void tell(const std::string& notice) {
     notices.push_back(notice);
-    if (!throwing.empty() && notice.starts_with(throwing)) {
+    if ((!throwing.empty() && notice.starts_with(throwing)) || notices.size() == throwing_notice) {
       throw std::runtime_error{"a bug"};
     }
   }
