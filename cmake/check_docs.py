@@ -9,6 +9,7 @@ and exits with 1 if there is any.
 import re
 import sys
 from fnmatch import fnmatchcase
+from functools import cache
 from pathlib import Path
 
 FOLDERS = ["base", "actors", "transport", "registry", "node", "cli", "cluster-tests", "examples",
@@ -28,9 +29,11 @@ class Tree:
         self.root = root
         self.files = sorted(p.relative_to(root).as_posix() for top in root.iterdir()
                             if top.name not in NOT_OURS for p in [top, *top.rglob("*")] if p.is_file())
+        self.paths = {str(p) for name in self.files for p in [name, *Path(name).parents]}
+        self.names = {name.rsplit("/", 1)[-1] for name in self.files}
         self.tests = set()
         for name in self.files:
-            if name.endswith(".cpp"):
+            if name.endswith(".cpp") and "TEST" in self.read(name):
                 for suite, case in re.findall(r"\b(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\)",
                                               self.read(name)):
                     self.tests.add(f"{suite}.{case}")
@@ -40,11 +43,13 @@ class Tree:
 
     def has(self, pattern):
         pattern = pattern.removeprefix("./").rstrip("/")
+        if "*" not in pattern:
+            return pattern in self.paths
         return any(fnmatchcase(name, pattern) or fnmatchcase(name, pattern + "/*")
                    for name in self.files)
 
     def has_named(self, file_name):
-        return any(fnmatchcase(name.rsplit("/", 1)[-1], file_name) for name in self.files)
+        return file_name in self.names or any(fnmatchcase(name, file_name) for name in self.names)
 
 
 def is_path(text):
@@ -55,6 +60,7 @@ def is_path(text):
             or ("/" not in text and text.endswith(SUFFIXES) and not text.startswith((".", "*"))))
 
 
+@cache
 def anchors_of(text: str) -> set[str]:
     prose = re.sub(r"^```.*?^```", "", text, flags=re.DOTALL | re.MULTILINE)
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
@@ -72,7 +78,7 @@ def check_text(tree, name, number, line):
             if not found:
                 yield f"{name}:{number}: there is no '{word}'"
         elif name == "cluster-tests/guarantees.md" and TEST_NAME.fullmatch(span):
-            if not any(fnmatchcase(test, span) for test in tree.tests):
+            if span not in tree.tests and not any(fnmatchcase(test, span) for test in tree.tests):
                 yield f"{name}:{number}: there is no test '{span}'"
     for target, anchor in LINK.findall(line):
         path = tree.root / folder / target if target else tree.root / name
