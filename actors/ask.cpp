@@ -38,6 +38,26 @@ AskError detail::end_of_system() {
   return {AskError::Kind::may_have_run, base::Outcome::stopped, "the actor system has ended"};
 }
 
+bool detail::decode_reply(const MessageBlock& reply, const void* context, std::uint32_t (*shape)(),
+                          base::detail::ReadValue read, void* value, std::string& why) {
+  base::Bytes encoded;
+  if (reply.type != nullptr) {
+    encode_body(reply, encoded, true);
+  }
+  base::WireReader reader{reply.type != nullptr ? encoded : reply.body(), context};
+  if (reply.type == nullptr && reply.shape() != 0 && reply.shape() != shape() &&
+      reader.peek() != base::WireReader::Kind::map) {
+    why = "its fields differ from those expected here";
+    return false;
+  }
+  const bool is_read = read(reader, value);
+  if (!is_read || !reader.at_end()) {
+    why = base::detail::error_of_whole(reader, is_read).context;
+    return false;
+  }
+  return true;
+}
+
 /// Ends the ask if its actor system has been destroyed.
 void OpenAsk::notice_end_of_system() {
   if (request_ && !requests_->exists()) [[unlikely]] {

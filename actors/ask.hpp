@@ -34,6 +34,9 @@ struct AnyReady;
 [[nodiscard]] AskError undecodable_reply(const std::string& why);
 [[nodiscard]] AskError end_of_system();
 [[nodiscard]] const void* decode_context(PendingRequests* requests);
+/// Reads a reply that is encoded, or has another type, into `value`. Sets `why` if that fails.
+[[nodiscard]] bool decode_reply(const MessageBlock& reply, const void* context, std::uint32_t (*shape)(),
+                                base::detail::ReadValue read, void* value, std::string& why);
 
 template <class Value>
 AskResult<Value> read_reply(Envelope reply, const void* context) {
@@ -49,20 +52,13 @@ AskResult<Value> read_reply(Envelope reply, const void* context) {
       return stream;
     }
   }
-  base::Bytes encoded;
-  if (reply->type != nullptr) {
-    encode_body(*reply, encoded, true);
+  Value value{};
+  std::string why;
+  if (!decode_reply(*reply, context, &base::fingerprint_of<Value>, &base::detail::ErasedCodec<Value>::read,
+                    __builtin_addressof(value), why)) {
+    return undecodable_reply(why);
   }
-  if (reply->type == nullptr && reply->shape() != 0 &&
-      reply->shape() != base::fingerprint_of<Value>() &&
-      base::WireReader{reply->body()}.peek() != base::WireReader::Kind::map) {
-    return undecodable_reply("its fields differ from those expected here");
-  }
-  auto decoded = base::from_wire<Value>(reply->type != nullptr ? encoded : reply->body(), context);
-  if (!decoded.ok()) {
-    return undecodable_reply(decoded.error().context);
-  }
-  return std::move(decoded).value();
+  return value;
 }
 
 }  // namespace detail

@@ -14,7 +14,7 @@ troupe_module(base
     backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp log_hook.cpp mutex.cpp name_hash.cpp
     packed_entries.cpp queue_mark.cpp state_store.cpp thread_name.cpp transit_budget.cpp wake_signal.cpp
     text/characters.cpp text/suggest.cpp text/time_text.cpp histogram.cpp trace_context.cpp
-    wire/field_types.cpp
+    wire/field_types.cpp wire/struct_codec.cpp
     wire/former_fields.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
     cgroup.cpp log_journal.cpp wire/whole_floats.cpp wire/read_notes.cpp
@@ -25,7 +25,7 @@ troupe_module(base
     wire/former_fields.test.cpp wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
     wire/field_types.test.cpp wire/listed_fields.test.cpp wire/schema.test.cpp wire/time_wire.test.cpp
     queue_mark.test.cpp thread_name.test.cpp transit_budget.test.cpp wake_signal.test.cpp
-    cgroup.test.cpp text/characters.test.cpp wire/whole_floats.test.cpp
+    cgroup.test.cpp text/characters.test.cpp wire/whole_floats.test.cpp wire/struct_codec.test.cpp
   LINKS fmt::fmt Threads::Threads
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog $<BUILD_INTERFACE:troupe_json>
   TEST_LINKS spdlog::spdlog troupe_msgpack)

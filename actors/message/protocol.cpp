@@ -11,8 +11,12 @@ ProtocolInfo detail::info_of_messages(std::initializer_list<DraftMessage> messag
 void detail::add_messages(ProtocolInfo& info, std::initializer_list<DraftMessage> messages) {
   base::SchemaBuilder builder{std::move(info.structs)};
   std::vector<MessageInfo> drafts;
-  for (const DraftMessage draft : messages) {
-    drafts.push_back(draft(builder));
+  for (const DraftMessage& draft : messages) {
+    MessageInfo& message = drafts.emplace_back();
+    message.name = (builder.*draft.message)();
+    if (draft.reply != nullptr) {
+      message.reply = (builder.*draft.reply)();
+    }
   }
   // A message's name gives its number, so it keeps the bare name before any namesake inside.
   for (MessageInfo& message : drafts) {

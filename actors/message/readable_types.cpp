@@ -22,8 +22,8 @@ struct NamesakeCache {
 
 }  // namespace
 
-ReadableType::ReadableType(const MessageType& type, WriteByName write_by_name)
-    : type_(type), write_by_name_(write_by_name), next_(latest.load()) {
+ReadableType::ReadableType(const MessageType& type, const detail::Decoder& decoder)
+    : type_(type), decoder_(decoder), next_(latest.load()) {
   while (!latest.compare_exchange_weak(next_, this)) {
   }
 }
@@ -38,9 +38,23 @@ std::vector<std::uint64_t> readable_types() {
   return types;
 }
 
+bool ReadableType::write_by_name(base::ByteView body, base::Bytes& out, const void* context) const {
+  return decoder_.make != nullptr && decoder_.with_value([&](void* value) {
+    base::WireReader reader{body, context};
+    if (!decoder_.read(reader, value) || !reader.at_end()) {
+      return false;
+    }
+    base::WireWriter writer;
+    writer.by_name = true;
+    decoder_.type->encode(writer, value);
+    base::append(out, writer.take());
+    return true;
+  });
+}
+
 bool ReadableType::could_write(base::ByteView body, const void* context) const try {
   base::Bytes again;
-  return write_by_name_(body, again, context) &&
+  return write_by_name(body, again, context) &&
          base::without_whole_floats(again) == base::without_whole_floats(body);
 } catch (...) {  // a field's own codec
   return false;
@@ -83,7 +97,7 @@ bool encode_by_name(const MessageBlock& message, base::Bytes& out, const void* c
     // A reply does not tell its type, but equal shapes have equal fields.
     if ((message.type_id == 0 || one->type_.id == message.type_id) &&
         one->type_.shape() == message.shape()) {
-      return one->write_by_name_(message.body(), out, context);
+      return one->write_by_name(message.body(), out, context);
     }
   }
   return false;

@@ -180,9 +180,26 @@ template <class Number>
   return in.fail("at most " + std::to_string(max) + std::string{what});
 }
 
+/// Reads a whole float as an integer, or reports why the next value does not fit.
+template <class T>
+[[gnu::noinline]] bool read_unusual_integer(WireReader& in, T& value) {
+  using Limits = std::numeric_limits<T>;
+  std::conditional_t<Limits::is_signed, std::int64_t, std::uint64_t> number = 0;
+  bool ok = false;
+  if constexpr (Limits::is_signed) {
+    ok = in.signed_integer(number, Limits::min(), Limits::max());
+  } else {
+    ok = in.unsigned_integer(number, Limits::max());
+  }
+  if (ok) {
+    value = static_cast<T>(number);
+  }
+  return ok;
+}
+
 }  // namespace
 
-bool WireReader::fail(std::string_view expected) {
+[[gnu::noinline]] bool WireReader::fail(std::string_view expected) {
   if (!failure_) {
     failure_.emplace().problem = "expected ";
     failure_->problem += expected;
@@ -191,7 +208,7 @@ bool WireReader::fail(std::string_view expected) {
   return false;
 }
 
-bool WireReader::fail_kind(std::string_view expected) {
+[[gnu::noinline]] bool WireReader::fail_kind(std::string_view expected) {
   if (!failure_) {
     const Kind got = peek();
     fail(expected);
@@ -387,7 +404,7 @@ bool WireReader::binary(ByteView& value) {
   return Source{at_, end_}.bytes(0xC4, value) || fail(more_bytes);
 }
 
-bool WireReader::enter(Kind kind, std::string_view expected, unsigned values_each,
+[[gnu::always_inline]] inline bool WireReader::enter(Kind kind, std::string_view expected, unsigned values_each,
                        std::uint32_t& count) {
   if (peek() != kind) {
     return fail_kind(expected);
@@ -404,10 +421,7 @@ bool WireReader::enter(Kind kind, std::string_view expected, unsigned values_eac
   if (++depth_ > limits_.depth_max) {
     return fail_limit(*this, limits_.depth_max, " nested levels");
   }
-  // The limit keeps single bytes from becoming large objects. A number stays small in memory.
-  const Kind element = peek();
-  const bool are_numbers = kind == Kind::array && element >= Kind::boolean && element <= Kind::floating;
-  elements_ += are_numbers && !limits_.counts_numbers ? 0 : number;
+  elements_ += kind == Kind::array && is_at_uncounted_number() ? 0 : number;
   if (elements_ > limits_.elements_max) {
     return fail_limit(*this, limits_.elements_max, " elements a message");
   }
@@ -470,5 +484,77 @@ std::string exceeded_limit(ByteView value, WireLimits limits) {
   WireReader in{value, nullptr, limits};
   return !in.skip() && in.is_over_limits ? in.error().context : std::string{};
 }
+
+namespace detail {
+
+template <class T>
+bool BuiltinCodec<T>::read(WireReader& in, void* value) {
+  T& field = *static_cast<T*>(value);
+  if constexpr (std::is_same_v<T, bool>) {
+    return in.boolean(field);
+  } else if constexpr (std::is_same_v<T, float>) {
+    return in.floating32(field);
+  } else if constexpr (std::is_same_v<T, double>) {
+    return in.floating(field);
+  } else if constexpr (std::is_same_v<T, std::string>) {
+    std::string_view view;
+    if (!in.text(view)) {
+      return false;
+    }
+    if (!field.empty() || view.size() > field.capacity()) {
+      field = std::string{view};  // quicker than assign(), and takes no spare memory
+    } else if (!view.empty()) {
+      field.append(view);
+    }
+    return true;
+  } else if constexpr (std::is_same_v<T, Bytes>) {
+    ByteView view;
+    if (!in.binary(view)) {
+      return false;
+    }
+    field.assign(view.begin(), view.end());
+    return true;
+  } else {
+    const std::byte* at = in.at_;
+    std::uint64_t bits = 0;
+    bool is_negative = false;
+    if (in.peek() != Kind::integer || !Source{at, in.end_}.integer(bits, is_negative) ||
+        !(is_negative ? std::in_range<T>(static_cast<std::int64_t>(bits)) : std::in_range<T>(bits))) {
+      return read_unusual_integer(in, field);
+    }
+    in.at_ = at;
+    field = static_cast<T>(bits);
+    return true;
+  }
+}
+
+template bool BuiltinCodec<bool>::read(WireReader&, void*);
+template bool BuiltinCodec<std::int8_t>::read(WireReader&, void*);
+template bool BuiltinCodec<std::int16_t>::read(WireReader&, void*);
+template bool BuiltinCodec<std::int32_t>::read(WireReader&, void*);
+template bool BuiltinCodec<std::int64_t>::read(WireReader&, void*);
+template bool BuiltinCodec<std::uint8_t>::read(WireReader&, void*);
+template bool BuiltinCodec<std::uint16_t>::read(WireReader&, void*);
+template bool BuiltinCodec<std::uint32_t>::read(WireReader&, void*);
+template bool BuiltinCodec<std::uint64_t>::read(WireReader&, void*);
+template bool BuiltinCodec<float>::read(WireReader&, void*);
+template bool BuiltinCodec<double>::read(WireReader&, void*);
+template bool BuiltinCodec<std::string>::read(WireReader&, void*);
+template bool BuiltinCodec<Bytes>::read(WireReader&, void*);
+
+bool fail_at_element(WireReader& in, std::uint32_t index) {
+  return in.fail_inside(std::to_string(index));
+}
+
+bool fail_at_key(WireReader& in, std::string_view key) {
+  return in.fail("an integer as key, got \"" + std::string{key} + '"');
+}
+
+Error error_of_whole(const WireReader& in, bool is_read) {
+  return is_read ? Error{Errc::malformed, std::to_string(in.remaining_bytes()) + " bytes too many"}
+                 : in.error();
+}
+
+}  // namespace detail
 
 }  // namespace troupe::base

@@ -41,6 +41,28 @@ struct Cursor {
   }
 };
 
+template <class T>
+void write_builtin(WireWriter& out, const T& value) {
+  if constexpr (std::is_same_v<T, bool>) {
+    out.boolean(value);
+  } else if constexpr (std::is_floating_point_v<T>) {
+    out.floating(value);
+  } else if constexpr (std::is_unsigned_v<T>) {
+    out.unsigned_integer(value);
+  } else if constexpr (std::is_integral_v<T>) {
+    out.signed_integer(value);
+  } else if constexpr (std::is_same_v<T, std::string>) {
+    out.text(value);
+  } else {
+    out.binary(value);
+  }
+}
+
+template <class T>
+[[gnu::noinline]] void write_and_grow(WireWriter& out, const T& value) {
+  write_builtin(out, value);
+}
+
 }  // namespace
 
 /// Writes the rarer forms of values into memory that was reserved.
@@ -175,7 +197,7 @@ void WireWriter::raw(ByteView encoded) {
   put_bytes(encoded);
 }
 
-void WireWriter::grow(std::size_t bytes) {
+[[gnu::noinline]] void WireWriter::grow(std::size_t bytes) {
   const ByteView before = written();
   const bool is_first = own_.empty();
   if (is_first && !is_thread_ending) {
@@ -210,5 +232,33 @@ Bytes WireWriter::take() {
   own_.resize(written().size());
   return std::move(own_);
 }
+
+namespace detail {
+
+template <class T>
+[[gnu::flatten]] void BuiltinCodec<T>::write(WireWriter& out, const void* value) {
+  const T& field = *static_cast<const T*>(value);
+  // Once the compiler knows that there is room, an integer needs no call and no stack frame.
+  if (std::is_integral_v<T> && static_cast<std::size_t>(out.end_ - out.at_) < header_bytes_max) {
+    return write_and_grow(out, field);
+  }
+  write_builtin(out, field);
+}
+
+template void BuiltinCodec<bool>::write(WireWriter&, const void*);
+template void BuiltinCodec<std::int8_t>::write(WireWriter&, const void*);
+template void BuiltinCodec<std::int16_t>::write(WireWriter&, const void*);
+template void BuiltinCodec<std::int32_t>::write(WireWriter&, const void*);
+template void BuiltinCodec<std::int64_t>::write(WireWriter&, const void*);
+template void BuiltinCodec<std::uint8_t>::write(WireWriter&, const void*);
+template void BuiltinCodec<std::uint16_t>::write(WireWriter&, const void*);
+template void BuiltinCodec<std::uint32_t>::write(WireWriter&, const void*);
+template void BuiltinCodec<std::uint64_t>::write(WireWriter&, const void*);
+template void BuiltinCodec<float>::write(WireWriter&, const void*);
+template void BuiltinCodec<double>::write(WireWriter&, const void*);
+template void BuiltinCodec<std::string>::write(WireWriter&, const void*);
+template void BuiltinCodec<Bytes>::write(WireWriter&, const void*);
+
+}  // namespace detail
 
 }  // namespace troupe::base

@@ -44,8 +44,7 @@ class SparseCodec : public actors::detail::SureCodec {
 
   static bool decode(base::WireReader& in, T& value) {
     value = T{};  // a roll-back reads into the values that a handler has left
-    return in.peek() == base::WireReader::Kind::map ? base::detail::decode_map(in, value)
-                                                    : base::detail::decode_array(in, value);
+    return base::detail::decode_struct(in, value);
   }
 
  private:

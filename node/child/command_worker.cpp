@@ -76,7 +76,7 @@ actors::Envelope reply_of_output(std::string output) {
 const actors::ActorType& CommandWorker::type() {
   // So that events and metrics have the message's name.
   static const actors::ReadableType readable{run_type,
-                                             &actors::detail::write_by_name<commands::Run>};
+                                             actors::detail::DecoderOf<commands::Run>::decoder};
   static const actors::ActorType own = [] {
     actors::ActorType type = actors::actor_type<CommandWorker>();
     type.understands = [](std::uint32_t type_id) { return type_id == run_type.id; };

@@ -54,6 +54,15 @@ control::KindRow describe(std::string kind, const actors::ProtocolInfo& protocol
   return row;
 }
 
+void describe_repeating(control::KindRow& row, std::initializer_list<Repeating> messages) {
+  auto described = row.messages.begin();
+  for (const Repeating& message : messages) {
+    described->is_idempotent = message.is_idempotent;
+    described->once = message.once_field();
+    ++described;
+  }
+}
+
 }  // namespace detail
 
 Kind Kinds::describe(const std::string& kind, Class of, bool is_pool) {
