@@ -8,8 +8,8 @@ stands for any number of lines. A comment after a command changes the rule:
     # exits with N      the exit code
     # a moment later    the command is repeated until its output fits
 
-A `python` or `toml` block whose first line is a comment such as `# count.py` is saved under that
-name first. Python finds the package of clients/python.
+A `python`, `sh` or `toml` block whose first line is a comment such as `# count.py` is saved under
+that name first. Python finds the package of clients/python.
 
 Free ports take the place of 7400 to 7409 and of 8400, so that several pages can run at once.
 Of Troupe's variables, only TROUPE_LEASE is passed on.
@@ -32,7 +32,7 @@ from typing import NamedTuple
 WAIT_SECONDS = 60
 PORT = re.compile(r"(?<=:)(740\d|8400)\b")
 END = re.compile(r"(.*)\x1e(\d+)")
-SCRIPT = re.compile(r"^```(?:python|toml)\n(# (\w+\.(?:py|toml))\n.*?)^```", re.DOTALL | re.MULTILINE)
+SCRIPT = re.compile(r"^```(?:python|sh|toml)\n(# (\w+\.(?:py|sh|toml))\n.*?)^```", re.DOTALL | re.MULTILINE)
 JOB_NOTICE = re.compile(r"bash: line \d+: +\d+ (Killed|Terminated)\b.*")
 
 

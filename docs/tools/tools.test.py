@@ -14,7 +14,8 @@ def run_page(block, before="", paths=()):
         page = Path(folder, "page.md")
         page.write_text(f"# Title\n\n{before}```console\n{block}```\n", "utf-8")
         script = Path(__file__).with_name("run_page.py")
-        done = subprocess.run([sys.executable, script, page, *paths], capture_output=True, text=True)
+        command = [sys.executable, script, page, *paths]
+        done = subprocess.run(command, capture_output=True, text=True)
         return done.returncode, done.stdout.replace(f"{folder}/", "")
 
 
