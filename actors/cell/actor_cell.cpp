@@ -32,6 +32,11 @@ namespace {
          (parts.stored && parts.stored->has_put_aside());
 }
 
+/// False if ActorCell::is_held_up() has nothing to look at.
+[[gnu::always_inline]] inline bool may_be_held_up(const ActorCell::Parts& parts) {
+  return parts.stored || !parts.tasks.empty() || parts.holds != 0 || parts.deferred;
+}
+
 constexpr const char* receiver_lacks_state =
     "only actors with TROUPE_STATE get messages of deliver() that are not idempotent";
 
@@ -182,7 +187,7 @@ Runnable::After ActorCell::run(Turn turn) {
         handled = handled == 0 ? turn.messages_max - 1 : turn.messages_max;
       }
     }
-    if (!takes_messages()) {
+    if ((state_ != State::running || (parts_ && may_be_held_up(*parts_))) && !takes_messages()) {
       if (parts_ && parts_->notices && hurry_end()) [[unlikely]] {
         let_senders_in();
         return After::again;
@@ -278,7 +283,8 @@ bool ActorCell::hurry_end() {
   return static_cast<bool>(end);
 }
 
-/// Whether messages wait for a coroutine, a topic or the store.
+/// Whether messages wait for a coroutine, a topic or the store. A new reason also belongs into
+/// may_be_held_up().
 bool ActorCell::is_held_up() const {
   const std::size_t tasks = parts_->tasks.size();
   return parts_->holds != 0 || (parts_->deferred && !has_put_aside()) ||

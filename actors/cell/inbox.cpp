@@ -94,23 +94,39 @@ void Inbox::vacate() {
 
 /// Each sender needs some instructions only, and later ones see that the actor has ended.
 void Inbox::await_senders() const {
-  while (senders_.load(std::memory_order_seq_cst) != 0) {
+  while (has_first_sender_.load(std::memory_order_seq_cst)) {
+    std::this_thread::yield();
+  }
+  while (further_senders_.load(std::memory_order_seq_cst) != 0) {
     std::this_thread::yield();
   }
 }
 
-/// A thread that may add a message.
+/// A thread that may add a message. It announces itself before it looks whether the actor has
+/// ended, so it either sees the end, or await_senders() sees it.
+///
+/// Most senders are alone. They take a flag, which a plain store gives back, while a counter needs
+/// a second locked instruction.
 class Inbox::CountedSender {
  public:
   explicit CountedSender(Inbox& inbox)
       : inbox_(inbox.counts_senders_.load(std::memory_order_acquire) ? &inbox : nullptr) {
     if (inbox_ != nullptr) [[unlikely]] {
-      inbox_->senders_.fetch_add(1, std::memory_order_seq_cst);
+      is_first_ = !inbox.has_first_sender_.load(std::memory_order_relaxed) &&
+                  !inbox.has_first_sender_.exchange(true, std::memory_order_seq_cst);
+      if (!is_first_) {
+        inbox.further_senders_.fetch_add(1, std::memory_order_seq_cst);
+      }
     }
   }
   ~CountedSender() {
     if (inbox_ != nullptr) [[unlikely]] {
-      inbox_->senders_.fetch_sub(1, std::memory_order_release);
+      // Both pair with the loads in await_senders().
+      if (is_first_) {
+        inbox_->has_first_sender_.store(false, std::memory_order_release);
+      } else {
+        inbox_->further_senders_.fetch_sub(1, std::memory_order_release);
+      }
     }
   }
   CountedSender(const CountedSender&) = delete;
@@ -123,6 +139,7 @@ class Inbox::CountedSender {
   }
 
  private:
+  bool is_first_ = false;
   Inbox* const inbox_;
 };
 

@@ -125,7 +125,7 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   [[nodiscard]] bool has_control() const { return mailbox_.has_control(); }
   [[nodiscard]] Envelope take_control() { return Envelope{mailbox_.pop_control()}; }
   /// The next message; empty if there is none.
-  [[nodiscard]] MessageInHand next_message() {
+  [[nodiscard, gnu::always_inline]] MessageInHand next_message() {
     if (MessageBlock* front = mailbox_.front()) [[likely]] {
       return {mailbox_, front};
     }
@@ -190,7 +190,9 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   std::atomic<bool> blocked_{false};
   /// Written before the cell becomes vacant.
   ExitReason exit_reason_ = ExitReason::stopped;
-  std::atomic<std::uint32_t> senders_{0};
+  /// The threads that are adding a message now; see CountedSender.
+  std::atomic<bool> has_first_sender_{false};
+  std::atomic<std::uint16_t> further_senders_{0};
   Mailbox mailbox_;
   std::atomic<Scheduler*> scheduler_{nullptr};
 };

@@ -38,13 +38,6 @@ void Lease::close() {
   go_on(paused);
 }
 
-bool Lease::is_valid(std::uint8_t life) const {
-  constexpr base::Duration coarse_lag_max = std::chrono::milliseconds{50};
-  const base::TimePoint valid_until = until();
-  return life == this->life() &&
-         (clock_.coarse_now() + coarse_lag_max < valid_until || clock_.now() < valid_until);
-}
-
 Lease::Ruling Lease::rule(std::uint8_t life, Runnable& actor, Scheduler& scheduler) {
   const base::TimePoint valid_until = until();
   if (life != this->life()) {

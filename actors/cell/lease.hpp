@@ -35,7 +35,12 @@ class Lease {
   /// A number for the actors that are spawned now. Never 0.
   [[nodiscard]] std::uint8_t life() const { return life_.load(std::memory_order_acquire); }
   /// Whether rule() would say `act`. Cheaper.
-  [[nodiscard]] bool is_valid(std::uint8_t life) const;
+  [[nodiscard, gnu::always_inline]] bool is_valid(std::uint8_t life) const {
+    constexpr base::Duration coarse_lag_max = std::chrono::milliseconds{50};
+    const base::TimePoint valid_until = until();
+    return life == this->life() &&
+           (clock_.coarse_now() + coarse_lag_max < valid_until || clock_.now() < valid_until);
+  }
   /// Whether an actor of that life may begin a turn. `pause`: the caller returns at once, and the
   /// lease schedules the actor later.
   [[nodiscard]] Ruling rule(std::uint8_t life, Runnable& actor, Scheduler& scheduler);

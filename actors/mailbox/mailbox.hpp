@@ -301,7 +301,7 @@ bool BasicMailbox<Block, Atomics>::wake() {
 }
 
 template <class Block, class Atomics>
-inline Block* BasicMailbox<Block, Atomics>::front() {
+[[gnu::always_inline]] inline Block* BasicMailbox<Block, Atomics>::front() {
   Block* head = head_.load(std::memory_order_acquire);
   if (!handled_) {
     return head;
@@ -316,13 +316,13 @@ inline Block* BasicMailbox<Block, Atomics>::front() {
 }
 
 template <class Block, class Atomics>
-inline void BasicMailbox<Block, Atomics>::done() {
+[[gnu::always_inline]] inline void BasicMailbox<Block, Atomics>::done() {
   handled_ = true;
   count_consumed(head_.load(std::memory_order_relaxed));
 }
 
 template <class Block, class Atomics>
-inline void BasicMailbox<Block, Atomics>::count_consumed(Block* block) {
+[[gnu::always_inline]] inline void BasicMailbox<Block, Atomics>::count_consumed(Block* block) {
   if (first_is_uncounted_.load(std::memory_order_relaxed)) {
     first_is_uncounted_.store(false, std::memory_order_release);
     return;

@@ -221,11 +221,14 @@ Outcome NameSink::deliver(Envelope&& envelope) {
     envelope->target = {direct};
     const Outcome outcome =
         system().cell(static_cast<std::uint32_t>(direct)).deliver(std::move(envelope));
-    return outcome == Outcome::accepted
-               ? outcome
-               : after_refusal(outcome, here(direct), std::move(envelope), Origin::sender);
+    return outcome == Outcome::accepted ? outcome
+                                        : after_refusal_here(outcome, direct, std::move(envelope));
   }
   return deliver_elsewhere(std::move(envelope));
+}
+
+Outcome NameSink::after_refusal_here(Outcome outcome, std::uint64_t actor, Envelope&& envelope) {
+  return after_refusal(outcome, here(actor), std::move(envelope), Origin::sender);
 }
 
 Outcome NameSink::deliver_elsewhere(Envelope&& envelope) {

@@ -147,7 +147,10 @@ class NameSink final : public actors::CountedSink {
   [[nodiscard]] bool is_dispensable() const;
   /// Takes the holder unless the sink knows anything of its name. With the lock of its part.
   void bind_if_blank(const actors::AnyRef& holder);
-  base::Outcome deliver_elsewhere(actors::Envelope&& envelope);
+  // These two are apart from deliver(), which then saves fewer registers.
+  [[gnu::noinline]] base::Outcome deliver_elsewhere(actors::Envelope&& envelope);
+  [[gnu::noinline]] base::Outcome after_refusal_here(base::Outcome outcome, std::uint64_t actor,
+                                                     actors::Envelope&& envelope);
   [[nodiscard]] actors::AnyRef direct() const;
   [[nodiscard]] actors::AnyRef here(std::uint64_t actor) const;
   [[nodiscard]] static std::uint64_t as_direct(const actors::AnyRef& holder);
