@@ -35,8 +35,9 @@ struct AnyReady;
 [[nodiscard]] AskError end_of_system();
 [[nodiscard]] const void* decode_context(PendingRequests* requests);
 /// Reads a reply that is encoded, or has another type, into `value`. Sets `why` if that fails.
-[[nodiscard]] bool decode_reply(const MessageBlock& reply, const void* context, std::uint32_t (*shape)(),
-                                base::detail::ReadValue read, void* value, std::string& why);
+[[nodiscard]] bool decode_reply(const MessageBlock& reply, const void* context,
+                                std::uint32_t (*shape)(), base::detail::ReadValue read, void* value,
+                                std::string& why);
 
 template <class Value>
 AskResult<Value> read_reply(Envelope reply, const void* context) {
@@ -54,8 +55,8 @@ AskResult<Value> read_reply(Envelope reply, const void* context) {
   }
   Value value{};
   std::string why;
-  if (!decode_reply(*reply, context, &base::fingerprint_of<Value>, &base::detail::ErasedCodec<Value>::read,
-                    __builtin_addressof(value), why)) {
+  if (!decode_reply(*reply, context, &base::fingerprint_of<Value>,
+                    &base::detail::ErasedCodec<Value>::read, __builtin_addressof(value), why)) {
     return undecodable_reply(why);
   }
   return value;

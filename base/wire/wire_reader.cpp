@@ -404,8 +404,8 @@ bool WireReader::binary(ByteView& value) {
   return Source{at_, end_}.bytes(0xC4, value) || fail(more_bytes);
 }
 
-[[gnu::always_inline]] inline bool WireReader::enter(Kind kind, std::string_view expected, unsigned values_each,
-                       std::uint32_t& count) {
+[[gnu::always_inline]] inline bool WireReader::enter(Kind kind, std::string_view expected,
+                                                     unsigned values_each, std::uint32_t& count) {
   if (peek() != kind) {
     return fail_kind(expected);
   }
@@ -519,7 +519,8 @@ bool BuiltinCodec<T>::read(WireReader& in, void* value) {
     std::uint64_t bits = 0;
     bool is_negative = false;
     if (in.peek() != Kind::integer || !Source{at, in.end_}.integer(bits, is_negative) ||
-        !(is_negative ? std::in_range<T>(static_cast<std::int64_t>(bits)) : std::in_range<T>(bits))) {
+        !(is_negative ? std::in_range<T>(static_cast<std::int64_t>(bits))
+                      : std::in_range<T>(bits))) {
       return read_unusual_integer(in, field);
     }
     in.at_ = at;
