@@ -8,7 +8,7 @@
 # docker-compose up -d dashboard          one more node, which serves http://127.0.0.1:8400/
 # docker-compose run --rm troupe keys token admin    what that page asks for
 # TROUPE_POOL='sums=sha256sum /files/{name}' FILES=$PWD/docs docker-compose up -d
-#                                         a pool of commands; docs/isolation.md says more
+#                                         a pool of commands; see docs/command-pools.md
 x-troupe: &troupe
   image: troupe:local
   init: true

@@ -29,7 +29,8 @@ foreach(chapter 1-account 2-durable-state 3-three-nodes 4-transfer 5-background-
     jobs-1-commands jobs-2-worker jobs-3-failures jobs-4-stages jobs-5-schedule)
   page_test(${chapter} tutorial/${chapter}.md long)
 endforeach()
-foreach(page bad-jobs command-pools commands history isolation job-options manage-jobs retries
+page_test(bad-jobs bad-jobs.md long)
+foreach(page command-pools commands history isolation job-options manage-jobs retries
     schedules stages testing-workers workers)
   page_test(${page} ${page}.md long)
   set_property(TEST ${TROUPE_TEST_PREFIX}manual.${page} APPEND PROPERTY ENVIRONMENT TROUPE_LEASE=1m)

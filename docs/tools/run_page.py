@@ -32,7 +32,9 @@ from typing import NamedTuple
 WAIT_SECONDS = 60
 PORT = re.compile(r"(?<=:)(740\d|8400)\b")
 END = re.compile(r"(.*)\x1e(\d+)")
-SCRIPT = re.compile(r"^```(?:python|sh|toml)\n(# (\w+\.(?:py|sh|toml))\n.*?)^```", re.DOTALL | re.MULTILINE)
+SCRIPT = re.compile(
+    r"^```(?:python|sh|toml)\n(# (\w+\.(?:py|sh|toml))\n.*?)^```", re.DOTALL | re.MULTILINE
+)
 JOB_NOTICE = re.compile(r"bash: line \d+: +\d+ (Killed|Terminated)\b.*")
 
 

@@ -18,7 +18,7 @@ struct Counter : troupe::Actor {
 
   std::int64_t on(const Count& m) {
     if (!m.file.ends_with(".txt")) {
-      throw troupe::Refusal{m.file + " is no text"};  // fails for good
+      throw troupe::Refusal{m.file + " is no text"};  // fails permanently
     }
     std::ifstream text{m.file};
     if (!text) {

@@ -77,7 +77,7 @@ struct Config {
   /// Whether this node gives busy slots away while it is overloaded, and takes those of others.
   bool rebalance_by_load = true;
 
-  /// A pool whose workers run a program for each message `Run`; see docs/isolation.md.
+  /// A pool whose workers run a program for each message `Run`; see docs/command-pools.md.
   struct CommandPool {
     /// The program and its arguments. `{from}` or `{width:int}` stands for a field of the message.
     std::vector<std::string> command{};

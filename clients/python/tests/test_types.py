@@ -39,6 +39,8 @@ class TypesTest(unittest.TestCase):
             for number, example in enumerate(examples):
                 name = f"{page.stem.replace('-', '_')}_{place}_{number}.py"
                 (folder / name).write_text(program_of(example))
+                if module := re.match(r"# (\w+\.py)\n", example):  # another example may import it
+                    (folder / module[1]).write_text(program_of(example))
         # From PYTHONPATH, mypy takes a package as an installed one, which needs py.typed.
         checked = subprocess.run(
             ["mypy", "--strict", f"--cache-dir={os.devnull}", "."],
