@@ -239,7 +239,7 @@ def page_of(title: str, header: str, declarations: list[Declaration]) -> str:
 
 def make(root: Path) -> tuple[str, dict[str, str]]:
     """Returns the tables of all names, and a page for each name by its path in the manual."""
-    sources = Sources(root, "base actors node clients/cpp")
+    sources = Sources(root, "base actors protocol node clients/cpp")
     index, pages = "", dict[str, str]()
     for header in HEADERS:
         source = (root / header.source).read_text("utf-8")
