@@ -25,7 +25,7 @@ namespace control {
 
 inline constexpr const char* actor_name = "system/control";
 
-/// Something that keeps a node from doing all its work. docs/operating.md lists the codes.
+/// Something that keeps a node from doing all its work. docs/metrics.md lists the codes.
 struct Condition {
   std::string code;
   std::int64_t since_ms = 0;  ///< how long it has lasted

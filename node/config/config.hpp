@@ -15,7 +15,7 @@
 namespace troupe::node {
 
 /// All settings of a node. The defaults run one node on loopback. A flag wins over the environment
-/// (TROUPE_ and the key in capitals), and the environment over the file. docs/operating.md lists
+/// (TROUPE_ and the key in capitals), and the environment over the file. docs/settings.md lists
 /// the settings.
 struct Config {
   std::string cluster = "troupe";
