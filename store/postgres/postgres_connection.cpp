@@ -1,8 +1,10 @@
 #include "store/postgres/postgres_connection.hpp"
 
+#include <endian.h>
 #include <poll.h>
 
 #include <algorithm>
+#include <bit>
 #include <csignal>
 #include <numeric>
 #include <set>
@@ -21,16 +23,15 @@ constexpr std::string_view lock_not_available = "55P03";
 
 // Holds for one transaction, as SET TRANSACTION does. That one logs a warning without BEGIN.
 constexpr const char* set_isolation = "SET transaction_isolation='read committed'";
-// The server keeps the plans of functions, also those that it has made while a table was small.
-constexpr const char* set_the_rest =
+// An administrator may ask for remote_apply at any time, so each transaction looks again.
+constexpr const char* set_durability =
     "SELECT set_config('synchronous_commit', CASE current_setting('synchronous_commit')"
-    " WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true),"
-    " set_config('client_min_messages', 'warning', true),"
-    " set_config('statement_timeout', '10min', true), set_config('lock_timeout', '2s', true),"
-    " set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),"
-    " set_config('enable_indexscan', 'on', true), set_config('jit', 'off', true),"
-    " set_config('enable_tidscan', 'on', true),"
-    " set_config('plan_cache_mode', 'force_generic_plan', true)";
+    " WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true)";
+// The server keeps the plans of functions, also those that it has made while a table was small.
+constexpr std::array fixed_settings{
+    "'client_min_messages', 'warning'", "'statement_timeout', '10min'", "'lock_timeout', '2s'",
+    "'enable_seqscan', 'off'", "'enable_bitmapscan', 'off'", "'enable_indexscan', 'on'",
+    "'jit', 'off'", "'enable_tidscan', 'on'", "'plan_cache_mode', 'force_generic_plan'"};
 
 // The default, pglz, takes most of the server's time for images and other values that do not shrink.
 // An administrator's choice stays.
@@ -110,9 +111,8 @@ std::string unfit_engine(const std::function<const char*(const char*)>& setting)
 }
 
 void put_big_endian(std::string& to, std::uint64_t value, int bytes) {
-  for (int i = bytes - 1; i >= 0; --i) {
-    to.push_back(static_cast<char>(value >> (8 * i)));
-  }
+  const auto all = std::bit_cast<std::array<char, sizeof value>>(htobe64(value));
+  to.append(std::prev(all.end(), bytes), static_cast<std::size_t>(bytes));
 }
 
 std::string to_bigint(std::uint64_t value) {
@@ -153,7 +153,7 @@ void PostgresConnection::connect() {
   for (std::size_t i = 0; keys[i] != std::string_view{"target_session_attrs"}; ++i) {
     values[i] = given.contains(keys[i]) ? "" : values[i];
   }
-  is_prepared_ = false;
+  is_prepared_ = has_session_ = false;
   prepared_names_.clear();
   // A spare one passes the same checks below, because the store may have changed while it waited.
   connection_ = spare_ ? spare_->take() : nullptr;
@@ -180,32 +180,44 @@ void PostgresConnection::connect() {
   // A pooler makes up a number of its own.
   is_direct_ = std::cmp_equal(server.number(0, 0), PQbackendPID(connection_.get()));
   if (server.number(0, 1) > 0) {
-    settings_ += ", set_config('default_toast_compression', 'lz4', true)";
+    add_setting("'default_toast_compression', 'lz4'");
   }
   if (std::exchange(was_blocked_, false)) {
     run(end_stalled_requests);
   }
   on_connect_();
+  checks_ = set_durability;
   if (place_.identity != 0) {  // a pooler may lead the next transaction to another database
-    settings_ += ", " + (schema_.empty() ? "" : quoted_name(schema_) + ".") + "troupe_expect('" +
-                 std::to_string(place_.identity) + "')";
+    const std::string expect = ", " + (schema_.empty() ? "" : quoted_name(schema_) + ".") +
+                               "troupe_expect('" + std::to_string(place_.identity) + "')";
+    settings_ += expect;
+    checks_ += expect;
   }
   is_prepared_ = true;
 }
 
+void PostgresConnection::add_setting(const std::string& name_and_value) {
+  settings_ += ", set_config(" + name_and_value + ", true)";
+  session_settings_ += ", set_config(" + name_and_value + ", false)";
+}
+
 void PostgresConnection::use_schema(std::string schema) {
   schema_ = std::move(schema);
-  settings_ = set_the_rest;
+  settings_ = set_durability;
+  session_settings_ = "SELECT set_config('default_transaction_isolation', 'read committed', false)";
+  for (const char* each : fixed_settings) {
+    add_setting(each);
+  }
   // It would end an export or an import. Servers before 17 do not know it.
   if (PQserverVersion(connection_.get()) >= 170'000) {
-    settings_ += ", set_config('transaction_timeout', '0', true)";
+    add_setting("'transaction_timeout', '0'");
   }
   if (!schema_.empty()) {
     const std::string path = quoted_name(schema_);
     const std::unique_ptr<char, void (*)(void*)> literal{
         PQescapeLiteral(connection_.get(), path.data(), path.size()), PQfreemem};
     require(literal != nullptr);
-    settings_ += ", set_config('search_path', " + std::string{literal.get()} + ", true)";
+    add_setting("'search_path', " + std::string{literal.get()});
   }
 }
 
@@ -366,15 +378,24 @@ std::uint64_t PostgresConnection::send(const char* sql, int size, const char* co
                                         lengths, formats.data(), 1));
   };
   require(PQenterPipelineMode(connection_.get()));
-  if (is_alone) {
+  const bool keeps_plan = may_keep && kept_plans_.contains(sql);
+  const bool sets_session = keeps_plan && !has_session_;
+  if (may_keep && has_session_) {
+    add(checks_, 0, true);
+  } else if (is_alone) {
     add(set_isolation, 0, false);  // checking a kept plan may take a snapshot, and then it fails
-    add(settings_, 0, may_keep);
+    add(settings_, 0, may_keep && !sets_session);
   }
-  add(std::string{is_alone ? request_tag : ""} + sql, size, may_keep && kept_plans_.contains(sql));
+  // A session that keeps plans can keep the settings too. They cost a fifth of a small commit.
+  if (sets_session) {
+    add(session_settings_, 0, false);
+  }
+  add(std::string{is_alone ? request_tag : ""} + sql, size, keeps_plan);
   require(PQpipelineSync(connection_.get()));
   const Seconds extra{std::accumulate(lengths, lengths + size, std::size_t{0}) /
                       bytes_per_extra_second};
-  sent_.push_back({++sends_, sql, is_alone ? request_silence_max + extra : transaction_silence_max});
+  const Seconds silence_max = is_alone ? request_silence_max + extra : transaction_silence_max;
+  sent_.push_back({++sends_, sql, silence_max, sets_session});
   return sends_;
 }
 
@@ -384,7 +405,9 @@ PostgresRows PostgresConnection::take(std::uint64_t number) {
   }
   const Sent sent = sent_.front();
   sent_.pop_front();
-  return receive(sent.sql, sent.silence_max);
+  PostgresRows rows = receive(sent.sql, sent.silence_max);
+  has_session_ = has_session_ || sent.sets_session;  // a failure would have undone the settings
+  return rows;
 }
 
 }  // namespace troupe::store

@@ -108,7 +108,7 @@ class PostgresRows {
 /// A connection that is made at the first request, and anew after an error.
 ///
 /// It needs no session, so a pooler may give each transaction to another server process. Each
-/// transaction sets its own schema, isolation, durability and plans. A request fails if the server
+/// of them then sets its own schema, isolation, durability and plans. A request fails if the server
 /// is silent for too long; the server may still carry it out later. A commit that a synchronous
 /// standby has not confirmed fails too. Not thread-safe, but for abandon().
 class PostgresConnection {
@@ -194,6 +194,7 @@ class PostgresConnection {
     std::uint64_t number = 0;
     const char* sql = nullptr;
     Seconds silence_max{};
+    bool sets_session = false;
   };
 
   std::uint64_t send(const char* sql, int size, const char* const* values, const int* lengths);
@@ -201,6 +202,8 @@ class PostgresConnection {
   [[nodiscard]] const std::string& prepared_name(const std::string& statement);
   void connect_if_needed();
   void connect();
+  /// Both are SQL, with a comma between them.
+  void add_setting(const std::string& name_and_value);
   void use_schema(std::string schema);
   void choose_schema();
   [[nodiscard]] bool is_in_transaction() const;
@@ -216,6 +219,8 @@ class PostgresConnection {
   std::shared_ptr<PGconn> connection_;
   std::string schema_;
   std::string settings_;  ///< the statement that begins each transaction
+  std::string session_settings_;  ///< sets most of that for all later transactions
+  std::string checks_;            ///< the rest, which then begins each one
   std::string slow_sql_;  ///< has timed out, and gets more time when it is repeated
   int slow_factor_ = 1;
   std::set<std::string, std::less<>> kept_plans_;
@@ -223,6 +228,7 @@ class PostgresConnection {
   std::deque<Sent> sent_;  ///< without an answer
   std::uint64_t sends_ = 0;
   bool is_direct_ = false;
+  bool has_session_ = false;  ///< session_settings_ are committed
   bool is_prepared_ = false;     ///< on_connect_ has succeeded
   bool is_unconfirmed_ = false;  ///< the server has stopped waiting for its standby
   bool was_blocked_ = false;     ///< a request has waited for a lock in vain

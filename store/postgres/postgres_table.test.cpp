@@ -108,6 +108,41 @@ TEST_P(PostgresRequests, OpenNewNamesInTheCommitOfTheSavesBefore) {
   EXPECT_EQ(testing::opened(*table_, "c", 3), "1:6 key=1");
 }
 
+TEST_P(PostgresRequests, OnlyReadANameThatHasItsEpochUnlessItWasErased) {
+  const auto requests = [this] { return std::stoi(sql("SELECT max(number) FROM troupe_request")); };
+  ASSERT_TRUE(testing::put(*table_, "b", 1, testing::state_with_entry()));
+  std::vector<StateTable::Save> saves{{"b", 1, {.version = 2, .fields = {}}}};
+  std::vector<StateTable::Open> opens{{"a", 1, {}}, {"new", 1, {}}};
+  const int before = requests();
+  ASSERT_TRUE(table_->save_before(saves, opens).ok() && table_->open(opens).ok());
+  EXPECT_EQ(requests(), before + 1);
+  EXPECT_EQ(opens[0].state.entries, testing::state_with_entry().entries);
+
+  ASSERT_TRUE(table_->erase("a").ok());
+  ASSERT_TRUE(table_->save_before(saves, opens).ok() && table_->open(opens).ok());
+  EXPECT_EQ(save(1, {.version = 1, .fields = {}}), "saved");
+
+  ASSERT_TRUE(table_->save_before(saves, opens).ok());
+  EXPECT_EQ(testing::opened(*make_postgres_table(place_), "a", 2), "1:");
+  ASSERT_TRUE(table_->open(opens).ok());
+  EXPECT_TRUE(opens[0].is_refused);
+}
+
+TEST_P(PostgresRequests, KeepTheirSettingsInEachNewSession) {
+  constexpr const char* show =
+      "SELECT concat_ws(' ', current_setting('transaction_isolation'), current_schema(),"
+      " current_setting('synchronous_commit'), current_setting('enable_seqscan'))";
+  const std::string others =
+      " options='-c default_transaction_isolation=serializable -c synchronous_commit=off'";
+  PostgresConnection connection{{place_.url + others, place_.schema}, [] {}};
+  connection.keep_plan(show);
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(connection.run(show).text(0, 0), "read committed shop on off");
+    EXPECT_EQ(connection.run(show).text(0, 0), "read committed shop on off");
+    connection.close();
+  }
+}
+
 TEST_P(PostgresRequests, OpenOldNamesBesideNewOnesAsEver) {
   ASSERT_TRUE(testing::put(*table_, "old", 1, testing::state_with_entry()));
   ASSERT_TRUE(testing::put(*table_, "taken", 9, testing::state_with_entry()));
