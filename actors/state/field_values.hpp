@@ -97,6 +97,7 @@ class FieldValues {
   [[nodiscard]] MapEntries& map_of(std::string_view field);
   void encode(const Actor& actor, base::WireWriter& out) const;
   [[nodiscard]] base::Bytes encode(const Actor& actor) const;
+  [[nodiscard]] bool restore_exactly(Actor& actor);
   [[nodiscard]] Reading begin_reading(std::string_view actor) const;
   [[nodiscard]] std::string_view stored_name(std::string_view field) const;
   [[nodiscard]] std::string_view listed_name(std::string_view stored) const;

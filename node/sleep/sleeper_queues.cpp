@@ -161,12 +161,13 @@ void SleeperQueues::wake(Queue& queue) {
       return;
     }
     queue.last_woken = std::move(queue.first.extract(queue.first.begin()).value());
-    if (host_.wake(queue.last_woken.sender)) {
+    const std::string& sender = queue.last_woken.sender;
+    if (mark_at(queue.last_woken).count == 1 ? host_.wake_for_one_job(sender)
+                                             : host_.wake(sender)) {
       --queue.turns;
     } else {
       // A sender tells of its sleep a moment before it has ended.
-      host_.call_after(sleepers_pause,
-                       [this, name = queue.last_woken.sender] { host_.wake(name); });
+      host_.call_after(sleepers_pause, [this, name = sender] { host_.wake(name); });
     }
   }
   if (queue.first.empty() && !queue.read_until) {

@@ -34,6 +34,8 @@ class SleeperQueues {
     /// See WaitingLists::wake_next().
     virtual void wake_from_list(std::uint32_t list, std::uint32_t count) = 0;
     virtual void set_has_sleepers(bool has_sleepers) = 0;
+    /// As wake(), for a sender of which one job waits.
+    virtual bool wake_for_one_job(const std::string& name) { return wake(name); }
     // See WaitingLists::Host.
     virtual bool wake(const std::string& name) = 0;
     virtual void call_after(base::Duration delay, std::function<void()> function) = 0;

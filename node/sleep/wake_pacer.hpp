@@ -27,6 +27,9 @@ class WakePacer final : public Catalog::Gate {
   /// loads.
   static constexpr std::uint64_t actor_bytes_max = std::uint64_t{2} << 20U;
   static constexpr std::uint64_t loading_min = 8;
+  /// So many batches with one job load in the place of one actor. Near the bound, each commit would
+  /// otherwise serve only `loading_min` jobs.
+  static constexpr std::uint64_t small_ones_a_place = 8;
   /// So many actors run beyond the bound.
   static constexpr std::size_t reserve_max = 8;
 
@@ -35,6 +38,8 @@ class WakePacer final : public Catalog::Gate {
 
   [[nodiscard]] bool admit(const std::string& name, Wanted wanted) override;
   void on_awake(base::ActorId actor) override;
+  /// Until the next call, admit() takes this name for that of a batch with one job. May be null.
+  void expect_small(const std::string* name) { small_ = name; }
 
   /// Whether names wait for which messages have come, or whose states are due.
   [[nodiscard]] bool is_backed_up() const { return !demanded_names_.empty(); }
@@ -48,10 +53,13 @@ class WakePacer final : public Catalog::Gate {
   struct Waiting {
     std::string name;
     bool had_messages = false;
+    bool is_small = false;
   };
   using Verdict = std::function<bool(const actors::MessageBlock& ask)>;
 
-  [[nodiscard]] bool has_room();
+  [[nodiscard]] bool has_room(bool is_small = false);
+  /// How many more actors may load, by the last look at the memory.
+  [[nodiscard]] std::uint64_t free_places(bool is_small) const;
   [[nodiscard]] bool is_worth_loading(const std::string& name, bool had_messages, bool is_stored);
   [[nodiscard]] bool may_use_reserve(const std::string& name, bool had_messages);
   [[nodiscard]] bool has_request(const std::string& name, const Verdict& fits);
@@ -75,6 +83,8 @@ class WakePacer final : public Catalog::Gate {
   std::deque<Waiting> started_;
   const Waiting* served_ = nullptr;  ///< whose turn it is
   std::uint64_t credit_ = 0;         ///< of starts, until the next look at the memory
+  std::uint64_t small_credit_ = 0;   ///< the same for batches with one job
+  const std::string* small_ = nullptr;
   std::uint32_t started_in_slice_ = 0;
   std::vector<base::ActorId> reserve_;
   bool is_next_in_reserve_ = false;

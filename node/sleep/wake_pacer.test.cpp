@@ -27,6 +27,23 @@ TEST_F(WakePacerTest, AnswersABurstOfTenTimesTheBoundWithinIt) {
   }
 }
 
+TEST_F(WakePacerTest, LetsMoreSmallActorsLoadAtOnceButNotWithoutABound) {
+  other_megabytes = 88;
+  run_for(200ms);
+  auto& loading = system.core().loading();
+  for (int job = 0; job < 100; ++job) {
+    const std::string name = "job/" + std::to_string(job);
+    pacer.expect_small(&name);
+    if (pacer.admit(name, {.is_stored = true})) {
+      ++loading;
+    }
+    pacer.expect_small(nullptr);
+  }
+  EXPECT_EQ(loading.exchange(0), WakePacer::loading_min * WakePacer::small_ones_a_place);
+  run_for(200ms);
+  EXPECT_FALSE(pacer.is_backed_up());
+}
+
 TEST_F(WakePacerTest, LetsAsksAndOtherWorkTakeTurns) {
   constexpr int backlog = 2'000;
   for (int job = 0; job < backlog; ++job) {

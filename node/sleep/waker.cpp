@@ -299,6 +299,14 @@ bool Waker::wake(const std::string& name) {
   return is_own;
 }
 
+/// Any other sender than a batch may have large fields.
+bool Waker::wake_for_one_job(const std::string& name) {
+  pacer_.expect_small(name.starts_with(control::batch_prefix) ? &name : nullptr);
+  const bool wakes = wake(name);
+  pacer_.expect_small(nullptr);
+  return wakes;
+}
+
 void Waker::list(Query query, std::function<void(const WaitingLists::Page&)> done) {
   base::StateStore* const store = open_store();
   if (store == nullptr) {

@@ -40,7 +40,7 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host, pri
   static constexpr std::size_t page_size = 500;
 
   Waker(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds, const Claims& claims,
-        const Catalog& catalog, Locator& locator, const WakePacer& pacer, OpenStates states,
+        const Catalog& catalog, Locator& locator, WakePacer& pacer, OpenStates states,
         Expirer::MayDelete may_delete)
       : loop_(loop),
         system_(system),
@@ -84,6 +84,7 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host, pri
   void list_marks(base::MarkQuery query,
                   std::function<void(const SleeperQueues::Page&)> done) override;
   [[nodiscard]] bool adopts(const std::string& name) override;
+  bool wake_for_one_job(const std::string& name) override;
   void wake_from_list(std::uint32_t number, std::uint32_t count) override {
     lists_.wake_next(number, count);
   }
@@ -111,7 +112,7 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host, pri
   const Claims& claims_;
   const Catalog& catalog_;
   Locator& locator_;
-  const WakePacer& pacer_;
+  WakePacer& pacer_;
   const OpenStates states_;
   WaitingLists lists_;
   SleeperQueues queues_;

@@ -9,7 +9,7 @@
 
 namespace troupe::store {
 
-/// A cache of the heads that one connection has written last. A short job opens its state and saves
+/// A cache of the heads that one connection has used last. A short job opens its state and saves
 /// it twice within milliseconds, and each step would look the row up again.
 ///
 /// Not thread-safe. A name has one place, and takes it from any other name.
