@@ -531,6 +531,9 @@ void NodeCore::look_at_store(registry::StoreRequest look) {
 /// Waits for the table of names. Until then an unknown name may have a holder.
 void NodeCore::become_ready() {
   knows_names_ = true;
+  if (stranded_batches_) {
+    stranded_batches_->start(system_.core().release());
+  }
   names_.set_ready();
   {
     base::MutexLock lock{mutex_};

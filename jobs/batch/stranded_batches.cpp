@@ -21,6 +21,20 @@ auto StrandedBatches::posted(const Function& function) const {
   };
 }
 
+void StrandedBatches::start(base::ClusterRelease release) {
+  const auto store = host_.store();
+  if (!store || !release.is_at_least(base::Release::v0_3) || !host_.is_in_charge()) {
+    return;
+  }
+  store->list_page({.prefix = control::batch_prefix, .count_max = 1},
+                   posted([this, due = due_](const base::Result<base::StateStore::Page>& page) {
+                     // An old node that has come meanwhile has moved the time.
+                     if (page.ok() && page->rows.empty() && page->next.empty() && due_ == due) {
+                       due_ = base::time_never;
+                     }
+                   }));
+}
+
 void StrandedBatches::tick(base::ClusterRelease release) {
   if (!release.is_at_least(base::Release::v0_3)) {
     due_ = clock_.now() + delay;

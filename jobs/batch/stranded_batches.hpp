@@ -43,6 +43,8 @@ class StrandedBatches {
 
   StrandedBatches(const base::Clock& clock, Host host);
 
+  /// The node has joined. If the store has no batch now, the first pass is not needed.
+  void start(base::ClusterRelease release);
   /// Call it about once a second, while the node is a member.
   void tick(base::ClusterRelease release);
 

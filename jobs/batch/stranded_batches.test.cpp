@@ -6,6 +6,8 @@
 #include "actors/state/work_entries.hpp"
 #include "jobs/batch/batch_fields.hpp"
 #include "node/testing/batch_fixture.hpp"
+#include "store/group_commit.hpp"
+#include "store/testing/simulated_table.hpp"
 
 namespace troupe::node {
 namespace {
@@ -78,6 +80,30 @@ TEST_F(StrandedBatchesTest, GoOnWithoutARequestThoughTheStoreFailsAtFirst) {
   EXPECT_EQ(row("healthy-0").version, healthy_version);
   world.run_for(70s);
   EXPECT_EQ(state("later"), "started");
+}
+
+TEST(StrandedBatches, AreNotSoughtInAStoreThatHadNoBatchUntilAnOldNodeComes) {
+  base::ManualClock clock;
+  store::testing::SimulatedDatabase database{base::Random{1}};
+  const auto states =
+      std::make_shared<store::GroupCommit>(database.connect(), clock, base::Random{1}, [] {});
+  StrandedBatches stranded{clock,
+                           {.store = [&] { return states; },
+                            .post = [](const auto& work) { work(); },
+                            .is_in_charge = [] { return true; }}};
+  const auto reads_beside = [&](base::Release oldest) {
+    clock.advance(StrandedBatches::delay);
+    stranded.tick(base::ClusterRelease{oldest});
+    states->commit();
+    states->answer();
+    return states->last_batch() > 0;
+  };
+  stranded.start(base::ClusterRelease{base::Release::v0_3});
+  states->commit();
+  states->answer();
+  EXPECT_FALSE(reads_beside(base::Release::v0_3));
+  EXPECT_FALSE(reads_beside(base::Release::v0_2));
+  EXPECT_TRUE(reads_beside(base::Release::v0_3));
 }
 
 TEST(StrandedBatches, AreSoughtOnlyByOneNodeAndWhenTheOldOnesHaveLeft) {
