@@ -1,5 +1,6 @@
 #include "gateway/api/batch_json.hpp"
 
+#include <fmt/compile.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -297,10 +298,11 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
 // Each submitted job is answered with it, so it builds no tree of values.
 std::string batch_json(const control::BatchStatus& status) {
   return fmt::format(
-      R"({{"id":{},"pool":{},"message":{},"size":{},"replied":{},"failed":{},"running":{},)"
-      R"("is_closed":{},"is_cancelled":{},"is_over":{},"failure":{},"created":"{}","expires":{},)"
-      R"("is_paused":{},"progress_done":{},"progress_total":{},"failures":{},"start":{},)"
-      R"("is_cut_short":{},"is_accepted":{}}})",
+      FMT_COMPILE(
+          R"({{"id":{},"pool":{},"message":{},"size":{},"replied":{},"failed":{},"running":{},)"
+          R"("is_closed":{},"is_cancelled":{},"is_over":{},"failure":{},"created":"{}",)"
+          R"("expires":{},"is_paused":{},"progress_done":{},"progress_total":{},"failures":{},)"
+          R"("start":{},"is_cut_short":{},"is_accepted":{}}})"),
       json::to_json(status.id), json::to_json(status.to), json::to_json(status.message),
       status.size, status.replied, status.failed, status.running, status.is_closed,
       status.is_cancelled, status.is_over(), json::to_json(status.failure),

@@ -274,7 +274,7 @@ Checked<Route> pool_route(std::string_view method, std::string_view rest, std::s
 std::string path_below(std::string_view parent, std::string_view id) {
   std::string path = std::string{parent} + "/";
   for (const char c : url_encoded(id)) {
-    path += c == '/' ? "%2F" : std::string(1, c);
+    path += c == '/' ? "%2F" : std::string_view{&c, 1};
   }
   return path;
 }

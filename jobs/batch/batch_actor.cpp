@@ -157,10 +157,11 @@ void BatchActor::create(const control::SubmitBatch& part, const control::BatchPl
              .is_typed = part.is_typed,
              .free_stops = part.free_stops}};
   // Pages of an expired batch with this id may still lie in the store.
-  const auto life = status_.created.time_since_epoch() / std::chrono::milliseconds{1};
-  inputs_ = {fmt::format("in-{:x}", life), input_page_bytes};
-  results_ = {fmt::format("out-{:x}", life), result_page_bytes};
-  failures_ = {fmt::format("failed-{:x}", life), result_page_bytes};
+  const std::string life =
+      fmt::format("{:x}", status_.created.time_since_epoch() / std::chrono::milliseconds{1});
+  inputs_ = {"in-" + life, input_page_bytes};
+  results_ = {"out-" + life, result_page_bytes};
+  failures_ = {"failed-" + life, result_page_bytes};
   if (plan != control::BatchPlan{}) {
     gate_ = BatchGate::of(plan, status_.created);
   }

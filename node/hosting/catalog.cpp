@@ -133,8 +133,8 @@ void Catalog::on_settled(const registry::Record& record) {
 
 void Catalog::begin_move(const std::string& slot, base::NodeId relief) {
   TROUPE_CHECK(epoch_of(slot) != 0, "only an open slot begins to move");
-  slots_.at(slot).relief = std::move(relief);
-  shut(slots_.at(slot), Slot::State::moving);
+  slot_at(slot).relief = std::move(relief);
+  shut(slot_at(slot), Slot::State::moving);
   for (const auto& [name, actor] : actors_in(slot)) {
     if (names_.check_start(name) != base::Outcome::accepted) {
       names_.expect(name);  // or messages would end with the actor
@@ -224,7 +224,7 @@ void Catalog::shut(Slot& slot, Slot::State state) {
 }
 
 void Catalog::finish_if_empty(const std::string& slot) {
-  const Slot& held = slots_.at(slot);
+  const Slot& held = slot_at(slot);
   if (!held.names.empty() || held.is_arriving || held.state == Slot::State::draining) {
     return;
   }
@@ -244,6 +244,7 @@ void Catalog::finish_if_empty(const std::string& slot) {
 }
 
 Catalog::Slot Catalog::take(const std::string& slot) {
+  last_slot_ = nullptr;
   auto held = slots_.extract(slot);
   TROUPE_CHECK(!held.empty(), "a slot ends only once");
   Slot taken = std::move(held.mapped());
@@ -255,6 +256,7 @@ Catalog::Slot Catalog::take(const std::string& slot) {
 }
 
 void Catalog::reset() {
+  last_slot_ = nullptr;
   slots_.clear();
   activations_.clear();
   wanted_locks_.clear();
@@ -286,7 +288,7 @@ bool Catalog::has_gated_actors() const {
 
 /// A name that goes on after a move passes, because nothing else remembers it.
 bool Catalog::passes_gate(const std::string& slot, const std::string& name, bool is_on_demand) {
-  const Slot& held = slots_.at(slot);
+  const Slot& held = slot_at(slot);
   // A client can always reach its batch. But thousands of them may be due after a restart.
   const bool is_due_batch = held.kind == control::batch_pattern && names_.parked_for(name) == 0;
   if (gate_ == nullptr || !(is_gated(held) || is_due_batch)) {
@@ -331,7 +333,7 @@ void Catalog::activate_in_drain(const std::string& name,
 }
 
 void Catalog::begin(const std::string& slot, const std::string& name, const Start& start) {
-  Slot& held = slots_.at(slot);
+  Slot& held = slot_at(slot);
   held.stopped.erase(name);
   held.own_type = start.own != nullptr ? start.own->type : nullptr;
   const End::Origin origin = origin_of(held, name);
@@ -392,7 +394,7 @@ void Catalog::on_spawn_failed(const std::string& slot, const std::string& name,
                               const base::Error& error) {
   base::log(LogLevel::error, "node", "'{}' could not be started: {}", name, error.text());
   remove(name);
-  const Slot& held = slots_.at(slot);
+  const Slot& held = slot_at(slot);
   if (held.is_single && (!held.last_actor || held.kind.empty())) {
     claims_.report_failed(slot, take(slot).epoch, error.text());  // another node may try
     on_closed_();
@@ -460,7 +462,7 @@ void Catalog::stop_actor(const std::string& name) {
 
 /// The store may say that a name without an actor is awake, and only an activation can save.
 void Catalog::clear_awake_mark(const std::string& slot, const std::string& name) {
-  slots_.at(slot).continued.erase(name);
+  slot_at(slot).continued.erase(name);
   begin(slot, name, {.is_on_demand = true});
   stop_actor(name);
 }
@@ -482,7 +484,7 @@ void Catalog::on_exit(const std::string& name, const actors::ExitReport& exit,
   const Activation ended = activations_.at(name);
   TROUPE_CHECK(has_actor(ended.state), "only an activation that runs or stops can exit");
   remove(name);
-  const Slot& slot = slots_.at(*ended.slot);
+  const Slot& slot = slot_at(*ended.slot);
   const bool is_alone = slot.is_single;
   if (is_alone || exit.reason != ExitReason::stopped) {
     past_ends_.add({{name, slot.kind, system_.node().name, slot.epoch, exit.actor.value, "ended"},
@@ -506,7 +508,7 @@ void Catalog::on_exit(const std::string& name, const actors::ExitReport& exit,
 void Catalog::after_end(const std::string& slot, const std::string& name,
                         const actors::ExitReport& exit, bool was_ordered) {
   using Verdict = Supervision::Verdict;
-  Slot& held = slots_.at(slot);
+  Slot& held = slot_at(slot);
   const bool is_open = held.state == Slot::State::open;
   if (exit.is_outdated && is_open && !was_ordered && claims_.report_outdated(name)) {
     names_.expect(name);
@@ -564,7 +566,7 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
 
 void Catalog::follow_table(const std::string& slot, const std::string& name, End end,
                            const std::string& why) {
-  end.origin = origin_of(slots_.at(slot), name);
+  end.origin = origin_of(slot_at(slot), name);
   const AfterExit after = actors::after_exit(end);
   const auto go_on = [this, end, after](const std::string& its_slot, const std::string& its_name) {
     if (after.next == AfterExit::Next::after_pause) {
@@ -589,7 +591,7 @@ void Catalog::pause(const std::string& slot, const std::string& name, const End&
                     base::Duration time) {
   wait_in(slot, name, Activation::State::pausing, time, [this, slot, name, end] {
     if (end.origin == End::Origin::start &&
-        origin_of(slots_.at(slot), name) == End::Origin::message) {
+        origin_of(slot_at(slot), name) == End::Origin::message) {
       follow_table(slot, name, {.cause = End::Cause::stopped_by_name, .due_in = end.due_in}, {});
     } else {
       activate_in(slot, name, nullptr, true);
@@ -599,13 +601,16 @@ void Catalog::pause(const std::string& slot, const std::string& name, const End&
 }
 
 void Catalog::await_message(const std::string& slot, const std::string& name) {
-  const Slot& held = slots_.at(slot);
+  const Slot& held = slot_at(slot);
   if (origin_of(held, name) != End::Origin::message ||
       (held.is_single && names_.parked_for(name) > 0)) {
     activate_in(slot, name);
   } else {
+    const bool is_alone = held.is_single;
     names_.release(name);
-    release_if_unused(name);
+    if (is_alone) {
+      release_if_unused(name);
+    }
   }
 }
 
@@ -653,7 +658,7 @@ void Catalog::run_locked(const std::string& slot, const std::string& name, const
   set(slot, name, {.state = Activation::State::locked});
   names_.expect(name);
   failed_starts_.erase(name);
-  work([this, slot, name, epoch = slots_.at(slot).epoch] {
+  work([this, slot, name, epoch = slot_at(slot).epoch] {
     const Slot* held = find_slot(slot);
     if (held == nullptr || held->epoch != epoch) {
       return;
@@ -674,10 +679,8 @@ void Catalog::set(const std::string& slot, const std::string& name, Activation a
   TROUPE_CHECK(!has_timer(activation.state) || activation.stamp != 0,
                "an activation has a timer while it pauses or backs off");
   remove(name);
-  const auto found = slots_.find(slot);
-  TROUPE_CHECK(found != slots_.end(), "an activation needs a slot of this node");
-  auto& [key, held] = *found;
-  activation.slot = &key;
+  Slot& held = slot_at(slot);
+  activation.slot = &last_slot_->first;
   held.actors += activation.actor ? 1 : 0;
   held.names.insert(range_of(held, name).first,
                     activations_.emplace(name, activation).first->first);
@@ -685,7 +688,7 @@ void Catalog::set(const std::string& slot, const std::string& name, Activation a
 
 void Catalog::remove(const std::string& name) {
   if (const auto removed = activations_.extract(name)) {
-    Slot& slot = slots_.at(*removed.mapped().slot);
+    Slot& slot = slot_at(*removed.mapped().slot);
     const auto [first, end] = range_of(slot, name);
     slot.names.erase(first, end);
     slot.actors -= removed.mapped().actor ? 1 : 0;
@@ -746,6 +749,16 @@ void Catalog::proceed_all() {
 }
 
 // Queries.
+
+/// The start or the end of one actor needs its slot about six times.
+Catalog::Slot& Catalog::slot_at(const std::string& slot) {
+  if (last_slot_ == nullptr || last_slot_->first != slot) {
+    const auto found = slots_.find(slot);
+    TROUPE_CHECK(found != slots_.end(), "an activation needs a slot of this node");
+    last_slot_ = &*found;
+  }
+  return last_slot_->second;
+}
 
 const Catalog::Slot* Catalog::find_slot(const std::string& slot) const {
   const auto found = slots_.find(slot);

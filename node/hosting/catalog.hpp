@@ -221,6 +221,7 @@ class Catalog {
   void remove(const std::string& name);
   void shut(Slot& slot, Slot::State state);
   void finish_if_empty(const std::string& slot);
+  [[nodiscard]] Slot& slot_at(const std::string& slot);
   Slot take(const std::string& slot);
   void forget_later(base::ActorId actor, const std::string& single = {});
   void forget_old_actors();
@@ -240,6 +241,7 @@ class Catalog {
   const Activator::OnExit on_exit_ = std::bind_front(&Catalog::on_exit, this);
   std::function<bool(const std::string&)> stays_open_;  ///< empty unless the node drains
   std::map<std::string, Slot> slots_;
+  std::pair<const std::string, Slot>* last_slot_ = nullptr;  ///< that slot_at() has returned
   std::map<std::string, Activation> activations_;
   std::uint64_t backoffs_ = 0;
   std::map<std::string, FailedStarts> failed_starts_;

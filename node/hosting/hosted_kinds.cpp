@@ -81,6 +81,12 @@ std::string HostedKinds::host_of(const std::string& name) const {
     return {};
   }
   base::MutexLock lock{own_stripe()};
+  // Each single job comes here eight times, and no other pattern can fit a batch.
+  constexpr std::string_view batches = control::batch_pattern;
+  if (name.size() >= batches.size() && name.starts_with(control::batch_prefix) &&
+      kinds_.contains(batches)) {
+    return std::string{batches};
+  }
   std::string host = registry::host_of(name, kinds_);
   return host.empty() ? registry::host_of(name, stored_) : host;
 }
