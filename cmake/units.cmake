@@ -74,6 +74,12 @@ function(troupe_form_units module)
     endif()
   endforeach()
   set_property(TARGET ${target} PROPERTY SOURCES ${kept})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT TROUPE_PRECOMPILE)
+    # GCC collects its garbage later but then more often, which saves time and lowers its peak. And
+    # it does not unroll the recursive destructor of each std::map.
+    target_compile_options(${target} PRIVATE --param=ggc-min-heapsize=600000
+      --param=ggc-min-expand=40 --param=max-inline-recursive-depth-auto=0)
+  endif()
 endfunction()
 
 get_property(troupe_modules GLOBAL PROPERTY TROUPE_MODULES)
