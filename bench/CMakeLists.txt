@@ -41,6 +41,10 @@ if(TARGET troupe_node)
   set_target_properties(bench-nodes PROPERTIES UNITY_BUILD ${is_batched} UNITY_BUILD_BATCH_SIZE 0)
 endif()
 
+# app/callgrind.py compiles it for itself. The target tells the linter how.
+add_library(bench-slow-clock MODULE EXCLUDE_FROM_ALL app/slow_clock.cpp)
+target_compile_features(bench-slow-clock PRIVATE cxx_std_20)
+
 # bench_peer(NAME SOURCES … LINKS …): a peer's program, bench-NAME.
 function(bench_peer name)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINKS" ${ARGN})

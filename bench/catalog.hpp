@@ -39,6 +39,8 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
     {"backup", "app/backup.py", "STORE [STATES]", "time and memory of export and import"},
     {"in-turn", "app/in_turn.py", "OTHER [JOBS [ROUNDS]] [--help]",
      "the speed of the works, against another build"},
+    {"count", "app/count.py", "[OTHER] [--help]",
+     "instructions, messages and commits of one operation, against another build"},
     {"batches", "", "busy|growth|large|hot-key STORE JOBS [--skip-later]",
      "a client's batches on three nodes"},
     {"client", "", "STORE ASKS", "a client's asks against those of a member"},
