@@ -36,10 +36,12 @@ class Exchange : public troupe::Actor {
  public:
   using Protocol = troupe::Protocol<Trade, GetPrices>;
 
+  // Its last node may have died between the save and the publication.
+  void on_start() override { (void)publish("prices", last_); }
   troupe::Task<> on(Trade m) {
     prices_.cents[m.symbol] = m.cents;
-    const Price price{++prices_.version, m.symbol, m.cents};
-    const troupe::Outcome outcome = co_await publish("prices", price, 30s);
+    last_ = Price{++prices_.version, m.symbol, m.cents};
+    const troupe::Outcome outcome = co_await publish("prices", last_, 30s);
     if (outcome != troupe::Outcome::accepted) {
       troupe::log_warning("the price of " + m.symbol + " was not published");
     }
@@ -48,7 +50,8 @@ class Exchange : public troupe::Actor {
 
  private:
   Prices prices_;
-  TROUPE_STATE(prices_)
+  Price last_;
+  TROUPE_STATE(prices_, last_)
 };
 
 class Board : public troupe::Actor {
