@@ -72,6 +72,9 @@ Checked<std::string> missing(const Condition& condition, const Asking& asking) {
   std::string text =
       status->ready ? std::to_string(up) + " of " + std::to_string(condition.nodes) + " nodes are up"
                     : "the node that was asked is not ready";
+  for (const control::MemberRow& member : status->members) {
+    text += member.state == "cordoned" ? "; " + member.name + " is cordoned" : "";
+  }
   for (const std::string& trouble : troubles_of(*status)) {
     text += "; " + trouble;
   }
