@@ -6,6 +6,8 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/durable/failure_notes.hpp"
+#include "actors/jobs/run_book.hpp"
+#include "actors/request/work_caller.hpp"
 #include "actors/state/attempt_log.hpp"
 
 namespace troupe::actors {
@@ -18,6 +20,34 @@ void post_to_cell(void* target, base::ActorId actor, InTurn when,
     cell.push_control(control_envelope(when == InTurn::always ? Control::stored : Control::work,
                                        actor, Call{std::move(function)}));
   }
+}
+
+/// The book of this node is thread-safe, so the two steps that follow each permit need no turn of
+/// the root. Returns false if the request has to be sent.
+bool give_to_own_book(SystemCore& system, const AnyRef& to, const RunStep& step,
+                      OnReply& on_reply) {
+  ActorCell& root = system.root();
+  if (to.route() != &root || root.prospect(to.id()) != base::Outcome::accepted) {
+    return false;
+  }
+  if (step.verb == RunStep::Verb::forget) {
+    system.runs().forget(step.run);
+    ActorCell::call_outside(
+        [&] { on_reply(Envelope::of(BlockKind::reply, message_type<Done>, Done{})); });
+    return true;
+  }
+  // A cancel calls the handler's stop callbacks, which must not hold up the sender.
+  if (step.verb != RunStep::Verb::await || step.is_cancelled) {
+    return false;
+  }
+  PendingRequests& requests = system.requests();
+  const base::ActorId request = requests.open(base::time_never, work_caller);
+  if (request) {
+    requests.call_when_ready(request, std::move(on_reply));
+    system.runs().await(step.run, {{&requests, request}, false, base::time_never},
+                        step.reply_bytes_max, step.known_checkpoint);
+  }
+  return static_cast<bool>(request);
 }
 
 }  // namespace
@@ -98,7 +128,10 @@ const void* CellOwner::decode_context() const {
 
 void CellOwner::request(const AnyRef& to, Envelope message, base::Duration timeout,
                         OnReply on_reply) {
-  send_request(to, std::move(message), timeout, std::move(on_reply));
+  if (message->type != &message_type<RunStep> ||
+      !give_to_own_book(cell_.system(), to, message->as<RunStep>(), on_reply)) {
+    send_request(to, std::move(message), timeout, std::move(on_reply));
+  }
 }
 
 std::shared_ptr<void> CellOwner::await_receiver(const std::string& name, bool is_job,
