@@ -39,7 +39,7 @@ TEST_F(PrefetchTest, FetchesFewerJobsTheLongerTheyTake) {
 TEST_F(PrefetchTest, SendsTinyJobsInBurstsAlthoughTheirSenderIsBusy) {
   end_jobs(200, {.ran = 5us, .since_offer = 50ms});
   EXPECT_EQ(prefetch.offers_a_worker(), 64U);
-  EXPECT_EQ(prefetch.burst_a_worker(), 32U);
+  EXPECT_EQ(prefetch.burst_a_worker(), 16U);
 }
 
 TEST_F(PrefetchTest, SendsNoBurstsIfAFewJobsAreLong) {
