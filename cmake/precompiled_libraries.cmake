@@ -20,6 +20,18 @@ function(troupe_share_header name)
   endforeach()
 endfunction()
 
-troupe_share_header(standard HEADERS ${standard} MODULES base transport registry store)
-troupe_share_header(actors HEADERS ${standard} ${PROJECT_SOURCE_DIR}/actors/actor_system.hpp
-  MODULES actors node protocol jobs gateway client compat cli)
+set(lower base transport registry store)
+set(upper node protocol jobs gateway client compat cli)
+set(headers actors/actor_system.hpp)
+if(TROUPE_ONLY_TESTS MATCHES "\\.cpp$")
+  list(APPEND upper actors)
+else()
+  # Each unit would instantiate the containers in these again. But an edit of one compiles them all.
+  list(APPEND lower actors)
+  list(APPEND headers actors/api/actor.hpp actors/cell/observer.hpp base/json/json.hpp
+    jobs/admin/work_actor.hpp jobs/batch/batch_actor.hpp jobs/external/job_queue.hpp
+    jobs/schedule/schedule_actor.hpp node/control/control_actor.hpp node/node_core.hpp)
+endif()
+list(TRANSFORM headers PREPEND ${PROJECT_SOURCE_DIR}/)
+troupe_share_header(standard HEADERS ${standard} MODULES ${lower})
+troupe_share_header(actors HEADERS ${standard} ${headers} MODULES ${upper})
