@@ -259,7 +259,7 @@ Checked<void> Gateway::check_member() const {
   return Problem{503, "unavailable", "ask another node: " + parts_.probes.health().reason};
 }
 
-void Gateway::send_message(Request request) {
+void Gateway::send_message(Request&& request) {
   request.schema = schemas_.recall(request.route.name);
   if (request.schema != nullptr) {
     encode(std::move(request), false);
@@ -279,7 +279,7 @@ void Gateway::describe_and_encode(const Request& request) {
   });
 }
 
-void Gateway::encode(Request request, bool is_schema_fresh) {
+void Gateway::encode(Request&& request, bool is_schema_fresh) {
   const std::shared_ptr<HttpExchange> http = request.http;
   auto work = [&client = *http, schema = request.schema, message = request.route.message] {
     return encode_message(*schema, message_text(client, message));
@@ -299,7 +299,7 @@ void Gateway::encode(Request request, bool is_schema_fresh) {
   converter_.run(http->body().size(), http, std::move(work), std::move(then));
 }
 
-void Gateway::call(Request request, MessageBody body) {
+void Gateway::call(Request&& request, MessageBody body) {
   if (is_batch_or_schedule(request.route.name)) {
     const auto allowed = check_batch_key(request.http->header("Authorization"), request.route.name,
                                          base::fnv1a(request.route.message), body.bytes);
@@ -373,7 +373,7 @@ void Gateway::read_batch(const Request& request, Call message) {
               });
 }
 
-void Gateway::answer_json(Request request, base::Bytes reply) {
+void Gateway::answer_json(Request&& request, base::Bytes reply) {
   const Route& route = request.route;
   const bool has_states = route.name == control::actor_name &&
                           (route.message == "ReadState" || route.message == "States");

@@ -79,14 +79,14 @@ class Gateway {
   [[nodiscard]] std::size_t body_limit(const HttpExchange& http);
   [[nodiscard]] Checked<void> check_member() const;
 
-  void send_message(Request request);
+  void send_message(Request&& request);
   void describe_and_encode(const Request& request);
   /// Encodes the message by the request's schema, and sends it.
-  void encode(Request request, bool is_schema_fresh);
-  void call(Request request, MessageBody body);
+  void encode(Request&& request, bool is_schema_fresh);
+  void call(Request&& request, MessageBody body);
   template <class Read>
   void read_batch(const Request& request, Call message);
-  void answer_json(Request request, base::Bytes reply);
+  void answer_json(Request&& request, base::Bytes reply);
   void publish(const Request& request, const control::TypesReply& types);
   void follow(const Request& request);
   [[nodiscard]] BatchRoutes::Request batch_request(const Request& request);
