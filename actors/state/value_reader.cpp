@@ -234,6 +234,14 @@ void erase_own_misfits(std::set<std::string>& misfits, const ValueReader::Value&
   std::erase_if(misfits, [&](const std::string& misfit) { return walk.misfits.contains(misfit); });
 }
 
+bool only_lacks_fields(const base::ReadNotes& notes) {
+  using Noted = base::WireReader::Note;
+  return std::ranges::all_of(notes.all, [](const base::ReadNotes::Note& note) {
+    return note.kind == Noted::missing_field || note.kind == Noted::map ||
+           note.kind == Noted::keyed_list;
+  });
+}
+
 }  // namespace
 
 bool is_same_member(std::string_view a, std::string_view b) {
@@ -284,7 +292,9 @@ ValueReader::Result ValueReader::read(const Value& value) {
       in.fail("another value");  // if a program's codec has not said more
       return {.misfit = in.error().context};
     }
-    if (notes.all.empty()) {
+    // A batch leaves its empty fields out, and nobody is warned about Troupe's own actors. To give
+    // each missing field its place would cost more than the rest of the batch's start.
+    if (notes.all.empty() || (is_lenient_ && only_lacks_fields(notes))) {
       return {};
     }
     NoteWalk walk{bytes, std::move(notes), names_,
