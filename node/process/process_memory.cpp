@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <cstring>
 #include <fstream>
 #include <string_view>
 
@@ -43,9 +44,10 @@ void share_heaps_within([[maybe_unused]] std::uint64_t addresses) {
 }
 
 /// The value of a line such as "VmRSS: 12 kB" of /proc/self/status, in bytes. 0 if there is none.
-std::uint64_t size_in_status(const std::string& status, std::string_view name) {
-  const std::size_t at = status.find(name);
-  return at == std::string::npos ? 0 : std::strtoull(&status[at + name.size()], nullptr, 10) << 10U;
+std::uint64_t size_in_status(const std::string& status, const char* name) {
+  // Near the bound this runs each millisecond, and find() would stop at each line.
+  const char* const at = std::strstr(status.c_str(), name);
+  return at == nullptr ? 0 : std::strtoull(at + std::strlen(name), nullptr, 10) << 10U;
 }
 
 class ProcessMeter final : public MemoryMeter {
