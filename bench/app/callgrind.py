@@ -121,7 +121,9 @@ class Counter(contextlib.ExitStack):
         self.slow_down()
         totals = []
         for size in (operations // 4, operations // 4 + operations):
-            output(*self.valgrind(words[0], profile), *words, size)
+            line = [*self.valgrind(words[0], profile), *words, str(size)]
+            ended = subprocess.run(line, check=False, capture_output=True, text=True, timeout=300)
+            require(ended.returncode == 0, f"'{command}' has failed: {ended.stderr}")
             totals.append(instructions_in(profile))
         return Counts((totals[1] - totals[0]) / operations)
 
