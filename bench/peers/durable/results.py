@@ -11,7 +11,7 @@ from systems import QUEUES, SYSTEMS, Troupe
 from turn import Values
 from works import Row
 
-QUEUES_GOAL = 7
+QUEUES_GOAL = 5.5
 STORES = {"folder": "folder", "postgresql": "PostgreSQL"}
 RATES = {
     "counters": "counters",
