@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sqlite3.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <unistd.h>
@@ -84,6 +85,30 @@ TEST(SqliteTable, WritesAndDeletesRunsOfOutboxEntriesBesideOthers) {
     ASSERT_TRUE(save(*table, "batch", 1, state));
     EXPECT_EQ(testing::all_entries(*table, "batch"), expected);
   }
+}
+
+TEST(SqliteTable, NeedsNoTemporaryFileForRunsOfOutboxEntries) {
+  const TestFolder folder;
+  const TestFolder temporary;
+  std::filesystem::create_directories(temporary.path());
+  const auto table = open_sqlite_table(folder.path()).value();
+  State state;
+  ASSERT_TRUE(open(*table, "batch", 1, state));
+  // SQLite unlinks such a file at once, so only the time of its folder shows it.
+  const auto before = std::filesystem::last_write_time(temporary.path()) - std::chrono::hours{1};
+  std::filesystem::last_write_time(temporary.path(), before);
+  std::string path = temporary.path();
+  sqlite3_temp_directory = path.data();
+  for (const std::size_t size : {500U, 0U, 20'000U, 0U}) {
+    state = {.version = state.version + 1, .fields = {std::byte{'f'}}};
+    for (int place = 100; place < 200; ++place) {
+      state.entries["to/" + std::to_string(place)] =
+          size == 0 ? base::Bytes{} : base::to_wire(std::string(size, 'x'));
+    }
+    EXPECT_TRUE(save(*table, "batch", 1, state));
+  }
+  sqlite3_temp_directory = nullptr;
+  EXPECT_TRUE(std::filesystem::last_write_time(temporary.path()) == before);
 }
 
 TEST(SqliteTable, KeepsWhatAKilledProcessHasStored) {
