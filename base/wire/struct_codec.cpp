@@ -38,12 +38,12 @@ template <std::size_t piece>
     return false;
   }
   if (size < 4) {
-    return size >= 2 ? have_equal_ends<2>(a.data(), b.data(), size) : size == 0 || a[0] == b[0];
+    return size >= 2 ? have_equal_ends<2>(&a.front(), &b.front(), size) : size == 0 || a[0] == b[0];
   }
   if (size <= 8) {
-    return have_equal_ends<4>(a.data(), b.data(), size);
+    return have_equal_ends<4>(&a.front(), &b.front(), size);
   }
-  return size <= short_name_max ? have_equal_ends<8>(a.data(), b.data(), size) : a == b;
+  return size <= short_name_max ? have_equal_ends<8>(&a.front(), &b.front(), size) : a == b;
 }
 
 /// The index of the field, or table.count. The search begins at `first`, and wraps around.

@@ -85,7 +85,7 @@ TEST_F(StrandedBatchesTest, GoOnWithoutARequestThoughTheStoreFailsAtFirst) {
 TEST(StrandedBatches, AreNotSoughtInAStoreThatHadNoBatchUntilAnOldNodeComes) {
   base::ManualClock clock;
   store::testing::SimulatedDatabase database{base::Random{1}};
-  const auto states =
+  auto states =
       std::make_shared<store::GroupCommit>(database.connect(), clock, base::Random{1}, [] {});
   StrandedBatches stranded{clock,
                            {.store = [&] { return states; },
