@@ -394,6 +394,7 @@ class BullMq(System):
     def __init__(self) -> None:
         super().__init__()
         self.redis_port = free_port()
+        self.deleted = 0
 
     def prepare(self) -> None:
         super().prepare()
@@ -405,7 +406,12 @@ class BullMq(System):
         self.start_script("bullmq.mjs", self.port, REDIS_PORT=self.redis_port)
 
     def check_results(self, load: str) -> None:
-        require(self.ask("/results/0/Count") == self.handled()[1], "results are wrong or lost")
+        kept = self.ask("/results/0/Count")
+        require(kept + self.deleted == self.handled()[1], "results are wrong or lost")
+
+    def delete_results(self, began: float, ended: float) -> None:
+        super().delete_results(began, ended)
+        self.deleted = self.handled()[1]
 
     def submit_batches(self, seconds: int) -> int:
         sizes = {"submitters": SUBMITTERS, "size": BATCH_SIZE, "seconds": seconds}
