@@ -637,9 +637,9 @@ class Parser {
 
     auto& cancel = add_to(
         work, "cancel",
-        "Cancel whole batches with a matching job, or jobs, deliveries, reminders and schedules",
+        "Cancel whole batches with a matching job, or the stored work of actors",
         work_, What::cancel);
-    work_change_options(cancel, "Cancel this whole batch, and those that wait for it");
+    work_change_options(cancel, "Cancel this unfinished batch, and those that wait for it");
     cancel.get_option("--waiting")
         ->description(
             "Select waiting work. Also cancels the running jobs of its batches, unless you add "
@@ -984,10 +984,12 @@ class Parser {
                 "the shell splits a text without quotes, and puts the names of files for each *",
                 "put all five fields in quotes: '0 3 * * *'"};
       }
+      const auto below = chosen.front()->get_subcommands();
+      const std::string command = below.empty() ? path : path + " " + below.front()->get_name();
       return {ExitCode::usage,
               path + ": " + (inner.empty() ? error.what() : inner + " must follow"),
               {},
-              "'" + path + " --help' shows how to call it"};
+              "'" + command + " --help' shows how to call it"};
     }
     const std::string word = first_word(words);
     if (word.empty()) {

@@ -168,6 +168,7 @@ TEST(Arguments, GiveAdviceOnMistakes) {
       {{"ls", "--colour"}, "troupe ls --help"},
       {{"node"}, "troupe node --help"},
       {{"node", "fly"}, "troupe node --help"},
+      {{"work", "ls", "--colour"}, "troupe work ls --help"},
       {{"-s"}, "troupe --help"},
   };
   for (const auto& one : cases) {

@@ -267,6 +267,11 @@ Done run_command(const LedgerCommand&, Context& context) {
   report.value = Value::Object{{"nodes", *to_value(*ledger).find("nodes")}, {"balanced", balanced}};
   context.output.report(report);
   report_unanswered(ledger->unanswered, context.output);
+  if (!balanced) {
+    context.output.note(
+        "the counts are exact only while no message moves and no job runs: repeat this when the "
+        "node is idle");
+  }
   return balanced ? ExitCode::done : ExitCode::negative;
 }
 
