@@ -321,8 +321,11 @@ TEST_F(StoredValues, AWholeFloatIsStoredAsAFloat) {
 }
 
 TEST_F(StoredValues, WholeFloatsBreakNoLimit) {
-  write(std::vector<double>(120'000));
-  EXPECT_EQ(read<std::vector<double>>().size(), 120'000U);
+  // What fits in 0.4.0 depends on the version of msgpack-cxx.
+  const bool is_compact = detail::stored_bytes([](auto& out) { out.floating(0); }).size() == 1;
+  const std::size_t count = is_compact ? 120'000 : 110'000;
+  write(std::vector<double>(count));
+  EXPECT_EQ(read<std::vector<double>>().size(), count);
 }
 
 TEST_F(StoredValues, AFieldOfAnotherTypeIsNamed) {

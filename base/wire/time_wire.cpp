@@ -4,8 +4,6 @@
 #include <bit>
 #include <cmath>
 #include <limits>
-#include <msgpack/pack.hpp>
-#include <msgpack/sbuffer.hpp>
 
 #include "base/wire/message.hpp"
 
@@ -182,21 +180,6 @@ long double noted_count(const WireReader& in, const TimeType& type, const TimeCo
   return fitted.count;
 }
 
-/// A time may be the key of an entry, so it must keep the bytes that earlier releases have stored.
-/// Those have left a whole count to msgpack-cxx, which writes an integer or a float, by its version.
-void write_stored_count(WireWriter& out, double count) {
-  static const bool library_keeps_floats = [] {
-    msgpack::sbuffer packed;
-    msgpack::packer{packed}.pack_double(1);
-    return *packed.data() == float_head;
-  }();
-  if (library_keeps_floats) {
-    detail::write_float64(out, count);
-  } else {
-    out.raw(to_wire(count));
-  }
-}
-
 }  // namespace
 
 std::string FarTime::text() const {
@@ -242,7 +225,7 @@ void detail::write_count(WireWriter& out, long double count, const TimeType& typ
                              : static_cast<std::int64_t>(wraps ? count - 0x1p64L : count);
   if (out.is_state) {
     out.array(3);
-    is_float ? write_stored_count(out, static_cast<double>(count)) : out.signed_integer(bits);
+    is_float ? out.raw(to_wire(static_cast<double>(count))) : out.signed_integer(bits);
     out.signed_integer(type.num);
     out.signed_integer(type.den);
     return;

@@ -1,5 +1,7 @@
 #include "base/wire/whole_floats.hpp"
 
+#include <cmath>
+
 namespace troupe::base {
 
 namespace {
@@ -35,15 +37,27 @@ bool visit_numbers(WireReader& in, NumberPlace place, const Visit& visit) {
   return ok;
 }
 
-/// Copies a value, and gives the numbers that `selects` to WireWriter::floating() of `out`.
+void write_as_integer_if_whole(WireWriter& out, double value) {
+  if (value != std::trunc(value) || value < -0x1p63 || value >= 0x1p64 ||
+      (value == 0 && std::signbit(value))) {
+    detail::write_float64(out, value);
+  } else if (value < 0) {
+    out.signed_integer(static_cast<std::int64_t>(value));
+  } else {
+    out.unsigned_integer(static_cast<std::uint64_t>(value));
+  }
+}
+
+/// Copies a value, and has `write` write the numbers that `selects`.
 template <class Select>
-Bytes rewrite_numbers(ByteView value, WireWriter& out, const Select& selects) {
+Bytes rewrite_numbers(ByteView value, void (*write)(WireWriter&, double), const Select& selects) {
+  WireWriter out;
   WireReader in{value, nullptr, {.depth_max = 256, .elements_max = ~0U}};
   const std::byte* copied = value.data();
   const auto rewrite = [&](ByteView number, NumberPlace place) {
     if (double real = 0; selects(number, place) && WireReader{number}.floating(real)) {
       out.raw({copied, number.data()});
-      out.floating(real);
+      write(out, real);
       copied = number.data() + number.size();
     }
   };
@@ -56,10 +70,8 @@ Bytes rewrite_numbers(ByteView value, WireWriter& out, const Select& selects) {
 
 Bytes with_floats_up_to(NumberPlace deepest, ByteView value,
                         std::span<const std::uint32_t> offsets) {
-  WireWriter out;
-  out.by_name = true;
   auto next = offsets.begin();
-  return rewrite_numbers(value, out, [&](ByteView number, NumberPlace place) {
+  return rewrite_numbers(value, detail::write_float64, [&](ByteView number, NumberPlace place) {
     const std::ptrdiff_t offset = number.data() - value.data();
     while (next != offsets.end() && *next < offset) {
       ++next;
@@ -79,10 +91,10 @@ Bytes with_floats_outside_of_rows(ByteView value, std::span<const std::uint32_t>
 }
 
 Bytes without_whole_floats(ByteView value) {
-  WireWriter out;
-  return rewrite_numbers(value, out, [](ByteView number, NumberPlace /*place*/) {
-    return number.front() == std::byte{0xCB};  // a float of 32 bits could grow
-  });
+  return rewrite_numbers(
+      value, write_as_integer_if_whole, [](ByteView number, NumberPlace /*place*/) {
+        return number.front() == std::byte{0xCB};  // a float of 32 bits could grow
+      });
 }
 
 void compact_beyond(Bytes& value, std::size_t bytes_max) {

@@ -25,19 +25,28 @@ std::string seen_without_schema(ByteView value) {
   return json::to_json(json::decode_value(value).value());
 }
 
+/// That depends on the version of msgpack-cxx.
+bool has_short_floats() {
+  return to_wire(1.0).size() == 1;
+}
+
 TEST(WholeFloats, StayFloatsByNameAndAreShortByPosition) {
   EXPECT_EQ(seen_without_schema(to_wire_by_name(FloatSheet{})),
             R"({"count":2,"list":[-1.0,0.5],"rows":[{"x":2.0}]})");
-  EXPECT_EQ(seen_without_schema(to_wire(FloatSheet{})), "[2,[-1,0.5],[[2]]]");
+  EXPECT_EQ(seen_without_schema(to_wire(FloatSheet{})),
+            has_short_floats() ? "[2,[-1,0.5],[[2]]]" : "[2,[-1.0,0.5],[[2.0]]]");
   EXPECT_EQ(seen_without_schema(json::encode_untyped(json::parse_json("[2,2.0]").value())),
             "[2,2.0]");
 }
 
 TEST(WholeFloats, ChangeBetweenTheirForms) {
-  const auto [bytes, offsets] = to_compact_by_name(FloatSheet{});
+  const Bytes bytes = without_whole_floats(to_wire_by_name(FloatSheet{}));
+  const std::vector<std::uint32_t> offsets{14, 33};
   EXPECT_EQ(seen_without_schema(bytes), R"({"count":2,"list":[-1,0.5],"rows":[{"x":2}]})");
   EXPECT_EQ(with_floats(bytes, offsets), to_wire_by_name(FloatSheet{}));
-  EXPECT_EQ(without_whole_floats(to_wire_by_name(FloatSheet{})), bytes);
+  const CompactValue compact = to_compact_by_name(FloatSheet{});
+  EXPECT_EQ(compact.bytes, has_short_floats() ? bytes : to_wire_by_name(FloatSheet{}));
+  EXPECT_EQ(compact.whole_floats, has_short_floats() ? offsets : std::vector<std::uint32_t>{});
   EXPECT_EQ(seen_without_schema(with_floats_outside_of_rows(bytes, offsets)),
             R"({"count":2,"list":[-1.0,0.5],"rows":[{"x":2}]})");
 }

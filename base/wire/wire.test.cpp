@@ -163,11 +163,7 @@ void write_random(Random& random, int depth, WireWriter& ours, Library& library)
     case 4: {
       const double real = static_cast<double>(bits) / 4;
       ours.floating(real);
-      if (real == std::trunc(real)) {  // only some versions of the library make an integer of it
-        library.pack_uint64(static_cast<std::uint64_t>(real));
-      } else {
-        library.pack_double(real);
-      }
+      library.pack_double(real);
       return;
     }
     case 5: {
@@ -217,13 +213,14 @@ TEST(Wire, WritesTheBytesOfTheLibraryAndReadsThem) {
   }
 }
 
-TEST(Wire, StoresTheCountOfATimeAsTheLibraryWritesIt) {
+TEST(Wire, StoresWholeFloatsAsTheLibraryWritesThem) {
   for (const double count : {1.0, -7.0, 0.5, 1e15}) {
     WireWriter ours;
-    ours.is_state = true;
+    ours.by_name = ours.is_state = true;
+    ours.floating(count);
     wire_encode(ours, std::chrono::duration<double, std::ratio<1, 30>>{count});
     msgpack::sbuffer buffer;
-    Library{buffer}.pack_array(3).pack_double(count).pack_int(1).pack_int(30);
+    Library{buffer}.pack_double(count).pack_array(3).pack_double(count).pack_int(1).pack_int(30);
     EXPECT_EQ(as_text(ours.written()), (std::string_view{buffer.data(), buffer.size()})) << count;
   }
 }

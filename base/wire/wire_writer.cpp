@@ -129,18 +129,19 @@ void WireWriter::signed_integer(std::int64_t value) {
 }
 
 void WireWriter::floating(double value) {
-  // Not left to msgpack-cxx, whose versions differ in this. Stored keys and hashes depend on it.
-  const bool is_compact = !by_name || is_state || whole_floats != nullptr;
-  if (!is_compact || value != std::trunc(value) || value < -0x1p63 || value >= 0x1p64 ||
-      (value == 0 && std::signbit(value))) {
-    reserve(header_bytes_max);
+  reserve(header_bytes_max);
+  const bool may_be_integer = !by_name || is_state || whole_floats != nullptr;
+  // The library would lose the sign of -0.0, and convert 2^64 to an integer that cannot hold it.
+  if (!may_be_integer || value == 0x1p64 || (value == 0 && std::signbit(value))) {
     return put<8>(0xCB, std::bit_cast<std::uint64_t>(value));
   }
-  if (whole_floats != nullptr) {
-    whole_floats->push_back(length(written().size()));
+  // msgpack-cxx 4.1.3 makes an integer of a whole float, and 7.0 does not. Stored keys, hashes and
+  // list elements are matched by their bytes, so the library decides, as in each earlier release.
+  const std::size_t offset = written().size();
+  Packer{*this}.pack_double(value);
+  if (whole_floats != nullptr && written()[offset] != std::byte{0xCB}) {
+    whole_floats->push_back(length(offset));
   }
-  value < 0 ? signed_integer(static_cast<std::int64_t>(value))
-            : unsigned_integer(static_cast<std::uint64_t>(value));
 }
 
 void detail::write_float64(WireWriter& out, double value) {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/wire/whole_floats.hpp"
 #include "cli/payload/json.hpp"
 
 namespace troupe::cli {
@@ -19,7 +20,7 @@ using WireKind = base::WireReader::Kind;
 
 constexpr std::string_view bytes_tag = "$bytes";
 constexpr std::string_view raw_tag = "$msgpack";
-/// 2.0 is read as an integer, because tools such as pandas write integers so.
+/// 2.0 may be read as an integer, because tools such as pandas write integers so.
 constexpr std::string_view whole_float_end = ".00";
 
 std::string tagged(std::string_view tag, base::ByteView bytes) {
@@ -138,7 +139,8 @@ class ExactWriter {
 
   void add_float(base::ByteView value, base::WireWriter& again) {
     if (double real = 0; base::WireReader{value}.floating(real) && std::isfinite(real)) {
-      const bool is_whole = base::WireReader{base::to_wire(real)}.peek() == WireKind::integer;
+      const base::Bytes shortest = base::without_whole_floats(base::to_wire(real));
+      const bool is_whole = base::WireReader{shortest}.peek() == WireKind::integer;
       json_ +=
           is_whole ? fmt::format("{:.0f}{}", real, whole_float_end) : nlohmann::json(real).dump();
       base::detail::write_float64(again, real);
