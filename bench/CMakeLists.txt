@@ -45,6 +45,10 @@ endif()
 add_library(bench-slow-clock MODULE EXCLUDE_FROM_ALL app/slow_clock.cpp)
 target_compile_features(bench-slow-clock PRIVATE cxx_std_20)
 
+# So does app/count.py.
+add_executable(bench-awaits EXCLUDE_FROM_ALL app/awaits.cpp)
+target_link_libraries(bench-awaits PRIVATE troupe::actors)
+
 # bench_peer(NAME SOURCES … LINKS …): a peer's program, bench-NAME.
 function(bench_peer name)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINKS" ${ARGN})

@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "actors/coroutine/trampoline.hpp"
 #include "actors/message/block_pool.hpp"
 #include "base/check.hpp"
 
@@ -28,15 +29,22 @@ class TaskPromiseBase {
     bool await_ready() noexcept { return false; }
     template <class Promise>
     std::coroutine_handle<> await_suspend(std::coroutine_handle<Promise> finished) noexcept {
-      const std::coroutine_handle<> waiting = finished.promise().waiting_;
-      return waiting ? waiting : std::noop_coroutine();
+      TaskPromiseBase& promise = finished.promise();
+      return promise.waiting_ ? promise.trampoline_->transfer(promise.waiting_)
+                              : promise.own_trampoline_.finish();
     }
     void await_resume() noexcept {}
   };
   FinalAwaiter final_suspend() noexcept { return {}; }
 
   void unhandled_exception() noexcept { exception_ = std::current_exception(); }
-  void set_waiting(std::coroutine_handle<> waiting) { waiting_ = waiting; }
+  /// Makes this the outermost task.
+  Trampoline& begin_alone() { return *(trampoline_ = &own_trampoline_); }
+  template <class Promise>
+  Trampoline& begin_within(std::coroutine_handle<Promise> waiting) {
+    waiting_ = waiting;
+    return *(trampoline_ = waiting.promise().trampoline_);
+  }
   void rethrow() const {
     if (exception_) {
       std::rethrow_exception(exception_);
@@ -44,13 +52,16 @@ class TaskPromiseBase {
   }
 
  private:
-  std::coroutine_handle<> waiting_;
+  std::coroutine_handle<> waiting_;  ///< the task that awaits this one, if any
   std::exception_ptr exception_;
+  Trampoline* trampoline_;  ///< set when the task begins
+  Trampoline own_trampoline_;
 };
 
 template <class T>
 class TaskPromise : public TaskPromiseBase {
  public:
+  TaskPromise() noexcept {}  // `= default` would fill the trampoline with zeros
   Task<T> get_return_object();
   template <class Value>
   void return_value(Value&& value) {
@@ -68,9 +79,31 @@ class TaskPromise : public TaskPromiseBase {
 template <>
 class TaskPromise<void> : public TaskPromiseBase {
  public:
+  TaskPromise() noexcept {}
   Task<void> get_return_object();
   void return_void() {}
   void take() const { rethrow(); }
+};
+
+template <class T>
+struct TaskAwaiter {
+  std::coroutine_handle<TaskPromise<T>> task;
+
+  bool await_ready() const { return false; }
+  template <class Outer>
+  std::coroutine_handle<> await_suspend(std::coroutine_handle<TaskPromise<Outer>> waiting) {
+    return task.promise().begin_within(waiting).transfer(task);
+  }
+  /// For a coroutine of another library, which has no trampoline to share.
+  template <class Promise>
+  bool await_suspend(std::coroutine_handle<Promise> waiting) {
+    return !task.promise().begin_alone().run(task, waiting);
+  }
+  /// For a program's awaiter around this one, which may rely on the type of the result.
+  std::coroutine_handle<> await_suspend(std::coroutine_handle<> waiting) {
+    return await_suspend<void>(waiting) ? std::noop_coroutine() : waiting;
+  }
+  T await_resume() { return task.promise().take(); }
 };
 
 }  // namespace detail
@@ -101,7 +134,7 @@ class [[nodiscard]] Task {
     if (done()) [[unlikely]] {
       throw std::logic_error{"a task is started that is empty, or has ended"};
     }
-    handle_.resume();
+    handle_.promise().begin_alone().start(handle_);
   }
   [[nodiscard]] bool done() const { return !handle_ || handle_.done(); }
   /// Returns the value of a finished task, once, or rethrows its exception.
@@ -118,16 +151,7 @@ class [[nodiscard]] Task {
     if (done()) [[unlikely]] {
       throw std::logic_error{"a task is awaited that is empty, or has been awaited before"};
     }
-    struct Awaiter {
-      std::coroutine_handle<promise_type> task;
-      bool await_ready() const { return false; }
-      std::coroutine_handle<> await_suspend(std::coroutine_handle<> waiting) {
-        task.promise().set_waiting(waiting);
-        return task;
-      }
-      T await_resume() { return task.promise().take(); }
-    };
-    return Awaiter{handle_};
+    return detail::TaskAwaiter<T>{handle_};
   }
 
  private:

@@ -60,14 +60,16 @@ void empty_thread_bins();
   return bytes == 0 ? 0 : (bytes - 1) / class_bytes;
 }
 
-[[nodiscard]] inline void* take(std::size_t size_class) {
+[[nodiscard]] inline void* take(std::size_t size_class, bool prefetches = true) {
   Bin& bin = thread_bins[size_class];
   if (bin.count == 0) [[unlikely]] {
     return refill(size_class);
   }
   void* const block = bin.blocks[--bin.count];
-  // The next block is often in the cache of the core that freed it.
-  __builtin_prefetch(bin.blocks[bin.count == 0 ? 0 : bin.count - 1], 1);
+  if (prefetches) {
+    // The next block is often in the cache of the core that freed it.
+    __builtin_prefetch(bin.blocks[bin.count == 0 ? 0 : bin.count - 1], 1);
+  }
   return block;
 }
 
@@ -128,7 +130,8 @@ inline void free_block(void* memory, std::size_t bytes) {
   if (block_pool::is_bypassed || bytes > block_pool::pooled_bytes_max) [[unlikely]] {
     return ::operator new(bytes, std::align_val_t{block_pool::class_bytes});
   }
-  return block_pool::take(block_pool::class_of(bytes));
+  // Unlike a message, a frame is mostly freed by the thread that allocated it.
+  return block_pool::take(block_pool::class_of(bytes), /*prefetches=*/false);
 }
 
 /// Pass the same `bytes` as to allocate_frame().

@@ -21,7 +21,7 @@ from pathlib import Path
 
 from callgrind import CountedNode, Counter, Counts
 from cluster import Load
-from processes import require, wait_for
+from processes import output, require, wait_for
 
 RATIO_MAX = 1.02
 POOL = "backlog node 4"  # hosts four workers of the pool `sleepers`
@@ -48,6 +48,17 @@ def load(node: CountedNode, work: str, count: int, keys: int = 1) -> None:
 
 def program(command: str, counter: Counter, count: int) -> Counts:
     return counter.count_program(command, count)
+
+
+def awaits(counter: Counter, count: int) -> Counts:
+    """Earlier releases lack this program, so it is compiled here with each build's library."""
+    build, made = counter.programs.parent, counter.folder / "bench-awaits"
+    cache = dict(re.findall(r"(?m)^(\w+):\w+=(.*)$", (build / "CMakeCache.txt").read_text()))
+    line = [cache["CMAKE_CXX_COMPILER"], "-std=c++20", "-O3", Path(__file__).with_name("awaits.cpp")]
+    line += [f"-I{cache['troupe_SOURCE_DIR']}", f"-I{build}/include", "-o", made]
+    line += [build / name / f"libtroupe_{name}.a" for name in ("actors", "base")]
+    output(*line, "-lspdlog", "-lfmt", "-lcctz")
+    return counter.count_program(str(made), count)
 
 
 def remote_flood(counter: Counter, count: int) -> Counts:
@@ -154,6 +165,7 @@ def sleeping_job(counter: Counter, count: int) -> Counts:
 BENCHMARKS: dict[str, tuple[Callable[[Counter, int], Counts], int]] = {
     "local-flood": (partial(program, "troupe-bench one flood-window"), 40_000),
     "local-ask": (partial(program, "troupe-bench one ask-1"), 4000),
+    "await": (awaits, 400_000),
     "spawn": (partial(program, "troupe-bench one spawn"), 8000),
     "send-to-name": (partial(program, "bench-nodes names by-name"), 120_000),
     "remote-ask": (remote_ask, 600),

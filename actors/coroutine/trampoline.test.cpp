@@ -1,0 +1,165 @@
+// The tests of the stack can fail only where the compiler makes no tail calls, as GCC below -O2.
+
+#include "actors/coroutine/trampoline.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <stdexcept>
+#include <thread>
+#include <utility>
+
+#include "actors/coroutine/task.hpp"
+
+namespace troupe::actors {
+namespace {
+
+/// A coroutine of another library. It begins at once, and throws to its resumer.
+struct Foreign {
+  struct promise_type {
+    Foreign get_return_object() {
+      return {std::coroutine_handle<promise_type>::from_promise(*this)};
+    }
+    std::suspend_never initial_suspend() { return {}; }
+    std::suspend_always final_suspend() noexcept { return {}; }
+    void return_void() {}
+    void unhandled_exception() { throw; }
+  };
+  std::coroutine_handle<> handle;
+};
+
+/// Gives the coroutine to a function.
+template <class Function>
+struct HandOver : std::suspend_always {
+  explicit HandOver(Function given) : function(given) {}
+  void await_suspend(std::coroutine_handle<> coroutine) const {
+    const Function copy = function;  // the coroutine may end meanwhile
+    copy(coroutine);
+  }
+  Function function;
+};
+
+class Trampolines : public ::testing::Test {
+ protected:
+  static constexpr int many = 100'000;
+
+  [[gnu::noinline]] void note_stack() {
+    const auto here = reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0));
+    lowest_ = std::min(lowest_, here);
+    highest_ = std::max(highest_, here);
+  }
+  void expect_small_stack() const { EXPECT_LT(highest_ - lowest_, std::uintptr_t{64} << 10U); }
+
+  /// Returns `depth` + 1.
+  Task<int> descend(int depth, bool waits = false) {
+    int below = 0;
+    if (depth > 0) {
+      below = co_await descend(depth - 1, waits);
+    } else if (waits) {
+      HandOver pause{[this](std::coroutine_handle<> self) { parked_ = self; }};
+      co_await pause;
+    }
+    note_stack();
+    co_return below + 1;
+  }
+  void resume_all() {
+    while (parked_) {
+      std::exchange(parked_, nullptr).resume();
+    }
+  }
+  int result_of(Task<int> task) {
+    task.start();
+    resume_all();
+    return task.take();
+  }
+
+ private:
+  std::coroutine_handle<> parked_;
+  std::uintptr_t lowest_ = UINTPTR_MAX;
+  std::uintptr_t highest_ = 0;
+};
+
+TEST_F(Trampolines, ALoopOfAwaitsNeedsAConstantStack) {
+  const auto loop = [this](int depth) -> Task<int> {
+    int sum = 0;
+    for (int round = 0; round < many; ++round) {
+      sum += co_await descend(depth, round % 40'000 == 1);
+    }
+    co_return sum;
+  };
+  for (const int depth : {0, 1, 2}) {
+    EXPECT_EQ(result_of(loop(depth)), many * (depth + 1));
+  }
+  expect_small_stack();
+}
+
+TEST_F(Trampolines, RecursionNeedsAConstantStack) {
+  EXPECT_EQ(result_of(descend(many)), many + 1);
+  EXPECT_EQ(result_of(descend(many, true)), many + 1);
+  expect_small_stack();
+}
+
+TEST_F(Trampolines, ATaskThatIsStartedWithinAnotherRunsAtOnce) {
+  const auto loop = [this]() -> Task<int> {
+    int right = 0;
+    for (int round = 0; round < 5000; ++round) {
+      co_await descend(0);
+      right += result_of(descend(round % 70, round % 3 == 0)) == round % 70 + 1 ? 1 : 0;
+    }
+    co_return right;
+  };
+  EXPECT_EQ(result_of(loop()), 5000);
+  expect_small_stack();
+}
+
+TEST_F(Trampolines, ALoopInAnotherKindOfCoroutineNeedsAConstantStack) {
+  int right = 0;
+  const auto loop = [&]() -> Foreign {
+    for (int round = 0; round < 7000; ++round) {
+      const int found = co_await descend(round % 70, round < 140);
+      right += found == round % 70 + 1 ? 1 : 0;
+    }
+  };
+  const Foreign foreign = loop();
+  resume_all();
+  EXPECT_EQ(right, 7000);
+  expect_small_stack();
+  foreign.handle.destroy();
+}
+
+TEST_F(Trampolines, TheExceptionOfAnotherKindOfCoroutineReachesItsResumer) {
+  const auto fail = [this](int depth) -> Foreign {
+    co_await descend(depth, true);
+    throw std::runtime_error{"late"};
+  };
+  for (const int depth : {0, 200}) {
+    const Foreign foreign = fail(depth);
+    EXPECT_THROW(resume_all(), std::runtime_error);
+    foreign.handle.destroy();
+  }
+  EXPECT_EQ(result_of(descend(200)), 201);
+}
+
+TEST_F(Trampolines, TasksGoOnInTheThreadThatResumesThem) {
+  const auto move = [this]() -> Task<int> {
+    const int before = co_await descend(100);
+    // All ends, and is destroyed, while the first thread is still within its loop.
+    HandOver hop{[](std::coroutine_handle<> self) { std::thread{self}.join(); }};
+    co_await hop;
+    const int after = co_await descend(100);
+    co_return before + after;
+  };
+  int sum = 0;
+  std::thread::id thread = std::this_thread::get_id();
+  const auto outer = [&]() -> Foreign {
+    sum += co_await move();
+    thread = std::this_thread::get_id();
+  };
+  outer().handle.destroy();
+  EXPECT_EQ(sum, 202);
+  EXPECT_NE(thread, std::this_thread::get_id());
+}
+
+}  // namespace
+}  // namespace troupe::actors
