@@ -204,14 +204,12 @@ class Bootstrap(unittest.TestCase):
         self.bootstrap("roll", CI="")
         self.assertEqual((self.root / "build/old-node").read_text(), "another program")
 
-    def test_a_roll_without_history_fails_and_in_ci_says_what_it_has_left_out(self):
+    def test_a_roll_without_history_fails_also_in_ci(self):
         self.prepare_roll()
         shutil.rmtree(self.root / "history")
-        self.assertIn("Fetch the whole history", self.bootstrap("roll", code=1, CI=""))
+        for ci in "", "true":
+            self.assertIn("Fetch the whole history", self.bootstrap("roll", code=1, CI=ci))
         self.assertEqual(self.calls(), "")
-        last_line = self.bootstrap("roll", CI="true").splitlines()[-1]
-        self.assertIn("WARNING: no node of the last release was tested", last_line)
-        self.assertIn("\nroll build/dev/bin/roll-node\n", self.calls())
 
 
 if __name__ == "__main__":

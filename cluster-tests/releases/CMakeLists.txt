@@ -103,7 +103,7 @@ function(release_example variable release name)
     target_link_libraries(${target} PRIVATE troupe::testing GTest::gtest_main)
     release_test(${release}.${name} ${target})
   elseif(NOT name MATCHES
-      "^(auction|bank|chat|compute|fleet|jobs|kmeans|media|orders|plugin|rooms|senders|sql_table|tiles|worker|tutorial-.*)$")
+      "^(auction|bank|bank_v2|chat|compute|fleet|jobs|kmeans|log_pipeline|media|orders|plugin|rooms|senders|sql_table|tiles|worker|tutorial-.*)$")
     # The others do not end by themselves.
     release_test(${release}.${name} ${target} --name ${name} --listen tcp://127.0.0.1:0)
   endif()
@@ -174,6 +174,7 @@ function(release_stores release folder)
   set_tests_properties(release.${release}.postgres PROPERTIES SKIP_RETURN_CODE 77)
 
   add_dependencies(release-${release} ${fixture})
+  add_dependencies(release-fixtures ${fixture})
 endfunction()
 
 # pin_release(FOLDER HASH): gathers the release, and tests its programs and stores.
@@ -202,6 +203,7 @@ function(pin_release release hash)
   set_tests_properties(release.${release}.programs PROPERTIES RESOURCE_LOCK build)
 endfunction()
 
+add_custom_target(release-fixtures)
 release_test(surface-check ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_surface.test.py)
 
 pin_release(887ebdd efc4a5a5b85eae266f7de74b650a83823a00029e12a4c1c520c0e6914875025b)
@@ -240,13 +242,19 @@ if(TARGET release-63890d6-fixture)
     ${CMAKE_CURRENT_BINARY_DIR}/63890d6 $<TARGET_FILE:release-63890d6-fixture> $<TARGET_FILE:troupe>)
 endif()
 
+pin_release(d4872a0 da1d57f0d9babdf700c1dd1e3049b2654bf56f9bccc17b0719a6b75036f19f09)
+set_tests_properties(release.d4872a0.folder release.d4872a0.postgres release.d4872a0.export
+  PROPERTIES ENVIRONMENT "SECOND_TASK=again;CHECKS_STATES=1")
+release_test(d4872a0.interface ${CMAKE_CURRENT_SOURCE_DIR}/open_store empty
+  ${CMAKE_CURRENT_BINARY_DIR}/d4872a0 $<TARGET_FILE:release-d4872a0-fixture> $<TARGET_FILE:troupe>)
+
 function(release_python name package program)
   release_test(${name} /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/python_package.test.py
     ${package} ${program})
   set_tests_properties(release.${name} PROPERTIES ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/cluster-tests/stores;TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
 endfunction()
-foreach(release 40a0e1f dc6bdce 63890d6)
+foreach(release 40a0e1f dc6bdce 63890d6 d4872a0)
   set(folder ${CMAKE_CURRENT_BINARY_DIR}/${release})
   release_python(${release}.python ${PROJECT_SOURCE_DIR}/clients/python ${folder}/fixture.py)
   release_python(${release}.python-client ${folder}/python ${folder}/fixture.py)

@@ -1,0 +1,124 @@
+// A worker with checkpoints, and its tests: alone, in a pool, and while nodes fail.
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <set>
+#include <troupe/cluster_testing.hpp>
+#include <troupe/testing.hpp>
+#include <troupe/troupe.hpp>
+
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Encode {
+  using Reply = std::string;
+  static constexpr bool idempotent = true;
+  std::string film;
+  int frames = 0;
+  TROUPE_MESSAGE(Encode, film, frames)
+};
+
+using WriteFrame = std::function<void(int)>;
+
+class Encoder : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Encode>;
+  explicit Encoder(WriteFrame write) : write_(std::move(write)) {}
+
+  std::string on(const Encode& m, const troupe::JobContext& job) {
+    if (m.frames == 0) {
+      throw troupe::Refusal{"the film is empty"};
+    }
+    int frame = job.last_checkpoint<int>().value_or(0);
+    while (frame < m.frames && !job.stop_requested()) {
+      write_(frame++);
+      job.checkpoint(frame);  // the next attempt begins here
+      job.progress(frame, m.frames);
+    }
+    return m.film + ".mkv";
+  }
+
+ private:
+  WriteFrame write_;
+};
+
+struct Submit {
+  Encode job;
+  TROUPE_MESSAGE(Submit, job)
+};
+struct GetResult {
+  using Reply = std::string;
+  static constexpr bool idempotent = true;
+  TROUPE_MESSAGE(GetResult)
+};
+
+class Studio : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Submit, GetResult>;
+
+  void on(const Submit& m) {
+    deliver(find<Encoder>("encoders"), m.job, {.attempts = 3, .backoff = 10s});
+  }
+  void on(const troupe::Replied<Encode>& done) { result_ = done.reply; }
+  void on(const troupe::Undelivered& failed) { result_ = failed.why; }
+  std::string on(const GetResult& /*unused*/) { return result_; }
+
+ private:
+  std::string result_;
+  TROUPE_STATE(result_)
+};
+
+TEST(Encoder, EncodesAFilmAndRefusesAnEmptyOne) {
+  std::vector<int> written;
+  troupe::testing::TestSystem system;
+  const auto encoder = system.spawn<Encoder>({}, [&](int frame) { written.push_back(frame); });
+
+  EXPECT_EQ(system.ask(encoder, Encode{"cats", 3}).value(), "cats.mkv");
+  EXPECT_EQ(written, (std::vector{0, 1, 2}));
+  EXPECT_EQ(system.ask(encoder, Encode{"void", 0}).error().reason, "the film is empty");
+}
+
+TEST(Encoder, ResumesAtTheFrameThatFailed) {
+  std::vector<int> written;
+  const WriteFrame write = [&](int frame) {
+    written.push_back(frame);
+    if (written.size() == 2) {
+      throw std::runtime_error{"the disk is full"};
+    }
+  };
+  troupe::testing::TestSystem system;
+  system.host<Encoder>("encoders", {.workers = 2}, write);
+  system.host<Studio>("studio");
+  const auto studio = system.find<Studio>("studio");
+
+  ASSERT_TRUE(system.ask(studio, Submit{{"cats", 3}}).ok());
+  system.advance(1min);  // past the backoff
+  EXPECT_EQ(system.ask(studio, GetResult{}).value(), "cats.mkv");
+  EXPECT_EQ(written, (std::vector{0, 1, 1, 2}));
+}
+
+TEST(Encoder, FinishesAFilmWhileNodesFail) {
+  troupe::testing::for_each_seed(3, [](std::uint64_t seed) {
+    std::set<int> seen;
+    const WriteFrame write = [&](int frame) {
+      if (seen.insert(frame).second) {
+        throw troupe::RetryAfter{2s};  // so that the job outlasts a fault
+      }
+    };
+    const auto prepare = [&](troupe::Node& node) {
+      node.host<Encoder>("encoders", {.workers = 2}, write);
+      node.host<Studio>("studio");
+    };
+    troupe::testing::Cluster cluster{seed, prepare};
+    const auto studio = cluster.node("n1").find<Studio>("studio");
+
+    ASSERT_TRUE(cluster.ask(studio, Submit{{"cats", 3}}).ok());
+    cluster.disturb();
+    cluster.run_for(3min);
+    EXPECT_EQ(cluster.ask(studio, GetResult{}).value(), "cats.mkv");
+    EXPECT_EQ(seen, (std::set{0, 1, 2}));
+  });
+}
+
+}  // namespace

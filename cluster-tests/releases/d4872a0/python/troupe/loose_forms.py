@@ -1,0 +1,61 @@
+"""Named tuples and dates, whose form depends on the type that is wanted."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Set
+from datetime import date, datetime
+from typing import Any
+
+from troupe.conversions import Structs, parts_of
+from troupe.wire_forms import unwrapped, wire_form
+
+DAY = re.compile(r"\d{4}-\d\d-\d\d")
+
+
+def is_day(value: object) -> bool:
+    if isinstance(value, str):
+        return DAY.fullmatch(value) is not None
+    return isinstance(value, date) and not isinstance(value, datetime)
+
+
+def other_names(value: object, fields: Collection[str]) -> tuple[str, ...]:
+    """The names of a named tuple, unless each stands at the place of its field.
+
+    A std::pair or std::tuple has only numbers for names, so any names fit it.
+    """
+    names: tuple[str, ...] = getattr(value, "_fields", ())
+    if not names or "0" in fields or names[: len(fields)] == tuple(fields)[: len(names)]:
+        return ()
+    return names
+
+
+def by_name(value: Any, fields: Collection[str]) -> dict[str, Any] | None:
+    """None if the positions count: released programs may use names of their own."""
+    names = other_names(value, fields)
+    if names and (set(names) <= set(fields) or set(names) >= set(fields)):
+        return {name: value[place] for place, name in enumerate(names)}
+    return None
+
+
+def in_wanted_form(structs: Structs, wanted: str, given: Any) -> Any:
+    """Copies what it changes, and passes a value of an unexpected shape."""
+    value = unwrapped(given)
+    outer, inner = parts_of(wanted)
+    if wanted == "time" and is_day(value):
+        return f"{value}T00:00:00Z"
+    if (types := structs.get(wanted)) is not None:
+        value = by_name(value, types) or value
+        if isinstance(value, dict):
+            return {key: in_wanted_form(structs, types.get(key, ""), value[key]) for key in value}
+        if isinstance(value, (list, tuple)):
+            places = dict(enumerate(types.values()))
+            return [in_wanted_form(structs, places.get(i, ""), one) for i, one in enumerate(value)]
+    if outer == "optional":
+        return in_wanted_form(structs, inner, value)
+    if outer == "map" and isinstance(value, dict):
+        return {key: in_wanted_form(structs, inner, item) for key, item in value.items()}
+    if outer == "list" and isinstance(value, (list, tuple, Set)):
+        items = wire_form(value) if isinstance(value, Set) else value
+        return [in_wanted_form(structs, inner, item) for item in items]
+    return given

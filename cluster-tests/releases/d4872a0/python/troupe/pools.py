@@ -1,0 +1,142 @@
+"""Counting and steering a pool. protocol/work_protocol.hpp has the messages."""
+
+from __future__ import annotations
+
+import math
+import reprlib
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+
+from troupe import protocol
+from troupe.errors import MayHaveRun, NotRun, Refused
+from troupe.job_status import time_or_none
+from troupe.old_nodes import V0_4, asked_of_new_node, too_old
+from troupe.steps import Ask, Steps, repeated
+from troupe.wire_forms import check_zone
+
+
+@dataclass(frozen=True)
+class PoolRule:
+    """What operators have ordered for a pool. With a limit of None, the program's value counts."""
+
+    pool: str
+    paused_since: datetime | None
+    running_jobs_max: int | None
+    jobs_per_second: float | None
+    is_known: bool  # if not, the name may be mistyped. The rule is stored either way
+    unanswered: tuple[str, ...]  # these nodes obey once they have read the store
+
+    @property
+    def is_paused(self) -> bool:
+        return self.paused_since is not None
+
+
+@dataclass(frozen=True)
+class PoolCounts:
+    """The jobs of a pool. Each counts in one of the fields from `waiting` to `failed`."""
+
+    pool: str
+    waiting: int
+    running: int
+    failing: int  # they wait for their next attempt
+    paused: int  # their batch is. Those of a paused pool count as waiting
+    scheduled: int
+    blocked: int
+    failed: int  # for good, and neither retried nor accepted
+    behind_failure: int  # of the blocked ones, those that need an operator
+    oldest_ms: int
+    oldest_waiting_ms: int
+    workers: int
+    busy_workers: int
+    typical_ms: float | None
+    is_paused: bool
+    quarantined: tuple[str, ...]
+    age_ms: int  # the counts may lack the changes of this time
+    partial: tuple[str, ...]  # why they may be too low
+
+
+def check_name(pool: object) -> None:
+    if not isinstance(pool, str):
+        raise TypeError(f"the name of a pool is a text, not {reprlib.repr(pool)}")
+
+
+def count(pool: str) -> Steps[PoolCounts]:
+    check_name(pool)
+    load = yield from repeated(Ask(protocol.CONTROL, "WorkLoad", {"receiver": pool}))
+    if "partial" not in load:
+        raise too_old("count_pool", V0_4)
+    gaps = tuple(gap["text"] for gap in load["partial"])
+    for row in load["receivers"]:
+        if row["receiver"] == pool and row["is_pool"]:
+            fields = row | {"pool": pool, "age_ms": load["age_ms"], "partial": gaps}
+            fields["typical_ms"] = None if row["typical_ms"] < 0 else float(row["typical_ms"])
+            fields["is_paused"] = bool(row["rule"] and row["rule"]["paused_since"])
+            fields["quarantined"] = tuple(row["quarantined"])
+            return PoolCounts(**{name: fields[name] for name in PoolCounts.__dataclass_fields__})
+    if gaps:
+        raise Refused("unavailable", f"no pool '{pool}' is known, but {gaps[0]}")
+    raise Refused("not_found", f"no pool '{pool}' is known; those of a pattern count as one")
+
+
+def retry_failed(
+    pool: str, failure: str, since: datetime | None, until: datetime | None
+) -> Steps[int]:
+    if not isinstance(failure, str):
+        raise TypeError(f"failure is a part of the failure's text, not {reprlib.repr(failure)}")
+    for time in (since, until):
+        if time is not None and not isinstance(time, datetime):
+            raise TypeError(f"since and until are datetimes, not {reprlib.repr(time)}")
+        check_zone(time)
+    return steer_failed(pool, accepts=False, failure=failure, since=since, until=until)
+
+
+def steer_failed(pool: str, accepts: bool, **selection: Any) -> Steps[int]:
+    """Returns the number of changed jobs."""
+    check_name(pool)
+    order = {"receiver": pool, "accepts": accepts, **selection}
+    done: dict[str, Any] = {"next": "", "changed": 0}
+    while True:
+        ask = Ask(protocol.CONTROL, "SteerFailedJobs", order | {"after": done["next"]})
+        # Only the first step fixes the time, after which a failed job gets no second retry.
+        may_run_twice = accepts or bool(done["next"])
+        try:
+            done = yield from asked_of_new_node(ask, may_run_twice, release=V0_4)
+        except NotRun as error:
+            if done["changed"]:
+                raise partly_done(done["changed"], str(error)) from error
+            raise
+        if not done["next"]:
+            if done["unknown"]:
+                raise partly_done(done["changed"], "; ".join(done["unknown"]))
+            return int(done["changed"])
+
+
+def partly_done(changed: int, why: str) -> MayHaveRun:
+    return MayHaveRun(f"{changed} jobs are changed; repeat the call for the rest: {why}")
+
+
+def steer(pool: str, **order: Any) -> Steps[PoolRule]:
+    check_name(pool)
+    done = yield from asked_of_new_node(Ask(protocol.CONTROL, "SteerPool", {"pool": pool, **order}))
+    rule = done["after"]
+    rate = rule["jobs_per_second"]
+    return PoolRule(
+        pool,
+        time_or_none(rule["paused_since"]),
+        rule["running_jobs_max"],
+        None if rate is None else float(rate),
+        done["is_known"],
+        tuple(done["unanswered"]),
+    )
+
+
+def limit(pool: str, running: int | None, rate: float | None, reset: bool) -> Steps[PoolRule]:
+    if running is None and rate is None and not reset:
+        raise TypeError("give running_jobs_max, jobs_per_second or reset=True")
+    if running is not None and not (type(running) is int and 0 <= running < 2**32):
+        raise ValueError(f"running_jobs_max is a whole number, or 0 for no limit, not {running!r}")
+    is_number = isinstance(rate, (int, float)) and not isinstance(rate, bool)
+    if rate is not None and not (is_number and 0 <= rate < math.inf):
+        raise ValueError(f"jobs_per_second is a number above 0, or 0 for no limit, not {rate!r}")
+    return steer(pool, running_jobs_max=running, jobs_per_second=rate, resets_limits=bool(reset))

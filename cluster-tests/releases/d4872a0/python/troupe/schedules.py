@@ -1,0 +1,137 @@
+"""Schedules, which submit a batch at each occurrence. See protocol/batch_protocol.hpp."""
+
+from __future__ import annotations
+
+import reprlib
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import Any
+
+from troupe import protocol, steps
+from troupe.job_encoder import BAD_JOB, JobEncoder
+from troupe.job_status import time_of, time_or_none
+from troupe.old_nodes import asked_of_new_node, require_free_stops
+from troupe.pages import Page
+from troupe.steps import Ask, Steps
+
+PREFIX = "system/schedule/"
+NAME_BYTES_MAX = 200
+MESSAGES_MAX = 10_000
+BYTES_MAX = 512 * 1024  # of its messages together
+
+
+@dataclass(frozen=True)
+class ScheduleRun:
+    """One occurrence.
+
+    `outcome` is "working", "succeeded", "failed" or "cancelled", as its batch is. Or "skipped" (the
+    last run was not over), "refused" (its submit was), or "unknown" (its batch was removed early).
+    """
+
+    due: datetime
+    outcome: str
+    batch: str  # its id; empty if it was skipped
+    why: str
+    ended: datetime | None
+    is_run_by_operator: bool
+
+
+@dataclass(frozen=True)
+class ScheduleStatus:
+    name: str
+    pool: str
+    message: str
+    cron: str
+    zone: str
+    overlap: bool
+    size: int  # the jobs of each batch
+    is_paused: bool
+    next_time: datetime | None  # None while it is paused
+    runs: tuple[ScheduleRun, ...]  # the latest first
+    skipped: int  # occurrences since it last submitted one
+    created: datetime
+
+
+def actor_of(name: object) -> str:
+    if not isinstance(name, str):
+        raise TypeError(f"the name of a schedule is a text, not {reprlib.repr(name)}")
+    if not 1 <= len(name.encode()) <= NAME_BYTES_MAX or name.endswith("/"):
+        raise ValueError(f"a schedule's name has 1 to {NAME_BYTES_MAX} bytes, and no / at its end")
+    return PREFIX + name
+
+
+def run_of(row: dict[str, Any]) -> ScheduleRun:
+    fields = {name: row[name] for name in ScheduleRun.__dataclass_fields__}
+    fields["due"], fields["ended"] = time_of(row["due"]), time_or_none(row["ended"])
+    return ScheduleRun(**fields)
+
+
+def status_of(row: dict[str, Any]) -> ScheduleStatus:
+    fields = row | {"pool": row["to"], "overlap": row["options"]["overlaps"]}
+    fields |= {"next_time": time_or_none(row["next_time"]), "created": time_of(row["created"])}
+    fields["runs"] = tuple(map(run_of, row["runs"]))
+    return ScheduleStatus(**{name: fields[name] for name in ScheduleStatus.__dataclass_fields__})
+
+
+def encoded(encoder: JobEncoder, jobs: Any) -> list[bytes]:
+    messages: list[bytes] = []
+    size = 0
+    for job in encoder.jobs_in(jobs):
+        try:
+            messages.append(encoder.encode(job))
+        except BAD_JOB as error:
+            error.args = (f"message {len(messages)}: {error}",)
+            raise
+        size += len(messages[-1])
+        if len(messages) > MESSAGES_MAX or size > BYTES_MAX:
+            raise ValueError(
+                f"a schedule has at most {MESSAGES_MAX} jobs of {BYTES_MAX} bytes together; give "
+                "it one job that submits the others with job.client"
+            )
+    return messages
+
+
+def set_up(
+    name: str,
+    cron: str,
+    zone: str,
+    encoder: JobEncoder,
+    jobs: Any,
+    options: dict[str, Any],
+    wait_for_worker: bool | float | timedelta,
+) -> Steps[ScheduleStatus]:
+    actor = actor_of(name)
+    if not isinstance(cron, str):
+        raise TypeError(f"cron is a text such as '0 3 * * *', not {reprlib.repr(cron)}")
+    if not isinstance(zone, str):
+        raise TypeError(f"zone is a text such as 'Europe/Berlin', not {reprlib.repr(zone)}")
+    yield from encoder.begin(wait_for_worker)
+    if options.get("free_stops"):
+        yield from require_free_stops()
+    fields: dict[str, Any] = {"to": encoder.pool, "message": encoder.message}
+    fields |= {"cron": cron, "zone": zone, "messages": encoded(encoder, jobs), "options": options}
+    done = yield from asked_of_new_node(Ask(actor, "SetSchedule", fields), is_served=False)
+    return status_of(done["status"])
+
+
+def show(name: str) -> Steps[ScheduleStatus]:
+    row = yield from asked_of_new_node(Ask(actor_of(name), "ShowSchedule", {}), is_served=False)
+    return status_of(row)
+
+
+def steer(name: str, message: str, **fields: Any) -> Steps[ScheduleStatus]:
+    # The node checks the key's patterns against the pool and the message, so they come first.
+    status = yield from show(name)
+    ask = Ask(PREFIX + name, message, {"to": status.pool, "message": status.message, **fields})
+    done = yield from asked_of_new_node(ask, may_run_twice=message == "PauseSchedule")
+    return status_of(done["status"])
+
+
+def read_page(prefix: str, after: str) -> Steps[Page]:
+    if not isinstance(prefix, str):
+        raise TypeError(f"the prefix of names is a text, not {reprlib.repr(prefix)}")
+    fields = {"prefix": prefix, "after": after}
+    page = yield from asked_of_new_node(Ask(protocol.CONTROL, "ListSchedules", fields))
+    for sentence in page["unknown"]:
+        steps.log.warning("the list of schedules is incomplete: %s", sentence)
+    return Page([status_of(row) for row in page["schedules"]], page["next"] or None)

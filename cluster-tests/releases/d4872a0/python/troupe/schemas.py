@@ -1,0 +1,284 @@
+"""Checks messages against what the cluster says about their receivers."""
+
+from __future__ import annotations
+
+import contextlib
+import difflib
+import reprlib
+from collections.abc import Callable, Collection, Set
+from datetime import datetime, timedelta
+from typing import Any, NamedTuple
+
+from troupe.conversions import Convert, contains, unchanged, with_floats, with_text_keys
+from troupe.errors import Mistyped, UnknownFieldWarning, ValueWarning
+from troupe.loose_forms import by_name, in_wanted_form, is_day, other_names
+from troupe.repeats import is_never_safe, safety_of
+from troupe.value_warnings import warn
+from troupe.wire_forms import check_zone, unwrapped
+
+KINDS_MAX = 4096
+WARNINGS_MAX = 4096
+TYPO_LIKENESS_MIN = 0.75  # of difflib: two swapped letters in a word of four
+
+RANGES = {"int": (-(2**63), 2**63)}
+RANGES.update({f"int{bits}": (-(2 ** (bits - 1)), 2 ** (bits - 1)) for bits in (8, 16, 32)})
+RANGES.update({f"uint{bits}": (0, 2**bits) for bits in (8, 16, 32, 64)})
+CLASSES: dict[str, tuple[type, ...]] = {
+    "bool": (bool,),
+    "float": (float, int),
+    "float32": (float, int),
+    "string": (str,),
+    "bytes": (bytes, bytearray, memoryview),
+    "duration": (str, int, timedelta),
+    "time": (str, int, datetime),
+}
+FORMS = {
+    "duration": "; give a timedelta, a text such as '10m', or an int of nanoseconds",
+    "time": "; give an aware datetime, '2026-12-03T12:25:35Z', or an int of nanoseconds since 1970",
+}
+# A value of exactly such a class needs no closer look.
+PLAIN = {name: classes for name, classes in CLASSES.items() if name not in FORMS}
+
+
+def bare_meaning(wanted: str, value: object) -> str:
+    """What a number without a unit means as a time or duration. Empty for other values, and 0."""
+    if isinstance(value, int) and value:
+        if wanted == "time":
+            return "nanoseconds since 1970; give an aware datetime"
+        return "nanoseconds; give a timedelta, or a text with a unit such as '1500ms'"
+    if wanted == "duration" and isinstance(value, str):
+        if value.strip("-.0").replace(".", "").isdigit():
+            return "seconds if it is a text; add a unit, as in '1500ms'"
+    return ""
+
+
+def closest(word: object, choices: Collection[str], likeness_min: float = 0.6) -> str:
+    """The choice that is most like the word, in any case; empty if none is like enough."""
+    by_lower_case = {choice.lower(): choice for choice in choices}
+    close = difflib.get_close_matches(str(word).lower(), by_lower_case, 1, likeness_min)
+    return by_lower_case[close[0]] if close else ""
+
+
+def hint(word: object, choices: Collection[str]) -> str:
+    if close := closest(word, choices):
+        return f"did you mean '{close}'?"
+    return f"it has {', '.join(choices) or 'none'}"
+
+
+class Conversion(NamedTuple):
+    """What the fields of a message need before they are sent, and its reply after it has come."""
+
+    fields: Convert = unchanged
+    reply: Convert = unchanged
+    may_run_twice: Callable[[Any], bool] = is_never_safe  # takes the converted fields
+    is_stream: bool = False  # the reply is the handle of one
+    has_loose_forms: bool = False
+
+
+AS_IS = Conversion()
+
+
+class Remarks(dict[str, type[Warning]]):
+    """The warnings about a message that fits, by their texts."""
+
+    has_loose_forms = False  # only then does it pay for their conversion
+    bare_meaning = ""  # of a number inside the field that is being checked
+
+    def name_bare_number(self, struct: str, field: str) -> None:
+        self[f"a bare number in {struct}.{field} means {self.bare_meaning}"] = ValueWarning
+        self.bare_meaning = ""
+
+
+class Kind:
+    """The messages of a kind of actors. One without messages, such as a worker, takes anything."""
+
+    def __init__(self, row: dict[str, Any]) -> None:
+        self._messages = {one["name"]: one for one in row.get("messages", ())}
+        self._conversions: dict[str, Conversion] = {}
+        self._structs = {
+            struct["name"]: {field["name"]: field["type"] for field in struct["fields"]}
+            for struct in row.get("structs", ())
+        }
+        self._loose_places: dict[str, list[tuple[int, str, str]]] = {}
+
+    def conversion(self, message: str, has_loose_forms: bool = False) -> Conversion:
+        if has_loose_forms:
+            usual = self.conversion(message)
+            return usual._replace(
+                fields=lambda given: usual.fields(in_wanted_form(self._structs, message, given)),
+                has_loose_forms=True,
+            )
+        if message not in self._conversions and message in self._messages:
+            row = self._messages[message]
+            self._conversions[message] = Conversion(
+                with_text_keys(self._structs, message),
+                with_floats(self._structs, row.get("reply", "")),
+                safety_of(row, list(self._structs.get(message, ()))),
+                self._is_stream(row.get("reply", "")),
+            )
+        return self._conversions.get(message, AS_IS)
+
+    def mistake(self, actor: str, message: str, fields: object, remarks: Remarks) -> str:
+        """What is wrong with a message; empty if it fits.
+
+        Adds to `remarks` each unknown field that is no typo, and each doubtful value.
+        """
+        if message in self._messages:
+            mistake = self._misfit(message, fields, remarks) if fields else ""
+            return mistake and message + mistake
+        if self._messages:
+            return f"'{actor}' has no message '{message}'; {hint(message, self._messages)}"
+        return ""
+
+    def _is_stream(self, reply: str) -> bool:
+        has_source = self._structs.get(reply, {}).get("source") == "ref"
+        return has_source and reply.partition("#")[0] == "Stream"
+
+    def _misfit(self, wanted: str, value: Any, remarks: Remarks) -> str:
+        """The path inside `value` and its fault, or empty. Types with their own codec pass."""
+        exact = type(value)  # the most common values first
+        if exact is dict and wanted in self._structs:
+            return self._misfit_of_fields(wanted, value, remarks)
+        if exact is int and (bounds := RANGES.get(wanted)) and bounds[0] <= value < bounds[1]:
+            return ""
+        if exact in PLAIN.get(wanted, ()):
+            return ""
+        return self._misfit_of_any(wanted, value, remarks)
+
+    def _misfit_of_any(self, wanted: str, given: Any, remarks: Remarks) -> str:
+        value = unwrapped(given)
+        if wanted in FORMS and (meaning := bare_meaning(wanted, value)):
+            remarks.bare_meaning = meaning
+        if wanted == "time":
+            if is_day(value):
+                remarks.has_loose_forms = True
+                return ""
+            check_zone(value)
+            if isinstance(value, str):
+                value = given  # a text that was made of it, as of NumPy's times, has no zone
+        if wanted in RANGES:
+            low, end = RANGES[wanted]
+            fits = isinstance(value, int) and type(value) is not bool and low <= value < end
+        elif wanted in CLASSES:
+            fits = isinstance(value, CLASSES[wanted])
+            fits = fits and (type(value) is bool) == (wanted == "bool")
+        elif wanted in self._structs:
+            if isinstance(value, dict):
+                return self._misfit_of_fields(wanted, value, remarks)
+            fits = isinstance(value, (list, tuple))  # fields by position
+            if fits:
+                return self._misfit_of_tuple(wanted, value, remarks)
+        else:
+            outer, _, inner = wanted[:-1].partition("<")
+            if outer == "optional":
+                return "" if value is None else self._misfit(inner, given, remarks)
+            if outer not in ("list", "map"):
+                return ""
+            fits = isinstance(value, dict if outer == "map" else (list, tuple, Set))
+            if fits:
+                for key, item in value.items() if outer == "map" else enumerate(value):
+                    if misfit := self._misfit(inner, item, remarks):
+                        return f"[{reprlib.repr(key)}]{misfit}"
+        if fits:
+            return ""
+        return f" must be {wanted}, not {reprlib.repr(given)}{FORMS.get(wanted, '')}"
+
+    def _misfit_of_tuple(self, struct: str, value: Any, remarks: Remarks) -> str:
+        types = self._structs[struct]
+        if names := other_names(value, types):
+            if fields := by_name(value, types):
+                remarks.has_loose_forms = True
+                return self._misfit_of_fields(struct, fields, remarks)
+            text = (
+                f"{struct} has the fields {', '.join(types)}; a tuple with the names "
+                f"{', '.join(names)} fills them by position"
+            )
+            remarks[text] = ValueWarning
+        elif len(value) > len(types) and "0" not in types:
+            text = f"{struct} has {len(types)} fields, so the actor ignores further elements"
+            remarks[text] = ValueWarning
+        if struct not in self._loose_places:
+            self._loose_places[struct] = [
+                (place, name, wanted)
+                for place, (name, wanted) in enumerate(types.items())
+                if contains(self._structs, wanted, {*FORMS, *self._structs})
+            ]
+        # Only the node refuses fields by position, but they may hold loose forms.
+        for place, name, wanted in self._loose_places[struct]:
+            with contextlib.suppress(IndexError, TypeError):
+                self._misfit(wanted, value[place], remarks)
+            if remarks.bare_meaning:
+                remarks.name_bare_number(struct, name)
+        return ""
+
+    def _misfit_of_fields(self, struct: str, fields: dict[str, Any], remarks: Remarks) -> str:
+        types = self._structs[struct]
+        for name, value in fields.items():
+            if name not in types:
+                # Nodes skip unknown fields, and released programs send whole records. Only a typo
+                # does harm: the field that it stands for would get its default.
+                lack = f" has no field {reprlib.repr(name)}"
+                if meant := closest(name, types.keys() - fields.keys(), TYPO_LIKENESS_MIN):
+                    return f"{lack}; did you mean '{meant}'?"
+                known = ", ".join(types) or "none"
+                text = f"{struct}{lack}, so the actor ignores it; it has {known}"
+                remarks[text] = UnknownFieldWarning
+            elif misfit := self._misfit(types[name], value, remarks):
+                return f".{name}{misfit}"
+            elif remarks.bare_meaning:
+                remarks.name_bare_number(struct, name)
+        return ""
+
+
+class Schemas:
+    """The kinds that a client has met, by name or pattern. Holds at most KINDS_MAX.
+
+    Only a fresh description refuses a message or warns of an unknown field, because a remembered
+    one may be of an older program. Each warning comes once, and none after WARNINGS_MAX.
+    """
+
+    def __init__(self) -> None:
+        self._kinds: dict[str, Kind] = {}
+        self._warned: set[str] = set()
+
+    def known_fit(self, actor: str, message: str, fields: object) -> Conversion | None:
+        """The conversion of a message that is known to fit. After None, call `check`."""
+        kind, parent = self._kinds.get(actor), actor
+        while kind is None and (parent := parent.rpartition("/")[0]):
+            kind = self._kinds.get(parent + "/*")
+        remarks = Remarks()
+        if kind is None or kind.mistake(actor, message, fields, remarks):
+            return None
+        if remarks and (untold := self._untold(remarks)):
+            if any(remarks[text] is UnknownFieldWarning for text in untold):
+                return None
+            self._tell(remarks)
+        return kind.conversion(message, remarks.has_loose_forms)
+
+    def check(
+        self, description: dict[str, Any], actor: str, message: str, fields: object
+    ) -> Conversion:
+        """Remembers the reply to `Describe`. Raises Mistyped if the message does not fit it."""
+        if len(self._kinds) >= KINDS_MAX:
+            self._kinds.clear()
+        pattern, row = description["where"]["kind"], description["kind"]
+        is_pattern = pattern.endswith("/*") and actor.startswith(pattern[:-1])
+        kind = Kind(row)
+        if not is_pattern:
+            self._kinds[actor] = kind
+        elif row["messages"]:  # else the node that knows them did not answer
+            self._kinds[pattern] = kind
+        remarks = Remarks()
+        if mistake := kind.mistake(actor, message, fields, remarks):
+            raise Mistyped(mistake)
+        self._tell(remarks)
+        return kind.conversion(message, remarks.has_loose_forms)
+
+    def _untold(self, remarks: Remarks) -> list[str]:
+        untold = sorted(text for text in remarks if text not in self._warned)
+        return untold[: max(WARNINGS_MAX - len(self._warned), 0)]
+
+    def _tell(self, remarks: Remarks) -> None:
+        for text in self._untold(remarks):
+            warn(text, remarks[text])
+            self._warned.add(text)  # not reached if a filter makes the warning an error

@@ -1,0 +1,112 @@
+"""A streamed reply, for the blocking client. protocol/stream_protocol.hpp has the messages."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import queue
+import threading
+import time
+import weakref
+from typing import Any
+
+from troupe import protocol
+from troupe.blocking_exchange import SIGN_OF_LIFE_S, BlockingExchange
+from troupe.caller import Caller
+from troupe.errors import MayHaveRun, NotRun, TimedOut
+from troupe.pages import Page, Pages
+from troupe.servers import Servers
+from troupe.steps import REQUEST_S
+
+UNREAD_S_MAX = 30  # after which the node has ended the stream
+
+
+def page_of(number: int, reply: dict[str, Any]) -> Page:
+    items = [protocol.read(body) for body in reply["items"]]
+    return Page(items, None if reply["is_over"] else number + 1)
+
+
+def error_of_stream(error: BaseException) -> BaseException:
+    """The stream's handler has begun, whatever became of one read (G7)."""
+    return MayHaveRun(f"the stream has broken off: {error}") if isinstance(error, NotRun) else error
+
+
+class StreamReader:
+    """Reads the first page at once, and each further one when it is wanted.
+
+    A node gives each page only once. So the reader has a thread and a connection of its own, where
+    no interrupt can drop one. Both end with the stream.
+    """
+
+    def __init__(self, servers: Servers, caller: Caller, handle: Any) -> None:
+        self._exchange = BlockingExchange(servers)
+        self._caller = caller
+        self._process = os.getpid()
+        self._wishes: queue.SimpleQueue[int | None] = queue.SimpleQueue()  # None closes
+        self._news: queue.SimpleQueue[None] = queue.SimpleQueue()
+        self._number, self._page = -1, Page((), 0)
+        self._error: BaseException | None = None
+        threading.Thread(target=self._run, args=[handle], daemon=True).start()
+
+    def read(self, number: int, end: float) -> Page:
+        if self._process != os.getpid():
+            raise MayHaveRun("the stream belongs to the process that has asked for it")
+        self._wishes.put(number)
+        while self._number != number:
+            self._caller.check()
+            if self._error:
+                raise self._error
+            if (left := end - time.monotonic()) <= 0:
+                raise TimedOut("no item came in time")
+            with contextlib.suppress(queue.Empty):
+                self._news.get(timeout=min(left, SIGN_OF_LIFE_S))
+        return self._page
+
+    def close(self) -> None:
+        self._wishes.put(None)
+
+    def _run(self, handle: Any) -> None:
+        try:
+            self._read_pages(handle)
+        except Exception as error:  # nobody joins this thread, so the next read must tell
+            self._error = error_of_stream(error)
+        finally:
+            self._news.put(None)
+            self._exchange.close()
+
+    def _read_pages(self, handle: Any) -> None:
+        fields = {"stream": protocol.PACKERS.pack(handle)}
+        while True:
+            reply = self._exchange.control("ReadStream", fields, REQUEST_S)
+            self._exchange.pin()  # on another node, the reader's number is another actor's
+            fields = {"reader": reply["reader"]}
+            self._page = page_of(self._number + 1, reply)
+            self._number += 1
+            self._news.put(None)
+            if reply["is_over"]:
+                return
+            if not self._await_wish():
+                self._exchange.control("ReadStream", {**fields, "close": True}, REQUEST_S)
+                raise MayHaveRun("the stream was closed")
+
+    def _await_wish(self) -> bool:
+        """Returns False if the stream is closed."""
+        try:
+            while (wish := self._wishes.get(timeout=UNREAD_S_MAX)) is not None:
+                if wish > self._number:
+                    return True
+        except queue.Empty:
+            raise MayHaveRun(f"the stream was not read for {UNREAD_S_MAX} s") from None
+        return False
+
+
+class Stream(Pages[Any]):
+    """The items of a streamed reply. Closing or dropping it ends the stream."""
+
+    def __init__(self, reader: StreamReader) -> None:
+        super().__init__(reader.read, 0)
+        self._close = weakref.finalize(self, reader.close)
+
+    def _end(self) -> None:
+        super()._end()
+        self._close()

@@ -1,0 +1,104 @@
+"""Listening to a topic."""
+
+from __future__ import annotations
+
+import logging
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from troupe import protocol
+from troupe.blocking_exchange import never
+from troupe.caller import Caller
+from troupe.errors import TroupeError
+from troupe.pages import Page
+from troupe.steps import Ask, Pause, Repetition, Steps, Within, repetition_after
+
+WAIT_MS = 10_000  # for the next message, before the node is asked again
+LISTEN_S = WAIT_MS / 1000 + 2
+RETRY_S = 0.2
+QUIET_S = 3  # of an outage, before the log tells of it
+REMINDER_S = 60
+
+log = logging.getLogger("troupe")
+
+
+@dataclass(frozen=True)
+class Published:
+    """A message of a topic: the name of its struct, and its fields."""
+
+    message: str
+    fields: dict[str, Any]
+
+
+@dataclass(frozen=True)
+class Missed:
+    """A gap in a topic's messages. `count` is None if nobody knows how many, perhaps none."""
+
+    count: int | None
+
+
+def items_of(reply: dict[str, Any]) -> Iterator[Published | Missed]:
+    if reply["missed"]:
+        yield Missed(reply["missed"] if reply["missed"] > 0 else None)
+    for heard in reply["messages"]:
+        try:
+            fields = protocol.read(heard["body"])
+        except ValueError as error:  # one faulty publisher must not end each subscriber's loop
+            log.warning("a published %s is skipped: %s", heard["message"], error)
+            yield Missed(1)
+        else:
+            yield Published(heard["message"], fields)
+
+
+def is_lasting(error: TroupeError) -> bool:
+    return repetition_after(error, may_run_twice=True, is_served=True) is Repetition.NEVER
+
+
+class Outage:
+    """Logs why a subscription gets nothing: once that has lasted, and then once a minute."""
+
+    def __init__(self, topic: str) -> None:
+        self._topic = topic
+        self._log_at: float | None = None
+        self._is_logged = False
+
+    def note(self, error: TroupeError) -> None:
+        now = time.monotonic()
+        if self._log_at is None:
+            self._log_at = now + QUIET_S
+        if now >= self._log_at:
+            self._log_at, self._is_logged = now + REMINDER_S, True
+            log.warning("the subscription to '%s' is cut off; trying on: %s", self._topic, error)
+
+    def end(self) -> None:
+        if self._is_logged:
+            log.warning("the subscription to '%s' is connected again", self._topic)
+        self._log_at, self._is_logged = None, False
+
+
+class Listener:
+    """Reads the pages of one subscription, through any outage."""
+
+    def __init__(self, topic: str, caller: Caller, is_closed: Callable[[], bool] = never) -> None:
+        self._topic = topic
+        self._caller = caller
+        self._is_closed = is_closed
+        self._outage = Outage(topic)
+
+    def read(self, after: str) -> Steps[Page]:
+        listen = {"topic": self._topic, "after": after, "wait_ms": WAIT_MS}
+        while not self._is_closed():
+            self._caller.check()
+            try:
+                reply = yield Within(Ask(protocol.CONTROL, "Listen", listen), LISTEN_S)
+            except TroupeError as error:
+                if is_lasting(error):
+                    raise
+                self._outage.note(error)
+                yield Pause(RETRY_S)
+            else:
+                self._outage.end()
+                return Page(list(items_of(reply)), reply["next"])
+        raise StopAsyncIteration  # only an asyncio client ends its loops, until its next call
