@@ -65,7 +65,9 @@ T stored_field(base::Bytes fields, std::string_view name) {
 
 std::optional<base::Release> ReleaseCheck::release_named(std::string_view text) {
   using enum base::Release;
-  for (const auto& [name, release] : {std::pair{"0.2", v0_2}, {"0.3", v0_3}, {"0.4", v0_4}}) {
+  // No rule tells 0.5 from 0.4.
+  for (const auto& [name, release] :
+       {std::pair{"0.2", v0_2}, {"0.3", v0_3}, {"0.4", v0_4}, {"0.5", v0_4}}) {
     if (text == name || text == std::string{name} + ".0") {
       return release;
     }

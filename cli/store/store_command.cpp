@@ -209,7 +209,7 @@ Done StoreRun::check() {
   if (command_.release && !release_) {
     return Problem{ExitCode::usage, "wrong value for --release",
                    "this command does not know a release '" + release + "'",
-                   "write 0.2.0, 0.3.0 or 0.4.0; to go back further, restore an old backup"};
+                   "write 0.2.0, 0.3.0, 0.4.0 or 0.5.0; to go back further, restore an old backup"};
   }
   const auto counts = read_store({});
   if (!counts) {
