@@ -54,7 +54,8 @@ def awaits(counter: Counter, count: int) -> Counts:
     """Earlier releases lack this program, so it is compiled here with each build's library."""
     build, made = counter.programs.parent, counter.folder / "bench-awaits"
     cache = dict(re.findall(r"(?m)^(\w+):\w+=(.*)$", (build / "CMakeCache.txt").read_text()))
-    line = [cache["CMAKE_CXX_COMPILER"], "-std=c++20", "-O3", Path(__file__).with_name("awaits.cpp")]
+    source = Path(__file__).with_name("awaits.cpp")
+    line = [cache["CMAKE_CXX_COMPILER"], "-std=c++20", "-O3", source]
     line += [f"-I{cache['troupe_SOURCE_DIR']}", f"-I{build}/include", "-o", made]
     line += [build / name / f"libtroupe_{name}.a" for name in ("actors", "base")]
     output(*line, "-lspdlog", "-lfmt", "-lcctz")

@@ -66,6 +66,19 @@ class Operating(unittest.TestCase):
         self.assertRegex(first[-1], "^[0-9a-f]{8}$")
         self.assertEqual(second[-1], "2.1/" + first[-1])
 
+    def test_outlives_a_command_with_more_ids_than_it_has_time_for(self) -> None:
+        lines = Path(self.store, "lines")
+        lines.write_text("7\n" * 10_000)
+        self.troupe("work", "pause", "squares")
+        work = [f"{BIN}/troupe", "-q", "-s", self.server, "work"]
+        with lines.open() as jobs:
+            submit = ["submit", "squares", "Square", "--each-line", "--id", "b", "--timeout", "60s"]
+            subprocess.run(work + submit, stdin=jobs, capture_output=True, check=True)
+        ids = [f"b/{index}" for index in range(10_000)]
+        subprocess.run([*work, "cancel", "--timeout", "2s", *ids], capture_output=True, check=False)
+        self.assertIn("b/9999", self.troupe("work", "ls", "b/9999").stdout)
+        self.troupe("wait", "--for", "nodes=2")
+
     def test_lines_may_end_in_cr_but_must_end(self) -> None:
         lines = Path(self.store, "lines")
         lines.write_bytes(b'{"key": 7, "by": 1}\r{"key": 7.0, "by": 3.0}\r')
