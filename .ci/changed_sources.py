@@ -2,6 +2,7 @@
 
 import re
 import subprocess
+from collections.abc import Iterable
 from pathlib import Path, PurePosixPath
 
 from new_files import SUFFIXES, sources
@@ -32,6 +33,11 @@ def changed_files(root: Path) -> set[str] | None:
     # In a fresh clone HEAD is the parent branch, and nothing says that anybody has linted it.
     if base is None or base == git(root, "rev-parse", "HEAD"):
         return None
+    return files_since(root, base)
+
+
+def files_since(root: Path, base: str) -> set[str] | None:
+    """None if git lacks that commit."""
     edited = git(root, "diff", "--name-only", "--no-renames", "-z", base, "--")
     added = git(root, "ls-files", "--others", "--exclude-standard", "-z")
     if edited is None or added is None:
@@ -39,16 +45,42 @@ def changed_files(root: Path) -> set[str] | None:
     return set(f"{edited}\0{added}".split("\0")) - {""}
 
 
+def includes_of(root: Path, names: Iterable[str]) -> dict[str, list[str]]:
+    return {
+        name: INCLUDE.findall((root / name).read_text(errors="replace"))
+        for name in names
+        if PurePosixPath(name).suffix in SUFFIXES["c++"]
+    }
+
+
+def edited_sources(root: Path, base: str, among: list[str]) -> set[str] | None:
+    """The files edited since `base`, and one includer of each such header. None stands for all."""
+    is_checkout = git(root, "rev-parse", "--show-toplevel") == str(root)
+    edited = files_since(root, base) if is_checkout else None
+    if edited is None:
+        return None
+    includers: dict[str, set[str]] = {}
+    for name, headers in includes_of(root, among).items():
+        for header in headers:
+            for path in (header, str(PurePosixPath(name).parent / header)):
+                includers.setdefault(path, set()).add(name)
+    chosen = edited & set(among)
+    pending = sorted(chosen)
+    for header in pending:
+        if (found := includers.get(header)) and not found & chosen:
+            # Tests take longest, and a header needs an includer in turn.
+            first = min(found, key=lambda name: (name.endswith(".hpp"), ".test." in name, name))
+            chosen.add(first)
+            pending.append(first)
+    return chosen
+
+
 def changed_sources(root: Path) -> set[str] | None:
     """The files whose text or headers differ from the parent branch. None stands for all."""
     changed = changed_files(root)
     if changed is None or any(map(SETTINGS.fullmatch, changed)):
         return None
-    includes = {
-        name: INCLUDE.findall((root / name).read_text(errors="replace"))
-        for name in sources(root)
-        if PurePosixPath(name).suffix in SUFFIXES["c++"]
-    }
+    includes = includes_of(root, sources(root))
     # A header is known by its name without folders. That may take a file too many, but never too
     # few, however its include is spelled.
     known = {PurePosixPath(name).name for name in includes}

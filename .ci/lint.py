@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-from changed_sources import changed_sources
+from changed_sources import changed_sources, edited_sources
 from new_files import is_test, language_of, new_files
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -235,11 +235,10 @@ def select(paths: list[Path]) -> list[str]:
     return sorted(selected)
 
 
-def without_unchanged(checks: list[Check]) -> list[Check]:
-    """Only clang-tidy is slow enough to be spared what the parent branch has passed."""
-    changed = changed_sources(ROOT)
+def without_unchanged(checks: list[Check], changed: set[str] | None) -> list[Check]:
+    """Only clang-tidy is slow enough to be spared what an earlier commit has passed."""
     if changed is None:
-        print("lint: no parent branch with these settings, so clang-tidy reads all files")
+        print("lint: no earlier commit with these settings, so clang-tidy reads all files")
         return checks
     return [check for check in checks if check.tool != "clang-tidy" or check.file in changed]
 
@@ -265,6 +264,9 @@ def main() -> int:
     parser.add_argument(
         "--changed", action="store_true", help="spare clang-tidy what the parent branch has too"
     )
+    parser.add_argument(
+        "--edited", metavar="COMMIT", help="give clang-tidy only the files edited since then"
+    )
     parser.add_argument("--times", type=Path, help="append the time of each linter to this file")
     arguments = parser.parse_args()
     selected = select(arguments.paths or [ROOT])
@@ -277,7 +279,9 @@ def main() -> int:
     if arguments.format:
         checks = [check for check in checks if check.tool == "clang-format"]
     if arguments.changed:
-        checks = without_unchanged(checks)
+        checks = without_unchanged(checks, changed_sources(ROOT))
+    if arguments.edited:
+        checks = without_unchanged(checks, edited_sources(ROOT, arguments.edited, selected))
     programs = {tool: find_program(tool) for tool in sorted({check.tool for check in checks})}
     runs = gathered(checks)
     if "clang-tidy" in programs:

@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from changed_sources import changed_sources
+from changed_sources import changed_sources, edited_sources
 from new_files import line_hashes
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -126,6 +126,16 @@ class Changes(Project):
         self.assertEqual(self.changed(), reaching)
         (self.root / "base/inner.hpp").unlink()
         self.assertEqual(self.changed(), reaching)
+
+    def test_an_edited_header_gets_one_source_that_reaches_it(self):
+        root, users = self.root.resolve(), ["node/a.test.cpp", "node/b.cpp", "node/c.cpp"]
+        for name in users:
+            self.write(name, '#include "node/outer.hpp"\n')
+        headers = ["base/inner.hpp", "node/outer.hpp"]
+        self.leave_main()
+        self.write("base/inner.hpp", "int a;\n")
+        self.assertEqual(edited_sources(root, "HEAD", headers + users), {*headers, "node/b.cpp"})
+        self.assertIsNone(edited_sources(root, "unknown", headers + users))
 
     def test_takes_all_commits_of_the_branch_and_untracked_files(self):
         self.leave_main()

@@ -12,7 +12,7 @@ include(test_selection)
 # Each batch of tests instantiates the same templates again.
 if(TROUPE_ONLY_TESTS MATCHES "\\.cpp$")
   set(troupe_tests_a_batch 1)  # somebody edits these files, and waits for each batch
-elseif(TROUPE_PRECOMPILE)
+elseif(TROUPE_PRECOMPILE OR TROUPE_ONLY_TESTS STREQUAL "quick")
   set(troupe_tests_a_batch 32)
 else()
   set(troupe_tests_a_batch 8)
@@ -163,6 +163,9 @@ function(troupe_tests name)
   if(TROUPE_SANITIZE)
     # Optimising what sanitizers add to coroutines takes longer than all tests run.
     target_compile_options(${name} PRIVATE -O0)
+  else()
+    # The libraries keep -O3. For the tests' own code, it would take longer than all else.
+    target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
   endif()
   if(TROUPE_TEST_PREFIX)
     set(prefix TEST_PREFIX ${TROUPE_TEST_PREFIX})
@@ -170,8 +173,6 @@ function(troupe_tests name)
   set(options ${prefix} DISCOVERY_TIMEOUT 120 PROPERTIES TIMEOUT 900)
   if(name MATCHES "process-tests$")
     list(APPEND options LABELS cluster ${troupe_busy_cluster})
-  elseif(name MATCHES "^(sim|lifecycle|durable|all-features|hosting|registry|model)-tests$")
-    list(APPEND options LABELS simulated)  # no real clock, so they may run while a core is idle
   endif()
   if(quick)
     gtest_discover_tests(${name} TEST_FILTER "${quick}" ${options})

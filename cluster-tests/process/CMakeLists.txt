@@ -63,11 +63,16 @@ foreach(name own_process command_pools job_output shell_scripts service)
     "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/../stores;TROUPE_BIN=$<TARGET_FILE_DIR:troupe>")
 endforeach()
 
-# Takes minutes, so that ctest does not run it.
+# Takes minutes, so only `ctest -C endurance` runs it. The bank sleeps while the others run.
 add_executable(endurance-tests endurance.test.cpp
   ${PROJECT_SOURCE_DIR}/store/testing/postgres_server.cpp)
 target_link_libraries(endurance-tests PRIVATE process-harness GTest::gtest_main)
 troupe_warnings(endurance-tests)
+add_test(NAME endurance.bank CONFIGURATIONS endurance
+  COMMAND endurance-tests --gtest_filter=*.TheBank*)
+add_test(NAME endurance.others CONFIGURATIONS endurance
+  COMMAND endurance-tests --gtest_filter=-*.TheBank*)
+set_tests_properties(endurance.bank endurance.others PROPERTIES TIMEOUT 1500)
 
 # It is its own node, so it has a main().
 add_executable(cpp-client-tests client.test.cpp harness/process.cpp)

@@ -1,4 +1,4 @@
-// What takes minutes: run by hand, as README.md says.
+// What takes minutes: `./bootstrap endurance` runs it.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
