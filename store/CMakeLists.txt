@@ -5,7 +5,7 @@ troupe_module(store
     postgres/postgres_log.hpp postgres/postgres_place.hpp postgres/postgres_table.hpp
     postgres/postgres_finder.hpp postgres/spare_connection.hpp postgres/postgres_writer.hpp
     sqlite/sqlite_table.hpp sqlite/sqlite_upgrade.hpp commit_requests.hpp large_saves.hpp
-    commit_pace.hpp commit_pipeline.hpp due_lookups.hpp entry_reads.hpp
+    commit_pace.hpp commit_pipeline.hpp due_lookups.hpp entry_reads.hpp refused_holders.hpp
   SOURCES
     commit_thread.cpp group_commit.cpp local_folder.cpp log_file.cpp log_sync.cpp process_lock.cpp
     shared_log.cpp
@@ -19,7 +19,7 @@ troupe_module(store
     format/entry_merger.cpp format/progress_mark.cpp postgres/postgres_cursor.cpp
     copy/folder_export.cpp copy/folder_import.cpp copy/postgres_export.cpp copy/postgres_import.cpp
     commit_requests.cpp large_saves.cpp sqlite/value_rows.cpp sqlite/value_sweeper.cpp
-    commit_pace.cpp commit_pipeline.cpp due_lookups.cpp entry_reads.cpp
+    commit_pace.cpp commit_pipeline.cpp due_lookups.cpp entry_reads.cpp refused_holders.cpp
     postgres/postgres_entry_pages.cpp postgres/postgres_discards.cpp
     postgres/postgres_marks.cpp sqlite/folder_marks.cpp
     postgres/postgres_expiry.cpp sqlite/folder_expiry.cpp
@@ -35,6 +35,7 @@ troupe_module(store
     large_saves.test.cpp sqlite/value_sweeper.test.cpp commit_pace.test.cpp
     commit_pipeline.test.cpp due_lookups.test.cpp entry_reads.test.cpp
     postgres/postgres_marks.test.cpp sqlite/folder_marks.test.cpp
+    refused_holders.test.cpp sqlite/disk_faults.test.cpp postgres/server_faults.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe_postgres troupe_sqlite
   TEST_LINKS troupe_postgres troupe_sqlite)

@@ -48,6 +48,12 @@ Error closed() {
 Error refused(const std::string& name) {
   return {Errc::refused, "'" + name + "' has another holder, or its state was erased"};
 }
+Error refused(const StateTable::Save& save) {
+  if (!save.is_damaged) {
+    return refused(save.name);
+  }
+  return {Errc::refused, "the store of '" + save.name + "' is damaged; run 'troupe store check'"};
+}
 
 Result<State> answer_to(StateTable::Open open) {
   if (open.is_refused) {
@@ -561,6 +567,7 @@ Result<void> GroupCommit::overlap(Requests& requests) {
       return received;
     }
   }
+  refuse_later_saves(requests);
   pipeline_.send(requests);
   return {};
 }
@@ -610,6 +617,7 @@ Result<void> GroupCommit::choose(Requests& requests) {
 /// Leaves the requests that have to be repeated. Saves come first, so that whoever opens a name on
 /// this node finds what its holder before has saved.
 Result<void> GroupCommit::carry_out(Requests& requests) {
+  refuse_later_saves(requests);
   const Result<void> saved = save_all(requests);
   if (reader_ != nullptr && (!requests.queries.empty() || !requests.opens.empty())) {
     answer();  // each of them takes another round trip
@@ -657,14 +665,34 @@ Result<void> GroupCommit::save_all(Requests& requests) {
   return result;
 }
 
-/// Takes the first saves, which are stored.
-void GroupCommit::confirm_saves(Requests& requests, std::size_t count) {
+/// Call it right before saves go to the table. A holder has at most one save among the requests,
+/// and that never leaves while an earlier one is under way.
+void GroupCommit::refuse_later_saves(Requests& requests) {
+  if (refused_.is_empty()) {
+    return;
+  }
+  if (Requests later = refused_.take_saves(requests); !later.saves.empty()) {
+    answer_saves(later, later.saves.size());
+  }
+}
+
+void GroupCommit::answer_saves(Requests& requests, std::size_t count) {
   answers_.push_back([saves = take_first(requests.saves, count),
                       callbacks = take_first(requests.save_callbacks, count)] {
     for (std::size_t i = 0; i < saves.size(); ++i) {
-      callbacks[i](saves[i].is_refused ? Result<void>{refused(saves[i].name)} : Result<void>{});
+      callbacks[i](saves[i].is_refused ? Result<void>{refused(saves[i])} : Result<void>{});
     }
   });
+}
+
+/// Takes the first saves, which are stored or refused.
+void GroupCommit::confirm_saves(Requests& requests, std::size_t count) {
+  for (const StateTable::Save& each : std::span{requests.saves}.first(count)) {
+    if (each.is_refused) {
+      refused_.note_refused(each);
+    }
+  }
+  answer_saves(requests, count);
   requests.save_index = {};
   for (std::size_t i = 0; i < requests.saves.size(); ++i) {
     requests.index_of(requests.saves[i], i);
@@ -695,6 +723,7 @@ void GroupCommit::confirm_opens(Requests& requests, std::size_t count, base::Tim
   opens_pace_.note(count, now - began, now);
   for (const StateTable::Open& each : std::span{requests.opens}.first(count)) {
     note_damage(each.name, each.damage);
+    refused_.note_opened(each);
   }
   answers_.push_back([opens = take_first(requests.opens, count),
                       callbacks = take_first(requests.open_callbacks, count)]() mutable {

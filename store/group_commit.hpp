@@ -21,6 +21,7 @@
 #include "store/due_lookups.hpp"
 #include "store/entry_reads.hpp"
 #include "store/large_saves.hpp"
+#include "store/refused_holders.hpp"
 #include "store/state_table.hpp"
 
 namespace troupe::store {
@@ -29,6 +30,7 @@ namespace troupe::store {
 /// together: so the slower the disk, the larger the batch, up to 16 MiB and the size that
 /// CommitPace allows. Small saves pass large ones of other
 /// names; see LargeSaves. Small batches for a distant database overlap; see CommitPipeline.
+/// Later saves join one that has failed, and end with one that was refused; see RefusedHolders.
 ///
 /// It has no thread. CommitThread, or a simulation, calls commit() and answer() in turn.
 class GroupCommit final : public StateStore, public base::ExpiryStore {
@@ -117,6 +119,8 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   base::Result<void> save_all(Requests& requests);
   [[nodiscard]] std::span<StateTable::Open> next_opens(Requests& requests) const;
   base::Result<void> open_some(Requests& requests);
+  void refuse_later_saves(Requests& requests);
+  void answer_saves(Requests& requests, std::size_t count);
   void confirm_saves(Requests& requests, std::size_t count);
   void confirm_opens(Requests& requests, std::size_t count, base::TimePoint began);
   void note_commit(base::TimePoint began);
@@ -137,6 +141,7 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   std::atomic<base::Duration> backlog_{};
   LargeSaves large_{*table_, clock_};
   CommitPipeline pipeline_{*table_, clock_};
+  RefusedHolders refused_;
   DueLookups due_lookups_;
   EntryReads gathered_reads_;  ///< of a reader
   std::size_t last_batch_ = 0;

@@ -78,6 +78,38 @@ Result<void> write_file_durably(const std::string& path, std::string_view text) 
   return written ? sync_folder_of(path) : written;
 }
 
+Result<std::string> read_small_file(const std::string& path) {
+  const auto file =
+      static_cast<int>(TEMP_FAILURE_RETRY(::open(path.c_str(), O_RDONLY | O_CLOEXEC)));
+  if (file < 0) {
+    return system_error(path);
+  }
+  std::string text;
+  std::array<char, 512> part{};
+  ssize_t size = 0;
+  while ((size = TEMP_FAILURE_RETRY(::read(file, part.data(), part.size()))) > 0) {
+    text.append(part.data(), static_cast<std::size_t>(size));
+  }
+  Result<std::string> read = size == 0 ? Result<std::string>{std::move(text)} : system_error(path);
+  ::close(file);
+  return read;
+}
+
+Result<std::vector<std::string>> names_in_folder(const std::string& folder) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at{folder, error}, end; !error && at != end;
+       at.increment(error)) {
+    const std::string& path = at->path().native();
+    names.push_back(path.substr(path.rfind('/') + 1));
+  }
+  if (error) {
+    errno = error.value();
+    return system_error(folder);
+  }
+  return names;
+}
+
 Result<void> sync_path(const std::string& path) {
   const auto file =
       static_cast<int>(TEMP_FAILURE_RETRY(::open(path.c_str(), O_RDONLY | O_CLOEXEC)));

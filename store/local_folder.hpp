@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/errors.hpp"
 
@@ -33,5 +34,9 @@ void drop_cached_pages(const std::string& path);
 
 /// The error of the last system call, with what it was about: "names.1: No space left on device".
 [[nodiscard]] base::Error system_error(const std::string& subject);
+
+/// These two give all or an error, and never a part. `not_found`: the path does not exist.
+[[nodiscard]] base::Result<std::string> read_small_file(const std::string& path);
+[[nodiscard]] base::Result<std::vector<std::string>> names_in_folder(const std::string& folder);
 
 }  // namespace troupe::store

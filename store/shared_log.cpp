@@ -184,7 +184,11 @@ Result<void> SharedLog::check_read_part() const {
 Result<void> SharedLog::follow() {
   do {
     if (is_over_) {
-      if (auto entered = enter_newest(numbers()); !entered || is_over_) {
+      const auto all = numbers();
+      if (!all) {
+        return all.error();
+      }
+      if (auto entered = enter_newest(*all); !entered || is_over_) {
         return entered;
       }
     }
@@ -227,14 +231,17 @@ Result<void> SharedLog::enter_newest(const std::vector<std::uint64_t>& all) {
 Result<void> SharedLog::enter_next() {
   needs_synced_file_ = needs_synced_file_ || (file_ && file_->has_failed_sync());
   for (;;) {
-    const std::vector<std::uint64_t> all = numbers();
-    if (auto entered = enter_newest(all); !entered) {
+    const auto all = numbers();
+    if (!all) {
+      return all.error();
+    }
+    if (auto entered = enter_newest(*all); !entered) {
       return entered;
     }
     if (!is_over_) {
       return {};
     }
-    if (auto made = make(all.empty() ? 1 : all.front() + 1); !made) {
+    if (auto made = make(all->empty() ? 1 : all->front() + 1); !made) {
       return made;
     }
   }
@@ -317,10 +324,10 @@ Result<void> SharedLog::make(std::uint64_t number) {
 /// newest.
 void SharedLog::remove_before(std::uint64_t synced) const {
   std::error_code ignored;
-  for (const auto& file : std::filesystem::directory_iterator{options_.folder, ignored}) {
-    const auto [number, rest] = number_of(file.path().filename().string());
+  for (const auto& file : names_in_folder(options_.folder).value_or(std::vector<std::string>{})) {
+    const auto [number, rest] = number_of(file);
     if (number != 0 && number + 1 < synced) {
-      std::filesystem::remove(file.path(), ignored);
+      std::filesystem::remove(options_.folder + "/" + file, ignored);
     }
   }
 }
@@ -341,11 +348,15 @@ std::pair<std::uint64_t, std::string> SharedLog::number_of(const std::string& fi
   return {number, std::string{rest, end}};
 }
 
-std::vector<std::uint64_t> SharedLog::numbers() const {
+Result<std::vector<std::uint64_t>> SharedLog::numbers() const {
   std::vector<std::uint64_t> all;
-  std::error_code ignored;  // a folder that cannot be read has no files, and making one fails
-  for (const auto& file : std::filesystem::directory_iterator{options_.folder, ignored}) {
-    const auto [number, rest] = number_of(file.path().filename().string());
+  const auto files = names_in_folder(options_.folder);
+  // A missing folder has no files, and making one fails. One that cannot be read may have any.
+  if (!files && files.error().code != Errc::not_found) {
+    return files.error();
+  }
+  for (const auto& file : files.value_or(std::vector<std::string>{})) {
+    const auto [number, rest] = number_of(file);
     if (number != 0 && rest.empty()) {
       all.push_back(number);
     }

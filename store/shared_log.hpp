@@ -61,7 +61,7 @@ class SharedLog final : public Log {
   [[nodiscard]] std::string path(std::uint64_t number) const;
   [[nodiscard]] std::pair<std::uint64_t, std::string> number_of(const std::string& file) const;
   /// The numbers of all files, the newest first.
-  [[nodiscard]] std::vector<std::uint64_t> numbers() const;
+  [[nodiscard]] base::Result<std::vector<std::uint64_t>> numbers() const;
   base::Result<void> append_own();
   base::Result<void> apply_loaded();
   base::Result<void> sync_if_needed();

@@ -42,6 +42,7 @@ class StateTable {
     State state;
     bool is_refused = false;  ///< the answer
     Receipts ahead{};         ///< `state` has these entries too
+    bool is_damaged = false;  ///< it was refused for damage, and not for another holder
   };
   /// An entry with StateStore::value_prefix. It points into its save.
   struct Value {
@@ -63,6 +64,7 @@ class StateTable {
   virtual ~StateTable() = default;
   virtual base::Result<void> open(std::span<Open> batch) = 0;
   /// All of the batch is stored, or nothing. A refused save does not hinder the others.
+  /// After a refusal, the caller gives no save of that holder until it has opened the name again.
   /// A save with `is_gone` that has failed may be repeated, although its state is gone by then.
   /// After a failure, the receipts of the batch are void.
   virtual base::Result<void> save(std::span<Save> batch) = 0;

@@ -7,6 +7,7 @@
 
 #include "store/format/format.hpp"
 #include "store/shared_log.hpp"
+#include "store/sqlite/page_checksums.hpp"
 #include "store/sqlite/sqlite_upgrade.hpp"
 #include "store/sqlite/state_folder.hpp"
 
@@ -23,11 +24,14 @@ namespace {
 /// change, so nobody waits for its lock.
 class FolderExport {
  public:
-  FolderExport(const std::string& folder, StateMachine& names, StoreVisitor& visitor)
+  FolderExport(const std::string& folder, StateMachine& names, StoreVisitor& visitor,
+               bool skips_unreadable)
       : path_(folder),
         names_(names),
         visitor_(visitor),
-        states_(folder + "/states", [&visitor](const auto& text) { visitor.on_damage(text); }) {}
+        states_(
+            folder + "/states", [&visitor](const auto& text) { visitor.on_damage(text); },
+            skips_unreadable) {}
 
   Result<void> run();
 
@@ -85,6 +89,8 @@ FolderExport::Probe& FolderExport::probe_of(const StateFile& file) {
       auto opened = std::make_unique<StateFile>(file.path());
       (void)opened->progress();
       at->second.file = std::move(opened);
+    } catch (const FailedRead& error) {
+      states_.skip_or_throw(error);
     } catch (const DamagedPage& error) {
       visitor_.on_damage(error.what());
     }
@@ -98,11 +104,16 @@ void FolderExport::check_pages(const StateFile& file) {
       probe->values().accept_rows();
       if (auto rows = probe->connection().query("PRAGMA quick_check(1)");
           !rows.next() || rows.text(0) != "ok") {
+        if (take_failed_read()) {
+          throw FailedRead{file.path()};
+        }
         throw DamagedPage{damaged_file(file.path(), "has a damaged page").context};
       }
       auto count = probe->connection().query("SELECT count(*) FROM state");
       rows_ += count.next() ? count.number(0) : 0;
     }
+  } catch (const FailedRead& error) {
+    states_.skip_or_throw(error);
   } catch (const DamagedPage& error) {
     visitor_.on_damage(error.what());
   }
@@ -160,6 +171,8 @@ void FolderExport::visit_state(const std::string& name, const NewestCopy& found)
       visitor_.on_entry(key, states_.value_of(name, key, std::move(entry)));
       return true;
     });
+  } catch (const FailedRead& error) {
+    states_.skip_or_throw(SqliteError{"the state of '" + name + "' in " + error.what()});
   } catch (const DamagedState& error) {
     visitor_.on_damage(error.what());
   } catch (const DamagedPage&) {
@@ -169,7 +182,8 @@ void FolderExport::visit_state(const std::string& name, const NewestCopy& found)
 
 }  // namespace
 
-Result<void> export_folder(const std::string& folder, StateMachine& names, StoreVisitor& visitor) {
+Result<void> export_folder(const std::string& folder, StateMachine& names, StoreVisitor& visitor,
+                           bool skips_unreadable) {
   std::error_code error;
   if (!std::filesystem::exists(folder + "/format", error)) {
     if (error) {
@@ -186,7 +200,7 @@ Result<void> export_folder(const std::string& folder, StateMachine& names, Store
     visitor.on_damage(whole.error().context);
   }
   try {
-    return FolderExport{folder, names, visitor}.run();
+    return FolderExport{folder, names, visitor, skips_unreadable}.run();
   } catch (const SqliteError& failure) {
     return Error{Errc::unavailable, failure.what()};
   }

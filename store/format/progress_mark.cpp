@@ -4,10 +4,10 @@
 #include <unistd.h>
 
 #include <array>
-#include <fstream>
 #include <utility>
 
 #include "store/format/format.hpp"
+#include "store/local_folder.hpp"
 
 namespace troupe::store {
 
@@ -38,8 +38,16 @@ void ProgressMark::write(Point point) {
 }
 
 ProgressMark::Point ProgressMark::read() const {
+  return try_read().value_or(Point{});
+}
+
+std::optional<ProgressMark::Point> ProgressMark::try_read() const {
+  const auto text = read_small_file(path_);
+  if (!text) {
+    return text.error().code == base::Errc::not_found ? std::optional{Point{}} : std::nullopt;
+  }
   std::array<std::uint64_t, 3> words{};
-  std::ifstream{path_, std::ios::binary}.read(reinterpret_cast<char*>(words.data()), sizeof words);
+  text->copy(reinterpret_cast<char*>(words.data()), sizeof words);
   const Point point{words[0], words[1]};
   return words == words_of(point) ? point : Point{};
 }

@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace troupe::store {
@@ -29,6 +30,8 @@ class ProgressMark {
   void write(Point point);
   /// Call it before reading the other file.
   [[nodiscard]] Point read() const;
+  /// The same, but empty if the disk fails the read.
+  [[nodiscard]] std::optional<Point> try_read() const;
 
  private:
   const std::string path_;

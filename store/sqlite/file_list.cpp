@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <system_error>
 
 #include "store/local_folder.hpp"
@@ -76,7 +77,11 @@ std::string owner_lock_path(const std::string& file) {
 
 std::set<std::string> listed_state_files(const std::string& folder) {
   std::set<std::string> files;
-  std::ifstream list{file_list_path(folder)};
+  const auto text = read_small_file(file_list_path(folder));
+  if (!text && text.error().code != base::Errc::not_found) {
+    throw FailedRead{text.error()};
+  }
+  std::istringstream list{text.value_or("")};
   for (std::string name; list >> name;) {
     if (is_state_file_name(name)) {
       files.insert((fs::path{folder} / name).string());
@@ -88,8 +93,8 @@ std::set<std::string> listed_state_files(const std::string& folder) {
 std::set<std::string> present_state_files(const std::string& folder) {
   std::set<std::string> files;
   std::error_code error;
-  for (const auto& entry : fs::directory_iterator{folder, error}) {
-    const std::string& path = entry.path().native();
+  for (fs::directory_iterator at{folder, error}, end; !error && at != end; at.increment(error)) {
+    const std::string& path = at->path().native();
     if (is_state_file_name(std::string_view{path}.substr(path.rfind('/') + 1))) {
       files.insert(path);
     }

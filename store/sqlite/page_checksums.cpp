@@ -12,6 +12,7 @@
 #include <new>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "base/log.hpp"
 #include "store/format/format.hpp"
@@ -69,9 +70,21 @@ std::uint64_t page_checksum(Page page, sqlite3_int64 offset) {
   return htole64(sum.add(content).value());
 }
 
+constinit thread_local bool has_failed_read = false;
+
+/// SQLite reports EIO as a damaged file, so only this note tells the two apart. The code stays as
+/// it is: any other would end the transaction of an export that skips a bad block.
+int read_unchecked(sqlite3_file* file, void* data, int size, sqlite3_int64 offset) {
+  const int code = checked_part(file)->plain->xRead(file, data, size, offset);
+  if (code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ) {
+    has_failed_read = true;
+  }
+  return code;
+}
+
 int read_checked(sqlite3_file* file, void* data, int size, sqlite3_int64 offset) {
   CheckedFile& checked = *checked_part(file);
-  const int code = checked.plain->xRead(file, data, size, offset);
+  const int code = read_unchecked(file, data, size, offset);
   if (code != SQLITE_OK || !is_checked_page(checked, data, size, offset)) {
     return code;
   }
@@ -118,7 +131,7 @@ int write_checked(sqlite3_file* file, const void* data, int size, sqlite3_int64 
 int read_frames(sqlite3_file* log, void* data, int size, sqlite3_int64 offset) {
   const sqlite3_io_methods& plain = *checked_part(log)->plain;
   const int code = GatheredFrames::flush(log, plain);
-  return code == SQLITE_OK ? plain.xRead(log, data, size, offset) : code;
+  return code == SQLITE_OK ? read_unchecked(log, data, size, offset) : code;
 }
 
 int write_frames(sqlite3_file* log, const void* data, int size, sqlite3_int64 offset) {
@@ -164,7 +177,8 @@ int sync_pages(sqlite3_file* file, int flags) {
   return code;
 }
 
-int open_checked(sqlite3_vfs* /*own*/, const char* name, sqlite3_file* file, int flags,
+template <bool has_checks>
+int open_wrapped(sqlite3_vfs* /*own*/, const char* name, sqlite3_file* file, int flags,
                  int* out_flags) {
   const int code = plain_file_system().xOpen(&plain_file_system(), name, file, flags, out_flags);
   const bool is_log = (flags & SQLITE_OPEN_WAL) != 0;
@@ -172,26 +186,43 @@ int open_checked(sqlite3_vfs* /*own*/, const char* name, sqlite3_file* file, int
     auto* const checked =
         new (checked_part(file)) CheckedFile{*file->pMethods, file->pMethods, name};
     checked->methods.iVersion = 2;  // has no mapped pages, which would pass the checks by
-    checked->methods.xRead = is_log ? read_frames : read_checked;
-    checked->methods.xWrite = is_log ? write_frames : write_checked;
-    checked->methods.xSync = is_log ? sync_frames : sync_pages;
+    if constexpr (has_checks) {
+      checked->methods.xRead = is_log ? read_frames : read_checked;
+      checked->methods.xWrite = is_log ? write_frames : write_checked;
+      checked->methods.xSync = is_log ? sync_frames : sync_pages;
+    } else {
+      checked->methods.xRead = read_unchecked;
+    }
     file->pMethods = &checked->methods;
   }
   return code;
 }
 
-}  // namespace
-
-const char* checksum_file_system() {
+template <bool has_checks>
+const char* wrapped_file_system() {
   static const char* const name = [] {
     static sqlite3_vfs own = plain_file_system();
-    own.zName = "troupe-checksums";
+    own.zName = has_checks ? "troupe-checksums" : "troupe-unchecked";
     own.szOsFile += static_cast<int>(sizeof(CheckedFile));
-    own.xOpen = open_checked;
+    own.xOpen = open_wrapped<has_checks>;
     sqlite3_vfs_register(&own, 0);
     return own.zName;
   }();
   return name;
+}
+
+}  // namespace
+
+const char* checksum_file_system() {
+  return wrapped_file_system<true>();
+}
+
+const char* unchecked_file_system() {
+  return wrapped_file_system<false>();
+}
+
+bool take_failed_read() {
+  return std::exchange(has_failed_read, false);
 }
 
 }  // namespace troupe::store

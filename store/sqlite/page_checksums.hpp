@@ -14,5 +14,11 @@ inline constexpr int page_checksum_bytes = 8;
 /// Other programs can read such a file. If they move pages from the write-ahead log to it, these
 /// have the checksum 0, which is not checked.
 [[nodiscard]] const char* checksum_file_system();
+/// The name of a file system that only notes failed reads, as the one above does too.
+[[nodiscard]] const char* unchecked_file_system();
+
+/// Whether the disk has failed a read of this thread since the last call. SQLite itself reports
+/// such a page as damaged.
+[[nodiscard]] bool take_failed_read();
 
 }  // namespace troupe::store

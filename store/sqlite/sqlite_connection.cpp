@@ -42,11 +42,15 @@ constexpr int busy_ms_max = 100;
 [[noreturn]] void throw_last_error(sqlite3* database) {
   const std::string path = sqlite3_db_filename(database, "main");
   const std::string reason = sqlite3_errmsg(database);
-  if (const int code = sqlite3_errcode(database); code == SQLITE_CORRUPT || code == SQLITE_NOTADB) {
-    throw DamagedPage{damaged_file(path, "is damaged: " + reason).context};
-  }
   if (sqlite3_extended_errcode(database) == SQLITE_IOERR_FSYNC) {
     throw FailedSync{path + ": " + reason + " in a sync"};
+  }
+  // The next read may succeed. So the request has to be repeated, and must not be refused (G15).
+  if (take_failed_read()) {
+    throw FailedRead{path};
+  }
+  if (const int code = sqlite3_errcode(database); code == SQLITE_CORRUPT || code == SQLITE_NOTADB) {
+    throw DamagedPage{damaged_file(path, "is damaged: " + reason).context};
   }
   throw SqliteError{path + ": " + reason};
 }
@@ -85,11 +89,16 @@ base::WallTime SqliteRows::time(int column) const {
 }
 
 SqliteConnection::SqliteConnection(const std::string& path, int flags, Pages pages) {
-  const char* const file_system = pages == Pages::checked ? checksum_file_system() : nullptr;
+  const char* const file_system =
+      pages == Pages::checked ? checksum_file_system() : unchecked_file_system();
+  (void)take_failed_read();  // of a connection that was closed
   if (sqlite3_open_v2(path.c_str(), &database_, flags | SQLITE_OPEN_NOMUTEX, file_system) !=
       SQLITE_OK) {
     const std::string reason = sqlite3_errmsg(database_);
     sqlite3_close(database_);
+    if (take_failed_read()) {
+      throw FailedRead{path};
+    }
     throw SqliteError{path + ": " + reason};
   }
   sqlite3_busy_timeout(database_, busy_ms_max);
@@ -206,8 +215,10 @@ void SqliteConnection::bind(sqlite3_stmt* statement, int index, base::WallTime v
 void SqliteConnection::bind(sqlite3_stmt* statement, int index, base::ByteView value) {
   if (value.empty()) {
     sqlite3_bind_zeroblob(statement, index, 0);  // an empty vector's pointer may be null
-  } else {
-    sqlite3_bind_blob64(statement, index, value.data(), value.size(), SQLITE_STATIC);
+  } else if (sqlite3_bind_blob64(statement, index, value.data(), value.size(), SQLITE_STATIC) !=
+             SQLITE_OK) {
+    // It would count as NULL, and INSERT OR IGNORE would leave its row out in silence (G15).
+    throw SqliteError{"SQLite cannot store a value of " + std::to_string(value.size()) + " bytes"};
   }
 }
 

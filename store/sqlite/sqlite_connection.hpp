@@ -11,6 +11,7 @@
 
 #include "base/bytes.hpp"
 #include "base/clock.hpp"
+#include "base/errors.hpp"
 
 namespace troupe::store {
 
@@ -24,6 +25,14 @@ class SqliteError : public std::runtime_error {
 class DamagedPage : public SqliteError {
  public:
   using SqliteError::SqliteError;
+};
+
+/// The disk has failed a read. That says nothing about the file, and the next one may succeed.
+class FailedRead : public SqliteError {
+ public:
+  explicit FailedRead(const std::string& path)
+      : SqliteError(path + ": disk I/O error in a read; if it lasts, check the disk") {}
+  explicit FailedRead(const base::Error& error) : SqliteError(error.context) {}
 };
 
 /// The disk has refused a sync. A later sync that succeeds does not cover the same pages.

@@ -36,6 +36,11 @@ Error nothing(const std::string& name) {
   return {Errc::not_found, "no state of '" + name + "'"};
 }
 
+void refuse_for_damage(StateTable::Save& save, const std::string& damage) {
+  base::log(base::LogLevel::error, "store", "'{}' cannot be stored: {}", save.name, damage);
+  save.is_refused = save.is_damaged = true;
+}
+
 /// No two processes write one file. So that none overlooks what another one does at the same
 /// moment, each first commits to its own file, and then reads the others: of two that meet, at
 /// least one sees the other.
@@ -116,7 +121,7 @@ class SqliteTable final : public StateTable {
   void write_values(std::span<const Value> values);
   void save_all(std::span<Save> batch) { save_and_claim(batch, {}); }
   void save_and_claim(std::span<Save> batch, std::span<const Open> next);
-  bool has_successor(const StateFile& file, const Save& save, std::uint64_t generation);
+  bool has_successor(const StateFile& file, Save& save, std::uint64_t generation);
   Result<void> overrule(const std::string& name, const base::Bytes* fields);
   bool is_outdated(StateFile& file, const std::string& name);
   bool is_due_at_once(const std::string& name);
@@ -209,10 +214,7 @@ Result<void> SqliteTable::save_before(std::span<Save> batch, std::span<const Ope
       return saved;
     }
   }
-  return around_damage(batch, &SqliteTable::save_all, [](Save& each, const std::string& damage) {
-    base::log(base::LogLevel::error, "store", "'{}' cannot be stored: {}", each.name, damage);
-    each.is_refused = true;
-  });
+  return around_damage(batch, &SqliteTable::save_all, refuse_for_damage);
 }
 
 /// Returns false if the file's row refuses the save.
@@ -254,8 +256,8 @@ void SqliteTable::save_and_claim(std::span<Save> batch, std::span<const Open> ne
         const StateHead head = file.head(batch[i].name);
         generations[i] = head.generation;
         batch[i].is_refused = !write_save(file, batch[i], head);
-      } catch (const DamagedState&) {
-        batch[i].is_refused = true;
+      } catch (const DamagedState& error) {
+        refuse_for_damage(batch[i], error.what());
       }
     }
     claim_early(file, batch, next);
@@ -274,7 +276,7 @@ void SqliteTable::save_and_claim(std::span<Save> batch, std::span<const Open> ne
 }
 
 /// Whether another process has opened the name, or erased or set its state.
-bool SqliteTable::has_successor(const StateFile& file, const Save& save, std::uint64_t generation) {
+bool SqliteTable::has_successor(const StateFile& file, Save& save, std::uint64_t generation) {
   try {
     return std::ranges::any_of(folder_.files(), [&](StateFile* other) {
       if (other == &file || !other->claims().may_have_holder_from(save.name, save.epoch)) {
@@ -284,7 +286,8 @@ bool SqliteTable::has_successor(const StateFile& file, const Save& save, std::ui
       return head.holder > save.epoch || std::tuple{head.epoch, head.generation, head.is_erased} >
                                              std::tuple{save.epoch, generation, false};
     });
-  } catch (const DamagedState&) {
+  } catch (const DamagedState& error) {
+    refuse_for_damage(save, error.what());
     return true;
   }
 }

@@ -5,7 +5,7 @@
 
 #include <cerrno>
 #include <filesystem>
-#include <fstream>
+#include <sstream>
 
 #include "base/log.hpp"
 #include "store/format/folder_upgrade.hpp"
@@ -148,7 +148,11 @@ base::Result<void> upgrade_store_folder(const std::string& folder, const std::st
 base::Result<void> check_store_folder(const std::string& folder) {
   std::string key;
   std::string format;
-  if (!(std::ifstream{folder + "/format"} >> key >> format) || key != "format") {
+  const auto text = read_small_file(folder + "/format");
+  if (!text && text.error().code != base::Errc::not_found) {
+    return text.error();
+  }
+  if (!(std::istringstream{text.value_or("")} >> key >> format) || key != "format") {
     return base::Error{base::Errc::malformed,
                        folder + "/format does not name a format; restore it from a backup"};
   }

@@ -44,8 +44,11 @@ void NewestCopy::merge(StateFile& from, const StateHead& other) {
   }
 }
 
-StateFolder::StateFolder(std::string folder, Complain salvage)
-    : folder_(std::move(folder)), salvage_(std::move(salvage)), list_(file_list_path(folder_)) {}
+StateFolder::StateFolder(std::string folder, Complain salvage, bool skips_unreadable)
+    : folder_(std::move(folder)),
+      salvage_(std::move(salvage)),
+      skips_unreadable_(skips_unreadable),
+      list_(file_list_path(folder_)) {}
 
 void StateFolder::connect() {
   std::error_code missing;
@@ -73,6 +76,10 @@ void StateFolder::add(const std::string& path) {
   Connected& connected = connected_[path];
   std::error_code error;
   const std::uintmax_t bytes = std::filesystem::file_size(path, error);
+  if (error && error != std::errc::no_such_file_or_directory) {
+    skip_or_throw(SqliteError{path + ": " + error.message()});
+    return;
+  }
   if (error || bytes == 0) {
     complain(damaged_file(path, error ? "is missing" : "is empty").context);
     return;
@@ -93,6 +100,8 @@ void StateFolder::add(const std::string& path) {
     opened->connection().run("PRAGMA wal_autocheckpoint=16000");
     files_.push_back(opened.get());
     connected.file = std::move(opened);
+  } catch (const FailedRead& failure) {
+    skip_or_throw(failure);
   } catch (const SqliteError& failure) {
     complain(failure.what());
   }
@@ -123,6 +132,13 @@ void StateFolder::complain(const std::string& damage) const {
     throw SqliteError{damage};
   }
   salvage_(damage);
+}
+
+void StateFolder::skip_or_throw(const SqliteError& failed_read) const {
+  if (!skips_unreadable_) {
+    throw SqliteError{failed_read.what()};
+  }
+  complain(failed_read.what());
 }
 
 void StateFolder::close() {
@@ -216,6 +232,9 @@ bool StateFolder::advance(HeadCursor& cursor) const {
       cursor.name = StateFile::name_in(cursor.rows);
       cursor.head = cursor.file.checked_head(cursor.name, cursor.rows);
       return true;
+    } catch (const FailedRead& failure) {
+      skip_or_throw(failure);
+      return false;
     } catch (const DamagedPage&) {
       const std::string what = "cannot be read after the name '" + cursor.name + "'";
       complain(damaged_file(cursor.file.path(), what).context);

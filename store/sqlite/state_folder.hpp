@@ -34,7 +34,10 @@ class StateFolder {
 
   /// With `salvage`, it reads what is left of damaged files, and tells that function of them. It
   /// then skips damaged rows.
-  explicit StateFolder(std::string folder, Complain salvage = {});
+  explicit StateFolder(std::string folder, Complain salvage = {}, bool skips_unreadable = false);
+
+  /// A failed read may pass, so it counts as damage only with `skips_unreadable`.
+  void skip_or_throw(const SqliteError& failed_read) const;
 
   /// Connects to the files that are new. Throws if one is missing, cut, or not of this folder.
   void connect();
@@ -77,6 +80,7 @@ class StateFolder {
 
   const std::string folder_;
   const Complain salvage_;
+  const bool skips_unreadable_;
   const std::string list_;
   std::uintmax_t list_bytes_ = 0;  ///< before the last connect()
   std::map<std::string, Connected> connected_;
