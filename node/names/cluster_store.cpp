@@ -137,7 +137,11 @@ base::Result<void> ClusterStore::open_own() {
 }
 
 base::Result<void> ClusterStore::open_folder(const std::string& folder) {
-  if (const auto there = read_store_id(folder); last_ && there != last_->id) {
+  const auto read = try_read_store_id(folder);
+  if (!read) {
+    return read.error();
+  }
+  if (const std::optional<StoreId>& there = *read; last_ && there != last_->id) {
     return Error{Errc::refused,
                  "this node has used " + store_text(last_->id) + ", but finds " +
                      (there                      ? store_text(*there)
@@ -197,7 +201,9 @@ bool ClusterStore::is_database() const {
 /// The folder of a store as this process sees it. Empty if it does not see it.
 std::string ClusterStore::folder_of(const StoreId& store) const {
   for (const std::string& folder : {store.folder, own_.folder}) {
-    if (read_store_id(folder) == store) {
+    // The log of names is opened once in a life. A failed read must not take it from this node.
+    if (const auto id = try_read_store_id(folder);
+        id ? *id == store : folder == own_.folder && store == own_) {
       return folder;
     }
   }

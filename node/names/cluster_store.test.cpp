@@ -81,6 +81,15 @@ TEST_F(ClusterStoreTest, IsTheLastOneAfterARestart) {
   EXPECT_EQ(start("/b")->usable().error().code, base::Errc::refused);
 }
 
+TEST_F(ClusterStoreTest, TakesAFailedReadOfItsIdentityForNoDamage) {
+  const auto here = start("/a");
+  const std::string id = here->own().folder + "/id";
+  fs::remove(id);
+  fs::create_directory(id);  // it can be opened, but each read fails
+  EXPECT_TRUE(reaches(*here, here->own()));
+  EXPECT_EQ(start("/a")->usable().error().code, base::Errc::unavailable);
+}
+
 TEST_F(ClusterStoreTest, IsNotReachedIfItsFolderHasAnother) {
   const auto here = start("/a");
   registry::StoreId elsewhere = here->own();

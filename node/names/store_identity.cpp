@@ -5,7 +5,7 @@
 
 #include <array>
 #include <filesystem>
-#include <fstream>
+#include <sstream>
 
 #include "base/clock.hpp"
 #include "base/random.hpp"
@@ -29,6 +29,12 @@ std::string this_machine() {
 
 std::string place_text(const StoreId& store) {
   return store.folder + (store.machine.empty() ? "" : " on " + store.machine);
+}
+
+/// Empty if the file is missing, or belongs to another user. A failed read must not look like
+/// damage, whose cure is to replace the file.
+base::Result<std::string> read_identity_file(const std::string& path) {
+  return ::access(path.c_str(), R_OK) == 0 ? store::read_small_file(path) : std::string{};
 }
 
 /// Each node with --data founds a store, but most join a cluster that has another one.
@@ -62,11 +68,19 @@ std::string how_to_change_store(const std::string& data) {
 }
 
 std::optional<StoreId> read_store_id(const std::string& folder) {
-  StoreId id{.folder = folder};
-  if (!folder.empty() && std::ifstream{folder + "/id"} >> id.founded >> id.number >> id.machine) {
-    return id;
+  return try_read_store_id(folder).value_or(std::nullopt);
+}
+
+base::Result<std::optional<StoreId>> try_read_store_id(const std::string& folder) {
+  const auto text = folder.empty() ? std::string{} : read_identity_file(folder + "/id");
+  if (!text) {
+    return text.error();
   }
-  return std::nullopt;
+  StoreId id{.folder = folder};
+  if (std::istringstream{*text} >> id.founded >> id.number >> id.machine) {
+    return std::optional{id};
+  }
+  return std::optional<StoreId>{};
 }
 
 base::Result<StoreId> found_store(const std::string& folder, std::uint64_t seed) {
@@ -84,7 +98,11 @@ base::Result<StoreId> found_store(const std::string& folder, std::uint64_t seed)
     return base::Error{base::Errc::unavailable,
                        "the folder " + folder + " cannot be written: " + written.error().context};
   }
-  if (const auto id = read_store_id(folder)) {
+  const auto read = try_read_store_id(folder);
+  if (!read) {
+    return read.error();
+  }
+  if (const std::optional<StoreId>& id = *read) {
     return *id;
   }
   return base::Error{base::Errc::malformed,
@@ -96,7 +114,11 @@ base::Result<StoreId> found_store(const std::string& folder, std::uint64_t seed)
 
 base::Result<void> check_cluster_of(const StoreId& store, const std::string& cluster) {
   const std::string path = store.folder + "/format";
-  std::ifstream file{path};
+  const auto text = read_identity_file(path);
+  if (!text) {
+    return text.error();
+  }
+  std::istringstream file{*text};
   for (std::string key, value; file >> key >> value;) {
     if (key == "cluster" && value != cluster) {
       if (std::error_code ignored; was_used(store) || !fs::remove(path, ignored)) {
@@ -114,7 +136,11 @@ base::Result<std::optional<LastStore>> read_last_store(const std::string& data) 
     return std::optional<LastStore>{};
   }
   const fs::path root = fs::canonical(data, ignored);
-  std::ifstream file{path};
+  const auto text = read_identity_file(path);
+  if (!text) {
+    return text.error();
+  }
+  std::istringstream file{*text};
   LastStore last;
   std::getline(file, last.folder);
   if (last.folder.starts_with('/') && file.peek() == EOF) {

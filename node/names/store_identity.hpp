@@ -17,6 +17,9 @@ namespace troupe::node {
 
 /// Empty if the folder has no store.
 [[nodiscard]] std::optional<registry::StoreId> read_store_id(const std::string& folder);
+/// The same, but it fails if the disk does: the folder may then have any store.
+[[nodiscard]] base::Result<std::optional<registry::StoreId>> try_read_store_id(
+    const std::string& folder);
 /// Founds a store in the folder, unless there is one. Of several processes, one succeeds.
 [[nodiscard]] base::Result<registry::StoreId> found_store(const std::string& folder,
                                                           std::uint64_t seed);
