@@ -119,7 +119,7 @@ struct BatchStatus {
   bool is_accepted = false;  ///< see AcceptBatch
 
   [[nodiscard]] std::uint64_t ended() const { return replied + failed; }
-  [[nodiscard]] bool is_over() const { return is_closed && ended() == size; }
+  [[nodiscard]] bool is_over() const { return is_closed && ended() >= size; }
   TROUPE_MESSAGE(BatchStatus, id, to, message, size, replied, failed, running, is_closed,
                  is_cancelled, failure, created, expires, is_paused, progress_done, progress_total,
                  failures, start, is_cut_short, is_accepted)

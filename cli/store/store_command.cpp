@@ -10,6 +10,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "cli/store/batch_check.hpp"
 #include "cli/store/export_file.hpp"
 #include "cli/store/export_reader.hpp"
 #include "cli/store/node_settings.hpp"
@@ -165,11 +166,14 @@ Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&
                        [this](const std::string& damage) { on_damage(damage); }},
                       progress_};
   ReleaseCheck release_check{release_.value_or(base::Release::unknown), writer};
-  auto& visitor = release_ ? static_cast<store::StoreVisitor&>(release_check) : writer;
+  BatchCheck checks{release_ ? static_cast<store::StoreVisitor&>(release_check) : writer};
+  // A batch with too many results can be copied as it is, and must not prevent a backup.
+  const bool is_check = command_.what == StoreCommand::What::check;
+  auto& visitor = is_check ? static_cast<store::StoreVisitor&>(checks) : writer;
   try {
     const auto read =
         place_.url.empty()
-            ? store::export_folder(place_.folder, writer.names(), visitor)
+            ? store::export_folder(place_.folder, writer.names(), visitor, command_.skips_damaged)
             : store::export_postgres({place_.url, place_.cluster}, writer.names(), visitor);
     progress_.clear();
     if (!read) {

@@ -226,12 +226,15 @@ BatchStanding BatchFields::standing_at(base::WallTime now) const {
 }
 
 control::BatchStatus BatchFields::stored_status() const {
+  // A job may have two results. Released clients wait until the counts add up to the size exactly.
+  // Replies give way, so that no failure is hidden.
+  const std::uint64_t failed = std::min(status.failed, status.size);
   control::BatchStatus shown{.id = status.id,
                              .to = status.to,
                              .message = status.message,
                              .size = status.size,
-                             .replied = status.replied,
-                             .failed = status.failed,
+                             .replied = std::min(status.replied, status.size - failed),
+                             .failed = failed,
                              .is_closed = status.is_closed,
                              .is_cancelled = status.is_cancelled,
                              .failure = status.failure,

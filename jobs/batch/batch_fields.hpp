@@ -94,7 +94,7 @@ struct BatchFields {
                    cancelled_retries, first_failed, last_failed, retried, stuck_stages, paged,
                    input_times, retry_times, marked_retries, tells_schedule)
 
-    /// A node of 0.2.0 may have given one job two results.
+    /// A node before 0.6.0 may have given one job two results.
     [[nodiscard]] std::uint64_t open() const { return size - std::min(size, replied + failed); }
     [[nodiscard]] bool is_over() const { return is_closed && open() == 0; }
   };

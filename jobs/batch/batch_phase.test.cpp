@@ -22,6 +22,18 @@ TEST(BatchPhase, ReleasesNoFollowerOfABatchThatWasCutShortUntilItsLastPartComes)
   EXPECT_EQ(batch.standing_at({}).state, State::succeeded);
 }
 
+TEST(BatchPhase, ShowsABatchWithTooManyResultsAsOverAndHidesNoFailure) {
+  for (const std::uint64_t failed : {0U, 1U, 13U}) {
+    const BatchFields batch{
+        .status = {
+            .id = "film", .size = 12, .replied = 13 - failed, .failed = failed, .is_closed = true}};
+    EXPECT_EQ(batch.stored_status().ended(), 12U) << "released clients wait for exactly that";
+    EXPECT_EQ(batch.stored_status().failed, std::min<std::uint64_t>(failed, 12));
+  }
+  const control::BatchStatus of_earlier_node{.size = 12, .replied = 13, .is_closed = true};
+  EXPECT_TRUE(of_earlier_node.is_over());
+}
+
 TEST(BatchPhase, ReleasesTheFollowersOfAnAcceptedBatchButDoesNotCallItASuccess) {
   BatchFields batch{.status = {.id = "film", .size = 1, .failed = 1, .is_closed = true}};
   accept_batch(batch);

@@ -108,7 +108,7 @@ class BatchProgress:
 
     @property
     def is_over(self) -> bool:
-        return self.is_closed and self.replied + self.failed == self.size
+        return self.is_closed and self.replied + self.failed >= self.size
 
 
 @dataclass(frozen=True)
