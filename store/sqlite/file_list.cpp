@@ -113,14 +113,25 @@ bool is_empty_file(const std::string& file) {
 void prepare_state_file(const std::string& folder, int number) {
   const std::string path = state_file_path(folder, number);
   const std::string list = file_list_path(folder);
-  if (listed_state_files(folder).contains(path)) {
-    sync_list(list);  // the process that listed it may have been killed before its sync
-    return;
+  const auto is_missing = [&] {
+    return !present_state_files(folder).contains(path) || is_empty_file(path);
+  };
+  try {
+    if (listed_state_files(folder).contains(path)) {
+      sync_list(list);  // the process that listed it may have been killed before its sync
+      return;
+    }
+  } catch (const FailedRead&) {
+    // After a failed sync, Linux may fail to read that page until it is written again. A second
+    // line does no harm. But a new file must never stand in for a listed one that is lost.
+    if (is_missing()) {
+      throw;
+    }
   }
   if (::access(list.c_str(), R_OK | W_OK) != 0) {
     require_written(system_error(list));
   }
-  if (!present_state_files(folder).contains(path) || is_empty_file(path)) {
+  if (is_missing()) {
     make_state_file(path);
   } else if (StateFile{path}.progress().commits > 0) {
     return;

@@ -190,7 +190,8 @@ bool StateFolder::try_view(const std::function<void()>& work, const StateFile* w
   }
   for (StateFile* const each : files_) {
     if (each != written) {
-      each->connection().run("COMMIT");
+      // SQLite refuses to commit once it has met damage, and a salvage goes on behind that.
+      each->connection().run(salvage_ ? "ROLLBACK" : "COMMIT");
     }
   }
   return is_whole;
