@@ -250,6 +250,8 @@ void add_failed_tables(const control::EndedJobs& failed, const Context& context,
     if (!failed.next.empty()) {
       tables.back().remarks = {"and maybe more; add --failed"};
     }
+  } else if (!failed.next.empty()) {
+    tables.push_back({.remarks = {"the search for failed jobs has not ended; add --failed"}});
   }
 }
 

@@ -70,6 +70,9 @@ class CommandWay(Way):
     def result(self, batch: str, message: str, seconds: float) -> Any:
         return self._run("work", "results", batch, seconds=seconds)["reply"]
 
+    def follow(self, batch: str) -> Any:
+        return [result["index"] for result in self._run("work", "wait", batch)]
+
     def batches(self, prefix: str) -> Any:
         ids = sorted(each["id"] for each in self._list("--limit=1000")["batches"])
         return [each for each in ids if each.startswith(prefix)]

@@ -76,6 +76,9 @@ class CppWay(Way):
     def result(self, batch: str, message: str, seconds: float) -> Any:
         return self._call(f"result {message}", batch, timeout=f"{seconds}s")
 
+    def follow(self, batch: str) -> Any:
+        return self._call("follow", batch)
+
     def batches(self, prefix: str) -> Any:
         return self._call("batches", prefix)
 

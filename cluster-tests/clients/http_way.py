@@ -22,7 +22,7 @@ class HttpWay(Way):
 
     @contextlib.contextmanager
     def _open(
-        self, path: str, body: Fields | None = None, key: str = ""
+        self, path: str, body: Fields | None = None, key: str = "", accept: str = "*/*"
     ) -> Iterator[http.client.HTTPResponse]:
         headers = {"Content-Type": "application/json"} | ({"Idempotency-Key": key} if key else {})
         connection = http.client.HTTPSConnection(
@@ -30,7 +30,7 @@ class HttpWay(Way):
         )
         with contextlib.closing(connection):
             if body is None:
-                connection.request("GET", f"/v1/{path}")
+                connection.request("GET", f"/v1/{path}", headers={"Accept": accept})
             else:
                 connection.request("POST", f"/v1/{path}", as_json(body), headers)
             with connection.getresponse() as response:
@@ -81,6 +81,14 @@ class HttpWay(Way):
         if "reason" in page[0]:
             raise Failed("reason", page[0]["why"])
         return page[0]["reply"]
+
+    def follow(self, batch: str) -> Any:
+        """As events, for which the gateway reads the pages."""
+        with self._open(f"batches/{batch}/results", accept="text/event-stream") as response:
+            events = list(iter(lambda: next_event(response), None))
+        if events[-1][0] != "end":
+            raise Failed(*events[-1])
+        return [data["index"] for name, data in events if name == "result"]
 
     def batches(self, prefix: str) -> Any:
         return [each["id"] for each in self._fetch("batches", query=f"&prefix={prefix}")["batches"]]

@@ -60,6 +60,10 @@ class PythonWay(Way):
     def result(self, batch: str, message: str, seconds: float) -> Any:
         return self._call(self._call(self._client.batch, batch).reply, timeout=seconds)
 
+    def follow(self, batch: str) -> Any:
+        results = self._call(self._client.batch, batch).results(timeout=PATIENT_SECONDS)
+        return [result.index for result in self._call(self._whole, results)]
+
     def batches(self, prefix: str) -> Any:
         return [each.id for each in self._call(lambda: self._whole(self._client.batches(prefix)))]
 

@@ -103,6 +103,7 @@ BATCHES = [
     Case("accept a pool", [("accept_failed", "py-$")], 1),
     differs("a job has used its attempts", job("worse-$", "py-$", "Try", how="fail")),
     Case("accept a batch", [("accept", "worse-$")], True),
+    Case("read on after an empty page", [("make_gaps",), ("follow", "gap-$")], [0, 2, 1]),
     differs(
         "submit to a pool that was never hosted, without `allow_unhosted`",
         [("submit", "typo-$", "typo-$", "Try", {})],

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import troupe
 from case import Case
+from gaps import submit_with_gap
 from nodes import WAIT_SECONDS, Node, StoreTest, eventually
 from player import Player
 from shop import PLACES, Shop
@@ -58,6 +59,12 @@ class Stage:
         self._ways = self.shop.ways()
         for player in self._players:
             player.way = next(way for way in self._ways if way.name == player.way.name)
+
+    def make_gaps(self) -> None:
+        """Each way gets a batch of its own, because a node gives an empty page only once."""
+        with troupe.Client(self.shop.addresses[0], patience=PATIENT_SECONDS) as client:
+            for number in range(len(self._ways)):
+                submit_with_gap(client, number)
 
     def start(self, role: str) -> None:
         if role == "entry":

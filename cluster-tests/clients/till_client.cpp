@@ -135,6 +135,14 @@ Value state(const troupe::Client& client, const Order& order) {
   return {};
 }
 
+Value follow(const troupe::Client& client, const Order& order) {
+  Value::List indexes;
+  for (const auto& each : client.batch<Try>(order.name)) {
+    indexes.push_back(shown(each.index));
+  }
+  return indexes;
+}
+
 Value batches(const troupe::Client& client, const Order& order) {
   Value::List ids;
   for (const auto& batch : client.batches(order.name)) {
@@ -182,6 +190,7 @@ Value answer(const troupe::Client& client, const Order& order) {
       {"result Run", result<Run>},
       {"listen", listen},
       {"state", state},
+      {"follow", follow},
       {"batches", batches},
       {"accept", accept},
       {"logs", logs},

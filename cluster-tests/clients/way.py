@@ -67,6 +67,10 @@ class Way(ABC):
         """The reply of its job, or "nothing" if the client returns without one."""
 
     @abstractmethod
+    def follow(self, batch: str) -> Any:
+        """The indexes of its jobs of Try, in the order of their results."""
+
+    @abstractmethod
     def batches(self, prefix: str) -> Any:
         """Their ids, sorted."""
 

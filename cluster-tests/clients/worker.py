@@ -7,10 +7,17 @@ from typing import Any
 
 import troupe
 
+stumbled: set[float] = set()
+
 
 def attempt(message: dict[str, Any]) -> str | None:
     if message["how"] == "fail":
         raise OSError("the disk is full")
+    if message["how"] == "stumble" and message["x"] not in stumbled:
+        stumbled.add(message["x"])
+        raise OSError("the disk is full for now")
+    if message["how"] == "large":
+        return "x" * 2_700_000  # more than a page of results
     if message["how"] == "refuse":
         raise troupe.Refused("out_of_stock", "no tea is left")
     return repr(message["x"]) if message["how"] == "show" else None

@@ -79,7 +79,7 @@ function endedCard(title, listing, options) {
   const reply = listing.value;
   if (!reply) return card(title, note(listing.absence("Reading the store …")));
   return card(title, [
-    endedTable(reply.jobs, "None."), endedGaps(reply),
+    endedTable(reply.jobs, reply.next ? "None found so far." : "None."), endedGaps(reply),
     reply.next && note(h("a", { href: address("work", options) }, "Show all")),
   ], reply.jobs.some(canRetry) && buttons(selectionButtons(["r"])));
 }

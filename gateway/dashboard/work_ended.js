@@ -8,6 +8,7 @@ import { selectBox } from "./work_actions.js";
 /** @import { EndedFilter, JobFailures, JobStatus, NodeFailures, Replies } from "./protocol.js" */
 
 const NODES_MAX = 3;
+const EMPTY_PAGES_MAX = 10;
 const LATELY_MS = 86_400_000;
 const LATELY_GROUPS_MAX = 5;
 const LATELY_PAUSE_MS = 10_000;
@@ -16,12 +17,22 @@ const LATELY_PAUSE_MS = 10_000;
 export const batchOfJob = (id) => /^(.+)\/\d+$/s.exec(id)?.[1] ?? "";
 
 /**
+ * A search that has used its time gives an empty page with a `next`. A list goes on from there, unless its `limit` is 1:
+ * then only the totals are wanted.
  * @param {EndedFilter} filter @param {number} newerMs 0: any time
  * @param {{after?: string, limit: number, with_totals?: boolean}} page @param {number} [pauseMinMs]
  */
-export const endedListing = (filter, newerMs, page, pauseMinMs) => new Listing(() => {
+export const endedListing = (filter, newerMs, page, pauseMinMs) => new Listing(async () => {
   const since = newerMs > 0 ? new Date(Date.now() - newerMs).toISOString() : undefined;
-  return list("ListEndedJobs", { ...page, filter: { ...filter, since } });
+  const request = { ...page, filter: { ...filter, since } };
+  const reply = await list("ListEndedJobs", request);
+  for (let pages = 1; page.limit > 1 && reply.jobs.length === 0 && reply.next && pages < EMPTY_PAGES_MAX; ++pages) {
+    const { jobs, next, unknown, omitted } = await list("ListEndedJobs", { ...request, after: reply.next, with_totals: false });
+    Object.assign(reply, {
+      jobs, next, unknown: [...new Set([...reply.unknown, ...unknown])], omitted: [...new Set([...reply.omitted, ...omitted])],
+    });
+  }
+  return reply;
 }, pauseMinMs);
 
 /** What a reply lacks. @param {Replies["ListEndedJobs"]} reply */

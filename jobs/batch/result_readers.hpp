@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -38,11 +40,17 @@ class ResultReaders {
  private:
   void answer(actors::DeferredValues& values, Reader reader);
   void answer_in_order(actors::DeferredValues& values, Reader reader);
-  void answer_from(Reader& reader, const std::vector<PagedLog::Page>& pages) const;
+  void answer_from(Reader& reader, const std::vector<PagedLog::Page>& pages);
+  void note_gap(std::uint64_t from, std::uint64_t next);
+  [[nodiscard]] std::uint64_t behind_gap(std::uint64_t position) const;
 
   const BatchFields& batch_;
   const std::function<control::BatchStatus()> status_;
   std::vector<Reader> waiting_;
+  /// The ranges of positions for which an answer was empty, because they have only failures that
+  /// were retried: the end of each by its beginning. They do not touch, and never get a result.
+  std::map<std::uint64_t, std::uint64_t> gaps_;
+  base::WallTime gaps_created_;  ///< of the batch that has them; a later one may take its id
   const std::shared_ptr<void> life_ = std::make_shared<int>();
 };
 

@@ -243,7 +243,7 @@ class BatchReader:
     def _wait_for(
         self, message: str, fields: dict[str, Any], peeks: bool = False
     ) -> Steps[dict[str, Any]]:
-        """Asks until a page has results, or the batch is over.
+        """Asks until a page has results or leads further, or the batch is over.
 
         A read in order that waits has no results before that end. With `peeks`, every second read
         does not wait.
@@ -260,7 +260,8 @@ class BatchReader:
             else:
                 page = yield from asked_of_new_node(ask, patience=math.inf)
             self._check_life(page["status"])
-            if page["results"] or page["is_over"]:
+            # A page that has only failures which were retried is empty, but its `next` has moved.
+            if page["results"] or page["is_over"] or page["next"] != fields["from"]:
                 return page
             if time.monotonic() >= warns_from and self._warn(page["status"]):
                 warns_from = time.monotonic() + steps.REMINDER_S
