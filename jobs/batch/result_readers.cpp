@@ -132,6 +132,7 @@ void ResultReaders::answer_from(Reader& reader, const std::vector<PagedLog::Page
   reply.is_over = batch_.status.is_over() && reply.next == results.end;
   if (reply.results.empty() && reply.next > reader.request.from) {
     note_gap(reader.request.from, reply.next);
+    await_reader_();
   }
   reader.reply.send(std::move(reply));
 }

@@ -26,9 +26,11 @@ class ResultReaders {
     bool is_in_order = false;  ///< `request` stands for a ReadBatchInOrder
   };
 
-  /// `batch` outlives it.
-  ResultReaders(const BatchFields& batch, std::function<control::BatchStatus()> status)
-      : batch_(batch), status_(std::move(status)) {}
+  /// `batch` outlives it. `await_reader` keeps the actor in memory for the request that follows an
+  /// empty page.
+  ResultReaders(const BatchFields& batch, std::function<control::BatchStatus()> status,
+                std::function<void()> await_reader)
+      : batch_(batch), status_(std::move(status)), await_reader_(std::move(await_reader)) {}
 
   /// Returns whether the reader waits for answer_all().
   bool add(actors::DeferredValues& values, Reader reader);
@@ -46,6 +48,7 @@ class ResultReaders {
 
   const BatchFields& batch_;
   const std::function<control::BatchStatus()> status_;
+  const std::function<void()> await_reader_;
   std::vector<Reader> waiting_;
   /// The ranges of positions for which an answer was empty, because they have only failures that
   /// were retried: the end of each by its beginning. They do not touch, and never get a result.
