@@ -6,7 +6,11 @@ between words do not count, and `…` stands for any text within a line. A line 
 stands for any number of lines. A comment after a command changes the rule:
 
     # exits with N      the exit code
-    # a moment later    the command is repeated until its output fits
+    # a moment later    the command is repeated until its output fits, but never after a crash
+
+A command that prints an actor's answer, such as `ask`, is repeated only while its exit code says
+that it got none. So a wrong value fails at once. If a value has yet to change, the page names the
+earlier one: `# a moment later; 0 until then`.
 
 A `python`, `sh` or `toml` block whose first line is a comment such as `# count.py` is saved under
 that name first. Python finds the package of clients/python.
@@ -36,6 +40,12 @@ SCRIPT = re.compile(
     r"^```(?:python|sh|toml)\n(# (\w+\.(?:py|sh|toml))\n.*?)^```", re.DOTALL | re.MULTILINE
 )
 JOB_NOTICE = re.compile(r"bash: line \d+: +\d+ (Killed|Terminated)\b.*")
+CRASH_NOTICE = re.compile(r"bash: line \d+: +\d+ (Segmentation|Aborted|Bus|Illegal|Floating|Trace)")
+LATER = re.compile(r"# a moment later(?:; (.+) until then)?$")
+PRINTS_ANSWER = re.compile(r"\b(ask|state get|work submit|work results)\b")
+# The name is not hosted yet, no node answers, the ask was lost, or the key is not known yet.
+NO_ANSWER_CODES = (68, 69, 75, 77)
+SIGNAL_CODES_FROM = 128
 
 
 class Step(NamedTuple):
@@ -113,6 +123,19 @@ class Shell:
         return line.decode(errors="replace")
 
 
+def is_too_early(step: Step, code: int | None, lines: list[str]) -> bool:
+    """Whether a command that has printed something else than the page may be repeated."""
+    later = LATER.search(step.command)
+    if not later or code is None or code >= SIGNAL_CODES_FROM:
+        return False
+    if not PRINTS_ANSWER.search(step.command):
+        return True
+    if code != 0:
+        return code in NO_ANSWER_CODES
+    # The value is one line. What surrounds it, such as a trace, may still be incomplete.
+    return any(line == later[1] or fits(step.output[:1], [line]) for line in lines)
+
+
 def problem_of(step: Step, shell: Shell) -> str | None:
     exits = re.search(r"# exits with (\d+)$", step.command)
     wanted_code = int(exits[1]) if exits else 0
@@ -120,9 +143,10 @@ def problem_of(step: Step, shell: Shell) -> str | None:
     deadline = time.monotonic() + WAIT_SECONDS
     while True:
         code, lines = shell.run(step.command, len(step.output) if is_job else 0, deadline)
-        if code == wanted_code and fits(step.output, lines):
+        has_crashed = any(map(CRASH_NOTICE.search, lines))  # `…` must not stand for that
+        if code == wanted_code and fits(step.output, lines) and not has_crashed:
             return None
-        if not step.command.endswith("# a moment later") or time.monotonic() > deadline:
+        if has_crashed or not is_too_early(step, code, lines) or time.monotonic() > deadline:
             ending = "does not end" if code is None else f"exits with {code}"
             return "\n".join(
                 [f"`{step.command}` {ending}, and prints:", *lines, "The page has:", *step.output]

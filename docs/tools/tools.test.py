@@ -51,6 +51,28 @@ class RunPage(unittest.TestCase):
         self.assertEqual(run_page("$ echo $((++n))  # a moment later\n3\n")[0], 0)
         self.assertEqual(run_page("$ echo $((++n))\n3\n")[0], 1)
 
+    def test_repeats_an_ask_without_an_answer_but_none_with_a_wrong_one(self):
+        for first, remark, code in [
+            ("return 75", "", 0),
+            ("return 1", "", 1),
+            ("echo 500", "", 1),
+            ("true", "", 1),
+            ("echo 0", "; 0 until then", 0),
+            ("echo 500", "; 0 until then", 1),
+        ]:
+            block = f"$ ask() {{ if ((n++)); then echo 300; else {first}; fi; }}\n"
+            block += f"$ ask  # a moment later{remark}\n300\n"
+            self.assertEqual(run_page(block)[0], code, block)
+
+    def test_forgives_no_crash(self):
+        crash = "sh -c 'ulimit -c 0; kill -SEGV $$'"
+        for block in (
+            f"$ ((n++)) || {{ {crash}; }} 2>/dev/null  # a moment later\n",
+            f"$ ((n++)) || {crash}; true  # a moment later\n",
+            f"$ {crash}; true\n…\n",
+        ):
+            self.assertEqual(run_page(block)[0], 1, block)
+
 
 class Reference(unittest.TestCase):
     def test_finds_the_comment_above_a_template_and_not_that_of_a_neighbour(self):
