@@ -82,6 +82,17 @@ inBrowser("After a restart of all nodes, the dashboard", {
     await shows(card(page, "Attempts"), "no such picture");
   },
 
+  async "goes on after an empty page of ended jobs"(page) {
+    await page.route(/ListEndedJobs/, (route) => {
+      const request = route.request().postDataJSON();
+      return request.after === "gap"
+        ? route.continue({ postData: { ...request, after: "" } })
+        : route.fulfill({ json: { jobs: [], next: "gap", failures: [], unknown: [], omitted: [] } });
+    });
+    await page.goto("/#work?state=troubled");
+    await shows(card(page, "Ended jobs that have had failures"), "night/");
+  },
+
   async "asks for bounded lists, and says what they leave out"(page) {
     const requests = [];
     await page.route(/List(Work|Batches)/, async (route) => {

@@ -13,12 +13,12 @@ target_link_libraries(till-client PRIVATE troupe::client)
 set(folders cluster-tests/stores cluster-tests/gateway clients/python)
 list(TRANSFORM folders PREPEND ${PROJECT_SOURCE_DIR}/)
 list(JOIN folders : path)
-foreach(name deployment differences draining)
+foreach(name deployment differences draining gaps stalls)
   add_test(NAME clients.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
   set_tests_properties(clients.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600
     ENVIRONMENT "PYTHONPATH=${path};TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
 endforeach()
-set_property(TEST clients.draining APPEND PROPERTY ENVIRONMENT
+set_property(TEST clients.draining clients.gaps APPEND PROPERTY ENVIRONMENT
   TROUPE_RELEASED_PYTHON=${PROJECT_BINARY_DIR}/cluster-tests/releases/63890d6/python)
 troupe_cluster_tests(BUSY clients.deployment)

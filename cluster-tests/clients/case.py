@@ -2,8 +2,8 @@
 
 from typing import Any, NamedTuple
 
-# A timeout that is meant to pass. If a stall spoils the case, it runs again with a longer one.
-SOON = "soon"
+# A timeout that is meant to pass. It is much longer than a stall that goes unnoticed.
+SOON = 3.0
 
 
 class Case(NamedTuple):

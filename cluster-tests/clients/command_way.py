@@ -19,8 +19,11 @@ class CommandWay(Way):
         super().__init__()
         self._servers = servers
 
-    def _start(self, *words: str, seconds: float = PATIENT_SECONDS) -> subprocess.Popen[bytes]:
-        line = [str(PROGRAMS / "troupe"), "-s", self._servers, f"--timeout={seconds}s"]
+    def _start(
+        self, *words: str, seconds: float | None = PATIENT_SECONDS
+    ) -> subprocess.Popen[bytes]:
+        line = [str(PROGRAMS / "troupe"), "-s", self._servers]
+        line += [f"--timeout={seconds}s"] if seconds else []
         line += words if "-ojson" in words else ["-ojsonl", *words]
         return subprocess.Popen(line, stdin=PIPE, stdout=PIPE, stderr=PIPE, bufsize=0)
 
@@ -31,16 +34,19 @@ class CommandWay(Way):
         self.warnings += re.findall(r"warning: .*", errors.decode())
         return output
 
-    def _run(self, *words: str, seconds: float = PATIENT_SECONDS) -> Any:
+    def _run(self, *words: str, seconds: float | None = PATIENT_SECONDS) -> Any:
         output = self._finish(self._start(*words, seconds=seconds))
         lines = [json.loads(line) for line in output.splitlines()]
         return lines[0] if len(lines) == 1 else lines
 
-    def ask(self, actor: str, message: str, fields: Fields, seconds: float) -> Any:
+    def ask(self, actor: str, message: str, fields: Fields, seconds: float | None) -> Any:
         return self._run("ask", actor, message, as_json(fields), seconds=seconds)
 
-    def pipeline(self, actor: str, message: str, many: Sequence[Fields], gap: float) -> list[Any]:
-        process = self._start("ask", actor, message, "--each-line", "--input-format=json", "-")
+    def pipeline(
+        self, actor: str, message: str, many: Sequence[Fields], gap: float, seconds: float | None
+    ) -> list[Any]:
+        flags = ["--each-line", "--input-format=json", "-"]
+        process = self._start("ask", actor, message, *flags, seconds=seconds)
         assert process.stdin
         for fields in many:
             try:
@@ -48,7 +54,11 @@ class CommandWay(Way):
             except BrokenPipeError:
                 break  # its exit code says why
             time.sleep(gap)
-        return [json.loads(line) for line in self._finish(process).splitlines()]
+        try:
+            return [json.loads(line) for line in self._finish(process).splitlines()]
+        except Failed as failure:
+            failure.is_unanswered |= failure.sign == "exit 2"  # only some lines have got a reply
+            raise
 
     def send(self, actor: str, message: str, fields: Fields, seconds: float) -> None:
         self._run("send", actor, message, as_json(fields), seconds=seconds)

@@ -16,13 +16,14 @@ from way import PATIENT_SECONDS, Failed, Fields, Way, as_json
 class CppWay(Way):
     name = "C++"
 
-    def __init__(self, test: StoreTest, servers: str) -> None:
+    def __init__(self, test: StoreTest, servers: str, has_defaults: bool) -> None:
         super().__init__()
+        patience = {} if has_defaults else {"TROUPE_TIMEOUT": f"{PATIENT_SECONDS}s"}
         self._process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", PROGRAMS / "till-client"],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
-            env={**os.environ, "TROUPE_SERVER": servers, "TROUPE_TIMEOUT": f"{PATIENT_SECONDS}s"},
+            env={**os.environ, "TROUPE_SERVER": servers, **patience},
         )
         self._tickets = itertools.count()
         self._open: dict[int, Future[Fields]] = {}
@@ -49,14 +50,17 @@ class CppWay(Way):
         self._process.stdin.flush()
         answer = future.result(2 * PATIENT_SECONDS)
         if "error" in answer:
-            raise Failed(answer["error"], answer["why"])
+            raise Failed(answer["error"], answer["why"], False if answer.get("threw") else None)
         return answer["value"]
 
-    def ask(self, actor: str, message: str, fields: Fields, seconds: float) -> Any:
-        return self._call(f"ask {message}", actor, fields, timeout=f"{seconds}s")[0]
+    def ask(self, actor: str, message: str, fields: Fields, seconds: float | None) -> Any:
+        return self._call(f"ask {message}", actor, fields, timeout=f"{seconds or 0}s")[0]
 
-    def pipeline(self, actor: str, message: str, many: Sequence[Fields], gap: float) -> list[Any]:
-        return list(self._call(f"ask {message}", actor, *many))  # the replies set its pace
+    def pipeline(
+        self, actor: str, message: str, many: Sequence[Fields], gap: float, seconds: float | None
+    ) -> list[Any]:
+        """The replies set its pace."""
+        return list(self._call(f"ask {message}", actor, *many, timeout=f"{seconds or 0}s"))
 
     def send(self, actor: str, message: str, fields: Fields, seconds: float) -> None:
         self._call(f"send {message}", actor, fields, timeout=f"{seconds}s")

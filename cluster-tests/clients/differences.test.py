@@ -3,12 +3,11 @@
 import re
 import unittest
 
-from case import SOON
 from nginx import MANUAL
 from nodes import StoreTest
 from scenarios import SCENARIOS
 from stage import Stage
-from stalls import run_despite_stalls
+from stalls import Unanswered, run_despite_stalls
 from values import VALUES
 
 ALIKE = {way: {"works"} for way in ("command line", "HTTP", "Python", "asyncio", "C++")}
@@ -32,15 +31,16 @@ def rows_of_manual():
 
 
 def play(stage, case, row):
-    is_timed = any(SOON in step for step in case.steps)
-    for repeat in range(4 if is_timed else 1):
-        try:
-            players = stage.play(case, row, repeat)
-        except Exception as error:
-            raise AssertionError(f"{stage.shop.logs()}\nFAULT {case.title}: {error!r}") from error
-        if all(each.outcome(case.gives) in row[each.way.name] for each in players):
-            break
+    try:
+        players = stage.play(case, row)
+    except Exception as error:
+        raise AssertionError(f"{stage.shop.logs()}\nFAULT {case.title}: {error!r}") from error
+    stage.shop.check_nodes()
     return players
+
+
+def text_of(stage, faults):
+    return stage.shop.logs() + "".join(f"\nFAULT {fault}" for fault in faults)
 
 
 class Differences(StoreTest):
@@ -54,7 +54,7 @@ class Differences(StoreTest):
         self.assertNotIn(ALIKE, rows.values())
         unseen = {(row, way, each) for row in rows for way in rows[row] for each in rows[row][way]}
         stage = Stage(self)
-        faults = []
+        faults, unanswered = [], []
         for case in cases:
             row = rows.get(case.row, ALIKE)
             for player in play(stage, case, row):
@@ -62,9 +62,14 @@ class Differences(StoreTest):
                 unseen.discard((case.row, way, outcome))
                 if outcome not in row[way]:
                     faults += [f"{case.title}: {way}: {outcome}, not {row[way]} {player.details()}"]
+                    if player.failure and player.failure.is_unanswered:
+                        unanswered.append(player.failure)
+            # The later cases build on this one, so their values would say nothing.
+            if faults and len(unanswered) == len(faults):
+                raise Unanswered(text_of(stage, faults), unanswered)
         faults += [f"no case shows this cell of the manual: {each}" for each in sorted(unseen)]
         if faults:
-            self.fail(stage.shop.logs() + "".join(f"\nFAULT {fault}" for fault in faults))
+            self.fail(text_of(stage, faults))
         print(f"{len(cases)} cases agree with {len(rows)} rows")
 
 

@@ -22,7 +22,7 @@ class HttpWay(Way):
 
     @contextlib.contextmanager
     def _open(
-        self, path: str, body: Fields | None = None, key: str = "", accept: str = "*/*"
+        self, path: str, body: Fields | None = None, key: str = ""
     ) -> Iterator[http.client.HTTPResponse]:
         headers = {"Content-Type": "application/json"} | ({"Idempotency-Key": key} if key else {})
         connection = http.client.HTTPSConnection(
@@ -30,7 +30,7 @@ class HttpWay(Way):
         )
         with contextlib.closing(connection):
             if body is None:
-                connection.request("GET", f"/v1/{path}", headers={"Accept": accept})
+                connection.request("GET", f"/v1/{path}")
             else:
                 connection.request("POST", f"/v1/{path}", as_json(body), headers)
             with connection.getresponse() as response:
@@ -43,10 +43,11 @@ class HttpWay(Way):
         with self._open(f"{path}?timeout={PATIENT_SECONDS}s{query}", body) as response:
             return json.loads(response.read() or "null")
 
-    def ask(self, actor: str, message: str, fields: Fields, seconds: float) -> Any:
+    def ask(self, actor: str, message: str, fields: Fields, seconds: float | None) -> Any:
         body = dict(fields)
         key = body.pop("id", "")
-        with self._open(f"ask/{actor}/{message}?timeout={seconds}s", body, key) as response:
+        query = f"?timeout={seconds}s" if seconds else ""
+        with self._open(f"ask/{actor}/{message}{query}", body, key) as response:
             if response.headers.get_content_type() != "text/event-stream":
                 return json.loads(response.read() or "null")
             *items, (last, data) = iter(lambda: next_event(response), None)
@@ -84,8 +85,8 @@ class HttpWay(Way):
 
     def follow(self, batch: str) -> Any:
         """As events, for which the gateway reads the pages."""
-        with self._open(f"batches/{batch}/results", accept="text/event-stream") as response:
-            events = list(iter(lambda: next_event(response), None))
+        with self._open(f"batches/{batch}/events") as response:
+            events: list[tuple[str, Any]] = list(iter(lambda: next_event(response), None))
         if events[-1][0] != "end":
             raise Failed(*events[-1])
         return [data["index"] for name, data in events if name == "result"]

@@ -5,25 +5,24 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from case import SOON
 from nodes import eventually
 from way import PATIENT_SECONDS, Failed, Way, as_json
 
 
 class Player:
-    """`word` replaces $ in the steps, and `seconds` replaces SOON."""
+    """`word` replaces $ in the steps."""
 
-    def __init__(self, way: Way, word: str, seconds: float) -> None:
+    def __init__(self, way: Way, word: str) -> None:
         self.way = way
         self._word = word
-        self._seconds = seconds
         self._value: Any = None
-        self._failure: Failed | None = None
+        self.failure: Failed | None = None
+        self._is_cut_short = False
         self.begun: Future[Any] = Future()
         way.warnings.clear()
 
     def take(self, step: str, *arguments: Any) -> None:
-        if self._failure and step != "open_gate":
+        if self.failure and step != "open_gate":
             return
         call = getattr(self, step, None) or getattr(self.way, step)
         with warnings.catch_warnings(record=True) as caught:
@@ -32,13 +31,13 @@ class Player:
             try:
                 self._value = call(*map(self._filled, arguments))
             except Failed as failure:
-                self._failure = failure
+                self.failure = failure
         self.way.warnings += [str(each.message) for each in caught]
 
     def outcome(self, expected: Any) -> str:
         """In the words of the manual's tables."""
-        if self._failure:
-            return self._failure.sign
+        if self.failure:
+            return self.failure.sign + (" before its handler" if self._is_cut_short else "")
         text = as_json(self._value)
         if text == as_json(expected):
             text = "works"
@@ -47,13 +46,11 @@ class Player:
         return text + (" with a warning" if self.way.warnings else "")
 
     def details(self) -> str:
-        return str(self._failure or "; ".join(self.way.warnings))
+        return str(self.failure or "; ".join(self.way.warnings))
 
     def _filled(self, value: Any) -> Any:
         if isinstance(value, dict):
             return {key: self._filled(each) for key, each in value.items()}
-        if value is SOON:
-            return self._seconds
         return value.replace("$", self._word) if isinstance(value, str) else value
 
     # The steps.
@@ -76,7 +73,9 @@ class Player:
     def await_handler(self, gate: str) -> None:
         has_begun = Path(f"{gate}.begun").exists
         eventually(lambda: has_begun() or self.begun.done(), f"the handler of {gate}")
-        assert has_begun(), f"{self.way.name}, {gate}: {self.begun.exception()}"
+        self._is_cut_short = not has_begun()
+        if self._is_cut_short:
+            raise AssertionError(f"{self.way.name}, {gate}: the early reply {self.begun.result()}")
 
     def open_gate(self, gate: str) -> None:
         Path(gate).touch()

@@ -11,6 +11,16 @@ from nodes import StoreTest
 from way import PATIENT_SECONDS, Failed, Fields, Way
 
 
+def timeout_of(seconds: float | None) -> dict[str, float]:
+    return {"timeout": seconds} if seconds else {}
+
+
+def failure_of(error: Exception) -> Failed:
+    names = [kind.__name__ for kind in type(error).__mro__]
+    sign = next(name for name in names if hasattr(troupe, name) or hasattr(builtins, name))
+    return Failed(sign, str(error), False if getattr(error, "is_exception", False) else None)
+
+
 class PythonWay(Way):
     name = "Python"
 
@@ -28,15 +38,13 @@ class PythonWay(Way):
         try:
             return self._run(lambda: function(*arguments, **options))
         except (troupe.TroupeError, TimeoutError, ValueError, OverflowError) as error:
-            names = [kind.__name__ for kind in type(error).__mro__]
-            sign = next(name for name in names if hasattr(troupe, name) or hasattr(builtins, name))
-            raise Failed(sign, str(error)) from error
+            raise failure_of(error) from error
 
     def _whole(self, reply: Any) -> Any:
         return list(reply) if isinstance(reply, Iterator) else reply
 
-    def ask(self, actor: str, message: str, fields: Fields, seconds: float) -> Any:
-        reply = self._call(self._client.ask, actor, message, fields, timeout=seconds)
+    def ask(self, actor: str, message: str, fields: Fields, seconds: float | None) -> Any:
+        reply = self._call(self._client.ask, actor, message, fields, **timeout_of(seconds))
         return self._call(self._whole, reply)
 
     def send(self, actor: str, message: str, fields: Fields, seconds: float) -> None:
@@ -112,11 +120,13 @@ class AsyncioWay(PythonWay):
     async def _whole(self, reply: Any) -> Any:
         return [item async for item in reply] if isinstance(reply, AsyncIterator) else reply
 
-    def pipeline(self, actor: str, message: str, many: Sequence[Fields], gap: float) -> list[Any]:
+    def pipeline(
+        self, actor: str, message: str, many: Sequence[Fields], gap: float, seconds: float | None
+    ) -> list[Any]:
         async def ask_all() -> list[Any]:
             tasks = []
             for fields in many:
-                ask = self._client.ask(actor, message, fields, timeout=PATIENT_SECONDS)
+                ask = self._client.ask(actor, message, fields, **timeout_of(seconds))
                 tasks.append(asyncio.ensure_future(ask))
                 await asyncio.sleep(gap)
             await asyncio.wait(tasks)

@@ -36,7 +36,7 @@ MESSAGES = [
     Case("ask", [("ask", "till/$", "Add", {}, LONG)], 1),
     Case("read a state", [("state", "till/$")], {"sum": 1, "rate": 2.0}),
     Case("repeat with once", [("ask", "till/$", "AddOnce", {"id": "7"}, LONG)] * 2, 2),
-    Case("pipeline", [("pipeline", "till/$", "Add", [{}] * 3, 0)], [3, 4, 5]),
+    Case("pipeline", [("pipeline", "till/$", "Add", [{}] * 3, 0, LONG)], [3, 4, 5]),
     Case("send", [("send", "till/$", "Stock", STOCK, LONG)]),
     Case("see what was sent", [("ask", "till/$", "Sum", {}, LONG)], 12),
     Case(
@@ -51,7 +51,11 @@ MESSAGES = [
     differs("there is no such message", [("ask", "till/$", "Dance", {}, LONG)]),
     Case(
         "time out",
-        [("ask", "till/late-$", "Add", {"gate": "late-$"}, SOON), ("open_gate", "late-$")],
+        [
+            ("begin", "ask", "till/late-$", "Add", {"gate": "late-$"}, SOON),
+            ("finish",),
+            ("open_gate", "late-$"),
+        ],
         row=NO_REPLY,
     ),
     differs(
@@ -111,7 +115,7 @@ BATCHES = [
     Case("allow_unhosted", [("submit", "early-$", "early-$", "Try", {}, "allow_unhosted")]),
     differs(
         "bound the wait for a job, and it does not end",
-        [("result", "early-0", "Try", SOON)],
+        [("begin", "result", "early-0", "Try", SOON), ("finish",)],
         "nothing",
     ),
 ]

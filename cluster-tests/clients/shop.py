@@ -1,28 +1,35 @@
 """Three places for nodes behind nginx, and the five ways to them."""
 
+import signal
 from pathlib import Path
 
 from command_way import CommandWay
 from cpp_way import CppWay
 from http_way import HttpWay
 from nginx import reserve_port, start_balancer
-from nodes import Node, StoreTest
+from nodes import WAIT_SECONDS, Node, StoreTest
 from python_ways import AsyncioWay, PythonWay
-from way import PATIENT_SECONDS, Way
+from way import PATIENT_SECONDS, Failed, Way
 
 PLACES = range(3)
 
 
 class Shop:
-    """A place keeps its ports. Each node that starts there has a new name, and these flags."""
+    """A place keeps its ports. Each node that starts there has a new name, and these flags.
 
-    def __init__(self, test: StoreTest, *flags: str) -> None:
+    Unless it `has_defaults`, a drain and the client in C++ get much time.
+    """
+
+    def __init__(self, test: StoreTest, *flags: str, has_defaults: bool = False) -> None:
         self._test = test
-        self._flags = [*flags, f"--drain-timeout={PATIENT_SECONDS}s", "--spin=off"]
+        self._has_defaults = has_defaults
+        self._flags = [*flags, "--spin=off"]
+        self._flags += [] if has_defaults else [f"--drain-timeout={PATIENT_SECONDS}s"]
         self.addresses = [f"tcp://127.0.0.1:{reserve_port(test)}" for _ in PLACES]
         self._http_ports = [reserve_port(test) for _ in PLACES]
         self._proxy_port = start_balancer(test, self._http_ports)
         self._started: dict[str, Node] = {}
+        self._ended: list[Node] = []
 
     def start(self, place: int | None, **variables: str) -> Node:
         """Returns when the node is ready. No client knows a node without a place."""
@@ -36,6 +43,30 @@ class Shop:
         self._started[name] = node
         return node.ready()
 
+    def kill(self, node: Node) -> None:
+        self.check_nodes()
+        self._ended.append(node)
+        node.kill()
+
+    def drain(self, node: Node) -> None:
+        self.check_nodes()
+        self._ended.append(node)
+        node.process.terminate()
+
+    def await_exit(self, node: Node) -> None:
+        """Raises Failed if its drain was cut off, as by a timeout or the loss of its lease."""
+        code = node.process.wait(WAIT_SECONDS)
+        if code == 2:
+            raise Failed("a drain was cut off", node.log()[-2500:], is_unanswered=True)
+        assert code == 0, f"a node has ended with {code}{self.logs()}"
+
+    def check_nodes(self) -> None:
+        """No node has crashed, or ended by itself."""
+        for name, node in self._started.items():
+            code = node.process.poll()
+            is_meant = node in self._ended and code in (0, 2, -signal.SIGKILL)
+            assert code is None or is_meant, f"{name} has ended with {code}\n{node.log()[-2500:]}"
+
     def ways(self, servers: str = "") -> list[Way]:
         """New clients. By default they know all places, as a user may write them."""
         servers = servers or ", ".join(self.addresses).replace("tcp://", "")
@@ -44,7 +75,7 @@ class Shop:
             HttpWay(self._proxy_port),
             PythonWay(self._test, servers),
             AsyncioWay(self._test, servers),
-            CppWay(self._test, servers),
+            CppWay(self._test, servers, self._has_defaults),
         ]
 
     def logs(self) -> str:

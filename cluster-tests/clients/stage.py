@@ -32,17 +32,15 @@ class Stage:
         # With one address, a client does not take a stall for the loss of its node.
         self._ways = self.shop.ways(self.shop.addresses[0])
         pools = [f"py-{number}" for number in range(len(self._ways))]
-        start_worker(test, WORKER, ",".join(self.shop.addresses), *pools)
+        start_worker(test, WORKER, self.shop.addresses[0], *pools)
         with troupe.Client(self.shop.addresses[0], patience=PATIENT_SECONDS) as client:
             for pool in pools:
                 client.submit(pool, "TakeStock", {}, wait_for_worker=PATIENT_SECONDS)
 
-    def play(self, case: Case, names: Collection[str], repeat: int) -> list[Player]:
+    def play(self, case: Case, names: Collection[str]) -> list[Player]:
         """The ways with these names take each step in turn. The stage takes its own steps once."""
         self._players = [
-            Player(way, str(number + 10 * repeat), 0.25 * 4**repeat)
-            for number, way in enumerate(self._ways)
-            if way.name in names
+            Player(way, str(number)) for number, way in enumerate(self._ways) if way.name in names
         ]
         for step, *arguments in case.steps:
             if hasattr(self, step):
@@ -73,18 +71,19 @@ class Stage:
             self._nodes[role] = self.shop.start(None)
 
     def stop(self, role: str) -> None:
-        self._nodes[role].stop()
+        self.shop.drain(self._nodes[role])
+        self._nodes[role].process.wait(WAIT_SECONDS)
 
     def kill(self, role: str) -> None:
         """Starts its successor first, as drain() does."""
         node = self._nodes[role]
         self.start(role)
-        node.kill()
+        self.shop.kill(node)
 
     def drain(self, role: str) -> None:
         node = self._nodes[role]
         self.start(role)
-        node.process.terminate()
+        self.shop.drain(node)
         node.says("leaving the cluster")
         self._leaving.append(node)
 

@@ -23,7 +23,7 @@ struct Order {
   std::string name;                 ///< of the actor, topic, pool or batch
   std::vector<std::string> bodies;  ///< in JSON
   std::string id;
-  std::chrono::milliseconds timeout{};
+  std::chrono::milliseconds timeout{};  ///< 0 for an ask: that of the client
   TROUPE_MESSAGE(Order, ticket, call, name, bodies, id, timeout)
 };
 
@@ -73,7 +73,9 @@ Value ask(const troupe::Client& client, const Order& order) {
   std::vector<decltype(actor.ask(M{}))> asks;
   Value::List replies;
   for (const std::string& body : order.bodies) {
-    asks.push_back(actor.ask(from_json<M>(body), order.timeout));
+    const M message = from_json<M>(body);
+    asks.push_back(order.timeout.count() == 0 ? actor.ask(message)
+                                              : actor.ask(message, order.timeout));
     if (asks.size() % 2 == 0) {
       replies.push_back(value_of(asks[replies.size()].get()));
     }
@@ -198,14 +200,15 @@ Value answer(const troupe::Client& client, const Order& order) {
       {"retry_failed", retry_failed},
       {"accept_failed", accept_failed},
   };
-  const auto failure = [](std::string kind, std::string why) {
-    return Value::Object{{"error", std::move(kind)}, {"why", std::move(why)}};
+  const auto failure = [](std::string kind, std::string why, bool threw = false) {
+    return Value::Object{{"error", std::move(kind)}, {"why", std::move(why)}, {"threw", threw}};
   };
   try {
     return Value::Object{{"value", calls.at(order.call)(client, order)}};
   } catch (const troupe::ClientError& error) {
     constexpr std::array kinds{"", "not_run", "may_have_run", "refusal"};
-    return failure(kinds.at(static_cast<std::size_t>(error.cause().kind)), error.what());
+    return failure(kinds.at(static_cast<std::size_t>(error.cause().kind)), error.what(),
+                   error.cause().is_exception());
   } catch (const std::invalid_argument& error) {
     return failure("unwritable", error.what());
   } catch (const std::exception& error) {

@@ -2,12 +2,16 @@
 
 import base64
 import json
+import time
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import Any
 
 Fields = dict[str, Any]
 PATIENT_SECONDS = 120
+# What a timeout or a lost node looks like.
+UNANSWERED = {"exit 69", "exit 75", "502", "503", "504"}
+UNANSWERED |= {"NotConnected", "NotRun", "MayHaveRun", "not_run", "may_have_run"}
 
 
 def as_json(value: Any) -> str:
@@ -19,11 +23,16 @@ def as_json(value: Any) -> str:
 
 
 class Failed(Exception):
-    """`sign` is what a program sees: an exit code, a status, or the kind of the error."""
+    """`sign` is what a program sees: an exit code, a status, or the kind of the error.
 
-    def __init__(self, sign: str, why: str) -> None:
+    `is_unanswered` tells of a timeout or a lost node. A driver gives it where the sign is unclear.
+    """
+
+    def __init__(self, sign: str, why: str, is_unanswered: bool | None = None) -> None:
         super().__init__(f"{sign}: {why}")
         self.sign = sign
+        self.is_unanswered = sign in UNANSWERED if is_unanswered is None else is_unanswered
+        self.time = time.monotonic()
 
 
 class Way(ABC):
@@ -35,12 +44,14 @@ class Way(ABC):
         self.warnings: list[str] = []  # Python's go to its module `warnings` instead
 
     @abstractmethod
-    def ask(self, actor: str, message: str, fields: Fields, seconds: float) -> Any:
-        """The reply, or the items of a stream."""
+    def ask(self, actor: str, message: str, fields: Fields, seconds: float | None) -> Any:
+        """The reply, or the items of a stream. Without `seconds`, the default timeout holds."""
 
-    def pipeline(self, actor: str, message: str, many: Sequence[Fields], gap: float) -> list[Any]:
+    def pipeline(
+        self, actor: str, message: str, many: Sequence[Fields], gap: float, seconds: float | None
+    ) -> list[Any]:
         """Begins an ask every `gap` seconds. A client that cannot do so waits for each reply."""
-        return [self.ask(actor, message, fields, PATIENT_SECONDS) for fields in many]
+        return [self.ask(actor, message, fields, seconds) for fields in many]
 
     @abstractmethod
     def send(self, actor: str, message: str, fields: Fields, seconds: float) -> None:

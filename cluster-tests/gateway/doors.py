@@ -86,6 +86,11 @@ class Door(Node):
     def ask(self, path: str, body: object = b"", **headers: str) -> Answer:
         return self.fetch(f"/v1/ask/{path}{PATIENT}", body, **headers)
 
+    def reply(self, path: str, *body: Any) -> Any:
+        """None if the actor does not exist yet, or was not reached."""
+        answer = self.ask(path, *body)
+        return None if answer.status in (404, 503, 504) else answer.value
+
     def why(self, name: str) -> Any:
         return self.ask("system/control/Why", {"name": name}).value
 

@@ -8,7 +8,7 @@ import time
 import unittest
 
 from doors import PATIENT, Door, next_event
-from nodes import StoreTest, eventually
+from nodes import StoreTest, becomes, eventually
 
 FILES_MAX = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
 resource.setrlimit(resource.RLIMIT_NOFILE, (FILES_MAX, FILES_MAX))
@@ -31,7 +31,7 @@ class EventStreamsTest(StoreTest):
         self.assertTrue(event == ("LotView", view) or event[0] == "missed", event)
         view = other.ask("lot/vase/Bid", {"who": "bob", "cents": 3}).value
         self.assertIn(("LotView", view), iter(lambda: next_event(stream), None))
-        eventually(lambda: other.ask("bidder/ada/Count").value == 1, "the notice")
+        becomes(lambda: other.reply("bidder/ada/Count"), 1, earlier=[None, 0])
 
     def test_unread_streams_slow_nobody_and_learn_what_they_missed(self):
         door = Door(self, "n1")

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 from doors import PATIENT, Door
-from nodes import StoreTest, eventually
+from nodes import StoreTest, becomes, eventually
 
 CLIENT = Path(__file__).resolve().parents[2] / "clients/python"
 
@@ -207,7 +207,7 @@ class GatewayTest(StoreTest):
         script = f"import troupe; troupe.Client('{door.address()}').work('echoes', Say=dict)"
         worker = self.enterContext(subprocess.Popen([sys.executable, "-Bc", script], cwd=CLIENT))
         self.addCleanup(worker.kill)
-        eventually(lambda: door.ask("echoes/Say", {"a": [1]}).value == {"a": [1]}, "the worker")
+        becomes(lambda: door.reply("echoes/Say", {"a": [1]}), {"a": [1]}, earlier=[None])
         self.assert_problem(door.ask("echoes/Say", Idempotency_Key="1"), 400, "could run twice")
 
     def test_python_sends_its_own_times(self):

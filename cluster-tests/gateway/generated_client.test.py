@@ -6,7 +6,7 @@ import unittest
 from pathlib import Path
 
 from doors import Door
-from nodes import StoreTest, eventually
+from nodes import StoreTest, becomes
 
 HERE = Path(__file__).resolve().parent
 MODULES = HERE.parents[1] / "node_modules"
@@ -39,7 +39,7 @@ class GeneratedClientTest(StoreTest):
             holder.kill()
             answers += client.stdout
         self.assertEqual(answers, [f"{cents} {cents}\n" for cents in range(499, 299, -1)])
-        eventually(lambda: desk.ask("account/bob/GetBalance").value == 200, "the money")
+        becomes(lambda: desk.reply("account/bob/GetBalance"), 200, earlier=[None, *range(200)])
         self.assertEqual(desk.ask("account/ada/GetBalance").value, 300)
 
     def test_orval_writes_a_client_that_compiles(self):

@@ -19,7 +19,7 @@ from pathlib import Path
 from urllib.request import Request, urlopen
 
 import troupe
-from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest, eventually
+from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest, becomes, eventually
 from servers import Server
 
 OLD, NEW = "old", "new"
@@ -565,7 +565,7 @@ class BetweenReleases(StoreTest):
 
     def test_an_actor_leaves_a_topic_and_comes_back(self):
         def sees(room, numbers):
-            eventually(lambda: self.ask(room, "GetSeen") == numbers, f"{numbers} in {room}")
+            becomes(lambda: self.ask(room, "GetSeen"), numbers, earlier=[numbers[:-1]])
 
         # Some of these topics fall to each node.
         for letter, builds in itertools.product("abcdef", ((OLD, NEW), (NEW, OLD))):

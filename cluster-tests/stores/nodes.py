@@ -8,12 +8,13 @@ import subprocess
 import tempfile
 import time
 import unittest
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Container, Sequence
 from pathlib import Path
 from typing import TypeVar
 
 PROGRAMS = Path(os.environ["TROUPE_BIN"]).resolve()
 WAIT_SECONDS = 60
+CRASHES = {-signal.Signals[f"SIG{name}"] for name in ("SEGV", "ABRT", "BUS", "FPE", "ILL", "TRAP")}
 T = TypeVar("T")
 
 
@@ -25,6 +26,17 @@ def eventually(look: Callable[[], T | None], what: str, pause: float = 0.02) -> 
             raise AssertionError(f"waited in vain for {what}")
         time.sleep(pause)
     return found
+
+
+def becomes(look: Callable[[], T], wanted: T, earlier: Container[T]) -> None:
+    """Waits for a value. Any other than the `earlier` ones fails at once, even if it would heal."""
+
+    def has_come() -> bool:
+        value = look()
+        assert value == wanted or value in earlier, f"{value!r} has come in place of {wanted!r}"
+        return value == wanted
+
+    eventually(has_come, repr(wanted))
 
 
 class StoreTest(unittest.TestCase):
@@ -41,7 +53,7 @@ class StoreTest(unittest.TestCase):
 
 
 class Node:
-    """Starts at once, and ends with the test."""
+    """Starts at once, and ends with the test. That fails if the node has crashed."""
 
     def __init__(
         self,
@@ -136,4 +148,5 @@ class Node:
 
     def kill(self) -> None:
         self.process.kill()
-        self.process.wait()
+        code = self.process.wait()
+        assert code not in CRASHES, f"a node has crashed with signal {-code}:\n{self.log()[-5000:]}"

@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import troupe
 from both_ways import LONG_S, Asyncio, Blocking
 from test_worker import eventually
-from troupe import job_output, pools, protocol, steps
+from troupe import batches, job_output, pools, protocol, steps
 
 
 class FailedJobs:
@@ -69,6 +69,20 @@ class StepsTest(unittest.TestCase):
             (pools.count("a"), {"receivers": []}),
         ):
             self.assertRaisesRegex(troupe.Refused, "0.4.0 or later", answered, *steps_and_answers)
+
+    def test_goes_on_from_the_next_of_an_empty_page(self):
+        status = {"id": "b", "to": "p", "message": "Run", "created": 1}
+        pages = {
+            start: {"results": rows, "next": following, "is_over": bool(rows), "status": status}
+            for start, rows, following in [(0, [], 5), (5, [], 9), (9, [{"position": 9}], 10)]
+        }
+        reader = batches.BatchReader(status, 0, Mock(), Mock(job_id=""))
+        reading = reader._read_page()
+        ask = next(reading)
+        with self.assertRaises(StopIteration):
+            while True:
+                ask = reading.send(pages.pop(ask.fields["from"]))
+        self.assertEqual((pages, reader.position), ({}, 9))
 
     def test_takes_all_steps_and_tells_of_gaps(self):
         first, last = {"next": "a", "changed": 1}, {"next": "", "changed": 3, "unknown": []}
