@@ -69,6 +69,7 @@ struct Call {
   // Of the Exchange.
   std::uint64_t order = 0;
   base::TimePoint not_before{};
+  base::TimePoint receipt_deadline{};  ///< of an offer that is repeated; may lie behind `deadline`
   bool may_have_run = false;
   std::size_t servers_asked = 0;
   std::uint64_t turned_away_on = 0;    ///< the last connection whose node was leaving

@@ -23,6 +23,7 @@ using Fate = AskError::Kind;
 
 constexpr base::Duration dial_pause = std::chrono::milliseconds{100};
 constexpr base::Duration room_pause = std::chrono::milliseconds{10};
+constexpr base::Duration receipt_wait_max = std::chrono::seconds{1};
 /// Between two searches for calls whose time is over.
 constexpr base::Duration expire_interval = std::chrono::milliseconds{5};
 /// Between two looks at the node's signs of life.
@@ -355,6 +356,12 @@ void Exchange::take_answer(NodeLink& from, SharedCall call, Answer&& answer, bas
   } else if (const auto pause = pause_after(*call, answer, now)) {
     call->may_have_run |= answer.error && answer.error->kind == Fate::may_have_run;
     call->not_before = now + *pause;
+    // The last offer to a full mailbox leaves just before the deadline. Without time for its
+    // receipt, the sender would not learn that its message has not run.
+    if (call->request.wants_receipt) {
+      call->receipt_deadline =
+          call->not_before + std::min((call->deadline - call->started) / 4, receipt_wait_max);
+    }
     call->fallback = std::make_unique<Answer>(std::move(answer));
     expire_at_ = std::min(expire_at_, call->not_before);
     paused_.push_back(std::move(call));
@@ -435,8 +442,10 @@ void Exchange::expire(base::TimePoint now) {
     }
     return is_over;
   });
-  end_sent([&](const Call& call) { return is_due(call.deadline + options_.grace); },
-           Outcome::expired, no_answer_text);
+  const auto is_late = [&](const Call& call) {
+    return is_due(std::max(call.deadline, call.receipt_deadline) + options_.grace);
+  };
+  end_sent(is_late, Outcome::expired, no_answer_text);
   expire_at_ = std::max(next, now + expire_interval);
 }
 

@@ -186,6 +186,21 @@ TEST_F(ExchangeTest, OffersAgainWhileTheMailboxIsFull) {
   EXPECT_EQ(call->answer.receipt, Outcome::accepted);
 }
 
+TEST_F(ExchangeTest, WaitsBrieflyForTheReceiptOfTheLastOffer) {
+  const auto answered = add(Repeat::if_not_run);
+  const auto unanswered = add(Repeat::if_not_run);
+  answered->request.wants_receipt = unanswered->request.wants_receipt = true;
+  const base::Bytes full = base::to_wire(actors::Receipt{Outcome::mailbox_full});
+  run(4'800ms);
+  answer(RecordKind::receipt, 1, full);
+  answer(RecordKind::receipt, 2, full);
+  run(600ms);
+  answer(RecordKind::receipt, 3, full);
+  EXPECT_EQ(answered->answer.receipt, Outcome::mailbox_full);
+  run(600ms);
+  EXPECT_EQ(end_of(unanswered), "may_have_run (expired): no answer came in time");
+}
+
 TEST_F(ExchangeTest, EndsARequestWithoutAnswerAndKeepsTheLink) {
   const auto call = add(Repeat::always);
   run(5'200ms);

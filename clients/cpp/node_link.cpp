@@ -75,7 +75,8 @@ void NodeLink::add_to_frame(SharedCall call, std::uint64_t number, base::TimePoi
   if (request.trace) {
     base::append_record(frame_, base::RecordKind::trace, {}, request.trace);
   }
-  const base::TimePoint deadline = std::max(call->deadline, now + std::chrono::milliseconds{1});
+  const base::TimePoint deadline =
+      std::max({call->deadline, call->receipt_deadline, now + std::chrono::milliseconds{1}});
   base::append_record(frame_,
                       request.wants_receipt ? base::RecordKind::offer : base::RecordKind::request,
                       request.body, base::Request{number, base::to_wire_time(deadline)});
