@@ -50,7 +50,8 @@ class HttpWay(Way):
         with self._open(f"ask/{actor}/{message}{query}", body, key) as response:
             if response.headers.get_content_type() != "text/event-stream":
                 return json.loads(response.read() or "null")
-            *items, (last, data) = iter(lambda: next_event(response), None)
+            events: list[tuple[str, Any]] = list(iter(lambda: next_event(response), None))
+            *items, (last, data) = events
             if last != "end":
                 raise Failed(last, data)
             return [item for _, item in items]
