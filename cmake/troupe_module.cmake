@@ -75,6 +75,10 @@ function(troupe_module name)
   target_compile_features(${target} PUBLIC cxx_std_20)
   target_link_libraries(${target} PUBLIC ${ARG_LINKS} PRIVATE ${ARG_PRIVATE_LINKS})
   troupe_warnings(${target})
+  # The flags of a program that builds Troupe along with itself must not change stored numbers.
+  if(NOT TROUPE_PRECOMPILE OR NOT PROJECT_IS_TOP_LEVEL)
+    target_compile_options(${target} PRIVATE -fno-fast-math)
+  endif()
   # Only these libraries have tests that run long enough to pay for optimisation.
   if(TROUPE_SANITIZE AND NOT name MATCHES "^(base|transport|store)$"
       AND NOT (name STREQUAL "registry" AND TROUPE_TESTS))

@@ -64,7 +64,7 @@ base::Result<void> RuleKeeper::check(const control::SteerPool& order) const {
                  "' is neither the name of a pool nor a pattern such as render/*");
   }
   if (order.jobs_per_second &&
-      !(std::isfinite(*order.jobs_per_second) && *order.jobs_per_second >= 0)) {
+      !(__builtin_isfinite(*order.jobs_per_second) && *order.jobs_per_second >= 0)) {
     return wrong("jobs_per_second is a number from 0 on, where 0 means no limit");
   }
   const bool adds = order.pauses.value_or(false) || order.running_jobs_max || order.jobs_per_second;

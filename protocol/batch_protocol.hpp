@@ -164,8 +164,11 @@ struct SubmitBatch {
   /// For each of the first messages: the offsets of its integers that the job gets as floats. So
   /// `messages` keeps the bytes that 0.4.0 has hashed. A node of 0.4.0 ignores it.
   std::vector<std::vector<std::uint32_t>> whole_floats{};
+  /// For each of the first messages: the offsets at which its runs of C++ chars begin and end. So
+  /// a submitter whose char has another sign can repeat the batch. A node of 0.5.0 ignores it.
+  std::vector<std::vector<std::uint32_t>> char_spans{};
   TROUPE_MESSAGE(SubmitBatch, to, message, messages, after, is_last, attempts, backoff, timeout,
-                 priority, key, retention, is_typed, label, free_stops, whole_floats)
+                 priority, key, retention, is_typed, label, free_stops, whole_floats, char_spans)
 };
 /// The first part of a batch that has a plan. Its further parts are SubmitBatch. A node of 0.2.0
 /// lacks this message, and so cannot take the jobs and ignore the plan.
@@ -458,7 +461,8 @@ struct SetSchedule {
   std::string zone = "UTC";
   std::vector<base::Bytes> messages{};  ///< as in SubmitBatch: 1 to 10,000
   ScheduleOptions options{};
-  TROUPE_MESSAGE(SetSchedule, to, message, cron, zone, messages, options)
+  std::vector<std::vector<std::uint32_t>> char_spans{};  ///< as in SubmitBatch
+  TROUPE_MESSAGE(SetSchedule, to, message, cron, zone, messages, options, char_spans)
 };
 /// Needs the role operate, whatever the patterns of the key.
 struct ShowSchedule {

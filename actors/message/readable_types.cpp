@@ -4,7 +4,7 @@
 #include <atomic>
 #include <unordered_map>
 
-#include "base/wire/whole_floats.hpp"
+#include "base/wire/same_value.hpp"
 
 namespace troupe::actors {
 
@@ -54,8 +54,7 @@ bool ReadableType::write_by_name(base::ByteView body, base::Bytes& out, const vo
 
 bool ReadableType::could_write(base::ByteView body, const void* context) const try {
   base::Bytes again;
-  return write_by_name(body, again, context) &&
-         base::without_whole_floats(again) == base::without_whole_floats(body);
+  return write_by_name(body, again, context) && base::are_same_values(again, body);
 } catch (...) {  // a field's own codec
   return false;
 }

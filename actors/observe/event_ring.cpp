@@ -1,11 +1,11 @@
 #include "actors/observe/event_ring.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <tuple>
 #include <utility>
 
 #include "base/text/characters.hpp"
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::actors {
 
@@ -28,7 +28,9 @@ bool tells_error(const Incident& incident) {
 
 std::string failure_pattern(std::string_view failure) {
   constexpr std::size_t pattern_bytes_max = 200;
-  const auto is_in_word = [](unsigned char c) { return c >= 0x80 || std::isalnum(c) != 0; };
+  const auto is_in_word = [](unsigned char c) {
+    return c >= 0x80 || base::is_ascii_letter_or_digit(c);
+  };
   std::string pattern;
   while (!failure.empty()) {
     const auto length =

@@ -36,7 +36,7 @@ void OwnMetrics::add(const std::string& name, double amount, Labels labels) {
     throw std::invalid_argument{"the name of the metric '" + name +
                                 "' must end in _total, and not begin with troupe_ or process_"};
   }
-  if (!std::isfinite(amount) || amount < 0) {
+  if (!__builtin_isfinite(amount) || amount < 0) {
     throw std::invalid_argument{"the metric '" + name + "' only grows: add 0 or more"};
   }
   for (auto& [label, value] : labels) {

@@ -7,6 +7,8 @@
 #include <limits>
 #include <thread>
 
+#include "base/text/classic_locale.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -14,9 +16,9 @@ namespace {
 std::uint32_t within_quota_of(const std::string& group, std::uint32_t cores) {
   std::int64_t quota = 0;  // without one, cgroup v2 says "max" and v1 says -1
   std::int64_t period = 0;
-  if (!(std::ifstream{group + "/cpu.max"} >> quota >> period)) {
-    std::ifstream{group + "/cpu.cfs_quota_us"} >> quota;
-    std::ifstream{group + "/cpu.cfs_period_us"} >> period;
+  if (!(base::classic_stream<std::ifstream>(group + "/cpu.max") >> quota >> period)) {
+    base::classic_stream<std::ifstream>(group + "/cpu.cfs_quota_us") >> quota;
+    base::classic_stream<std::ifstream>(group + "/cpu.cfs_period_us") >> period;
   }
   return quota > 0 && period > 0
              ? static_cast<std::uint32_t>(std::min<std::int64_t>(cores, (quota - 1) / period + 1))

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/state/unknown_fields.hpp"
+#include "base/wire/read_notes.hpp"
 
 namespace troupe::actors {
 
@@ -23,6 +24,14 @@ std::size_t item_bytes(std::string_view key, base::ByteView value) {
 }
 
 }  // namespace
+
+void AnyStoredMap::check_time_key(long double count, long double read) {
+  if (count != read) {
+    throw std::invalid_argument{
+        "a key of a StoredMap cannot be stored, because it is NaN or has more digits than a "
+        "double: round the time, or count it in integers"};
+  }
+}
 
 std::string item_key_text(std::string_view key) {
   const base::ByteView bytes = base::as_bytes(key);
@@ -45,8 +54,38 @@ std::string_view MapEntries::field_of(std::string_view key) {
              : std::string_view{};
 }
 
-std::string MapEntries::entry_of(std::string_view key) const {
-  return std::string{item_prefix}.append(field_).append("/").append(key);
+const std::string& MapEntries::stored_key(const std::string& key) const {
+  const auto other = stored_keys_.find(key);
+  return other == stored_keys_.end() ? key : other->second;
+}
+
+std::string MapEntries::entry_of(const std::string& key) const {
+  return std::string{item_prefix}.append(field_).append("/").append(stored_key(key));
+}
+
+std::string MapEntries::own_key(const AnyStoredMap& map, const std::string& key) {
+  base::ReadNotes notes;
+  base::WireReader in{base::as_bytes(key)};
+  in.notes = &notes;
+  const base::Bytes own = map.own_form_of_key(in);
+  // Any other note says that reading has changed the key, as after a change of its type.
+  const bool is_same = notes.all.empty() || notes.has(base::WireReader::Note::other_sign);
+  return !own.empty() && is_same ? std::string{base::as_text(own)} : key;
+}
+
+/// An entry keeps the name that another build gave it, so no item is stored twice.
+void MapEntries::adopt_keys(const AnyStoredMap& map) {
+  for (auto next = good_.begin(); next != good_.end();) {
+    const auto item = next++;
+    // Of two keys that have become one, the second stays as it is, and read_item() refuses it.
+    if (std::string own = own_key(map, item->first); !good_.contains(own)) {
+      auto entry = good_.extract(item);
+      bytes_ = bytes_ + item_bytes(own, entry.mapped()) - item_bytes(entry.key(), entry.mapped());
+      stored_keys_[own] = stored_key(entry.key());
+      entry.key() = std::move(own);
+      good_.insert(std::move(entry));
+    }
+  }
 }
 
 void MapEntries::load(std::string_view key, const base::Bytes& value) {
@@ -63,7 +102,7 @@ base::Bytes MapEntries::whole() const {
   base::WireWriter out;
   out.map(good_.size());
   for (const auto& [key, value] : good_) {
-    out.text(item_key_text(key));
+    out.text(item_key_text(stored_key(key)));
     out.raw(value);
   }
   return out.take();
@@ -74,6 +113,9 @@ std::string MapEntries::restore(AnyStoredMap& map, base::ByteView whole, ValueRe
   watched_.clear();
   at_mark_.reset();
   map.touched_.clear();
+  if (map.has_forms_of_keys()) {
+    adopt_keys(map);
+  }
   has_initialiser_ = map.item_count() > 0;
   map.is_replaced_ = !whole.empty() || (has_initialiser_ && !is_initialised_ && good_.empty());
   if (map.is_replaced_) {
@@ -132,7 +174,11 @@ std::string MapEntries::read_items_again(AnyStoredMap& map, base::ByteView whole
   }
   std::map<std::string, base::ByteView> by_text;
   for (std::size_t i = 0; i < members.size(); i += 2) {
-    by_text[item_key_text(base::as_text(members[i]))] = members[i + 1];
+    std::string text = item_key_text(base::as_text(members[i]));
+    if (std::int64_t number = 0; map.has_forms_of_keys() && base::detail::read_key(text, number)) {
+      text = item_key_text(own_key(map, std::string{base::as_text(base::to_wire(number))}));
+    }
+    by_text[text] = members[i + 1];
   }
   map.touch_all();
   for (const std::string& key : map.touched_) {

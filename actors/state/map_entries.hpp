@@ -70,7 +70,11 @@ class MapEntries {
     PartialLists lists;
   };
 
-  [[nodiscard]] std::string entry_of(std::string_view key) const;
+  [[nodiscard]] const std::string& stored_key(const std::string& key) const;
+  [[nodiscard]] std::string entry_of(const std::string& key) const;
+  void adopt_keys(const AnyStoredMap& map);
+  /// `key` itself, unless this build writes the same value with other bytes.
+  [[nodiscard]] static std::string own_key(const AnyStoredMap& map, const std::string& key);
   [[nodiscard]] std::string restore_whole(AnyStoredMap& map, base::ByteView whole,
                                           ValueReader& reader);
   /// Returns what does not fit.
@@ -82,7 +86,8 @@ class MapEntries {
   void check(const AnyStoredMap& map, const Change& change, const void* context) const;
 
   const std::string field_;
-  Entries good_;  ///< by encoded key
+  Entries good_;  ///< by encoded key; after restore(), as this build writes it
+  std::map<std::string, std::string> stored_keys_;  ///< where the store has another form
   std::size_t bytes_ = 0;
   std::map<std::string, Partial> partial_;
   std::vector<Change> changes_;

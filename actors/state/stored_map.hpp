@@ -24,6 +24,8 @@ class AnyStoredMap {
  protected:
   void touch_encoded(const base::Bytes& key) { touched_.emplace(base::as_text(key)); }
   void note_replaced() { is_replaced_ = true; }
+  /// Throws unless the count of a time has come back from its bytes as `read`.
+  static void check_time_key(long double count, long double read);
 
  private:
   friend class MapEntries;
@@ -31,6 +33,10 @@ class AnyStoredMap {
   [[nodiscard]] virtual std::size_t item_count() const = 0;
   virtual void touch_all() = 0;
   virtual void erase_all() = 0;
+  /// Whether another build may write a key with other bytes.
+  [[nodiscard]] virtual bool has_forms_of_keys() const = 0;
+  /// Reads a key, and returns the bytes that this build gives it. Empty if it does not fit.
+  [[nodiscard]] virtual base::Bytes own_form_of_key(base::WireReader& key) const = 0;
   /// Empty if the map lacks the key.
   [[nodiscard]] virtual base::Bytes encode_item(std::string_view key) const = 0;
   /// An empty value erases the item.
@@ -52,7 +58,8 @@ class AnyStoredMap {
 /// operator[], at() or insert_or_assign(), and do not keep the reference beyond the handler or a
 /// co_await.
 ///
-/// - Keys are texts of up to 1,024 bytes, integers, enums, durations or times.
+/// - Keys are texts of up to 1,024 bytes, integers, enums, durations or times. A time that is NaN,
+///   or that a double cannot hold, fails the handler.
 /// - It holds up to 1,000,000 items, each value of up to 1 MiB. Beyond a limit the handler fails.
 /// - All items are in memory while the actor is awake.
 /// - It must be named in TROUPE_STATE itself. It cannot be part of a struct or a message.
@@ -175,7 +182,24 @@ class StoredMap final : public AnyStoredMap {
   static base::Bytes encoded(const T& value) {
     return detail::stored_bytes([&](base::WireWriter& out) { base::wire_encode(out, value); });
   }
-  void touch(const K& key) { touch_encoded(encoded(key)); }
+  static constexpr bool has_float_keys =
+      requires { requires std::is_floating_point_v<typename K::rep>; };
+  static base::Bytes encoded_key(const K& key) {
+    if constexpr (has_float_keys) {
+      if (key == K{}) {
+        return encoded(K{});  // -0.0 is the same item
+      }
+    }
+    return encoded(key);
+  }
+  void touch(const K& key) {
+    const base::Bytes bytes = encoded_key(key);
+    if constexpr (has_float_keys) {
+      // encode_item() would not find such an item, and the save would take it for erased.
+      check_time_key((key - K{}).count(), (base::from_wire<K>(bytes).value_or(K{}) - K{}).count());
+    }
+    touch_encoded(bytes);
+  }
   void admit(const K& key) {
     if (size() >= items_max && !contains(key)) {
       throw std::length_error{"a StoredMap holds at most " + std::to_string(items_max) +
@@ -191,15 +215,22 @@ class StoredMap final : public AnyStoredMap {
     }
   }
   void erase_all() override { items_.clear(); }
+  [[nodiscard]] bool has_forms_of_keys() const override {
+    return has_float_keys || base::detail::EitherSign<base::detail::NumberOf<K>>;
+  }
+  [[nodiscard]] base::Bytes own_form_of_key(base::WireReader& key) const override {
+    K read{};
+    return base::wire_decode(key, read) && key.at_end() ? encoded_key(read) : base::Bytes{};
+  }
   [[nodiscard]] base::Bytes encode_item(std::string_view key) const override {
     const auto read = base::from_wire<K>(base::as_bytes(key));
     const auto item = read.ok() ? find(read.value()) : end();
-    const bool is_there = item != end() && base::as_text(encoded(item->first)) == key;
+    const bool is_there = item != end() && base::as_text(encoded_key(item->first)) == key;
     return is_there ? encoded(item->second) : base::Bytes{};
   }
   bool decode_item(std::string_view key, base::WireReader& value) override {
     const auto read = base::from_wire<K>(base::as_bytes(key));
-    if (!read.ok() || base::as_text(encoded(read.value())) != key) {
+    if (!read.ok() || base::as_text(encoded_key(read.value())) != key) {
       return value.fail("keys of another type");
     }
     items_.erase(read.value());

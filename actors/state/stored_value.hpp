@@ -158,6 +158,14 @@ base::Bytes stored_bytes(const Write& write) {
   base::WireWriter out;
   write_as_stored(out);
   write(out);
+  if (out.written().size() > stored_bytes_max) [[unlikely]] {
+    // A build with shorter numbers may have stored it, and this one must be able to change it.
+    base::WireWriter shorter;
+    write_as_stored(shorter);
+    shorter.saves_room = true;
+    write(shorter);
+    return shorter.take();
+  }
   return out.take();
 }
 

@@ -321,9 +321,7 @@ TEST_F(StoredValues, AWholeFloatIsStoredAsAFloat) {
 }
 
 TEST_F(StoredValues, WholeFloatsBreakNoLimit) {
-  // What fits in 0.4.0 depends on the version of msgpack-cxx.
-  const bool is_compact = detail::stored_bytes([](auto& out) { out.floating(0); }).size() == 1;
-  const std::size_t count = is_compact ? 120'000 : 110'000;
+  constexpr std::size_t count = 120'000;
   write(std::vector<double>(count));
   EXPECT_EQ(read<std::vector<double>>().size(), count);
 }
@@ -451,6 +449,71 @@ TEST_F(StoredValues, AnUpgradeRenamesAStoredMapAndAnEmptyOneStaysEmpty) {
   EXPECT_EQ(renamed([](Texts& lines) { EXPECT_EQ(lines.erase(1), 1U); }), "");
   EXPECT_EQ(renamed([](Texts& lines) { EXPECT_TRUE(lines.empty()); }), "");
   EXPECT_EQ(stored().entries.size(), 1U);
+}
+
+using ForeignChar = std::conditional_t<std::is_signed_v<char>, std::uint8_t, std::int8_t>;
+constexpr auto foreign_umlaut = static_cast<ForeignChar>(0xE4);
+
+TEST_F(StoredValues, AKeyKeepsTheSignOfTheBuildThatStoredIt) {
+  using Foreign = StoredMap<ForeignChar, int>;
+  using Own = StoredMap<char, int>;
+  write(Foreign{{foreign_umlaut, 1}, {static_cast<ForeignChar>(0x89), 5}});
+  EXPECT_EQ(with<Own>([](Own& map) { map['\xE4'] += static_cast<int>(map.erase('\x89')); }), "");
+  EXPECT_TRUE((read<Foreign>() == Foreign{{foreign_umlaut, 2}}));
+}
+
+TEST_F(StoredValues, TwoKeysDoNotBecomeOneChar) {
+  write(StoredMap<int, int>{{-28, 1}, {228, 2}});
+  EXPECT_PRED2(has, (with<StoredMap<char, int>>([](auto&) {})), "keys of another type");
+}
+
+TEST_F(StoredValues, AKeyOfTimeKeepsItsStoredForm) {
+  using namespace std::string_literals;
+  using Map = StoredMap<chrono::duration<float, std::ratio<1, 30>>, int>;
+  write(Map{});
+  base::StateStore::State state = stored();
+  state.entries["map/value/\x93\x01\x01\x1E"] = base::to_wire(1);
+  state.entries["map/value/\x93\xCB\x40\0\0\0\0\0\0\0\x01\x1E"s] = base::to_wire(1);
+  store_.save("a", 1, state, [](auto) {});
+  EXPECT_EQ(with<Map>([](Map& map) { ++map[Map::key_type{1}], ++map[Map::key_type{2}]; }), "");
+  for (auto& [key, value] : state.entries) {
+    value = base::to_wire(2);
+  }
+  EXPECT_TRUE(stored().entries == state.entries);
+}
+
+TEST_F(StoredValues, AKeyOfTimeIsSavedOrFailsItsHandler) {
+  using Key = chrono::duration<long double, std::ratio<1, 30>>;
+  using Map = StoredMap<Key, int>;
+  write(Map{{Key{0}, 1}});
+  EXPECT_EQ(with<Map>([](Map& map) { ++map[Key{-0.0}]; }), "");
+  for (const long double count : {1.0L / 3, std::numeric_limits<long double>::quiet_NaN()}) {
+    EXPECT_PRED2(has, with<Map>([&](Map& map) { ++map[Key{count}]; }), "cannot be stored");
+  }
+  EXPECT_TRUE((read<Map>() == Map{{Key{0}, 2}}));
+}
+
+struct OwnGrade {
+  char grade = 0;
+  TROUPE_MESSAGE(OwnGrade, grade)
+};
+struct ForeignGrade {
+  ForeignChar grade = 0;
+  std::string label{};
+  TROUPE_MESSAGE(ForeignGrade, grade, label)
+};
+
+TEST_F(StoredValues, UnknownFieldsStayWithCharsOfTheOtherSign) {
+  using Own = std::map<char, std::vector<OwnGrade>>;
+  write(std::map<ForeignChar, std::vector<ForeignGrade>>{
+      {foreign_umlaut, {{foreign_umlaut, "tea"}}}, {static_cast<ForeignChar>(0x89), {}}});
+  const auto change = [](Own& map) {
+    map['\xE4'].emplace_back();
+    map.erase('\x89');
+  };
+  EXPECT_EQ(with<Own>(change), "");
+  EXPECT_EQ(read<Own>().size(), 1U);
+  EXPECT_PRED2(has, std::string{base::as_text(stored().fields)}, "tea");
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include "actors/state/stored_value.hpp"
 #include "base/random.hpp"
+#include "base/wire/same_value.hpp"
 
 namespace troupe::actors {
 
@@ -21,8 +22,13 @@ ValueKind kind_of_value(base::ByteView value) {
   return base::WireReader{value}.peek();
 }
 
-bool is_same_value(base::ByteView a, base::ByteView b) {
+/// For two encodings by this build. What the store has needs base::are_same_values().
+bool have_same_bytes(base::ByteView a, base::ByteView b) {
   return base::as_text(a) == base::as_text(b);
+}
+
+std::string comparable_text(base::ByteView value) {
+  return std::string{base::as_text(base::comparable_form(value))};
 }
 
 bool is_container(base::ByteView value) {
@@ -56,12 +62,12 @@ std::map<std::string_view, base::ByteView> by_encoded_key(base::ByteView map) {
 }
 
 /// The same for a list of keys with their values. Empty if it has other elements.
-std::optional<std::map<std::string_view, base::ByteView>> by_entry_key(base::ByteView list) {
-  std::map<std::string_view, base::ByteView> values;
+std::optional<std::map<std::string, base::ByteView>> by_entry_key(base::ByteView list) {
+  std::map<std::string, base::ByteView> values;
   for (const base::ByteView entry : split_members(list)) {
     const std::vector<base::ByteView> pair = split_members(entry);
     if (kind_of_value(entry) != ValueKind::array || pair.size() != 2 ||
-        !values.emplace(base::as_text(pair[0]), pair[1]).second) {
+        !values.emplace(comparable_text(pair[0]), pair[1]).second) {
       return std::nullopt;
     }
   }
@@ -76,8 +82,9 @@ bool may_be_same_element(base::ByteView stored, base::ByteView before) {
   const auto known = by_encoded_key(before);
   return std::ranges::all_of(by_encoded_key(stored), [&](const auto& field) {
     const auto other = known.find(field.first);
-    return other == known.end() || is_container(field.second) ||
-           is_same_value(field.second, other->second);
+    // A time may be a text in one build, and a list in another.
+    return other == known.end() || is_container(field.second) || is_container(other->second) ||
+           base::are_same_values(field.second, other->second);
   });
 }
 
@@ -99,7 +106,7 @@ std::uint64_t hash_of_parts(base::ByteView value, std::uint64_t path, InnerOrder
                             const PartFilter& admits) {
   const std::hash<std::string_view> hash;
   if (!is_container(value)) {
-    const std::uint64_t part = hash_with(path, hash(base::as_text(value)));
+    const std::uint64_t part = hash_with(path, hash(comparable_text(value)));
     return admits(path, part) ? part : 0;
   }
   // Even an empty container is a part: it may be a variant's alternative, or the value of a key.
@@ -215,7 +222,8 @@ class FieldMerger {
   void write(const ValueChange& change, base::WireWriter& out) {
     const ValueKind kind = kind_of_value(change.after);
     if (!is_container(change.after) || kind != kind_of_value(change.stored) ||
-        kind != kind_of_value(change.before) || is_same_value(change.stored, change.before) ||
+        kind != kind_of_value(change.before) ||
+        base::are_same_values(change.stored, change.before) ||
         (kind == ValueKind::array && lists_ != nullptr && !lists_->contains(path_))) {
       out.raw(change.after);
     } else if (kind == ValueKind::map) {
@@ -258,7 +266,8 @@ class FieldMerger {
       out.raw(base::as_bytes(key));
       out.raw(value);
       // The bytes do not show whether the handler has changed this struct, or replaced it.
-      if (inherited_ != nullptr && !place_.empty() && !is_same_value(change.before, change.after)) {
+      if (inherited_ != nullptr && !place_.empty() &&
+          !have_same_bytes(change.before, change.after)) {
         inherited_->push_back(place_ + '/' +
                               base::from_wire<std::string>(base::as_bytes(key)).value_or("?"));
       }
@@ -266,7 +275,7 @@ class FieldMerger {
   }
 
   /// For a map that is stored as a list of pairs. Writes nothing, and returns false, if the keys
-  /// cannot be matched by their bytes.
+  /// cannot be matched by their values.
   bool write_entries(const ValueChange& change, base::WireWriter& out) {
     const auto stored = by_entry_key(change.stored);
     const auto before = by_entry_key(change.before);
@@ -282,7 +291,7 @@ class FieldMerger {
     out.array(after.size());
     for (const base::ByteView entry : after) {
       const auto pair = split_members(entry);
-      if (const std::string_view key = base::as_text(pair[0]); stored->contains(key)) {
+      if (const std::string key = comparable_text(pair[0]); stored->contains(key)) {
         out.array(2);
         out.raw(pair[0]);
         write({stored->at(key), before->at(key), pair[1]}, out);
@@ -306,7 +315,7 @@ class FieldMerger {
     if (stored.size() > before.size() ||
         !std::equal(stored.begin(), stored.end(), before.begin(), may_be_same_element)) {
       // A set that has dropped duplicates, or whose elements this version writes in another way.
-      if (is_same_value(change.before, change.after)) {
+      if (have_same_bytes(change.before, change.after)) {
         out.raw(change.stored);
       } else {
         refuse();
@@ -335,8 +344,8 @@ class FieldMerger {
       return;
     }
     for (const base::ByteView stored : group.stored) {
-      if (has_new ? !is_same_value(merged({stored, known, known}), known)
-                  : !is_same_value(stored, group.stored.front())) {
+      if (has_new ? !base::are_same_values(merged({stored, known, known}), known)
+                  : !base::are_same_values(stored, group.stored.front())) {
         refuse();
       }
     }

@@ -108,5 +108,20 @@ TEST(UnknownFields, ForbidToReplaceAnElementOfASet) {
   EXPECT_THROW((void)keep_unknown_fields({stored, before, after}), std::runtime_error);
 }
 
+TEST(UnknownFields, StayWithElementsWhoseNumbersHaveAnotherForm) {
+  const auto check = []<class Stored, class Own>(Stored /*form*/, Own /*form*/) {
+    using Rows = std::vector<std::map<std::string, Own>>;
+    const base::Bytes stored = as_stored(std::vector<std::map<std::string, Stored>>{
+        {{"price", 1}, {"tax", 7}}, {{"price", 2}, {"tax", 8}}});
+    const base::Bytes merged =
+        keep_unknown_fields({stored, as_stored(Rows{{{"price", 2}}, {{"price", 1}}}),
+                             as_stored(Rows{{{"price", 3}}, {{"price", 2}}, {{"price", 1}}})});
+    EXPECT_EQ(base::from_wire<Rows>(merged).value(),
+              (Rows{{{"price", 3}}, {{"price", 2}, {"tax", 8}}, {{"price", 1}, {"tax", 7}}}));
+  };
+  check(0, 0.0);  // as_stored() writes a double as a float, with any msgpack-cxx
+  check(0.0, 0);
+}
+
 }  // namespace
 }  // namespace troupe::actors

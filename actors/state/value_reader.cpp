@@ -125,6 +125,11 @@ class NoteWalk {
       judge_unknown(key, of_struct);
       return Member::kept;
     }
+    if (note.kind == Noted::other_sign_of_key) {
+      name = note.name;  // or else it would pass for an unknown field, and outlive its erasure
+      edits_[key.data()] = {key.size(), base::to_wire(note.name)};
+      return Member::read;
+    }
     if (note.kind == Noted::superseded_field || has_key(members, note.name)) {
       changes.add({place_, Change::superseded, note.name});
       // It may hold updates of an old program. But in a list it would forbid changes of its item.
@@ -173,6 +178,10 @@ class NoteWalk {
       case Noted::rounded_time: changes.add({place_, Change::rounded}); break;
       case Noted::rounded_to_double: round<double>(value); break;
       case Noted::rounded_to_float: round<float>(value); break;
+      // Only the type tells that -28 and 228 are one char, so a comparison needs this build's.
+      case Noted::other_sign:
+        edits_[value.data()] = {value.size(), base::to_wire(std::stoll(note.name))};
+        break;
       // The next save would destroy these values.
       case Noted::number_as_time: refuse("a time or duration, got a number without a unit"); break;
       case Noted::cut_time: refuse("a time or duration that its unit and range can hold"); break;

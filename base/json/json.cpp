@@ -1,6 +1,12 @@
 #include "base/json/json.hpp"
 
+// The parser asserts that strtod() has read a whole number. That fails in a locale whose decimal
+// point has several bytes; see number_in_any_locale().
+#define JSON_ASSERT(condition) static_cast<void>(0)
+
 #include <algorithm>
+#include <clocale>
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <set>
 
@@ -12,6 +18,19 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+/// The parser puts the first byte of the locale's decimal point into the token. Its own value lacks
+/// the fraction if that point has more bytes.
+double number_in_any_locale(double parsed, const std::string& token) {
+  const std::size_t point = token.find_first_not_of("0123456789+-eE");
+  if (point == std::string::npos || token[point] == '.') {
+    return parsed;
+  }
+  static const locale_t classic = ::newlocale(LC_ALL_MASK, "C", nullptr);
+  std::string text = token;
+  text[point] = '.';
+  return ::strtod_l(text.c_str(), nullptr, classic);
+}
+
 /// Builds a Value from the parser's events; returning false ends the parsing.
 class Builder final : public nlohmann::json_sax<nlohmann::json> {
  public:
@@ -20,8 +39,13 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
   bool number_integer(number_integer_t value) override { return add(Value{value}); }
   bool number_unsigned(number_unsigned_t value) override { return add(Value{value}); }
   bool number_float(number_float_t value, const string_t& text) override {
-    if (text.find_first_of(".eE") == string_t::npos) {
+    if (text.find_first_not_of("-0123456789") == string_t::npos) {
       return fail("expected an int of at most 64 bits, got " + abridged(text, 40));
+    }
+    value = number_in_any_locale(value, text);
+    // The linker may have taken the parser's own check from a program with -ffast-math.
+    if (!__builtin_isfinite(value)) {
+      return fail("expected a float of at most 64 bits, got " + abridged(text, 40));
     }
     return add(Value{value});
   }
@@ -136,6 +160,8 @@ Json to_library(const Value& value) {
             place = to_library(field.value);
           }
           return object;
+        } else if constexpr (std::is_same_v<Held, double>) {
+          return __builtin_isfinite(held) ? Json(held) : Json(nullptr);  // also with -ffast-math
         } else {
           return held;
         }

@@ -34,7 +34,7 @@ constexpr std::pair<std::string_view, double> named_floats[] = {
 
 Value value_of(double number) {
   for (const auto& [name, other] : named_floats) {
-    if (number == other || (std::isnan(number) && std::isnan(other))) {
+    if (number == other || (__builtin_isnan(number) && __builtin_isnan(other))) {
       return Value{std::string{name}};
     }
   }
@@ -528,8 +528,7 @@ base::Result<base::Bytes> encode_payload(const Structs& structs, std::string_vie
 }
 
 base::Bytes EncodedPayload::body() && {
-  return value.whole_floats.empty() ? std::move(value.bytes)
-                                    : base::with_floats(value.bytes, value.whole_floats);
+  return std::move(value).full();
 }
 
 base::Result<EncodedPayload> encode_compact(const Structs& structs, std::string_view name,

@@ -1,8 +1,9 @@
 #include "base/json/type_text.hpp"
 
 #include <array>
-#include <cctype>
 #include <utility>
+
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::base::json {
 
@@ -78,7 +79,7 @@ class Parser {
     // TROUPE_MESSAGE may name a template with its parameters, such as Stamped<T>.
     result.kind = Kind::structure;
     result.name = word;
-    return std::isupper(static_cast<unsigned char>(word.front())) != 0 && take_arguments(result.name);
+    return is_ascii_upper(word.front()) && take_arguments(result.name);
   }
   [[nodiscard]] bool at_end() const { return rest_.empty(); }
 
@@ -86,7 +87,7 @@ class Parser {
   std::string_view take_word() {
     std::size_t length = 0;
     while (length < rest_.size() && rest_[length] != '<' && rest_[length] != '>' &&
-           std::isgraph(static_cast<unsigned char>(rest_[length])) != 0) {
+           rest_[length] > ' ' && rest_[length] <= '~') {
       ++length;
     }
     const std::string_view word = rest_.substr(0, length);

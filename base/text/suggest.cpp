@@ -1,7 +1,8 @@
 #include "base/text/suggest.hpp"
 
 #include <algorithm>
-#include <cctype>
+
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::base {
 
@@ -10,7 +11,7 @@ namespace {
 constexpr std::size_t letters_max = 64;
 
 char lower(char c) {
-  return static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return ascii_lower(c);
 }
 
 /// Optimal string alignment distance, without regard to case.

@@ -238,7 +238,7 @@ std::string far_time_text(const TimeCount& time) {
   constexpr long double first = -62'135'596'800;  // of the year 1
   constexpr long double last = 253'402'300'799;   // of the year 9999
   const long double seconds = std::floor(time.in_unit(1, 1));
-  const long double whole = std::isnan(seconds) ? 0 : std::clamp(seconds, first, last);
+  const long double whole = __builtin_isnan(seconds) ? 0 : std::clamp(seconds, first, last);
   const long double parts = time.in_unit(1, time.den) - whole * static_cast<long double>(time.den);
   const long double ns = whole == seconds ? TimeCount{parts, 1, time.den}.ns() : 0;
   const std::chrono::sys_seconds at{std::chrono::seconds{static_cast<std::int64_t>(whole)}};

@@ -25,6 +25,39 @@ constexpr std::pair<std::string_view, std::string_view> spellings[] = {
     {" >", ">"},
     {"basic_string<char,std::char_traits<char>,std::allocator<char>>", "string"}};
 
+/// nlohmann-json has its version and its options in an inline namespace. Since 3.11.3, basic_json
+/// also has one more argument, which is void.
+std::string without_json_version(std::string name) {
+  constexpr std::string_view scope = "nlohmann::";
+  for (std::size_t at = 0; (at = name.find(scope, at)) != std::string::npos;) {
+    at += scope.size();
+    const std::string_view rest = std::string_view{name}.substr(at);
+    if (const std::size_t end = rest.find("::");
+        end != std::string::npos && (rest.starts_with("json_abi") || rest.starts_with("json_v3"))) {
+      name.erase(at, end + 2);
+    }
+    constexpr std::string_view document = "basic_json<";
+    constexpr std::string_view added = ",void>";
+    if (!std::string_view{name}.substr(at).starts_with(document)) {
+      continue;
+    }
+    std::size_t end = at + document.size();
+    for (int depth = 1; depth > 0 && end < name.size(); ++end) {
+      depth += name[end] == '<' ? 1 : name[end] == '>' ? -1 : 0;
+    }
+    if (std::string_view{name}.substr(0, end).ends_with(added)) {
+      name.erase(end - added.size(), added.size() - 1);
+    }
+  }
+  return name;
+}
+
+/// Whether the tag is the name, or the name without its first namespaces.
+bool is_end_of_name(std::string_view tag, std::string_view name) {
+  return name.ends_with(tag) &&
+         (name == tag || name.substr(0, name.size() - tag.size()).ends_with("::"));
+}
+
 /// The length of the namespaces with which both names begin.
 std::size_t shared_scope(std::string_view a, std::string_view b) {
   const auto equal = static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
@@ -118,13 +151,30 @@ VariantTags::VariantTags(std::initializer_list<Alternative> alternatives) {
 std::vector<std::size_t> VariantTags::find(std::string_view tag) const {
   std::vector<std::size_t> found;
   for (std::size_t i = 0; i < all_.size(); ++i) {
-    const std::string_view name = all_[i].qualified;
     if (all_[i].tag == tag) {
       return {i};
     }
-    if (all_[i].bare == tag ||
-        (name.ends_with(tag) &&
-         (name == tag || name.substr(0, name.size() - tag.size()).ends_with("::")))) {
+    if (all_[i].bare == tag || is_end_of_name(tag, all_[i].qualified)) {
+      found.push_back(i);
+    }
+  }
+  // Writers keep the version in the tag, because nodes up to 0.5.0 know no other one.
+  constexpr std::size_t tag_bytes_max = 16'384;  // bounds the work for a tag from the network
+  if (!found.empty() || tag.size() > tag_bytes_max ||
+      tag.find("basic_json<") == std::string::npos) {
+    return found;
+  }
+  // If json and ordered_json are the alternatives, their tags lack the namespaces.
+  const auto plain = [](std::string_view name) {
+    return without_json_version(
+        std::string{name.starts_with("basic_json<") ? "nlohmann::" : ""}.append(name));
+  };
+  const std::string wanted = plain(tag);
+  for (std::size_t i = 0; i < all_.size(); ++i) {
+    if (plain(all_[i].tag) == wanted) {
+      return {i};
+    }
+    if (is_end_of_name(wanted, plain(all_[i].qualified))) {
       found.push_back(i);
     }
   }

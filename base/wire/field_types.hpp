@@ -60,6 +60,19 @@ struct IsArray : std::false_type {};
 template <class T, std::size_t size>
 struct IsArray<std::array<T, size>> : std::true_type {};
 
+/// The type itself, or that of an enum's numbers.
+template <class T>
+using NumberOf = typename std::conditional_t<std::is_enum_v<T>, std::underlying_type<T>,
+                                             std::type_identity<T>>::type;
+
+/// These have a sign on x86, and none on ARM. Each build reads the numbers of both.
+template <class T>
+concept EitherSign = std::is_same_v<T, char> || std::is_same_v<T, wchar_t>;
+template <EitherSign T>
+inline constexpr std::int64_t either_sign_min = -(std::int64_t{1} << (8 * sizeof(T) - 1));
+template <EitherSign T>
+inline constexpr std::int64_t either_sign_max = (std::int64_t{1} << (8 * sizeof(T))) - 1;
+
 /// A map's key travels as text.
 template <class T>
 concept MapKey = std::is_same_v<T, std::string> || std::is_enum_v<T> ||
@@ -83,6 +96,11 @@ bool read_key(std::string_view text, Key& key) {
     const bool ok = read_key(text, number);
     key = static_cast<Key>(number);
     return ok;
+  } else if constexpr (EitherSign<Key>) {
+    std::int64_t number = 0;
+    const bool ok = read_key(text, number);
+    key = static_cast<Key>(number);
+    return ok && number >= either_sign_min<Key> && number <= either_sign_max<Key>;
   } else if constexpr (std::is_integral_v<Key>) {
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), key);
     return error == std::errc{} && end == text.data() + text.size();

@@ -4,6 +4,18 @@
 
 #include "base/wire/message.hpp"
 
+// The names of two versions of nlohmann-json.
+namespace fake::nlohmann {
+namespace json_abi_v3_11_2 {
+template <class Object>
+struct basic_json {};
+}  // namespace json_abi_v3_11_2
+namespace json_abi_diag_v3_12_0 {
+template <class Object, class Base = void>
+struct basic_json {};
+}  // namespace json_abi_diag_v3_12_0
+}  // namespace fake::nlohmann
+
 namespace troupe::base {
 namespace {
 
@@ -45,6 +57,24 @@ TEST(VariantTags, TakeABareNameOnlyIfItsFieldsLeaveNoDoubt) {
   EXPECT_EQ(from_wire<Stamps>(text).value().index(), 2U);
   EXPECT_EQ(from_wire<Event>(to_wire_by_name(std::variant<valve::Opened>{})).error().context,
             "expected one of door::Opened|valve::Opened");
+}
+
+TEST(VariantTags, OutliveAnotherVersionOfNlohmannJson) {
+  namespace older = fake::nlohmann::json_abi_v3_11_2;
+  namespace newer = fake::nlohmann::json_abi_diag_v3_12_0;
+  const detail::VariantTags one{{"Stamped", &typeid(Stamped<older::basic_json<int>>)},
+                                {"Stamped", &typeid(Stamped<older::basic_json<long>>)},
+                                {"any", &typeid(older::basic_json<int>)},
+                                {"any", &typeid(older::basic_json<long>)}};
+  const detail::VariantTags other{{"Stamped", &typeid(Stamped<newer::basic_json<int>>)},
+                                  {"Stamped", &typeid(Stamped<newer::basic_json<long>>)},
+                                  {"any", &typeid(newer::basic_json<int>)},
+                                  {"any", &typeid(newer::basic_json<long>)}};
+  for (std::size_t i = 0; i < 4; ++i) {
+    EXPECT_EQ(one.find(other[i]), std::vector{i});
+    EXPECT_EQ(other.find(one[i]), std::vector{i});
+  }
+  EXPECT_TRUE(one.find("basic_json<nlohmann::json_abi").empty());
 }
 
 }  // namespace

@@ -90,7 +90,8 @@ FittedCount fit_count(const TimeType& type, const TimeCount& time) {
   if (!is_in_ns && std::abs(TimeCount{std::round(count) - count, type.num, type.den}.ns()) < 1) {
     count = std::round(count);
   }
-  const long double whole = std::isnan(count) ? 0 : std::clamp(std::trunc(count), type.min, type.max);
+  const long double whole =
+      __builtin_isnan(count) ? 0 : std::clamp(std::trunc(count), type.min, type.max);
   return {whole, whole != count};
 }
 
@@ -186,7 +187,7 @@ std::string FarTime::text() const {
   if (is_point) {
     return far_time_text(time);
   }
-  if (std::isfinite(time.count)) {
+  if (__builtin_isfinite(time.count)) {
     return far_duration_text(time, text_digits_max);
   }
   return exact_text(time.count > 0 ? Duration::max() : time.count < 0 ? Duration::min() : Duration{});
@@ -217,6 +218,32 @@ std::optional<FarTime> read_far_time(WireReader& in) {
   far.time.count += bytes[wide_number_bytes] == unsigned_head && far.time.count < 0 ? 0x1p64L : 0;
   return far;
 }
+
+// Both round as std::chrono::duration_cast does, by which earlier releases have chosen the form.
+template <class Float>
+Duration detail::FloatCount<Float>::to_ns(Float count, std::int64_t num, std::int64_t den) {
+  using Wide = std::common_type_t<Float, double>;
+  const auto wide = static_cast<double>(count * static_cast<Wide>(num) / static_cast<Wide>(den));
+  const Float ns = count * static_cast<Float>(num) / static_cast<Float>(den);
+  if (wide > -0x1p63 && wide < 0x1p63 && ns >= -0x1p63 && ns < 0x1p63) {
+    return Duration{static_cast<Duration::rep>(ns)};
+  }
+  return wide > 0 ? Duration::max() : wide < 0 ? Duration::min() : Duration{};
+}
+
+template <class Float>
+std::optional<Duration> detail::FloatCount<Float>::exact_ns(Float count, std::int64_t unit_ns) {
+  const Duration ns = to_ns(count, unit_ns, 1);
+  const Float back = static_cast<Float>(ns.count()) / static_cast<Float>(unit_ns);
+  // Just below the limit, a float rounds up to it. Releases have written that count as a list.
+  const bool is_rounded_up = std::is_same_v<Float, float> && ns == Duration::max() &&
+                             static_cast<double>(count) * static_cast<double>(unit_ns) < 0x1p63;
+  return back == count && !is_rounded_up ? std::optional{ns} : std::nullopt;
+}
+
+template struct detail::FloatCount<float>;
+template struct detail::FloatCount<double>;
+template struct detail::FloatCount<long double>;
 
 void detail::write_count(WireWriter& out, long double count, const TimeType& type) {
   const bool is_float = type.float_digits != 0;

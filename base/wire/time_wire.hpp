@@ -54,6 +54,16 @@ void write_count(WireWriter& out, long double count, const TimeType& type);
 /// Cuts the time to the unit and range of the type, and warns if that changes it.
 [[nodiscard]] long double count_in(const TimeType& type, const TimeCount& time);
 
+/// The arithmetic that chooses the form of a floating count. The library has the code, because a
+/// program with -ffast-math would round in another way than its reader.
+template <class Float>
+struct FloatCount {
+  /// For a unit of `num` / `den` nanoseconds. Saturates, and makes 0 of NaN.
+  [[nodiscard]] static Duration to_ns(Float count, std::int64_t num, std::int64_t den);
+  /// Empty unless a reader gets the count back from nanoseconds.
+  [[nodiscard]] static std::optional<Duration> exact_ns(Float count, std::int64_t unit_ns);
+};
+
 /// The base of a codec, which says whether its type may reach further than 64 bits of nanoseconds.
 template <bool is_far>
 struct FarTimeCodec {};
@@ -66,7 +76,12 @@ class TimeCodec : public FarTimeCodec<!std::is_same_v<D, Duration>> {
 
   static void encode(WireWriter& out, const Value& value) {
     const D length = value - Value{};
-    if constexpr (has_whole_ns) {
+    if constexpr (has_whole_ns && is_float) {
+      constexpr std::int64_t unit_ns = std::ratio_divide<typename D::period, std::nano>::num;
+      if (const auto ns = FloatCount<Rep>::exact_ns(length.count(), unit_ns)) {
+        return is_point ? write_time(out, WallTime{*ns}) : write_duration(out, *ns);
+      }
+    } else if constexpr (has_whole_ns) {
       if (const Duration ns = to_ns(length); std::chrono::duration_cast<D>(ns) == length) {
         return is_point ? write_time(out, WallTime{ns}) : write_duration(out, ns);
       }
@@ -100,6 +115,9 @@ class TimeCodec : public FarTimeCodec<!std::is_same_v<D, Duration>> {
   static Duration to_ns(const D& value) {
     if constexpr (std::is_same_v<D, Duration>) {
       return value;
+    } else if constexpr (is_float) {
+      using Unit = std::ratio_divide<typename D::period, std::nano>;
+      return FloatCount<Rep>::to_ns(value.count(), Unit::num, Unit::den);
     }
     const double ns = std::chrono::duration<double, std::nano>{value}.count();
     if (ns >= 0x1p63 || ns <= -0x1p63) {
@@ -115,6 +133,8 @@ class TimeCodec : public FarTimeCodec<!std::is_same_v<D, Duration>> {
                                     Rep, std::int64_t>;
   using Limits = std::numeric_limits<Number>;
   static constexpr bool is_point = !std::is_same_v<Value, D>;
+  static constexpr bool is_float =
+      std::is_same_v<Rep, float> || std::is_same_v<Rep, double> || std::is_same_v<Rep, long double>;
   static constexpr bool has_whole_ns = std::nano::den % D::period::den == 0;
   static constexpr TimeType type{D::period::num,
                                  D::period::den,

@@ -1,5 +1,6 @@
 #include "base/wire/whole_floats.hpp"
 
+#include <bit>
 #include <cmath>
 
 namespace troupe::base {
@@ -37,17 +38,6 @@ bool visit_numbers(WireReader& in, NumberPlace place, const Visit& visit) {
   return ok;
 }
 
-void write_as_integer_if_whole(WireWriter& out, double value) {
-  if (value != std::trunc(value) || value < -0x1p63 || value >= 0x1p64 ||
-      (value == 0 && std::signbit(value))) {
-    detail::write_float64(out, value);
-  } else if (value < 0) {
-    out.signed_integer(static_cast<std::int64_t>(value));
-  } else {
-    out.unsigned_integer(static_cast<std::uint64_t>(value));
-  }
-}
-
 /// Copies a value, and has `write` write the numbers that `selects`.
 template <class Select>
 Bytes rewrite_numbers(ByteView value, void (*write)(WireWriter&, double), const Select& selects) {
@@ -81,6 +71,22 @@ Bytes with_floats_up_to(NumberPlace deepest, ByteView value,
 }
 
 }  // namespace
+
+Bytes CompactValue::full() && {
+  return whole_floats.empty() ? std::move(bytes) : with_floats(bytes, whole_floats);
+}
+
+void write_as_integer_if_whole(WireWriter& out, double value) {
+  // In a process with -ffast-math, a subnormal number equals 0. Only its bits tell them apart.
+  if (value != std::trunc(value) || value < -0x1p63 || value >= 0x1p64 ||
+      (value == 0 && std::bit_cast<std::uint64_t>(value) != 0)) {
+    detail::write_float64(out, value);
+  } else if (value < 0) {
+    out.signed_integer(static_cast<std::int64_t>(value));
+  } else {
+    out.unsigned_integer(static_cast<std::uint64_t>(value));
+  }
+}
 
 Bytes with_floats(ByteView value, std::span<const std::uint32_t> offsets) {
   return with_floats_up_to(NumberPlace::in_row, value, offsets);

@@ -10,6 +10,7 @@
 
 // A whole float such as 2.0 has two forms. As an integer it is short, and releases up to 0.4.0 have
 // stored and hashed it so. As a float it keeps its type for a reader without a schema.
+// To compare values, see same_value.hpp.
 
 namespace troupe::base {
 
@@ -17,7 +18,12 @@ namespace troupe::base {
 struct CompactValue {
   Bytes bytes{};
   std::vector<std::uint32_t> whole_floats{};
+  std::vector<std::uint32_t> char_spans{};  ///< see WireWriter
 
+  /// The bytes with floats.
+  [[nodiscard]] Bytes full() &&;
+  /// For a receiver that knows the types of its fields. So the argument 2 of a command stays 2.
+  void leave_types_to_receiver() { whole_floats.clear(); }
   /// The most that it takes with floats.
   [[nodiscard]] std::size_t full_bytes() const {
     return bytes.size() + sizeof(double) * whole_floats.size();
@@ -30,10 +36,14 @@ template <Serialisable T>
   WireWriter writer;
   writer.by_name = true;
   writer.whole_floats = &compact.whole_floats;
+  writer.char_spans = &compact.char_spans;
   wire_encode(writer, value);
   compact.bytes = writer.take();
   return compact;
 }
+
+/// Does not depend on msgpack-cxx. -0.0 stays a float.
+void write_as_integer_if_whole(WireWriter& out, double value);
 
 /// Makes floats of the integers at these ascending offsets. Ignores an offset at which none begins.
 [[nodiscard]] Bytes with_floats(ByteView value, std::span<const std::uint32_t> offsets);

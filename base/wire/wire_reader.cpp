@@ -361,11 +361,11 @@ bool WireReader::floating32(float& value) {
   if (!read_floating(number)) {
     return false;
   }
-  if (std::abs(number) > std::numeric_limits<float>::max() && std::isfinite(number)) {
+  if (std::abs(number) > std::numeric_limits<float>::max() && __builtin_isfinite(number)) {
     return fail("float of 32 bits");
   }
   value = static_cast<float>(number);
-  if (notes != nullptr && std::islessgreater(value, number)) [[unlikely]] {
+  if (notes != nullptr && __builtin_islessgreater(double{value}, number)) [[unlikely]] {
     note(Note::rounded_to_float, at_);
   }
   return true;
@@ -542,6 +542,12 @@ template bool BuiltinCodec<float>::read(WireReader&, void*);
 template bool BuiltinCodec<double>::read(WireReader&, void*);
 template bool BuiltinCodec<std::string>::read(WireReader&, void*);
 template bool BuiltinCodec<Bytes>::read(WireReader&, void*);
+
+bool is_finite_beyond(double number, double size_max) {
+  // The linker may take std::isfinite() and std::isnan() from a program with -ffast-math, where
+  // they are constants. So the library uses the compiler's builtins.
+  return std::abs(number) > size_max && __builtin_isfinite(number);
+}
 
 bool fail_at_element(WireReader& in, std::uint32_t index) {
   return in.fail_inside(std::to_string(index));

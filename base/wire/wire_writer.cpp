@@ -132,15 +132,29 @@ void WireWriter::floating(double value) {
   reserve(header_bytes_max);
   const bool may_be_integer = !by_name || is_state || whole_floats != nullptr;
   // The library would lose the sign of -0.0, and convert 2^64 to an integer that cannot hold it.
-  if (!may_be_integer || value == 0x1p64 || (value == 0 && std::signbit(value))) {
+  // In a process with -ffast-math, it would also take a subnormal number for 0.
+  if (!may_be_integer || value == 0x1p64 ||
+      (value == 0 && std::bit_cast<std::uint64_t>(value) != 0)) {
     return put<8>(0xCB, std::bit_cast<std::uint64_t>(value));
   }
-  // msgpack-cxx 4.1.3 makes an integer of a whole float, and 7.0 does not. Stored keys, hashes and
-  // list elements are matched by their bytes, so the library decides, as in each earlier release.
+  if (saves_room) [[unlikely]] {
+    return write_as_integer_if_whole(*this, value);
+  }
+  // msgpack-cxx 4.1.3 makes an integer of a whole float, and 7.0 does not. Nodes up to 0.5.0
+  // match keys, hashes and list elements by their bytes, so the library decides, as it does there.
   const std::size_t offset = written().size();
   Packer{*this}.pack_double(value);
   if (whole_floats != nullptr && written()[offset] != std::byte{0xCB}) {
     whole_floats->push_back(length(offset));
+  }
+}
+
+void WireWriter::note_char(std::size_t begin, char value) {
+  if (!char_spans->empty() && char_spans->back() == begin) {
+    char_spans->back() = length(written().size());
+  } else if (static_cast<unsigned char>(value) > INT8_MAX) {  // the others have only one form
+    char_spans->push_back(length(begin));
+    char_spans->push_back(length(written().size()));
   }
 }
 

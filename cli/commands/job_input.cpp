@@ -62,8 +62,8 @@ Checked<EncodedPayload> encode_job(const Receiver& pool, const Checked<Value>& p
     return Problem{ExitCode::payload, "the message is too large", "a message has at most 16 MiB",
                    pass_a_path};
   }
-  if (pool.is_described) {  // it knows its floats, and the argument 2 of a command stays 2
-    body->value.whole_floats.clear();
+  if (pool.is_described) {
+    body->value.leave_types_to_receiver();
   }
   return std::move(*body);
 }

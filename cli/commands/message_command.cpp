@@ -102,8 +102,8 @@ class LetterWriter {
                      receiver.fits, broken ? "report this with the actor's kind" : not_sent()};
     }
     context_.output.warn_once(body->warnings);
-    if (receiver.is_described) {  // it knows its floats, and the argument 2 of a command stays 2
-      body->value.whole_floats.clear();
+    if (receiver.is_described) {
+      body->value.leave_types_to_receiver();
     }
     const control::MessageRow& message = receiver.message;
     // Workers would run several lines at once. Scripts rely on each ask ending before the next.

@@ -36,7 +36,7 @@ class ScheduleJobs final : public JobTaker {
                                  control::batch_part_messages, control::schedule_bytes_max >> 10U),
                      "let it run one job that submits the others"};
     }
-    messages.push_back(base::with_floats(job.bytes, job.whole_floats));
+    messages.push_back(std::move(job).full());
     return {};
   }
 

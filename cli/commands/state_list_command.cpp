@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/wire/same_value.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/payload/exact_json.hpp"
 #include "cli/payload/json.hpp"
@@ -54,7 +55,7 @@ class FieldFilter {
     }
     has_met_field_ = true;
     std::string_view text;
-    const bool is_equal = base::as_text(value) == base::as_text(value_) ||
+    const bool is_equal = base::are_same_values(value, value_) ||
                           (base::WireReader{value}.text(text) && text == text_);
     return is_equal == wants_equal_;
   }

@@ -41,7 +41,7 @@ class PartSender final : public JobTaker {
         return sent;
       }
     }
-    parts_.add(std::move(job.bytes), std::move(job.whole_floats));
+    parts_.add(std::move(job));
     return {};
   }
   [[nodiscard]] Checked<void> flush() override {

@@ -172,8 +172,9 @@ class ExactReader final : public nlohmann::json_sax<nlohmann::json> {
         return add(&base::WireWriter::raw, *whole);
       }
     }
-    return text.find_first_of(".eE") == string_t::npos ? fail(text + " has more than 64 bits")
-                                                       : add(&base::WireWriter::floating, value);
+    return text.find_first_not_of("-0123456789") == string_t::npos
+               ? fail(text + " has more than 64 bits")
+               : add(&base::WireWriter::floating, value);
   }
   bool string(string_t& value) override { return add(&base::WireWriter::text, value); }
   bool binary(binary_t& /*value*/) override { return fail("it is binary"); }

@@ -269,7 +269,8 @@ std::string BatchWriter::failure() const {
          (stored == 0 ? "" : fmt::format(" beyond its first {} jobs", stored));
 }
 
-void BatchWriter::add(base::Bytes message, std::vector<std::uint32_t> whole_floats) {
+void BatchWriter::add(base::CompactValue job) {
+  const base::Bytes& message = job.bytes;
   is_adding_ = true;
   if (message.size() > control::batch_value_bytes_max) {
     await_all();  // so that the error says what is stored
@@ -288,7 +289,7 @@ void BatchWriter::add(base::Bytes message, std::vector<std::uint32_t> whole_floa
       });
     }
   }
-  parts_->add(std::move(message), std::move(whole_floats));
+  parts_->add(std::move(job));
   ++count_added_;
   is_adding_ = false;
 }

@@ -14,6 +14,7 @@
 
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
+#include "protocol/batch_messages.hpp"
 #include "protocol/batch_protocol.hpp"
 
 namespace troupe {
@@ -139,16 +140,11 @@ class BatchWriter {
   BatchWriter(const BatchWriter&) = delete;
   BatchWriter& operator=(const BatchWriter&) = delete;
 
-  void add(base::Bytes message, std::vector<std::uint32_t> whole_floats = {});
+  void add(base::CompactValue job);
   /// Encodes it as each release has, so that a stored batch can be submitted again.
   template <class M>
   void add_message(const M& message) {
-    std::vector<std::uint32_t> whole_floats;
-    base::WireWriter out;
-    out.by_name = true;
-    out.whole_floats = &whole_floats;
-    base::wire_encode(out, message);
-    add(out.take(), std::move(whole_floats));
+    add(base::to_compact_by_name(message));
   }
   [[nodiscard]] std::shared_ptr<BatchLink> finish();
   /// For a catch block around the loop that makes and adds the messages. Throws the exception on,

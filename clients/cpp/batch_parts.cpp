@@ -1,19 +1,13 @@
 #include "clients/cpp/batch_parts.hpp"
 
 #include "base/check.hpp"
-#include "base/wire/whole_floats.hpp"
 
 namespace troupe::clients {
 
-void BatchParts::add(base::Bytes message, std::vector<std::uint32_t> whole_floats) {
-  TROUPE_CHECK(has_room_for(message), "a full part is cut before the next message");
-  bytes_ += message.size();
-  if (!whole_floats.empty() &&
-      message.size() + sizeof(double) * whole_floats.size() <= base::full_message_bytes_max) {
-    whole_floats_.resize(messages_.size());
-    whole_floats_.push_back(std::move(whole_floats));
-  }
-  messages_.push_back(std::move(message));
+void BatchParts::add(base::CompactValue message) {
+  TROUPE_CHECK(has_room_for(message.bytes), "a full part is cut before the next message");
+  bytes_ += message.bytes.size();
+  node::control::add_to_part(held_, std::move(message));
 }
 
 const node::control::SubmitBatch& BatchParts::cut(bool is_last) {
@@ -24,8 +18,7 @@ const node::control::SubmitBatch& BatchParts::cut(bool is_last) {
   }
   part.label = name_ + "/" + std::to_string(++parts_cut_);
   part.is_last = is_last;
-  part.messages = std::exchange(messages_, {});
-  part.whole_floats = std::exchange(whole_floats_, {});
+  node::control::move_messages(held_, part);
   open_bytes_ += std::exchange(bytes_, 0);
   return open_.emplace_back(std::move(part));
 }
@@ -50,8 +43,8 @@ bool BatchParts::must_wait() const {
 }
 
 bool BatchParts::has_room_for(const base::Bytes& message) const {
-  return messages_.empty() || (messages_.size() < node::control::batch_part_messages &&
-                               bytes_ + message.size() <= node::control::batch_part_bytes);
+  return held_.messages.empty() || (held_.messages.size() < node::control::batch_part_messages &&
+                                    bytes_ + message.size() <= node::control::batch_part_bytes);
 }
 
 }  // namespace troupe::clients

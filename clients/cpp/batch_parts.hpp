@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "protocol/batch_messages.hpp"
 #include "protocol/batch_protocol.hpp"
 
 namespace troupe::clients {
@@ -28,7 +29,7 @@ class BatchParts {
       : terms_(std::move(terms)), name_(std::move(name)) {}
 
   /// The part must have room for the message.
-  void add(base::Bytes message, std::vector<std::uint32_t> whole_floats = {});
+  void add(base::CompactValue message);
   /// Takes the messages out, as the last open part. It may be sent before the others are answered.
   const node::control::SubmitBatch& cut(bool is_last);
   /// The first open part is stored. From now on the next one may be sent by itself.
@@ -43,15 +44,14 @@ class BatchParts {
   [[nodiscard]] bool may_send_ahead() const { return may_send_ahead_; }
   /// Whether a part has to be stored before another one is cut.
   [[nodiscard]] bool must_wait() const;
-  [[nodiscard]] std::size_t count_held() const { return messages_.size(); }
+  [[nodiscard]] std::size_t count_held() const { return held_.messages.size(); }
   /// The messages of all parts that are stored.
   [[nodiscard]] std::uint64_t count_stored() const { return count_stored_; }
 
  private:
   node::control::SubmitBatch terms_;
   std::string name_;
-  std::vector<base::Bytes> messages_;
-  std::vector<std::vector<std::uint32_t>> whole_floats_;
+  node::control::SubmitBatch held_;  ///< has only messages
   std::size_t bytes_ = 0;
   std::deque<node::control::SubmitBatch> open_;
   std::size_t open_bytes_ = 0;

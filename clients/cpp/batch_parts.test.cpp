@@ -12,7 +12,7 @@ TEST(BatchParts, IsFullAtItsNumberOfMessages) {
   BatchParts parts{{.to = "pool"}, "me"};
   const base::Bytes small(1);
   while (parts.has_room_for(small)) {
-    parts.add(small);
+    parts.add({small});
   }
   EXPECT_EQ(parts.cut(false).messages.size(), batch_part_messages);
   parts.note_stored({});
@@ -22,17 +22,17 @@ TEST(BatchParts, IsFullAtItsNumberOfMessages) {
 
 TEST(BatchParts, ExceedsItsBytesOnlyWithASingleMessage) {
   BatchParts parts{{.to = "pool"}, "me"};
-  parts.add(base::Bytes(batch_part_bytes + 1));
+  parts.add({base::Bytes(batch_part_bytes + 1)});
   EXPECT_FALSE(parts.has_room_for(base::Bytes(1)));
   EXPECT_EQ(parts.cut(false).messages.size(), 1U);
-  parts.add(base::Bytes(batch_part_bytes - 1));
+  parts.add({base::Bytes(batch_part_bytes - 1)});
   EXPECT_TRUE(parts.has_room_for(base::Bytes(1)));
   EXPECT_FALSE(parts.has_room_for(base::Bytes(2)));
 }
 
 TEST(BatchParts, GivesEachPartTheTermsAndThePlaceOfTheOneBefore) {
   BatchParts parts{{.to = "pool", .attempts = 3}, "me"};
-  parts.add(base::Bytes(1));
+  parts.add({base::Bytes(1)});
   const auto& first = parts.cut(false);
   EXPECT_EQ(first.after, "");
   EXPECT_FALSE(first.is_last);
@@ -59,7 +59,7 @@ TEST(BatchParts, LetSeveralGoAheadOfTheirRepliesUpToABound) {
   parts.note_stored({.next = "second", .knows_labels = true});
   EXPECT_EQ(parts.open().front().after, "second") << "for a node that has forgotten the label";
   parts.note_stored({.knows_labels = true});
-  parts.add(base::Bytes(BatchParts::open_bytes_max));
+  parts.add({base::Bytes(BatchParts::open_bytes_max)});
   parts.cut(false);
   EXPECT_TRUE(parts.must_wait());
 }

@@ -135,7 +135,8 @@ Client::ScheduleChanged Client::store_schedule(const std::string& name, const st
                    .running_max = options.running_max,
                    .overlaps = options.overlap,
                    .is_typed = true,
-                   .free_stops = options.free_stops}});
+                   .free_stops = options.free_stops},
+       .char_spans = std::move(jobs.char_spans)});
 }
 
 Client::ScheduleStatus Client::schedule(const std::string& name) const {

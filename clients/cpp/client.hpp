@@ -229,7 +229,11 @@ class Client {
     using M = std::ranges::range_value_t<Messages>;
     node::control::SubmitBatch jobs = terms_for<Worker, M>(pool);
     for (auto&& message : messages) {
-      jobs.messages.push_back(base::to_wire_by_name<M>(message));
+      base::WireWriter out;
+      out.by_name = true;
+      out.char_spans = &jobs.char_spans.emplace_back();
+      base::wire_encode<M>(out, message);
+      jobs.messages.push_back(out.take());
     }
     return store_schedule(name, cron, std::move(jobs), options);
   }

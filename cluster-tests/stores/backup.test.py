@@ -330,6 +330,16 @@ class States(StoreTest):
             self.assertEqual(re.findall(r"warning: .* has no field '(\w+)'", done.stderr), unknown)
             self.assertEqual(done.returncode, 0)
 
+    def test_are_filtered_by_the_values_of_their_numbers(self):
+        node = Node(self, "n1", "--store", "s").ready()
+        for key, number in [("float", "20.00"), ("half", "20.5"), ("int", "20")]:
+            done = node.command("state", "set", f"sum/{key}", f'{{"n": {number}}}')
+            self.assertEqual(done.returncode, 0, done.stderr)
+        for number in ("20", "20.0", "20.00", "2e1"):
+            for sign, keys in [("=", ["sum/float", "sum/int"]), ("!=", ["sum/half"])]:
+                done = node.command("state", "ls", "sum/", "-o", "name", f"--where=n{sign}{number}")
+                self.assertEqual(done.stdout.split(), keys)
+
     def test_are_listed_in_pages_without_waking_anybody(self):
         fields = [{"silent": i % 1100 == 0, "at": {"city": f"c{i}"}} for i in range(2300)]
         rows = [{"state": f"counter/{i:04}", "fields": each} for i, each in enumerate(fields)]

@@ -1,7 +1,8 @@
 #include "gateway/api/access.hpp"
 
 #include <algorithm>
-#include <cctype>
+
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::node::gateway {
 
@@ -9,7 +10,7 @@ namespace {
 
 bool is_same_word(std::string_view one, std::string_view other) {
   return std::ranges::equal(one, other, [](unsigned char a, unsigned char b) {
-    return std::tolower(a) == std::tolower(b);
+    return base::ascii_lower(a) == base::ascii_lower(b);
   });
 }
 

@@ -13,6 +13,7 @@
 #include "base/wire/record.hpp"
 #include "gateway/api/job_json.hpp"
 #include "gateway/api/route.hpp"
+#include "protocol/batch_messages.hpp"
 
 namespace troupe::node::gateway {
 
@@ -183,8 +184,8 @@ Checked<json::EncodedPayload> encode_job(const control::KindRow& pool, const std
     problem.detail.insert(0, fmt::format("messages[{}]: ", at));
     return problem;
   }
-  if (!pool.messages.empty()) {  // it knows its floats, and the argument 2 of a command stays 2
-    job->value.whole_floats.clear();
+  if (!pool.messages.empty()) {
+    job->value.leave_types_to_receiver();
   }
   return job;
 }
@@ -280,16 +281,11 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
     if (part.messages.size() == control::batch_part_messages ||
         (!part.messages.empty() && bytes + value.full_bytes() > control::batch_part_bytes)) {
       parts.push_back(base::to_wire(part));
-      part.messages.clear();
-      part.whole_floats.clear();
+      control::clear_messages(part);
       bytes = 0;
     }
     bytes += value.full_bytes();
-    if (!value.whole_floats.empty() && value.full_bytes() <= base::full_message_bytes_max) {
-      part.whole_floats.resize(part.messages.size());
-      part.whole_floats.push_back(std::move(value.whole_floats));
-    }
-    part.messages.push_back(std::move(value.bytes));
+    control::add_to_part(part, std::move(value));
   }
   part.is_last = batch.terms.is_last;
   return PostedParts{std::move(parts), std::move(part), std::move(warnings)};

@@ -1,9 +1,9 @@
 #include "gateway/api/identifiers.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
+#include "base/text/classic_locale.hpp"
 #include "gateway/api/route.hpp"
 
 namespace troupe::node::gateway {
@@ -19,8 +19,8 @@ std::string identifier_of(std::string text) {
 bool Identifiers::take(const std::string& identifier) {
   std::string letters;
   for (const char c : identifier) {
-    if (const auto byte = static_cast<unsigned char>(c); std::isalnum(byte) != 0) {
-      letters += static_cast<char>(std::tolower(byte));
+    if (const auto byte = static_cast<unsigned char>(c); base::is_ascii_letter_or_digit(byte)) {
+      letters += base::ascii_lower(byte);
     }
   }
   return taken_.insert(std::move(letters)).second;

@@ -1,12 +1,12 @@
 #include "gateway/api/job_json.hpp"
 
-#include <cctype>
 #include <cstdint>
 #include <optional>
 #include <utility>
 
 #include "base/json/json.hpp"
 #include "base/text/characters.hpp"
+#include "base/text/classic_locale.hpp"
 #include "base/text/time_text.hpp"
 #include "gateway/api/message_body.hpp"
 
@@ -29,8 +29,8 @@ constexpr std::string_view selection_names =
 bool asks_for_less(std::string_view field, const Value& value, const std::string& id) {
   std::string name = " ";
   for (const char c : field) {
-    if (const auto byte = static_cast<unsigned char>(c); std::isalpha(byte) != 0) {
-      name += static_cast<char>(std::tolower(byte));
+    if (const auto byte = static_cast<unsigned char>(c); base::is_ascii_letter(byte)) {
+      name += base::ascii_lower(byte);
     }
   }
   name += ' ';

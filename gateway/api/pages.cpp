@@ -1,11 +1,12 @@
 #include "gateway/api/pages.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <fstream>
 #include <optional>
 #include <utility>
+
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::node::gateway {
 
@@ -42,7 +43,7 @@ std::string_view media_type(std::string name) {
       {".wav", "audio/wav"},
       {".mp4", "video/mp4"},
       {".webm", "video/webm"}};
-  std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
+  std::ranges::transform(name, name.begin(), base::ascii_lower);
   for (const auto& [suffix, type] : types) {
     if (name.ends_with(suffix)) {
       return type;

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <limits>
 #include <optional>
@@ -12,6 +11,7 @@
 #include <utility>
 
 #include "base/text/characters.hpp"
+#include "base/text/classic_locale.hpp"
 #include "base/text/percent_encoding.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
@@ -341,7 +341,7 @@ std::string url_encoded(std::string_view name) {
   std::string out;
   for (const char c : name) {
     const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain = (byte < 0x80 && std::isalnum(byte) != 0) ||
+    const bool is_plain = base::is_ascii_letter_or_digit(byte) ||
                           std::string_view{"/-._"}.find(c) != std::string_view::npos;
     out += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
   }

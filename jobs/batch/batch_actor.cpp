@@ -17,6 +17,7 @@
 #include "jobs/batch/batch_phase.hpp"
 #include "jobs/batch/end_recorder.hpp"
 #include "jobs/batch/spare_memory.hpp"
+#include "protocol/batch_messages.hpp"
 
 namespace troupe::node {
 
@@ -214,7 +215,7 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
     extend_batch(fields_);
     submission_ = step.after;
   }
-  if (part.whole_floats.empty()) {
+  if (control::has_full_messages(part)) {
     feeder_.add(part.messages, step.known);
   } else {
     std::vector<base::Bytes> bodies;

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <stdexcept>
 
@@ -11,7 +12,8 @@
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
-#include "base/wire/whole_floats.hpp"
+#include "base/wire/same_value.hpp"
+#include "protocol/batch_messages.hpp"
 
 namespace troupe::node {
 
@@ -24,17 +26,24 @@ static_assert(control::batch_value_bytes_max == actors::LargeBody::bytes_max);
   throw actors::Refusal{why, code};
 }
 
-/// How far a submitter has come. Clients send a whole float in different forms, so the repeat of a
-/// closed batch also has the hashes of its messages in each of those.
+/// How far a submitter has come. Builds write some numbers in different forms, so a repeat has a
+/// hash of its messages for each of the base::released_forms(), with either sign of char.
 struct SubmitCursor {
-  Submission sent{};
-  std::uint64_t hash_with_floats = 0;
-  std::uint64_t hash_with_integers = 0;
+  static constexpr std::size_t forms = 3;
+  static constexpr std::size_t as_sent = 0;
+  static constexpr std::size_t shortest = 2;
 
+  std::uint64_t size = 0;
+  std::array<std::uint64_t, 2 * forms> hashes{};
+
+  /// Leaves out the hashes that repeat earlier ones. So a node of 0.5.0 can read it.
   [[nodiscard]] std::string text() const {
-    return hash_with_floats == sent.hash && hash_with_integers == sent.hash
-               ? sent.text()
-               : fmt::format("{}-{:x}-{:x}", sent.text(), hash_with_floats, hash_with_integers);
+    const auto* const first = hashes.data();
+    const std::size_t count = !std::equal(first, first + forms, first + forms) ? hashes.size()
+                              : !std::equal(first + 1, first + forms, first)   ? forms
+                                                                               : 1;
+    return count == 1 ? Submission{size, *first}.text()
+                      : fmt::format("{}-{:x}", size, fmt::join(first, first + count, "-"));
   }
 };
 
@@ -44,10 +53,10 @@ SubmitCursor submit_cursor_in(const std::string& text) {
     return before;
   }
   const char* const end = text.data() + text.size();
-  const char* dash = std::from_chars(text.data(), end, before.sent.size).ptr;
-  for (auto* hash : {&before.sent.hash, &before.hash_with_floats, &before.hash_with_integers}) {
-    *hash = before.sent.hash;
-    dash = dash == end ? end : std::from_chars(dash + 1, end, *hash, 16).ptr;
+  const char* dash = std::from_chars(text.data(), end, before.size).ptr;
+  for (std::size_t i = 0; i < before.hashes.size(); ++i) {
+    before.hashes[i] = before.hashes[i < SubmitCursor::forms ? 0 : i - SubmitCursor::forms];
+    dash = dash == end ? end : std::from_chars(dash + 1, end, before.hashes[i], 16).ptr;
   }
   if (before.text() != text) {
     refuse_part("`after` is empty for the first part, and else `next` of the part before");
@@ -101,9 +110,51 @@ std::uint64_t hash_of_value(base::WireReader& in, base::ByteView body) {
   return hash;
 }
 
-std::uint64_t hash_with(std::uint64_t hash, base::ByteView body) {
+std::uint64_t hash_of_message(base::ByteView body) {
   base::WireReader in{body};
-  return hash_of_pair(hash, hash_of_value(in, body));
+  return hash_of_value(in, body);
+}
+
+Submission with_new_message(const Submission& before, base::ByteView body) {
+  const std::uint64_t sent = hash_of_message(body);
+  Submission after{before.size + 1, hash_of_pair(before.hash, sent)};
+  if (const base::Bytes shorter = base::shorter_form(body);
+      !shorter.empty() || before.value_hash != 0) {
+    after.value_hash = hash_of_pair(before.value_hash != 0 ? before.value_hash : before.hash,
+                                    shorter.empty() ? sent : hash_of_message(shorter));
+  }
+  return after;
+}
+
+void pass_known_message(SubmitCursor& cursor, const base::CompactValue& message) {
+  const auto hashes_of = [](const base::CompactValue& value) {
+    std::array<std::uint64_t, SubmitCursor::forms> hashes{};
+    std::ranges::transform(base::released_forms(value), hashes.begin(), hash_of_message);
+    return hashes;
+  };
+  const auto own = hashes_of(message);
+  const auto other =
+      message.char_spans.empty() ? own : hashes_of(base::with_other_char_sign(message));
+  for (std::size_t i = 0; i < cursor.hashes.size(); ++i) {
+    cursor.hashes[i] =
+        hash_of_pair(cursor.hashes[i], (i < own.size() ? own : other)[i % own.size()]);
+  }
+  ++cursor.size;
+}
+
+/// If a repeat has reached the end of `stored` with the same values, it goes on from that hash.
+void join_stored_end(SubmitCursor& cursor, const Submission& stored) {
+  const auto is_stored = [&](std::uint64_t hash) {
+    return hash == stored.hash || (hash == stored.value_hash && hash != 0);
+  };
+  if (cursor.hashes[SubmitCursor::as_sent] == stored.hash) {
+    cursor.hashes.fill(stored.hash);
+  } else if (std::ranges::any_of(cursor.hashes, is_stored)) {
+    // Further messages make `hash` one of mixed forms, which no repeat has. So the batch takes its
+    // value_hash from this submitter.
+    const std::uint64_t by_value = cursor.hashes[SubmitCursor::shortest];
+    cursor.hashes = {stored.hash, stored.hash, by_value, stored.hash, stored.hash, by_value};
+  }
 }
 
 }  // namespace
@@ -123,30 +174,30 @@ Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_cl
                 base::Errc::not_found);
   }
   SubmitCursor cursor = submit_cursor_in(*after);
-  Step step{.after = cursor.sent};
-  if (step.after.size > size) {
+  if (cursor.size > size) {
     refuse_part(fmt::format("the size of the batch is {}, and this part follows {} messages: it "
                             "has expired, or `after` is of another batch. Submit it again from the "
                             "beginning",
-                            size, step.after.size),
+                            size, cursor.size),
                 base::Errc::not_found);
   }
-  // Each submission that begins anew passes the present end, before it adds a job.
-  bool fits = step.after.size < size || step.after == *this;
-  for (std::size_t at = 0; at < part.messages.size(); ++at) {
-    const base::Bytes& body = part.messages[at];
-    check_message(body, step.after.size);
-    step.known += step.after.size < size ? 1 : 0;
-    step.after = {step.after.size + 1, hash_with(step.after.hash, body)};
-    if (is_closed && step.after.size <= size) {
-      cursor = {step.after, hash_with(cursor.hash_with_floats, job_body(part, at)),
-                hash_with(cursor.hash_with_integers, base::without_whole_floats(body))};
-      if (step.after.size == size &&
-          (cursor.hash_with_floats == hash || cursor.hash_with_integers == hash)) {
-        step.after = *this;
-      }
+  Step step;
+  for (; step.known < part.messages.size() && cursor.size < size; ++step.known) {
+    check_message(part.messages[step.known], cursor.size);
+    pass_known_message(cursor, control::message_at(part, step.known));
+    if (cursor.size == size) {
+      join_stored_end(cursor, *this);
     }
-    fits = fits && (step.after.size != size || step.after == *this);
+  }
+  step.after = {cursor.size, cursor.hashes[SubmitCursor::as_sent]};
+  // Each submission that begins anew passes the present end, before it adds a job.
+  const bool fits = cursor.size < size || step.after.hash == hash;
+  if (const std::uint64_t by_value = cursor.hashes[SubmitCursor::shortest]; cursor.size == size) {
+    step.after.value_hash = by_value != hash ? by_value : value_hash;
+  }
+  for (std::size_t at = step.known; at < part.messages.size(); ++at) {
+    check_message(part.messages[at], step.after.size);
+    step.after = with_new_message(step.after, part.messages[at]);
   }
   if (!fits || (part.is_last && step.after.size < size)) {
     refuse_part(
@@ -161,14 +212,12 @@ Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_cl
                             size),
                 base::Errc::already_exists);
   }
-  step.next = is_closed && step.after.size < size ? cursor.text() : step.after.text();
+  step.next = step.after.size <= size ? cursor.text() : step.after.text();
   return step;
 }
 
 base::Bytes job_body(const control::SubmitBatch& part, std::size_t at) {
-  return at < part.whole_floats.size() && !part.whole_floats[at].empty()
-             ? base::with_floats(part.messages[at], part.whole_floats[at])
-             : part.messages[at];
+  return control::message_at(part, at).full();
 }
 
 control::BatchPlan checked_plan(control::BatchPlan plan, const std::string& id,

@@ -6,6 +6,7 @@
 
 #include "actors/state/delivery.hpp"
 #include "jobs/batch/part_labels.hpp"
+#include "jobs/batch/sparse_codec.hpp"
 #include "protocol/batch_protocol.hpp"
 
 namespace troupe::node {
@@ -14,9 +15,11 @@ namespace troupe::node {
 /// tell a repeated part from a new one, and from that of another batch with its id.
 struct Submission {
   std::uint64_t size = 0;
-  std::uint64_t hash = 0;
+  std::uint64_t hash = 0;  ///< of the bytes as they were sent, which is all that 0.5.0 knows
+  /// Of their shortest form, which all builds agree on. 0 if that is `hash`.
+  std::uint64_t value_hash = 0;
   bool operator==(const Submission&) const = default;
-  TROUPE_MESSAGE(Submission, size, hash)
+  TROUPE_MESSAGE(Submission, size, hash, value_hash)
 
   /// What a part means.
   struct Step;
@@ -33,7 +36,7 @@ struct Submission::Step {
   std::string next{};     ///< see BatchSubmitted
 };
 
-/// A message of the part as its job gets it; see SubmitBatch::whole_floats.
+/// A message of the part as its job gets it.
 [[nodiscard]] base::Bytes job_body(const control::SubmitBatch& part, std::size_t at);
 /// Throws Refusal if the receiver, the type or an option of a batch's first part is not valid.
 void check_first_part(const control::SubmitBatch& part);
@@ -48,3 +51,7 @@ void check_same_options(const control::SubmitBatch& part, const control::SubmitB
 [[nodiscard]] actors::DeliveryOptions options_of(const control::SubmitBatch& part);
 
 }  // namespace troupe::node
+
+template <>
+struct troupe::base::WireCodec<troupe::node::Submission>
+    : troupe::node::SparseCodec<troupe::node::Submission, 2> {};

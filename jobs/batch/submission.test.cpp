@@ -6,6 +6,7 @@
 
 #include "actors/request/ask_error.hpp"
 #include "base/wire/whole_floats.hpp"
+#include "protocol/batch_messages.hpp"
 
 namespace troupe::node {
 namespace {
@@ -82,7 +83,7 @@ TEST(SubmissionTest, RefusesBadInput) {
 
 TEST(SubmissionTest, TakesARepeatWhoseWholeFloatsHaveAnotherForm) {
   const std::map<std::string, double> message{{"x", 2}};
-  const auto [bytes, offsets] = base::to_compact_by_name(message);
+  const auto [bytes, offsets, spans] = base::to_compact_by_name(message);
   const control::SubmitBatch released{.messages = {bytes}};
   const control::SubmitBatch marked{.messages = {bytes}, .whole_floats = {offsets}};
   const control::SubmitBatch python{.messages = {base::to_wire_by_name(message)}};
@@ -104,6 +105,68 @@ TEST(SubmissionTest, TakesARepeatWhoseWholeFloatsHaveAnotherForm) {
     EXPECT_EQ(submit_thrice(python, stored), stored);
     EXPECT_THROW(submit_thrice(part_of({2}), stored), actors::Refusal);
   }
+}
+
+/// {"c": '\xE4', "x": 2.0} as four builds send it.
+std::vector<base::CompactValue> message_of_each_build() {
+  using namespace std::string_literals;
+  std::vector<base::CompactValue> all;
+  for (const std::string& letter : {"\xE4"s, "\xCC\xE4"s}) {
+    for (const std::string& number : {"\x02"s, "\xCB\x40\0\0\0\0\0\0\0"s}) {
+      base::CompactValue& message = all.emplace_back();
+      base::append(message.bytes,
+                   base::as_bytes("\x82\xA1\x63"s.append(letter).append("\xA1x").append(number)));
+      message.char_spans = {3, static_cast<std::uint32_t>(3 + letter.size())};
+    }
+  }
+  return all;
+}
+
+/// Begins anew, and sends each part twice, as if its reply was lost.
+void submit_in_parts(Submission& stored, const base::CompactValue& message,
+                     const std::vector<int>& sizes) {
+  std::string next;
+  for (const int size : sizes) {
+    control::SubmitBatch part{.after = next};
+    for (int i = 0; i < size; ++i) {
+      control::add_to_part(part, message);
+    }
+    for (int i = 0; i < 2; ++i) {
+      const Submission::Step step = stored.follow(part, false);
+      stored = step.known < part.messages.size() ? step.after : stored;
+      next = step.next;
+    }
+  }
+}
+
+TEST(SubmissionTest, AnyBuildContinuesAnOpenBatch) {
+  const auto builds = message_of_each_build();
+  for (std::size_t order = 0; order < 64; ++order) {
+    Submission stored;
+    submit_in_parts(stored, builds[order % 4], {2});
+    submit_in_parts(stored, builds[order / 4 % 4], {1, 1, 0, 1});
+    submit_in_parts(stored, builds[order / 16], {2, 2, 1});
+    submit_in_parts(stored, builds[order % 4], {6});
+    EXPECT_EQ(stored.size, 6U) << order;
+  }
+}
+
+TEST(SubmissionTest, ContinuesWhatAnEarlierReleaseHasHashedWithFloats) {
+  auto builds = message_of_each_build();
+  Submission stored;
+  submit_in_parts(stored, builds[3], {2});
+  stored.value_hash = 0;
+  builds[0].whole_floats = {6};
+  submit_in_parts(stored, builds[0], {2, 1});
+  submit_in_parts(stored, builds[1], {4});
+  EXPECT_EQ(stored.size, 4U);
+}
+
+TEST(SubmissionTest, DoesNotTakeAnIntegerForAChar) {
+  const auto builds = message_of_each_build();
+  Submission stored;
+  submit_in_parts(stored, builds[0], {1});
+  EXPECT_THROW(submit_in_parts(stored, {builds[2].bytes}, {1}), actors::Refusal);
 }
 
 }  // namespace

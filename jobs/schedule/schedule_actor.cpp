@@ -13,6 +13,7 @@
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
+#include "base/wire/same_value.hpp"
 #include "base/wire/whole_floats.hpp"
 #include "jobs/batch/submission.hpp"
 
@@ -45,7 +46,22 @@ control::SetSchedule fitted_schedule(control::SetSchedule order) {
       message = base::without_whole_floats(message);
     }
   }
+  order.char_spans.clear();  // they serve only to compare
   return order;
+}
+
+/// Another build of the client may have set the stored ones.
+bool has_same_messages(const control::SetSchedule& order, const std::vector<base::Bytes>& stored) {
+  bool is_same = order.messages.size() == stored.size();
+  for (std::size_t at = 0; is_same && at < stored.size(); ++at) {
+    is_same = base::are_same_values(order.messages[at], stored[at]);
+    if (!is_same && at < order.char_spans.size()) {
+      const base::CompactValue other = base::with_other_char_sign(
+          {.bytes = order.messages[at], .char_spans = order.char_spans[at]});
+      is_same = base::are_same_values(other.bytes, stored[at]);
+    }
+  }
+  return is_same;
 }
 
 /// Now, so that no occurrence is refused at night.
@@ -117,7 +133,8 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
     follow_clock();
   }
   const bool has_new_times = m.cron != terms_.cron || m.zone != terms_.zone;
-  if (!has_new_times && terms.messages == terms_.messages && m.options == terms_.options) {
+  if (!has_new_times && has_same_messages(m, terms_.messages) && m.options == terms_.options) {
+    terms_.messages = std::move(terms.messages);  // a worker in Python can tell 2.0 from 2
     return {fields_.status()};
   }
   if (!system().core().release().is_at_least(base::Release::v0_3)) {

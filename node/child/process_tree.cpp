@@ -13,6 +13,8 @@
 #include <sstream>
 #include <string>
 
+#include "base/text/classic_locale.hpp"
+
 namespace troupe::node {
 
 namespace {
@@ -36,7 +38,7 @@ std::vector<std::filesystem::path> entries_in_proc(const std::filesystem::path& 
 
 std::vector<pid_t> children_of_thread(const std::filesystem::path& thread) {
   std::vector<pid_t> children;
-  std::ifstream file{thread / "children"};
+  auto file = base::classic_stream<std::ifstream>(thread / "children");
   for (pid_t child = 0; file >> child;) {
     children.push_back(child);
   }
@@ -60,7 +62,8 @@ ProcessStat process_stat_in(const std::filesystem::path& folder) {
   constexpr int threads_field = 20;
   std::string line;
   std::getline(std::ifstream{folder / "stat"}, line, '\0');
-  std::istringstream fields{line.substr(line.rfind(')') + 1)};  // a name may contain anything
+  auto fields = base::classic_stream<std::istringstream>(
+      line.substr(line.rfind(')') + 1));  // a name may contain anything
   ProcessStat about;
   fields >> about.state >> about.parent;
   long value = 0;

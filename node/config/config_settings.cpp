@@ -1,10 +1,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <limits>
 
+#include "base/text/classic_locale.hpp"
 #include "base/text/time_text.hpp"
 #include "node/config/config_sources.hpp"
 #include "node/config/pool_settings.hpp"
@@ -429,7 +429,7 @@ std::optional<std::uint64_t> parse_size(const std::string& text) {
   const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
   std::string unit{read.ptr, text.data() + text.size()};
   std::erase(unit, ' ');
-  std::ranges::transform(unit, unit.begin(), [](unsigned char c) { return std::tolower(c); });
+  std::ranges::transform(unit, unit.begin(), base::ascii_lower);
   const std::size_t power = unit.empty() ? std::string::npos : "kmgt"sv.find(unit.front());
   if (power != std::string::npos) {
     number *= static_cast<double>(std::uint64_t{1} << (10 * (power + 1)));

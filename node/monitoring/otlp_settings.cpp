@@ -1,13 +1,13 @@
 #include "node/monitoring/otlp_settings.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "base/text/classic_locale.hpp"
 #include "base/text/percent_encoding.hpp"
 
 namespace troupe::node {
@@ -29,7 +29,7 @@ class OtelVariables {
 
   [[nodiscard]] std::string word(const std::string& name) const {
     std::string value = text(name);
-    std::ranges::transform(value, value.begin(), [](unsigned char c) { return std::tolower(c); });
+    std::ranges::transform(value, value.begin(), base::ascii_lower);
     return value;
   }
 

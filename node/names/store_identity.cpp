@@ -9,6 +9,7 @@
 
 #include "base/clock.hpp"
 #include "base/random.hpp"
+#include "base/text/classic_locale.hpp"
 #include "store/format/folder_upgrade.hpp"
 #include "store/format/format.hpp"
 #include "store/local_folder.hpp"
@@ -77,7 +78,7 @@ base::Result<std::optional<StoreId>> try_read_store_id(const std::string& folder
     return text.error();
   }
   StoreId id{.folder = folder};
-  if (std::istringstream{*text} >> id.founded >> id.number >> id.machine) {
+  if (base::classic_stream<std::istringstream>(*text) >> id.founded >> id.number >> id.machine) {
     return std::optional{id};
   }
   return std::optional<StoreId>{};
@@ -118,7 +119,7 @@ base::Result<void> check_cluster_of(const StoreId& store, const std::string& clu
   if (!text) {
     return text.error();
   }
-  std::istringstream file{*text};
+  auto file = base::classic_stream<std::istringstream>(*text);
   for (std::string key, value; file >> key >> value;) {
     if (key == "cluster" && value != cluster) {
       if (std::error_code ignored; was_used(store) || !fs::remove(path, ignored)) {
@@ -140,7 +141,7 @@ base::Result<std::optional<LastStore>> read_last_store(const std::string& data) 
   if (!text) {
     return text.error();
   }
-  std::istringstream file{*text};
+  auto file = base::classic_stream<std::istringstream>(*text);
   LastStore last;
   std::getline(file, last.folder);
   if (last.folder.starts_with('/') && file.peek() == EOF) {

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/text/classic_locale.hpp"
 #include "store/local_folder.hpp"
 
 namespace troupe::node {
@@ -23,7 +24,7 @@ base::Result<std::uint64_t> next_incarnation(const std::string& directory, std::
   }
   const fs::path file = fs::path{directory} / "incarnation";
   std::uint64_t last = 0;
-  std::ifstream{file} >> last;
+  base::classic_stream<std::ifstream>(file) >> last;
   const std::uint64_t next = std::max(least, last + 1);
   if (const auto written = store::write_file_durably(file, std::to_string(next) + '\n'); !written) {
     return refused(written.error().context);

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "base/cgroup.hpp"
+#include "base/text/classic_locale.hpp"
 #include "node/process/heap.hpp"
 
 namespace troupe::node {
@@ -182,7 +183,7 @@ std::uint64_t cgroup_memory_limit(const std::string& root) {
     // Above memory.high the kernel kills nothing, but slows the process almost to a stop.
     for (const char* file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
       std::uint64_t limit = 0;
-      std::ifstream{folder + file} >> limit;
+      base::classic_stream<std::ifstream>(folder + file) >> limit;
       lowest = lower_memory_limit(lowest, limit);
     }
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/log.hpp"
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::store {
 
@@ -89,7 +90,7 @@ void add_mark_sums(const PostgresRows& rows, base::MarkSums& sums) {
     }
     const std::uint64_t marks = rows.number(i, 2);
     base::MarkSum sum{.jobs = marks, .senders = marks, .oldest_ms = oldest->oldest_ms};
-    std::istringstream other_counts{rows.text(i, 3)};
+    auto other_counts = base::classic_stream<std::istringstream>(rows.text(i, 3));
     for (std::uint64_t count = 0; other_counts >> count;) {
       sum.jobs = sum.jobs - 1 + count;
     }

@@ -3,10 +3,11 @@
 #include <libpq-fe.h>
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <map>
 #include <memory>
+
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::store {
 
@@ -24,7 +25,7 @@ std::map<std::string, std::string> connection_values(const std::string& text) {
 }
 
 bool mentions_password(std::string text) {
-  std::ranges::transform(text, text.begin(), [](unsigned char c) { return std::tolower(c); });
+  std::ranges::transform(text, text.begin(), base::ascii_lower);
   std::erase(text, ' ');
   return std::ranges::any_of(std::initializer_list<const char*>{"password=", "passwd=", "pwd="},
                              [&text](const char* key) { return text.find(key) != text.npos; });
@@ -45,7 +46,8 @@ std::string unknown_parameter(const std::string& url) {
     const std::string pair = url.substr(at + 1, url.find('&', at + 1) - at - 1);
     const std::string key = pair.substr(0, pair.find('='));
     if (url.find('@', at) != std::string::npos || mentions_password(pair) || key == pair ||
-        !std::ranges::all_of(key, [](unsigned char c) { return std::isalpha(c) || c == '_'; })) {
+        !std::ranges::all_of(
+            key, [](unsigned char c) { return base::is_ascii_letter(c) || c == '_'; })) {
       break;
     }
     if (connection_values("postgresql://?" + key + "=true").empty()) {

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "base/log.hpp"
+#include "base/text/classic_locale.hpp"
 #include "store/format/folder_upgrade.hpp"
 #include "store/format/format.hpp"
 #include "store/local_folder.hpp"
@@ -152,7 +153,8 @@ base::Result<void> check_store_folder(const std::string& folder) {
   if (!text && text.error().code != base::Errc::not_found) {
     return text.error();
   }
-  if (!(std::istringstream{text.value_or("")} >> key >> format) || key != "format") {
+  if (!(base::classic_stream<std::istringstream>(text.value_or("")) >> key >> format) ||
+      key != "format") {
     return base::Error{base::Errc::malformed,
                        folder + "/format does not name a format; restore it from a backup"};
   }

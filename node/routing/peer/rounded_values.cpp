@@ -29,7 +29,7 @@ class ValueRounder {
   bool copy(std::string_view key = {}) {
     if (const auto far = base::read_far_time(in_)) {
       const long double ns = std::clamp(far->time.ns(), -0x1p63L, 0x1p63L - 1);
-      const base::Duration length{std::isnan(ns) ? 0 : static_cast<base::Duration::rep>(ns)};
+      const base::Duration length{__builtin_isnan(ns) ? 0 : static_cast<base::Duration::rep>(ns)};
       out_.text(far->is_point ? base::exact_text(base::WallTime{length})
                               : base::exact_text(length));
       return true;
