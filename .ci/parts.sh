@@ -9,7 +9,7 @@ core_tests+='|^AllFeaturesInProcesses\.|^clients\.deployment$|^python-client$'
 core_targets='quick-tests release-fixtures all-features-process-tests till-node till-client python-job-sender'
 roll_tests='^release\.'
 manual_tests='^manual\.|^examples\.'
-house_tests='^compile-error\.|^(headers|package|new-project|fuzz|ci-steps)$'
+house_tests='^compile-error\.|^(headers|package|new-project|fuzz|ci-steps|precompile)$'
 container_tests='^(compose|debian-packages|readme-commands)$'
 
 # configure [OPTION…]: build/dev.

@@ -29,6 +29,7 @@ class Driver {
 
   /// Set by a thread that calls poll() soon if this is true. A driver sets it instead of
   /// waking a thread. Null for other threads.
+  [[gnu::visibility("default")]]
   static inline constinit thread_local bool* is_poll_due = nullptr;
 };
 

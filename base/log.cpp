@@ -8,9 +8,12 @@
 #include <ctime>
 #include <memory>
 
+// This copy of spdlog has a namespace of its own (cmake/sealed_libraries.cmake), so its code comes
+// from the headers.
+#undef SPDLOG_COMPILED_LIB
+#undef SPDLOG_SHARED_LIB
 #include <spdlog/details/os.h>
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/spdlog.h>
 
 #include "base/line_writer.hpp"
 #include "base/log_hook.hpp"

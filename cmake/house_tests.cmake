@@ -16,6 +16,12 @@ set_tests_properties(ci-steps PROPERTIES LABELS "house;long")
 house_test(version ${Python3_EXECUTABLE} -B cmake/version.test.py)
 house_test(quick-selection ${Python3_EXECUTABLE} -B cmake/quick_tests.test.py)
 house_test(bootstrap ${Python3_EXECUTABLE} -B cmake/bootstrap.test.py)
+house_test(precompile ${Python3_EXECUTABLE} -B cmake/precompile.test.py)
+set_tests_properties(precompile PROPERTIES LABELS "house;long")
+
+get_property(archives GLOBAL PROPERTY TROUPE_LIBRARIES)
+list(TRANSFORM archives REPLACE ".+" "$<TARGET_FILE:\\0>")
+house_test(foreign-symbols ${Python3_EXECUTABLE} cmake/check_symbols.py ${archives})
 
 # Each header alone is a translation unit of this target.
 house_test(headers

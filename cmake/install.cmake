@@ -21,7 +21,8 @@ if(TARGET troupe_troupe)
   # A program that asks for one release builds with every later one (docs/compatibility.md).
   write_basic_package_version_file(${PROJECT_BINARY_DIR}/troupe-config-version.cmake
     COMPATIBILITY AnyNewerVersion)
-  install(FILES cmake/dependencies.cmake ${PROJECT_BINARY_DIR}/troupe-config.cmake
+  install(FILES cmake/dependencies.cmake cmake/precompile.cmake cmake/precompile_stamp.cmake
+    ${PROJECT_BINARY_DIR}/troupe-config.cmake
     ${PROJECT_BINARY_DIR}/troupe-config-version.cmake
     DESTINATION ${TROUPE_CMAKE} COMPONENT library)
   file(RELATIVE_PATH TROUPE_PREFIX_FROM_PC /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
@@ -30,11 +31,20 @@ if(TARGET troupe_troupe)
   list(REMOVE_ITEM libraries troupe_cluster_test_kit troupe_compat troupe_node)
   list(PREPEND libraries troupe_compat troupe_cluster_test_kit troupe_node)
   list(JOIN libraries " -l" TROUPE_PC_LIBRARIES)
-  if(TARGET tomlplusplus::tomlplusplus)
-    get_target_property(toml_type tomlplusplus::tomlplusplus TYPE)
-    if(NOT toml_type STREQUAL "INTERFACE_LIBRARY")
-      set(TROUPE_PC_TOML tomlplusplus)
-    endif()
+  # Programs may use spdlog with these flags alone. Its own file for pkg-config would also define
+  # SPDLOG_COMPILED_LIB, and so bind a program's newer headers to the system's older library.
+  set(TROUPE_PC_SPDLOG_CFLAGS -DSPDLOG_FMT_EXTERNAL)
+  set(TROUPE_PC_SPDLOG -lspdlog)
+  get_target_property(spdlog_headers spdlog::spdlog INTERFACE_INCLUDE_DIRECTORIES)
+  get_target_property(fmt_headers fmt::fmt INTERFACE_INCLUDE_DIRECTORIES)
+  if(NOT spdlog_headers STREQUAL fmt_headers)  # or fmt's flags lead to it
+    get_target_property(TROUPE_PC_SPDLOG spdlog::spdlog LOCATION)
+    list(JOIN spdlog_headers " -I" spdlog_headers)
+    string(APPEND TROUPE_PC_SPDLOG_CFLAGS " -I${spdlog_headers}")
+  endif()
+  get_target_property(prometheus troupe_prometheus INTERFACE_LINK_LIBRARIES)
+  if(prometheus)
+    set(TROUPE_PC_PROMETHEUS prometheus-cpp-core)
   endif()
   if(troupe_has_cctz)
     set(TROUPE_PC_CCTZ -lcctz)  # it has no file for pkg-config

@@ -115,6 +115,8 @@ function(troupe_loads_plugins target)
     LINK_LIBRARY_OVERRIDE_troupe_base WHOLE_ARCHIVE
     LINK_LIBRARY_OVERRIDE_troupe_actors WHOLE_ARCHIVE
     LINK_LIBRARY_OVERRIDE_troupe_node WHOLE_ARCHIVE)
+  # The system's spdlog, if it were loaded, would replace the functions of a plugin's own version.
+  target_link_options(${target} PRIVATE LINKER:--as-needed)
 endfunction()
 
 # For users' tests as well as our own: a part of troupe::testing.

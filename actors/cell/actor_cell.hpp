@@ -336,8 +336,10 @@ class ActorCell final : public Inbox {
   void await_children();
   void child_failed(const Ending& ending);
 
+  [[gnu::visibility("default")]]
   static inline constinit thread_local ActorCell* current_ = nullptr;
   /// The same cell if its actor has TROUPE_STATE, else null.
+  [[gnu::visibility("default")]]
   static inline constinit thread_local ActorCell* with_state_ = nullptr;
 
   /// Belongs to maker_.

@@ -55,7 +55,9 @@ class TurnClock {
  private:
   static constexpr base::Duration time_max = std::chrono::milliseconds{5};
 
+  [[gnu::visibility("default")]]
   static inline constinit thread_local std::uint32_t charge_ = 0;
+  [[gnu::visibility("default")]]
   static inline constinit thread_local TurnClock* current_ = nullptr;
 
   const base::Clock& clock_;

@@ -8,6 +8,10 @@
 
 #include "base/mutex.hpp"
 
+// Each is null unless the process has the runtime of that sanitizer.
+extern "C" [[gnu::weak, gnu::visibility("default")]] int __asan_report_present();
+extern "C" [[gnu::weak, gnu::visibility("default")]] void __tsan_acquire(void* address);
+
 namespace troupe::actors::block_pool {
 
 namespace {
@@ -250,8 +254,6 @@ void* take_one(std::size_t size_class) {
   return magazine.blocks[count - 1];
 }
 
-}  // namespace
-
 void* refill(std::size_t size_class) {
   if (is_over) {
     return take_one(size_class);
@@ -301,6 +303,39 @@ void give_to_full(void* memory, std::size_t size_class) {
   bin.full = bin.in_use;
   use(bin, empty, 0);
   bin.blocks[bin.count++] = memory;
+}
+
+}  // namespace
+
+bool is_bypassed() {
+  return &__asan_report_present != nullptr || &__tsan_acquire != nullptr;
+}
+
+void* take(std::size_t size_class) {
+  Bin& bin = thread_bins[size_class];
+  return bin.count == 0 ? refill(size_class) : bin.blocks[--bin.count];
+}
+
+void give(void* memory, std::size_t size_class) {
+  Bin& bin = thread_bins[size_class];
+  if (bin.count == bin.room) {
+    give_to_full(memory, size_class);
+  } else {
+    bin.blocks[bin.count++] = memory;
+  }
+}
+
+void* allocate_from_empty(std::size_t bytes) {
+  return is_bypassed() ? ::operator new(bytes, std::align_val_t{class_bytes})
+                       : take(class_of(bytes));
+}
+
+void release_to_full(void* memory, std::size_t size_class) {
+  if (is_bypassed()) {
+    ::operator delete(memory, std::align_val_t{class_bytes});
+  } else {
+    give(memory, size_class);
+  }
 }
 
 std::size_t held_bytes() {

@@ -17,7 +17,9 @@ namespace troupe::actors {
 /// and needs a lock only for that. If the depot is full, blocks return to their slab, and a slab
 /// returns to the system when all its blocks are free.
 ///
-/// With sanitizers, each block is an allocation of its own.
+/// In a process with AddressSanitizer or ThreadSanitizer, each block is an allocation of its own.
+/// Only the library decides that, by leaving the bins without blocks and room. So the code here is
+/// the same with any flags.
 namespace block_pool {
 
 inline constexpr std::size_t class_bytes = 64;
@@ -48,8 +50,13 @@ struct Bin {
 /// Visible to plugins that hide their own symbols, so that a thread has only one set of bins.
 [[gnu::visibility("default")]] inline constinit thread_local std::array<Bin, classes> thread_bins{};
 
-[[nodiscard]] void* refill(std::size_t size_class);
-void give_to_full(void* memory, std::size_t size_class);
+/// Whether the process has a sanitizer that has to see each allocation.
+[[nodiscard]] bool is_bypassed();
+/// Takes a block from the pool, or gives one to it, even if the pool is bypassed.
+[[nodiscard]] void* take(std::size_t size_class);
+void give(void* memory, std::size_t size_class);
+[[nodiscard]] void* allocate_from_empty(std::size_t bytes);
+void release_to_full(void* memory, std::size_t size_class);
 /// Returns the blocks that this thread keeps. A thread does this when it ends.
 void empty_thread_bins();
 /// The size of all slabs, in bytes: used blocks, free blocks and gaps.
@@ -60,10 +67,12 @@ void empty_thread_bins();
   return bytes == 0 ? 0 : (bytes - 1) / class_bytes;
 }
 
-[[nodiscard]] inline void* take(std::size_t size_class, bool prefetches = true) {
+/// Precondition: `size_class` is that of `bytes`.
+[[nodiscard]] inline void* allocate(std::size_t bytes, std::size_t size_class,
+                                    bool prefetches = true) {
   Bin& bin = thread_bins[size_class];
   if (bin.count == 0) [[unlikely]] {
-    return refill(size_class);
+    return allocate_from_empty(bytes);
   }
   void* const block = bin.blocks[--bin.count];
   if (prefetches) {
@@ -73,32 +82,20 @@ void empty_thread_bins();
   return block;
 }
 
-inline void give(void* memory, std::size_t size_class) {
+inline void release(void* memory, std::size_t size_class) {
   Bin& bin = thread_bins[size_class];
   if (bin.count == bin.room) [[unlikely]] {
-    give_to_full(memory, size_class);
+    release_to_full(memory, size_class);
     return;
   }
   bin.blocks[bin.count++] = memory;
 }
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-inline constexpr bool is_bypassed = true;
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
-inline constexpr bool is_bypassed = true;
-#else
-inline constexpr bool is_bypassed = false;
-#endif
-#else
-inline constexpr bool is_bypassed = false;
-#endif
-
 /// Tells how memory of allocate_block() is freed: the size class, or `classes` for the system's
 /// allocator.
 [[nodiscard]] constexpr std::uint8_t mark_of(std::size_t bytes) {
   const std::size_t size_class = class_of(bytes);
-  return static_cast<std::uint8_t>(size_class < classes && !is_bypassed ? size_class : classes);
+  return static_cast<std::uint8_t>(size_class < classes ? size_class : classes);
 }
 /// The mark of memory that belongs to another block.
 inline constexpr std::uint8_t borrowed = classes + 1;
@@ -108,39 +105,39 @@ inline constexpr std::uint8_t borrowed = classes + 1;
 /// Allocates at least this many bytes, aligned to 16. Throws std::bad_alloc.
 [[nodiscard]] inline void* allocate_block(std::size_t bytes) {
   const std::size_t size_class = block_pool::class_of(bytes);
-  if (block_pool::is_bypassed || size_class >= block_pool::classes) [[unlikely]] {
+  if (size_class >= block_pool::classes) [[unlikely]] {
     return ::operator new(bytes);
   }
-  return block_pool::take(size_class);
+  return block_pool::allocate(bytes, size_class);
 }
 
 /// Pass the same `bytes` as to allocate_block().
 inline void free_block(void* memory, std::size_t bytes) {
   const std::size_t size_class = block_pool::class_of(bytes);
-  if (block_pool::is_bypassed || size_class >= block_pool::classes) [[unlikely]] {
+  if (size_class >= block_pool::classes) [[unlikely]] {
     ::operator delete(memory);
     return;
   }
-  block_pool::give(memory, size_class);
+  block_pool::release(memory, size_class);
 }
 
 /// Allocates the frame of a coroutine. Compilers do not tell its alignment, so it gets that of the
 /// pool's blocks, which is enough for the widest vector instructions.
 [[nodiscard]] inline void* allocate_frame(std::size_t bytes) {
-  if (block_pool::is_bypassed || bytes > block_pool::pooled_bytes_max) [[unlikely]] {
+  if (bytes > block_pool::pooled_bytes_max) [[unlikely]] {
     return ::operator new(bytes, std::align_val_t{block_pool::class_bytes});
   }
   // Unlike a message, a frame is mostly freed by the thread that allocated it.
-  return block_pool::take(block_pool::class_of(bytes), /*prefetches=*/false);
+  return block_pool::allocate(bytes, block_pool::class_of(bytes), /*prefetches=*/false);
 }
 
 /// Pass the same `bytes` as to allocate_frame().
 inline void free_frame(void* memory, std::size_t bytes) {
-  if (block_pool::is_bypassed || bytes > block_pool::pooled_bytes_max) [[unlikely]] {
+  if (bytes > block_pool::pooled_bytes_max) [[unlikely]] {
     ::operator delete(memory, std::align_val_t{block_pool::class_bytes});
     return;
   }
-  block_pool::give(memory, block_pool::class_of(bytes));
+  block_pool::release(memory, block_pool::class_of(bytes));
 }
 
 }  // namespace troupe::actors

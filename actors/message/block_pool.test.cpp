@@ -18,6 +18,17 @@ TEST(BlockPool, ReusesTheLastFreedBlockFirst) {
   block_pool::empty_thread_bins();
 }
 
+TEST(BlockPool, KeepsAFreedBlockUnlessASanitizerHasToSeeIt) {
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+  EXPECT_TRUE(block_pool::is_bypassed());
+#endif
+  free_block(allocate_block(8), 8);
+  free_frame(allocate_frame(100), 100);
+  EXPECT_EQ(block_pool::thread_bins[0].count == 0, block_pool::is_bypassed());
+  EXPECT_EQ(block_pool::thread_bins[1].count == 0, block_pool::is_bypassed());
+  block_pool::empty_thread_bins();
+}
+
 TEST(BlockPool, SeparatesBlockSizes) {
   EXPECT_EQ(block_pool::class_of(1), 0U);
   EXPECT_EQ(block_pool::class_of(64), 0U);

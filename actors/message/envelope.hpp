@@ -190,7 +190,7 @@ inline void destroy_block(MessageBlock* block) {
   }
   block->~MessageBlock();
   if (size_class < block_pool::classes) {
-    block_pool::give(memory, size_class);
+    block_pool::release(memory, size_class);
   } else if (size_class != block_pool::borrowed) {
     ::operator delete(memory);
   }

@@ -20,6 +20,7 @@ class TraceScope {
   [[nodiscard]] static const base::TraceContext& current() { return current_; }
 
  private:
+  [[gnu::visibility("default")]]
   static inline constinit thread_local base::TraceContext current_{};
 };
 

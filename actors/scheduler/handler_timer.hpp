@@ -68,8 +68,10 @@ class HandlerTimer {
   void end();
   void note_first_send();
 
+  [[gnu::visibility("default")]]
   static inline constinit thread_local HandlerTimer* current_ = nullptr;
   /// The sends after the first one. -1 only while a timed handler has sent nothing.
+  [[gnu::visibility("default")]]
   static inline constinit thread_local std::int64_t later_sends_ = 0;
 
   HandlerTimes& times_;

@@ -16,6 +16,7 @@ class NoWaiting {
   [[nodiscard]] static bool is_active() { return is_active_here; }
 
  private:
+  [[gnu::visibility("default")]]
   static inline constinit thread_local bool is_active_here = false;
   const bool was_active_;
 };

@@ -12,6 +12,7 @@ inline constexpr std::uint32_t thread_numbers_max = 1'087;
 namespace detail {
 
 /// 0 before the first call. Above thread_numbers_max if no number was left.
+[[gnu::visibility("default")]]
 inline constinit thread_local std::uint32_t own_thread_number = 0;
 
 /// Gives this thread a number until it ends.

@@ -84,6 +84,7 @@ class WorkerPool final : public Scheduler {
   [[nodiscard]] bool is_current() const;
 
  private:
+  [[gnu::visibility("default")]]
   static inline constinit thread_local std::uint32_t this_index = no_worker;
   struct Worker;
   class Sharing;

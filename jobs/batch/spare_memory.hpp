@@ -17,8 +17,8 @@ namespace troupe::node {
 template <std::size_t bytes>
 class SpareMemory {
  public:
-  /// Objects end in bursts. Sanitizers have to see each allocation.
-  static constexpr std::size_t spares_max = actors::block_pool::is_bypassed ? 0 : 256;
+  /// Objects end in bursts.
+  static constexpr std::size_t spares_max = 256;
 
   SpareMemory() = default;
   ~SpareMemory() {
@@ -37,7 +37,9 @@ class SpareMemory {
   }
 
   void give(void* memory) {
-    if (const base::MutexLock lock{mutex_}; count_ != spares_max) {
+    // Sanitizers have to see each allocation.
+    if (const base::MutexLock lock{mutex_};
+        count_ != spares_max && !actors::block_pool::is_bypassed()) {
       spares_[count_++] = memory;
       return;
     }
@@ -46,7 +48,7 @@ class SpareMemory {
 
  private:
   base::Mutex mutex_;
-  std::array<void*, spares_max + 1> spares_ TROUPE_GUARDED_BY(mutex_){};
+  std::array<void*, spares_max> spares_ TROUPE_GUARDED_BY(mutex_){};
   std::size_t count_ TROUPE_GUARDED_BY(mutex_) = 0;
 };
 

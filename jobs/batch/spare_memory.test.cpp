@@ -12,7 +12,7 @@ namespace {
 TEST(SpareMemoryTest, GivesNoMemoryTwiceAndKeepsOnlyItsBound) {
   constexpr std::size_t bytes = 2'000;
   SpareMemory<bytes> spares;
-  constexpr std::size_t kept = SpareMemory<bytes>::spares_max;
+  const std::size_t kept = actors::block_pool::is_bypassed() ? 0 : SpareMemory<bytes>::spares_max;
   std::vector<void*> first(kept + 10);
   for (void*& memory : first) {
     memory = std::memset(spares.take(), 1, bytes);

@@ -1,5 +1,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+// This copy of toml++ has a namespace of its own (cmake/sealed_libraries.cmake), so its code comes
+// from the headers.
+#undef TOML_HEADER_ONLY
+#undef TOML_SHARED_LIB
 #include <toml++/toml.h>
 
 #include <algorithm>

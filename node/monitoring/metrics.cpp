@@ -1,13 +1,13 @@
 #include "node/monitoring/metrics.hpp"
 
-#include <prometheus/metric_family.h>
-#include <prometheus/text_serializer.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <chrono>
+#include <cmath>
 #include <ctime>
 #include <fstream>
-#include <limits>
+#include <numeric>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -16,53 +16,76 @@
 #include "actors/state/attempt_log.hpp"
 #include "base/outcome.hpp"
 #include "base/text/characters.hpp"
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::node {
 
 namespace {
 
-using Label = prometheus::ClientMetric::Label;
+struct Label {
+  std::string name;
+  std::string value;
+};
 
-/// Collects the families, in the order of the output.
+/// Writes families of metrics in the text format 0.0.4 of Prometheus. prometheus-cpp could, but a
+/// program may link its own version of that library, whose structs differ.
 class Families {
  public:
-  void gauge(std::string name, std::string help) {
-    families_.push_back({std::move(name), std::move(help), prometheus::MetricType::Gauge, {}});
-  }
-  void counter(std::string name, std::string help) {
-    families_.push_back({std::move(name), std::move(help), prometheus::MetricType::Counter, {}});
-  }
-  void histogram(std::string name, std::string help) {
-    families_.push_back({std::move(name), std::move(help), prometheus::MetricType::Histogram, {}});
+  void gauge(std::string name, std::string_view help) { begin(std::move(name), help, "gauge"); }
+  void counter(std::string name, std::string_view help) { begin(std::move(name), help, "counter"); }
+  void histogram(std::string name, std::string_view help) {
+    begin(std::move(name), help, "histogram");
   }
   /// Adds a value to the last family.
-  void value(double value, std::vector<Label> labels = {}) {
-    prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
-    metric.gauge.value = value;
-    metric.counter.value = value;
-    families_.back().metric.push_back(std::move(metric));
+  void value(double number, const std::vector<Label>& labels = {}) {
+    sample("", labels, text_of(number));
   }
-  void value(std::uint64_t number, std::vector<Label> labels = {}) {
-    value(static_cast<double>(number), std::move(labels));
+  void value(std::uint64_t number, const std::vector<Label>& labels = {}) {
+    value(static_cast<double>(number), labels);
   }
   void value(const base::Histogram& times, std::vector<Label> labels = {}) {
-    value(0.0, std::move(labels));
-    auto& histogram = families_.back().metric.back().histogram;
+    const auto count = std::accumulate(times.counts.begin(), times.counts.end(), std::uint64_t{0});
+    sample("_count", labels, std::to_string(count));
+    sample("_sum", labels, text_of(times.sum_seconds));
     const auto& bounds = base::Histogram::bounds_seconds;
+    labels.push_back({"le", ""});
+    std::uint64_t within = 0;
     for (std::size_t i = 0; i < times.counts.size(); ++i) {
-      histogram.sample_count += times.counts[i];
-      histogram.bucket.push_back({histogram.sample_count,
-                                  i < bounds.size() ? bounds[i] : std::numeric_limits<double>::infinity()});
+      within += times.counts[i];
+      labels.back().value = i < bounds.size() ? text_of(bounds[i]) : "+Inf";
+      sample("_bucket", labels, std::to_string(within));
     }
-    histogram.sample_sum = times.sum_seconds;
   }
-  [[nodiscard]] std::string text() const {
-    return prometheus::TextSerializer{}.Serialize(families_);
-  }
+  [[nodiscard]] const std::string& text() const { return text_; }
 
  private:
-  std::vector<prometheus::MetricFamily> families_;
+  static std::string text_of(double number) {
+    if (std::isinf(number)) {
+      return number < 0 ? "-Inf" : "+Inf";
+    }
+    return std::isnan(number) ? "Nan" : fmt::format("{:.16g}", number);
+  }
+  void begin(std::string name, std::string_view help, std::string_view type) {
+    family_ = std::move(name);
+    text_ += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", family_, help, type);
+  }
+  void sample(std::string_view suffix, const std::vector<Label>& labels, std::string_view number) {
+    text_.append(family_).append(suffix);
+    for (const Label& label : labels) {
+      text_.append(&label == &labels.front() ? "{" : ",").append(label.name).append("=\"");
+      for (const char letter : label.value) {
+        if (letter == '\\' || letter == '"' || letter == '\n') {
+          text_ += '\\';
+        }
+        text_ += letter == '\n' ? 'n' : letter;
+      }
+      text_ += '"';
+    }
+    text_.append(labels.empty() ? " " : "} ").append(number).append("\n");
+  }
+
+  std::string family_;
+  std::string text_;
 };
 
 void add_node(Families& to, const MetricsSnapshot& from) {
@@ -396,7 +419,7 @@ void add_transport(Families& to, const transport::TransportCounters& from) {
 ProcessUsage process_usage() {
   std::uint64_t mapped_pages = 0;
   std::uint64_t resident_pages = 0;
-  std::ifstream{"/proc/self/statm"} >> mapped_pages >> resident_pages;
+  base::classic_stream<std::ifstream>("/proc/self/statm") >> mapped_pages >> resident_pages;
   return {resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)),
           static_cast<double>(std::clock()) / CLOCKS_PER_SEC};
 }

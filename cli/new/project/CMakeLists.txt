@@ -18,5 +18,5 @@ add_test(NAME actors COMMAND @NAME@-test)
 
 # Troupe's header is compiled once for each of these, and not again after an edit.
 # After an upgrade of Troupe, delete the build folder.
-target_precompile_headers(@NAME@ PRIVATE <troupe/troupe.hpp>)
-target_precompile_headers(@NAME@-test PRIVATE <troupe/troupe.hpp>)
+troupe_precompile_headers(@NAME@ <troupe/troupe.hpp>)
+troupe_precompile_headers(@NAME@-test <troupe/troupe.hpp>)
