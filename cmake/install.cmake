@@ -42,6 +42,8 @@ if(TARGET troupe_troupe)
     list(JOIN spdlog_headers " -I" spdlog_headers)
     string(APPEND TROUPE_PC_SPDLOG_CFLAGS " -I${spdlog_headers}")
   endif()
+  # It is linked all the same, so that the program shares its loggers with the libraries it loads.
+  set(TROUPE_PC_SPDLOG -Wl,--push-state,--no-as-needed,${TROUPE_PC_SPDLOG},--pop-state)
   get_target_property(prometheus troupe_prometheus INTERFACE_LINK_LIBRARIES)
   if(prometheus)
     set(TROUPE_PC_PROMETHEUS prometheus-cpp-core)

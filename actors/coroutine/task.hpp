@@ -1,13 +1,13 @@
 #pragma once
 
 #include <coroutine>
+#include <cstdint>
 #include <exception>
 #include <optional>
 #include <stdexcept>
 #include <type_traits>
 #include <utility>
 
-#include "actors/coroutine/trampoline.hpp"
 #include "actors/message/block_pool.hpp"
 #include "base/check.hpp"
 
@@ -17,6 +17,53 @@ template <class T = void>
 class Task;
 
 namespace detail {
+
+/// Bounds the stack of tasks that await each other. They share the trampoline of the outermost.
+///
+/// An `await_suspend` that returns the next coroutine relies on a tail call, and GCC makes none
+/// below -O2. So each 64th transfer looks at the stack. If that has grown, the transfer returns to a
+/// loop, which resumes the next task. The functions return what `await_suspend` must return.
+///
+/// Not thread-safe, but the tasks may move between threads. A loop touches neither them nor their
+/// trampoline once they wait, because another thread may already have resumed or destroyed them.
+/// Most trampolines are never used, so one is initialised only when its task begins.
+class Trampoline {
+ public:
+  /// Runs the outermost task, which nobody awaits, until it waits or ends.
+  void start(std::coroutine_handle<> task) {
+    reset(nullptr);
+    task.resume();
+  }
+  /// The same for the coroutine `waiting`, which has no trampoline to share.
+  [[nodiscard]] std::coroutine_handle<> enter(std::coroutine_handle<> task,
+                                              std::coroutine_handle<> waiting);
+  [[nodiscard]] std::coroutine_handle<> transfer(std::coroutine_handle<> next) noexcept {
+    if (--transfers_left_ == 0) [[unlikely]] {
+      return bounce(next);
+    }
+    return next;
+  }
+  /// At the end of the outermost task.
+  [[nodiscard]] std::coroutine_handle<> finish() noexcept {
+    return waiting_ == nullptr ? std::noop_coroutine() : way_to_waiting();
+  }
+
+ private:
+  class Loop;
+  static constexpr std::uint32_t transfers_max = 64;
+
+  void reset(std::coroutine_handle<> waiting) {
+    waiting_ = waiting.address();
+    loop_ = nullptr;
+    transfers_left_ = transfers_max;
+  }
+  std::coroutine_handle<> bounce(std::coroutine_handle<> next) noexcept;
+  std::coroutine_handle<> way_to_waiting() noexcept;
+
+  void* waiting_;
+  const Loop* loop_;  ///< the latest one, which may have ended
+  std::uint32_t transfers_left_;
+};
 
 class TaskPromiseBase {
  public:
@@ -94,14 +141,9 @@ struct TaskAwaiter {
   std::coroutine_handle<> await_suspend(std::coroutine_handle<TaskPromise<Outer>> waiting) {
     return task.promise().begin_within(waiting).transfer(task);
   }
-  /// For a coroutine of another library, which has no trampoline to share.
-  template <class Promise>
-  bool await_suspend(std::coroutine_handle<Promise> waiting) {
-    return !task.promise().begin_alone().run(task, waiting);
-  }
-  /// For a program's awaiter around this one, which may rely on the type of the result.
+  /// For a coroutine of another library, or a program's awaiter around this one.
   std::coroutine_handle<> await_suspend(std::coroutine_handle<> waiting) {
-    return await_suspend<void>(waiting) ? std::noop_coroutine() : waiting;
+    return task.promise().begin_alone().enter(task, waiting);
   }
   T await_resume() { return task.promise().take(); }
 };

@@ -30,16 +30,21 @@ struct CompactValue {
   }
 };
 
-template <Serialisable T>
-[[nodiscard]] CompactValue to_compact_by_name(const T& value) {
+template <class Encode>
+[[nodiscard]] CompactValue compact_by_name(const Encode& encode) {
   CompactValue compact;
   WireWriter writer;
   writer.by_name = true;
   writer.whole_floats = &compact.whole_floats;
   writer.char_spans = &compact.char_spans;
-  wire_encode(writer, value);
+  encode(writer);
   compact.bytes = writer.take();
   return compact;
+}
+
+template <Serialisable T>
+[[nodiscard]] CompactValue to_compact_by_name(const T& value) {
+  return compact_by_name([&](WireWriter& out) { wire_encode(out, value); });
 }
 
 /// Does not depend on msgpack-cxx. -0.0 stays a float.

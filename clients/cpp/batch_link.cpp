@@ -269,7 +269,8 @@ std::string BatchWriter::failure() const {
          (stored == 0 ? "" : fmt::format(" beyond its first {} jobs", stored));
 }
 
-void BatchWriter::add(base::CompactValue job) {
+void BatchWriter::add(const std::function<void(base::WireWriter&)>& encode) {
+  base::CompactValue job = base::compact_by_name(encode);
   const base::Bytes& message = job.bytes;
   is_adding_ = true;
   if (message.size() > control::batch_value_bytes_max) {

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -14,7 +15,6 @@
 
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
-#include "protocol/batch_messages.hpp"
 #include "protocol/batch_protocol.hpp"
 
 namespace troupe {
@@ -140,11 +140,11 @@ class BatchWriter {
   BatchWriter(const BatchWriter&) = delete;
   BatchWriter& operator=(const BatchWriter&) = delete;
 
-  void add(base::CompactValue job);
+  void add(const std::function<void(base::WireWriter&)>& encode);
   /// Encodes it as each release has, so that a stored batch can be submitted again.
   template <class M>
   void add_message(const M& message) {
-    add(base::to_compact_by_name(message));
+    add([&](base::WireWriter& out) { base::wire_encode(out, message); });
   }
   [[nodiscard]] std::shared_ptr<BatchLink> finish();
   /// For a catch block around the loop that makes and adds the messages. Throws the exception on,

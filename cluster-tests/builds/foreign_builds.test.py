@@ -40,7 +40,8 @@ def flags_of(*question):
 
 def build(name, *words):
     libraries = [] if {"-c", "-shared"} & set(words) else flags_of("--libs", "troupe")
-    run(os.environ.get("CXX", "g++"), *words, *flags_of("--cflags", "troupe"), *libraries, "-o", name)
+    compiler = os.environ.get("CXX", "g++")
+    run(compiler, *words, *flags_of("--cflags", "troupe"), *libraries, "-o", name)
     return Path(name).resolve()
 
 
@@ -84,10 +85,13 @@ def setUpModule():
         sanitizers += ["-fno-sanitize-recover=all"]
         start("sanitized", HERE / "own_libraries.cpp", *sanitizers, *flags_of("--cflags", "spdlog"))
         start("newer", HERE / "own_libraries.cpp", *NEWER_HEADERS)
-        start("plugin.so", HERE / "hidden_plugin.cpp", "-shared", "-fPIC", "-fvisibility=hidden")
+        plugin = [HERE / "plugin.cpp", "-shared", "-fPIC"]
+        start("hidden.so", *plugin, "-fvisibility=hidden", *flags_of("--cflags", "spdlog"))
+        start("newer.so", *plugin, *NEWER_HEADERS)
         start("usual", HERE / "values.cpp")
         start("other", HERE / "values.cpp", base.result(), *OTHER_NUMBERS, "-O1", "-ffast-math")
-        start("fixture", RELEASE / "fixture.cpp", base.result(), *OTHER_NUMBERS, "-ffast-math")
+        fast_math = ["-ffast-math", "-fsigned-zeros"]  # the fixture's own code looks for -0.0
+        start("fixture", RELEASE / "fixture.cpp", base.result(), *OTHER_NUMBERS, *fast_math)
 
 
 class ForeignBuilds(unittest.TestCase):
@@ -105,9 +109,27 @@ class ForeignBuilds(unittest.TestCase):
     def test_a_program_has_sanitizers_and_shares_the_libraries_of_the_system(self):
         self.check_own_libraries("sanitized")
 
-    def test_a_plugin_hides_its_symbols(self):
+    def test_a_program_shares_its_loggers_with_a_library_that_it_loads(self):
+        head = "#include <spdlog/spdlog.h>\n#include <dlfcn.h>\n"
+        Path("guest.cpp").write_text(head + 'extern "C" int lacks() { return !spdlog::get("a"); }')
+        main = """int main() {
+          spdlog::register_logger(spdlog::default_logger()->clone("a"));
+          return ((int (*)())dlsym(dlopen("./guest.so", RTLD_NOW), "lacks"))();
+        }"""
+        Path("host.cpp").write_text(head + main)
+        spdlog = flags_of("--cflags", "--libs", "spdlog")
+        build("guest.so", "-shared", "-fPIC", "guest.cpp", *spdlog)
+        run(build("host", "host.cpp"))
+
+    def test_a_plugin_hides_its_symbols_and_counts_on_the_spdlog_of_the_system(self):
+        self.check_plugin("hidden.so")
+
+    def test_a_plugin_has_a_newer_spdlog(self):
+        self.check_plugin("newer.so")
+
+    def check_plugin(self, name):
         address = f"tcp://127.0.0.1:{free_port()}"
-        flags = ["--listen", address, "--store", "plugged", "--load", BUILDS["plugin.so"].result()]
+        flags = ["--listen", address, "--store", f"{name}.store", "--load", BUILDS[name].result()]
         node = self.enterContext(subprocess.Popen([PREFIX / "bin/trouped", *flags]))
         self.addCleanup(node.kill)
         troupe = functools.partial(run, TROUPE, "-s", address, "--timeout", "60s")

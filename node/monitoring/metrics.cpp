@@ -60,10 +60,10 @@ class Families {
 
  private:
   static std::string text_of(double number) {
-    if (std::isinf(number)) {
+    if (__builtin_isinf(number)) {
       return number < 0 ? "-Inf" : "+Inf";
     }
-    return std::isnan(number) ? "Nan" : fmt::format("{:.16g}", number);
+    return __builtin_isnan(number) ? "Nan" : fmt::format("{:.16g}", number);
   }
   void begin(std::string name, std::string_view help, std::string_view type) {
     family_ = std::move(name);

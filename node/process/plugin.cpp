@@ -103,6 +103,15 @@ base::Result<void> load_plugin(const std::string& path, Kinds& kinds) {
   // Never closed, because its code may be in use until the process ends.
   void* library = ::dlopen(as_path(file).c_str(), RTLD_NOW | RTLD_LOCAL);
   if (library == nullptr) {
+    // A plugin may count on the libraries that trouped has linked up to 0.5.0. They come only now,
+    // because they would replace the functions of a plugin's own version.
+    std::istringstream names{TROUPE_PLUGIN_LIBRARIES};
+    for (std::string name; std::getline(names, name, ':');) {
+      (void)::dlopen(name.c_str(), RTLD_NOW | RTLD_GLOBAL);
+    }
+    library = ::dlopen(as_path(file).c_str(), RTLD_NOW | RTLD_LOCAL);
+  }
+  if (library == nullptr) {
     return no_plugin(path, loader_error());
   }
   const auto abi = reinterpret_cast<int (*)()>(::dlsym(library, "troupe_plugin_abi"));

@@ -1,6 +1,6 @@
 // The tests of the stack can fail only where the compiler makes no tail calls, as GCC below -O2.
 
-#include "actors/coroutine/trampoline.hpp"
+#include "actors/coroutine/task.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,8 +9,6 @@
 #include <stdexcept>
 #include <thread>
 #include <utility>
-
-#include "actors/coroutine/task.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -40,6 +38,25 @@ struct HandOver : std::suspend_always {
   Function function;
 };
 
+/// A program's awaiter around that of a task.
+struct Wrapped : std::suspend_always {
+  explicit Wrapped(Task<int> given) : task(std::move(given)) {}
+  std::coroutine_handle<> await_suspend(std::coroutine_handle<> waiting) {
+    return task.operator co_await().await_suspend(waiting);
+  }
+  int await_resume() { return task.take(); }
+  Task<int> task;
+};
+
+Task<int> wrapped_depth(int depth) {
+  if (depth == 0) {
+    co_return 0;
+  }
+  Wrapped below{wrapped_depth(depth - 1)};
+  const int found = co_await below;
+  co_return found + 1;
+}
+
 class Trampolines : public ::testing::Test {
  protected:
   static constexpr int many = 100'000;
@@ -49,7 +66,7 @@ class Trampolines : public ::testing::Test {
     lowest_ = std::min(lowest_, here);
     highest_ = std::max(highest_, here);
   }
-  void expect_small_stack() const { EXPECT_LT(highest_ - lowest_, std::uintptr_t{64} << 10U); }
+  void expect_small_stack() const { EXPECT_LT(highest_ - lowest_, std::uintptr_t{384} << 10U); }
 
   /// Returns `depth` + 1.
   Task<int> descend(int depth, bool waits = false) {
@@ -100,6 +117,50 @@ TEST_F(Trampolines, RecursionNeedsAConstantStack) {
   expect_small_stack();
 }
 
+TEST_F(Trampolines, RecursionThroughAProgramsAwaiterKeepsItsTailCalls) {
+#ifdef __clang__
+  constexpr int depth = many;
+#else
+  constexpr int depth = 1000;
+#endif
+  EXPECT_EQ(result_of(wrapped_depth(depth)), depth);
+}
+
+TEST_F(Trampolines, ALoopThroughAProgramsAwaiterNeedsAConstantStack) {
+  const auto loop = [this](int plain_each) -> Task<int> {
+    int sum = 0;
+    for (int round = 0; round < many; ++round) {
+      Wrapped wrapped{descend(0)};
+      sum += co_await wrapped;
+      if (round % plain_each == 0) {
+        co_await descend(0);
+      }
+    }
+    co_return sum;
+  };
+  for (const int plain_each : {1, 100, many}) {
+    EXPECT_EQ(result_of(loop(plain_each)), many);
+  }
+  expect_small_stack();
+}
+
+TEST_F(Trampolines, AnExecutorThatResumesAtOnceKeepsTheTask) {
+  bool is_held = false;
+  const auto guarded = [&]() -> Task<int> {
+    co_await descend(20);
+    HandOver strand{[&](std::coroutine_handle<> self) {
+      is_held = true;
+      self.resume();
+      is_held = false;
+    }};
+    co_await descend(20);
+    co_await strand;
+    co_await descend(40);
+    co_return is_held ? 1 : 0;
+  };
+  EXPECT_EQ(result_of(guarded()), 1);
+}
+
 TEST_F(Trampolines, ATaskThatIsStartedWithinAnotherRunsAtOnce) {
   const auto loop = [this]() -> Task<int> {
     int right = 0;
@@ -116,14 +177,14 @@ TEST_F(Trampolines, ATaskThatIsStartedWithinAnotherRunsAtOnce) {
 TEST_F(Trampolines, ALoopInAnotherKindOfCoroutineNeedsAConstantStack) {
   int right = 0;
   const auto loop = [&]() -> Foreign {
-    for (int round = 0; round < 7000; ++round) {
-      const int found = co_await descend(round % 70, round < 140);
-      right += found == round % 70 + 1 ? 1 : 0;
+    for (int round = 0; round < many; ++round) {
+      const int found = co_await descend(round < 280 ? round % 70 : 0, round < 140);
+      right += found == (round < 280 ? round % 70 : 0) + 1 ? 1 : 0;
     }
   };
   const Foreign foreign = loop();
   resume_all();
-  EXPECT_EQ(right, 7000);
+  EXPECT_EQ(right, many);
   expect_small_stack();
   foreign.handle.destroy();
 }

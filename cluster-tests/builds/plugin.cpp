@@ -1,4 +1,6 @@
-// A plugin whose inline code reads what the node knows about the running handler.
+// A plugin that logs, and whose inline code reads what the node knows about the running handler.
+
+#include <spdlog/spdlog.h>
 
 #include <troupe/asio.hpp>
 #include <troupe/troupe.hpp>
@@ -19,6 +21,7 @@ struct Probe : troupe::Actor {
     for (int round = 0; round < 300'000; ++round) {
       count += co_await one();
     }
+    spdlog::default_logger()->clone("probe")->info("counted {}", count);
     co_return count;
   }
 

@@ -1,0 +1,144 @@
+#include "actors/coroutine/task.hpp"
+
+#include <utility>
+
+namespace troupe::actors::detail {
+
+namespace {
+
+/// With tail calls the stack never grows so far. So a function that resumes a task within that
+/// task's own `await_suspend`, as a strand may, keeps it until it really waits.
+constexpr std::uintptr_t task_stack_bytes_max = std::uintptr_t{64} << 10U;
+constexpr std::uint32_t nested_task_loops_max = 64;
+
+std::uintptr_t stack_position() {
+  return reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0));
+}
+
+bool has_stack_grown_since(std::uintptr_t position) {
+  return stack_position() + task_stack_bytes_max < position;
+}
+
+}  // namespace
+
+/// Resumes coroutines until they wait or end. Lives on the stack. It serves the tasks of one
+/// trampoline, or without an owner its first coroutine, which has none.
+class Trampoline::Loop {
+ public:
+  Loop(Trampoline* owner, std::coroutine_handle<> first)
+      : owner_(owner), first_(first), outer_(std::exchange(innermost(), this)) {
+    if (owner != nullptr) {
+      owner->loop_ = this;
+    }
+  }
+  Loop(const Loop&) = delete;
+  Loop& operator=(const Loop&) = delete;
+  ~Loop() { innermost() = outer_; }
+
+  /// Returns a handle that runs a new loop. That must be after `await_suspend`, or the exception of
+  /// a later coroutine could not reach its resumer.
+  static std::coroutine_handle<> begin(Trampoline* owner, std::coroutine_handle<> first) {
+    // A real coroutine would need memory at a point that must not fail. So this begins like the
+    // frame of one, as that of std::noop_coroutine() does.
+    struct Frame {
+      void (*resume)(Frame*) = [](Frame* self) { Loop{self->owner, self->first}.run(); };
+      void (*destroy)(Frame*) = nullptr;
+      Trampoline* owner = nullptr;
+      std::coroutine_handle<> first;
+    };
+    static constinit thread_local Frame frame;  // each loop reads it before anything else runs
+    frame.owner = owner;
+    frame.first = first;
+    return std::coroutine_handle<>::from_address(&frame);
+  }
+
+  /// The loop to which the running task of `owner` can return, or null. Never one behind that of
+  /// other tasks: whoever has resumed these expects them to run until they wait.
+  static Loop* of(const Trampoline& owner) {
+    Loop* loop = innermost();
+    while (loop != nullptr && loop->owner_ == nullptr) {
+      loop = loop->outer_;
+    }
+    // Each must name the other, because the address of either may have been used again.
+    return loop != nullptr && loop == owner.loop_ && loop->owner_ == &owner ? loop : nullptr;
+  }
+  /// The same for a coroutine that has no trampoline.
+  static Loop* of(std::coroutine_handle<> coroutine) {
+    Loop* const loop = innermost();
+    return loop != nullptr && loop->owner_ == nullptr && loop->first_ == coroutine ? loop : nullptr;
+  }
+  static std::uint32_t depth() { return innermost() == nullptr ? 0 : innermost()->depth_; }
+
+  void run() {
+    for (next_ = first_; next_;) {
+      std::exchange(next_, nullptr).resume();
+    }
+  }
+  std::coroutine_handle<> pass_to(std::coroutine_handle<> next) {
+    if (!has_stack_grown_since(position_)) {
+      return next;
+    }
+    next_ = next;
+    return std::noop_coroutine();
+  }
+
+  bool awaits_end = false;  ///< the coroutine that awaits the tasks is this loop's caller
+
+ private:
+  static Loop*& innermost() {
+    static constinit thread_local Loop* loop = nullptr;
+    return loop;
+  }
+
+  std::uintptr_t position_ = stack_position();
+  std::uint32_t depth_ = depth() + 1;
+  const Trampoline* owner_;
+  std::coroutine_handle<> first_;
+  std::coroutine_handle<> next_;
+  Loop* outer_;
+};
+
+std::coroutine_handle<> Trampoline::enter(std::coroutine_handle<> task,
+                                          std::coroutine_handle<> waiting) {
+  reset(waiting);
+  // A recursion through such coroutines would need a loop for each level. Tail calls need no stack.
+  if (Loop::depth() >= nested_task_loops_max) {
+    return task;
+  }
+  // Where the stack was when this coroutine began its series of awaits.
+  static constinit thread_local std::pair<void*, std::uintptr_t> latest_series{};
+  auto series = latest_series;
+  if (series.first != waiting.address() || series.second < stack_position()) {
+    series = {waiting.address(), stack_position()};
+  }
+  {
+    // No loop of the task stays on the stack, below the further awaits of `waiting`.
+    Loop loop{this, task};
+    loop.awaits_end = true;
+    loop.run();
+    if (loop.awaits_end) {
+      return std::noop_coroutine();
+    }
+  }
+  latest_series = series;
+  if (Loop* const loop = Loop::of(waiting)) {
+    return loop->pass_to(waiting);
+  }
+  return has_stack_grown_since(series.second) ? Loop::begin(nullptr, waiting) : waiting;
+}
+
+std::coroutine_handle<> Trampoline::bounce(std::coroutine_handle<> next) noexcept {
+  transfers_left_ = transfers_max;
+  Loop* const loop = Loop::of(*this);
+  return loop != nullptr ? loop->pass_to(next) : Loop::begin(this, next);
+}
+
+std::coroutine_handle<> Trampoline::way_to_waiting() noexcept {
+  Loop* const loop = Loop::of(*this);
+  if (loop != nullptr && std::exchange(loop->awaits_end, false)) {
+    return std::noop_coroutine();  // enter() goes on with that coroutine
+  }
+  return std::coroutine_handle<>::from_address(waiting_);
+}
+
+}  // namespace troupe::actors::detail
