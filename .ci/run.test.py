@@ -89,9 +89,10 @@ class Run(unittest.TestCase):
         self.run_ci()
         self.assertEqual(self.parts + self.left_out, PARTS)
 
-    def test_a_part_that_has_failed_comes_first(self):
+    def test_a_part_that_has_failed_comes_first_and_no_run_passes_without_it(self):
         self.assertEqual(self.run_ci(FAILING="browser", too_long=["roll"]), 1)
-        self.run_ci()
+        self.assertEqual(self.run_ci(too_long=["manual", "roll"]), 1)
+        self.assertEqual(self.run_ci(), 0)
         self.assertEqual(self.parts[:2], ["core", "manual"])
 
     def test_a_build_that_outlasts_its_time_leaves_its_part_out(self):

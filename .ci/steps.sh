@@ -6,13 +6,24 @@ steps=build/ci-times.txt
 huge_pages=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864
 timed_out=124 # the exit code of `timeout`
 build_limit=() # a command that ends a build in time
+failures=0
 
 # step NAME COMMAND…: runs the command, and notes its time for times.py, and whether it has failed.
+step() {
+  local status=0
+  timed_step "$@" || status=$?
+  # Not by the note, which a kill or a full disk can prevent.
+  ((status == 0)) || is_out_of_time "$status" || failures=$((failures + 1))
+  return "$status"
+}
+
+is_out_of_time() { (($1 == timed_out && ${#build_limit[@]} > 0)); }
+
 # The subshell has no other children, so the kernel's count of their time is that of the command.
-step() (
+timed_step() (
   name="$1" began=$SECONDS status=0
   "${@:2}" || status=$?
-  if ((status == timed_out && ${#build_limit[@]} > 0)); then
+  if is_out_of_time "$status"; then
     name+=" (out of time)"
   elif ((status != 0)); then
     name+=" (failed)"
@@ -22,8 +33,6 @@ step() (
   echo "ci: $name ended after $SECONDS s" >&2
   exit "$status"
 )
-
-failures() { grep -c ' (failed)$' "$steps"; }
 
 # build_for WORD…: builds what that command of ./bootstrap needs, and runs no test.
 build_for() {
