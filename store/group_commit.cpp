@@ -76,6 +76,20 @@ std::vector<T> take_first(std::vector<T>& from, std::size_t count) {
   return first;
 }
 
+/// The opens of each name keep their order.
+void put_first_name_last(CommitRequests& requests) {
+  auto opens = std::exchange(requests.opens, {});
+  auto callbacks = std::exchange(requests.open_callbacks, {});
+  const std::string name = opens.front().name;
+  CommitRequests last;
+  for (std::size_t i = 0; i < opens.size(); ++i) {
+    CommitRequests& place = opens[i].name == name ? last : requests;
+    place.opens.push_back(std::move(opens[i]));
+    place.open_callbacks.push_back(std::move(callbacks[i]));
+  }
+  requests.append(std::move(last));
+}
+
 /// A server may have closed an idle connection. The table then makes a new one.
 template <class Call>
 auto with_second_try(Call call) {
@@ -711,6 +725,9 @@ Result<void> GroupCommit::open_some(Requests& requests) {
   const Result<void> result = table_->open(batch);
   if (!result) {
     opens_pace_.note_failure(batch.size());
+    if (batch.size() == 1) {
+      put_first_name_last(requests);  // a bad block in its state must not keep others from starting
+    }
     return result;
   }
   confirm_opens(requests, batch.size(), began);

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstring>
 #include <filesystem>
 
 #include "store/copy/folder_export.hpp"
@@ -40,6 +41,8 @@ class DiskFault {
   DiskFault& operator=(const DiskFault&) = delete;
 
   [[nodiscard]] bool has_struck() const { return calls_ >= first_; }
+  /// Each read of a block with this text fails too. Empty: none.
+  void spoil_blocks_with(const std::string& text) { spoiled_ = text; }
 
  private:
   void replace(const std::string& name, sqlite3_syscall_ptr call) {
@@ -56,7 +59,14 @@ class DiskFault {
     return has_struck() && calls_ < first_ + count_;
   }
   static ssize_t read(int file, void* data, std::size_t size, off_t at) {
-    return present_->strikes(DiskCall::read) ? -1 : ::pread(file, data, size, at);
+    const ssize_t got = present_->strikes(DiskCall::read) ? -1 : ::pread(file, data, size, at);
+    const std::string& text = present_->spoiled_;
+    if (got > 0 && !text.empty() &&
+        ::memmem(data, static_cast<std::size_t>(got), text.data(), text.size()) != nullptr) {
+      errno = EIO;
+      return -1;
+    }
+    return got;
   }
   static ssize_t write(int file, const void* data, std::size_t size, off_t at) {
     return present_->strikes(DiskCall::write) ? -1 : ::pwrite(file, data, size, at);
@@ -82,6 +92,7 @@ class DiskFault {
   const int first_;
   const int count_;
   int calls_ = 0;
+  std::string spoiled_;
 };
 
 struct CountedExport final : StoreVisitor {
@@ -172,6 +183,33 @@ TEST_F(FolderFaults, StoreNoSaveBehindOneThatHasMetDamage) {
   EXPECT_EQ(answers,
             std::vector<std::string>(2, "the store of 'a' is damaged; run 'troupe store check'"));
   EXPECT_EQ(testing::FaultRun{}.compare(*open_sqlite_table(states_).value()), 0);
+}
+
+TEST_F(FolderFaults, OpenOtherNamesWhileOneStateCannotBeRead) {
+  State large = testing::state_with_entry();
+  large.entries["key"] = base::Bytes(20'000, std::byte{'Z'});
+  ASSERT_TRUE(testing::put(*open_sqlite_table(states_).value(), "bad", 1, large));
+  DiskFault fault{DiskCall::read, 1, 0};
+  const base::ManualClock clock;
+  GroupCommit store{open_sqlite_table(states_).value(), clock, base::Random{1}, [] {}};
+  std::string opened;
+  for (const std::string name : {"bad", "a", "new"}) {
+    store.open(name, 2, [&opened, name](const auto& state) {
+      opened += state ? name + " " : state.error().text();
+    });
+  }
+  const auto take_turns = [&] {
+    for (int turn = 0; turn < 10; ++turn) {
+      store.commit();
+      store.answer();
+    }
+  };
+  fault.spoil_blocks_with(std::string(1'900, 'Z'));
+  take_turns();
+  EXPECT_EQ(opened, "a new ");
+  fault.spoil_blocks_with("");
+  take_turns();
+  EXPECT_EQ(opened, "a new bad ");
 }
 
 TEST_F(FolderFaults, GiveAWholeExportOrAnErrorButNoDamage) {
