@@ -474,7 +474,7 @@ TEST_F(StoredValues, AKeyOfTimeKeepsItsStoredForm) {
   base::StateStore::State state = stored();
   state.entries["map/value/\x93\x01\x01\x1E"] = base::to_wire(1);
   state.entries["map/value/\x93\xCB\x40\0\0\0\0\0\0\0\x01\x1E"s] = base::to_wire(1);
-  store_.save("a", 1, state, [](auto) {});
+  store_.save("a", 1, state, [](const auto&) {});
   EXPECT_EQ(with<Map>([](Map& map) { ++map[Map::key_type{1}], ++map[Map::key_type{2}]; }), "");
   for (auto& [key, value] : state.entries) {
     value = base::to_wire(2);

@@ -7,6 +7,8 @@
 // so run it again, with any build. The builds may differ in msgpack-cxx, nlohmann-json, the sign of
 // char and -ffast-math, and may run in any locale.
 
+#include <algorithm>
+#include <array>
 #include <bit>
 #include <chrono>
 #include <clocale>
@@ -45,7 +47,7 @@ struct Stamped {
 };
 
 /// The smallest subnormal number, -0.0, infinity and NaN. -ffast-math leaves bits alone.
-const std::vector<std::uint64_t> odd_bits{1, 1ULL << 63U, 0x7FFULL << 52U, 0xFFFULL << 51U};
+constexpr std::array<std::uint64_t, 4> odd_bits{1, 1ULL << 63U, 0x7FFULL << 52U, 0xFFFULL << 51U};
 
 class Values : public troupe::Actor {
  public:
@@ -63,7 +65,7 @@ class Values : public troupe::Actor {
     expect(" tag", stamp_.index() == 1 && std::get<1>(stamp_).value.is_number_float());
     std::vector<std::uint64_t> bits(odd_.size());
     std::memcpy(bits.data(), odd_.data(), sizeof(double) * odd_.size());
-    expect(" odd-floats", bits == odd_bits);
+    expect(" odd-floats", std::ranges::equal(bits, odd_bits));
     expect(" keys-of-chars", count(letters_, 256, [](int i) { return static_cast<char>(i); }));
     expect(" keys-of-seconds", count(samples_, 1'000, [](int i) { return Seconds{i * 0.001}; }));
     expect(" keys-of-frames", count(frames_, 100, [](int i) { return Frames{i}; }));

@@ -127,7 +127,7 @@ void submit_in_parts(Submission& stored, const base::CompactValue& message,
                      const std::vector<int>& sizes) {
   std::string next;
   for (const int size : sizes) {
-    control::SubmitBatch part{.after = next};
+    control::SubmitBatch part{.after = next, .is_last = false};
     for (int i = 0; i < size; ++i) {
       control::add_to_part(part, message);
     }
