@@ -190,6 +190,16 @@ void Engine::cut(const base::NodeId& id, const base::Error& reason) {
   }
   for (const std::string& address : addresses) {
     erase_dial(address);
+    // A node that has taken over the address may have greeted this one, and wait for that dial.
+    for (const auto& [other, heir] : peers_) {
+      if (heir->dial_address == address) {
+        Dial& dial = dials_[address];
+        dial.address = address;
+        dial.peer = other;
+        dial.lines[0] = Line{.state = LineState::waiting, .at = heir->met_at};
+        wake_at(heir->met_at);
+      }
+    }
   }
   base::log(base::LogLevel::debug, "transport", "{} is cut off: {}", id.text(), reason.context);
   report_undelivered(*peer);

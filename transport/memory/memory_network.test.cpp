@@ -271,6 +271,28 @@ TEST(MemoryNetwork, ARestartUnderTheSameNameReplacesTheOldIncarnation) {
   EXPECT_EQ(b2.sink.state().records, std::vector<std::string>{"for the new one"});
 }
 
+TEST(MemoryNetwork, ANewNodeAtAnAddressIsReachedWheneverTheFormerOneIsCutOff) {
+  for (auto delay = 0us; delay < 4ms; delay += 100us) {
+    World world{5};
+    auto& a = world.add("a");
+    auto& b = world.add("b");
+    a.transport->connect(b.address);
+    world.run(1s);
+    world.network.crash(b.address);
+    world.run(1s);
+    RecordingSink sink;
+    const auto heir = world.network.make_transport(b.address, world.clock);
+    ASSERT_TRUE(heir->start({.cluster = "c", .id = {"heir", 1}}, sink).ok());
+    heir->connect(a.address);
+    world.run(delay);
+    a.transport->disconnect({"b", 1}, "it has left");
+    world.run(1s);
+    EXPECT_EQ(a.sink.link("heir")->send(Lane::data, text_record("hi")), base::Outcome::accepted);
+    world.run(1s);
+    EXPECT_EQ(sink.state().records, std::vector<std::string>{"hi"}) << delay.count();
+  }
+}
+
 TEST(MemoryNetwork, AnIncarnationThatWasDeclaredDownIsRefusedForEver) {
   World world{5};
   auto& a = world.add("a");
