@@ -6,7 +6,7 @@ source .ci/steps.sh
 # The long tests of build/dev, by their names. `clusters` runs all that no other part names.
 core_tests='^release\.[^.]*\.(folder|postgres|export|stores|unchanged)$'
 core_tests+='|^AllFeaturesInProcesses\.|^clients\.deployment$|^python-client$'
-core_targets='quick-tests release-fixtures all-features-process-tests till-node till-client python-job-sender'
+core_targets='quick-tests release-fixtures all-features-process-tests till-node till-client desk python-job-sender'
 roll_tests='^release\.'
 manual_tests='^manual\.|^examples\.'
 house_tests='^compile-error\.|^(headers|package|new-project|fuzz|ci-steps|precompile)$'
