@@ -25,6 +25,7 @@ build_all() { configure && BUILD_TARGETS=all build_for test-long; }
 build_house() { configure -DTROUPE_BENCH=ON && build_for test-long; }
 build_endurance() { configure && build_for endurance; }
 build_release() { build_for test-release; }
+build_asan() { build_for sanitize asan; }
 build_tsan() { build_for sanitize tsan; }
 
 # --- Parts -----------------------------------------------------------------------------------
@@ -39,14 +40,16 @@ lint() { GLIBC_TUNABLES=$huge_pages ./bootstrap lint --times "$steps" "$@"; }
 part_core() {
   step "check: layers" python3 -B cmake/check_layers.py cmake/layers.txt "$PWD"
   step "check: documents" python3 -B cmake/check_docs.py "$PWD"
-  start_idle step "build: asan" build_for sanitize asan
+  start_idle step "build: asan" build_asan
   step lint lint --edited "$1"
   if step "build: core" build_core; then
     suite quick test
     BUILD_TARGETS=$core_targets suite "real nodes" test-long -R "$core_tests"
   fi
-  await_idle && suite asan sanitize asan
+  await_idle && suite asan sanitize asan -LE simulated
 }
+
+part_simulations() { suite simulations sanitize asan -L simulated; }
 
 part_release() {
   suite release test-release

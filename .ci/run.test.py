@@ -72,7 +72,7 @@ class Run(unittest.TestCase):
     def test_runs_the_core_and_names_the_parts_that_do_not_fit(self):
         self.assertEqual(self.run_ci(too_long=PARTS), 0)
         self.assertEqual((self.parts, self.left_out), (["core"], PARTS[1:]))
-        order = r"(?s)\nlint .*--show-only\n.*test\n.*test-long -R .*\nsanitize asan$"
+        order = r"(?s)\nlint .*--show-only\n.*test\n.*test-long -R .*\nsanitize asan -LE"
         self.assertRegex("\n".join(self.calls), order)
 
     def test_runs_all_or_named_parts_however_long_they_take(self):
@@ -142,7 +142,7 @@ class Run(unittest.TestCase):
     def test_runs_no_test_after_its_build_has_failed(self):
         for suite in "test-release", "sanitize asan":
             self.assertEqual(self.run_ci(FAILING=f"{suite} --show-only"), 1)
-            self.assertNotIn(suite, self.calls)
+            self.assertNotRegex("\n".join(self.calls), rf"{suite}(?! --show-only)")
 
     def test_prints_the_time_of_each_step_and_the_slowest_tests(self):
         self.run_ci("core", "roll", "manual", BUSY="roll")

@@ -22,7 +22,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [core, release, clusters, threads, roll, manual, house, tidy, endurance]
+        part: [core, release, simulations, clusters, threads, roll, manual, house, tidy, endurance]
         debian: ${{ fromJSON(github.event_name == 'schedule' && '["bookworm", "trixie"]' || '["bookworm"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
