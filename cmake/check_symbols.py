@@ -8,8 +8,8 @@ import subprocess
 import sys
 from collections import defaultdict
 
-# The program and Troupe share the standard library. fmt has its version in its names.
-HARMLESS = re.compile(r"troupe\w*|std|_\w+|fmt::v\d+")
+# A process has one standard library and one cctz, both compiled. The names of fmt have a version.
+HARMLESS = re.compile(r"troupe\w*|std|cctz|_\w+|fmt::v\d+")
 # What precedes the first name of a symbol: marks of tables, guards, thunks, scopes and qualifiers.
 FIRST_NAME = re.compile(r"_Z(?:T[VTISHWC]|G[VR]|T[hv][n\d_]+_|[ZNLKVROPFM])*(\d+)")
 # The standard library's templates are as foreign as their arguments.

@@ -56,7 +56,7 @@ if(TARGET troupe_gateway AND troupe_boost_folder)
   file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/sealed)
   file(CREATE_LINK ${troupe_boost_folder}/boost ${PROJECT_BINARY_DIR}/sealed/troupe_boost SYMBOLIC)
   target_include_directories(troupe_gateway SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/sealed)
-  troupe_seal(troupe_gateway boost mpl_)
+  troupe_seal(troupe_gateway boost boost_move_adl_swap mpl_)
   # Boost.Asio has these outside its namespace. Their prefix differs between its versions.
   foreach(name detail_posix_thread_function signal_handler execution_execute_fn prefer_fn query_fn
       require_fn require_concept_fn handler_alloc_helpers handler_cont_helpers handler_invoke_helpers)
