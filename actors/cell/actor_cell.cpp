@@ -9,6 +9,7 @@
 #include "actors/cell/dispatch.hpp"
 #include "actors/cell/job_run.hpp"
 #include "actors/cell/load_shedder.hpp"
+#include "actors/cell/message_class.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/turn_clock.hpp"
@@ -173,6 +174,8 @@ Runnable::After ActorCell::run(Turn turn) {
   }
   std::uint32_t handled = 0;
   std::uint32_t control = 0;
+  // A turn for one class looks at each message before it begins it.
+  std::uint32_t allowed = turn.last_class == Turn::Class::asks ? turn.messages_max : 0;
   bool has_read_mailbox = false;
   TurnClock time{system().clock()};
   for (;;) {
@@ -185,6 +188,7 @@ Runnable::After ActorCell::run(Turn turn) {
         }
         // Even if control messages never end, each turn handles one message.
         handled = handled == 0 ? turn.messages_max - 1 : turn.messages_max;
+        allowed = turn.messages_max;
       }
     }
     if ((state_ != State::running || (parts_ && may_be_held_up(*parts_))) && !takes_messages()) {
@@ -197,7 +201,17 @@ Runnable::After ActorCell::run(Turn turn) {
       }
       continue;
     }
-    if (handled >= turn.messages_max || time.is_over() || has_lease_run_out()) {
+    if (handled >= allowed || time.is_over() || has_lease_run_out()) {
+      if (handled >= allowed && handled < turn.messages_max) [[unlikely]] {
+        // Or new asks would pass the queue behind a confirmation or a timer (G21).
+        if (next_mail().work_class > turn.last_class) {
+          let_senders_in();
+          return After::again;
+        }
+        // A flood of quick messages pays for few looks.
+        allowed = std::min(handled + 1 + (handled / 4), turn.messages_max);
+        continue;
+      }
       if (handled >= turn.messages_max) {
         let_first_sender_in();
       } else {
@@ -241,6 +255,42 @@ Runnable::After ActorCell::run(Turn turn) {
     __builtin_prefetch(message->next.load(std::memory_order_relaxed), 1);
     handle_message(message);
   }
+}
+
+Runnable::NextWork ActorCell::next_work() {
+  if (!has_control() || state_ != State::running) {
+    return next_mail();
+  }
+  if (!parts_ || parts_->tasks.empty()) {
+    return {Turn::Class::control};
+  }
+  // A coroutine that only gives others a turn must not keep new asks out.
+  const bool has_paused = parts_->suspended && parts_->suspended->has_pause();
+  return {Turn::Class::continued,
+          has_paused ? base::time_never : parts_->tasks.front().asker.deadline};
+}
+
+Runnable::NextWork ActorCell::next_mail() {
+  if (state_ == State::vacant || state_ == State::stopping || state_ == State::releasing) {
+    return {Turn::Class::control};
+  }
+  if (type().passes_jobs_on || label().starts_with("system/")) {
+    return {Turn::Class::services};
+  }
+  if (state_ != State::running) {
+    return {Turn::Class::starts};
+  }
+  if (has_put_aside()) {
+    const bool is_stashed = parts_->stash && parts_->stash->has_next();
+    return {is_stashed && parts_->rare().job_request ? Turn::Class::stored : Turn::Class::timers};
+  }
+  if (const MessageBlock* const next = peek_message()) {
+    return work_of(*next, system().requests());
+  }
+  // A mailbox with a policy does not show its next message.
+  return {queued() != 0                     ? Turn::Class::tells
+          : parts_ && parts_->rare().offers ? Turn::Class::stored
+                                            : Turn::Class::control};
 }
 
 void ActorCell::prefetch() const {
@@ -287,7 +337,11 @@ bool ActorCell::hurry_end() {
 /// may_be_held_up().
 bool ActorCell::is_held_up() const {
   const std::size_t tasks = parts_->tasks.size();
-  return parts_->holds != 0 || (parts_->deferred && !has_put_aside()) ||
+  // A busy reentrant actor would always have an open coroutine, and never move. A stream keeps it
+  // here in any case.
+  const bool is_to_move =
+      tasks != 0 && parts_->rare().moves_to && parts_->rare().streams.is_empty();
+  return parts_->holds != 0 || ((parts_->deferred || is_to_move) && !has_put_aside()) ||
          (tasks != 0 && (!type().is_reentrant || tasks >= parts_->tasks_max)) ||
          (parts_->stored && parts_->stored->keeper().holds_mailbox());
 }
@@ -880,7 +934,12 @@ ReplyRight ActorCell::take_reply_right() {
 Caller ActorCell::caller() const {
   // A reentrant actor does not know which of its coroutines runs.
   const ReplyAddress asked = type().is_reentrant ? ReplyAddress{} : request_in_hand();
-  return {id(), asked.sink == &system().requests() ? asked.request : base::ActorId{}};
+  // For the deadline, its oldest coroutine stands for all.
+  const Asker* const served =
+      parts_ && !parts_->tasks.empty() ? &parts_->tasks.front().asker : asker_;
+  return {.actor = id(),
+          .request = asked.sink == &system().requests() ? asked.request : base::ActorId{},
+          .deadline = served != nullptr ? served->deadline : base::time_never};
 }
 
 ReplyAddress ActorCell::request_in_hand() const {

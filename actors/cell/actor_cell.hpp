@@ -66,6 +66,7 @@ class ActorCell final : public Inbox {
   After run(Turn turn) override;
   void prefetch() const override;
   void shed_overdue_work(base::Duration further_wait) override;
+  [[nodiscard]] NextWork next_work() override;
 
   /// The cell whose turn this thread runs, or null.
   [[nodiscard]] static ActorCell* current() { return current_; }
@@ -252,6 +253,8 @@ class ActorCell final : public Inbox {
   }
   [[nodiscard, gnu::noinline]] bool hurry_end();
   [[nodiscard]] bool is_held_up() const;
+  /// As next_work(), if no control message waited.
+  [[nodiscard, gnu::noinline]] NextWork next_mail();
   void handle_message(MessageInHand& message);
   [[nodiscard]] base::StateStore::Pace store_pace() const;
   /// The error for a message with a deadline that must not begin; see LoadShedder.

@@ -25,6 +25,7 @@ class Errands {
   struct Errand final : Runnable {
     Errand(Errands& of, std::function<void()> content) : all(of), function(std::move(content)) {}
     After run(Turn turn) override;
+    [[nodiscard]] NextWork next_work() override { return {Turn::Class::control}; }
     Errands& all;
     std::function<void()> function;
     std::list<Errand>::iterator place;

@@ -182,5 +182,46 @@ TEST_F(Rest, MovesAnActorAsSoonAsItIsFree) {
   EXPECT_EQ(dead(base::Outcome::stopped), 0U) << "the successor got the last message";
 }
 
+class Juggler : public Actor {
+ public:
+  using Protocol = actors::Protocol<Do>;
+  static constexpr bool reentrant = true;
+  explicit Juggler(int* begun) : begun_(*begun) {}
+  Task<> on(Do) {
+    ++begun_;
+    co_await delay(100ms);
+  }
+
+ private:
+  int& begun_;
+  TROUPE_STATE()
+};
+
+TEST_F(Rest, MovesAReentrantActorThatAlwaysHasAnOpenCoroutine) {
+  int here = 0;
+  int there = 0;
+  const auto successor = spawn<Juggler>({}, &there);
+  const auto actor = spawn<Juggler>({.name = "juggler", .epoch = 1}, &here);
+  const auto send = [&](int count) {
+    for (int i = 0; i < count; ++i) {
+      EXPECT_EQ(actor.tell(Do{}), base::Outcome::accepted);
+      advance(30ms);
+    }
+  };
+  send(5);
+  system.hand_over_when_free(actor, successor);
+  send(1);
+  EXPECT_EQ(here, 5);
+  system.hand_over_when_free(actor, {});
+  send(1);
+  EXPECT_EQ(here, 7) << "the move was called off";
+  system.hand_over_when_free(actor, successor);
+  send(2);
+  advance(100ms);
+  EXPECT_FALSE(is_awake(actor));
+  EXPECT_EQ(here, 7);
+  EXPECT_EQ(there, 2);
+}
+
 }  // namespace
 }  // namespace troupe::actors

@@ -15,6 +15,7 @@ struct Caller {
   base::ActorId actor;    ///< 0 if no actor sent it
   base::ActorId request;  ///< 0 if there is none in this process
   base::TimePoint since = base::time_never;  ///< when the actor sent it
+  base::TimePoint deadline = base::time_never;  ///< of the ask that the actor was handling
 };
 
 /// Links a request to the one before it in a chain of asks. The number of a request leads to its

@@ -100,10 +100,25 @@ struct alignas(64) PendingRequests::Slot : BasicReplySlot<SlotTypes> {
   CallLink link;
   std::atomic<base::TimePoint> since{base::time_never};
   std::unique_ptr<std::string> receiver;
-  std::atomic<std::uint64_t> forwarded{0};  ///< the last request that a handler has forwarded
+  std::atomic<std::uint32_t> forwarded{0};  ///< the last request that a handler has forwarded
+  /// From `since` to the caller's own deadline, in units of 2^20 ns. 0 if it has none.
+  std::atomic<std::uint32_t> caller_time{0};
 
+  static constexpr unsigned caller_time_bits = 20;
+
+  /// The low half is the index.
+  static std::uint32_t high_half(base::ActorId request) {
+    return static_cast<std::uint32_t>(request.value >> 32U);
+  }
+  static std::uint32_t caller_time_of(const Caller& caller) {
+    const std::uint64_t units =
+        caller.deadline > caller.since
+            ? static_cast<std::uint64_t>((caller.deadline - caller.since).count()) >> caller_time_bits
+            : 0;
+    return units >> 32U == 0 ? static_cast<std::uint32_t>(units) : 0;
+  }
   static std::uint32_t generation_of(base::ActorId request) {
-    return static_cast<std::uint32_t>(request.value >> 32U) & generation_mask;
+    return high_half(request) & generation_mask;
   }
 };
 
@@ -173,6 +188,8 @@ base::ActorId PendingRequests::open(base::TimePoint deadline, const Caller& call
   Slot& slot = slot_at(index);
   slot.deadline.store(deadline, std::memory_order_relaxed);
   slot.since.store(caller.since, std::memory_order_relaxed);
+  slot.caller_time.store(caller.deadline != base::time_never ? Slot::caller_time_of(caller) : 0,
+                         std::memory_order_relaxed);
   slot.link.begin(caller);
   const std::uint32_t generation = slot.open();
   if (deadline != base::time_never) {
@@ -213,7 +230,7 @@ PendingRequests::Slot* PendingRequests::find_open(base::ActorId request) const {
 
 void PendingRequests::note_forwarded(base::ActorId request) {
   if (Slot* slot = find_open(request)) {
-    slot->forwarded.store(request.value, std::memory_order_relaxed);
+    slot->forwarded.store(Slot::high_half(request), std::memory_order_relaxed);
   }
 }
 
@@ -224,6 +241,14 @@ bool PendingRequests::is_open(base::ActorId request) const {
 CallLink* PendingRequests::link_of(base::ActorId request) const {
   Slot* slot = find_open(request);
   return slot != nullptr ? &slot->link : nullptr;
+}
+
+base::TimePoint PendingRequests::deadline_of_caller(base::ActorId request) const {
+  const Slot* const slot = find_open(request);
+  const std::int64_t units = slot != nullptr ? slot->caller_time.load(std::memory_order_relaxed) : 0;
+  return units != 0 ? base::later(slot->since.load(std::memory_order_relaxed),
+                                  base::Duration{units << Slot::caller_time_bits})
+                    : base::time_never;
 }
 
 bool PendingRequests::is_awaited_by(base::ActorId request, base::ActorId actor) const {
@@ -325,7 +350,7 @@ base::Outcome PendingRequests::deliver(Envelope&& reply) {
     return base::Outcome::no_such_actor;
   }
   if (reply->kind == BlockKind::failure && is_open(request)) [[unlikely]] {
-    if (slot->forwarded.load(std::memory_order_relaxed) == request.value) {
+    if (slot->forwarded.load(std::memory_order_relaxed) == Slot::high_half(request)) {
       reply = passed_on(std::move(reply));
     }
     if (on_failure_ && slot->link.caller().request != work_caller.request) {

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "actors/scheduler/sharing.hpp"
+#include "actors/scheduler/triage.hpp"
 #include "actors/scheduler/worker.hpp"
 #include "actors/scheduler/worker_pool.hpp"
 
@@ -32,7 +33,7 @@ Runnable* WorkerPool::drive(Worker& me) {
   me.is_driving.store(true, std::memory_order_relaxed);
   update_hints();
   while (runnable == nullptr && waited != base::Driver::Waited::refused && !me.is_woken &&
-         shared_.first == nullptr && !is_stopping_.load(std::memory_order_relaxed)) {
+         !has_common_work() && !is_stopping_.load(std::memory_order_relaxed)) {
     const bool is_patrolled = is_patrolled_.load(std::memory_order_relaxed);
     mutex_.unlock();
     waited = driver_->wait(is_patrolled ? options_.patrol_interval : without_end);
@@ -55,7 +56,7 @@ Runnable* WorkerPool::drive(Worker& me) {
   me.is_driving.store(false, std::memory_order_relaxed);
   update_hints();
   const bool has_to_park = waited == base::Driver::Waited::refused && runnable == nullptr &&
-                           !me.is_woken && shared_.first == nullptr;
+                           !me.is_woken && !has_common_work();
   return has_to_park ? park(me) : runnable;
 }
 
@@ -83,7 +84,10 @@ void WorkerPool::poll_driver(Worker& me) {
   me.is_poll_due = false;
   note_look(me);
   driver_->poll();
-  me.polled_at = clock_.now();
+  const base::TimePoint before = std::exchange(me.polled_at, clock_.now());
+  if (me.polled_at - before >= Triage::long_turn) {
+    me.turns_until_shared = 1;  // a few more such turns would make a slow queue
+  }
 }
 
 void WorkerPool::note_look(Worker& me) {

@@ -8,7 +8,23 @@ namespace troupe::actors {
 
 /// The limit of one turn. Then other runnables get the thread.
 struct Turn {
+  /// The classes of work that share a saturated pool; see fair_queue.hpp.
+  enum class Class : std::uint8_t {
+    control,    ///< ends or steers work: a confirmed save, a move, a callback
+    services,   ///< the runtime's own actors, and pools
+    continued,  ///< coroutines that go on, and the asks that their handlers wait for
+    starts,
+    timers,  ///< also reminders and notices
+    stored,  ///< deliveries and jobs
+    topics,
+    relayed,  ///< other asks of actors, as those from another node
+    tells,
+    asks,
+  };
+
   std::uint32_t messages_max = 300;
+  /// The turn begins no message of a later class.
+  Class last_class = Class::asks;
 };
 
 /// Something that a scheduler runs, usually an actor. It never runs on two threads at once: it is
@@ -17,6 +33,11 @@ struct Turn {
 class Runnable {
  public:
   enum class After { idle, again };
+  struct NextWork {
+    Turn::Class work_class = Turn::Class::asks;
+    /// Of the ask that this work answers, or helps to answer.
+    base::TimePoint deadline = base::time_never;
+  };
   /// Runs one turn. `again` asks for another one, behind the runnables that are queued now.
   virtual After run(Turn turn) = 0;
   /// It is about to be queued. What its turn reads first can come into the cache while it waits.
@@ -24,6 +45,8 @@ class Runnable {
   /// It is queued, and stays so. It gives up the work that would be too late after this time. Like a
   /// turn, but it runs no code of the program.
   virtual void shed_overdue_work(base::Duration /*further_wait*/) {}
+  /// It is queued, and stays so. Like a turn, but it runs no handler.
+  [[nodiscard]] virtual NextWork next_work() { return {}; }
 
   /// The scheduler's list of queued runnables. For schedulers only.
   Runnable* next_runnable = nullptr;

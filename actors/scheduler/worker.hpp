@@ -44,6 +44,11 @@ struct WorkerPool::Worker {
   std::uint32_t run_next_in_a_row = 0;
   std::uint32_t turns_until_shared = shared_turn_interval;
   base::TimePoint shared_at{};  ///< when it last took its share of the shared queue
+  std::uint64_t shared_turn = 0;  ///< the last one for which it has preferred the shared queue
+  /// The time and the turn from which it measures how fast its queue moves. time_never: it has
+  /// been idle since.
+  base::TimePoint paced_at = base::time_never;
+  std::uint64_t paced_turn = 0;
   /// Until this time it lets its queued runnables shed overdue work, the next time at `sheds_at`.
   base::TimePoint sheds_until{};
   base::TimePoint sheds_at{};

@@ -7,14 +7,15 @@
 
 #include "actors/scheduler/sharing.hpp"
 #include "actors/scheduler/thread_guard.hpp"
+#include "actors/scheduler/triage.hpp"
 #include "actors/scheduler/usable_cores.hpp"
 #include "actors/scheduler/worker.hpp"
 #include "base/check.hpp"
 #include "base/thread_name.hpp"
 
 // Invariants
-//   1. A runnable that waits is in exactly one place: the run_next or the queue of one worker, or
-//      the shared queue. Exactly one worker takes it from there and runs it.
+//   1. A runnable that waits is in exactly one place: the run_next or the queue of one worker, the
+//      shared queue, or Triage. Exactly one worker takes it from there and runs it.
 //   2. The shared queue is never forgotten. A worker parks only under mutex_ and while that queue
 //      is empty. A thread that adds to it, under mutex_, wakes a worker unless one is searching. A
 //      search ends under mutex_, with a look at the shared queue; if it is not empty, the next
@@ -31,6 +32,7 @@
 //      The worker that waits for the driver (driving_) patrols while parked_ is empty.
 //   6. After run() has returned idle, the runnable is neither read nor written.
 //   7. A call for help is treated like work in the shared queue (invariant 2); see help_call.hpp.
+//      So is work in Triage.
 
 namespace troupe::actors {
 
@@ -68,7 +70,9 @@ constinit thread_local void* this_worker = nullptr;
 }  // namespace
 
 WorkerPool::WorkerPool(WorkerPoolOptions options)
-    : options_(fit_to_machine(options)), sharing_(std::make_unique<Sharing>(*this)) {
+    : options_(fit_to_machine(options)),
+      sharing_(std::make_unique<Sharing>(*this)),
+      triage_(std::make_unique<Triage>(*this)) {
   for (std::uint32_t i = 0; i < options_.workers; ++i) {
     all_.push_back(std::make_unique<Worker>(i));
     all_.back()->backlog_needed.store(options_.backlog_min, std::memory_order_relaxed);
@@ -133,7 +137,7 @@ CurrentTurn WorkerPool::current_turn(std::uint32_t worker) const {
 }
 
 double WorkerPool::load() const {
-  std::uint64_t runnables = shared_size_.load(std::memory_order_relaxed);
+  std::uint64_t runnables = shared_size_.load(std::memory_order_relaxed) + triage_->size();
   for (const auto& worker : all_) {
     runnables += worker->queue.size() + (worker->run_next.has_any() ? 1 : 0) +
                  (worker->running.load(std::memory_order_relaxed) != nullptr ? 1 : 0);
@@ -227,13 +231,19 @@ Runnable* WorkerPool::next_of_others(Worker& me) {
     if (me.sheds_until != base::TimePoint{}) {
       shed_queued_work(me);
     }
+    if (triage_->is_needed_by(me)) {
+      return triage_.get();
+    }
   }
-  if (shared_size_.load(std::memory_order_relaxed) != 0) {
+  // Never twice in a row: after each slow handler a newcomer would pass those that wait here (G4).
+  const std::uint64_t turn = me.turns.load(std::memory_order_relaxed) + 1;
+  if (shared_size_.load(std::memory_order_relaxed) != 0 && turn != me.shared_turn + 1) {
     const base::TimePoint now = clock_.coarse_now();
     const bool takes_share = std::exchange(me.shared_at, now) != now;
     if (takes_share || is_due) {
       base::MutexLock lock(mutex_);
       if (Runnable* runnable = take_shared(me, takes_share ? share_max : 1)) {
+        me.shared_turn = turn;
         return runnable;
       }
     }
@@ -269,6 +279,7 @@ void WorkerPool::shed_queued_work(Worker& me) {
     runnable->shed_overdue_work(3 * shedding_interval);
     me.queue.push_last(*runnable);
   }
+  triage_->shed_overdue_work(3 * shedding_interval);
   const base::TimePoint now = clock_.coarse_now();
   me.sheds_at = now + std::max(shedding_interval, 10 * (now - began));
 }
@@ -308,6 +319,7 @@ void WorkerPool::offer_backlog(Worker& me) {
 // Precondition: the worker's queue and run_next are empty. Returns null when the pool is stopping.
 Runnable* WorkerPool::wait_for_work(Worker& me) {
   me.running.store(nullptr, std::memory_order_relaxed);
+  me.paced_at = base::time_never;
   if (me.stole_at != base::time_never) {
     judge_theft(me);
   }
@@ -317,7 +329,8 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
     base::MutexLock lock(mutex_);
     while (!is_stopping_.load(std::memory_order_relaxed)) {
       const bool is_called = std::exchange(me.is_called, false);
-      runnable = take_shared(me, RunQueue::Ring::capacity / 2);
+      runnable =
+          triage_->has_waiting() ? triage_.get() : take_shared(me, RunQueue::Ring::capacity / 2);
       if (runnable != nullptr) {
         break;
       }
@@ -332,7 +345,7 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
         if (runnable != nullptr) {
           break;
         }
-        if (shared_.first != nullptr || sharing_->call().is_raised()) {
+        if (has_common_work() || sharing_->call().is_raised()) {
           continue;
         }
       } else if (is_called) {
@@ -352,7 +365,7 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
     }
     end_search(me);
     if (runnable != nullptr &&
-        (shared_.first != nullptr || sharing_->call().is_raised() ||
+        (has_common_work() || sharing_->call().is_raised() ||
          (may_steal_from(me) &&
           me.queue.size() >= me.backlog_needed.load(std::memory_order_relaxed)))) {
       to_wake = choose_to_wake();
@@ -452,7 +465,7 @@ Runnable* WorkerPool::park(Worker& me) {
     }
     unpark(me);
     Runnable* runnable = patrol_if_busy(me);
-    if (runnable != nullptr || shared_.first != nullptr || sharing_->call().is_raised() ||
+    if (runnable != nullptr || has_common_work() || sharing_->call().is_raised() ||
         is_driver_neglected()) {
       if (!parked_.empty()) {
         parked_.front()->wake.notify_one();
@@ -564,6 +577,10 @@ Runnable* WorkerPool::take_shared(Worker& me, std::uint32_t count_max) {
   }
   shared_size_.store(size - count, std::memory_order_relaxed);
   return &taken;
+}
+
+bool WorkerPool::has_common_work() const {
+  return shared_.first != nullptr || triage_->has_waiting();
 }
 
 void WorkerPool::push_shared(Runnable& runnable) {

@@ -47,6 +47,8 @@ struct WorkerPoolOptions {
 /// others follow in order. A worker offers them to the others before a handler that is known to be
 /// slow; see sharing.hpp. Others also steal from a worker with long turns, or with much work for a
 /// long time. The queues need no bound, because each runnable is in them at most once.
+///
+/// While runnables wait long, all workers serve one fair queue instead; see triage.hpp.
 class WorkerPool final : public Scheduler {
  public:
   static constexpr std::uint32_t no_worker = std::numeric_limits<std::uint32_t>::max();
@@ -88,6 +90,7 @@ class WorkerPool final : public Scheduler {
   static inline constinit thread_local std::uint32_t this_index = no_worker;
   struct Worker;
   class Sharing;
+  class Triage;
 
   void work(Worker& me);
   Runnable* next_local(Worker& me);
@@ -116,6 +119,8 @@ class WorkerPool final : public Scheduler {
   [[nodiscard]] bool is_driver_neglected() TROUPE_REQUIRES(mutex_);
 
   Runnable* take_shared(Worker& me, std::uint32_t count_max) TROUPE_REQUIRES(mutex_);
+  /// Whether a runnable waits that belongs to no worker.
+  [[nodiscard]] bool has_common_work() const TROUPE_REQUIRES(mutex_);
   void push_shared(Runnable& runnable) TROUPE_REQUIRES(mutex_);
   Worker* choose_to_wake() TROUPE_REQUIRES(mutex_);
   void end_search(Worker& me) TROUPE_REQUIRES(mutex_);
@@ -127,6 +132,7 @@ class WorkerPool final : public Scheduler {
   base::Driver* driver_ = nullptr;
   std::vector<std::unique_ptr<Worker>> all_;
   const std::unique_ptr<Sharing> sharing_;
+  const std::unique_ptr<Triage> triage_;
 
   mutable base::Mutex mutex_;
   RunnableList shared_ TROUPE_GUARDED_BY(mutex_);
