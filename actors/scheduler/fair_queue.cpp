@@ -10,6 +10,17 @@ namespace {
 constexpr base::Duration unknown_turn = std::chrono::milliseconds{1};
 /// By time and not by turns, so that many quick turns do not hide a few slow ones.
 constexpr base::Duration remembered_time = std::chrono::milliseconds{500};
+/// How much work the asks that have begun may still need, for each worker.
+constexpr base::Duration booked_max = std::chrono::milliseconds{100};
+constexpr base::Duration sequels_remembered = std::chrono::seconds{2};
+
+bool is_sequel(Runnable::NextWork work) {
+  return work.work_class == Turn::Class::continued && work.deadline != base::time_never;
+}
+
+bool begins_asks(Turn::Class work) {
+  return work == Turn::Class::asks || work == Turn::Class::relayed;
+}
 
 }  // namespace
 
@@ -55,7 +66,8 @@ std::optional<FairQueue::Taken> FairQueue::pop(base::TimePoint now) {
   for (Share& share : shares_) {
     // A class saves nothing up while it has no work.
     share.served = std::max(share.served, virtual_now_);
-    if (!share.heap.empty() && (payer == nullptr || share.served < payer->served)) {
+    if (!share.heap.empty() && (payer == nullptr || share.served < payer->served) &&
+        !is_booked_out(share.heap.front().work, now)) {
       payer = &share;
     }
   }
@@ -71,14 +83,42 @@ std::optional<FairQueue::Taken> FairQueue::pop(base::TimePoint now) {
   // Charged beforehand, or all workers would take from the same class at once.
   virtual_now_ = payer->served;
   payer->served += taken.expected;
+  if (begins_asks(taken.entry.work.work_class)) {
+    book_sequel(now);
+  } else if (is_sequel(taken.entry.work)) {
+    sequels_.last_at = now;
+  }
   return taken;
+}
+
+// A handler may wait for the store or for a timer before its slow part. Meanwhile all asks that
+// wait would begin, and few of them end in time (G21).
+bool FairQueue::is_booked_out(Runnable::NextWork work, base::TimePoint now) {
+  if (!begins_asks(work.work_class) || sequels_.booked_until <= now + booked_max) {
+    return false;
+  }
+  // The work of one long ask says nothing about the short ones.
+  const std::vector<Entry>& begun = share_of(Turn::Class::continued).heap;
+  return begun.empty() ||
+         begun.front().work.deadline <= base::later(work.deadline, sequels_remembered);
+}
+
+void FairQueue::book_sequel(base::TimePoint now) {
+  if (now - sequels_.last_at > sequels_remembered) {
+    sequels_ = {};
+  }
+  // A little less than it needs, so that no worker is idle, and a guess that is too high fades.
+  const base::Duration time = std::min(sequels_.each(), charge_max) * 4 / 5 / workers_;
+  sequels_.booked_until = std::min(std::max(sequels_.booked_until, now) + time,
+                                   now + booked_max + charge_max);
+  ++sequels_.asks;
 }
 
 // A handler may be quick to begin, and slow to end. A share of the time would then let in far more
 // asks than can end in time (G21). No ask waits for ever, because later work has later deadlines.
 bool FairQueue::awaits_begun_work(Turn::Class work, base::TimePoint now) {
   const std::vector<Entry>& begun = share_of(Turn::Class::continued).heap;
-  if ((work != Turn::Class::asks && work != Turn::Class::relayed) || begun.empty()) {
+  if (!begins_asks(work) || begun.empty()) {
     return false;
   }
   const base::TimePoint deadline = begun.front().work.deadline;
@@ -96,6 +136,22 @@ void FairQueue::finish(const Taken& taken, base::Duration time) {
   }
   share.time += charge;
   ++share.turns;
+  if (is_sequel(taken.entry.work)) {
+    if (sequels_.time >= sequels_remembered * workers_) {
+      sequels_.time /= 2;
+      sequels_.asks -= sequels_.asks / 2;
+    }
+    sequels_.time += charge;
+  }
+}
+
+base::Duration FairQueue::cost_of(const Share& share) const {
+  if (share.heap.empty()) {
+    return {};
+  }
+  const bool has_sequel = begins_asks(share.heap.front().work.work_class);
+  return std::min(share.usual_turn() + (has_sequel ? sequels_.each() : base::Duration{}),
+                  charge_max);
 }
 
 std::vector<FairQueue::Entry> FairQueue::take_from(Turn::Class first) {
@@ -113,7 +169,7 @@ std::vector<FairQueue::Entry> FairQueue::take_from(Turn::Class first) {
 base::Duration FairQueue::slowest_turn() const {
   base::Duration slowest{};
   for (const Share& share : shares_) {
-    slowest = share.heap.empty() ? slowest : std::max(slowest, share.usual_turn());
+    slowest = std::max(slowest, cost_of(share));
   }
   return slowest;
 }
@@ -121,7 +177,7 @@ base::Duration FairQueue::slowest_turn() const {
 base::Duration FairQueue::round_time() const {
   base::Duration time{};
   for (const Share& share : shares_) {
-    time += share.usual_turn() * static_cast<std::int64_t>(share.heap.size());
+    time += cost_of(share) * static_cast<std::int64_t>(share.heap.size());
   }
   return time;
 }

@@ -41,8 +41,11 @@ class FairQueue {
   /// No turn counts for more, or one handler that hangs would lock its whole class out for as long.
   static constexpr base::Duration charge_max = std::chrono::milliseconds{250};
 
+  explicit FairQueue(std::uint32_t workers) : workers_(workers) {}
+
   void push(Entry entry);
-  /// finish() must follow the turn.
+  /// finish() must follow the turn. Also empty for a moment if only asks wait, and those that have
+  /// begun will soon need all workers.
   [[nodiscard]] std::optional<Taken> pop(base::TimePoint now);
   void finish(const Taken& taken, base::Duration time);
   /// Removes the runnables of this class and of all later ones, in no order.
@@ -64,12 +67,28 @@ class FairQueue {
 
     [[nodiscard]] base::Duration usual_turn() const;
   };
+  /// The work that asks need after their first turn.
+  struct Sequels {
+    base::Duration time{};
+    std::int64_t asks = 0;
+    base::TimePoint last_at{};
+    /// The asks that have begun will keep all workers busy until then.
+    base::TimePoint booked_until{};
+
+    [[nodiscard]] base::Duration each() const { return asks != 0 ? time / asks : base::Duration{}; }
+  };
 
   [[nodiscard]] Share& share_of(Turn::Class work) {
     return shares_.at(static_cast<std::size_t>(work));
   }
   [[nodiscard]] bool awaits_begun_work(Turn::Class work, base::TimePoint now);
+  [[nodiscard]] bool is_booked_out(Runnable::NextWork work, base::TimePoint now);
+  void book_sequel(base::TimePoint now);
+  /// With its sequel.
+  [[nodiscard]] base::Duration cost_of(const Share& share) const;
 
+  std::uint32_t workers_;
+  Sequels sequels_;
   std::array<Share, static_cast<std::size_t>(Turn::Class::asks) + 1> shares_;
   /// The virtual time at which the last turn has begun.
   base::Duration virtual_now_{};

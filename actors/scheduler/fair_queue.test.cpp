@@ -38,7 +38,7 @@ struct FairQueues : ::testing::Test {
   }
 
   std::deque<testing::Calls> all;
-  FairQueue queue;
+  FairQueue queue{1};
   base::TimePoint now{1h};
 };
 
@@ -139,7 +139,7 @@ TEST_F(FairQueues, NoAskBeginsWhileBegunWorkHasAnEarlierDeadline) {
 
 TEST_F(FairQueues, AsksKeepTheirShareBesideBegunWorkThatIsLaterOrOverdue) {
   for (const base::Duration left : {base::Duration{10min}, base::Duration{-1s}}) {
-    queue = {};
+    queue = FairQueue{1};
     for (int i = 0; i < 5; ++i) {
       add(Class::continued, left);
     }
@@ -147,6 +147,33 @@ TEST_F(FairQueues, AsksKeepTheirShareBesideBegunWorkThatIsLaterOrOverdue) {
     EXPECT_EQ(run(50ms).work.work_class, Class::continued);
     EXPECT_EQ(run().runnable, ask);
   }
+}
+
+TEST_F(FairQueues, QuickAsksWithSlowSequelsBeginAtThePaceOfThose) {
+  const auto begin_all_that_may = [this] {
+    int begun = 0;
+    for (auto taken = queue.pop(now); taken; taken = queue.pop(now), ++begun) {
+      queue.finish(*taken, 10us);
+    }
+    return begun;
+  };
+  for (int i = 0; i < 10; ++i) {
+    add(Class::asks, 5s);
+    run(10us);
+    add(Class::continued, 5s);
+    run(50ms);
+    now += 50ms;
+  }
+  for (int i = 0; i < 100; ++i) {
+    add(Class::asks, 5s);
+  }
+  const int at_once = begin_all_that_may();
+  EXPECT_GE(at_once, 2);
+  EXPECT_LE(at_once, 5);
+  const Runnable* const tell = add(Class::tells);
+  EXPECT_EQ(run().runnable, tell);
+  now += 3s;
+  EXPECT_EQ(begin_all_that_may(), 100 - at_once) << "no sequel has come any more";
 }
 
 }  // namespace

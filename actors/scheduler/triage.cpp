@@ -19,6 +19,8 @@ constexpr base::Duration open_time_min = std::chrono::milliseconds{200};
 constexpr base::Duration sweep_interval_min = std::chrono::milliseconds{2};
 /// However long the queue is, sweeps take a hundredth of one worker's time.
 constexpr int pause_a_sweep = 100;
+/// Between two looks at a queue whose asks must not begin yet.
+constexpr base::Duration pause_time = std::chrono::microseconds{500};
 /// Of the shared queue, for one worker before each turn.
 constexpr std::uint32_t gathered_max = 1'024;
 
@@ -94,6 +96,10 @@ Runnable::After WorkerPool::Triage::run(Turn turn) {
       run_turn(me, stay, turn);
     } else if (step == Step::look_after_queue) {
       look_after_queue(me);
+    } else if (step == Step::pause) {
+      me.running.store(nullptr, std::memory_order_relaxed);
+      const base::MutexLock lock{pool_.mutex_};
+      me.wake.wait_for(pool_.mutex_, pause_time);
     }
   }
   me.paced_at = base::time_never;
@@ -159,8 +165,8 @@ WorkerPool::Triage::Step WorkerPool::Triage::exchange(Worker& me, Stay& stay) {
       step = Step::look_after_queue;
     } else {
       stay.turn = queue_.pop(now);
-      size_.store(size() - 1, std::memory_order_relaxed);
-      step = Step::run_turn;
+      size_.store(size() - (stay.turn ? 1 : 0), std::memory_order_relaxed);
+      step = stay.turn ? Step::run_turn : Step::pause;
     }
   });
   if (step == Step::leave && me.queue.size() != 0) {

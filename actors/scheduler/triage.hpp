@@ -24,7 +24,7 @@ class WorkerPool::Triage final : public Runnable {
   /// After such a turn, a worker looks at its queue at once.
   static constexpr base::Duration long_turn = std::chrono::milliseconds{2};
 
-  explicit Triage(WorkerPool& pool) : pool_(pool) {}
+  explicit Triage(WorkerPool& pool) : pool_(pool), queue_(pool.options_.workers) {}
 
   /// Opens it if the worker's queue is slow. Returns whether it is open.
   [[nodiscard]] bool is_needed_by(Worker& me);
@@ -44,7 +44,7 @@ class WorkerPool::Triage final : public Runnable {
     std::optional<FairQueue::Taken> turn;  ///< the last one, or the next one
     base::Duration turn_time{};
   };
-  enum class Step : std::uint8_t { leave, look_after_queue, run_turn };
+  enum class Step : std::uint8_t { leave, look_after_queue, pause, run_turn };
 
   [[nodiscard]] bool is_slow(Worker& me) const;
   [[nodiscard]] base::Duration turn_min() const;
