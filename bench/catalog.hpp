@@ -19,6 +19,7 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
     {"app", "app/app.py", "[--help]", "an application on three nodes, and other systems"},
     {"soak", "app/soak.py", "[--help]", "what grows over time, with a fault each minute"},
     {"load", "app/load.py", "[--help]", "too much work, many nodes, and a killed one"},
+    {"saturation", "app/saturation.py", "[--help]", "what goes on while all threads are busy"},
     {"backlog", "app/backlog.py", "[--help]", "waiting work, large pools and values, slow links"},
     {"peers", "peers/durable/main.py", "[--help]", "beside durable runtimes and job queues"},
     {"cores", "app/cores.py", "[--help]", "handlers that take time, and one remote ask"},
