@@ -81,6 +81,7 @@ troupe_module(node
     sleep/waiting_lists.cpp sleep/wake_pacer.cpp sleep/waker.cpp
   TESTS
     demo_actors.test.cpp embedding.test.cpp node.test.cpp node_core.test.cpp program.test.cpp
+    saturation.test.cpp
     check/check_report.test.cpp check/state_trial.test.cpp
     child/child_process.test.cpp child/command_template.test.cpp child/worker_channel.test.cpp
     config/config.test.cpp config/pool_settings.test.cpp config/shared_flags.test.cpp

@@ -109,8 +109,8 @@ void FairQueue::book_sequel(base::TimePoint now) {
   }
   // A little less than it needs, so that no worker is idle, and a guess that is too high fades.
   const base::Duration time = std::min(sequels_.each(), charge_max) * 4 / 5 / workers_;
-  sequels_.booked_until = std::min(std::max(sequels_.booked_until, now) + time,
-                                   now + booked_max + charge_max);
+  sequels_.booked_until =
+      std::min(std::max(sequels_.booked_until, now) + time, now + booked_max + charge_max);
   ++sequels_.asks;
 }
 

@@ -88,8 +88,8 @@ struct Teller : troupe::Actor {
 struct Account : Teller<false> {};
 struct Counter : Teller<true> {};
 
-/// Carries out the lines "WORK MICROSECONDS COMPUTES RATE SECONDS". With the rate 0 it keeps 32 asks
-/// open. It prints "ANSWERED NOT_RUN OTHERS" each second.
+/// Carries out the lines "WORK MICROSECONDS COMPUTES RATE SECONDS". With the rate 0 it keeps 32
+/// asks open. It prints "ANSWERED NOT_RUN OTHERS" each second.
 class Asker {
  public:
   explicit Asker(troupe::Node& node) : node_(node) {}
@@ -146,9 +146,9 @@ class Asker {
   void count(troupe::Ask<void> ask) {
     ++open_;
     std::move(ask).then([this](const troupe::AskResult<void>& result) {
-      ++(result.ok()                                               ? answered_
+      ++(result.ok()                                              ? answered_
          : result.error().kind == troupe::AskError::Kind::not_run ? not_run_
-                                                                   : others_);
+                                                                  : others_);
       --open_;
     });
   }
@@ -170,7 +170,8 @@ int run_asker(troupe::Node& node) {
   std::string work;
   Cost cost;
   double rate = 0;
-  for (int seconds = 0; std::cin >> work >> cost.microseconds >> cost.computes >> rate >> seconds;) {
+  for (int seconds = 0;
+       std::cin >> work >> cost.microseconds >> cost.computes >> rate >> seconds;) {
     asker.offer(work, cost, rate, seconds);
   }
   std::_Exit(0);  // open asks point to the asker
