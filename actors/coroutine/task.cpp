@@ -67,6 +67,11 @@ class Trampoline::Loop {
     Loop* const loop = innermost();
     return loop != nullptr && loop->owner_ == nullptr && loop->first_ == coroutine ? loop : nullptr;
   }
+  /// False if the stack ends near a loop. Tasks of several trampolines may pass control to each
+  /// other by tail calls, and a new loop for each turn would never leave the stack.
+  static bool is_needed() {
+    return innermost() == nullptr || has_stack_grown_since(innermost()->position_);
+  }
   static std::uint32_t depth() { return innermost() == nullptr ? 0 : innermost()->depth_; }
 
   void run() {
@@ -129,8 +134,10 @@ std::coroutine_handle<> Trampoline::enter(std::coroutine_handle<> task,
 
 std::coroutine_handle<> Trampoline::bounce(std::coroutine_handle<> next) noexcept {
   transfers_left_ = transfers_max;
-  Loop* const loop = Loop::of(*this);
-  return loop != nullptr ? loop->pass_to(next) : Loop::begin(this, next);
+  if (Loop* const loop = Loop::of(*this)) {
+    return loop->pass_to(next);
+  }
+  return Loop::is_needed() ? Loop::begin(this, next) : next;
 }
 
 std::coroutine_handle<> Trampoline::way_to_waiting() noexcept {

@@ -48,6 +48,16 @@ struct Wrapped : std::suspend_always {
   Task<int> task;
 };
 
+/// Passes control to the coroutine that waits in `other`, and takes its place.
+struct TakeTurns : std::suspend_always {
+  explicit TakeTurns(std::coroutine_handle<>& given) : other(&given) {}
+  std::coroutine_handle<> await_suspend(std::coroutine_handle<> self) const {
+    const std::coroutine_handle<> next = std::exchange(*other, self);
+    return next ? next : std::noop_coroutine();
+  }
+  std::coroutine_handle<>* other;
+};
+
 Task<int> wrapped_depth(int depth) {
   if (depth == 0) {
     co_return 0;
@@ -141,6 +151,31 @@ TEST_F(Trampolines, ALoopThroughAProgramsAwaiterNeedsAConstantStack) {
   for (const int plain_each : {1, 100, many}) {
     EXPECT_EQ(result_of(loop(plain_each)), many);
   }
+  expect_small_stack();
+}
+
+TEST_F(Trampolines, TasksThatTakeTurnsKeepTheirTailCalls) {
+#ifdef __clang__
+  constexpr int turns = 10'000;
+#else
+  constexpr int turns = 5;  // the program's own awaiter needs a tail call
+#endif
+  std::coroutine_handle<> other;
+  const auto play = [&]() -> Task<int> {
+    int sum = 0;
+    for (int turn = 0; turn < turns; ++turn) {
+      sum += co_await descend(39);
+      TakeTurns pass{other};
+      co_await pass;
+    }
+    co_return sum;
+  };
+  Task<int> first = play();
+  Task<int> second = play();
+  first.start();
+  second.start();
+  other.resume();
+  EXPECT_EQ(first.take() + second.take(), 2 * 40 * turns);
   expect_small_stack();
 }
 
