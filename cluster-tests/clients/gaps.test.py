@@ -1,5 +1,6 @@
 """What a node does for readers that meet an empty page of results."""
 
+import json
 import os
 import subprocess
 import sys
@@ -8,7 +9,7 @@ import unittest
 
 import troupe
 from gaps import submit_with_gap
-from nodes import WAIT_SECONDS, Node, StoreTest
+from nodes import WAIT_SECONDS, Node, StoreTest, eventually
 from stage import WORKER
 from way import PATIENT_SECONDS
 from workers import start_worker
@@ -17,7 +18,8 @@ from workers import start_worker
 class Gaps(StoreTest):
     def setUp(self):
         super().setUp()
-        self.address = Node(self, "n1", "--store=store", "--lease=60s").ready().address()
+        self.node = Node(self, "n1", "--store=store", "--lease=60s").ready()
+        self.address = self.node.address()
         start_worker(self, WORKER, self.address, "py-0")
         self.client = self.enterContext(troupe.Client(self.address, patience=PATIENT_SECONDS))
         self.batch = submit_with_gap(self.client, 0)
@@ -32,6 +34,15 @@ class Gaps(StoreTest):
         time.sleep(0.1)  # a distant reader; a batch that is over usually sleeps sooner
         pages = [self.read(position) for position in range(4)]
         self.assertEqual(pages, [([0], 1), ([2], 3), ([2], 3), ([1], 4)])
+
+    def test_a_reader_in_order_is_refused_at_a_job_that_a_torn_batch_has_lost(self):
+        actor = f"system/batch/{self.batch}"
+        fields = json.loads(self.node.command("state", "get", actor, "--exact").stdout)
+        fields["status"] |= {"size": 4, "replied": 5}
+        torn = json.dumps(fields)
+        eventually(lambda: self.node.command("state", "set", actor, torn).returncode == 0, "sleep")
+        with self.assertRaisesRegex(troupe.Refused, "without a result of its job 3"):
+            self.client.batch(self.batch).reply(3, timeout=10)
 
     def test_a_released_client_reads_all_results(self):
         batch = f"troupe.Client({self.address!r}, patience=120).batch({self.batch!r})"

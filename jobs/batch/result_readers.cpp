@@ -1,5 +1,7 @@
 #include "jobs/batch/result_readers.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -71,8 +73,17 @@ void ResultReaders::answer_in_order(actors::DeferredValues& values, Reader reade
       std::max(from, std::min(from + count_max_of(request), batch_.first_input()));
   const auto search = std::make_shared<OrderedResults>(batch_, from, until);
   const auto held = std::make_shared<Reader>(std::move(reader));
-  BatchReading::serve(search, values, life_, [search, held, reply = std::move(reply)]() mutable {
+  const bool is_torn = batch_.status.replied + batch_.status.failed > batch_.status.size;
+  BatchReading::serve(search, values, life_, [=, reply = std::move(reply)]() mutable {
     reply.results = search->take_results();
+    // Each client would ask again at once, and for ever.
+    if (is_torn && reply.status.is_over() && reply.results.empty() && from < reply.status.size) {
+      held->reply.refuse(
+          fmt::format("the batch has ended without a result of its job {}, because "
+                      "another job has two: run 'troupe store check'",
+                      from));
+      return;
+    }
     reply.next += reply.results.size();
     reply.is_over = reply.status.is_over() && reply.next == reply.status.size;
     held->reply.send(std::move(reply));
