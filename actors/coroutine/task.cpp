@@ -9,7 +9,6 @@ namespace {
 /// With tail calls the stack never grows so far. So a function that resumes a task within that
 /// task's own `await_suspend`, as a strand may, keeps it until it really waits.
 constexpr std::uintptr_t task_stack_bytes_max = std::uintptr_t{64} << 10U;
-constexpr std::uint32_t nested_task_loops_max = 64;
 
 std::uintptr_t stack_position() {
   return reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0));
@@ -64,15 +63,17 @@ class Trampoline::Loop {
   }
   /// The same for a coroutine that has no trampoline.
   static Loop* of(std::coroutine_handle<> coroutine) {
-    Loop* const loop = innermost();
-    return loop != nullptr && loop->owner_ == nullptr && loop->first_ == coroutine ? loop : nullptr;
+    Loop* outermost = nullptr;
+    for (Loop* loop = innermost(); loop != nullptr && loop->owner_ == nullptr; loop = loop->outer_) {
+      outermost = loop->first_ == coroutine ? loop : outermost;
+    }
+    return outermost;
   }
   /// False if the stack ends near a loop. Tasks of several trampolines may pass control to each
   /// other by tail calls, and a new loop for each turn would never leave the stack.
   static bool is_needed() {
     return innermost() == nullptr || has_stack_grown_since(innermost()->position_);
   }
-  static std::uint32_t depth() { return innermost() == nullptr ? 0 : innermost()->depth_; }
 
   void run() {
     for (next_ = first_; next_;) {
@@ -86,8 +87,11 @@ class Trampoline::Loop {
     next_ = next;
     return std::noop_coroutine();
   }
-
-  bool awaits_end = false;  ///< the coroutine that awaits the tasks is this loop's caller
+  /// Its tasks have ended, and this coroutine has awaited them.
+  void serve(std::coroutine_handle<> coroutine) {
+    owner_ = nullptr;
+    first_ = coroutine;
+  }
 
  private:
   static Loop*& innermost() {
@@ -96,41 +100,11 @@ class Trampoline::Loop {
   }
 
   std::uintptr_t position_ = stack_position();
-  std::uint32_t depth_ = depth() + 1;
   const Trampoline* owner_;
   std::coroutine_handle<> first_;
   std::coroutine_handle<> next_;
   Loop* outer_;
 };
-
-std::coroutine_handle<> Trampoline::enter(std::coroutine_handle<> task,
-                                          std::coroutine_handle<> waiting) {
-  reset(waiting);
-  // A recursion through such coroutines would need a loop for each level. Tail calls need no stack.
-  if (Loop::depth() >= nested_task_loops_max) {
-    return task;
-  }
-  // Where the stack was when this coroutine began its series of awaits.
-  static constinit thread_local std::pair<void*, std::uintptr_t> latest_series{};
-  auto series = latest_series;
-  if (series.first != waiting.address() || series.second < stack_position()) {
-    series = {waiting.address(), stack_position()};
-  }
-  {
-    // No loop of the task stays on the stack, below the further awaits of `waiting`.
-    Loop loop{this, task};
-    loop.awaits_end = true;
-    loop.run();
-    if (loop.awaits_end) {
-      return std::noop_coroutine();
-    }
-  }
-  latest_series = series;
-  if (Loop* const loop = Loop::of(waiting)) {
-    return loop->pass_to(waiting);
-  }
-  return has_stack_grown_since(series.second) ? Loop::begin(nullptr, waiting) : waiting;
-}
 
 std::coroutine_handle<> Trampoline::bounce(std::coroutine_handle<> next) noexcept {
   transfers_left_ = transfers_max;
@@ -141,11 +115,15 @@ std::coroutine_handle<> Trampoline::bounce(std::coroutine_handle<> next) noexcep
 }
 
 std::coroutine_handle<> Trampoline::way_to_waiting() noexcept {
-  Loop* const loop = Loop::of(*this);
-  if (loop != nullptr && std::exchange(loop->awaits_end, false)) {
-    return std::noop_coroutine();  // enter() goes on with that coroutine
+  const auto waiting = std::coroutine_handle<>::from_address(waiting_);
+  // Or the loop of each task would stay on the stack, below the further awaits of `waiting`.
+  if (Loop* const own = Loop::of(*this)) {
+    own->serve(waiting);
   }
-  return std::coroutine_handle<>::from_address(waiting_);
+  if (Loop* const loop = Loop::of(waiting)) {
+    return loop->pass_to(waiting);
+  }
+  return Loop::is_needed() ? Loop::begin(nullptr, waiting) : waiting;
 }
 
 }  // namespace troupe::actors::detail

@@ -34,9 +34,13 @@ class Trampoline {
     reset(nullptr);
     task.resume();
   }
-  /// The same for the coroutine `waiting`, which has no trampoline to share.
+  /// For a task that `waiting` awaits, which has no trampoline to share. The task does not begin
+  /// yet, because a program's awaiter may give the result to another thread.
   [[nodiscard]] std::coroutine_handle<> enter(std::coroutine_handle<> task,
-                                              std::coroutine_handle<> waiting);
+                                              std::coroutine_handle<> waiting) {
+    reset(waiting);
+    return task;
+  }
   [[nodiscard]] std::coroutine_handle<> transfer(std::coroutine_handle<> next) noexcept {
     if (--transfers_left_ == 0) [[unlikely]] {
       return bounce(next);

@@ -196,6 +196,48 @@ TEST_F(Trampolines, AnExecutorThatResumesAtOnceKeepsTheTask) {
   EXPECT_EQ(result_of(guarded()), 1);
 }
 
+TEST_F(Trampolines, AnExecutorThatResumesAtOnceAlsoKeepsAnotherKindOfCoroutine) {
+  bool is_held = false;
+  bool was_held = false;
+  const auto enter = [&]() -> Task<> {
+    HandOver strand{[&](std::coroutine_handle<> self) {
+      is_held = true;
+      self.resume();
+      is_held = false;
+    }};
+    co_await strand;
+  };
+  const auto outer = [&]() -> Foreign {
+    co_await enter();
+    was_held = is_held;
+  };
+  outer().handle.destroy();
+  EXPECT_TRUE(was_held);
+}
+
+TEST_F(Trampolines, AProgramsAwaiterDecidesWhereATaskBegins) {
+  const auto where = []() -> Task<std::thread::id> { co_return std::this_thread::get_id(); };
+  Task<std::thread::id> task = where();
+  std::thread{task.operator co_await().await_suspend(std::noop_coroutine())}.join();
+  EXPECT_NE(task.take(), std::this_thread::get_id());
+}
+
+TEST_F(Trampolines, ALoopThroughSeveralAwaitersNeedsAConstantStack) {
+  const auto loop = [this](int depth) -> Task<int> {
+    int sum = 0;
+    for (int round = 0; round < many; ++round) {
+      Wrapped wrapped{wrapped_depth(depth)};
+      sum += co_await wrapped;
+      note_stack();
+    }
+    co_return sum;
+  };
+  for (const int depth : {1, 2, 5}) {
+    EXPECT_EQ(result_of(loop(depth)), many * depth);
+  }
+  expect_small_stack();
+}
+
 TEST_F(Trampolines, ATaskThatIsStartedWithinAnotherRunsAtOnce) {
   const auto loop = [this]() -> Task<int> {
     int right = 0;
