@@ -31,9 +31,20 @@ if(TARGET troupe_troupe)
   list(REMOVE_ITEM libraries troupe_cluster_test_kit troupe_compat troupe_node)
   list(PREPEND libraries troupe_compat troupe_cluster_test_kit troupe_node)
   list(JOIN libraries " -l" TROUPE_PC_LIBRARIES)
-  # Programs may use spdlog with these flags alone. Its own file for pkg-config would also define
-  # SPDLOG_COMPILED_LIB, and so bind a program's newer headers to the system's older library.
+  # Programs may use spdlog with these flags alone. Its own file for pkg-config would define
+  # SPDLOG_COMPILED_LIB for any headers, and so bind a program's newer ones to the older library.
   set(TROUPE_PC_SPDLOG_CFLAGS -DSPDLOG_FMT_EXTERNAL)
+  get_target_property(definitions spdlog::spdlog INTERFACE_COMPILE_DEFINITIONS)
+  list(FILTER definitions INCLUDE REGEX "^SPDLOG_(COMPILED|SHARED)_LIB$")
+  if(spdlog_VERSION MATCHES "^([0-9]+)\\.([0-9]+)\\.([0-9]+)")
+    math(EXPR TROUPE_SPDLOG_VERSION "${CMAKE_MATCH_1} * 10000 + ${CMAKE_MATCH_2} * 100 + ${CMAKE_MATCH_3}")
+    list(TRANSFORM definitions REPLACE ".+" "#ifndef \\0\n#define \\0 1\n#endif\n")
+    list(JOIN definitions "" TROUPE_SPDLOG_DEFINITIONS)
+    configure_file(cmake/spdlog_tweakme.h.in ${PROJECT_BINARY_DIR}/tweakme.h @ONLY)
+    install(FILES ${PROJECT_BINARY_DIR}/tweakme.h
+      DESTINATION ${CMAKE_INSTALL_LIBDIR}/troupe/spdlog COMPONENT library)
+    string(APPEND TROUPE_PC_SPDLOG_CFLAGS " -I\${libdir}/troupe")
+  endif()
   set(TROUPE_PC_SPDLOG -lspdlog)
   get_target_property(spdlog_headers spdlog::spdlog INTERFACE_INCLUDE_DIRECTORIES)
   get_target_property(fmt_headers fmt::fmt INTERFACE_INCLUDE_DIRECTORIES)
@@ -42,7 +53,7 @@ if(TARGET troupe_troupe)
     list(JOIN spdlog_headers " -I" spdlog_headers)
     string(APPEND TROUPE_PC_SPDLOG_CFLAGS " -I${spdlog_headers}")
   endif()
-  # It is linked all the same, so that the program shares its loggers with the libraries it loads.
+  # It is linked even if nothing calls it, so that the libraries that the program loads share it.
   set(TROUPE_PC_SPDLOG -Wl,--push-state,--no-as-needed,${TROUPE_PC_SPDLOG},--pop-state)
   get_target_property(prometheus troupe_prometheus INTERFACE_LINK_LIBRARIES)
   if(prometheus)

@@ -120,6 +120,7 @@ class ForeignBuilds(unittest.TestCase):
         spdlog = flags_of("--cflags", "--libs", "spdlog")
         build("guest.so", "-shared", "-fPIC", "guest.cpp", *spdlog)
         run(build("host", "host.cpp"))
+        run(build("hiding-host", "host.cpp", "-fvisibility=hidden"))
 
     def test_a_plugin_hides_its_symbols_and_counts_on_the_spdlog_of_the_system(self):
         self.check_plugin("hidden.so")
