@@ -230,6 +230,25 @@ registry::StoreAnswer SharedNames::answer(const Request& asked) const {
   return answer;
 }
 
+/// A repetition renews nothing. In a turn of its own it would hold up the next renewal, whose lease
+/// counts from its sending, and would be over before a distant store has answered.
+void SharedNames::take_repetitions(std::vector<Request>& answered) {
+  const base::MutexLock lock{mutex_};
+  for (auto next = requests_.begin(); next != requests_.end();) {
+    const auto is_same = [&](const Request& each) {
+      return each.life == next->life && each.request.number == next->request.number;
+    };
+    // All looks have the number 0, and each may report something else.
+    if (next->request.is_look() || std::ranges::none_of(answered, is_same)) {
+      ++next;
+      continue;
+    }
+    // It gets the answer too, because a node that asks through this one has given up the first.
+    answered.push_back(std::move(*next));
+    next = requests_.erase(next);
+  }
+}
+
 base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
   has_only_looked_ = has_only_looked_ && std::ranges::all_of(requests, &registry::StoreRequest::is_look,
                                                              &Request::request);
@@ -278,6 +297,7 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
   if (auto synced = sync_before_answers(requests); !synced) {
     return synced;
   }
+  take_repetitions(requests);
   for (const Request& each : requests) {
     each.done(answer(each));
   }

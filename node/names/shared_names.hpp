@@ -18,8 +18,9 @@ namespace troupe::node {
 
 /// A store of names that several processes share as a log. Its thread waits for the disk or the
 /// database. A failed request is not repeated here. A request that waits is dropped when the next
-/// one of its life comes. An answer waits for a sync only if a power cut could otherwise give out
-/// its incarnation or its epochs a second time.
+/// one of its life comes, and a repetition gets the answer of the request under way. An answer
+/// waits for a sync only if a power cut could otherwise give out its incarnation or its epochs a
+/// second time.
 ///
 /// `life` keeps a file locked until this object is destroyed, or its process ends. So the other
 /// processes of its machine can prove that it is dead.
@@ -55,6 +56,7 @@ class SharedNames final : public NamesStore {
   base::Result<void> refuse_used_life(std::vector<Request>& requests);
   base::Result<void> carry_out(std::vector<Request>& requests);
   base::Result<void> sync_before_answers(const std::vector<Request>& requests);
+  void take_repetitions(std::vector<Request>& answered);
   [[nodiscard]] registry::StoreAnswer answer(const Request& asked) const;
   void begin_sync(std::vector<Synced> waiting, const base::Result<void>& read);
   [[nodiscard]] std::string lock_of(const base::NodeId& life) const;

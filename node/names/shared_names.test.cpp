@@ -184,6 +184,26 @@ TEST_F(SharedNamesTest, KeepsOneRequestOfALifeWhileItsLogHangs) {
   EXPECT_LE(entries, 3) << "the first, the last, and that of n2";
 }
 
+TEST_F(SharedNamesTest, AnswersARepetitionTogetherWithItsRequest) {
+  std::atomic<int> entries{0};
+  std::atomic<int> answers{0};
+  std::promise<void> hangs;
+  std::promise<void> goes_on;
+  SharedNames one{folder, n1, [&](store::StateMachine& names) {
+                    hangs.set_value();
+                    goes_on.get_future().wait();
+                    return base::Result<std::unique_ptr<store::Log>>{
+                        std::make_unique<CountingLog>(names, entries)};
+                  }};
+  one.ask(n1, {.number = 1}, [&](const StoreAnswer&) { ++answers; });
+  hangs.get_future().wait();
+  one.ask(n1, {.number = 1}, [&](const StoreAnswer&) { ++answers; });
+  goes_on.set_value();
+  (void)ask(one, n2, {.number = 1});
+  EXPECT_EQ(answers, 2);
+  EXPECT_EQ(entries, 2) << "one of n1, and one of n2";
+}
+
 TEST_F(SharedNamesTest, ClosesWithoutWaitingForALogThatHangs) {
   std::promise<void> hangs;
   std::promise<void> goes_on;
