@@ -24,7 +24,7 @@ troupe_module(node
     monitoring/topic_listener.hpp monitoring/topic_ring.hpp monitoring/watch_actor.hpp
     monitoring/worker_load.hpp
     names/cluster_store.hpp names/death_book.hpp names/join_report.hpp names/names_access.hpp
-    names/names_store.hpp names/shared_names.hpp names/store_identity.hpp
+    names/names_store.hpp names/shared_names.hpp names/steadiness.hpp names/store_identity.hpp
     process/build_id.hpp process/incarnation.hpp process/job_access.hpp process/node_keys.hpp
     process/plugin.hpp process/process_memory.hpp process/seed_watcher.hpp process/signals.hpp
     process/start_failure.hpp process/stop_signals.hpp process/witness_link.hpp
@@ -65,7 +65,7 @@ troupe_module(node
     monitoring/topic_listener.cpp monitoring/topic_ring.cpp monitoring/watch_actor.cpp
     monitoring/worker_load.cpp
     names/cluster_store.cpp names/death_book.cpp names/death_note.cpp names/join_report.cpp
-    names/names_access.cpp names/shared_names.cpp names/store_identity.cpp
+    names/names_access.cpp names/shared_names.cpp names/steadiness.cpp names/store_identity.cpp
     process/build_id.cpp process/death_watch.cpp process/fatal_signals.cpp process/heap.cpp
     process/incarnation.cpp process/job_access.cpp process/node_keys.cpp process/plugin.cpp
     process/process_memory.cpp process/seed_watcher.cpp process/signals.cpp process/stop_signals.cpp
@@ -92,7 +92,7 @@ troupe_module(node
     monitoring/metrics.test.cpp monitoring/otlp_settings.test.cpp monitoring/otlp_verdict.test.cpp
     monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp
     names/cluster_store.test.cpp names/join_report.test.cpp names/names_access.test.cpp
-    names/shared_names.test.cpp
+    names/shared_names.test.cpp names/steadiness.test.cpp
     process/heap.test.cpp process/incarnation.test.cpp process/job_access.test.cpp
     process/node_keys.test.cpp process/plugin.test.cpp process/process_memory.test.cpp
     process/seed_watcher.test.cpp process/signals.test.cpp process/stop_signals.test.cpp

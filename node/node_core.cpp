@@ -535,8 +535,11 @@ void NodeCore::become_ready() {
     stranded_batches_->start(system_.core().release());
   }
   names_.set_ready();
+  steadiness_.note_joined(clock_.now());
+  std::string unsteady = unsteadiness();
   {
     base::MutexLock lock{mutex_};
+    symptoms_.unsteady = std::move(unsteady);  // at once, so that no probe passes in between
     ready_ = true;
     changed_.notify_all();
   }

@@ -26,6 +26,7 @@
 #include "node/names/death_book.hpp"
 #include "node/names/join_report.hpp"
 #include "node/names/names_access.hpp"
+#include "node/names/steadiness.hpp"
 #include "node/node.hpp"
 #include "node/monitoring/metrics.hpp"
 #include "node/routing/name_directory.hpp"
@@ -210,6 +211,9 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] CapacityFigures note_capacity();
   /// Why the named actors of this node pause, as a sentence. Empty if they do not.
   [[nodiscard]] std::string pause() const;
+  /// The texts of the conditions `store_distant` and `unsteady`. Empty if the node lacks them.
+  [[nodiscard]] std::string store_distance() const;
+  [[nodiscard]] std::string unsteadiness() const;
 
   // Cluster thread: a new incarnation, in rejoining.cpp
   void follow_address();
@@ -253,6 +257,7 @@ class NodeCore final : public RouterListener {
   bool has_met_other_store_ = false;  ///< that is the cause of store_refusal_
   std::string last_end_;              ///< why the last life has ended
   JoinReport joins_{clock_};
+  Steadiness steadiness_;
   const std::function<void(const registry::StoreId&)> remember_store_;
   NamesAccess names_access_;
   DeathBook deaths_{system_.core().suspects(),

@@ -65,6 +65,10 @@ void NodeCore::on_self_down(const registry::SelfDown& down) {
                                : "the cluster declared this node down";
   base::log(LogLevel::warn, "node", "{} ({}); joining again{}{}", what, down.reason,
             held.empty() ? "" : "; stopping its named actors: ", fmt::join(held, ", "));
+  // The other causes are no faults of this node's machine or network.
+  if (down.cause == registry::SelfDown::Cause::other) {
+    steadiness_.note_lost_life(id(), cluster_->members(), clock_.now());
+  }
   self_down_ = down;
   last_end_ = what + ": " + down.reason;
   system_.core().lease().end_life();
@@ -119,6 +123,7 @@ void NodeCore::join_again() {
   registry::ClusterOptions options = cluster_options_;
   options.contacts = down.contacts;
   options.awaited = down.awaited;
+  options.awaits_quick_store = down.awaits_quick_store;
   if (down.cause == registry::SelfDown::Cause::store_went_back) {
     options.membership.form_alone_again = options.membership.form_alone_first;
     if (options.contacts.empty()) {

@@ -47,7 +47,7 @@ struct Cluster::Parts {
                    std::move(self.store), std::move(options.seeds), std::move(options.contacts),
                    options.membership, random),
         names(self.id, options.names) {
-    membership.await(std::move(options.awaited));
+    membership.await(std::move(options.awaited), options.awaits_quick_store);
     membership.tie_to_store(options.store_tie, options.discovers_by_store);
   }
 
@@ -236,6 +236,7 @@ Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
     } else {
       if (parts_->names.awaits(answer)) {
         parts_->membership.on_renewal(answer, now);
+        parts_->membership.pace().on_renewal(answer.lives, parts_->names.acts_until(), now);
         if (answer.number == 1) {
           parts_->names.note_unrenewed(parts_->membership.strangers().unrenewed());
         }
@@ -243,6 +244,7 @@ Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
       parts_->names.on_store(answer, now, out);
       parts_->copies.on_answer(answer, store(), out);
       parts_->membership.check_links(answer.lives, now, out);
+      parts_->membership.check_pace(out);
     }
   });
 }
@@ -389,8 +391,11 @@ const StoreId& Cluster::store() const {
 bool Cluster::is_ready() const {
   return parts_->membership.is_ready();
 }
-const std::string& Cluster::awaited() const {
+const std::vector<std::string>& Cluster::awaited() const {
   return parts_->membership.awaited();
+}
+std::optional<base::Duration> Cluster::store_lag() const {
+  return parts_->membership.pace().lag();
 }
 std::uint64_t Cluster::revision() const {
   return parts_->names.revision();

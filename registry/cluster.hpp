@@ -160,8 +160,11 @@ class Cluster {
   [[nodiscard]] std::vector<Member> members() const;
   [[nodiscard]] Member self() const;
   [[nodiscard]] bool is_ready() const;
-  /// The member that this node has to reach before it joins again. Empty: none.
-  [[nodiscard]] const std::string& awaited() const;
+  /// The members that this node has to reach before it joins again.
+  [[nodiscard]] const std::vector<std::string>& awaited() const;
+  /// How long the store takes to answer this node, if most other nodes are much quicker, and this
+  /// one mostly pauses or stays outside for it.
+  [[nodiscard]] std::optional<base::Duration> store_lag() const;
   /// The oldest member that is not leaving. It has no power over names.
   [[nodiscard]] std::optional<base::NodeId> leader() const;
   /// Whether this node has a copy of the table of names. False just after joining.

@@ -56,8 +56,8 @@ struct Ready {
 struct SelfDown {
   std::string reason;
   std::uint64_t incarnation = 0;
-  std::vector<std::string> contacts;  ///< addresses of members
-  std::string awaited{};              ///< for ClusterOptions
+  std::vector<std::string> contacts;   ///< addresses of members
+  std::vector<std::string> awaited{};  ///< for ClusterOptions
   enum class Cause : std::uint8_t {
     other,
     store_went_back,  ///< all lives have ended, so no member is left to join
@@ -66,6 +66,7 @@ struct SelfDown {
     gave_way,         ///< to another cluster
   };
   Cause cause = Cause::other;
+  bool awaits_quick_store = false;  ///< for ClusterOptions
 };
 /// This node stood still for `gap`.
 struct SelfPaused {

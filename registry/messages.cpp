@@ -72,6 +72,8 @@ bool is_valid(const Nudge& m) {
 bool is_valid(const StoreRequest& m) {
   return m.number > 0 && m.number <= epoch_max && m.epoch_min <= epoch_max / 2 &&
          m.presence.address.size() <= address_bytes_max && m.presence.callbacks.empty() &&
+         std::ranges::all_of(m.presence.unreached.value_or(std::vector<base::NodeId>{}),
+                             [](const base::NodeId& id) { return is_valid(id); }) &&
          std::all_of(m.puts.begin(), m.puts.end(),
                      [](const Put& put) { return is_valid(put.record); }) &&
          std::all_of(m.endings.begin(), m.endings.end(),

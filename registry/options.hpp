@@ -122,12 +122,15 @@ struct ClusterOptions {
   std::vector<std::string> contacts;
   MembershipOptions membership;
   NamesOptions names;
-  /// The name of a node. While that is a member and does not answer, this node does not join.
-  std::string awaited{};
+  /// Names of nodes. While one of them is a member and has not answered, this node does not join.
+  std::vector<std::string> awaited{};
   StoreTie store_tie = StoreTie::none;
   /// Whether nodes find each other through a kept store, and form only one cluster on it. The caller
   /// then also carries out looks; see StoreRequest::is_look().
   bool discovers_by_store = false;
+  /// The last life had a slow way to the store. This one does not join while its looks are slower
+  /// than the renewals of most members.
+  bool awaits_quick_store = false;
 };
 
 }  // namespace troupe::registry

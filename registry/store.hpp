@@ -37,15 +37,17 @@ inline constexpr const char* temporary_store_prefix = "troupe-store-";
 /// Whether the last process that uses the store deletes it.
 [[nodiscard]] bool is_temporary(const StoreId& store);
 
-/// What a node tells the store, so that other nodes find it. All is empty from a node of 0.4.0, and
-/// from one without ClusterOptions::discovers_by_store.
+/// What a node tells the store, so that other nodes find it. All is empty from a node of 0.4.0.
+/// One without ClusterOptions::discovers_by_store tells only `unreached`.
 struct Presence {
   std::string address{};
   std::uint32_t members = 0;  ///< that it hears, with itself
   bool is_leaving = false;
   /// Of a waiting node that reaches nobody: its address on each network card.
   std::vector<std::string> callbacks{};
-  TROUPE_MESSAGE(Presence, address, members, is_leaving, callbacks)
+  /// Members that answer it only through others. No list at all from a node of 0.5.0 or earlier.
+  std::optional<std::vector<base::NodeId>> unreached{};
+  TROUPE_MESSAGE(Presence, address, members, is_leaving, callbacks, unreached)
 };
 
 /// Writes a name. Refused if the name has changed since the request's `seen`. A record with epoch 0

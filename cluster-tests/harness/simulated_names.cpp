@@ -1,5 +1,7 @@
 #include "cluster-tests/harness/simulated_names.hpp"
 
+#include <deque>
+#include <optional>
 #include <utility>
 
 #include "base/check.hpp"
@@ -18,6 +20,13 @@ class SimulatedNames::Access final : public node::NamesStore {
   ~Access() override { names_.alive_[life_] = false; }
 
   void ask(const base::NodeId& life, registry::StoreRequest request, Answered done) override {
+    if (names_.cut_off.contains(life_.name)) {
+      return;
+    }
+    if (names_.round_trips.contains(life_.name) || !queue_.empty()) {
+      enqueue({life, std::move(request), std::move(done)});
+      return;
+    }
     const std::weak_ptr<bool> asker = exists_;
     names_.ask(store_, life, std::move(request),
                [asker, done = std::move(done)](registry::StoreAnswer answer) {
@@ -42,9 +51,63 @@ class SimulatedNames::Access final : public node::NamesStore {
   }
 
  private:
+  struct Queued {
+    base::NodeId life;
+    registry::StoreRequest request;
+    Answered done;
+  };
+
+  /// As in SharedNames, a request replaces the waiting one of its life.
+  void enqueue(Queued next) {
+    if (queue_.empty()) {
+      queue_.push_back(std::move(next));
+      send_first();
+    } else if (queue_.size() > 1 && queue_.back().life == next.life) {
+      queue_.back() = std::move(next);
+    } else {
+      queue_.push_back(std::move(next));
+    }
+  }
+  void send_first() {
+    const Queued& first = queue_.front();
+    const auto slow = names_.round_trips.find(life_.name);
+    const base::Duration trip = slow == names_.round_trips.end() ? base::Duration{} : slow->second;
+    const bool writes = !first.request.only_reads || first.request.reports_waiting();
+    const auto answer = std::make_shared<std::optional<registry::StoreAnswer>>();
+    names_.add(
+        [&names = names_, store = store_, first, answer] {
+          names.ask(store, first.life, first.request,
+                    [answer](registry::StoreAnswer given) { *answer = std::move(given); });
+        },
+        trip / 2);
+    names_.add(
+        [this, asker = std::weak_ptr{exists_}, answer] {
+          if (!asker.expired()) {
+            end_first(*answer);
+          }
+        },
+        trip * (writes ? 2 : 1) + std::chrono::milliseconds{2});
+  }
+  /// As in SharedNames, an answer also serves the repetitions of its request.
+  void end_first(const std::optional<registry::StoreAnswer>& answer) {
+    const Queued first = std::move(queue_.front());
+    queue_.pop_front();
+    if (answer) {
+      std::erase_if(queue_, [&](const Queued& next) {
+        return next.life == first.life && next.request.number == first.request.number &&
+               !next.request.is_look();
+      });
+      first.done(*answer);
+    }
+    if (!queue_.empty()) {
+      send_first();
+    }
+  }
+
   SimulatedNames& names_;
   const std::uint64_t store_;
   const base::NodeId life_;
+  std::deque<Queued> queue_;  ///< only on a slow way; the first is under way
   const std::shared_ptr<bool> exists_ = std::make_shared<bool>(true);
 };
 
@@ -65,9 +128,9 @@ void SimulatedNames::run_until(base::TimePoint now) {
   }
 }
 
-void SimulatedNames::add(std::function<void()> event) {
+void SimulatedNames::add(std::function<void()> event, base::Duration later) {
   const base::Duration delay = std::chrono::microseconds{20 + random_.below(500)};
-  events_.emplace(clock_.now() + delay, std::move(event));
+  events_.emplace(clock_.now() + later + delay, std::move(event));
 }
 
 void SimulatedNames::ask(std::uint64_t store, const base::NodeId& life,

@@ -34,6 +34,11 @@ class SimulatedNames {
 
   /// Until this time, requests are lost.
   base::TimePoint down_until;
+  /// The requests of the nodes with these names are lost.
+  std::set<std::string> cut_off;
+  /// By the name of a node with a slow way to the store. As with PostgreSQL, its requests take
+  /// turns, and one that writes needs two round trips.
+  std::map<std::string, base::Duration> round_trips;
   /// After a sync that has failed, a store answers nothing until this is false.
   bool fails_syncs = false;
   /// As on one machine. Otherwise only a witness or the lease ends the life of a killed node.
@@ -56,7 +61,7 @@ class SimulatedNames {
   [[nodiscard]] bool is_proven_dead(const base::NodeId& life) const;
   bool sync_now(Store& store) const;
   void sync(std::uint64_t store, const node::NamesStore::Synced& done);
-  void add(std::function<void()> event);
+  void add(std::function<void()> event, base::Duration later = {});
   void ask(std::uint64_t store, const base::NodeId& life, registry::StoreRequest request,
            std::function<void(registry::StoreAnswer)> done);
 

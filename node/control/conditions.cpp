@@ -16,11 +16,11 @@ namespace troupe::node {
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 17> condition_codes{
+constexpr std::array<std::string_view, 19> condition_codes{
     "hanging",       "leaving",       "joining",    "paused",           "store_failing",
     "workers_stuck", "store_damaged", "store_slow", "pinned",           "jobs_stuck",
     "overloaded",    "old_snapshot",  "quarantine", "process_shortage", "old_member",
-    "split",         "foreign_seed"};
+    "split",         "foreign_seed",  "store_distant", "unsteady"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));
@@ -44,6 +44,8 @@ base::LogLevel level_of(Conditions::Code code) {
     case Conditions::Code::old_member:
     case Conditions::Code::split:
     case Conditions::Code::foreign_seed:
+    case Conditions::Code::store_distant:
+    case Conditions::Code::unsteady:
     case Conditions::Code::pinned: return base::LogLevel::warn;
     default: return base::LogLevel::error;
   }
@@ -75,6 +77,8 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   // The registry ends the lives of the side that has to give way. The other side goes on serving.
   add(Code::split, {now, symptoms.split});
   add(Code::foreign_seed, {now, symptoms.foreign_seed});
+  add(Code::store_distant, {now, symptoms.store_distant});
+  add(Code::unsteady, {now, symptoms.unsteady, true});
   add(Code::pinned, {now, symptoms.pins});
   // It stays ready: a balancer would only send the same requests by way of another node. But a
   // node that stays stuck at its bound should take on no clients. It stays live, because a restart

@@ -37,6 +37,8 @@ struct Symptoms {
   std::map<std::string, base::Release> old_members{};  ///< by name
   std::string split{};                                 ///< see JoinReport
   std::string foreign_seed{};
+  std::string store_distant{};  ///< see Cluster::store_lag()
+  std::string unsteady{};       ///< see Steadiness
 };
 
 /// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
@@ -61,6 +63,8 @@ class Conditions {
     old_member,
     split,
     foreign_seed,
+    store_distant,
+    unsteady,
   };
   struct Condition {
     base::TimePoint since{};

@@ -19,6 +19,8 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{.joining = "not joined yet"}, "live joining"},
       {{.shortage = "no pipe"}, "live ready process_shortage"},
       {{.old_members = {{"n2", base::Release::v0_3}}}, "live ready old_member"},
+      {{.store_distant = "2400 ms"}, "live ready store_distant"},
+      {{.unsteady = "twice"}, "live unsteady"},
       {{.left_threads = 31}, "live ready jobs_stuck"},
       {{.quarantined = {{"renderers", {"n2"}}}}, "live ready quarantine"},
       {{.left_threads = 32}, " hanging jobs_stuck"},

@@ -1,3 +1,6 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <chrono>
 #include <cmath>
@@ -93,6 +96,29 @@ std::string NodeCore::pause() const {
          " s, because the store of names does not answer" + (problem.empty() ? "" : ": " + problem);
 }
 
+std::string NodeCore::store_distance() const {
+  const std::optional<base::Duration> lag = cluster_->store_lag();
+  if (!lag) {
+    return {};
+  }
+  return fmt::format(
+      "the store of names takes {} ms to answer this node, and is quick for most others, so {}; "
+      "check the network between this node and the store",
+      *lag / std::chrono::milliseconds{1},
+      knows_names_ ? "its named actors mostly pause" : "it stays outside");
+}
+
+std::string NodeCore::unsteadiness() const {
+  if (!steadiness_.is_unsteady(cluster_->members(), clock_.now())) {
+    return {};
+  }
+  return fmt::format(
+      "it has dropped out of the cluster twice within {} minutes, and is ready when it has been a "
+      "member for {} s; check its network and its machine. The last time, {}",
+      Steadiness::losses_within / std::chrono::minutes{1},
+      Steadiness::steady_after / std::chrono::seconds{1}, last_end_);
+}
+
 OwnLoad NodeCore::own_load() const {
   const WorkerLoad& load = watch_->worker_load();
   return {workers_.count, load.recent(), load.overloaded_seconds()};
@@ -138,12 +164,15 @@ std::string NodeCore::why_not_ready() const {
       clock_.now() - started_at_ < std::chrono::seconds{1}) {
     view.hindrance = registry::Hindrance::none;  // its seeds have had no time to answer
   }
-  if (const std::string& node = cluster_->awaited(); !node.empty()) {
+  if (const std::vector<std::string>& nodes = cluster_->awaited(); !nodes.empty()) {
     const bool shares_address =
         std::ranges::count(view.strangers, view.address, &registry::Stranger::address) != 0;
-    return "it has no connection to the member " + node + ", and joins again when it has; " +
+    const bool is_one = nodes.size() == 1;
+    return fmt::format("it has no connection to the member{} {}, and joins again when it has; ",
+                       is_one ? "" : "s", fmt::join(nodes, ", ")) +
            (shares_address ? "several nodes tell " + view.address + ", so give each its own --advertise"
-                           : "check the network between the two");
+            : is_one       ? "check the network between the two"
+                           : "check the network between this node and those");
   }
   if (!store_refusal_.empty()) {
     return not_joined(store_refusal_);
@@ -152,6 +181,9 @@ std::string NodeCore::why_not_ready() const {
     if (const std::string problem = names_access_.problem(); !problem.empty()) {
       return "the store of names does not answer: " + problem;
     }
+  }
+  if (const std::string distance = store_distance(); !distance.empty()) {
+    return not_joined(distance);
   }
   const std::string reason = has_joined_ || self_down_ ? "" : joins_.reason(view);
   return not_joined(reason.empty() ? last_end_ : reason);
@@ -191,6 +223,8 @@ void NodeCore::note_conditions() {
     const JoinReport::View view = join_view();
     symptoms.split = joins_.split(view);
     symptoms.foreign_seed = joins_.foreign_seed(view);
+    symptoms.store_distant = store_distance();
+    symptoms.unsteady = unsteadiness();
   }
   note_why_not_ready();
   const bool is_stuck = hosting_.evictor().is_stuck();

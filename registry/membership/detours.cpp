@@ -1,20 +1,16 @@
 #include "registry/membership/detours.hpp"
 
 #include <algorithm>
+#include <set>
+
+#include "registry/membership/leavers.hpp"
 
 namespace troupe::registry {
 
 namespace {
 
-/// Whether other members can start all kinds of this one.
-bool is_replaceable(const Member& member, const std::vector<Member>& members) {
-  return std::ranges::all_of(member.hosts, [&](const std::string& kind) {
-    return std::ranges::any_of(members, [&](const Member& other) {
-      return other.id != member.id && is_live(other) && !other.leaving && !other.cordoned &&
-             does_host(other, kind);
-    });
-  });
-}
+/// A request stays small. The other ends of further links report them, too.
+constexpr std::size_t reported_detours_max = 16;
 
 bool gives_way(const Member& self, const Member& other, const std::vector<Member>& members) {
   if (self.leaving || other.leaving) {
@@ -28,11 +24,29 @@ bool gives_way(const Member& self, const Member& other, const std::vector<Member
   return is_older(other.id, self.id);
 }
 
+/// The links between `members` of which at least one end reports that they are broken.
+std::set<BrokenLink> reported_links(const std::vector<Member>& members,
+                                    const std::vector<Life>& lives) {
+  const auto stays = [&](const base::NodeId& id) {
+    const auto member = std::ranges::find(members, id, &Member::id);
+    return member != members.end() && !member->leaving;
+  };
+  std::set<BrokenLink> links;
+  for (const Life& life : lives) {
+    for (const base::NodeId& peer : life.presence.unreached.value_or(std::vector<base::NodeId>{})) {
+      if (peer != life.id && stays(life.id) && stays(peer)) {
+        links.insert(std::minmax(life.id, peer));
+      }
+    }
+  }
+  return links;
+}
+
 }  // namespace
 
 void Detours::note_detour(const base::NodeId& member, base::TimePoint now) {
   (void)current(now);
-  detours_.try_emplace(member, Detour{now, now}).first->second.last = now;
+  detours_.try_emplace(member, Detour{now, now, now}).first->second.last = now;
 }
 
 std::vector<base::NodeId> Detours::current(base::TimePoint now) {
@@ -45,26 +59,81 @@ std::vector<base::NodeId> Detours::current(base::TimePoint now) {
   return members;
 }
 
-std::optional<base::NodeId> Detours::winner(const Member& self, const std::vector<Member>& members,
-                                            const std::vector<Life>& lives) {
+std::vector<base::NodeId> Detours::report() const {
+  std::vector<base::NodeId> members;
+  for (const auto& [member, detour] : detours_) {
+    // One late answer is no broken link. But all links of one fault are known before any counts.
+    if (detour.last - detour.first >= time_max_ / 5 && members.size() < reported_detours_max) {
+      members.push_back(member);
+    }
+  }
+  return members;
+}
+
+bool Detours::is_broken(const base::NodeId& member) const {
+  const auto at = detours_.find(member);
+  return at != detours_.end() && at->second.last - at->second.counted_from >= time_max_;
+}
+
+/// The links will come back one after another, and the last ones must not expel anybody.
+void Detours::count_anew() {
+  for (auto& [member, detour] : detours_) {
+    detour.counted_from = detour.last;
+  }
+}
+
+std::vector<base::NodeId> Detours::winners(const Member& self, const std::vector<Member>& members,
+                                           const std::vector<Life>& lives, std::size_t waiting) {
+  // A member without a life holds no names, and may need this node to reach the store.
+  std::vector<Member> living;
+  for (const Life& life : lives) {
+    const auto member = std::ranges::find(members, life.id, &Member::id);
+    if (member == members.end() || !is_live(*member)) {
+      continue;
+    }
+    if (!life.presence.unreached) {
+      return winners_by_pairs(self, members, lives);  // by two rules, both ends might leave
+    }
+    living.push_back(*member);
+  }
+  const std::set<BrokenLink> links = reported_links(living, lives);
+  std::vector<base::NodeId> peers;
+  for (const Member& other : living) {
+    if (links.contains(std::minmax(self.id, other.id))) {
+      peers.push_back(other.id);
+    }
+  }
+  if (peers.empty()) {
+    return {};
+  }
+  const auto leavers = choose_leavers(living, links, waiting);
+  if (!leavers) {
+    count_anew();
+    return {};
+  }
+  // It goes only for a link that it has found broken itself, and whose other end stays.
+  const auto wins = [&](const base::NodeId& id) { return is_broken(id) && !leavers->contains(id); };
+  return leavers->contains(self.id) && std::ranges::any_of(peers, wins)
+             ? peers
+             : std::vector<base::NodeId>{};
+}
+
+/// The rule of 0.5.0, which judges each link alone.
+std::vector<base::NodeId> Detours::winners_by_pairs(const Member& self,
+                                                    const std::vector<Member>& members,
+                                                    const std::vector<Life>& lives) {
   // In a network that is cut in many places, too few nodes would be left.
   if (detours_.size() > 1 && 2 * detours_.size() + 1 >= lives.size()) {
-    for (auto& [member, detour] : detours_) {
-      detour.first = detour.last;  // the links will come back one after another
-    }
-    return std::nullopt;
+    count_anew();
+    return {};
   }
   for (const Member& other : members) {
-    const auto detour = detours_.find(other.id);
-    const bool is_broken =
-        detour != detours_.end() && detour->second.last - detour->second.first >= time_max_;
-    // A member without a life holds no names, and may need this node to reach the store.
-    if (is_broken && is_live(other) && std::ranges::count(lives, other.id, &Life::id) != 0 &&
-        gives_way(self, other, members)) {
-      return other.id;
+    if (is_broken(other.id) && is_live(other) &&
+        std::ranges::count(lives, other.id, &Life::id) != 0 && gives_way(self, other, members)) {
+      return {other.id};
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace troupe::registry

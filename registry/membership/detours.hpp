@@ -1,7 +1,7 @@
 #pragma once
 
+#include <cstddef>
 #include <map>
-#include <optional>
 #include <vector>
 
 #include "base/clock.hpp"
@@ -22,18 +22,32 @@ class Detours {
   void note_direct_answer(const base::NodeId& member) { detours_.erase(member); }
   /// Forgets the members that answer in no way. Returns the others.
   [[nodiscard]] std::vector<base::NodeId> current(base::TimePoint now);
+  [[nodiscard]] bool contains(const base::NodeId& member) const {
+    return detours_.contains(member);
+  }
+  /// For Presence::unreached. So all members judge by the same links, those in the store.
+  [[nodiscard]] std::vector<base::NodeId> report() const;
 
-  /// The member in whose favour `self` has to leave, if there is one. Both ends of a link come to
-  /// the same result. `members` includes `self`; `lives` are those of the store.
-  [[nodiscard]] std::optional<base::NodeId> winner(const Member& self,
-                                                   const std::vector<Member>& members,
-                                                   const std::vector<Life>& lives);
+  /// The members in whose favour `self` has to leave; mostly none. Both ends of a link come to the
+  /// same result. `members` includes `self`; `lives` are those of the store, and `waiting` nodes
+  /// have none.
+  [[nodiscard]] std::vector<base::NodeId> winners(const Member& self,
+                                                  const std::vector<Member>& members,
+                                                  const std::vector<Life>& lives,
+                                                  std::size_t waiting);
 
  private:
   struct Detour {
     base::TimePoint first;
     base::TimePoint last;
+    base::TimePoint counted_from;  ///< `first`, or when there last was no way out
   };
+
+  [[nodiscard]] bool is_broken(const base::NodeId& member) const;
+  void count_anew();
+  [[nodiscard]] std::vector<base::NodeId> winners_by_pairs(const Member& self,
+                                                           const std::vector<Member>& members,
+                                                           const std::vector<Life>& lives);
 
   base::Duration time_max_;
   std::map<base::NodeId, Detour> detours_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "registry/membership/leavers.hpp"
 
 namespace troupe::registry {
 
@@ -19,10 +20,17 @@ Membership::Membership(Member self, StoreId store, std::vector<std::string> seed
   self_.state = MemberState::joining;
 }
 
+void Membership::await(std::vector<std::string> nodes, bool awaits_quick_store) {
+  awaited_ = std::move(nodes);
+  if (awaits_quick_store) {
+    pace_.await_quick_looks();
+  }
+}
+
 void Membership::start(Now now, Outbox& out) {
   started_at_ = now;
   next_probe_ = now + options_.probe_interval;
-  next_exchange_ = awaited_.empty() ? now + options_.exchange_interval : next_probe_;
+  next_exchange_ = awaits_cure() ? next_probe_ : now + options_.exchange_interval;
   next_dial_ = now;
   looks_.next = now;
   changed_ = true;
@@ -49,7 +57,7 @@ void Membership::begin(Now now, Outbox& out) {
 }
 
 void Membership::end(Outbox& out) {
-  if (!fresh_.empty() && !over_ && awaited_.empty()) {
+  if (!fresh_.empty() && !over_ && !awaits_cure()) {
     News message;
     for (const std::string& name : fresh_) {
       const auto at = entries_.find(name);
@@ -206,6 +214,7 @@ void Membership::become_ready(Outbox& out) {
   ready_ = true;
   awaited_.clear();
   strangers_.on_ready();
+  pace_.on_ready(awake_at_);
   self_.state = self_.leaving ? MemberState::leaving : MemberState::up;
   changed_ = true;
   out.event(Ready{store_});
@@ -282,7 +291,7 @@ void Membership::end_life(std::string reason, std::uint64_t known,
     }
   }
   out.event(SelfDown{std::move(reason), std::max(known, self_.id.incarnation) + 1,
-                     std::move(contacts), awaited_, cause});
+                     std::move(contacts), awaited_, cause, pace_.was_slow(awake_at_)});
 }
 
 void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& out) {
@@ -303,17 +312,59 @@ void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& ou
     const Entry* entry = find(id);
     if (entry != nullptr && !entry->answered_at && registry::is_live(entry->member) &&
         is_older(id, self_.id) && std::ranges::any_of(strangers_.all(), is_namesake)) {
-      awaited_ = id.name;
-      end_life("another node has its name, and " + awaited_ + " does not let this one in",
+      awaited_ = {id.name};
+      end_life("another node has its name, and " + id.name + " does not let this one in",
                self_.id.incarnation, {}, out);
       return;
     }
   }
-  if (const auto winner = detours_.winner(self_, members(), lives)) {
-    awaited_ = winner->name;
-    end_life("it has no connection to " + awaited_ + ", which the other members reach",
+  // A node that has just left has a life still, and must not count twice.
+  const auto waiting = std::ranges::count_if(strangers_.all(), [&](const Stranger& node) {
+    return node.kind == Stranger::Kind::waiting &&
+           std::ranges::none_of(lives, [&](const Life& one) { return one.id.name == node.id.name; });
+  });
+  std::string names;
+  for (const base::NodeId& winner :
+       detours_.winners(self_, members(), lives, static_cast<std::size_t>(waiting))) {
+    awaited_.push_back(winner.name);
+    names += (names.empty() ? "" : ", ") + winner.name;
+  }
+  if (!names.empty()) {
+    end_life("it has no connection to " + names + ", which the other members reach",
              self_.id.incarnation, {}, out);
   }
+}
+
+void Membership::check_pace(Outbox& out) {
+  // Without looks it could not tell when it is well, and would come and go for ever.
+  const bool can_look = watches_store() && store_tie_ == StoreTie::bound;
+  if (!pace_.is_lagging() || self_.leaving || !can_look) {
+    return;
+  }
+  // Only quick members count, or two slow hosts of a kind would each leave it to the other.
+  std::vector<Member> quick = members();
+  std::erase_if(quick, [this](const Member& member) { return !pace_.is_quick(member.id); });
+  if (is_replaceable(self_, quick)) {
+    end_life("its way to the store is too slow to keep a lease, and those of most members are not",
+             self_.id.incarnation, {}, out);
+  }
+}
+
+/// Whether the last life has ended for a fault that this one has not seen cured yet.
+bool Membership::awaits_cure() const {
+  return !awaited_.empty() || (looks() && pace_.holds_back());
+}
+
+/// Whether this node may join the members that it has heard of. Otherwise it would be ready, fail
+/// requests, and leave again (G18).
+bool Membership::may_return() const {
+  const auto is_member = [this](const std::string& name) {
+    const auto entry = entries_.find(name);
+    return entry != entries_.end() && registry::is_live(entry->second.member);
+  };
+  // A slow host is better than none.
+  const bool is_too_slow = looks() && pace_.holds_back() && is_replaceable(self_, members());
+  return !is_too_slow && std::ranges::none_of(awaited_, is_member);
 }
 
 // ---- Leaving -----------------------------------------------------------------------------------

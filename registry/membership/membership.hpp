@@ -12,6 +12,7 @@
 #include "base/random.hpp"
 #include "registry/member.hpp"
 #include "registry/membership/detours.hpp"
+#include "registry/membership/store_pace.hpp"
 #include "registry/membership/strangers.hpp"
 #include "registry/messages.hpp"
 #include "registry/options.hpp"
@@ -58,8 +59,10 @@ class Membership {
   /// Ends this life if it has to give way because of a broken link or a split; see Detours and
   /// Strangers.
   void check_links(const std::vector<Life>& lives, Now now, Outbox& out);
-  /// See ClusterOptions::awaited. Call it before start().
-  void await(std::string node) { awaited_ = std::move(node); }
+  /// Ends this life if it has a much slower way to the store than the others; see StorePace.
+  void check_pace(Outbox& out);
+  /// See ClusterOptions::awaited and awaits_quick_store. Call it before start().
+  void await(std::vector<std::string> nodes, bool awaits_quick_store);
   /// See ClusterOptions. Call it before start().
   void tie_to_store(StoreTie tie, bool discovers_by_store) {
     store_tie_ = tie;
@@ -106,7 +109,8 @@ class Membership {
   [[nodiscard]] const Strangers& strangers() const { return strangers_; }
   /// The suspects whose time to answer is over.
   [[nodiscard]] std::set<base::NodeId> silent() const;
-  [[nodiscard]] const std::string& awaited() const { return awaited_; }
+  [[nodiscard]] const std::vector<std::string>& awaited() const { return awaited_; }
+  [[nodiscard]] StorePace& pace() { return pace_; }
   [[nodiscard]] bool is_ready() const { return ready_; }
   /// Whether this incarnation has left or was declared down. It sends no answers then.
   [[nodiscard]] bool is_over() const { return over_; }
@@ -172,6 +176,8 @@ class Membership {
   [[nodiscard]] bool awaits_contact(Now now) const;
   void join_if_proven(Entry& entry, Now now, Outbox& out);
   void join(const State& message, Now now, Outbox& out);
+  [[nodiscard]] bool awaits_cure() const;
+  [[nodiscard]] bool may_return() const;
 
   // News about a member, and their effects.
   void hear(const Member& said, const base::NodeId& by, Now now, Outbox& out);
@@ -235,11 +241,12 @@ class Membership {
   std::map<std::uint64_t, Relay> relays_;
   Detours detours_{options_.detour_max};
   Strangers strangers_{self_.id, self_.address, options_.split_after};
+  StorePace pace_{self_.id.name};
   Looks looks_;
   std::vector<std::string> found_;  ///< addresses from the store
   Now kept_out_until_{};            ///< by a cluster with another store, which may return
   bool has_told_leaving_ = false;   ///< the store
-  std::string awaited_;
+  std::vector<std::string> awaited_;
   std::uint64_t sequence_ = 0;
   std::uint32_t health_ = 0;  ///< 0 is well
   base::TimePoint started_at_;

@@ -167,14 +167,16 @@ void Membership::join(const State& message, Now now, Outbox& out) {
     store_ = message.store;
   }
   hear_all(message.members, from, now, out);
-  const auto awaited = entries_.find(awaited_);
-  if (awaited == entries_.end() || !registry::is_live(awaited->second.member)) {
+  if (may_return()) {
     become_ready(out);
     return;
   }
   started_at_ = now;  // there is a cluster, so do not form one
-  if (awaited->second.linked) {
-    out.send(awaited->second.member.id, Ping{++sequence_, {}});
+  for (const std::string& name : awaited_) {
+    if (const auto awaited = entries_.find(name);
+        awaited != entries_.end() && awaited->second.linked) {
+      out.send(awaited->second.member.id, Ping{++sequence_, {}});
+    }
   }
 }
 
@@ -348,6 +350,10 @@ void Membership::apply(Entry& entry, const Member& said, const base::NodeId& by,
     suspect(entry, by, now, out);
   } else {
     const bool was_suspect = known.state == MemberState::suspect;
+    // It has objected through others. With several broken links, often no helper reaches it.
+    if (entry.suspicion && entry.suspicion->own && by != known.id) {
+      detours_.note_detour(known.id, now);
+    }
     known.state = known.leaving ? MemberState::leaving : MemberState::up;
     entry.suspicion.reset();
     if (was_suspect) {

@@ -182,7 +182,7 @@ void Membership::on(const base::NodeId& from, const Ack& message, Now now, Outbo
     return;
   }
   detours_.note_direct_answer(from);
-  if (from.name == awaited_) {
+  if (std::erase(awaited_, from.name) > 0 && may_return()) {
     become_ready(out);
   }
   const auto relay = relays_.find(message.sequence);
@@ -288,7 +288,7 @@ std::vector<base::NodeId> Membership::pick_linked(std::size_t count, const base:
   std::vector<base::NodeId> picked;
   for (const auto& [name, entry] : entries_) {
     if (entry.linked && registry::is_live(entry.member) && !entry.suspicion &&
-        entry.member.id != except) {
+        entry.member.id != except && !detours_.contains(entry.member.id)) {
       picked.push_back(entry.member.id);
     }
   }
@@ -303,9 +303,17 @@ void Membership::exchange(Now now, Outbox& out) {
   if (next_exchange_ > now) {
     return;
   }
-  next_exchange_ = now + (awaited_.empty() ? options_.exchange_interval : options_.probe_interval);
-  for (const base::NodeId& to : pick_linked(1, self_.id)) {
+  next_exchange_ = now + (awaits_cure() ? options_.probe_interval : options_.exchange_interval);
+  const std::vector<base::NodeId> picked = pick_linked(1, self_.id);
+  for (const base::NodeId& to : picked) {
     send_state(to, out);
+  }
+  // A node that waits outside suspects all members after a cut, and none hears that or objects.
+  // It would never get the state with which it joins.
+  for (const auto& [name, entry] : entries_) {
+    if (picked.empty() && !ready_ && entry.linked && entry.suspicion) {
+      send_state(entry.member.id, out);
+    }
   }
 }
 
@@ -375,7 +383,8 @@ void Membership::tick_looks(Now now, Outbox& out) {
   looks_.next = now + look_repeat;
   StoreRequest look;
   look.only_reads = true;
-  if (looks_.next_report <= now) {
+  // A report costs as much as a renewal. So it shows whether this node could keep a lease.
+  if (looks_.next_report <= now || pace_.holds_back()) {
     looks_.next_report = now + look_repeat;
     look.presence.address = self_.address;
   }
@@ -392,9 +401,8 @@ void Membership::on_look(const StoreAnswer& answer, Now now, Outbox& out) {
             .was_used = answer.was_used,
             .next_report = looks_.next_report,
             .company = company(now, true)};
-  if (!strangers_.may_run(awaited_)) {
-    awaited_.clear();
-  }
+  std::erase_if(awaited_, [this](const std::string& name) { return !strangers_.may_run(name); });
+  pace_.on_look(answer.lives, now);
   // A node that joins in the usual time costs the store no commit.
   if (const Hindrance why = hindrance(); why != Hindrance::none && why != Hindrance::no_seed) {
     looks_.next_report = std::min(looks_.next_report, now + 2 * look_repeat);
@@ -437,11 +445,14 @@ void Membership::on_renewal(const StoreAnswer& answer, Now now) {
 }
 
 void Membership::add_presence(StoreRequest& renewal) {
+  renewal.presence.unreached = detours_.report();
   if (!watches_store()) {
     return;
   }
   // Each time, because a node of 0.4.0 drops it when it writes a snapshot.
-  renewal.presence = {self_.address, static_cast<std::uint32_t>(side().nodes), self_.leaving};
+  renewal.presence.address = self_.address;
+  renewal.presence.members = static_cast<std::uint32_t>(side().nodes);
+  renewal.presence.is_leaving = self_.leaving;
   if (self_.leaving && !std::exchange(has_told_leaving_, true)) {
     renewal.only_reads = false;
   }

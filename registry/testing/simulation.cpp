@@ -94,6 +94,7 @@ void Simulation::start_node(const std::string& name, const SelfDown& last_life) 
   ClusterOptions options = options_;
   options.contacts = last_life.contacts;
   options.awaited = last_life.awaited;
+  options.awaits_quick_store = last_life.awaits_quick_store;
   if (!world_.leases.empty()) {
     options.names = options.names.with_lease(world_.leases[random_.below(world_.leases.size())]);
   }
