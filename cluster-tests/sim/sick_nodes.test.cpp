@@ -404,6 +404,7 @@ class Epidemic : public Ward {
     }
     if ((kinds & 2U) != 0) {
       const char node = sicken("flapping");
+      flapper_ = {node};
       const milliseconds cut = between(5500, 12'000);
       flap({node}, cut, between(3000, 8000));
     }
@@ -433,7 +434,10 @@ class Epidemic : public Ward {
 
   std::string judge(const std::string& unfit, bool is_one_kind) {
     const std::string failed = failures_in(seconds{12});
-    const std::string told = with_condition("split") + with_condition("store_distant");
+    std::string told = with_condition("split") + with_condition("store_distant");
+    // If most nodes lose their lives, a flapping one is ready between its cuts. In them it reports
+    // `paused` or `joining`.
+    told += 2 * stayed().size() < nodes.size() ? flapper_ : "";
     const bool must_serve = is_one_kind && has_room(unfit);
     if (!failed.empty() &&
         (must_serve || those([&](char at) { return has(failed, at) && has(told, at); }).empty())) {
@@ -479,6 +483,7 @@ class Epidemic : public Ward {
   }
 
   std::string sick_;
+  std::string flapper_;
   std::string story_;
 };
 

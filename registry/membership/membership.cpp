@@ -320,8 +320,8 @@ void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& ou
   }
   // A node that has just left has a life still, and must not count twice.
   const auto waiting = std::ranges::count_if(strangers_.all(), [&](const Stranger& node) {
-    return node.kind == Stranger::Kind::waiting &&
-           std::ranges::none_of(lives, [&](const Life& one) { return one.id.name == node.id.name; });
+    const auto is_its_life = [&](const Life& life) { return life.id.name == node.id.name; };
+    return node.kind == Stranger::Kind::waiting && std::ranges::none_of(lives, is_its_life);
   });
   std::string names;
   for (const base::NodeId& winner :
