@@ -14,4 +14,11 @@ foreach(name applications backup class_changes deployment failover full_disk goi
   set_tests_properties(stores.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600 ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/clients/python;TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
 endforeach()
+# These take minutes, so only `ctest -C endurance` runs them.
+foreach(name SickMachine SickNetwork)
+  add_test(NAME endurance.${name} CONFIGURATIONS endurance
+    COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/sick_nodes.test.py ${name})
+  set_tests_properties(endurance.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1500 ENVIRONMENT
+    "TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
+endforeach()
 troupe_cluster_tests(BUSY stores.applications stores.deployment stores.failover stores.witness)
