@@ -495,5 +495,9 @@ TEST(SickNodesAtRandom, LeaveWhileTheHealthyOnesServe) {
   }
 }
 
+TEST(SickNodesAtRandom, DoNotTakeTheHealthyOnesAlongIfHalfLeaveTogether) {
+  EXPECT_EQ(Epidemic{186}.run(), "");
+}
+
 }  // namespace
 }  // namespace troupe::harness

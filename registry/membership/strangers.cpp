@@ -60,6 +60,7 @@ void Strangers::on_answer(const StoreAnswer& answer, const TieOf& tie_of, Now no
   bool is_occupied = false;
   for (auto& [id, node] : nodes_) {
     node.quiet += passed;
+    node.tied += passed;
     node.watched_since = gap > 2 * renewal_gap_max ? now : node.watched_since;
     node.apart += node.is_running() ? passed : base::Duration{};
     is_occupied = is_occupied || (node.is_running() && !node.waits);
@@ -77,7 +78,8 @@ void Strangers::on_answer(const StoreAnswer& answer, const TieOf& tie_of, Now no
   });
   for (auto& [id, node] : nodes_) {
     node.is_gone = node.is_gone || std::ranges::count(answer.gone, id) != 0;
-    node.tie = tie_of(id);
+    const Tie before = std::exchange(node.tie, tie_of(id));
+    node.tied = node.tie > before ? base::Duration{} : node.tied;
     node.apart = node.tie == Tie::reached ? base::Duration{} : node.apart;
   }
 }
@@ -172,7 +174,10 @@ std::optional<Life> Strangers::winner_over(const Side& own) const {
     const Side side{std::min(told == 0 ? untold : told, rivals.size()), rival->life.id};
     // Between members, sides that are all too small go on with the names that they hold.
     const bool may_win = rival->tie == Tie::none || (told != 0 && 2 * side.nodes >= running);
-    if (is_lasting(*rival) && may_win && side.beats(own)) {
+    // A member that has just left for its broken links has been apart for long, and seems to run
+    // for some seconds more. The healthy nodes must not give way to it (G18).
+    const bool has_outlived_its_tie = rival->tied >= 5 * renewal_gap_max;
+    if (is_lasting(*rival) && has_outlived_its_tie && may_win && side.beats(own)) {
       return rival->life;
     }
   }

@@ -86,6 +86,7 @@ class Strangers {
     Now watched_since{};       ///< without a gap in the answers
     base::Duration quiet{};    ///< since its last renewal
     base::Duration apart{};    ///< how long it has run without being reached
+    base::Duration tied{};     ///< since `tie` has last got worse
     [[nodiscard]] bool is_running() const;
   };
 

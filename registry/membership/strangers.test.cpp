@@ -28,13 +28,14 @@ class StrangersOfANode : public ::testing::Test {
         life.renewals += do_lives_renew ? 1 : 0;
       }
       now_ += pause;
-      strangers_.on_answer(answer_, [](const base::NodeId&) { return Strangers::Tie::none; }, now_);
+      strangers_.on_answer(answer_, [this](const base::NodeId&) { return tie_; }, now_);
     }
   }
 
   const base::NodeId self_{"self", 5};
   Strangers strangers_{self_, "tcp://self", seconds{10}};
   StoreAnswer answer_;
+  Strangers::Tie tie_ = Strangers::Tie::none;
   base::TimePoint now_;
 };
 
@@ -76,6 +77,17 @@ TEST_F(StrangersOfANode, WinOnlyAsOneSide) {
   look(1, true);
   EXPECT_TRUE(strangers_.winner_over({1, self_}));
   EXPECT_FALSE(strangers_.winner_over({2, self_}));
+}
+
+TEST_F(StrangersOfANode, DoNotWinByLeavingTheCluster) {
+  add("a", 1, 2);
+  tie_ = Strangers::Tie::unreached;
+  look(20, true);
+  tie_ = Strangers::Tie::none;
+  look(2, false);
+  EXPECT_FALSE(strangers_.winner_over({1, self_}));
+  look(4, true);
+  EXPECT_TRUE(strangers_.winner_over({1, self_}));
 }
 
 TEST_F(StrangersOfANode, AreNotOutnumberedIfTheyWouldNotGiveWay) {
