@@ -173,7 +173,7 @@ class Cluster {
   /// until the next input.
   [[nodiscard]] const Record* find(std::string_view name) const;
   /// What this node should give away: slots, and names with the placement "spread". Their places
-  /// follow from the members. Empty while members come and go, unless `is_quiet` is given.
+  /// follow from the members. Empty during the QuietTime, unless `is_quiet` is given.
   [[nodiscard]] std::vector<Misplaced> misplaced(Now now, bool is_quiet = false) const;
   /// All names that are not free, sorted.
   [[nodiscard]] std::vector<Record> names() const;

@@ -608,7 +608,7 @@ void TreeSupervisor::claim(const std::string& name) {
       reconcile_later(begin_again_after);
     }
   };
-  claims_.claim_slot(place, "any", done);
+  claims_.claim_slot(place, "spread", done);
 }
 
 TreeStrategy TreeSupervisor::strategy_of(const std::string& name) const {

@@ -268,12 +268,19 @@ void Names::read_changes(const StoreAnswer& answer, Outbox& out) {
 
 /// Dealing is expensive, so a deal is kept as long as its members are the same.
 void Names::follow_members(Now now) {
-  if (lives_.take_regrouped()) {
+  const bool has_regrouped = lives_.take_regrouped();
+  if (has_regrouped) {
     const std::size_t rank = std::ranges::count_if(
         lives_.staying(), [this](const Member& member) { return member.id < self_; });
     const auto turn = static_cast<std::int64_t>(rank - std::min(rank, nudged_members_max));
-    moves_at_ = now + options_.quiet_before_moves + turn * turn_to_move;
+    quiet_.restart(now, turn * turn_to_move);
     deals_.clear();
+  }
+  if (quiet_.follow(lives_.staying(), lives_.members(), now) || has_regrouped) {
+    sharing_ = lives_.staying();
+    std::erase_if(sharing_, [this](const Member& member) {
+      return member.id != self_ && quiet_.left_out().contains(member.id);
+    });
     staying_deals_.clear();
     misplaced_.reset();
   }
@@ -398,7 +405,7 @@ void Names::stopped(const std::string& name, std::uint64_t epoch, bool moves,
 }
 
 std::vector<Misplaced> Names::misplaced(Now now, bool is_quiet) const {
-  if (leaving_ || (!is_quiet && now < moves_at_)) {
+  if (leaving_ || (!is_quiet && !quiet_.is_over(now))) {
     return {};
   }
   if (misplaced_) {

@@ -14,6 +14,7 @@
 #include "registry/messages.hpp"
 #include "registry/names/lives.hpp"
 #include "registry/names/name_table.hpp"
+#include "registry/names/quiet_time.hpp"
 #include "registry/names/settings.hpp"
 #include "registry/options.hpp"
 #include "registry/outbox.hpp"
@@ -172,6 +173,7 @@ class Names {
   [[nodiscard]] std::optional<Record> place_again(Record record, bool is_wanted,
                                                   const std::string& why) const;
   [[nodiscard]] base::Result<base::NodeId> place(const Record& record, bool again) const;
+  [[nodiscard]] bool is_spread(const Record& record) const;
   [[nodiscard]] bool may_get_names(const base::NodeId& id) const;
   [[nodiscard]] std::optional<base::NodeId> better_place(const Record& record) const;
   /// The nodes for the slots of each pattern. Empty until they are needed.
@@ -196,6 +198,8 @@ class Names {
   base::NodeId self_;
   NamesOptions options_;
   Lives lives_;
+  QuietTime quiet_{options_.quiet_before_moves};
+  std::vector<Member> sharing_;  ///< Lives::staying() without QuietTime::left_out()
   NameTable table_;
   std::map<std::string, Hold> holds_;
   /// The last holders of free hosted names. They may still have messages for the next ones.
@@ -205,7 +209,7 @@ class Names {
   SettingChanges settings_;
   std::set<std::string> unsettled_;  ///< names whose claims wait for more than a change of the name
   mutable Deals deals_;
-  mutable Deals staying_deals_;    ///< of Lives::staying()
+  mutable Deals staying_deals_;    ///< of sharing_
   /// Empty after the members or this node's names have changed.
   mutable std::optional<std::vector<Misplaced>> misplaced_;
   std::set<std::string> orphans_;  ///< names without a holder that lives
@@ -221,7 +225,6 @@ class Names {
   Now renew_at_ = base::time_never;
   Now read_at_ = base::time_never;
   Now lease_ends_;
-  Now moves_at_;  ///< when names may move, unless the members that stay change before
   std::uint64_t revision_ = 0;
   std::uint64_t boot_ = 0;      ///< of the store
   std::uint64_t unmarked_at_ = 0;

@@ -239,13 +239,20 @@ base::Result<base::NodeId> Names::place(const Record& record, bool again) const 
 /// suspects count, so that nothing moves because of them, but they get nothing.
 std::optional<base::NodeId> Names::better_place(const Record& record) const {
   const bool may_move = record.respawn && record.state == NameState::bound &&
-                        (is_slot(record.name) || record.placement == "spread");
+                        (is_slot(record.name) || is_spread(record));
   if (!may_move || !may_get_names(self_)) {
     return std::nullopt;
   }
-  const auto node = place_among(lives_.staying(), staying_deals_, record, true);
+  const auto node = place_among(sharing_, staying_deals_, record, true);
   return node && node.value() != self_ && may_get_names(node.value()) ? std::optional{node.value()}
                                                                       : std::nullopt;
+}
+
+/// Up to 0.5.0, a tree claimed its hosted names with "any", and the store still has those records.
+/// A place by load would change with each move, so they go by their hash too.
+bool Names::is_spread(const Record& record) const {
+  return record.placement == "spread" || (record.placement == "any" && record.kind == record.name &&
+                                          table_.find(tree_of(record.name)) != nullptr);
 }
 
 bool Names::may_get_names(const base::NodeId& id) const {
@@ -256,7 +263,9 @@ bool Names::may_get_names(const base::NodeId& id) const {
 base::Result<base::NodeId> Names::place_among(const std::vector<Member>& members, Deals& deals,
                                               const Record& record, bool again) const {
   if (!is_slot(record.name)) {
-    return registry::place(parse_placement(record.placement).value_or(Placement{}),
+    const std::string_view placement =
+        is_spread(record) ? std::string_view{"spread"} : record.placement;
+    return registry::place(parse_placement(placement).value_or(Placement{}),
                            {.name = record.name,
                             .kind = record.kind,
                             .requester = again ? record.claim.requester : self_,
