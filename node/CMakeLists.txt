@@ -17,7 +17,7 @@ troupe_module(node
     loop/cluster_loop.hpp loop/cluster_thread.hpp
     migration/child_work.hpp migration/drain_pacer.hpp migration/drainer.hpp migration/handover.hpp
     migration/load_balancer.hpp migration/rebalancer.hpp migration/relief_plan.hpp
-    migration/silent_peers.hpp
+    migration/failing_slots.hpp migration/silent_peers.hpp
     monitoring/busy_sampler.hpp monitoring/job_watch.hpp monitoring/load_book.hpp
     monitoring/merging.hpp monitoring/metrics.hpp monitoring/node_watch.hpp
     monitoring/pool_health.hpp monitoring/queues.hpp monitoring/topic_clients.hpp
@@ -58,6 +58,7 @@ troupe_module(node
     loop/cluster_loop.cpp loop/cluster_thread.cpp
     migration/child_work.cpp migration/drain_pacer.cpp migration/drainer.cpp migration/handover.cpp
     migration/load_balancer.cpp migration/rebalancer.cpp migration/relief_plan.cpp
+    migration/failing_slots.cpp
     monitoring/busy_sampler.cpp monitoring/job_watch.cpp monitoring/load_book.cpp
     monitoring/merging.cpp monitoring/metrics.cpp monitoring/node_watch.cpp
     monitoring/otlp_settings.cpp monitoring/otlp_verdict.cpp monitoring/pool_health.cpp
@@ -88,7 +89,7 @@ troupe_module(node
     control/conditions.test.cpp control/overload.test.cpp control/why.test.cpp
     hosting/hosted_kinds.test.cpp
     loop/cluster_thread.test.cpp
-    migration/relief_plan.test.cpp
+    migration/failing_slots.test.cpp migration/relief_plan.test.cpp
     monitoring/metrics.test.cpp monitoring/otlp_settings.test.cpp monitoring/otlp_verdict.test.cpp
     monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp
     names/cluster_store.test.cpp names/join_report.test.cpp names/names_access.test.cpp

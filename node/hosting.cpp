@@ -47,6 +47,9 @@ Hosting::Hosting(Parts parts)
   parts_.names.set_starter(locator_);
   locator_.set_defer_behind_stop(std::bind_front(&Orders::defer_behind_stop, &orders_));
   catalog_.set_on_listed([this](base::WallTime due) { waker_.on_listed(due); });
+  catalog_.set_on_failed_start([this](Catalog::FailedStart failed) {
+    parts_.loop.post([this, own = std::move(failed)] { failing_.on_failed_start(own); });
+  });
   waker_.listen_to_senders();
 }
 

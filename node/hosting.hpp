@@ -11,6 +11,7 @@
 #include "node/hosting/name_options.hpp"
 #include "node/hosting/orders.hpp"
 #include "node/migration/drainer.hpp"
+#include "node/migration/failing_slots.hpp"
 #include "node/migration/handover.hpp"
 #include "node/migration/load_balancer.hpp"
 #include "node/migration/rebalancer.hpp"
@@ -151,6 +152,8 @@ class Hosting {
   [[nodiscard]] control::ListReply list_actors(const control::List& request) const;
   /// See Rebalancer::pins().
   [[nodiscard]] const std::string& pins() const { return rebalancer_.pins(); }
+  /// See FailingSlots::text().
+  [[nodiscard]] std::string failing_starts() const { return failing_.text(); }
   [[nodiscard]] std::uint64_t moves_by_load() const { return rebalancer_.moves_by_load(); }
   [[nodiscard]] const Evictor& evictor() const { return evictor_; }
   /// See registry::Cluster::set(). The caller sees in the settings whether it has worked.
@@ -199,6 +202,7 @@ class Hosting {
   WakePacer pacer_;
   Waker waker_;
   Rebalancer rebalancer_;
+  FailingSlots failing_{parts_.system, claims_, catalog_, rebalancer_};
   LoadBalancer balancer_;
   Drainer drainer_;
   RuleKeeper rules_{parts_.system, claims_, catalog_};

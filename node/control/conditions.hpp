@@ -33,6 +33,7 @@ struct Symptoms {
   base::TimePoint stuck_since = base::time_never;
   /// See WorkBook::quarantined().
   std::map<std::string, std::vector<std::string>> quarantined{};
+  std::string failing_starts{};                        ///< see FailingSlots::text()
   std::string shortage{};                              ///< see RunBook::shortage()
   std::map<std::string, base::Release> old_members{};  ///< by name
   std::string split{};                                 ///< see JoinReport
@@ -59,6 +60,7 @@ class Conditions {
     overloaded,
     old_snapshot,
     quarantine,
+    starts_failing,
     process_shortage,
     old_member,
     split,

@@ -21,6 +21,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{.old_members = {{"n2", base::Release::v0_3}}}, "live ready old_member"},
       {{.store_distant = "2400 ms"}, "live ready store_distant"},
       {{.unsteady = "twice"}, "live unsteady"},
+      {{.failing_starts = "actors fail to start"}, "live ready starts_failing"},
       {{.left_threads = 31}, "live ready jobs_stuck"},
       {{.quarantined = {{"renderers", {"n2"}}}}, "live ready quarantine"},
       {{.left_threads = 32}, " hanging jobs_stuck"},

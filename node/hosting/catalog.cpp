@@ -523,6 +523,13 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
                    : exit.reason == ExitReason::stopped ? End::Cause::stopped
                                                         : End::Cause::failed,
           .failed_starts = count_failed_starts(name, exit.has_failed_start && !was_ordered)};
+  // No other node would help an actor that stops itself or has an unreadable state. A tree that
+  // still restarts the name counts its failures, and a move would reset that count.
+  if (on_failed_start_ && !moves && end.failed_starts > 0 &&
+      (exit.reason == ExitReason::crashed || !exit.actor) &&
+      (verdict == Verdict::in_no_tree || verdict == Verdict::given_up)) {
+    on_failed_start_({slot, name, verdict == Verdict::given_up});
+  }
   if (base::WaitingList::holds(exit.due) || base::ExpiryList::holds(exit.due)) {
     if (on_listed_) {
       on_listed_(exit.due);

@@ -111,6 +111,17 @@ class Catalog {
     on_listed_ = std::move(function);
   }
 
+  struct FailedStart {
+    std::string slot;
+    std::string name;
+    bool is_given_up = false;  ///< by its tree
+  };
+  /// The function learns of each activation in an open slot whose start has thrown, or whose actor
+  /// could not be made. It must not call the Catalog at once.
+  void set_on_failed_start(std::function<void(FailedStart)> function) {
+    on_failed_start_ = std::move(function);
+  }
+
   // The life of a slot.
   /// This node holds the slot from now on. Nothing starts in it before open().
   void receive(const registry::Record& record);
@@ -238,6 +249,7 @@ class Catalog {
   const std::function<void()> on_closed_;
   Gate* gate_ = nullptr;
   std::function<void(base::WallTime)> on_listed_;
+  std::function<void(FailedStart)> on_failed_start_;
   const Activator::OnExit on_exit_ = std::bind_front(&Catalog::on_exit, this);
   std::function<bool(const std::string&)> stays_open_;  ///< empty unless the node drains
   std::map<std::string, Slot> slots_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
@@ -69,6 +70,7 @@ void Rebalancer::start() {
 void Rebalancer::reset() {
   moves_.clear();
   reliefs_.clear();
+  failing_.clear();
   guests_.clear();
   backoffs_.clear();
   pinned_.clear();
@@ -85,6 +87,11 @@ void Rebalancer::move_for_load(const std::string& slot, const base::NodeId& to) 
     loop_.post([this] { move_next(); });
   }
   reliefs_[slot] = to;
+}
+
+void Rebalancer::move_for_failed_starts(const std::string& slot, const base::NodeId& to) {
+  failing_.insert(slot);
+  move_for_load(slot, to);
 }
 
 bool Rebalancer::has_come_within(const std::string& slot, base::Duration time) const {
@@ -125,7 +132,7 @@ void Rebalancer::move_next() {
     } else if (moves_.size() == slots_max || actors > batch_actors_max) {
       return false;
     }
-    moves_.try_emplace(slot, Move{slot, ++moves_begun_, relief});
+    moves_.try_emplace(slot, Move{slot, ++moves_begun_, relief, failing_.erase(slot) > 0});
     return true;
   };
   while (!reliefs_.empty() && add(reliefs_.begin()->first, reliefs_.begin()->second)) {
@@ -161,10 +168,13 @@ void Rebalancer::end_move(const std::string& slot, base::Duration pause) {
 
 /// Work pins no actor, because it comes to an end.
 void Rebalancer::survey(const std::string& slot, std::function<void(const Pins&)> done) {
-  using Ties = std::map<std::string, actors::Tie>;
+  // An actor that does not run yet drops the call, and has no tie.
+  using Ties = std::map<std::string, std::optional<actors::Tie>>;
   const auto ties = collected<Ties>([&loop = loop_, done = std::move(done)](const Ties& all) {
     Pins pins{all.size(), {}};
-    for (const auto& [name, tie] : all) {
+    for (const auto& [name, answer] : all) {
+      const actors::Tie tie = answer.value_or(actors::Tie::none);
+      pins.running += answer ? 1 : 0;
       if (pins.first.empty() && tie != actors::Tie::none && tie != actors::Tie::work) {
         pins.first = "'" + name + "' " + std::string{actors::to_string(tie)};
         pins.tie = tie;
@@ -274,7 +284,10 @@ void Rebalancer::begin(const Move& move, const Pins& pins) {
   if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
     end_move(move.slot, after_pinned);  // it ends without us
   } else if (pins.first.empty()) {
-    run_after(system_, move_time_max, [this, move] { give_up(move); });
+    // A start that throws uses up its restarts first, and no working actor waits meanwhile.
+    if (!move.is_failing) {
+      run_after(system_, move_time_max, [this, move] { give_up(move); });
+    }
     catalog_.begin_move(move.slot, move.relief);
   } else {
     base::log(base::LogLevel::debug, "node", "'{}' stays here: {}", move.slot, pins.first);
@@ -320,7 +333,7 @@ void Rebalancer::on_changed(const registry::Record& record) {
   }
   if (move != moves_.end() && record.state != registry::NameState::starting &&
       (held == nullptr || held->state != Catalog::Slot::State::moving)) {
-    moves_by_load_ += !is_here && !move->second.relief.name.empty() ? 1 : 0;
+    moves_by_load_ += !is_here && !move->second.relief.name.empty() && !move->second.is_failing ? 1 : 0;
     backoffs_.erase(record.name);
     end_move(record.name, {});
   }

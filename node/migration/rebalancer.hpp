@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,7 +29,8 @@ namespace troupe::node {
 /// too long, and is tried again after a backoff. Slots move in batches, which share their commits.
 ///
 /// The LoadBalancer also sends busy slots to a node with less load, the *relief*. Such a slot is a
-/// *guest* there. It stays while it is busy, or the steps above would send it straight back.
+/// *guest* there. It stays while it is busy, or the steps above would send it straight back. A slot
+/// that FailingSlots gives away is a guest too.
 ///
 /// Owned by the cluster thread.
 class Rebalancer {
@@ -38,6 +40,7 @@ class Rebalancer {
     std::size_t actors = 0;
     std::string first;  ///< why the first pinned actor stays, as a sentence; empty if none does
     actors::Tie tie = actors::Tie::none;  ///< of that actor
+    std::size_t running = 0;              ///< the actors that are past their start
   };
   /// A batch has at least one slot, and otherwise at most so many slots and awake actors.
   static constexpr std::size_t batch_slots_max = 64;
@@ -64,6 +67,8 @@ class Rebalancer {
   void plan(std::function<void(std::vector<control::MoveRow>)> done);
   /// The slot moves with the next batch, unless it is pinned then.
   void move_for_load(const std::string& slot, const base::NodeId& to);
+  /// The same for a slot whose starts fail here. It waits for those that are under way.
+  void move_for_failed_starts(const std::string& slot, const base::NodeId& to);
   /// Calls back on the cluster thread.
   void survey(const std::string& slot, std::function<void(const Pins&)> done);
   [[nodiscard]] bool has_guests() const { return !guests_.empty(); }
@@ -80,7 +85,8 @@ class Rebalancer {
   struct Move {
     std::string slot;
     std::uint64_t number = 0;
-    base::NodeId relief{};  ///< empty unless it moves for its load
+    base::NodeId relief{};  ///< empty unless it moves for its load, or is failing
+    bool is_failing = false;
   };
   struct Guest {
     base::TimePoint since{};
@@ -113,6 +119,7 @@ class Rebalancer {
   TreeSupervisor& trees_;
   std::map<std::string, Move> moves_;            ///< of the present batch
   std::map<std::string, base::NodeId> reliefs_;  ///< for the next one
+  std::set<std::string> failing_;                ///< those of them whose starts fail
   std::map<std::string, Guest> guests_;
   std::map<std::string, Retry> backoffs_;
   std::map<std::string, Pins> pinned_;  ///< by slot, as of its last attempt to move
