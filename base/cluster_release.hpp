@@ -12,6 +12,7 @@ enum class Release : std::uint8_t {
   v0_3,  ///< knows waiting lists, the ExpiryList, schedules, and the plans and pauses of batches
   v0_4,
   v0_5,
+  v0_6,
 };
 
 /// The oldest release among the members of a cluster; see registry::release_of(). It decides

@@ -297,7 +297,7 @@ registry::Self NodeCore::self() const {
   std::map<std::string, std::string> labels = config_.labels;
   labels[registry::weight_label] = std::to_string(config_.weight);
   labels[registry::lists_label] = "1";
-  labels[registry::release_0_4_label] = registry::release_0_5_value;
+  labels[registry::release_0_4_label] = registry::release_0_6_value;
   return {id(), transport_.address(), std::move(labels), std::move(hosts), own_store_};
 }
 

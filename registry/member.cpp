@@ -66,13 +66,16 @@ std::optional<base::Release> release_of(const Member& member) {
     return std::nullopt;
   }
   if (const auto label = member.labels.find(release_0_4_label); label != member.labels.end()) {
+    if (label->second >= release_0_6_value) {
+      return base::Release::v0_6;
+    }
     return label->second >= release_0_5_value ? base::Release::v0_5 : base::Release::v0_4;
   }
   return member.labels.contains(lists_label) ? base::Release::v0_3 : base::Release::v0_2;
 }
 
 base::ClusterRelease release_of(const std::vector<Member>& members) {
-  base::Release oldest = base::Release::v0_5;
+  base::Release oldest = base::Release::v0_6;
   for (const Member& member : members) {
     if (!is_dead(member)) {
       oldest = std::min(oldest, release_of(member).value_or(oldest));

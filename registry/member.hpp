@@ -52,6 +52,7 @@ inline constexpr const char* lists_label = "troupe/lists";
 inline constexpr const char* release_0_4_label = "troupe/0.4";
 /// Its value from 0.5.0 on. A label of its own would show among the user's on a node of 0.4.0.
 inline constexpr const char* release_0_5_value = "5";
+inline constexpr const char* release_0_6_value = "6";
 inline constexpr std::uint32_t weight_max = 100;
 /// From 1 to weight_max. 0 for a node that knows neither weights nor moves by load.
 [[nodiscard]] std::uint32_t weight_of(const Member& member);

@@ -46,5 +46,14 @@ TEST(Members, HaveRelease05OnceTheLastOneOf04HasGone) {
   EXPECT_TRUE(release_of(members).is_at_least(base::Release::v0_5));
 }
 
+TEST(Members, HaveRelease06OnceTheLastOneOf05HasGone) {
+  std::vector<Member> members(2);
+  members[0].labels = {{release_0_4_label, release_0_6_value}};
+  members[1].labels = {{release_0_4_label, release_0_5_value}};
+  EXPECT_TRUE(release_of(members).is_before(base::Release::v0_6));
+  members[1].state = MemberState::left;
+  EXPECT_TRUE(release_of(members).is_at_least(base::Release::v0_6));
+}
+
 }  // namespace
 }  // namespace troupe::registry
