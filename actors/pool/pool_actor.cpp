@@ -24,6 +24,11 @@ namespace {
 /// While a retired worker waits in a coroutine, it is looked at so often.
 constexpr base::Duration retired_interval = std::chrono::milliseconds{10};
 
+/// A retry waits for at most this time for a crew that takes nothing.
+constexpr base::Duration retry_wait_max = std::chrono::minutes{1};
+/// Each look at the retries passes at most so many that wait, because it follows each message.
+constexpr std::size_t passed_retries_max = 64;
+
 /// Whether the error says that the worker is gone, and not what it thinks of the message.
 bool is_end(base::Outcome outcome) {
   return outcome == base::Outcome::stopped || outcome == base::Outcome::node_lost ||
@@ -91,7 +96,7 @@ PoolActor::~PoolActor() {
       returned_.push_back(job);
     }
   }
-  for (auto* queue : {&returned_, &waiting_}) {
+  for (auto* queue : {&retries_, &returned_, &waiting_}) {
     for (const Job& job : *queue) {
       if (job->may_have_run || job->broadcast) {
         job->refuse(system().core(), base::Outcome::stopped, "the pool has ended");
@@ -122,10 +127,12 @@ void PoolActor::on_unhandled(Envelope&& message) {
   const auto job = std::make_shared<PoolJob>();
   job->asker = ReplyRight{message->take_reply(), message->by_name, message->deadline};
   job->message = std::move(message);
-  if (!returned_.empty() || !waiting_.empty() || !route(job)) {
+  if (!retries_.empty() || !returned_.empty() || !waiting_.empty() || !route(job)) {
     waiting_.push_back(job);
   }
-  if (waiting() > 0 && !(desk_->wants_room.load(std::memory_order_seq_cst) && !is_full())) {
+  // While retries wait for some crews, the others may have room for this message.
+  if (!retries_.empty() ||
+      (waiting() > 0 && !(desk_->wants_room.load(std::memory_order_seq_cst) && !is_full()))) {
     go_on();
   }
 }
@@ -165,7 +172,11 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
   }
   const bool may_repeat = has_run ? job->is_idempotent && ++job->attempts < attempts_max
                                   : job->is_idempotent || !job->may_have_run;
-  if (job->message && is_end(error.outcome) && may_repeat && !is_broadcast) {
+  if (job->message && is_end(error.outcome) && may_repeat && !is_broadcast &&
+      !(has_run && leaves_retry_to_pool(*job))) {
+    if (has_run && !job->worker->site.empty() && !job->had_turn_in_key) {
+      job->failed_at.push_back(job->worker->site);
+    }
     wait_again(job);
   } else if (has_run && job->attempts >= attempts_max) {
     // With this outcome, no other pool and no asker's node begins it again.
@@ -175,6 +186,16 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
     job->answer(std::move(reply));
   }
   go_on();
+}
+
+/// The fault may be this node's, so a crew tries an ask once, and its pool counts the attempts (G11).
+bool PoolActor::leaves_retry_to_pool(const PoolJob& job) const {
+  // A key stays with its crew, for its order. So does a tell, which has no deadline: it would be
+  // lost if the pool's actor moved meanwhile, whereas an asker's node repeats an ask.
+  const bool may_leave_crew = !job.had_turn_in_key && job.message->deadline != base::time_never;
+  // A crew of 0.5.0 would add its own three attempts to those before.
+  return setup_->is_crew && may_leave_crew &&
+         desk_->system->release().is_at_least(base::Release::v0_6);
 }
 
 void PoolActor::run_ended(const std::string& site, const SiteRun& run, RunReport::State state) {
@@ -221,7 +242,7 @@ std::uint32_t PoolActor::unfinished_messages() const {
 // Waiting.
 
 std::size_t PoolActor::waiting() const {
-  return returned_.size() + waiting_.size() + bound_ + queued_for_keys_;
+  return retries_.size() + returned_.size() + waiting_.size() + bound_ + queued_for_keys_;
 }
 
 bool PoolActor::is_full() const {
@@ -283,6 +304,7 @@ bool PoolActor::give_what_waits() {
   if (setup_->routing == Routing::by_key) {
     free_keys();
   }
+  give_retries();
   while (is_turn_of_offers() ? give_offer() || give_message() : give_message() || give_offer()) {
   }
   pass_held_offers();
@@ -310,6 +332,45 @@ bool PoolActor::give_message() {
   queue.pop_front();
   dispatcher_.note_message();
   return true;
+}
+
+void PoolActor::give_retries() {
+  for (std::size_t at = 0; at < std::min(retries_.size(), passed_retries_max);) {
+    const Job job = retries_[at];
+    job->crew = choose_for_retry(*job);
+    const bool is_routed = (job->crew != nullptr || is_ending_) && route(job);
+    job->crew.reset();
+    if (is_routed) {
+      retries_.erase(retries_.begin() + static_cast<std::ptrdiff_t>(at));
+    } else {
+      ++at;
+    }
+  }
+}
+
+/// Null while the ask has to wait. It waits for a crew that has not failed it, because a broken
+/// crew fails fast, and so always has room.
+std::shared_ptr<PoolWorker> PoolActor::choose_for_retry(const PoolJob& job) {
+  const base::TimePoint time = now();
+  bool waits = false;
+  for (std::size_t i = 0; i < workers_.size(); ++i) {
+    const std::size_t at = (next_ + i) % workers_.size();
+    PoolWorker& crew = *workers_[at];
+    if (!crew.is_alive || crew.room == 0 ||
+        std::ranges::find(job.failed_at, crew.site) != job.failed_at.end()) {
+      continue;
+    }
+    if (crew.has_room()) {
+      next_ = at + 1;
+      return workers_[at];
+    }
+    // That crew may hang, or run jobs for hours, and the failure may have been by chance. So the
+    // ask keeps as much of its time as the crew has been full.
+    crew.awaited_since = std::min(crew.awaited_since, time);
+    const base::Duration waited = time - crew.awaited_since;
+    waits = waits || (waited < retry_wait_max && time + waited < job.message->deadline);
+  }
+  return waits ? nullptr : choose();
 }
 
 // The jobs of deliver().
@@ -459,7 +520,7 @@ bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_e
 /// For a message that no worker has begun, or that may begin again.
 void PoolActor::wait_again(const Job& job) {
   if (!job->is_offer) {
-    returned_.push_back(job);
+    (job->failed_at.empty() ? returned_ : retries_).push_back(job);
     return;
   }
   job->end_count(false);
@@ -671,6 +732,7 @@ void PoolActor::drop_index() {
 bool PoolActor::give(const std::shared_ptr<PoolWorker>& worker, const Job& job) {
   return guarded(job, [&] {
     job->worker = worker;
+    worker->awaited_since = base::time_never;
     const base::Outcome outcome = begin_job(desk_, job);
     if (outcome != base::Outcome::accepted && outcome != base::Outcome::mailbox_full) {
       worker->is_alive = false;

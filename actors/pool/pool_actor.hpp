@@ -138,6 +138,9 @@ class PoolActor : public Actor {
   [[nodiscard]] bool has_room_for_bound(const PoolWorker& worker) const;
   void give_bound(const std::shared_ptr<PoolWorker>& worker);
   bool give_message();
+  [[nodiscard]] bool leaves_retry_to_pool(const PoolJob& job) const;
+  void give_retries();
+  [[nodiscard]] std::shared_ptr<PoolWorker> choose_for_retry(const PoolJob& job);
   bool give_offer();
   [[nodiscard]] std::uint64_t burst_size(const PoolWorker& crew) const;
   bool continue_burst();
@@ -189,6 +192,7 @@ class PoolActor : public Actor {
   Workers retired_;
   std::unique_ptr<RoomIndex> index_;  ///< of workers_; see index()
   std::deque<Job> returned_;  ///< to be begun again, before those that wait
+  std::deque<Job> retries_;   ///< those that a crew has failed; they hold up no others
   std::deque<Job> waiting_;
   Blame blame_;
   Dispatcher dispatcher_;

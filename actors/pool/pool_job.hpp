@@ -73,6 +73,8 @@ struct PoolWorker {
   bool is_alive = true;
   /// Asks and tells that only this worker may have, and for which it has no room.
   std::deque<std::shared_ptr<PoolJob>> bound{};
+  /// Since then retries have waited for this crew, and it has got nothing.
+  base::TimePoint awaited_since = base::time_never;
   std::atomic<std::size_t> position{no_position};  ///< in the pool's RoomIndex
 
   [[nodiscard]] bool has_room() const {
@@ -120,12 +122,13 @@ struct PoolJob {
   bool is_offer = false;
   bool is_early = false;  ///< see JobOffer
   base::TimePoint offered_at{};
-  std::shared_ptr<PoolWorker> crew;    ///< for which the dispatcher has chosen this offer
+  std::shared_ptr<PoolWorker> crew;    ///< that was chosen for this offer or retry
   std::shared_ptr<const SiteRun> run;  ///< at that crew
   bool is_idempotent = false;
   bool outlasts_reply = false;  ///< its handler writes a stream, and holds its worker's mailbox
   bool may_have_run = false;
   std::uint32_t attempts = 0;
+  std::vector<std::string> failed_at{};  ///< the sites of the crews that have failed it
   std::uint32_t requests = 0;  ///< how often it was given to a worker
   /// The number of the request that is open. Who takes it ends the request: its reply, or a send
   /// that fails. Both can happen when the worker's node is lost.
