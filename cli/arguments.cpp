@@ -745,6 +745,8 @@ class Parser {
         add("rebalance", "Move actors to new nodes, and away from overloaded ones, now",
             [this] { return rebalance_; });
     rebalance.add_flag("--dry-run", rebalance_.is_dry_run, "Only show what would move");
+    rebalance.add_flag("--pinned", rebalance_.moves_pinned,
+                       "Also move actors that lose timers, children or memory, as a drain does");
 
     CLI::App* node = app_.add_subcommand("node", "Show, cordon and drain nodes")->group("Commands");
     node->require_subcommand(1);

@@ -224,6 +224,7 @@ struct CordonCommand {
 };
 struct RebalanceCommand {
   bool is_dry_run = false;
+  bool moves_pinned = false;
 };
 struct LedgerCommand {};
 struct DevCommand {

@@ -303,7 +303,7 @@ const std::vector<CommandHelp>& command_helps() {
        {{Code::unknown, "there is no such node"}}},
       {"rebalance",
        Sort::asks,
-       {"troupe rebalance --dry-run"},
+       {"troupe rebalance --dry-run", "troupe rebalance --pinned"},
        {{Code::partly_done, partial_result}}},
       {"run", Sort::wraps, {"troupe run -- trouped --config trouped.toml"}},
       {"store", Sort::parent, {"troupe store export backup.jsonl --store state"}},

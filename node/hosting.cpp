@@ -43,7 +43,10 @@ Hosting::Hosting(Parts parts)
       balancer_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_,
                 parts_.gauges),
       drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_,
-               parts_.crews) {
+               parts_.crews),
+      slot_drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_,
+                    catalog_, parts_.crews) {
+  rebalancer_.set_empty_slot(std::bind_front(&Drainer::empty_slot, &slot_drainer_));
   parts_.names.set_starter(locator_);
   locator_.set_defer_behind_stop(std::bind_front(&Orders::defer_behind_stop, &orders_));
   catalog_.set_on_listed([this](base::WallTime due) { waker_.on_listed(due); });
@@ -282,18 +285,20 @@ void Hosting::await_start(const std::string& name, int looks, const std::functio
             [this, name, left, then] { await_start(name, left, then); });
 }
 
-void Hosting::plan_moves(std::function<void(std::vector<control::MoveRow>)> done) {
-  rebalancer_.plan([this, done = std::move(done)](const std::vector<control::MoveRow>& by_share) {
+void Hosting::plan_moves(std::function<void(std::vector<control::MoveRow>)> done,
+                         bool moves_pinned) {
+  auto add_by_load = [this, done = std::move(done)](const std::vector<control::MoveRow>& by_share) {
     balancer_.plan([done, by_share](std::vector<control::MoveRow> all) {
       all.insert(all.begin(), by_share.begin(), by_share.end());
       done(std::move(all));
     });
-  });
+  };
+  rebalancer_.plan(std::move(add_by_load), moves_pinned);
 }
 
-void Hosting::rebalance_now() {
+void Hosting::rebalance_now(bool moves_pinned) {
   balancer_.move_planned();
-  rebalancer_.move_now();
+  rebalancer_.move_now(moves_pinned);
 }
 
 // News of the registry.

@@ -104,10 +104,12 @@ class Hosting {
   /// Wakes a sender that sleeps on a waiting list of this node. Calls `then` when it runs, after a
   /// second, or when it is on no list.
   void wake_listed(const std::string& name, const std::function<void()>& then);
-  /// Tells what would move: to even out the shares, and by load.
-  void plan_moves(std::function<void(std::vector<control::MoveRow>)> done);
+  /// Tells what would move: to even out the shares, and by load. For `moves_pinned`, see
+  /// Rebalancer::move_now().
+  void plan_moves(std::function<void(std::vector<control::MoveRow>)> done,
+                  bool moves_pinned = false);
   /// Begins those moves.
-  void rebalance_now();
+  void rebalance_now(bool moves_pinned = false);
   /// See Drainer::start().
   void drain(base::Duration time, std::function<void()> leave);
   [[nodiscard]] Handover& handover() { return handover_; }
@@ -205,6 +207,7 @@ class Hosting {
   FailingSlots failing_{parts_.system, claims_, catalog_, rebalancer_};
   LoadBalancer balancer_;
   Drainer drainer_;
+  Drainer slot_drainer_;  ///< for Drainer::empty_slot()
   RuleKeeper rules_{parts_.system, claims_, catalog_};
   bool was_ready_ = false;
   bool is_draining_ = false;

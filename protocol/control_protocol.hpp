@@ -614,7 +614,9 @@ struct MoveRow {
 struct RebalanceReply {
   std::vector<MoveRow> moves;
   std::vector<std::string> unanswered{};  ///< the nodes that did not answer
-  TROUPE_MESSAGE(RebalanceReply, moves, unanswered)
+  /// Rebalance::moves_pinned was obeyed. False if some node is older than 0.6.0.
+  bool moves_pinned = false;
+  TROUPE_MESSAGE(RebalanceReply, moves, unanswered, moves_pinned)
 };
 /// Moves slots and names to the nodes that should hold them. The nodes do so by themselves after
 /// the same members have been up for 10 seconds, or when one has been overloaded for so long.
@@ -622,7 +624,9 @@ struct Rebalance {
   using Reply = RebalanceReply;
   bool is_dry_run = false;  ///< only tells what would move
   bool here = false;        ///< between nodes: only the names of the node that is asked
-  TROUPE_MESSAGE(Rebalance, is_dry_run, here)
+  /// Also moves actors that lose something by that, as a drain does. A node of 0.5.0 ignores it.
+  bool moves_pinned = false;
+  TROUPE_MESSAGE(Rebalance, is_dry_run, here, moves_pinned)
 };
 
 /// The ledger of one node: sent = delivered + in_flight + the sum of dead. A message to another

@@ -61,12 +61,14 @@ std::vector<control::MoveRow> sum_of(const std::vector<control::MoveRow>& moves)
 /// "account/*: 64 of 256 slots (2113 awake actors) to n4; 3 stay: 'account/9' has a timer".
 std::string describe(const control::MoveRow& move) {
   std::string text = move.names + ": ";
+  const std::string despite = move.why.empty() ? "" : ", although " + move.why;  // with --pinned
   if (move.slots_all == 0) {
-    return text + (move.slots > 0 ? "to " + move.to : "stays on " + move.from + ": " + move.why);
+    return text + (move.slots > 0 ? "to " + move.to + despite
+                                  : "stays on " + move.from + ": " + move.why);
   }
   text += fmt::format("{} of {} slots ({} awake actors) to {}", move.slots, move.slots_all,
                       move.actors, move.to);
-  return move.stay == 0 ? text
+  return move.stay == 0 ? text + despite
                         : text + fmt::format("; {} {}: {}", move.stay,
                                              move.stay == 1 ? "stays" : "stay", move.why);
 }
@@ -216,11 +218,27 @@ std::string why_nothing_moves(Context& context) {
                    fmt::join(overloaded, ", "));
 }
 
+Checked<control::RebalanceReply> ask_to_rebalance(const control::Rebalance& request,
+                                                  Context& context) {
+  auto plan = ask_control(context.asking(), request);
+  if (plan.ok() && request.moves_pinned && !plan->moves_pinned) {
+    return Problem{ExitCode::version, "--pinned needs nodes of 0.6.0",
+                   "some node runs an earlier release", "upgrade all nodes first"};
+  }
+  return plan;
+}
+
 }  // namespace
 
 Done run_command(const RebalanceCommand& command, Context& context) {
-  const auto plan =
-      ask_control(context.asking(), control::Rebalance{.is_dry_run = command.is_dry_run});
+  // A node of 0.5.0 ignores the option, and would begin the other moves. So a dry run comes first.
+  control::Rebalance request{.is_dry_run = command.is_dry_run || command.moves_pinned,
+                             .moves_pinned = command.moves_pinned};
+  auto plan = ask_to_rebalance(request, context);
+  if (plan.ok() && request.is_dry_run != command.is_dry_run) {
+    request.is_dry_run = false;
+    plan = ask_to_rebalance(request, context);
+  }
   if (!plan.ok()) {
     return plan.error();
   }

@@ -495,6 +495,21 @@ TEST(Rebalance, AddsUpWhatGoesToEachNode) {
             "bank: to n4\n");
 }
 
+TEST(Rebalance, MovesPinnedActorsOnlyIfAllNodesCan) {
+  Session session;
+  session.cluster.moves = {{"account/*", "n1", "n4", 30, 256, 90, 0, "'account/9' has a timer"},
+                           {"bank", "n1", "n4", 1, 0, 1, 0, "'bank' has children"}};
+  EXPECT_EQ(session.run({"rebalance", "--pinned"}), ExitCode::done);
+  EXPECT_EQ(session.out,
+            "WHAT MOVES\n"
+            "account/*: 30 of 256 slots (90 awake actors) to n4, although 'account/9' has a timer\n"
+            "bank: to n4, although 'bank' has children\n");
+  EXPECT_EQ(session.cluster.rebalances, 1);
+  session.cluster.moves_pinned = false;
+  EXPECT_EQ(session.run({"rebalance", "--pinned"}), ExitCode::version);
+  EXPECT_EQ(session.cluster.rebalances, 1);
+}
+
 TEST(Drain, ReportsMovedAndLostActors) {
   Session session;
   session.cluster.drained = {"n3", 398, 0, 12800};

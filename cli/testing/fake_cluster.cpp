@@ -123,7 +123,11 @@ base::Result<Answer> FakeCluster::answer_control(const Request& request) {
     const auto cordon = base::from_wire<control::Cordon>(request.body).value();
     return reply_with(control::CordonReply{cordon.node, cordon.is_cordoned});
   }
-  if (name == "Rebalance") return reply_with(control::RebalanceReply{moves});
+  if (name == "Rebalance") {
+    const auto rebalance = base::from_wire<control::Rebalance>(request.body).value();
+    rebalances += rebalance.is_dry_run ? 0 : 1;
+    return reply_with(control::RebalanceReply{moves, {}, rebalance.moves_pinned && moves_pinned});
+  }
   if (name == "Describe") {
     const auto wanted = base::from_wire<control::Describe>(request.body)->name;
     const auto row = named(wanted);

@@ -26,6 +26,8 @@ class FakeCluster final : public Cluster {
   control::LedgerReply ledger;
   control::DrainReply drained;
   std::vector<control::MoveRow> moves;
+  bool moves_pinned = true;  ///< false: it ignores that option, as 0.5.0 does
+  int rebalances = 0;        ///< that were no dry runs
   std::vector<control::NameRow> names;
   std::vector<control::TreeRow> tree;
   control::WhyReply why;  ///< but for `where`

@@ -362,13 +362,19 @@ void ControlActor::on(const control::Cordon& message, actors::ReplyTo<control::C
 Task<control::RebalanceReply> ControlActor::on(control::Rebalance message) {
   check_joined();
   control::RebalanceReply reply;
+  if (message.moves_pinned && !message.here &&
+      !system().core().release().is_at_least(base::Release::v0_6)) {
+    co_return reply;  // an older node would keep its pinned actors, and report success
+  }
+  reply.moves_pinned = message.moves_pinned;
   if (message.here) {
     const actors::Channel<std::vector<control::MoveRow>> planned{1};
-    core_->hosting().plan_moves([planned](auto moves) { (void)planned.try_send(std::move(moves)); });
+    core_->hosting().plan_moves([planned](auto moves) { (void)planned.try_send(std::move(moves)); },
+                                message.moves_pinned);
     auto moves = co_await planned.receive();
     reply.moves = std::move(*moves);
     if (!message.is_dry_run) {
-      core_->hosting().rebalance_now();
+      core_->hosting().rebalance_now(message.moves_pinned);
     }
     co_return reply;
   }

@@ -318,18 +318,7 @@ void Drainer::run_round() {
       continue;
     }
     draining += slot.names.size();
-    for (const std::string& name : slot.names) {
-      if (catalog_.activations().at(name).state != Catalog::Activation::State::running) {
-        continue;
-      }
-      if (slot.kind == JobQueue::kind) {
-        inspect_queue(name);
-      } else if (only_passes_on(slot.kind)) {
-        catalog_.hand_over(name);
-      } else if (!progress_[name].is_asked) {
-        inspect(name, round, false);
-      }
-    }
+    inspect_slot(slot, round);
   }
   leave_if_done();
   start_needed(round);
@@ -337,6 +326,58 @@ void Drainer::run_round() {
     // A round takes longer with many actors, and must leave time for their ends.
     const auto thousands = static_cast<base::Duration::rep>(draining / 1000);
     run_after(system_, round_interval * (1 + thousands), [this] { run_round(); });
+  }
+}
+
+void Drainer::empty_slot(const std::string& slot, base::Duration time) {
+  began_at_ = system_.clock().now();
+  ends_at_ = began_at_ + time;
+  is_overdue_ = false;
+  cut_off_.clear();  // the log has them
+  if (moving_.empty()) {
+    loop_.post([this] { run_round_of_moves(); });
+  }
+  moving_.insert(slot);
+}
+
+void Drainer::run_round_of_moves() {
+  if (claims_.is_closed()) {
+    return;
+  }
+  std::erase_if(moving_, [this](const std::string& name) {
+    const Catalog::Slot* slot = catalog_.find_slot(name);
+    return slot == nullptr || slot->state != Catalog::Slot::State::moving;
+  });
+  is_overdue_ = system_.clock().now() >= ends_at_;
+  const Round round = plan_round();
+  for (const std::string& name : moving_) {
+    inspect_slot(*catalog_.find_slot(name), round);
+  }
+  // An actor that was inspected takes no more messages. So it has to end also if its move was
+  // given up, and the Catalog then starts it again here.
+  for (const auto& [name, progress] : progress_) {
+    if (!progress.is_asked && catalog_.epoch_of(*catalog_.activations().at(name).slot) != 0) {
+      inspect(name, round, false);
+    }
+  }
+  start_needed(round);
+  if (!moving_.empty()) {
+    run_after(system_, round_interval, [this] { run_round_of_moves(); });
+  }
+}
+
+void Drainer::inspect_slot(const Catalog::Slot& slot, const Round& round) {
+  for (const std::string& name : slot.names) {
+    if (catalog_.activations().at(name).state != Catalog::Activation::State::running) {
+      continue;
+    }
+    if (slot.kind == JobQueue::kind) {
+      inspect_queue(name);
+    } else if (only_passes_on(slot.kind)) {
+      catalog_.hand_over(name);
+    } else if (!progress_[name].is_asked) {
+      inspect(name, round, false);
+    }
   }
 }
 

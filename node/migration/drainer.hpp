@@ -53,6 +53,9 @@ class Drainer {
   /// at once, or after the open handlers if only this node hosts some of the names that they may
   /// need.
   void start(base::Duration time, std::function<void()> leave);
+  /// Ends only the actors of one slot that moves, in the same way. The slots of one batch share
+  /// their time. Not for a Drainer that is also start()ed.
+  void empty_slot(const std::string& slot, base::Duration time);
   /// Closes a slot, now or in its turn.
   void close(const registry::StopHere& order) { pacer_.close(order); }
   /// The number of handlers that were cut off, by the names of their actors.
@@ -89,6 +92,8 @@ class Drainer {
   void ask_for_earlier_handlers(const std::string& name, base::ActorId actor, bool is_first);
   void watch_jobs_of_leavers();
   void run_round();
+  void run_round_of_moves();
+  void inspect_slot(const Catalog::Slot& slot, const Round& round);
   [[nodiscard]] Round plan_round();
   void start_needed(const Round& round);
   void inspect(const std::string& name, const Round& round, bool is_new);
@@ -132,6 +137,7 @@ class Drainer {
   std::shared_ptr<bool> survey_ = std::make_shared<bool>();
   /// The kinds with another host, while they work on here.
   std::set<std::string> working_on_;
+  std::set<std::string> moving_;  ///< the slots of empty_slot()
   std::map<std::string, Earlier> earlier_;
   std::map<std::string, Progress> progress_;
   std::map<std::string, std::uint32_t> cut_off_;

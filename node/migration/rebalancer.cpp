@@ -21,6 +21,11 @@ constexpr base::Duration rebalance_interval = std::chrono::seconds{1};
 constexpr base::Duration move_time_max = std::chrono::milliseconds{500};
 /// How long the other node may take to take over.
 constexpr base::Duration takeover_time_max = std::chrono::seconds{5};
+/// How long the handlers of pinned actors may take. Messages for their slot wait meanwhile, and
+/// have to reach the next holder within NameSink::parked_time_max.
+constexpr base::Duration slot_drain_time = std::chrono::seconds{5};
+/// For their last saves. Only a handler that blocks its thread takes longer.
+constexpr base::Duration slot_drain_grace = std::chrono::seconds{2};
 /// Between two attempts to move the same slot.
 constexpr base::Backoff move_backoff{std::chrono::seconds{10}, std::chrono::minutes{10}};
 
@@ -41,8 +46,15 @@ std::string_view remedy_for(actors::Tie tie) {
       return "use remind() instead of a timer, or declare `static constexpr bool restores_on_start "
              "= true;` in a class whose on_start() sets its timers and subscriptions again";
     case actors::Tie::memory: return "give its class TROUPE_STATE, maybe an empty one";
-    default: return "such actors move only when they end, or when their node is drained";
+    default:
+      return "such actors move only when they end, when their node is drained, or with `troupe "
+             "rebalance --pinned`";
   }
+}
+
+/// Topics and the like serve all others, so they move only with their whole node.
+bool may_be_unpinned(const std::string& slot) {
+  return !slot.starts_with("system/");
 }
 
 /// A value that several answers fill. Whoever holds it last calls `done`.
@@ -56,6 +68,7 @@ std::shared_ptr<T> collected(Done done) {
 struct Rebalancer::Plan {
   std::vector<registry::Misplaced> left;
   std::function<void(std::vector<control::MoveRow>)> done;
+  bool moves_pinned = false;
   std::map<std::pair<std::string, std::string>, control::MoveRow> rows{};
 };
 
@@ -74,9 +87,17 @@ void Rebalancer::reset() {
   guests_.clear();
   backoffs_.clear();
   pinned_.clear();
+  unpinned_.clear();
 }
 
-void Rebalancer::move_now() {
+void Rebalancer::move_now(bool moves_pinned) {
+  if (moves_pinned) {
+    for (const registry::Misplaced& each : misplaced(true)) {
+      if (may_be_unpinned(each.name)) {
+        unpinned_.insert(each.name);
+      }
+    }
+  }
   backoffs_.clear();
   moves_now_ = true;
   move_next();
@@ -132,7 +153,8 @@ void Rebalancer::move_next() {
     } else if (moves_.size() == slots_max || actors > batch_actors_max) {
       return false;
     }
-    moves_.try_emplace(slot, Move{slot, ++moves_begun_, relief, failing_.erase(slot) > 0});
+    moves_.try_emplace(slot, Move{slot, ++moves_begun_, relief, failing_.erase(slot) > 0,
+                                  !moves_.contains(slot) && unpinned_.erase(slot) > 0});
     return true;
   };
   while (!reliefs_.empty() && add(reliefs_.begin()->first, reliefs_.begin()->second)) {
@@ -141,11 +163,16 @@ void Rebalancer::move_next() {
   const base::TimePoint now = system_.clock().now();
   for (const registry::Misplaced& each : misplaced(moves_now_)) {
     const auto retry = backoffs_.find(each.name);
-    if ((retry == backoffs_.end() || retry->second.until <= now) && !add(each.name, {})) {
+    const bool is_due =
+        retry == backoffs_.end() || retry->second.until <= now || unpinned_.contains(each.name);
+    if (is_due && !add(each.name, {})) {
       break;
     }
   }
   moves_now_ = moves_now_ && !moves_.empty();
+  if (!moves_now_) {
+    unpinned_.clear();  // the order must not cost an actor its timers days later
+  }
   for (const auto& [slot, each] : moves_) {
     survey(slot, [this, move = each](const Pins& pins) { begin(move, pins); });
     // An actor whose handler hangs must not hold up the moves of all other slots.
@@ -188,8 +215,8 @@ void Rebalancer::survey(const std::string& slot, std::function<void(const Pins&)
   }
 }
 
-void Rebalancer::plan(std::function<void(std::vector<control::MoveRow>)> done) {
-  plan_next(std::make_shared<Plan>(Plan{misplaced(true), std::move(done)}));
+void Rebalancer::plan(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned) {
+  plan_next(std::make_shared<Plan>(Plan{misplaced(true), std::move(done), moves_pinned}));
 }
 
 /// One slot after another, so that other work goes on in between.
@@ -215,8 +242,9 @@ void Rebalancer::plan_next(const std::shared_ptr<Plan>& plan) {
   row.from = system_.node().name;
   row.to = each.wanted.name;
   row.slots_all = is_alone ? 0 : registry::slots_of_a_pattern;
-  survey(each.name, [this, plan, &row](const Pins& pins) {
-    if (pins.first.empty()) {
+  survey(each.name, [this, plan, &row, slot = each.name](const Pins& pins) {
+    if (pins.first.empty() || (plan->moves_pinned && may_be_unpinned(slot))) {
+      row.why = pins.first.empty() ? row.why : pins.first;
       ++row.slots;
       row.actors += static_cast<std::uint32_t>(pins.actors);
     } else {
@@ -283,6 +311,8 @@ void Rebalancer::begin(const Move& move, const Pins& pins) {
   pinned_.erase(move.slot);
   if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
     end_move(move.slot, after_pinned);  // it ends without us
+  } else if (move.is_unpinned) {
+    drain(move);  // also without a pin: an actor at work does not show its timers
   } else if (pins.first.empty()) {
     // A start that throws uses up its restarts first, and no working actor waits meanwhile.
     if (!move.is_failing) {
@@ -296,9 +326,17 @@ void Rebalancer::begin(const Move& move, const Pins& pins) {
   }
 }
 
+void Rebalancer::drain(const Move& move) {
+  constexpr base::Duration time = slot_drain_time + slot_drain_grace;
+  moves_.at(move.slot).drains_until = system_.clock().now() + time;
+  run_after(system_, time, [this, move] { give_up(move); });
+  catalog_.begin_move(move.slot, move.relief);
+  empty_slot_(move.slot, slot_drain_time);
+}
+
 /// If some actors are still at work, they stay here, and so does the slot.
 void Rebalancer::give_up(const Move& move) {
-  if (!is_current(move)) {
+  if (!is_current(move) || system_.clock().now() < moves_.at(move.slot).drains_until) {
     return;
   }
   if (catalog_.find_slot(move.slot) == nullptr) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/rules/tie.hpp"
@@ -61,10 +62,15 @@ class Rebalancer {
   void start();
   void stop() { is_stopped_ = true; }
   void reset();
-  /// Begins at once, without waiting for backoffs or for the membership to settle.
-  void move_now();
+  /// Begins at once, without waiting for backoffs or for the membership to settle. With
+  /// `moves_pinned`, pinned actors keep none of the slots that should move now, except the
+  /// runtime's own: they end as in a drain.
+  void move_now(bool moves_pinned = false);
+  /// See Drainer::empty_slot().
+  using EmptySlot = std::function<void(const std::string& slot, base::Duration time)>;
+  void set_empty_slot(EmptySlot function) { empty_slot_ = std::move(function); }
   /// Tells what would move.
-  void plan(std::function<void(std::vector<control::MoveRow>)> done);
+  void plan(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned = false);
   /// The slot moves with the next batch, unless it is pinned then.
   void move_for_load(const std::string& slot, const base::NodeId& to);
   /// The same for a slot whose starts fail here. It waits for those that are under way.
@@ -87,6 +93,8 @@ class Rebalancer {
     std::uint64_t number = 0;
     base::NodeId relief{};  ///< empty unless it moves for its load, or is failing
     bool is_failing = false;
+    bool is_unpinned = false;
+    base::TimePoint drains_until = base::TimePoint::min();  ///< it is not given up before
   };
   struct Guest {
     base::TimePoint since{};
@@ -105,6 +113,7 @@ class Rebalancer {
   void describe_pins();
   [[nodiscard]] bool has_half_its_share(const base::NodeId& node, const std::string& kind) const;
   void begin(const Move& move, const Pins& pins);
+  void drain(const Move& move);
   void give_up(const Move& move);
   [[nodiscard]] bool is_current(const Move& move) const {
     const auto found = moves_.find(move.slot);
@@ -124,6 +133,8 @@ class Rebalancer {
   std::map<std::string, Retry> backoffs_;
   std::map<std::string, Pins> pinned_;  ///< by slot, as of its last attempt to move
   std::string pins_;
+  std::set<std::string> unpinned_;  ///< the slots whose next move an operator has forced
+  EmptySlot empty_slot_;
   std::uint64_t moves_begun_ = 0;
   std::uint64_t moves_by_load_ = 0;
   bool moves_now_ = false;
