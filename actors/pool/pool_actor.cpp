@@ -188,7 +188,7 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
   go_on();
 }
 
-/// The fault may be this node's, so a crew tries an ask once, and its pool counts the attempts (G11).
+/// The fault may be this node's. So a crew tries an ask once, and its pool tries again (G11).
 bool PoolActor::leaves_retry_to_pool(const PoolJob& job) const {
   // A key stays with its crew, for its order. So does a tell, which has no deadline: it would be
   // lost if the pool's actor moved meanwhile, whereas an asker's node repeats an ask.

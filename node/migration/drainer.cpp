@@ -335,13 +335,13 @@ void Drainer::empty_slot(const std::string& slot, base::Duration time) {
   is_overdue_ = false;
   cut_off_.clear();  // the log has them
   if (moving_.empty()) {
-    loop_.post([this] { run_round_of_moves(); });
+    loop_.post([this, batch = ++batches_] { run_round_of_moves(batch); });
   }
   moving_.insert(slot);
 }
 
-void Drainer::run_round_of_moves() {
-  if (claims_.is_closed()) {
+void Drainer::run_round_of_moves(std::uint64_t batch) {
+  if (claims_.is_closed() || batch != batches_) {
     return;
   }
   std::erase_if(moving_, [this](const std::string& name) {
@@ -361,8 +361,9 @@ void Drainer::run_round_of_moves() {
     }
   }
   start_needed(round);
-  if (!moving_.empty()) {
-    run_after(system_, round_interval, [this] { run_round_of_moves(); });
+  if (!moving_.empty() || !progress_.empty()) {
+    run_after(system_, moving_.empty() ? std::chrono::seconds{1} : round_interval,
+              [this, batch] { run_round_of_moves(batch); });
   }
 }
 

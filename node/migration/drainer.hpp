@@ -92,7 +92,7 @@ class Drainer {
   void ask_for_earlier_handlers(const std::string& name, base::ActorId actor, bool is_first);
   void watch_jobs_of_leavers();
   void run_round();
-  void run_round_of_moves();
+  void run_round_of_moves(std::uint64_t batch);
   void inspect_slot(const Catalog::Slot& slot, const Round& round);
   [[nodiscard]] Round plan_round();
   void start_needed(const Round& round);
@@ -138,6 +138,7 @@ class Drainer {
   /// The kinds with another host, while they work on here.
   std::set<std::string> working_on_;
   std::set<std::string> moving_;  ///< the slots of empty_slot()
+  std::uint64_t batches_ = 0;     ///< of such slots; only the rounds of the last one go on
   std::map<std::string, Earlier> earlier_;
   std::map<std::string, Progress> progress_;
   std::map<std::string, std::uint32_t> cut_off_;

@@ -154,7 +154,7 @@ void Rebalancer::move_next() {
       return false;
     }
     moves_.try_emplace(slot, Move{slot, ++moves_begun_, relief, failing_.erase(slot) > 0,
-                                  !moves_.contains(slot) && unpinned_.erase(slot) > 0});
+                                  unpinned_.erase(slot) > 0});
     return true;
   };
   while (!reliefs_.empty() && add(reliefs_.begin()->first, reliefs_.begin()->second)) {
@@ -371,7 +371,8 @@ void Rebalancer::on_changed(const registry::Record& record) {
   }
   if (move != moves_.end() && record.state != registry::NameState::starting &&
       (held == nullptr || held->state != Catalog::Slot::State::moving)) {
-    moves_by_load_ += !is_here && !move->second.relief.name.empty() && !move->second.is_failing ? 1 : 0;
+    const bool is_by_load = !move->second.relief.name.empty() && !move->second.is_failing;
+    moves_by_load_ += !is_here && is_by_load ? 1 : 0;
     backoffs_.erase(record.name);
     end_move(record.name, {});
   }
