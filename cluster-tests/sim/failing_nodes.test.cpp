@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "cluster-tests/harness/fixture.hpp"
+#include "node/control/control_actor.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::harness {
@@ -212,6 +213,25 @@ TEST(FailingStarts, MoveTheirSlotsToOtherNodes) {
   estate.world.run_for(70s);
   EXPECT_EQ(estate.finish(estate.ask_tenants(200))["failed"], 0) << "no slot goes back";
   EXPECT_EQ(estate.complaint_of("n4"), "");
+}
+
+TEST(FailingStarts, KeepNoNodeEmptyThatIsNewOrMended) {
+  Estate estate{seed(1), 2};
+  estate.defects.starts = {"n1", "n2"};
+  for (int round = 0; round < 2; ++round) {
+    (void)estate.finish(estate.ask_tenants(90));
+    estate.world.run_for(2s);
+  }
+  estate.defects.starts = {};
+  estate.world.start("n3");
+  estate.world.run_for(65s);
+  EXPECT_GE(estate.finish(estate.ask_tenants(90))["n3"], 15);
+  const actors::ActorRef<node::ControlActor> control{estate.world.node("n1").control()};
+  EXPECT_FALSE(estate.world.finish(control.ask(node::control::Rebalance{})).value().moves.empty());
+  estate.world.run_for(2s);
+  for (const std::string& node : estate.world.running()) {
+    EXPECT_TRUE(estate.world.node(node).core().cluster().misplaced(estate.world.now()).empty());
+  }
 }
 
 TEST(FailingStarts, MoveASlotInWhichSomeStartIsAlwaysUnderWay) {

@@ -32,6 +32,9 @@ constexpr base::Backoff move_backoff{std::chrono::seconds{10}, std::chrono::minu
 /// Slots of a batch times members, each of which hears of each slot. Messages wait meanwhile.
 constexpr std::size_t batch_notices_max = 256;
 
+/// A guest that was not busy in this time has come because its starts failed, or is not needed.
+constexpr base::Duration guest_trial_time = std::chrono::minutes{1};
+
 /// After a batch whose last slot is pinned.
 constexpr base::Duration after_pinned = std::chrono::milliseconds{20};
 
@@ -131,8 +134,16 @@ std::vector<registry::Misplaced> Rebalancer::misplaced(bool is_quiet) const {
   const base::TimePoint now = system_.clock().now();
   std::vector<registry::Misplaced> all = claims_.cluster().misplaced(now, is_quiet);
   std::erase_if(all, [&](const registry::Misplaced& each) {
-    const auto guest = guests_.find(each.name);
-    return guest != guests_.end() && now < guest->second.busy_at + guest_idle_max;
+    const auto found = guests_.find(each.name);
+    if (found == guests_.end()) {
+      return false;
+    }
+    // After an outage of all nodes, most slots are guests. They must not keep a new node empty,
+    // nor one that was mended, which an operator shows by a restart or by an order.
+    const Guest& guest = found->second;
+    const bool is_unneeded = guest.busy_at == guest.since && now >= guest.since + guest_trial_time;
+    const bool may_start_there = is_quiet || each.wanted.incarnation > guest.last_incarnation;
+    return now < guest.busy_at + guest_idle_max && !(is_unneeded && may_start_there);
   });
   return all;
 }
@@ -365,7 +376,12 @@ void Rebalancer::on_changed(const registry::Record& record) {
   const bool is_here = registry::is_held(record.state) && record.holder == system_.node();
   if (is_here && registry::was_moved_for_load(record)) {
     const base::TimePoint now = system_.clock().now();
-    guests_.try_emplace(record.name, Guest{now, now});
+    if (const auto [guest, is_new] = guests_.try_emplace(record.name, Guest{now, now}); is_new) {
+      std::uint64_t& last = guest->second.last_incarnation;
+      for (const registry::Member& member : claims_.cluster().members()) {
+        last = std::max(last, member.id.incarnation);
+      }
+    }
   } else {
     guests_.erase(record.name);
   }

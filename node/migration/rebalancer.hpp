@@ -99,6 +99,7 @@ class Rebalancer {
   struct Guest {
     base::TimePoint since{};
     base::TimePoint busy_at{};
+    std::uint64_t last_incarnation = 0;  ///< the highest among the members when it came
   };
   struct Retry {
     base::TimePoint until{};
