@@ -4,8 +4,8 @@
 
 #include <atomic>
 #include <latch>
-#include <thread>
 
+#include "actors/testing/blocking_call.hpp"
 #include "node/node.hpp"
 #include "store/testing/test_folder.hpp"
 
@@ -54,7 +54,7 @@ struct Toiler : actors::Actor {
   explicit Toiler(Toils* all) : toils(*all) {}
 
   int on(const Toil& /*unused*/) {
-    std::this_thread::sleep_for(toils.is_over ? 0ms : 20ms);
+    testing::blocking_call(toils.is_over ? 0ms : 20ms);
     ++done;
     const int count = ++toils.count;
     toils.count.notify_all();

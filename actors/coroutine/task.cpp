@@ -64,7 +64,8 @@ class Trampoline::Loop {
   /// The same for a coroutine that has no trampoline.
   static Loop* of(std::coroutine_handle<> coroutine) {
     Loop* outermost = nullptr;
-    for (Loop* loop = innermost(); loop != nullptr && loop->owner_ == nullptr; loop = loop->outer_) {
+    for (Loop* loop = innermost(); loop != nullptr && loop->owner_ == nullptr;
+         loop = loop->outer_) {
       outermost = loop->first_ == coroutine ? loop : outermost;
     }
     return outermost;

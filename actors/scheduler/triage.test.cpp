@@ -11,6 +11,7 @@
 #include <semaphore>
 #include <thread>
 
+#include "actors/testing/blocking_call.hpp"
 #include "actors/testing/calls.hpp"
 #include "actors/testing/fake_driver.hpp"
 
@@ -43,7 +44,7 @@ struct SaturatedPool : ::testing::TestWithParam<std::uint32_t> {
   void flood(Turn::Class work) {
     for (int i = 0; i < flooded; ++i) {
       pool.schedule(all.emplace_back(work, [this](Turn) {
-        std::this_thread::sleep_for(3ms);
+        testing::blocking_call(3ms);
         ++slow_turns;
         slow_turns.notify_all();
         return is_flooded ? Runnable::After::again : Runnable::After::idle;
@@ -169,7 +170,7 @@ TEST(UnsaturatedPool, NewcomersStarveNobody) {
           queued_at = 1'000'000;
           pool.schedule(asks.emplace_back([&] {
             passed_max = std::max(passed_max.load(), turns - queued_at);
-            std::this_thread::sleep_for(5ms);
+            testing::blocking_call(5ms);
             ++turns;
             answered.release();
             return Runnable::After::idle;

@@ -1,6 +1,8 @@
 // bench-saturation: the nodes of saturation.py. A node's name gives its role. It uses only what
 // 0.5.0 has, so that it also builds against that release.
 
+#include <poll.h>
+
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -9,9 +11,7 @@
 #include <ctime>
 #include <exception>
 #include <iostream>
-#include <random>
 #include <string>
-#include <thread>
 #include <troupe/troupe.hpp>
 #include <vector>
 
@@ -36,7 +36,7 @@ struct Cost {
       return (now.tv_sec * 1'000'000) + (now.tv_nsec / 1'000);
     };
     if (!computes) {
-      std::this_thread::sleep_for(microseconds * 1us);
+      ::poll(nullptr, 0, static_cast<int>(microseconds / 1'000));  // as a call of another service
       return;
     }
     for (const std::int64_t end = used() + microseconds; used() < end;) {
@@ -113,7 +113,7 @@ class Asker {
         for (; rate > 0 ? static_cast<double>(sent) < due : open_ < 32; ++sent) {
           send(work, cost, sent);
         }
-        std::this_thread::sleep_for(2ms);
+        ::poll(nullptr, 0, 2);
       }
       troupe::bench::say(std::to_string(answered_.exchange(0)) + " " +
                          std::to_string(not_run_.exchange(0)) + " " +
@@ -128,7 +128,7 @@ class Asker {
   }
 
   void send(const std::string& work, Cost cost, std::int64_t number) {
-    const auto key = static_cast<int>(random_() % accounts);
+    const auto key = static_cast<int>(random_.below(accounts));
     if (work == "tell") {
       (void)find("vault", key).tell(Deposit{cost});
       if (number % 8 == 0) {
@@ -154,7 +154,7 @@ class Asker {
   }
 
   troupe::Node& node_;
-  std::mt19937 random_{std::random_device{}()};
+  troupe::base::Random random_{1};
   std::atomic<int> open_{0};
   std::atomic<int> answered_{0};
   std::atomic<int> not_run_{0};

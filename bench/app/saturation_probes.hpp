@@ -3,10 +3,11 @@
 #include <chrono>
 #include <cstdint>
 #include <iostream>
-#include <mutex>
+#include <latch>
 #include <stdexcept>
+#include <stop_token>
 #include <string>
-#include <thread>
+#include <syncstream>
 #include <troupe/troupe.hpp>
 
 // The work that must go on beside a flood. Each piece prints "began WHAT NUMBER TIME" and "ended
@@ -15,9 +16,7 @@
 namespace troupe::bench {
 
 inline void say(const std::string& line) {
-  static std::mutex mutex;
-  const std::scoped_lock lock{mutex};
-  std::cout << line << '\n' << std::flush;
+  std::osyncstream{std::cout} << line << '\n' << std::flush;
 }
 
 inline void note(const char* event, const std::string& what, std::int64_t number,
@@ -58,9 +57,9 @@ struct Mill : Actor {
   static void on(const Mark& m) { note("ended", m.what, m.number); }
   static void on(const Hang& /*unused*/, const JobContext& job) {
     note("began", "hang", 0);
-    while (!job.stop_token().stop_requested()) {
-      std::this_thread::sleep_for(std::chrono::milliseconds{5});
-    }
+    std::latch stopped{1};
+    const std::stop_callback on_stop{job.stop_token(), [&stopped] { stopped.count_down(); }};
+    stopped.wait();
     note("ended", "hang", 0);
   }
 };
