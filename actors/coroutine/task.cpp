@@ -24,7 +24,8 @@ bool has_stack_grown_since(std::uintptr_t position) {
 /// trampoline, or without an owner its first coroutine, which has none.
 class Trampoline::Loop {
  public:
-  Loop(Trampoline* owner, std::coroutine_handle<> first)
+  // Inlined, GCC warns that `loop_` outlives it. But that is only compared; see of().
+  [[gnu::noinline]] Loop(Trampoline* owner, std::coroutine_handle<> first)
       : owner_(owner), first_(first), outer_(std::exchange(innermost(), this)) {
     if (owner != nullptr) {
       owner->loop_ = this;
