@@ -76,6 +76,14 @@ class Trampoline::Loop {
   static bool is_needed() {
     return innermost() == nullptr || has_stack_grown_since(innermost()->position_);
   }
+  /// The same for tasks. They can leave the loops of other coroutines only by one of their own.
+  static bool is_needed_by_tasks() {
+    const Loop* loop = innermost();
+    while (loop != nullptr && loop->owner_ == nullptr && loop->outer_ != nullptr) {
+      loop = loop->outer_;
+    }
+    return loop == nullptr || has_stack_grown_since(loop->position_);
+  }
 
   void run() {
     for (next_ = first_; next_;) {
@@ -113,7 +121,7 @@ std::coroutine_handle<> Trampoline::bounce(std::coroutine_handle<> next) noexcep
   if (Loop* const loop = Loop::of(*this)) {
     return loop->pass_to(next);
   }
-  return Loop::is_needed() ? Loop::begin(this, next) : next;
+  return Loop::is_needed_by_tasks() ? Loop::begin(this, next) : next;
 }
 
 std::coroutine_handle<> Trampoline::way_to_waiting() noexcept {

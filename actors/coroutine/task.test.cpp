@@ -9,6 +9,7 @@
 #include <stdexcept>
 #include <thread>
 #include <utility>
+#include <vector>
 
 namespace troupe::actors {
 namespace {
@@ -235,6 +236,21 @@ TEST_F(Trampolines, ALoopThroughSeveralAwaitersNeedsAConstantStack) {
   for (const int depth : {1, 2, 5}) {
     EXPECT_EQ(result_of(loop(depth)), many * depth);
   }
+  expect_small_stack();
+}
+
+TEST_F(Trampolines, ALoopOverDistinctTasksThatUseAProgramsAwaiterNeedsAConstantStack) {
+  const auto loop = [this]() -> Task<int> {
+    std::vector<Task<int>> helpers;
+    helpers.reserve(many);
+    int sum = 0;
+    while (std::cmp_less(helpers.size(), many)) {
+      sum += co_await helpers.emplace_back(wrapped_depth(1));
+      note_stack();
+    }
+    co_return sum;
+  };
+  EXPECT_EQ(result_of(loop()), many);
   expect_small_stack();
 }
 
