@@ -12,11 +12,12 @@ constexpr base::Duration unknown_turn = std::chrono::milliseconds{1};
 constexpr base::Duration remembered_time = std::chrono::milliseconds{500};
 /// How much work the asks that have begun may still need, for each worker.
 constexpr base::Duration booked_max = std::chrono::milliseconds{100};
+/// The work of an ask with more time left is an import or the like. It says nothing about the next.
+constexpr base::Duration sequel_within = std::chrono::seconds{10};
+/// New asks wait only for begun ones that have less time left. So none of those holds them up
+/// longer.
+constexpr base::Duration urgent_within = std::chrono::seconds{1};
 constexpr base::Duration sequels_remembered = std::chrono::seconds{2};
-
-bool is_sequel(Runnable::NextWork work) {
-  return work.work_class == Turn::Class::continued && work.deadline != base::time_never;
-}
 
 bool begins_asks(Turn::Class work) {
   return work == Turn::Class::asks || work == Turn::Class::relayed;
@@ -67,7 +68,7 @@ std::optional<FairQueue::Taken> FairQueue::pop(base::TimePoint now) {
     // A class saves nothing up while it has no work.
     share.served = std::max(share.served, virtual_now_);
     if (!share.heap.empty() && (payer == nullptr || share.served < payer->served) &&
-        !is_booked_out(share.heap.front().work, now)) {
+        !is_booked_out(share.heap.front().work.work_class, now)) {
       payer = &share;
     }
   }
@@ -77,15 +78,20 @@ std::optional<FairQueue::Taken> FairQueue::pop(base::TimePoint now) {
   const Turn::Class chosen = payer->heap.front().work.work_class;
   Share& from = awaits_begun_work(chosen, now) ? share_of(Turn::Class::continued) : *payer;
   std::ranges::pop_heap(from.heap, std::greater{}, &Entry::order);
-  const Taken taken{.entry = from.heap.back(), .payer = chosen, .expected = from.usual_turn()};
+  const Runnable::NextWork work = from.heap.back().work;
+  const Taken taken{.entry = from.heap.back(),
+                    .payer = chosen,
+                    .expected = from.usual_turn(),
+                    .is_sequel = work.work_class == Turn::Class::continued &&
+                                 work.deadline <= now + sequel_within};
   from.heap.pop_back();
   --size_;
   // Charged beforehand, or all workers would take from the same class at once.
   virtual_now_ = payer->served;
   payer->served += taken.expected;
-  if (begins_asks(taken.entry.work.work_class)) {
+  if (begins_asks(work.work_class)) {
     book_sequel(now);
-  } else if (is_sequel(taken.entry.work)) {
+  } else if (taken.is_sequel) {
     sequels_.last_at = now;
   }
   return taken;
@@ -93,14 +99,8 @@ std::optional<FairQueue::Taken> FairQueue::pop(base::TimePoint now) {
 
 // A handler may wait for the store or for a timer before its slow part. Meanwhile all asks that
 // wait would begin, and few of them end in time (G21).
-bool FairQueue::is_booked_out(Runnable::NextWork work, base::TimePoint now) {
-  if (!begins_asks(work.work_class) || sequels_.booked_until <= now + booked_max) {
-    return false;
-  }
-  // The work of one long ask says nothing about the short ones.
-  const std::vector<Entry>& begun = share_of(Turn::Class::continued).heap;
-  return begun.empty() ||
-         begun.front().work.deadline <= base::later(work.deadline, sequels_remembered);
+bool FairQueue::is_booked_out(Turn::Class work, base::TimePoint now) const {
+  return begins_asks(work) && sequels_.booked_until > now + booked_max;
 }
 
 void FairQueue::book_sequel(base::TimePoint now) {
@@ -122,7 +122,7 @@ bool FairQueue::awaits_begun_work(Turn::Class work, base::TimePoint now) {
     return false;
   }
   const base::TimePoint deadline = begun.front().work.deadline;
-  return now < deadline && deadline != base::time_never &&
+  return now < deadline && deadline <= now + urgent_within &&
          deadline <= share_of(work).heap.front().work.deadline;
 }
 
@@ -136,7 +136,7 @@ void FairQueue::finish(const Taken& taken, base::Duration time) {
   }
   share.time += charge;
   ++share.turns;
-  if (is_sequel(taken.entry.work)) {
+  if (taken.is_sequel) {
     if (sequels_.time >= sequels_remembered * workers_) {
       sequels_.time /= 2;
       sequels_.asks -= sequels_.asks / 2;

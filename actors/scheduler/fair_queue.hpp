@@ -37,6 +37,7 @@ class FairQueue {
     Entry entry;
     Turn::Class payer = Turn::Class::asks;  ///< whose share the turn uses
     base::Duration expected{};
+    bool is_sequel = false;
   };
   /// No turn counts for more, or one handler that hangs would lock its whole class out for as long.
   static constexpr base::Duration charge_max = std::chrono::milliseconds{250};
@@ -82,7 +83,7 @@ class FairQueue {
     return shares_.at(static_cast<std::size_t>(work));
   }
   [[nodiscard]] bool awaits_begun_work(Turn::Class work, base::TimePoint now);
-  [[nodiscard]] bool is_booked_out(Runnable::NextWork work, base::TimePoint now);
+  [[nodiscard]] bool is_booked_out(Turn::Class work, base::TimePoint now) const;
   void book_sequel(base::TimePoint now);
   /// With its sequel.
   [[nodiscard]] base::Duration cost_of(const Share& share) const;

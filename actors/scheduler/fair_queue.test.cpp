@@ -149,6 +149,27 @@ TEST_F(FairQueues, AsksKeepTheirShareBesideBegunWorkThatIsLaterOrOverdue) {
   }
 }
 
+TEST_F(FairQueues, LongAsksThatHaveBegunKeepNoLaterOnesOut) {
+  for (int i = 0; i < 8; ++i) {
+    add(Class::continued, 9min);
+  }
+  for (int i = 0; i < 100; ++i) {
+    add(Class::asks, 10min);
+  }
+  const base::TimePoint began = now;
+  while (queue.size() > 8 && now < began + 1s) {
+    const FairQueue::Taken taken = queue.pop(now).value_or(FairQueue::Taken{});
+    const bool is_ask = taken.entry.work.work_class == Class::asks;
+    const base::Duration time = is_ask ? base::Duration{100us} : base::Duration{10ms};
+    queue.finish(taken, time);
+    now += time;
+    if (!is_ask) {
+      add(Class::continued, began + 9min - now);
+    }
+  }
+  EXPECT_LT(now - began, 100ms);
+}
+
 TEST_F(FairQueues, QuickAsksWithSlowSequelsBeginAtThePaceOfThose) {
   const auto begin_all_that_may = [this] {
     int begun = 0;
