@@ -324,6 +324,8 @@ void Rebalancer::begin(const Move& move, const Pins& pins) {
     end_move(move.slot, after_pinned);  // it ends without us
   } else if (move.is_unpinned) {
     drain(move);  // also without a pin: an actor at work does not show its timers
+  } else if (move.is_failing && pins.running > 0) {
+    give_up(move);  // an actor has started since FailingSlots has looked
   } else if (pins.first.empty()) {
     // A start that throws uses up its restarts first, and no working actor waits meanwhile.
     if (!move.is_failing) {
