@@ -41,6 +41,9 @@ namespace {
 constexpr const char* receiver_lacks_state =
     "only actors with TROUPE_STATE get messages of deliver() that are not idempotent";
 
+/// As long as TurnClock lets an ordinary turn last.
+constexpr base::Duration class_turn_time = std::chrono::milliseconds{5};
+
 /// So long a job waits at a worker that is still starting. Then its pool chooses again.
 constexpr base::Duration worker_start_patience = std::chrono::seconds{2};
 
@@ -165,6 +168,40 @@ bool ActorCell::has_lease() {
 }
 
 Runnable::After ActorCell::run(Turn turn) {
+  // A turn for one class is made of short ordinary turns, so that those pay nothing for classes.
+  const auto run_class = [this](Turn whole) __attribute__((noinline)) {
+    const base::TimePoint end = system().clock().coarse_now() + class_turn_time;
+    std::uint32_t handled = 0;
+    do {
+      if (lease_life_ != 0 && !has_lease()) {
+        return After::idle;
+      }
+      const CurrentCell running{this};
+      if (state_ == State::launching) {
+        create_actor();
+      }
+      TurnClock control_time{system().clock()};
+      const bool is_endless = drain_control(whole.messages_max, control_time) >= whole.messages_max;
+      // Or new asks would pass the queue behind a confirmation or a timer (G21). But control
+      // messages that never end must not starve the mailbox (G4).
+      if (control_time.is_over() ||
+          (!is_endless && takes_messages() && next_mail().work_class > whole.last_class)) {
+        let_senders_in();
+        return After::again;
+      }
+      // A flood of quick messages pays for few looks.
+      const std::uint32_t part = 1 + (handled / 4);
+      if (run({.messages_max = part}) == After::idle) {
+        return After::idle;
+      }
+      handled = is_endless ? whole.messages_max : handled + part;
+    } while (handled < whole.messages_max && system().clock().coarse_now() < end);
+    let_senders_in();
+    return After::again;
+  };
+  if (turn.last_class != Turn::Class::asks) [[unlikely]] {
+    return run_class(turn);
+  }
   if (lease_life_ != 0 && !has_lease()) [[unlikely]] {
     return After::idle;
   }
@@ -174,8 +211,6 @@ Runnable::After ActorCell::run(Turn turn) {
   }
   std::uint32_t handled = 0;
   std::uint32_t control = 0;
-  // A turn for one class looks at each message before it begins it.
-  std::uint32_t allowed = turn.last_class == Turn::Class::asks ? turn.messages_max : 0;
   bool has_read_mailbox = false;
   TurnClock time{system().clock()};
   for (;;) {
@@ -188,7 +223,6 @@ Runnable::After ActorCell::run(Turn turn) {
         }
         // Even if control messages never end, each turn handles one message.
         handled = handled == 0 ? turn.messages_max - 1 : turn.messages_max;
-        allowed = turn.messages_max;
       }
     }
     if ((state_ != State::running || (parts_ && may_be_held_up(*parts_))) && !takes_messages()) {
@@ -201,17 +235,7 @@ Runnable::After ActorCell::run(Turn turn) {
       }
       continue;
     }
-    if (handled >= allowed || time.is_over() || has_lease_run_out()) {
-      if (handled >= allowed && handled < turn.messages_max) [[unlikely]] {
-        // Or new asks would pass the queue behind a confirmation or a timer (G21).
-        if (next_mail().work_class > turn.last_class) {
-          let_senders_in();
-          return After::again;
-        }
-        // A flood of quick messages pays for few looks.
-        allowed = std::min(handled + 1 + (handled / 4), turn.messages_max);
-        continue;
-      }
+    if (handled >= turn.messages_max || time.is_over() || has_lease_run_out()) {
       if (handled >= turn.messages_max) {
         let_first_sender_in();
       } else {
@@ -339,10 +363,12 @@ bool ActorCell::is_held_up() const {
   const std::size_t tasks = parts_->tasks.size();
   // A busy reentrant actor would always have an open coroutine, and never move. A stream keeps it
   // here in any case.
-  const bool is_to_move =
-      tasks != 0 && parts_->rare().moves_to && parts_->rare().streams.is_empty();
-  return parts_->holds != 0 || ((parts_->deferred || is_to_move) && !has_put_aside()) ||
-         (tasks != 0 && (!type().is_reentrant || tasks >= parts_->tasks_max)) ||
+  const auto is_to_move = [this] {
+    const Parts::Rare* const rare = parts_->rare_part.get();
+    return rare != nullptr && rare->moves_to && rare->streams.is_empty() && !has_put_aside();
+  };
+  return parts_->holds != 0 || (parts_->deferred && !has_put_aside()) ||
+         (tasks != 0 && (!type().is_reentrant || tasks >= parts_->tasks_max || is_to_move())) ||
          (parts_->stored && parts_->stored->keeper().holds_mailbox());
 }
 
