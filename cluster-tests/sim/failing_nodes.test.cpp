@@ -330,7 +330,8 @@ TEST(FailingCrew, LeavesABadRequestThreeAttempts) {
     estate.start_pool("probers");
     const auto asked = estate.ask("probers", Probe{-1});
     (void)estate.finish({asked});
-    EXPECT_EQ(asked->result.value().error().text(),
+    const auto& result = asked->result;
+    EXPECT_EQ(result ? result->error().text() : "open",
               "may_have_run (refused): its workers have failed: the actor crashed: no such file");
     EXPECT_EQ(estate.defects.begun[-1].size(), 3U);
     EXPECT_EQ(nodes_among(estate.defects.begun[-1]), static_cast<std::size_t>(std::min(nodes, 3)));
@@ -412,7 +413,7 @@ constexpr int tenants = 60;
 int run_round(Estate& estate, const std::string& looper = {}) {
   World& world = estate.world;
   const std::vector<std::string> nodes = world.running();
-  const std::string from = nodes[world.random().below(nodes.size())];
+  const std::string& from = nodes[world.random().below(nodes.size())];
   const base::TimePoint begin = world.now();
   if (!looper.empty()) {
     world.start(looper);

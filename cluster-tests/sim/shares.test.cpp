@@ -268,7 +268,8 @@ TEST_F(PinnedShares, WaitForOpenHandlersForFiveSeconds) {
   for (int i = 0; i < chairs; ++i) {
     const std::string name = "chair/" + std::to_string(i);
     const bool is_cut_off = i % 2 == 1 && minutes.nodes[name] == "n2";
-    EXPECT_EQ(asks[static_cast<std::size_t>(i)]->result.value().ok(), !is_cut_off) << name;
+    const auto& result = asks[static_cast<std::size_t>(i)]->result;
+    EXPECT_TRUE(result && result->ok() != is_cut_off) << name;
     EXPECT_EQ(minutes.notes[name].size(), 2U) << name;
   }
 }
@@ -286,7 +287,8 @@ TEST_F(PinnedShares, SurviveADrainOfTheirNodeMeanwhile) {
   world.run_for(1s);
   EXPECT_EQ(chairs_on("n2"), chairs);
   for (const auto& asked : asks) {
-    EXPECT_TRUE(asked->result.value().ok());
+    const auto& result = asked->result;
+    EXPECT_TRUE(result && result->ok());
   }
 }
 
