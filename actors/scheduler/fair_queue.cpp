@@ -12,12 +12,18 @@ constexpr base::Duration unknown_turn = std::chrono::milliseconds{1};
 constexpr base::Duration remembered_time = std::chrono::milliseconds{500};
 /// How much work the asks that have begun may still need, for each worker.
 constexpr base::Duration booked_max = std::chrono::milliseconds{100};
-/// The work of an ask with more time left is an import or the like. It says nothing about the next.
+/// The work of an ask far from its deadline is an import or the like. It says nothing about the
+/// next.
 constexpr base::Duration sequel_within = std::chrono::seconds{10};
 /// New asks wait only for begun ones that have less time left. So none of those holds them up
 /// longer.
 constexpr base::Duration urgent_within = std::chrono::seconds{1};
 constexpr base::Duration sequels_remembered = std::chrono::seconds{2};
+
+bool is_sequel(Runnable::NextWork work, base::TimePoint now) {
+  return work.work_class == Turn::Class::continued && work.deadline <= now + sequel_within &&
+         work.deadline >= now - sequel_within;
+}
 
 bool begins_asks(Turn::Class work) {
   return work == Turn::Class::asks || work == Turn::Class::relayed;
@@ -82,8 +88,7 @@ std::optional<FairQueue::Taken> FairQueue::pop(base::TimePoint now) {
   const Taken taken{.entry = from.heap.back(),
                     .payer = chosen,
                     .expected = from.usual_turn(),
-                    .is_sequel = work.work_class == Turn::Class::continued &&
-                                 work.deadline <= now + sequel_within};
+                    .is_sequel = is_sequel(work, now)};
   from.heap.pop_back();
   --size_;
   // Charged beforehand, or all workers would take from the same class at once.
@@ -107,8 +112,14 @@ void FairQueue::book_sequel(base::TimePoint now) {
   if (now - sequels_.last_at > sequels_remembered) {
     sequels_ = {};
   }
-  // A little less than it needs, so that no worker is idle, and a guess that is too high fades.
-  const base::Duration time = std::min(sequels_.each(), charge_max) * 4 / 5 / workers_;
+  // While no sequel waits long, a little less than it needs: then no worker is idle, and a guess
+  // that is too high fades. Otherwise more, until the workers have caught up.
+  const Share& begun = share_of(Turn::Class::continued);
+  const bool is_behind =
+      !begun.heap.empty() && is_sequel(begun.heap.front().work, now) &&
+      begun.usual_turn() * static_cast<std::int64_t>(begun.heap.size()) > booked_max * workers_;
+  const base::Duration need = std::min(sequels_.each(), charge_max) / workers_;
+  const base::Duration time = is_behind ? 2 * need : need * 4 / 5;
   sequels_.booked_until =
       std::min(std::max(sequels_.booked_until, now) + time, now + booked_max + charge_max);
   ++sequels_.asks;

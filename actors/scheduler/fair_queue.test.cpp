@@ -197,5 +197,26 @@ TEST_F(FairQueues, QuickAsksWithSlowSequelsBeginAtThePaceOfThose) {
   EXPECT_EQ(begin_all_that_may(), 100 - at_once) << "no sequel has come any more";
 }
 
+TEST_F(FairQueues, SequelsThatAreOverdueDoNotPileUp) {
+  for (int i = 0; i < 1000; ++i) {
+    add(Class::asks, 1h);
+  }
+  int waiting = 0;
+  for (const base::TimePoint end = now + 20s; now < end;) {
+    const std::optional<FairQueue::Taken> taken = queue.pop(now);
+    const bool is_ask = taken && taken->entry.work.work_class == Class::asks;
+    const base::Duration time = taken && !is_ask ? base::Duration{50ms} : base::Duration{10ms};
+    if (taken) {
+      queue.finish(*taken, time);
+      waiting += is_ask ? 1 : -1;
+    }
+    if (is_ask) {
+      add(Class::continued, -1ms);
+    }
+    now += time;
+  }
+  EXPECT_LT(waiting, 10);
+}
+
 }  // namespace
 }  // namespace troupe::actors
