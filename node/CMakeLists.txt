@@ -18,7 +18,8 @@ troupe_module(node
     migration/child_work.hpp migration/drain_pacer.hpp migration/drainer.hpp migration/handover.hpp
     migration/load_balancer.hpp migration/rebalancer.hpp migration/relief_plan.hpp
     migration/failing_slots.hpp migration/silent_peers.hpp
-    monitoring/busy_sampler.hpp monitoring/job_watch.hpp monitoring/load_book.hpp
+    monitoring/busy_sampler.hpp monitoring/crash_watch.hpp monitoring/job_watch.hpp
+    monitoring/load_book.hpp
     monitoring/merging.hpp monitoring/metrics.hpp monitoring/node_watch.hpp
     monitoring/pool_health.hpp monitoring/queues.hpp monitoring/topic_clients.hpp
     monitoring/topic_listener.hpp monitoring/topic_ring.hpp monitoring/watch_actor.hpp
@@ -64,7 +65,7 @@ troupe_module(node
     monitoring/otlp_settings.cpp monitoring/otlp_verdict.cpp monitoring/pool_health.cpp
     monitoring/queues.cpp monitoring/span_exporter.cpp monitoring/topic_clients.cpp
     monitoring/topic_listener.cpp monitoring/topic_ring.cpp monitoring/watch_actor.cpp
-    monitoring/worker_load.cpp
+    monitoring/worker_load.cpp monitoring/crash_watch.cpp
     names/cluster_store.cpp names/death_book.cpp names/death_note.cpp names/join_report.cpp
     names/names_access.cpp names/shared_names.cpp names/steadiness.cpp names/store_identity.cpp
     process/build_id.cpp process/death_watch.cpp process/fatal_signals.cpp process/heap.cpp
@@ -91,7 +92,7 @@ troupe_module(node
     loop/cluster_thread.test.cpp
     migration/failing_slots.test.cpp migration/relief_plan.test.cpp
     monitoring/metrics.test.cpp monitoring/otlp_settings.test.cpp monitoring/otlp_verdict.test.cpp
-    monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp
+    monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp monitoring/crash_watch.test.cpp
     names/cluster_store.test.cpp names/join_report.test.cpp names/names_access.test.cpp
     names/shared_names.test.cpp names/steadiness.test.cpp
     process/heap.test.cpp process/incarnation.test.cpp process/job_access.test.cpp

@@ -28,6 +28,7 @@
 #include "node/names/names_access.hpp"
 #include "node/names/steadiness.hpp"
 #include "node/node.hpp"
+#include "node/monitoring/crash_watch.hpp"
 #include "node/monitoring/metrics.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/router.hpp"
@@ -269,6 +270,7 @@ class NodeCore final : public RouterListener {
 
   // Cluster thread.
   WorkerGauge workers_;
+  CrashWatch crashes_;
   std::unique_ptr<NodeWatch> watch_;
   std::unique_ptr<ScheduleSweep> schedule_sweep_;  ///< null unless this node hosts schedules
   /// The HTTP thread reads it too.

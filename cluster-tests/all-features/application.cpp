@@ -40,6 +40,7 @@ class Witness : public actors::Actor {
   void report(const char* what, Id id) { history_.add({what, id, 1, name()}); }
   void report_epoch() { report("acted", static_cast<Id>(epoch())); }
   [[nodiscard]] Phase phase() const { return history_.phase(); }
+  [[nodiscard]] bool is_on_broken_node() { return history_.refuses_starts == system().node().name; }
 
  private:
   History& history_;
@@ -64,6 +65,12 @@ class Account final : public Witness {
   using Protocol = Accounts;
   using Witness::Witness;
 
+  void on_start() override {
+    if (is_on_broken_node()) {
+      report("failed_to_start", 0);
+      throw std::runtime_error{"no such file"};
+    }
+  }
   Id on(const Pay& m) {
     report_epoch();
     append(book_.paid, m.ids);

@@ -41,6 +41,8 @@ class History {
 
   /// The store is away for minutes. Only in a simulation.
   bool is_in_long_outage = false;
+  /// The node on which no account starts. Only in a simulation.
+  std::string refuses_starts;
 };
 
 /// For the nodes of a simulation.

@@ -34,6 +34,7 @@ Scenario::Scenario(std::uint64_t seed, Machines& machines, History& history)
       has_bursts_(has_bursts(seed)),
       has_wrong_calendars_(seed % 3 == 1),
       has_long_outage_(seed % 11 < 2 && machines.can_skip_minutes()),
+      has_ailments_(seed % 7 >= 4 && machines.ailments() != nullptr),
       awaits_slow_drain_(seed % 9 < 5 && machines.capacity() != nullptr) {}
 
 std::vector<std::string> Scenario::run(int late_handlers_max) {
@@ -58,6 +59,9 @@ std::vector<std::string> Scenario::run(int late_handlers_max) {
     }
     if (machines_.capacity() != nullptr && random_.chance(0.33)) {
       overload(*machines_.capacity());
+    }
+    if (has_ailments_ && random_.chance(0.33)) {
+      sicken(*machines_.ailments());
     }
   }
   enter(Phase::quiet, 0s);
@@ -153,6 +157,27 @@ void Scenario::overload(Capacity& capacity) {
       }
     });
     mends_.emplace(now_ + 4s + up_to(10s), [&capacity] { capacity.heat_stalls_of(""); });
+  }
+}
+
+void Scenario::sicken(Ailments& ailments) {
+  const std::vector<std::string> sound = sound_nodes();
+  if (sound.empty()) {
+    return;
+  }
+  const std::string node = sound[random_.below(sound.size())];
+  const std::uint64_t choice = random_.below(is_gentle_ ? 2 : 3);
+  if (choice == 0) {
+    report("pinned actors move", node);
+    ailments.move_pinned(node);
+  } else if (choice == 1) {
+    report("starts fail", node);
+    history_.refuses_starts = node;
+    mend_within(8s, [this] { history_.refuses_starts.clear(); });
+  } else {
+    report("store distant", node);
+    ailments.set_round_trip(node, 1100ms + up_to(1s));
+    mend_within(25s, [&ailments, node] { ailments.set_round_trip(node, {}); });
   }
 }
 

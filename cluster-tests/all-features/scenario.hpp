@@ -49,6 +49,16 @@ class Capacity {
                     std::size_t bytes) = 0;
 };
 
+/// What leaves a node running, but unfit for its work.
+class Ailments {
+ public:
+  virtual ~Ailments() = default;
+  /// Of its way to the store of names.
+  virtual void set_round_trip(const std::string& node, base::Duration time) = 0;
+  /// The operator's remedy: `troupe rebalance --pinned`.
+  virtual void move_pinned(const std::string& at) = 0;
+};
+
 class Witnesses {
  public:
   /// Tells so many of the members that the witness knows.
@@ -83,6 +93,7 @@ class Machines {
   [[nodiscard]] virtual Disk* disk() { return nullptr; }
   [[nodiscard]] virtual Calendars* calendars() { return nullptr; }
   [[nodiscard]] virtual Capacity* capacity() { return nullptr; }
+  [[nodiscard]] virtual Ailments* ailments() { return nullptr; }
   [[nodiscard]] virtual Witnesses* witnesses() { return nullptr; }
 };
 
@@ -106,6 +117,7 @@ class Scenario {
   void cut_power(Disk& disk);
   void step_calendars(Calendars& calendars);
   void overload(Capacity& capacity);
+  void sicken(Ailments& ailments);
   void flood_slow_links(Capacity& capacity, const std::string& from, const std::string& to);
   void take_store_away_for_long();
   void add_gentle_fault();
@@ -131,6 +143,7 @@ class Scenario {
   const bool has_bursts_;
   const bool has_wrong_calendars_;
   const bool has_long_outage_;
+  const bool has_ailments_;
   bool awaits_slow_drain_;
   base::Duration now_{};
   std::multimap<base::Duration, std::function<void()>> mends_;

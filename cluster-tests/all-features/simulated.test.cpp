@@ -21,6 +21,7 @@ class SimulatedMachines final : public Machines,
                                 public Disk,
                                 public Calendars,
                                 public Capacity,
+                                public Ailments,
                                 public Witnesses {
  public:
   SimulatedMachines(std::uint64_t seed, MemoryHistory& history)
@@ -57,6 +58,7 @@ class SimulatedMachines final : public Machines,
       const node::MetricsSnapshot metrics = world.node(name).core().metrics_snapshot();
       const node::CapacityFigures& figures = metrics.capacity;
       met["a node in quarantine"] += metrics.conditions.at("quarantine") ? 1 : 0;
+      met["a node whose starts fail"] += metrics.conditions.at("starts_failing") ? 1 : 0;
       for (const auto& [cause, asks] : figures.shed) {
         met["asks shed for " + cause] += asks;
       }
@@ -100,15 +102,12 @@ class SimulatedMachines final : public Machines,
     world.names().down_until =
         is_away && world.random().chance(0.7) ? base::time_never : base::TimePoint{};
   }
-  void rebalance(Node at) override {
-    using Rebalance = node::control::Rebalance;
-    const actors::ActorRef<actors::Protocol<Rebalance>> control{world.node(at).control()};
-    (void)world.follow(control.ask(Rebalance{}));
-  }
+  void rebalance(Node at) override { order(at, {}); }
   bool can_skip_minutes() override { return true; }
   Disk* disk() override { return this; }
   Calendars* calendars() override { return this; }
   Capacity* capacity() override { return this; }
+  Ailments* ailments() override { return this; }
   Witnesses* witnesses() override { return this; }
 
   void set_syncs_failing(bool is_failing) override {
@@ -152,6 +151,14 @@ class SimulatedMachines final : public Machines,
     return world.node(from).find<Accounts>(stall).tell(Crate{id, std::string(bytes, '.')}) ==
            base::Outcome::accepted;
   }
+  void set_round_trip(Node node, base::Duration time) override {
+    if (time == base::Duration{}) {
+      world.names().round_trips.erase(node);
+    } else {
+      world.names().round_trips[node] = time;
+    }
+  }
+  void move_pinned(Node at) override { order(at, {.moves_pinned = true}); }
   Report witness_of(Node node) override {
     return [this, note = world.witness_note(node)](std::size_t members) mutable {
       note.members.resize(std::min(members, note.members.size()));
@@ -168,6 +175,11 @@ class SimulatedMachines final : public Machines,
   static constexpr std::uint64_t megabytes = 2'000;
   /// They outlast the longest pause of a sender whose pool was away.
   static constexpr int idle_looks_max = 8;
+
+  void order(Node at, node::control::Rebalance rebalance) {
+    using Control = actors::ActorRef<actors::Protocol<node::control::Rebalance>>;
+    (void)world.follow(Control{world.node(at).control()}.ask(rebalance));
+  }
 
   void watch_backlogs() {
     const bool has_tiny_budget = world.seed() % 17 < 6;
@@ -317,6 +329,8 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
       machines.met["a cancel of one job of a batch"] += event.what == "page_dropped" ? 1 : 0;
       machines.met["a cancel by prefix"] += event.what == "crawl_dropped" ? 1 : 0;
       machines.met["slow links"] += event.text == "links slow" ? 1 : 0;
+      machines.met["a slow way to the store"] += event.text == "store distant" ? 1 : 0;
+      machines.met["a move of pinned actors"] += event.text == "pinned actors move" ? 1 : 0;
       machines.met["a drain over slow links"] += event.what == "shipped" ? 1 : 0;
       machines.met["a restart of a subtree"] += event.what == "jammed" ? 1 : 0;
       machines.met["a long outage of the store"] += event.text == "store away for long" ? 1 : 0;

@@ -41,6 +41,7 @@ struct KeyedProbe {
 
 struct Defects {
   std::set<std::string> starts;    ///< the nodes on which each start of a Tenant throws
+  std::set<std::string> tenants;   ///< those on which each handler of a Tenant does
   std::set<std::string> handlers;  ///< those on which each handler of a Prober does
   std::set<std::string> workers;   ///< those on which no Prober starts
   std::set<std::string> poison;    ///< the names that start nowhere
@@ -56,7 +57,12 @@ class Tenant : public actors::Actor {
       throw std::runtime_error{"no such file"};
     }
   }
-  std::string on(const Probe& /*unused*/) { return system().node().name; }
+  std::string on(const Probe& /*unused*/) {
+    if (defects_.tenants.contains(system().node().name)) {
+      throw std::runtime_error{"no such file"};
+    }
+    return system().node().name;
+  }
 
  private:
   const Defects& defects_;
@@ -176,10 +182,10 @@ class Estate {
   const registry::Record& record_of(const std::string& name) {
     return *world.node("n1").core().hosting().record_of(name);
   }
-  /// The text of the condition starts_failing, or empty.
-  std::string complaint_of(const std::string& node) {
+  /// The text of that condition, or empty.
+  std::string complaint_of(const std::string& node, const std::string& code = "starts_failing") {
     for (const auto& condition : world.node(node).health().conditions) {
-      if (condition.code == "starts_failing") {
+      if (condition.code == code) {
         return condition.text;
       }
     }
@@ -209,6 +215,7 @@ TEST(FailingStarts, MoveTheirSlotsToOtherNodes) {
   EXPECT_LE(std::max({counts["n1"], counts["n2"], counts["n3"]}), 90);
   EXPECT_NE(estate.complaint_of("n4"), "");
   EXPECT_EQ(estate.complaint_of("n1"), "");
+  EXPECT_EQ(estate.complaint_of("n4", "crashing"), "") << "a drain is not needed";
   EXPECT_EQ(estate.world.node("n4").core().hosting().moves_by_load(), 0U);
   estate.world.run_for(70s);
   EXPECT_EQ(estate.finish(estate.ask_tenants(200))["failed"], 0) << "no slot goes back";
@@ -322,6 +329,8 @@ TEST(FailingCrew, FailsNoFurtherAskOnceItIsFullIfItsWorkersCannotStart) {
     estate.world.run_for(6s);
     EXPECT_EQ(estate.finish(estate.ask_probers(50))["failed"], 0) << round;
   }
+  EXPECT_TRUE(estate.complaint_of("n3", "crashing").starts_with("actors of 'probers' keep"))
+      << estate.complaint_of("n3", "crashing");
 }
 
 TEST(FailingCrew, LeavesABadRequestThreeAttempts) {
@@ -451,7 +460,7 @@ TEST(FailingNodesAtRandom, AnswerEachSafeRequestAfterAMinute) {
     }
     // The end of the quiet time may give the broken node further slots, which move on likewise.
     for (int round = 0; round < (looper.empty() ? 0 : 4); ++round) {
-      (void)run_round(estate, looper);
+      EXPECT_TRUE(run_round(estate, looper) == 0 || !estate.complaint_of(broken).empty()) << round;
     }
     for (int round = 0; round < 3; ++round) {
       EXPECT_EQ(run_round(estate, looper), 0) << "round " << round << ", broken " << broken;
@@ -478,6 +487,37 @@ TEST(FailingNodesAtRandom, NameTheNodeAndTheCureIfSlotsCannotMove) {
     estate.world.leave(broken);
     ASSERT_TRUE(estate.world.run_until([&] { return !estate.world.is_running(broken); }, 30s));
     EXPECT_EQ(estate.finish(estate.ask_tenants(300))["failed"], 0);
+  }
+}
+
+TEST(FailingNodesAtRandom, NameTheNodesAndTheCureIfHandlersThrow) {
+  for (const std::uint64_t each : seeds(2)) {
+    SCOPED_TRACE("replay: TROUPE_SEED=" + std::to_string(each));
+    Estate estate{each, 4};
+    World& world = estate.world;
+    // The workers of a pool on three nodes, or the named actors on one.
+    const bool hits_pool = each % 2 == 0;
+    const std::string other = "n" + std::to_string(2 + world.random().below(3));
+    std::set<std::string> broken{other};
+    if (hits_pool) {
+      broken = {"n1", "n2", "n3", "n4"};
+      broken.erase(other);
+    }
+    (hits_pool ? estate.defects.handlers : estate.defects.tenants) = broken;
+    for (int round = 0; round < 4; ++round) {
+      EXPECT_TRUE(run_round(estate) > 0 || hits_pool);
+    }
+    for (const std::string& node : world.running()) {
+      const std::string complaint = estate.complaint_of(node, "crashing");
+      EXPECT_EQ(complaint.ends_with("`troupe node drain " + node + "`"), broken.contains(node))
+          << node << ": " << complaint;
+      EXPECT_TRUE(world.node(node).health().ready) << node;
+    }
+    for (const std::string& node : broken) {
+      world.leave(node);
+      ASSERT_TRUE(world.run_until([&] { return !world.is_running(node); }, 30s));
+    }
+    EXPECT_EQ(run_round(estate), 0);
   }
 }
 

@@ -47,6 +47,25 @@ tests:
           - { labels: '{alertname="TroupeDeadLetters"}', value: 1 }
           - { labels: '{alertname="TroupeAsksFail"}', value: 1 }
           - { labels: '{alertname="TroupeDeliveriesPileUp"}', value: 1 }
+  - name: a half-broken node is named
+    interval: 1m
+    input_series:
+      - { series: 'troupe_condition{code="store_distant",instance="a"}', values: 1x10 }
+      - { series: 'troupe_condition{code="unsteady",instance="a"}', values: 0 1 0 0 1 0 0 1 0 0 0 }
+      - { series: 'troupe_condition{code="starts_failing",instance="a"}', values: 1x10 }
+      - { series: 'troupe_condition{code="starts_failing",instance="b"}', values: 0x7 1 1 0 }
+      - { series: 'troupe_condition{code="crashing",job="one",instance="a"}', values: 1x10 }
+      - { series: 'troupe_condition{code="crashing",job="one",instance="b"}', values: 0x10 }
+      - { series: 'troupe_condition{code="crashing",job="all",instance="c"}', values: 1x10 }
+      - { series: 'troupe_condition{code="crashing",job="all",instance="d"}', values: 1x10 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="TroupeStoreDistant",instance="a"}', value: 1 }
+          - { labels: '{alertname="TroupeNodeFlaps",instance="a"}', value: 1 }
+          - { labels: '{alertname="TroupeStartsFail",instance="a"}', value: 1 }
+          - { labels: '{alertname="TroupeCrashesOnFewNodes",instance="a"}', value: 1 }
   - name: healthy work raises no alert
     interval: 1m
     input_series:

@@ -16,11 +16,12 @@ namespace troupe::node {
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 20> condition_codes{
-    "hanging",       "leaving",       "joining",      "paused",         "store_failing",
-    "workers_stuck", "store_damaged", "store_slow",   "pinned",         "jobs_stuck",
-    "overloaded",    "old_snapshot",  "quarantine",   "starts_failing", "process_shortage",
-    "old_member",    "split",         "foreign_seed", "store_distant",  "unsteady"};
+constexpr std::array<std::string_view, 21> condition_codes{
+    "hanging",          "leaving",       "joining",    "paused",         "store_failing",
+    "workers_stuck",    "store_damaged", "store_slow", "pinned",         "jobs_stuck",
+    "overloaded",       "old_snapshot",  "quarantine", "starts_failing", "crashing",
+    "process_shortage", "old_member",    "split",      "foreign_seed",   "store_distant",
+    "unsteady"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));
@@ -41,6 +42,7 @@ base::LogLevel level_of(Conditions::Code code) {
     case Conditions::Code::old_snapshot:
     case Conditions::Code::quarantine:
     case Conditions::Code::starts_failing:
+    case Conditions::Code::crashing:
     case Conditions::Code::process_shortage:
     case Conditions::Code::old_member:
     case Conditions::Code::split:
@@ -71,6 +73,7 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   add_quarantine(symptoms.quarantined);
   // It stays ready, because all nodes have this when the fault is in a name or in a service.
   add(Code::starts_failing, {now, symptoms.failing_starts});
+  add(Code::crashing, {now, symptoms.crashes});
   if (!symptoms.shortage.empty()) {
     add(Code::process_shortage,
         {now, symptoms.shortage + ". Such jobs wait, and use no attempt; raise the node's limits "

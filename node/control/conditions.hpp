@@ -40,6 +40,7 @@ struct Symptoms {
   std::string foreign_seed{};
   std::string store_distant{};  ///< see Cluster::store_lag()
   std::string unsteady{};       ///< see Steadiness
+  std::string crashes{};        ///< see CrashWatch
 };
 
 /// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
@@ -61,6 +62,7 @@ class Conditions {
     old_snapshot,
     quarantine,
     starts_failing,
+    crashing,
     process_shortage,
     old_member,
     split,

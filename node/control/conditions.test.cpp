@@ -22,6 +22,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{.store_distant = "2400 ms"}, "live ready store_distant"},
       {{.unsteady = "twice"}, "live unsteady"},
       {{.failing_starts = "actors fail to start"}, "live ready starts_failing"},
+      {{.crashes = "actors keep crashing"}, "live ready crashing"},
       {{.left_threads = 31}, "live ready jobs_stuck"},
       {{.quarantined = {{"renderers", {"n2"}}}}, "live ready quarantine"},
       {{.left_threads = 32}, " hanging jobs_stuck"},

@@ -208,6 +208,9 @@ void NodeCore::note_conditions() {
                     .quarantined = system_.core().observer().work().quarantined(clock_.now()),
                     .failing_starts = hosting_.failing_starts(),
                     .shortage = system_.core().runs().shortage()};
+  crashes_.look(system_.core().observer().events(), clock_.now());
+  // Slots whose starts fail may have moved on already, and then a drain is the wrong advice.
+  symptoms.crashes = crashes_.text(id().name, !symptoms.failing_starts.empty());
   if (system_.core().release().is_before(base::Release::v0_4)) {
     for (const registry::Member& member : cluster_->members()) {
       const base::Release release = registry::release_of(member).value_or(base::Release::v0_4);

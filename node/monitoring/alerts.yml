@@ -44,6 +44,38 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready"
           description: "'troupe health' shows the reason."
+      - alert: TroupeStoreDistant
+        expr: troupe_condition{code="store_distant"} == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has a much slower way to the store than the other nodes"
+          description: "'troupe health' on its machine shows the time. Check its network."
+      - alert: TroupeNodeFlaps
+        # The condition pauses in each cut, and ends after 30 s as a member.
+        expr: max_over_time(troupe_condition{code="unsteady"}[5m]) == 1
+        for: 0s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps dropping out of the cluster"
+          description: "Check its network, and whether its machine stalls."
+      - alert: TroupeStartsFail
+        expr: troupe_condition{code="starts_failing"} == 1
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "Actors fail to start on {{ $labels.instance }}"
+          description: "'troupe status' names one, and says what to do."
+      - alert: TroupeCrashesOnFewNodes
+        # Crashes on most nodes point at the program, and raise TroupeCrashLoop.
+        expr: >-
+          troupe_condition{code="crashing"} == 1
+          and on (cluster, namespace, job) avg by (cluster, namespace, job) (troupe_condition{code="crashing"}) <= 0.5
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "Actors keep crashing on {{ $labels.instance }}, but not on most nodes"
+          description: "'troupe events' shows the errors. Mend that node, or run 'troupe node drain' for it."
       - alert: TroupeOverloaded
         expr: troupe_overloaded == 1
         for: 5m

@@ -1,0 +1,45 @@
+#include "node/monitoring/crash_watch.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace troupe::node {
+
+void CrashWatch::look(const actors::EventRing& events, base::TimePoint now) {
+  std::erase_if(by_kind_, [now](const auto& each) { return each.second.last + pause_max <= now; });
+  for (const actors::EventRing::Group& group : events.since(last_change_)) {
+    last_change_ = std::max(last_change_, group.change);
+    const actors::Incident& incident = group.incident;
+    if (incident.what == "failure" && incident.job.empty()) {
+      Series& series = by_kind_.try_emplace(incident.kind, Series{.first = now}).first->second;
+      series.last = now;
+      // A group that has grown by more counts once. That errs only where crashes are plenty.
+      ++series.crashes;
+      series.has_handler = series.has_handler || !incident.message.empty();
+    }
+  }
+}
+
+std::string CrashWatch::text(const std::string& node, bool only_handlers) const {
+  std::string_view worst;
+  std::uint64_t most = 0;
+  std::size_t kinds = 0;
+  for (const auto& [kind, series] : by_kind_) {
+    if (series.crashes >= crashes_min && series.last - series.first >= reported_after &&
+        (series.has_handler || !only_handlers)) {
+      ++kinds;
+      worst = series.crashes > most ? kind : worst;
+      most = std::max(most, series.crashes);
+    }
+  }
+  if (kinds == 0) {
+    return {};
+  }
+  return fmt::format(
+      "actors of '{0}'{1} keep crashing on {2}; `troupe events` shows the errors. If they work on "
+      "other nodes, mend this one, or run `troupe node drain {2}`",
+      worst, kinds > 1 ? fmt::format(" and {} more", kinds - 1) : "", node);
+}
+
+}  // namespace troupe::node

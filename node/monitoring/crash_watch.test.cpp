@@ -1,0 +1,65 @@
+#include "node/monitoring/crash_watch.hpp"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+namespace troupe::node {
+namespace {
+
+class CrashWatchTest : public testing::Test {
+ protected:
+  /// Adds the incident so many times, each after `pause`.
+  void repeat(const actors::Incident& incident, int times, base::Duration pause) {
+    for (int i = 0; i < times; ++i) {
+      clock_.advance(pause);
+      events_.add(incident);
+      watch_.look(events_, clock_.now());
+    }
+  }
+  std::string text_after(base::Duration time, bool only_handlers = false) {
+    clock_.advance(time);
+    watch_.look(events_, clock_.now());
+    return watch_.text("n1", only_handlers);
+  }
+
+  const actors::Incident crash_{.what = "failure", .actor = "a/1", .kind = "a/*", .message = "Get"};
+
+ private:
+  base::ManualClock clock_;
+  actors::EventRing events_{clock_};
+  CrashWatch watch_;
+};
+
+TEST_F(CrashWatchTest, NamesTheKindAndTheCureUntilAMinuteAfterTheLastCrash) {
+  repeat(crash_, 3, std::chrono::seconds{25});
+  const std::string text = text_after(std::chrono::seconds{59});
+  EXPECT_TRUE(text.starts_with("actors of 'a/*' keep crashing on n1")) << text;
+  EXPECT_TRUE(text.ends_with("`troupe node drain n1`")) << text;
+  EXPECT_EQ(text_after(std::chrono::seconds{1}), "");
+}
+
+TEST_F(CrashWatchTest, IgnoresABurstAndSingleCrashes) {
+  repeat(crash_, 500, std::chrono::milliseconds{10});
+  EXPECT_EQ(text_after(std::chrono::seconds{30}), "");
+  repeat(crash_, 5, std::chrono::minutes{1});
+  EXPECT_EQ(text_after({}), "");
+}
+
+TEST_F(CrashWatchTest, IgnoresJobsAndOtherEvents) {
+  repeat({.what = "failure", .kind = "pool", .message = "Run", .job = "b/1"}, 5,
+         std::chrono::seconds{5});
+  repeat({.what = "dead_letter", .kind = "a/*", .message = "Get"}, 5, std::chrono::seconds{5});
+  EXPECT_EQ(text_after({}), "");
+}
+
+TEST_F(CrashWatchTest, CanLeaveOutFailedStarts) {
+  repeat({.what = "failure", .kind = "pool"}, 3, std::chrono::seconds{5});
+  EXPECT_EQ(text_after({}, true), "");
+  repeat(crash_, 4, std::chrono::seconds{5});
+  EXPECT_TRUE(text_after({}).starts_with("actors of 'a/*' and 1 more keep"));
+}
+
+}  // namespace
+}  // namespace troupe::node
