@@ -417,6 +417,15 @@ TEST(FailingCrew, GetsTheAskAgainIfTheAwaitedCrewEnds) {
 
 constexpr int tenants = 60;
 
+/// From TROUPE_FIRST_SEED on.
+std::vector<std::uint64_t> some_seeds(std::uint64_t count) {
+  std::vector<std::uint64_t> all = seeds(count);
+  for (std::uint64_t& each : all) {
+    each += from_environment("TROUPE_FIRST_SEED", 1) - 1;
+  }
+  return all;
+}
+
 /// Asks all tenants, the porter and the pool, from a random node. Takes about 8 s, in which
 /// `looper` starts and crashes. Returns the number of failures.
 int run_round(Estate& estate, const std::string& looper = {}) {
@@ -441,7 +450,7 @@ int run_round(Estate& estate, const std::string& looper = {}) {
 }
 
 TEST(FailingNodesAtRandom, AnswerEachSafeRequestAfterAMinute) {
-  for (const std::uint64_t each : seeds(2)) {
+  for (const std::uint64_t each : some_seeds(2)) {
     SCOPED_TRACE("replay: TROUPE_SEED=" + std::to_string(each));
     base::Random random{each};
     const std::uint64_t nodes = 2 + random.below(3);
@@ -472,7 +481,7 @@ TEST(FailingNodesAtRandom, AnswerEachSafeRequestAfterAMinute) {
 }
 
 TEST(FailingNodesAtRandom, NameTheNodeAndTheCureIfSlotsCannotMove) {
-  for (const std::uint64_t each : seeds(1)) {
+  for (const std::uint64_t each : some_seeds(1)) {
     SCOPED_TRACE("replay: TROUPE_SEED=" + std::to_string(each));
     Estate estate{each, 3};
     ASSERT_EQ(estate.finish(estate.ask_tenants(150))["failed"], 0);
@@ -491,7 +500,7 @@ TEST(FailingNodesAtRandom, NameTheNodeAndTheCureIfSlotsCannotMove) {
 }
 
 TEST(FailingNodesAtRandom, NameTheNodesAndTheCureIfHandlersThrow) {
-  for (const std::uint64_t each : seeds(2)) {
+  for (const std::uint64_t each : some_seeds(2)) {
     SCOPED_TRACE("replay: TROUPE_SEED=" + std::to_string(each));
     Estate estate{each, 4};
     World& world = estate.world;
@@ -522,7 +531,7 @@ TEST(FailingNodesAtRandom, NameTheNodesAndTheCureIfHandlersThrow) {
 }
 
 TEST(FailingNodesAtRandom, ExpelAndOverloadNobodyForAFaultOfAll) {
-  for (const std::uint64_t each : seeds(2)) {
+  for (const std::uint64_t each : some_seeds(2)) {
     SCOPED_TRACE("replay: TROUPE_SEED=" + std::to_string(each));
     Estate estate{each, 4};
     World& world = estate.world;
