@@ -58,7 +58,8 @@ struct Ack {
   static constexpr auto kind = MessageKind::ack;
   std::uint64_t sequence = 0;
   std::vector<Member> news;
-  TROUPE_MESSAGE(Ack, sequence, news)
+  bool awaits_cure = false;  ///< the sender stays outside of any cluster for a fault of its own
+  TROUPE_MESSAGE(Ack, sequence, news, awaits_cure)
 };
 
 /// Asks the receiver to ping `target` for the sender.

@@ -499,5 +499,9 @@ TEST(SickNodesAtRandom, DoNotTakeTheHealthyOnesAlongIfHalfLeaveTogether) {
   EXPECT_EQ(Epidemic{186}.run(), "");
 }
 
+TEST(SickNodesAtRandom, HelpNoOtherWaitingNodeToFormACluster) {
+  EXPECT_EQ(Epidemic{3054}.run(), "");
+}
+
 }  // namespace
 }  // namespace troupe::harness

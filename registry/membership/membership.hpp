@@ -138,6 +138,7 @@ class Membership {
     std::optional<Suspicion> suspicion;
     std::optional<State> cluster;    ///< its own, while this node has not joined that
     std::optional<Now> answered_at;  ///< a ping
+    bool awaits_cure = false;        ///< as in that answer
   };
   /// The looks at the store, until this node is a member.
   struct Looks {

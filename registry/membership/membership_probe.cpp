@@ -165,13 +165,14 @@ void Membership::on(const base::NodeId& from, const Ping& message, Now now, Outb
     }
   }
   if (!over_) {
-    out.send(from, Ack{message.sequence, take_news(from)});
+    out.send(from, Ack{message.sequence, take_news(from), awaits_cure()});
   }
 }
 
 void Membership::on(const base::NodeId& from, const Ack& message, Now now, Outbox& out) {
   if (Entry* entry = find(from)) {
     entry->answered_at = now;
+    entry->awaits_cure = message.awaits_cure;
     if (entry->member.state == MemberState::joining) {
       join_if_proven(*entry, now, out);
       return;  // its news are of a cluster that this node may have to stay out of
@@ -468,12 +469,14 @@ Strangers::Side Membership::side() const {
   return own;
 }
 
-/// This node, and the waiting nodes of its store that answer it.
+/// This node, and the waiting nodes of its store that answer it. A sick one would not join it, so
+/// this node would form a cluster, be ready, and give way, again and again (G18).
 std::size_t Membership::company(Now now, bool only_lasting) const {
   const auto answers = [&](const Stranger& node) {
     const Entry* entry = find(node.id);
     return node.kind == Stranger::Kind::waiting && (node.is_lasting || !only_lasting) &&
-           entry != nullptr && entry->answered_at > now - options_.suspicion_max;
+           entry != nullptr && entry->answered_at > now - options_.suspicion_max &&
+           !entry->awaits_cure;
   };
   return 1 + static_cast<std::size_t>(std::ranges::count_if(strangers_.all(), answers));
 }
