@@ -503,5 +503,9 @@ TEST(SickNodesAtRandom, HelpNoOtherWaitingNodeToFormACluster) {
   EXPECT_EQ(Epidemic{3054}.run(), "");
 }
 
+TEST(SickNodesAtRandom, KeepNoSlowNodeInByFlapping) {
+  EXPECT_EQ(Epidemic{3589}.run(), "");
+}
+
 }  // namespace
 }  // namespace troupe::harness

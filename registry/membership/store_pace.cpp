@@ -42,9 +42,10 @@ std::optional<StorePace::Gap> StorePace::measure(const std::vector<Life>& lives,
     if (last == known.end() || last->second > life.renewals) {
       continue;  // it is new, or the store went back
     }
-    ++others;
-    // The actors of a slow node gain nothing on another one that pauses, too.
     const auto renewed = static_cast<std::int64_t>(life.renewals - last->second);
+    // One that is cut off says nothing about the store, and must not keep a slow node in (G18).
+    others += renewed > 0 ? 1 : 0;
+    // The actors of a slow node gain nothing on another one that pauses, too.
     if (renewed >= 2 && !is_slow(gap.length / renewed)) {
       quick_.emplace(life.id, quick_before[life.id] + 1);
     }

@@ -80,6 +80,15 @@ TEST_F(PaceOfANode, DoesNotLagIfTheOthersPauseToo) {
   EXPECT_FALSE(pace.is_lagging());
 }
 
+TEST_F(PaceOfANode, LagsBesideOneQuickNodeAndOneThatIsCutOff) {
+  join();
+  for (int answer = 0; answer < 4; ++answer) {
+    lives.front().renewals += 2;
+    renew(1, milliseconds{2400}, 0);
+  }
+  EXPECT_TRUE(pace.is_lagging());
+}
+
 TEST_F(PaceOfANode, DoesNotLagAfterAnOutageFromWhichBusyNodesReturnFirst) {
   join();
   renew(1, milliseconds{60'000}, 500);
