@@ -51,8 +51,9 @@ constexpr std::size_t types_max = 16'384;
 /// A condition variable adds its timeout to the clock, and returns at once if that overflows.
 constexpr base::Duration thread_wait_max = std::chrono::years{100};
 
-std::vector<std::uint64_t> types_for_hello() {
+std::vector<std::uint64_t> types_for_hello(const std::vector<std::uint64_t>& hidden) {
   std::vector<std::uint64_t> types = actors::readable_types();
+  std::erase_if(types, [&](std::uint64_t type) { return std::ranges::count(hidden, type) > 0; });
   types.insert(types.begin(), transport::exact_values_type);
   types.resize(std::min(types.size(), types_max));
   return types;
@@ -93,6 +94,7 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       cluster_options_(std::move(parts.cluster)),
       own_store_(std::move(parts.own_store)),
       keeps_store_(parts.keeps_store),
+      hidden_types_(std::move(parts.hidden_types)),
       remember_store_(std::move(parts.remember_store)),
       names_access_({loop_, std::move(parts.open_names), [this] { return other_controls(); },
                      [this](const registry::StoreAnswer& answer) {
@@ -265,8 +267,10 @@ base::Result<void> NodeCore::start() {
       sample_rate();
     }
   });
+  std::vector<std::uint64_t> types = types_for_hello(hidden_types_);
+  system_.core().peer_types().set_own(types);
   auto started = transport_.start(
-      {config_.cluster, id(), config_.advertise, types_for_hello(), config_.labels}, router_);
+      {config_.cluster, id(), config_.advertise, std::move(types), config_.labels}, router_);
   if (!started.ok()) {
     return started;
   }
@@ -291,13 +295,17 @@ registry::Self NodeCore::self() const {
   for (const auto& kind : kinds_.stored_of_system()) {
     hosts.push_back(kind->name);
   }
+  std::map<std::string, int> state_versions;
   for (const auto& kind : kinds_.all()) {
     hosts.push_back(kind->name);
+    if (kind->type != nullptr && kind->type->state != nullptr) {
+      state_versions[kind->name] = kind->type->state->version;
+    }
   }
   std::map<std::string, std::string> labels = config_.labels;
   labels[registry::weight_label] = std::to_string(config_.weight);
   labels[registry::lists_label] = "1";
-  labels[registry::release_0_4_label] = registry::release_0_6_value;
+  labels[registry::release_0_4_label] = registry::release_value(state_versions);
   return {id(), transport_.address(), std::move(labels), std::move(hosts), own_store_};
 }
 

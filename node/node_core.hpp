@@ -254,6 +254,7 @@ class NodeCore final : public RouterListener {
   /// For a cluster that this node forms.
   registry::StoreId own_store_;
   const bool keeps_store_;
+  const std::vector<std::uint64_t> hidden_types_;
   std::string store_refusal_;  ///< not empty: why its store keeps this node from joining
   bool has_met_other_store_ = false;  ///< that is the cause of store_refusal_
   std::string last_end_;              ///< why the last life has ended

@@ -513,7 +513,9 @@ struct StateRow {
   std::uint64_t bytes = 0;
   base::Bytes fields{};  ///< a MessagePack map, if it was asked for
   std::string damage{};  ///< not empty: why this state cannot be read
-  TROUPE_MESSAGE(StateRow, name, epoch, changes, bytes, fields, damage)
+  /// With `fields`: the highest state_version that a member has for this name, if that is above 1.
+  std::int32_t hosted_version = 0;
+  TROUPE_MESSAGE(StateRow, name, epoch, changes, bytes, fields, damage, hosted_version)
 };
 struct StatesReply {
   std::vector<StateRow> states;

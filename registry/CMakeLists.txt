@@ -9,6 +9,7 @@ troupe_module(registry
     stranger.hpp membership/detours.hpp membership/membership.hpp membership/strangers.hpp
     membership/leavers.hpp membership/store_pace.hpp
     names/lives.hpp names/name_table.hpp names/names.hpp names/quiet_time.hpp names/store_state.hpp
+    names/version_guard.hpp
   SOURCES
     record.cpp cluster.cpp member.cpp messages.cpp placement.cpp slots.cpp tree.cpp names/tree_bytes.cpp names/settings.cpp
     membership/detours.cpp membership/membership.cpp membership/membership_news.cpp
@@ -16,12 +17,14 @@ troupe_module(registry
     membership/leavers.cpp membership/store_pace.cpp names/copy_check.cpp
     names/lives.cpp names/name_table.cpp names/names.cpp names/names_claims.cpp
     names/names_tree.cpp names/names_write.cpp names/quiet_time.cpp names/store_state.cpp
+    names/version_guard.cpp
   TESTS
     cluster.test.cpp failover.test.cpp lease.test.cpp messages.test.cpp placement.test.cpp slots.test.cpp
     member.test.cpp tree.test.cpp tree.model.test.cpp
     membership/membership.test.cpp membership/strangers.test.cpp
     membership/detours.test.cpp membership/leavers.test.cpp membership/store_pace.test.cpp
     names/names.test.cpp names/quiet_time.test.cpp names/store_state.test.cpp names/settings.test.cpp
+    names/version_guard.test.cpp
     testing/simulation.cpp testing/simulation_actors.cpp testing/simulation_links.cpp
     testing/simulation_random.cpp
   LINKS troupe::base)

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <tuple>
 
+#include "base/name_hash.hpp"
 #include "registry/record.hpp"
 
 namespace troupe::registry {
@@ -72,6 +73,41 @@ std::optional<base::Release> release_of(const Member& member) {
     return label->second >= release_0_5_value ? base::Release::v0_5 : base::Release::v0_4;
   }
   return member.labels.contains(lists_label) ? base::Release::v0_3 : base::Release::v0_2;
+}
+
+namespace {
+
+/// A hash, because a kind may contain any character.
+std::string version_key(std::string_view kind) {
+  return " " + std::to_string(base::name_hash(kind)) + "=";
+}
+
+}  // namespace
+
+std::string release_value(const std::map<std::string, int>& state_versions) {
+  std::string value = release_0_6_value;
+  for (const auto& [kind, version] : state_versions) {
+    value += version > 1 ? version_key(kind) + std::to_string(version) : "";
+  }
+  return value;
+}
+
+std::optional<int> state_version_of(const Member& member, std::string_view kind) {
+  if (release_of(member) < base::Release::v0_6) {
+    return std::nullopt;
+  }
+  const std::string& value = member.labels.at(release_0_4_label);
+  const std::string key = version_key(kind);
+  int version = 1;
+  if (const std::size_t at = value.find(key); at != std::string::npos) {
+    (void)std::from_chars(value.data() + at + key.size(), value.data() + value.size(), version);
+  }
+  return version;
+}
+
+bool has_lower_version(const Member& a, const Member& b, std::string_view kind) {
+  const std::optional<int> version = state_version_of(a, kind);
+  return version && version < state_version_of(b, kind);
 }
 
 base::ClusterRelease release_of(const std::vector<Member>& members) {

@@ -53,6 +53,13 @@ inline constexpr const char* release_0_4_label = "troupe/0.4";
 /// Its value from 0.5.0 on. A label of its own would show among the user's on a node of 0.4.0.
 inline constexpr const char* release_0_5_value = "5";
 inline constexpr const char* release_0_6_value = "6";
+/// What this release gives that label: release_0_6_value, and behind it the state_version of each
+/// kind for which it is above 1. Earlier releases only compare the value with theirs.
+[[nodiscard]] std::string release_value(const std::map<std::string, int>& state_versions);
+/// Empty for a node that tells no versions.
+[[nodiscard]] std::optional<int> state_version_of(const Member& member, std::string_view kind);
+/// Whether `a` is known to have a lower state_version for this kind than `b`.
+[[nodiscard]] bool has_lower_version(const Member& a, const Member& b, std::string_view kind);
 inline constexpr std::uint32_t weight_max = 100;
 /// From 1 to weight_max. 0 for a node that knows neither weights nor moves by load.
 [[nodiscard]] std::uint32_t weight_of(const Member& member);

@@ -15,6 +15,7 @@
 #include "actors/cell/lease.hpp"
 #include "actors/cell/suspects.hpp"
 #include "actors/message/ledger.hpp"
+#include "actors/message/peer_types.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "actors/rules/exit_reason.hpp"
 #include "actors/scheduler/scheduler.hpp"
@@ -107,6 +108,7 @@ class SystemCore {
     return release_.load(std::memory_order_relaxed);
   }
   void set_release(base::ClusterRelease oldest) { release_.store(oldest, std::memory_order_relaxed); }
+  [[nodiscard]] PeerTypes& peer_types() { return peer_types_; }
   /// Whether the cluster keeps the failed jobs of each pool; see FailureNote.
   [[nodiscard]] bool keeps_history() const { return keeps_history_.load(std::memory_order_relaxed); }
   void set_keeps_history() { keeps_history_.store(true, std::memory_order_relaxed); }
@@ -219,6 +221,7 @@ class SystemCore {
   std::shared_ptr<const QueueNews> queue_news_;
   std::unique_ptr<FormerSubscribers> former_subscribers_;
   std::atomic<std::size_t> kept_topic_bytes_{0};
+  PeerTypes peer_types_;
 };
 
 }  // namespace troupe::actors

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <unordered_map>
 
+#include "base/wire/read_notes.hpp"
 #include "base/wire/same_value.hpp"
 
 namespace troupe::actors {
@@ -19,6 +20,39 @@ struct NamesakeCache {
   std::unordered_map<std::uint32_t, std::vector<const ReadableType*>> by_id;
   ~NamesakeCache() { are_namesakes_gone = true; }
 };
+
+/// The members of a map with their keys, in order. Empty for any other value.
+std::vector<std::pair<std::string_view, base::ByteView>> members_of(base::ByteView map) {
+  std::vector<std::pair<std::string_view, base::ByteView>> members;
+  base::WireReader in{map};
+  std::uint32_t count = 0;
+  for (bool ok = in.enter_map(count); ok && count > 0; --count) {
+    const std::byte* const begin = in.position();
+    std::string_view key;
+    ok = in.text(key) && in.skip();
+    members.emplace_back(key, base::ByteView{begin, in.position()});
+  }
+  return in.failed() ? decltype(members){} : members;
+}
+
+/// The members of `original` that `map` lacks come first, because the gateway's "$body" must.
+base::Bytes with_other_members(const base::Bytes& map, base::ByteView original) {
+  const auto known = members_of(map);
+  auto members = members_of(original);
+  std::erase_if(members, [&](const auto& member) {
+    return std::ranges::any_of(known, [&](const auto& one) { return one.first == member.first; });
+  });
+  if (members.empty() || known.empty()) {
+    return map;
+  }
+  members.insert(members.end(), known.begin(), known.end());
+  base::WireWriter out;
+  out.map(members.size());
+  for (const auto& [key, member] : members) {
+    out.raw(member);
+  }
+  return out.take();
+}
 
 }  // namespace
 
@@ -57,6 +91,39 @@ bool ReadableType::could_write(base::ByteView body, const void* context) const t
   return write_by_name(body, again, context) && base::are_same_values(again, body);
 } catch (...) {  // a field's own codec
   return false;
+}
+
+base::Bytes ReadableType::add_former_names(base::ByteView body, const void* context) const {
+  if (decoder_.make == nullptr) {
+    return {};
+  }
+  base::Bytes both = decoder_.with_value([&](void* value) {
+    using Note = base::WireReader::Note;
+    base::ReadNotes notes;
+    base::WireReader reader{body, context};
+    reader.notes = &notes;
+    const bool needs_them = decoder_.read(reader, value) && reader.at_end() &&
+                            !notes.has(Note::renamed_field) && !notes.has(Note::superseded_field);
+    return needs_them ? encode_with_former_names(*decoder_.type, value) : base::Bytes{};
+  });
+  return both.empty() ? both : with_other_members(both, body);
+}
+
+bool lists_other_version(const std::vector<std::uint64_t>& types, std::uint32_t id,
+                         std::uint32_t shape) {
+  const std::uint64_t first = std::uint64_t{id} << 32U;
+  const auto found = std::ranges::lower_bound(types, first);
+  return found != types.end() && *found >> 32U == id &&
+         !std::binary_search(found, types.end(), first | shape);
+}
+
+base::Bytes encode_with_former_names(const MessageType& type, const void* value) {
+  std::size_t count = 0;
+  base::WireWriter writer;
+  writer.by_name = true;
+  writer.former_names = &count;
+  type.encode(writer, value);
+  return count > 0 ? writer.take() : base::Bytes{};
 }
 
 const std::vector<const ReadableType*>& readable_namesakes(const MessageType& type) {

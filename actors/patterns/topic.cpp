@@ -253,7 +253,12 @@ void TopicActor::on_unhandled(Envelope&& message) {
                     .shape = message->type != nullptr ? 0 : message->shape(),
                     .body = {}};
   try {
-    encode_body(*message, copy.body, true);
+    copy.body = system().core().peer_types().with_former_names(*message, cell().decode_context());
+    if (copy.body.empty()) {
+      encode_body(*message, copy.body, true);
+    } else {
+      copy.shape = 0;
+    }
   } catch (...) {  // a field's own codec: the end of the message, not of the topic
     throw Refusal{"the message could not be encoded: " + detail::text_of_exception()};
   }

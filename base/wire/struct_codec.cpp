@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <cstring>
+#include <map>
 #include <span>
 #include <vector>
 
@@ -176,6 +177,31 @@ struct StructCodec::ShortForms {
     write_fields(out, table, fields);
   }
 
+  /// The present names come first. A reader that knows of the rename then skips the former ones.
+  [[gnu::cold, gnu::noinline]] static void write_with_former_names(WireWriter& out,
+                                                                   const WriteTable& table,
+                                                                   const void* const* fields) {
+    std::vector<FormerField> formers;
+    table.list_former_fields(formers);
+    const std::span names{table.names, table.count};
+    std::map<std::string_view, std::size_t> fields_by_former_name;
+    for (const FormerField& former : formers) {
+      const auto now = std::ranges::find(names, former.now);
+      // A derived class may have taken the former name of its base for a field of its own.
+      if (!former.now.empty() && now != names.end() &&
+          std::ranges::find(names, former.name) == names.end()) {
+        fields_by_former_name.emplace(former.name, now - names.begin());
+      }
+    }
+    *out.former_names += fields_by_former_name.size();
+    out.map(table.count + fields_by_former_name.size());
+    write_entries(out, table, fields);
+    for (const auto& [name, field] : fields_by_former_name) {
+      out.text(name);
+      table.writers[field](out, fields[field]);
+    }
+  }
+
   /// Enters a list or map of exactly `count` entries. Otherwise it reads nothing. It keeps the
   /// WireLimits as WireReader::enter() does.
   [[gnu::always_inline]] static bool enter(WireReader& in, std::size_t form, std::size_t count) {
@@ -300,7 +326,9 @@ struct StructCodec::ShortForms {
 };
 
 void StructCodec::write(WireWriter& out, const WriteTable& table, const void* const* fields) {
-  if (!ShortForms::write_header(out, out.by_name ? short_map : short_list, table.count)) {
+  if (out.by_name && table.list_former_fields != nullptr && out.former_names != nullptr) {
+    ShortForms::write_with_former_names(out, table, fields);
+  } else if (!ShortForms::write_header(out, out.by_name ? short_map : short_list, table.count)) {
     ShortForms::write_with_any_header(out, table, fields);
   } else if (table.count > 0) {
     ShortForms::write_fields(out, table, fields);

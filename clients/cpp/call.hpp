@@ -35,6 +35,9 @@ struct Request {
   /// That of the job for which it is made. After a stop it does not leave, and no wait goes on.
   std::stop_token stop{};
   bool is_repeated_by_asker = false;  ///< so the loss of its answer does no harm
+  /// In place of `body`, for a node that has the type with another shape than `shape`.
+  base::Bytes body_with_former_names{};
+  std::uint32_t shape = 0;
 };
 
 template <base::Message M>

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "actors/message/protocol.hpp"
+#include "actors/message/readable_types.hpp"
+#include "actors/state/stored_value.hpp"
 #include "clients/cpp/client_ask.hpp"
 #include "clients/cpp/client_options.hpp"
 
@@ -63,6 +65,11 @@ class ClientRef {
         name_, message, timeout.value_or(session_.timeout),
         actors::may_repeat(message) ? clients::Repeat::always : clients::Repeat::if_not_run);
     request.stop = session_.stop;
+    if constexpr (actors::detail::find_former_fields(nullptr, base::detail::TypeList<M>{})) {
+      request.body_with_former_names =
+          actors::encode_with_former_names(actors::message_type<M>, &message);
+      request.shape = actors::message_type<M>.shape();
+    }
     return request;
   }
 

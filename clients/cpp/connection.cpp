@@ -291,6 +291,7 @@ void Connection::finish_ended() {
     --open_calls_;
     open_bytes_ -= call->request.body.size();
     call->request.body = base::Bytes{};
+    call->request.body_with_former_names = base::Bytes{};
     if (call->is_done) {
       continue;
     }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "actors/message/readable_types.hpp"
 #include "base/wire/record.hpp"
 #include "protocol/stream_protocol.hpp"
 #include "transport/client.hpp"
@@ -51,6 +52,13 @@ bool is_answer(base::Record& record, std::uint64_t& number) {
          record.take(number);
 }
 
+/// Only an old program gets the former names, because a worker in Python would see them as fields.
+const base::Bytes& body_for(const transport::Client& client, const Request& request) {
+  const bool is_old = !request.body_with_former_names.empty() &&
+                      actors::lists_other_version(client.node().types, request.type, request.shape);
+  return is_old ? request.body_with_former_names : request.body;
+}
+
 }  // namespace
 
 NodeLink::NodeLink(std::unique_ptr<transport::Client> transport, std::uint64_t number)
@@ -58,7 +66,8 @@ NodeLink::NodeLink(std::unique_ptr<transport::Client> transport, std::uint64_t n
 NodeLink::~NodeLink() = default;
 
 bool NodeLink::fits_frame(const Call& call) const {
-  return frame_.empty() || frame_.size() + call.request.body.size() <= frame_fill_bytes;
+  return frame_.empty() ||
+         frame_.size() + body_for(*transport_, call.request).size() <= frame_fill_bytes;
 }
 
 void NodeLink::add_to_frame(SharedCall call, std::uint64_t number, base::TimePoint now) {
@@ -79,7 +88,8 @@ void NodeLink::add_to_frame(SharedCall call, std::uint64_t number, base::TimePoi
       std::max({call->deadline, call->receipt_deadline, now + std::chrono::milliseconds{1}});
   base::append_record(frame_,
                       request.wants_receipt ? base::RecordKind::offer : base::RecordKind::request,
-                      request.body, base::Request{number, base::to_wire_time(deadline)});
+                      body_for(*transport_, request),
+                      base::Request{number, base::to_wire_time(deadline)});
   if (targets_) {
     ++(*targets_)[request.target];
   }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/state/stored_value.hpp"
 #include "base/log.hpp"
 #include "clients/cpp/patient_ask.hpp"
 
@@ -44,6 +45,29 @@ void StatePages::report(const std::string& name, const std::string& problem) {
               "the state of '{}' cannot be read: {}; see `problem` in each row of this scan", name,
               problem);
   }
+}
+
+void StatePages::report_unconverted(const node::control::StateRow& row) {
+  if (!std::exchange(has_reported_unconverted_, true)) {
+    base::log(base::LogLevel::warn, "client",
+              "the state of '{}' has version {}, and is not converted to {} yet, so it may lack "
+              "fields; see `is_converted` in each row of this scan",
+              row.name, version_of(row), row.hosted_version);
+  }
+}
+
+int StatePages::version_of(const node::control::StateRow& row) {
+  base::WireReader in{row.fields, nullptr, actors::detail::stored_limits};
+  std::uint32_t count = 0;
+  std::string_view field;
+  for (bool ok = in.enter_map(count); ok && count > 0 && in.text(field); --count) {
+    int version = 1;
+    if (field == "$version") {
+      return base::wire_decode(in, version) ? version : 1;
+    }
+    ok = in.skip();
+  }
+  return 1;
 }
 
 }  // namespace troupe::clients

@@ -22,6 +22,10 @@ class StatePages {
   [[nodiscard]] std::optional<node::control::StateRow> next();
   /// Logs that a row has a problem, for the first one only.
   void report(const std::string& name, const std::string& problem);
+  /// The same for a row that on_upgrade() has still to convert.
+  void report_unconverted(const node::control::StateRow& row);
+  /// The state_version with which it was stored.
+  [[nodiscard]] static int version_of(const node::control::StateRow& row);
 
   [[nodiscard]] const std::string& prefix() const { return prefix_; }
 
@@ -33,6 +37,7 @@ class StatePages {
   std::size_t taken_ = 0;
   bool is_last_ = false;
   bool has_reported_ = false;
+  bool has_reported_unconverted_ = false;
 };
 
 }  // namespace troupe::clients

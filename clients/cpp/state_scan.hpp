@@ -19,6 +19,9 @@ struct ScannedState {
   State state{};
   /// Not empty: the state is damaged or does not fit, and `state` has only its defaults.
   std::string problem{};
+  int version = 1;  ///< the state_version with which it was stored
+  /// False: a node has a higher state_version, and its on_upgrade() has not changed this state yet.
+  bool is_converted = true;
 };
 
 /// The states of a pattern in the order of their names; see Client::states().
@@ -52,6 +55,11 @@ class StateScan {
     }
     if (!row.problem.empty()) {
       pages_.report(row.name, row.problem);
+    }
+    row.version = clients::StatePages::version_of(*stored);
+    row.is_converted = row.version >= stored->hosted_version;
+    if (!row.is_converted) {
+      pages_.report_unconverted(*stored);
     }
     return row;
   }

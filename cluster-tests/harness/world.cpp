@@ -205,6 +205,7 @@ node::NodeParts World::parts_of(const std::string& name, Life& life, const Start
                             },
                         .seed = random_.next()};
   parts.own_threads = false;
+  parts.hidden_types = options.hidden_types;
   if (options_.skips_time) {
     parts.cluster.names.lease = std::chrono::hours{1};
     parts.cluster.names.takeover_after = std::chrono::minutes{66};

@@ -59,6 +59,7 @@ struct StartOptions {
   /// In place of WorldOptions::allowed.
   std::optional<transport::Keys> keys{};
   bool discovers_by_store = true;
+  std::vector<std::uint64_t> hidden_types{};  ///< see NodeParts
 };
 
 /// An ask. Its asker may die before it ends.

@@ -14,6 +14,7 @@
 #include "node/control/outbox_control.hpp"
 #include "node/node_core.hpp"
 #include "registry/messages.hpp"
+#include "registry/slots.hpp"
 
 namespace troupe::node {
 
@@ -47,6 +48,32 @@ Result<control::StatesReply> reply_of_page(Result<StateStore::Page> page) {
   }
   return reply;
 }
+
+/// The highest state_version among the members, for each kind that they host.
+class HostedVersions {
+ public:
+  explicit HostedVersions(const std::vector<registry::Member>& members) {
+    for (const registry::Member& member : members) {
+      for (const std::string& kind : member.hosts) {
+        if (!registry::is_dead(member)) {
+          kinds_.insert(kind);
+          int& version = versions_[kind];
+          version = std::max(version, registry::state_version_of(member, kind).value_or(1));
+        }
+      }
+    }
+  }
+  void add_to(control::StatesReply& reply) const {
+    for (control::StateRow& row : reply.states) {
+      const auto found = versions_.find(registry::host_of(row.name, kinds_));
+      row.hosted_version = found != versions_.end() && found->second > 1 ? found->second : 0;
+    }
+  }
+
+ private:
+  std::set<std::string, std::less<>> kinds_;
+  std::map<std::string, int> versions_;
+};
 
 /// Empty unless the fields are a map by name.
 std::optional<std::multiset<std::string_view>> field_names(base::ByteView fields) {
@@ -178,7 +205,14 @@ void list_stored_states(NodeCore& core, const control::States& request,
     (*store)->list_page(
         {request.prefix, request.after, std::min(request.count_max, count_max),
          request.with_fields},
-        [done = std::move(done)](auto page) { done(reply_of_page(std::move(page))); });
+        [done = std::move(done), with_fields = request.with_fields,
+         versions = HostedVersions{core.cluster().members()}](auto page) {
+          auto reply = reply_of_page(std::move(page));
+          if (reply && with_fields) {
+            versions.add_to(reply.value());
+          }
+          done(std::move(reply));
+        });
   }
 }
 

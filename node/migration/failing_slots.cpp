@@ -54,7 +54,12 @@ void FailingSlots::decide(const registry::Record& record, Slot& slot) {
     slot.fate = Fate::has_just_come;
     return;
   }
-  const auto host = next_host(record, system_.node(), claims_.cluster().members(), slot.moves);
+  std::vector<registry::Member> members = claims_.cluster().members();
+  // The slot's sleeping actors may have been converted.
+  std::erase_if(members, [&, self = claims_.cluster().self()](const registry::Member& member) {
+    return registry::has_lower_version(member, self, record.kind);
+  });
+  const auto host = next_host(record, system_.node(), members, slot.moves);
   if (!host) {
     slot.fate = Fate::has_no_other_host;
     return;

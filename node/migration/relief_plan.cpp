@@ -43,6 +43,7 @@ std::vector<Relief> plan_relief(const NodeLoad& own, std::vector<SlotLoad> slots
     Taker* best = nullptr;
     for (Taker& taker : takers) {
       if (taker.slots < relief_slots_max && registry::does_host(taker.node->member, slot.kind) &&
+          !registry::has_lower_version(taker.node->member, own.member, slot.kind) &&
           (best == nullptr || taker.load_with(wanted) < best->load_with(wanted))) {
         best = &taker;
       }

@@ -41,26 +41,31 @@ constexpr base::Duration askers_interval = std::chrono::milliseconds{250};
 /// Sets `problem` if the message can never be sent.
 Outcome encode_and_send(const actors::MessageBlock& message, EncodeOptions options,
                         std::string_view name, transport::Link& link, const KnownTypes& known,
-                        std::string& problem) {
+                        const actors::PeerTypes& peers, std::string& problem) {
   std::array<std::byte, 4096> room;
   base::WireWriter body{room.data(), room.size()};
   body.by_name = options.by_name || message.by_name;
+  base::Bytes renamed;
   try {
-    if (message.type != nullptr) {
+    if (body.by_name || (message.type == nullptr && message.shape() == 0)) {
+      renamed = peers.with_former_names(message, options.resolver);
+    }
+    if (message.type != nullptr && renamed.empty()) {
       message.type->encode(body, message.value());
     }
   } catch (...) {  // a field's own codec
     problem = "the message could not be encoded: " + actors::detail::text_of_exception();
     return Outcome::refused;
   }
-  base::Bytes renamed;
-  if (message.type == nullptr) {
+  if (!renamed.empty()) {
+    options.by_name = true;
+  } else if (message.type == nullptr) {
     // It came from another node. Its fields may have changed between that one and the next.
     options.by_name = options.by_name && actors::encode_by_name(message, renamed, options.resolver);
   }
-  const base::ByteView bytes = message.type != nullptr ? body.written()
-                               : options.by_name       ? base::ByteView{renamed}
-                                                       : message.body();
+  const base::ByteView bytes = !renamed.empty()          ? base::ByteView{renamed}
+                               : message.type != nullptr ? body.written()
+                                                         : message.body();
   if (bytes.size() > transport::body_bytes_max) {
     problem = "the message has " + std::to_string(bytes.size()) +
               " bytes; between nodes it may have " + std::to_string(transport::body_bytes_max);
@@ -161,6 +166,9 @@ bool RemoteSink::deliver_value(const actors::MessageType& type, const void* valu
   std::array<std::byte, 4096> room;
   base::WireWriter body{room.data(), room.size()};
   body.by_name = !known_types_.contains(type);
+  if (body.by_name && system().peer_types().has_other_version(type)) {
+    return false;  // deliver() adds the former names
+  }
   try {
     type.encode(body, value);
   } catch (...) {
@@ -206,7 +214,15 @@ Envelope RemoteSink::with_names(Envelope&& reply) const {
     return std::move(reply);
   }
   base::Bytes body;
-  if (reply->type == nullptr && actors::encode_by_name(*reply, body, system().resolver())) {
+  if (reply->type != nullptr && known_types_.has_other_version(*reply->type)) {
+    try {
+      body = actors::encode_with_former_names(*reply->type, reply->value());
+    } catch (...) {  // a field's own codec. PeerReplies meets that too, and tells the asker
+      body.clear();
+    }
+  }
+  if (!body.empty() ||
+      (reply->type == nullptr && actors::encode_by_name(*reply, body, system().resolver()))) {
     Envelope renamed = Envelope::encoded(BlockKind::reply, 0, 0, body);
     renamed->target = reply->target;
     reply = std::move(renamed);
@@ -234,8 +250,9 @@ Outcome RemoteSink::send_message(Envelope&& envelope, transport::Link& link,
     }
   }
   std::string problem;
-  const Outcome outcome = encode_and_send(
-      *envelope, options, envelope->target ? std::string_view{} : name, link, known_types_, problem);
+  const Outcome outcome =
+      encode_and_send(*envelope, options, envelope->target ? std::string_view{} : name, link,
+                      known_types_, system().peer_types(), problem);
   if (outcome == Outcome::accepted) {
     system().count_passed_on();
     actors::HandlerTimer::note_send();

@@ -146,6 +146,7 @@ void Router::on_peer_up(const std::shared_ptr<transport::Link>& link) {
     base::log(LogLevel::debug, "node", "client {} connected", peer.id.text());
     return;
   }
+  system_.peer_types().add(peer.id, peer.types);
   peers_->link_up(peer.id)->set_link(link);
   listener_.on_link_up(peer.id, peer.address);
   names_.flush();
@@ -183,6 +184,7 @@ void Router::on_peer_down(const transport::Link& link, const std::string& reason
     end_watches_of(*sink);
     peers_->link_down(peer);
   }
+  system_.peer_types().remove(peer);
   once_connected_.erase(peer);
   listener_.on_link_down(peer);
 }

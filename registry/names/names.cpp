@@ -277,6 +277,7 @@ void Names::follow_members(Now now) {
     deals_.clear();
   }
   if (quiet_.follow(lives_.staying(), lives_.members(), now) || has_regrouped) {
+    versions_.follow(lives_.staying());
     sharing_ = lives_.staying();
     std::erase_if(sharing_, [this](const Member& member) {
       return member.id != self_ && quiet_.left_out().contains(member.id);

@@ -16,6 +16,7 @@
 #include "registry/names/name_table.hpp"
 #include "registry/names/quiet_time.hpp"
 #include "registry/names/settings.hpp"
+#include "registry/names/version_guard.hpp"
 #include "registry/options.hpp"
 #include "registry/outbox.hpp"
 #include "registry/store.hpp"
@@ -176,6 +177,7 @@ class Names {
   [[nodiscard]] bool is_spread(const Record& record) const;
   [[nodiscard]] bool may_get_names(const base::NodeId& id) const;
   [[nodiscard]] std::optional<base::NodeId> better_place(const Record& record) const;
+  [[nodiscard]] bool suits_version(const Record& record, const base::NodeId& host) const;
   /// The nodes for the slots of each pattern. Empty until they are needed.
   using Deals = std::map<std::string, std::vector<base::NodeId>>;
   [[nodiscard]] base::Result<base::NodeId> place_among(const std::vector<Member>& members,
@@ -200,6 +202,7 @@ class Names {
   Lives lives_;
   QuietTime quiet_{options_.quiet_before_moves};
   std::vector<Member> sharing_;  ///< Lives::staying() without QuietTime::left_out()
+  VersionGuard versions_;
   NameTable table_;
   std::map<std::string, Hold> holds_;
   /// The last holders of free hosted names. They may still have messages for the next ones.

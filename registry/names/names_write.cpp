@@ -244,8 +244,23 @@ std::optional<base::NodeId> Names::better_place(const Record& record) const {
     return std::nullopt;
   }
   const auto node = place_among(sharing_, staying_deals_, record, true);
-  return node && node.value() != self_ && may_get_names(node.value()) ? std::optional{node.value()}
-                                                                      : std::nullopt;
+  const bool is_better = node && node.value() != self_ && may_get_names(node.value()) &&
+                         suits_version(record, node.value());
+  return is_better ? std::optional{node.value()} : std::nullopt;
+}
+
+bool Names::suits_version(const Record& record, const base::NodeId& host) const {
+  if (!versions_.is_downwards(self_, host, record.kind)) {
+    return true;
+  }
+  std::size_t held = 0;
+  std::size_t share = 0;
+  for (std::size_t number = 0; is_slot(record.name) && number < slots_of_a_pattern; ++number) {
+    const Record* slot = table_.find(slot_name(record.kind, number));
+    held += slot != nullptr && slot->holder == self_ ? 1 : 0;
+    share += staying_deals_.at(record.kind)[number] == self_ ? 1 : 0;
+  }
+  return versions_.allows(self_, host, record.kind, held, share);
 }
 
 /// Up to 0.5.0, a tree claimed its hosted names with "any", and the store still has those records.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from troupe import protocol
@@ -14,20 +14,28 @@ PAGE_STATES = 1000
 
 @dataclass(frozen=True)
 class StoredState:
-    """The stored fields of an actor. Unreadable ones are None, and `damage` says why."""
+    """The stored fields of an actor. Unreadable ones are None, and `damage` says why.
+
+    `is_converted` is False while a node has a higher `state_version` than the stored `version`.
+    """
 
     name: str
     fields: dict[str, Any] | None
     damage: str = ""
+    version: int = field(default=1, compare=False, repr=False)
+    is_converted: bool = field(default=True, compare=False, repr=False)
 
 
 def state_of(row: dict[str, Any]) -> StoredState:
     if row["damage"]:
         return StoredState(row["name"], None, row["damage"])
     try:
-        return StoredState(row["name"], protocol.read(row["fields"]))
+        fields = protocol.read(row["fields"])
     except ValueError as error:
         return StoredState(row["name"], None, str(error))
+    stored = fields.get("$version") if isinstance(fields, dict) else None
+    version = stored if isinstance(stored, int) else 1
+    return StoredState(row["name"], fields, "", version, version >= row.get("hosted_version", 0))
 
 
 def read_states(pattern: str, after: str) -> Steps[Page]:
