@@ -1,6 +1,6 @@
 # Which parts of the random runs ctest may do at once is said in random.test.cpp.
 troupe_tests(sim-tests
-  SOURCES bad_input.test.cpp broken_link.test.cpp sick_nodes.test.cpp
+  SOURCES bad_input.test.cpp broken_link.test.cpp sick_nodes.test.cpp changed_versions.test.cpp
           cluster.test.cpp crash.test.cpp credit.test.cpp deadlines.test.cpp
           accepted_work.test.cpp entities.test.cpp
           epochs.test.cpp full_link.test.cpp full_link_replies.test.cpp healing.test.cpp
