@@ -1,7 +1,7 @@
 troupe_module(node
   HEADERS
     asio.hpp demo_actors.hpp hosting.hpp name_pages.hpp node.hpp node_core.hpp program.hpp
-    rule_keeper.hpp troupe.hpp
+    node_drain.hpp rule_keeper.hpp troupe.hpp
     check/check_report.hpp check/state_check.hpp check/state_trial.hpp
     child/child_process.hpp child/command_template.hpp child/command_worker.hpp child/descriptor.hpp
     child/environment.hpp child/group_keeper.hpp child/launch.hpp child/output_end.hpp
@@ -18,6 +18,7 @@ troupe_module(node
     migration/child_work.hpp migration/drain_pacer.hpp migration/drainer.hpp migration/handover.hpp
     migration/load_balancer.hpp migration/rebalancer.hpp migration/relief_plan.hpp
     migration/failing_slots.hpp migration/silent_peers.hpp
+    migration/drain_phase.hpp migration/open_looks.hpp
     monitoring/busy_sampler.hpp monitoring/job_watch.hpp monitoring/load_book.hpp
     monitoring/merging.hpp monitoring/metrics.hpp monitoring/node_watch.hpp
     monitoring/pool_health.hpp monitoring/queues.hpp monitoring/topic_clients.hpp
@@ -39,8 +40,8 @@ troupe_module(node
     sleep/evictor.hpp sleep/expirer.hpp sleep/memory_meter.hpp sleep/queued_senders.hpp
     sleep/sleeper_queues.hpp sleep/waiting_lists.hpp sleep/wake_pacer.hpp sleep/waker.hpp
   SOURCES
-    demo_actors.cpp hosting.cpp leaving.cpp name_pages.cpp node.cpp node_core.cpp program.cpp
-    rejoining.cpp rule_keeper.cpp
+    demo_actors.cpp hosting.cpp name_pages.cpp node.cpp node_core.cpp program.cpp
+    node_drain.cpp rejoining.cpp rule_keeper.cpp
     check/check_report.cpp check/state_check.cpp check/state_trial.cpp
     child/child_process.cpp child/command_template.cpp child/command_worker.cpp
     child/environment.cpp child/group_keeper.cpp child/launch.cpp child/output_end.cpp
@@ -58,7 +59,7 @@ troupe_module(node
     loop/cluster_loop.cpp loop/cluster_thread.cpp
     migration/child_work.cpp migration/drain_pacer.cpp migration/drainer.cpp migration/handover.cpp
     migration/load_balancer.cpp migration/rebalancer.cpp migration/relief_plan.cpp
-    migration/failing_slots.cpp
+    migration/failing_slots.cpp migration/drain_phase.cpp
     monitoring/busy_sampler.cpp monitoring/job_watch.cpp monitoring/load_book.cpp
     monitoring/merging.cpp monitoring/metrics.cpp monitoring/node_watch.cpp
     monitoring/otlp_settings.cpp monitoring/otlp_verdict.cpp monitoring/pool_health.cpp
@@ -90,6 +91,7 @@ troupe_module(node
     hosting/hosted_kinds.test.cpp
     loop/cluster_thread.test.cpp
     migration/failing_slots.test.cpp migration/relief_plan.test.cpp
+    migration/drain_phase.test.cpp
     monitoring/metrics.test.cpp monitoring/otlp_settings.test.cpp monitoring/otlp_verdict.test.cpp
     monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp
     names/cluster_store.test.cpp names/join_report.test.cpp names/names_access.test.cpp

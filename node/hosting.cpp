@@ -345,7 +345,7 @@ void Hosting::on_event(const registry::Event& event) {
   if (const auto* start = std::get_if<registry::StartHere>(&event)) {
     on_start_here(*start);
   } else if (const auto* stop = std::get_if<registry::StopHere>(&event)) {
-    if (is_draining_) {
+    if (drain_course().has_reached(DrainPhase::turn)) {
       handover_.owe(stop->name);
     }
     drainer_.close(*stop);
@@ -424,7 +424,6 @@ void Hosting::on_record(const registry::Record& record) {
 // The end of the node, or of its time in the cluster.
 
 void Hosting::drain(base::Duration time, std::function<void()> leave) {
-  is_draining_ = true;
   handover_.begin_drain();
   rebalancer_.stop();
   balancer_.stop();

@@ -112,6 +112,7 @@ class Hosting {
   void rebalance_now(bool moves_pinned = false);
   /// See Drainer::start().
   void drain(base::Duration time, std::function<void()> leave);
+  [[nodiscard]] DrainCourse& drain_course() { return drainer_.course(); }
   [[nodiscard]] Handover& handover() { return handover_; }
   /// Whether a node that has given its slots away still has to pass on messages or orders.
   [[nodiscard]] bool is_handing_over() {
@@ -210,7 +211,6 @@ class Hosting {
   Drainer slot_drainer_;  ///< for Drainer::empty_slot()
   RuleKeeper rules_{parts_.system, claims_, catalog_};
   bool was_ready_ = false;
-  bool is_draining_ = false;
 };
 
 }  // namespace troupe::node

@@ -43,6 +43,7 @@ constexpr base::Duration last_words_wait = std::chrono::milliseconds{100};
 constexpr base::Duration loop_time_max = std::chrono::milliseconds{2};
 constexpr base::Duration rate_interval = std::chrono::seconds{1};
 
+constexpr std::uint32_t linger_ms = 1000;
 constexpr std::size_t witness_members_max = 3;
 
 /// More would not fit into a hello. The other types travel as maps by field name.
@@ -155,6 +156,20 @@ Hosting::Parts NodeCore::parts_of_hosting(MemoryMeter* memory) {
           memory,
           config_.rebalance_by_load ? gauges : LoadBalancer::Gauges{},
           may_delete_batch};
+}
+
+NodeDrain::Parts NodeCore::parts_of_drain() {
+  return {.system = system_,
+          .names = names_,
+          .router = router_,
+          .crews = crews_,
+          .hosting = hosting_,
+          .cluster = [this]() -> registry::Cluster& { return *cluster_; },
+          .apply = [this](registry::Effects effects) { apply(std::move(effects)); },
+          .is_store_temporary = [this] { return is_temporary(names_access_.store()); },
+          .on_announced = [this] { note_conditions(); },
+          .on_left = [this] { tell_witness(); },
+          .timeout = config_.drain_timeout};
 }
 
 std::unique_ptr<NodeWatch> NodeCore::make_watch() {
@@ -305,7 +320,7 @@ base::TimePoint NodeCore::step() {
   const base::TimePoint now = clock_.now();
   const bool more = loop_.run([&] { return clock_.now() - now > loop_time_max; });
   system_.timers().run_due(now);
-  const bool ticks = cluster_ && !has_left_ && !ending_;
+  const bool ticks = cluster_ && !drain_.has_left() && !ending_;
   if (ticks && cluster_->next_tick() <= now) {
     apply(cluster_->tick(now));
   }
@@ -402,8 +417,42 @@ void NodeCore::take_seeds(std::vector<std::string> seeds) {
   apply(cluster_->set_seeds(std::move(seeds), clock_.now()));
 }
 
+void NodeCore::leave(Left done) {
+  loop_.post([this, done = std::move(done)] { drain_.begin(done); });
+}
+
+void NodeCore::stop_actors(std::function<void()> done) {
+  loop_.post([this, done = std::move(done)] {
+    ending_ = true;
+    drain_.on_node_ending();
+    (void)names_.close();
+    hosting_.close();
+    system_.stop_all(done);
+  });
+}
+
+void NodeCore::stop_transport() {
+  transport_.stop(linger_ms);
+}
+
+void NodeCore::set_end_request(std::function<void(const std::string&)> end) {
+  base::MutexLock lock{mutex_};
+  end_request_ = std::move(end);
+}
+
+void NodeCore::request_end(const std::string& reason) {
+  std::function<void(const std::string&)> end;
+  {
+    base::MutexLock lock{mutex_};
+    end = end_request_;
+  }
+  if (end) {
+    end(reason);
+  }
+}
+
 void NodeCore::keep(const std::string& kind, const std::string& name) {
-  kept_ = name;
+  drain_.spare(name);
   ready_hook_ = [this, kind, name] {
     if (cluster_->leader() == id()) {
       hosting_.start_kind(kind, {.name = name, .placement = "any"}, [](const auto&) {});
@@ -591,7 +640,7 @@ void NodeCore::carry_out(const registry::Event& event) {
       base::log(LogLevel::warn, "node", "this node stood still for {} ms",
                 std::chrono::duration_cast<std::chrono::milliseconds>(e.gap).count());
     }
-    void operator()(const registry::Drained& e) const { core.on_drained(e.moved); }
+    void operator()(const registry::Drained& e) const { core.drain_.on_drained(e.moved); }
   };
   std::visit(
       [this](const auto& e) {
@@ -681,7 +730,7 @@ void NodeCore::tell_witness() {
   control::WitnessNote note{.cluster = config_.cluster, .life = id()};
   // Only a life that the store has granted to this process may be reported (G10).
   std::vector<registry::Member> members =
-      knows_names_ && !has_left_ ? cluster_->members() : std::vector<registry::Member>{};
+      knows_names_ && !drain_.has_left() ? cluster_->members() : std::vector<registry::Member>{};
   std::erase_if(members, [this](const registry::Member& member) {
     return member.id == id() || !registry::is_live(member) || registry::weight_of(member) == 0;
   });
@@ -791,18 +840,18 @@ void NodeCore::sample_rate() {
     }
   }
   watch_->begin_second();
-  watch_->follow_marks(knows_names_ && !has_left_ && cluster_->acts_until() > clock_.now(),
+  watch_->follow_marks(knows_names_ && !drain_.has_left() && cluster_->acts_until() > clock_.now(),
                        view_version_);
   names_.tidy();
-  if (schedule_sweep_ && knows_names_ && left_.empty()) {
+  if (schedule_sweep_ && knows_names_ && !drain_.is_running()) {
     schedule_watch_->tick(cluster_->members().size());
     schedule_sweep_->tick(view_version_);
     stranded_batches_->tick(system_.core().release());
   }
-  if (knows_names_ && left_.empty()) {
+  if (knows_names_ && !drain_.is_running()) {
     follow_marks();
   }
-  if (left_.empty()) {
+  if (!drain_.is_running()) {
     // The registry forgets a dead member without an event.
     if (std::ranges::count_if(cluster_->members(), registry::is_dead) <
         std::ranges::count_if(members(), registry::is_dead)) {
@@ -814,7 +863,7 @@ void NodeCore::sample_rate() {
                    : store_refusal_.starts_with(unopened_store) ||
                          cluster_->hindrance() == registry::Hindrance::unread_store) ||
       !store_health().problem.empty();
-  if (is_store_away || !left_.empty() || cluster_->awaits_long_lease()) {
+  if (is_store_away || drain_.is_running() || cluster_->awaits_long_lease()) {
     names_.extend_waits();
   } else if (knows_names_) {
     hosting_.ask_awaited_holders();
@@ -824,7 +873,7 @@ void NodeCore::sample_rate() {
               "the cluster's lease is now {}, the longest of its nodes; this node was given {}",
               base::exact_text(told_lease_), base::exact_text(config_.lease));
   }
-  if (knows_names_ && !ending_ && !has_left_) {
+  if (knows_names_ && !ending_ && !drain_.has_left()) {
     if (cluster_->self().hosts.size() < self().hosts.size()) {
       host_only_what_can_start();  // the store may be there now
     }

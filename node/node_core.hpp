@@ -28,6 +28,7 @@
 #include "node/names/names_access.hpp"
 #include "node/names/steadiness.hpp"
 #include "node/node.hpp"
+#include "node/node_drain.hpp"
 #include "node/monitoring/metrics.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/router.hpp"
@@ -56,7 +57,7 @@ class NodeWatch;
 /// thread-safe. Ends in this order: transport, actors, sinks.
 class NodeCore final : public RouterListener {
  public:
-  using Left = std::function<void(control::DrainReply)>;
+  using Left = NodeDrain::Left;
 
   NodeCore(Config config, NodeParts parts);
   ~NodeCore() override;
@@ -67,9 +68,9 @@ class NodeCore final : public RouterListener {
   /// Leaves the cluster. Calls `done` on the cluster thread, at the latest after the drain timeout.
   void leave(Left done);
   /// The result of leave(). Empty if the node has not left.
-  [[nodiscard]] std::optional<control::DrainReply> departure() const;
+  [[nodiscard]] std::optional<control::DrainReply> departure() const { return drain_.departure(); }
   /// See Node::when_left().
-  void when_left(std::function<void()> wake);
+  void when_left(std::function<void()> wake) { drain_.when_left(std::move(wake)); }
   /// Ends all waits for the cluster and for names, then all actors. Call it after leave(), or alone
   /// to end without leaving.
   void stop_actors(std::function<void()> done);
@@ -174,6 +175,7 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] std::vector<actors::AnyRef> other_controls();
   [[nodiscard]] registry::Self self() const;
   [[nodiscard]] Hosting::Parts parts_of_hosting(MemoryMeter* memory);
+  [[nodiscard]] NodeDrain::Parts parts_of_drain();
   [[nodiscard]] std::unique_ptr<NodeWatch> make_watch();
   [[nodiscard]] std::unique_ptr<ScheduleSweep> make_schedule_sweep();
   [[nodiscard]] std::shared_ptr<ScheduleWatch> make_schedule_watch();
@@ -221,19 +223,6 @@ class NodeCore final : public RouterListener {
   void join_again_when_stopped();
   void join_again();
 
-  // Cluster thread: leaving, in leaving.cpp
-  void on_drained(std::uint64_t moved);
-  void attend_clients();
-  void await_answers();
-  /// For a node without other work. Returns whether it must stay for its clients.
-  [[nodiscard]] bool await_clients(bool is_patient, const std::set<std::string>& unheld);
-  [[nodiscard]] bool has_everything_arrived();
-  [[nodiscard]] std::set<base::NodeId> awaited_members();
-  void add_unfinished_transfers(std::map<std::string, std::uint32_t>& cut_off);
-  void finish_leave();
-  [[nodiscard]] control::DrainReply account() const;
-  std::uint32_t add_cut_off(control::DrainReply& reply);
-
   Config config_;
   const base::Clock& clock_;
   transport::Transport& transport_;
@@ -245,6 +234,7 @@ class NodeCore final : public RouterListener {
   Router router_;
   Crews crews_;
   Hosting hosting_;
+  NodeDrain drain_{parts_of_drain()};
   actors::Topics topics_;
   const std::function<base::Result<std::shared_ptr<base::StateStore>>(const registry::StoreId&)>
       open_states_;
@@ -286,23 +276,10 @@ class NodeCore final : public RouterListener {
   std::optional<registry::SelfDown> self_down_;
   /// Nodes that have left and whose links are open for their last answers.
   std::set<base::NodeId> departed_;
-  std::vector<Left> left_;
-  bool has_left_ = false;
-  base::TimePoint leave_since_;
-  /// In a drain: the jobs that may still need this node as clients.
-  enum class AskingJobs : std::uint8_t { all, own, none } asking_jobs_ = AskingJobs::all;
-  /// Since then, the drain waits only for acknowledgements.
-  base::TimePoint work_done_at_ = base::time_never;
-  /// The bytes that the link to each member had taken at that time.
-  std::map<base::NodeId, std::uint64_t> queued_when_done_;
-  std::vector<Hosting::Movable> held_at_leave_;
-  /// Messages that no new holder took.
-  std::size_t messages_left_ = 0;
   std::uint64_t delivered_before_ = 0;
   std::uint64_t view_version_ = 0;
   bool ending_ = false;
   std::function<void()> ready_hook_;
-  std::string kept_;
   std::string build_;
   const actors::Watchdog* watchdog_ = nullptr;
 
@@ -310,9 +287,6 @@ class NodeCore final : public RouterListener {
   std::vector<registry::Member> members_ TROUPE_GUARDED_BY(mutex_);
   bool ready_ TROUPE_GUARDED_BY(mutex_) = false;
   std::condition_variable_any changed_;  ///< members_ or ready_
-  bool leaving_ TROUPE_GUARDED_BY(mutex_) = false;
-  std::optional<control::DrainReply> departure_ TROUPE_GUARDED_BY(mutex_);
-  std::vector<std::function<void()>> departure_wakes_ TROUPE_GUARDED_BY(mutex_);
   std::string not_ready_because_ TROUPE_GUARDED_BY(mutex_) = "not joined yet";
   std::uint32_t names_held_ TROUPE_GUARDED_BY(mutex_) = 0;
   Symptoms symptoms_ TROUPE_GUARDED_BY(mutex_);  ///< of the last note_conditions()

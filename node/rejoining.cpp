@@ -24,7 +24,7 @@ constexpr base::Duration stop_wait_max = std::chrono::seconds{10};
 }  // namespace
 
 void NodeCore::follow_address() {
-  if (ending_ || has_left_ || self_down_ || !left_.empty()) {
+  if (ending_ || drain_.has_begun() || self_down_) {
     return;
   }
   // A new life costs the named actors their memory. So a member keeps its address while it is
@@ -45,11 +45,11 @@ void NodeCore::follow_address() {
 }
 
 void NodeCore::on_self_down(const registry::SelfDown& down) {
-  if (ending_ || has_left_) {
+  if (ending_ || drain_.has_left()) {
     return;
   }
-  if (!left_.empty()) {
-    finish_leave();  // the other nodes have its names already
+  if (drain_.is_running()) {
+    drain_.finish();  // the other nodes have its names already
     return;
   }
   if (down.cause == registry::SelfDown::Cause::store_went_back) {
@@ -96,7 +96,7 @@ void NodeCore::join_again_when_stopped() {
 
 void NodeCore::join_again() {
   const registry::SelfDown down = *std::exchange(self_down_, std::nullopt);
-  if (ending_ || has_left_) {
+  if (ending_ || drain_.has_left()) {
     return;
   }
   hosting_.reset();

@@ -75,19 +75,19 @@ Conditions NodeCore::conditions() const {
   base::MutexLock lock{mutex_};
   Symptoms symptoms = symptoms_;
   symptoms.joining = ready_ ? "" : not_ready_because_;
-  symptoms.is_leaving = leaving_;
+  symptoms.is_leaving = drain_.has_begun();
   symptoms.store = std::move(store);
   return {symptoms, clock_.now(), logged_};
 }
 
 bool NodeCore::is_member() const {
   base::MutexLock lock{mutex_};
-  return ready_ && !leaving_;
+  return ready_ && !drain_.has_begun();
 }
 
 std::string NodeCore::pause() const {
   const base::Duration since = clock_.now() - cluster_->acts_until();
-  if (!knows_names_ || has_left_ || since < base::Duration{0}) {
+  if (!knows_names_ || drain_.has_left() || since < base::Duration{0}) {
     return {};
   }
   const std::string problem = names_access_.problem();
@@ -220,7 +220,7 @@ void NodeCore::note_conditions() {
     symptoms.busy = watchdog_->busy();
     symptoms.workers = watchdog_->workers();
   }
-  if (!self_down_ && left_.empty()) {
+  if (!self_down_ && !drain_.is_running()) {
     const JoinReport::View view = join_view();
     symptoms.split = joins_.split(view);
     symptoms.foreign_seed = joins_.foreign_seed(view);

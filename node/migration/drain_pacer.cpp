@@ -65,7 +65,7 @@ void DrainPacer::step() {
   if (is_last_step_over() || now >= stepped_at_ + pace_wait_max) {
     stepped_at_ = now;
     last_closed_.clear();
-    slice_ = std::make_shared<bool>();
+    slice_.clear();
     const std::vector<std::string> names = next_slice();
     if (names.empty()) {
       end_turn();
@@ -76,11 +76,11 @@ void DrainPacer::step() {
   run_after(system_, pace_interval, [this] { step(); });
 }
 
-bool DrainPacer::is_last_step_over() const {
+bool DrainPacer::is_last_step_over() {
   const registry::Record* closed = claims_.cluster().find(last_closed_);
   const bool is_moving = closed != nullptr && (closed->holder == system_.node() ||
                                                closed->state == registry::NameState::starting);
-  return slice_.use_count() <= 1 && !is_moving;
+  return slice_.are_answered() && !is_moving;
 }
 
 std::vector<std::string> DrainPacer::next_slice() {
@@ -102,16 +102,18 @@ void DrainPacer::put_to_sleep(const std::vector<std::string>& names) {
     if (!actor) {
       continue;
     }
-    system_.run_in_turn(actor, [this, name, actor, slice = slice_] {
+    slice_.add(actor);
+    system_.run_in_turn(actor, [this, name, actor] {
       actors::ActorCell& cell = *actors::ActorCell::current();
-      if (cell.tie() != actors::Tie::none || cell.queued() > 0) {
-        return;
+      const bool may_sleep = cell.tie() == actors::Tie::none && cell.queued() == 0;
+      if (may_sleep) {
+        cell.defer_messages();
       }
-      cell.defer_messages();
-      loop_.post([this, name, actor, slice] {
+      loop_.post([this, name, actor, may_sleep] {
+        slice_.note_answer(actor);
         // In a slot that has closed meanwhile, Drainer ends the actor.
         const auto found = catalog_.activations().find(name);
-        if (found != catalog_.activations().end() && found->second.actor == actor &&
+        if (may_sleep && found != catalog_.activations().end() && found->second.actor == actor &&
             catalog_.epoch_of(*found->second.slot) != 0) {
           catalog_.hand_over(name);
         }

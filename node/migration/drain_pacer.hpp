@@ -3,12 +3,12 @@
 #include <cstddef>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "node/hosting/catalog.hpp"
+#include "node/migration/open_looks.hpp"
 
 namespace troupe::node {
 
@@ -38,7 +38,7 @@ class DrainPacer {
   void step();
   void put_to_sleep(const std::vector<std::string>& names);
   void end_turn();
-  [[nodiscard]] bool is_last_step_over() const;
+  [[nodiscard]] bool is_last_step_over();
   [[nodiscard]] std::vector<std::string> next_slice();
 
   ClusterLoop& loop_;
@@ -47,10 +47,10 @@ class DrainPacer {
   Catalog& catalog_;
   /// By slot. It is the turn of the first one.
   std::map<std::string, std::optional<registry::StopHere>> waiting_;
-  std::string last_name_;        ///< of the last slice in this turn
-  std::string last_closed_;      ///< the large slot that the last step has closed, if any
-  std::shared_ptr<void> slice_;  ///< shared with the actors of the last slice, until they answer
-  std::size_t slices_ = 0;       ///< in this turn
+  std::string last_name_;     ///< of the last slice in this turn
+  std::string last_closed_;   ///< the large slot that the last step has closed, if any
+  OpenLooks slice_{system_};  ///< the actors of the last slice
+  std::size_t slices_ = 0;    ///< in this turn
   base::TimePoint stepped_at_{};
   base::TimePoint end_{};
   std::function<void()> done_;

@@ -87,9 +87,10 @@ bool Drainer::Admission::admits(const actors::MessageBlock& message) const {
 }
 
 void Drainer::start(base::Duration time, std::function<void()> leave) {
+  course_.enter(DrainPhase::turn);
   began_at_ = system_.clock().now();
   ends_at_ = base::later(began_at_, time);
-  leave_ = std::move(leave);
+  tell_cluster_ = std::move(leave);
   run_after(system_, time, [this] { cut_off_workers(); });
   const std::vector<registry::Member> members = claims_.cluster().members();
   const auto rank = std::ranges::count_if(members, [this](const registry::Member& member) {
@@ -102,6 +103,9 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
 /// Nodes that stop at once would each count on the others, and then no batch would serve their
 /// jobs. So those with jobs decide one after the other, and the oldest finds that it is the last.
 void Drainer::await_turn(base::TimePoint turn) {
+  if (course_.phase() != DrainPhase::turn) {
+    return;  // the node has departed meanwhile
+  }
   actors::RunBook& book = system_.core().runs();
   if (system_.clock().now() < turn && book.open_runs().has_own &&
       has_other_host(control::batch_pattern)) {
@@ -128,6 +132,7 @@ void Drainer::begin() {
     run_round();
     return;
   }
+  course_.enter(DrainPhase::handlers);
   // Batches go on offering jobs, and each one that began here would prolong the drain.
   system_.core().runs().limit_intake(actors::RunBook::Intake::external_jobs);
   watch_jobs_of_leavers();
@@ -174,15 +179,16 @@ void Drainer::cut_off_workers() {
 /// Lets the slots go, each when its actors have ended.
 void Drainer::leave() {
   const base::TimePoint now = system_.clock().now();
-  const std::function<void()> tell_cluster = std::exchange(leave_, nullptr);
+  const bool are_crews_ending = course_.phase() == DrainPhase::crews;
+  course_.enter(DrainPhase::handover);
   working_on_.clear();
   earlier_.clear();
   pacer_.choose([this](const std::string& kind) { return only_passes_on(kind); });
   shut_slots();
-  if (!std::exchange(are_crews_ending_, true)) {
+  if (!are_crews_ending) {
     crews_.end_all();
   }
-  tell_cluster();
+  tell_cluster_();
   pacer_.start(now + (ends_at_ - now) / 2, [this] { shut_slots(); });
 }
 
@@ -204,7 +210,11 @@ bool Drainer::only_passes_on(const std::string& kind) const {
 bool Drainer::stays_open(const std::string& kind) const {
   // A slot of batches or schedules cannot move yet, and all pools of the cluster depend on it.
   return only_passes_on(kind) || working_on_.contains(kind) ||
-         (leave_ && kind.starts_with("system/"));
+         (course_.is_before_handover() && kind.starts_with("system/"));
+}
+
+bool Drainer::awaits_only_workers() const {
+  return course_.phase() == DrainPhase::jobs || course_.phase() == DrainPhase::crews;
 }
 
 bool Drainer::is_last_node() const {
@@ -213,7 +223,8 @@ bool Drainer::is_last_node() const {
 
 bool Drainer::awaits_stopped_jobs() const {
   const auto is_kept = [](const auto& entry) { return entry.second.is_kept_overdue; };
-  return is_overdue_ && !claims_.is_closed() && (leave_ || std::ranges::any_of(progress_, is_kept));
+  return is_overdue_ && !claims_.is_closed() &&
+         (course_.is_before_handover() || std::ranges::any_of(progress_, is_kept));
 }
 
 bool Drainer::has_other_host(const std::string& kind) const {
@@ -279,11 +290,11 @@ void Drainer::ask_for_earlier_handlers(const std::string& name, base::ActorId ac
 /// Nodes that began to leave earlier may still run jobs, which submit and read through this one.
 /// Only those keep it: a leaver without jobs may itself be waiting for this node to leave.
 void Drainer::watch_jobs_of_leavers() {
-  if (!leave_ || claims_.is_closed()) {
+  if (!course_.is_before_handover() || claims_.is_closed()) {
     return;
   }
   run_after(system_, joint_stop_time, [this] { watch_jobs_of_leavers(); });
-  if (survey_.use_count() > 1 || !is_last_node() ||
+  if (!survey_.are_answered() || !is_last_node() ||
       std::ranges::none_of(claims_.cluster().members(), is_live_leaver)) {
     return;
   }
@@ -297,10 +308,13 @@ void Drainer::watch_jobs_of_leavers() {
   };
   for (const auto& [name, activation] : catalog_.activations()) {
     if (activation.actor && name.starts_with(control::batch_prefix)) {
-      system_.run_in_turn(activation.actor, [this, note_nodes, survey = survey_] {
-        loop_.post([note_nodes, survey, nodes = nodes_with_jobs_of(*actors::ActorCell::current())] {
-          note_nodes(nodes);
-        });
+      survey_.add(activation.actor);
+      system_.run_in_turn(activation.actor, [this, note_nodes, actor = activation.actor] {
+        loop_.post(
+            [this, note_nodes, actor, nodes = nodes_with_jobs_of(*actors::ActorCell::current())] {
+              survey_.note_answer(actor);
+              note_nodes(nodes);
+            });
       });
     }
   }
@@ -322,7 +336,7 @@ void Drainer::run_round() {
   }
   leave_if_done();
   start_needed(round);
-  if (leave_ || !catalog_.slots().empty()) {
+  if (course_.is_before_handover() || !catalog_.slots().empty()) {
     // A round takes longer with many actors, and must leave time for their ends.
     const auto thousands = static_cast<base::Duration::rep>(draining / 1000);
     run_after(system_, round_interval * (1 + thousands), [this] { run_round(); });
@@ -400,7 +414,7 @@ Drainer::Round Drainer::plan_round() {
   for (const auto& [name, earlier] : earlier_) {
     round->open_actors.insert(earlier.actor.value);
   }
-  round->is_wide = leave_ && have_handlers_ended_;
+  round->is_wide = awaits_only_workers();
   const base::Duration passed = system_.clock().now() - began_at_;
   for (base::Duration at = first_window; at <= std::min(passed, (ends_at_ - began_at_) / 2);
        at *= 2) {
@@ -410,7 +424,7 @@ Drainer::Round Drainer::plan_round() {
 }
 
 void Drainer::start_needed(const Round& round) {
-  if (is_overdue_ || (round->open_actors.empty() && !leave_)) {
+  if (is_overdue_ || (round->open_actors.empty() && !course_.is_before_handover())) {
     return;
   }
   std::set<std::string> kept_slots;
@@ -423,7 +437,7 @@ void Drainer::start_needed(const Round& round) {
        names_.awaited_by([&](const auto& m) { return round->admits(m); })) {
     const std::string slot = claims_.place_of(name).slot;
     if (catalog_.actor_of(name) || catalog_.epoch_of(slot) != 0 ||
-        !(leave_ || kept_slots.contains(slot))) {
+        !(course_.is_before_handover() || kept_slots.contains(slot))) {
       continue;
     }
     catalog_.activate_in_drain(name, [this](base::ActorId actor) {
@@ -440,7 +454,7 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
   progress.actor = catalog_.actor_of(name);
   progress.is_asked = true;
   // Its next holder would come too late for the results that this node keeps.
-  const bool is_last_host = leave_ != nullptr;
+  const bool is_last_host = course_.is_before_handover();
   system_.run_in_turn(progress.actor, [this, name, round, is_new, is_last_host,
                                        waited = waited_for_streams()] {
     actors::ActorCell& cell = *actors::ActorCell::current();
@@ -529,15 +543,19 @@ void Drainer::note_cut_off(const std::string& name, const Progress& progress) {
 
 /// Open handlers and jobs may need the crews, and the crews may need named actors.
 void Drainer::leave_if_done() {
-  have_handlers_ended_ |= (progress_.empty() && earlier_.empty()) || is_overdue_;
-  if (!leave_ || !have_handlers_ended_) {
+  if (course_.phase() == DrainPhase::handlers &&
+      ((progress_.empty() && earlier_.empty()) || is_overdue_)) {
+    course_.enter(DrainPhase::jobs);
+  }
+  if (!awaits_only_workers()) {
     return;
   }
   const bool is_last = is_last_node();
   if (is_last && !finish_jobs()) {
     return;
   }
-  if (!std::exchange(are_crews_ending_, true)) {
+  if (course_.phase() == DrainPhase::jobs) {
+    course_.enter(DrainPhase::crews);
     crews_.end_all();
   }
   if ((!may_crews_need_node_ || !crews_.is_busy() || is_overdue_) &&

@@ -11,6 +11,8 @@
 #include "node/hosting/crews.hpp"
 #include "node/migration/child_work.hpp"
 #include "node/migration/drain_pacer.hpp"
+#include "node/migration/drain_phase.hpp"
+#include "node/migration/open_looks.hpp"
 
 namespace troupe::node {
 
@@ -58,6 +60,7 @@ class Drainer {
   void empty_slot(const std::string& slot, base::Duration time);
   /// Closes a slot, now or in its turn.
   void close(const registry::StopHere& order) { pacer_.close(order); }
+  [[nodiscard]] DrainCourse& course() { return course_; }
   /// The number of handlers that were cut off, by the names of their actors.
   [[nodiscard]] const std::map<std::string, std::uint32_t>& cut_off() const { return cut_off_; }
   /// Whether the time is over, and a sender that cannot move still waits for the end of a job.
@@ -107,6 +110,7 @@ class Drainer {
   void leave_if_done();
   [[nodiscard]] bool finish_jobs();
   [[nodiscard]] bool finish_results();
+  [[nodiscard]] bool awaits_only_workers() const;
   [[nodiscard]] bool is_last_node() const;
   [[nodiscard]] bool only_passes_on(const std::string& kind) const;
   [[nodiscard]] bool stays_open(const std::string& kind) const;
@@ -124,17 +128,15 @@ class Drainer {
   Catalog& catalog_;
   Crews& crews_;
   DrainPacer pacer_;
-  std::function<void()> leave_;  ///< until it is called
+  DrainCourse course_;
+  std::function<void()> tell_cluster_;
   base::TimePoint began_at_{};
   base::TimePoint ends_at_{};
-  bool is_overdue_ = false;  ///< set when the jobs are stopped, so that no actor ends before that
-  bool have_handlers_ended_ = false;
-  bool are_crews_ending_ = false;
-  bool is_only_host_ = false;         ///< of some kind of the program
+  bool is_overdue_ = false;    ///< set when the jobs are stopped, so that no actor ends before that
+  bool is_only_host_ = false;  ///< of some kind of the program
   bool may_crews_need_node_ = false;  ///< only this node hosts some kind that is no pool
   int idle_surveys_ = 0;              ///< begun since a job was seen on a node that leaves
-  /// Shared with each batch that has yet to tell where its jobs run.
-  std::shared_ptr<bool> survey_ = std::make_shared<bool>();
+  OpenLooks survey_{system_};         ///< the batches that have yet to tell where their jobs run
   /// The kinds with another host, while they work on here.
   std::set<std::string> working_on_;
   std::set<std::string> moving_;  ///< the slots of empty_slot()

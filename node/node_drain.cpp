@@ -1,0 +1,404 @@
+#include "node/node_drain.hpp"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/jobs/run_book.hpp"
+#include "actors/scheduler/no_waiting.hpp"
+#include "base/check.hpp"
+#include "base/log.hpp"
+#include "node/hosting/run_after.hpp"
+#include "node/routing/client_gate.hpp"
+
+namespace troupe::node {
+
+using base::LogLevel;
+
+namespace {
+
+/// After this time the other nodes know the new holders, and all messages that they sent here
+/// before have been forwarded.
+constexpr base::Duration arrivals_wait = std::chrono::milliseconds{100};
+/// The last part of a drain's time is for handing over what open handlers have held up.
+constexpr base::Duration hand_over_time = std::chrono::seconds{2};
+/// How long a leaving node waits for answers to its own asks, and for names that no node hosts.
+constexpr base::Duration answers_wait_max = std::chrono::seconds{5};
+/// For what is sent after the work is done, or to a node that is silent.
+constexpr base::Duration late_messages_wait_max = std::chrono::seconds{1};
+constexpr base::Duration answers_poll = std::chrono::milliseconds{5};
+/// So long after the drain's time, the child processes of stopped jobs may use their grace.
+constexpr base::Duration process_grace_max = std::chrono::seconds{10};
+/// For the killed ones to end, and for their senders to learn it.
+constexpr base::Duration killed_processes_wait = std::chrono::seconds{2};
+constexpr std::size_t names_told_max = 100;
+
+std::string names_in_brackets(const std::vector<std::string>& names) {
+  return names.empty() ? "" : fmt::format(" ({})", fmt::join(names, ", "));
+}
+
+void add_debts(std::map<std::string, std::uint32_t>& cut_off, const ClientAsks::Debts& debts) {
+  for (const auto& [name, count] : debts.messages) {
+    if (!cut_off.contains(name)) {  // else its handlers have been counted
+      cut_off["requests of clients to " + name] = count;
+    }
+  }
+  if (debts.orders > 0) {
+    cut_off["requests of clients to services"] = debts.orders;
+  }
+  if (debts.at_workers > 0) {
+    cut_off["messages at external workers"] = debts.at_workers;
+  }
+  if (debts.unread_bytes > ClientAsks::lingering_bytes_max) {
+    cut_off["replies on their way to clients"] = 1;
+  }
+}
+
+}  // namespace
+
+void NodeDrain::begin(const Left& done) {
+  if (const auto before = departure()) {
+    done(*before);
+    return;
+  }
+  callers_.push_back(done);
+  if (has_begun()) {
+    return;
+  }
+  course_.enter(DrainPhase::announced);
+  began_at_ = now();
+  parts_.on_announced();
+  held_at_begin_ = parts_.hosting.movable_actors(names_told_max);
+  std::erase_if(held_at_begin_, [this](const auto& held) { return held.slot == spared_; });
+  std::size_t actors = 0;
+  for (const Hosting::Movable& held : held_at_begin_) {
+    actors += held.actors;
+  }
+  base::log(LogLevel::info, "node", "leaving the cluster; named actors to hand over: {}", actors);
+  const base::Duration time = parts_.timeout;
+  (void)parts_.system.timers().add(began_at_ + time, [this] { finish(); });
+  attend_clients();
+  parts_.hosting.drain(time - std::min(hand_over_time, time / 4), [this] { tell_cluster(); });
+}
+
+void NodeDrain::tell_cluster() {
+  TROUPE_CHECK(course_.phase() == DrainPhase::handover, "the slots go in the handover");
+  parts_.apply(parts_.cluster().leave(now()));
+  if (parts_.cluster().next_tick() == base::time_never) {
+    finish();  // not a member any more, so no node takes over its names
+  }
+}
+
+/// A running job may be a client that knows no other node, and nothing tells it from other clients.
+/// So messages are turned away only once no job runs. Until then, clients move by the node's
+/// health.
+void NodeDrain::attend_clients() {
+  ClientGate& clients = parts_.router.clients();
+  if (!course_.has_reached(DrainPhase::clients)) {
+    const actors::RunBook::OpenRuns open = runs().open_runs();
+    // In the handover, the workers outside of this node have other nodes to ask.
+    const bool has_jobs = open.has_own || (open.has_external && course_.is_before_handover());
+    clients.set_intake(has_jobs ? ClientIntake::all : ClientIntake::no_messages);
+  }
+  clients.advance();
+  // A program may go on for long after its drain.
+  if (!is_node_ending_ && (!has_left() || parts_.router.counters().clients > 0)) {
+    (void)parts_.system.timers().add(now() + (has_left() ? arrivals_wait : answers_poll),
+                                     [this] { attend_clients(); });
+  }
+}
+
+bool NodeDrain::await_clients(bool is_patient, const std::set<std::string>& unheld) {
+  ClientGate& clients = parts_.router.clients();
+  if (!course_.has_reached(DrainPhase::clients)) {
+    course_.enter(DrainPhase::clients);
+  }
+  clients.set_intake(std::max(clients.intake(), ClientIntake::no_messages));
+  // The next node for a name that nobody hosts may start only when this one has ended.
+  const auto is_awaited = [&](const auto& open) {
+    return is_patient || !unheld.contains(open.first);
+  };
+  const auto owes_messages = [&](const ClientAsks::Debts& debts) {
+    return debts.has_early_work || std::ranges::any_of(debts.messages, is_awaited);
+  };
+  if (owes_messages(clients.debts())) {
+    return true;
+  }
+  clients.set_intake(ClientIntake::no_orders);
+  const ClientAsks::Debts debts = clients.debts();
+  return owes_messages(debts) || debts.orders > 0 || debts.at_workers > 0 || debts.may_get_work ||
+         debts.unread_bytes > 0 || (clients.has_streams() && is_patient);  // they may be endless
+}
+
+void NodeDrain::on_drained(std::uint64_t moved) {
+  if (course_.has_reached(DrainPhase::departure)) {
+    return;  // the time has run out first
+  }
+  course_.enter(DrainPhase::answers);
+  (void)parts_.system.timers().add(now() + (moved > 0 ? arrivals_wait : base::Duration{0}),
+                                   [this] { await_answers(); });
+}
+
+/// Answers to forwarded requests come back through this node. It waits for them, and for the
+/// workers of pools.
+void NodeDrain::await_answers() {
+  if (has_left()) {
+    return;
+  }
+  const auto members = parts_.cluster().members();
+  const bool is_last = std::none_of(
+      members.begin(), members.end(),
+      [](const registry::Member& member) { return registry::is_live(member) && !member.leaving; });
+  if (is_last) {
+    messages_left_ += parts_.names.close();  // no node is left to hold these names
+  }
+  const bool is_patient = now() < began_at_ + std::min(answers_wait_max, parts_.timeout / 2);
+  const auto can_arrive = [this](const std::string& name) {
+    const registry::Record* record = parts_.hosting.record_of(name);
+    return record == nullptr || registry::is_held(record->state);
+  };
+  const std::vector<std::string> awaited =
+      parts_.names.awaited_by([](const auto&) { return true; });
+  // When all nodes leave, the senders of jobs keep their names until they have stored the results.
+  const auto may_be_sender = [this](const auto& entry) {
+    return entry.first != spared_ && registry::is_held(entry.second.state);
+  };
+  const bool has_awaited_result =
+      runs().has_fresh_report() &&
+      (!is_last || std::ranges::any_of(parts_.cluster().records(), may_be_sender));
+  if (has_awaited_result) {
+    runs().inquire_after_fresh_reports();
+  }
+  const bool has_work = parts_.crews.is_busy() || has_awaited_result ||
+                        parts_.hosting.is_handing_over() || parts_.names.open_relays() > 0 ||
+                        std::ranges::any_of(awaited, can_arrive);
+  const bool may_have_work =
+      parts_.router.open_requests() > parts_.hosting.handover().open_requests() ||
+      parts_.names.parked() > 0 || parts_.system.core().finished_streams() > 0;
+  const bool is_needed = has_work || await_clients(is_patient, {awaited.begin(), awaited.end()});
+  const bool is_done = !is_needed && !(may_have_work && is_patient);
+  work_done_at_ = is_done ? std::min(work_done_at_, now()) : base::time_never;
+  if (!is_done) {
+    queued_when_done_.clear();
+  }
+  if (has_everything_arrived() &&
+      (!parts_.router.has_unacknowledged() || now() - work_done_at_ >= late_messages_wait_max)) {
+    finish();
+    return;
+  }
+  (void)parts_.system.timers().add(now() + answers_poll, [this] { await_answers(); });
+}
+
+/// A silent member may only be frozen or cut off. So the tells that this node has accepted for it
+/// keep the drain waiting, until it returns or is declared down (G12).
+std::set<base::NodeId> NodeDrain::awaited_members() {
+  std::set<base::NodeId> members = parts_.hosting.handover().heard_members();
+  for (const registry::Member& member : parts_.cluster().members()) {
+    const auto sink = registry::is_live(member) ? parts_.router.find(member.id) : nullptr;
+    if (sink != nullptr && !sink->is_lost() && sink->progress().open_tells > 0) {
+      members.insert(member.id);
+    }
+  }
+  return members;
+}
+
+/// The others drop what comes from a node that has departed, so its last messages must have arrived
+/// before, however slow the link is (G12). Later ones do not count, because an actor that is not
+/// drained may send for ever.
+bool NodeDrain::has_everything_arrived() {
+  if (work_done_at_ == base::time_never) {
+    return false;
+  }
+  bool has_arrived = true;
+  for (const base::NodeId& member : awaited_members()) {
+    if (const auto sink = parts_.router.find(member)) {
+      if (sink->waiting_answers() > 0) {
+        queued_when_done_.erase(member);
+        has_arrived = false;
+        continue;
+      }
+      const transport::LinkProgress link = sink->progress();
+      const auto queued = queued_when_done_.try_emplace(member, link.queued_bytes).first;
+      has_arrived = has_arrived && link.acknowledged_bytes >= queued->second;
+    }
+  }
+  return has_arrived;
+}
+
+void NodeDrain::add_unfinished_transfers(CutOff& cut_off) {
+  Handover& handover = parts_.hosting.handover();
+  std::set<base::NodeId> unfinished = handover.unfinished_with();
+  unfinished.merge(handover.failed_holders());
+  if (!has_everything_arrived()) {
+    for (const base::NodeId& member : awaited_members()) {
+      const auto sink = parts_.router.find(member);
+      const transport::LinkProgress link = sink ? sink->progress() : transport::LinkProgress{};
+      const auto queued = queued_when_done_.find(member);
+      if (const std::uint64_t count = link.open_tells + (sink ? sink->waiting_answers() : 0)) {
+        cut_off["messages on their way to " + member.name] = static_cast<std::uint32_t>(count);
+      } else if (queued != queued_when_done_.end() && link.acknowledged_bytes < queued->second) {
+        unfinished.insert(member);  // requests and replies
+      }
+    }
+  }
+  // Only the other node knows how many messages it has sent. It counts them as dead letters.
+  for (const base::NodeId& member : unfinished) {
+    cut_off["the handover with " + member.name] = 1;
+  }
+}
+
+void NodeDrain::on_node_ending() {
+  is_node_ending_ = true;
+  finish();  // if a caller waits for it
+}
+
+bool NodeDrain::awaits_stopping_jobs() {
+  return runs().awaits_processes() || (!is_node_ending_ && parts_.hosting.awaits_stopped_jobs());
+}
+
+void NodeDrain::finish() {
+  if (!has_begun() || course_.has_reached(DrainPhase::departure)) {
+    return;
+  }
+  // Once this node has departed, its jobs begin elsewhere. So their processes end first (G20).
+  const base::TimePoint kill_at = began_at_ + parts_.timeout + process_grace_max;
+  if (!awaits_stopping_jobs() || now() >= kill_at + killed_processes_wait) {
+    depart();
+    return;
+  }
+  if (now() >= kill_at) {
+    runs().end_graces();
+  }
+  run_after(parts_.system, answers_poll, [this] {
+    // The end of the last worker begins the handover of its pool.
+    run_after(parts_.system, awaits_stopping_jobs() ? base::Duration{} : late_messages_wait_max,
+              [this] { finish(); });
+  });
+}
+
+void NodeDrain::depart() {
+  course_.enter(DrainPhase::departure);
+  parts_.router.clients().close();
+  if (parts_.router.clients().has_streams()) {
+    base::log(LogLevel::warn, "node", "streams that clients read through this node end here");
+  }
+  messages_left_ += parts_.names.close();
+  const control::DrainReply reply = report();
+  parts_.apply(parts_.cluster().depart(now()));
+  course_.enter(DrainPhase::left);
+  parts_.on_left();
+  parts_.hosting.close();
+  // A program may join its sending threads before it calls leave().
+  parts_.system.core().blocked_sends().close_remote();
+  std::vector<std::function<void()>> wakes;
+  {
+    base::MutexLock lock{mutex_};
+    departure_ = reply;
+    wakes.swap(wakes_);
+  }
+  for (const Left& done : std::exchange(callers_, {})) {
+    done(reply);
+  }
+  // Last, so that `troupe node drain` has its answer before the program ends.
+  const actors::NoWaiting on_the_timers_thread;
+  std::ranges::for_each(wakes, actors::ActorCell::call_outside);
+}
+
+void NodeDrain::when_left(std::function<void()> wake) {
+  {
+    base::MutexLock lock{mutex_};
+    if (!departure_) {
+      wakes_.push_back(std::move(wake));
+      return;
+    }
+  }
+  actors::ActorCell::call_outside(wake);
+}
+
+/// Also writes the result into the log.
+control::DrainReply NodeDrain::report() {
+  control::DrainReply reply = account();
+  const std::vector<std::string> actors_left = reply.names_left;
+  const std::uint32_t cut_off_count = add_cut_off(reply);
+  const std::vector<std::string> cut_off(reply.names_left.begin() + std::ssize(actors_left),
+                                         reply.names_left.end());
+  base::log(LogLevel::info, "node", "left the cluster; named actors moved: {}", reply.moved);
+  if (reply.lost > 0) {
+    base::log(
+        LogLevel::warn, "node",
+        "not handed over: named actors: {}{}; messages that waited for a name: {}; cut off: {}{}",
+        reply.lost - messages_left_ - cut_off_count, names_in_brackets(actors_left), messages_left_,
+        cut_off_count, names_in_brackets(cut_off));
+  }
+  return reply;
+}
+
+/// Counts which names of this node have new holders, and which have lost something.
+control::DrainReply NodeDrain::account() const {
+  control::DrainReply reply;
+  reply.node = parts_.system.node().name;
+  reply.lost = static_cast<std::uint32_t>(messages_left_);
+  for (const Hosting::Movable& held : held_at_begin_) {
+    const registry::Record* record = parts_.cluster().find(held.slot);
+    if (record == nullptr) {
+      continue;  // its actor has ended
+    }
+    if (record->holder != parts_.system.node() && registry::is_held(record->state)) {
+      reply.moved += held.actors;
+      continue;
+    }
+    if (held.is_pool && record->state == registry::NameState::unplaced) {
+      continue;  // its jobs are stored with their senders, and its other messages count by
+                 // themselves
+    }
+    if (held.remembers && !parts_.is_store_temporary() &&
+        record->state == registry::NameState::unplaced) {
+      base::log(LogLevel::info, "node", "'{}' is stored, and continues when a node hosts it{}",
+                held.first_names.front(),
+                held.actors > 1 ? fmt::format(", like {} more of its slot", held.actors - 1) : "");
+      continue;
+    }
+    reply.lost += held.actors;
+    std::ranges::copy(held.first_names, std::back_inserter(reply.names_left));
+  }
+  std::ranges::sort(reply.names_left);
+  reply.names_left.resize(std::min(reply.names_left.size(), names_told_max));
+  reply.duration_ms = static_cast<std::uint32_t>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(now() - began_at_).count());
+  return reply;
+}
+
+/// Adds the work that was still open when the time was over. Returns how much that is.
+std::uint32_t NodeDrain::add_cut_off(control::DrainReply& reply) {
+  std::uint32_t cut_off_count = 0;
+  CutOff cut_off = parts_.hosting.cut_off();
+  if (parts_.crews.is_busy()) {
+    cut_off["the workers of a pool"] = 1;
+  }
+  if (runs().has_fresh_report()) {
+    cut_off["results of jobs that their senders have not confirmed"] = 1;
+  }
+  if (const std::size_t relays = parts_.names.open_relays()) {
+    cut_off["replies to forwarded requests"] = static_cast<std::uint32_t>(relays);
+  }
+  add_debts(cut_off, parts_.router.clients().debts());
+  add_unfinished_transfers(cut_off);
+  for (const auto& [name, count] : cut_off) {
+    cut_off_count += count;
+    if (reply.names_left.size() < names_told_max &&
+        std::ranges::find(reply.names_left, name) == reply.names_left.end()) {
+      reply.names_left.push_back(name);
+    }
+  }
+  reply.lost += cut_off_count;
+  return cut_off_count;
+}
+
+std::optional<control::DrainReply> NodeDrain::departure() const {
+  base::MutexLock lock{mutex_};
+  return departure_;
+}
+
+}  // namespace troupe::node
