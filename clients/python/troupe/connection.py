@@ -12,6 +12,7 @@ import zmq
 from zmq.utils.monitor import parse_monitor_message
 
 from troupe import protocol
+from troupe.process_token import connection_name
 
 PROBE_S = 0.5  # of silence, after which the node is asked for a sign of life
 FRESH_S = 1.0  # of silence, after which new requests wait for that sign
@@ -73,7 +74,7 @@ class Connection:
         self._tcp: tuple[int, int] | None = None  # its descriptor and file
         self._parts = protocol.Parts()
         self._hello = protocol.hello(
-            f"py-{os.getpid()}-{secrets.token_hex(8)}",
+            connection_name(),
             secrets.randbits(63) + 1,
             cluster,
             types=[protocol.EXACT_VALUES],
