@@ -18,7 +18,8 @@ troupe_module(node
     migration/child_work.hpp migration/drain_pacer.hpp migration/drainer.hpp migration/handover.hpp
     migration/load_balancer.hpp migration/rebalancer.hpp migration/relief_plan.hpp
     migration/failing_slots.hpp migration/silent_peers.hpp
-    migration/drain_phase.hpp migration/open_looks.hpp
+    migration/drain_phase.hpp migration/open_looks.hpp migration/last_mail.hpp
+    migration/mail_pass.hpp migration/mail_rule.hpp migration/slot_keeper.hpp
     monitoring/busy_sampler.hpp monitoring/job_watch.hpp monitoring/load_book.hpp
     monitoring/merging.hpp monitoring/metrics.hpp monitoring/node_watch.hpp
     monitoring/pool_health.hpp monitoring/queues.hpp monitoring/topic_clients.hpp
@@ -59,7 +60,8 @@ troupe_module(node
     loop/cluster_loop.cpp loop/cluster_thread.cpp
     migration/child_work.cpp migration/drain_pacer.cpp migration/drainer.cpp migration/handover.cpp
     migration/load_balancer.cpp migration/rebalancer.cpp migration/relief_plan.cpp
-    migration/failing_slots.cpp migration/drain_phase.cpp
+    migration/failing_slots.cpp migration/drain_phase.cpp migration/last_mail.cpp
+    migration/mail_pass.cpp migration/mail_rule.cpp migration/slot_keeper.cpp
     monitoring/busy_sampler.cpp monitoring/job_watch.cpp monitoring/load_book.cpp
     monitoring/merging.cpp monitoring/metrics.cpp monitoring/node_watch.cpp
     monitoring/otlp_settings.cpp monitoring/otlp_verdict.cpp monitoring/pool_health.cpp
@@ -91,7 +93,7 @@ troupe_module(node
     hosting/hosted_kinds.test.cpp
     loop/cluster_thread.test.cpp
     migration/failing_slots.test.cpp migration/relief_plan.test.cpp
-    migration/drain_phase.test.cpp
+    migration/drain_phase.test.cpp migration/mail_rule.test.cpp
     monitoring/metrics.test.cpp monitoring/otlp_settings.test.cpp monitoring/otlp_verdict.test.cpp
     monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp
     names/cluster_store.test.cpp names/join_report.test.cpp names/names_access.test.cpp
@@ -151,6 +153,7 @@ if(TARGET node-tests)
       hosting.test.cpp
       hosting/activator.test.cpp hosting/catalog.test.cpp hosting/claims.test.cpp
       hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
+      migration/last_mail.test.cpp migration/slot_keeper.test.cpp
       migration/drainer.test.cpp migration/handover.test.cpp migration/silent_peers.test.cpp
       sleep/evictor.test.cpp sleep/expirer.test.cpp sleep/queued_senders.test.cpp
       sleep/sleeper_queues.test.cpp sleep/waiting_lists.test.cpp sleep/wake_pacer.test.cpp

@@ -43,9 +43,9 @@ Hosting::Hosting(Parts parts)
       balancer_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_,
                 parts_.gauges),
       drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_,
-               parts_.crews),
+               parts_.crews, parts_.router.clients()),
       slot_drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_,
-                    catalog_, parts_.crews) {
+                    catalog_, parts_.crews, parts_.router.clients()) {
   rebalancer_.set_empty_slot(std::bind_front(&Drainer::empty_slot, &slot_drainer_));
   parts_.names.set_starter(locator_);
   locator_.set_defer_behind_stop(std::bind_front(&Orders::defer_behind_stop, &orders_));

@@ -35,6 +35,12 @@ bool is_end(base::Outcome outcome) {
          outcome == base::Outcome::no_such_actor || outcome == base::Outcome::mailbox_full;
 }
 
+/// The asks and tells that the worker has not finished.
+std::uint32_t messages_at(const PoolWorker& worker) {
+  const std::uint32_t all = worker.jobs.load(std::memory_order_seq_cst);
+  return all - std::min(all, worker.offers.load() + worker.streams.load());
+}
+
 /// The sender of a JobOffer counts its attempts, and a worker says whether it knows the job.
 JobTraits traits_in_pool(const PoolSetup& setup, MessageBlock& message, const void* context) {
   if (message.type_id != message_type<JobOffer>.id) {
@@ -124,6 +130,7 @@ void PoolActor::on_unhandled(Envelope&& message) {
     take_offer(std::move(message));
     return;
   }
+  ++taken_messages_;
   const auto job = std::make_shared<PoolJob>();
   job->asker = ReplyRight{message->take_reply(), message->by_name, message->deadline};
   job->message = std::move(message);
@@ -233,10 +240,17 @@ std::uint32_t PoolActor::unfinished_jobs() const {
 std::uint32_t PoolActor::unfinished_messages() const {
   std::uint32_t messages = 0;
   for (const auto& worker : retired_) {
-    const std::uint32_t all = worker->jobs.load(std::memory_order_seq_cst);
-    messages += all - std::min(all, worker->offers.load() + worker->streams.load());
+    messages += messages_at(*worker);
   }
   return messages;
+}
+
+std::uint64_t PoolActor::finished_messages() const {
+  std::uint64_t open = waiting() + unfinished_messages();
+  for (const auto& worker : workers_) {
+    open += messages_at(*worker);
+  }
+  return taken_messages_ - std::min(open, taken_messages_);  // a broadcast is open at each worker
 }
 
 // Waiting.

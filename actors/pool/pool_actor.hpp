@@ -80,6 +80,9 @@ class PoolActor : public Actor {
   [[nodiscard]] std::size_t waiting() const;
   /// Those, and all messages and jobs that workers have.
   [[nodiscard]] std::size_t open_messages() const;
+  /// The asks and tells that this object has taken from its mailbox, and those of them that have ended.
+  [[nodiscard]] std::uint64_t taken_messages() const { return taken_messages_; }
+  [[nodiscard]] std::uint64_t finished_messages() const;
   [[nodiscard]] std::size_t jobs_behind_keys() const { return dispatcher_.busy_keys().size(); }
   /// Those of which a worker has an ask or a tell.
   [[nodiscard]] std::vector<std::uint64_t> keys_of_messages() const;
@@ -196,6 +199,7 @@ class PoolActor : public Actor {
   std::deque<Job> waiting_;
   Blame blame_;
   Dispatcher dispatcher_;
+  std::uint64_t taken_messages_ = 0;
   std::uint64_t earlier_jobs_ = 0;
   EarlierKeys earlier_keys_{std::in_place};
   std::size_t bound_ = 0;  ///< how many wait for one worker; see PoolWorker::bound

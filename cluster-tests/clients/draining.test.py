@@ -143,6 +143,20 @@ class Draining(StoreTest):
     def test_the_node_of_a_python_pool_waits_for_its_workers(self):
         self.ask_a_worker_through_a_stop("holder")
 
+    def test_the_only_node_lets_a_python_worker_handle_the_tells_that_wait(self):
+        node = self.start()
+        self.python("-c", WORKER, node.address())
+        eventually(lambda: node.command("where", "py").returncode == 0, "the pool")
+        client = self.client(node)
+        for _ in range(20):
+            client.send("py", "Wait", {"gate": "gate"}, timeout=WAIT_SECONDS)
+        eventually(Path("gate.begun").exists, "the handler")
+        node.process.terminate()
+        node.says("leaving the cluster; named")
+        Path("gate").touch()
+        self.assertEqual(node.process.wait(WAIT_SECONDS), 0, node.log())
+        self.assertEqual(self.client(self.start()).ask("till/worker", "Add", timeout=120), 21)
+
     def test_asks_outlast_the_restart_of_the_only_node(self):
         listen = ["--listen", f"tcp://127.0.0.1:{reserve_port(self)}"]
         node = self.start(*listen)

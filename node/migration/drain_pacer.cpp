@@ -34,7 +34,7 @@ void DrainPacer::close(const registry::StopHere& order) {
       record->holder == system_.node()) {
     found->second = order;
   } else {
-    catalog_.close(order);
+    keeper_.close(order);
   }
 }
 
@@ -129,7 +129,7 @@ void DrainPacer::end_turn() {
   if (const std::optional<registry::StopHere>& order = turn.mapped()) {
     // Each node has work for each name of a slot that moves, so large slots move one at a time.
     last_closed_ = was_large ? turn.key() : "";
-    catalog_.close(*order);
+    keeper_.close(*order);
   }
 }
 

@@ -9,22 +9,24 @@
 
 #include "node/hosting/catalog.hpp"
 #include "node/migration/open_looks.hpp"
+#include "node/migration/slot_keeper.hpp"
 
 namespace troupe::node {
 
 /// Spreads the drain of very many actors over time, so that no ask waits for all of them.
 ///
 /// The slots of patterns stay open, and take turns. First the actors of a slot that lose nothing
-/// by it go to sleep, in slices; a message wakes them as always. Then the slot closes, and Drainer
-/// ends the rest. Owned by the cluster thread.
+/// by it go to sleep, in slices; a message wakes them as always. Then SlotKeeper closes the slot,
+/// and Drainer ends the rest. Owned by the cluster thread.
 class DrainPacer {
  public:
   /// So many actors are drained in one go.
   static constexpr std::size_t at_once_max = 1'000;
   static constexpr std::size_t slice_size = 128;
 
-  DrainPacer(ClusterLoop& loop, actors::ActorSystem& system, const Claims& claims, Catalog& catalog)
-      : loop_(loop), system_(system), claims_(claims), catalog_(catalog) {}
+  DrainPacer(ClusterLoop& loop, actors::ActorSystem& system, const Claims& claims, Catalog& catalog,
+             SlotKeeper& keeper)
+      : loop_(loop), system_(system), claims_(claims), catalog_(catalog), keeper_(keeper) {}
 
   /// Chooses the slots that wait for their turn: none, if the node has few actors.
   void choose(const std::function<bool(const std::string& kind)>& is_exempt);
@@ -45,6 +47,7 @@ class DrainPacer {
   actors::ActorSystem& system_;
   const Claims& claims_;
   Catalog& catalog_;
+  SlotKeeper& keeper_;
   /// By slot. It is the turn of the first one.
   std::map<std::string, std::optional<registry::StopHere>> waiting_;
   std::string last_name_;     ///< of the last slice in this turn

@@ -26,6 +26,8 @@ constexpr base::Duration window_length = std::chrono::milliseconds{100};
 constexpr base::Duration last_handlers_time = std::chrono::seconds{5};
 /// Nodes that are stopped together know of each other after this time.
 constexpr base::Duration joint_stop_time = std::chrono::milliseconds{250};
+/// A handler is long once it has kept its slot open for this time, or for a tenth of the drain's.
+constexpr base::Duration long_handler_time = std::chrono::seconds{1};
 /// During so many surveys, about a second, the batches of a node that leaves arrive and start.
 constexpr int idle_surveys_max = 5;
 
@@ -92,25 +94,44 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
   ends_at_ = base::later(began_at_, time);
   tell_cluster_ = std::move(leave);
   run_after(system_, time, [this] { cut_off_workers(); });
-  const std::vector<registry::Member> members = claims_.cluster().members();
-  const auto rank = std::ranges::count_if(members, [this](const registry::Member& member) {
-    return registry::is_live(member) && !registry::is_older(member.id, system_.node());
-  });
-  const auto count = std::max<std::ptrdiff_t>(1, std::ranges::count_if(members, registry::is_live));
-  await_turn(began_at_ + rank * std::min(joint_stop_time, time / 10 / count));
+  await_turn(plan_turns(time), false);
 }
 
-/// Nodes that stop at once would each count on the others, and then no batch would serve their
-/// jobs. So those with jobs decide one after the other, and the oldest finds that it is the last.
-void Drainer::await_turn(base::TimePoint turn) {
+Drainer::Turns Drainer::plan_turns(base::Duration time) const {
+  std::vector<registry::Member> members = claims_.cluster().members();
+  std::erase_if(members, std::not_fn(registry::is_live));
+  const base::Duration step =
+      std::min(joint_stop_time, time / 10 / std::max<std::ptrdiff_t>(1, std::ssize(members)));
+  std::erase_if(members, [this](const registry::Member& member) {
+    return registry::is_older(member.id, system_.node());
+  });
+  const std::set<std::string> shared = own_kinds(true).kinds;
+  const auto hosts = std::ranges::count_if(members, [&](const registry::Member& member) {
+    return std::ranges::any_of(member.hosts,
+                               [&](const auto& kind) { return shared.contains(kind); });
+  });
+  return {.with_jobs = began_at_ + (std::ssize(members) * step),
+          .with_mail = began_at_ + (hosts * step),
+          .bound_from = began_at_ + (step / 2)};
+}
+
+/// Nodes that stop at once would each count on the others. Then no batch would serve their jobs,
+/// and no actor would handle their mail. So those with jobs or mail decide one after the other, and
+/// the oldest finds that it is the last. Their actors work on meanwhile.
+void Drainer::await_turn(const Turns& turns, bool had_mail) {
   if (course_.phase() != DrainPhase::turn) {
     return;  // the node has departed meanwhile
   }
+  const base::TimePoint now = system_.clock().now();
   actors::RunBook& book = system_.core().runs();
-  if (system_.clock().now() < turn && book.open_runs().has_own &&
-      has_other_host(control::batch_pattern)) {
+  const LastMail::Scope shared = own_kinds(true);
+  // If it went as soon as its mail has run out, that might be in another node's turn.
+  const bool has_mail = now < turns.with_mail && !shared.kinds.empty() &&
+                        ((had_mail && now >= turns.bound_from) || mail_.is_any_waiting(shared));
+  if (has_mail || (now < turns.with_jobs && book.open_runs().has_own &&
+                   has_other_host(control::batch_pattern))) {
     book.limit_intake(actors::RunBook::Intake::external_jobs);
-    run_after(system_, round_interval, [this, turn] { await_turn(turn); });
+    run_after(system_, round_interval, [this, turns, has_mail] { await_turn(turns, has_mail); });
   } else {
     begin();
   }
@@ -119,6 +140,7 @@ void Drainer::await_turn(base::TimePoint turn) {
 void Drainer::begin() {
   began_at_ = system_.clock().now();
   const base::Duration time = std::max(ends_at_ - began_at_, base::Duration{});
+  last_handlers_at_ = base::later(began_at_, time - std::min(time / 4, last_handlers_time));
   for (const auto& kind : kinds_.all()) {
     if (has_other_host(kind->name)) {
       working_on_.insert(kind->name);
@@ -142,7 +164,7 @@ void Drainer::begin() {
       ask_for_earlier_handlers(name, activation.actor, true);
     }
   }
-  run_after(system_, time - std::min(time / 4, last_handlers_time), [this] {
+  run_after(system_, last_handlers_at_ - began_at_, [this] {
     if (!std::exchange(working_on_, {}).empty()) {
       earlier_.clear();  // inspect() finds these handlers now
       shut_slots();
@@ -184,7 +206,14 @@ void Drainer::leave() {
   working_on_.clear();
   earlier_.clear();
   pacer_.choose([this](const std::string& kind) { return only_passes_on(kind); });
-  shut_slots();
+  const auto may_keep = [this](const std::string& kind) {
+    return !kind.starts_with("system/") && !only_passes_on(kind) && has_other_host(kind);
+  };
+  keeper_.start({.may_keep = may_keep,
+                 .long_time = std::min(long_handler_time, (ends_at_ - now) / 10),
+                 .end = last_handlers_at_});
+  // The cluster answers with an order to close each slot, which goes to the keeper.
+  shut_slots([this](const std::string& slot) { return keeper_.would_keep(slot); });
   if (!are_crews_ending) {
     crews_.end_all();
   }
@@ -193,10 +222,13 @@ void Drainer::leave() {
 }
 
 /// The windows begin anew, for the open handlers of the slots that were shut last.
-void Drainer::shut_slots() {
+void Drainer::shut_slots(const std::function<bool(const std::string&)>& is_spared) {
   began_at_ = system_.clock().now();
   catalog_.begin_drain([this](const std::string& kind) { return stays_open(kind); },
-                       [this](const std::string& slot) { return pacer_.holds_back(slot); });
+                       [&](const std::string& slot) {
+                         return pacer_.holds_back(slot) || keeper_.keeps(slot) ||
+                                (is_spared && is_spared(slot));
+                       });
 }
 
 /// Pools, topics and queues serve open handlers while their slots are here. They have none
@@ -325,7 +357,19 @@ void Drainer::run_round() {
     return;
   }
   watch_earlier_handlers();
+  keeper_.look_again();
+  if (keeper_.keeps_any() && system_.clock().now() > began_at_) {
+    // A slot that works on must begin no job, because that would prolong the drain.
+    system_.core().runs().limit_intake(actors::RunBook::Intake::external_jobs);
+  }
+  mail_.begin_round(plan_mail());
   const Round round = plan_round();
+  for (const std::string& name : keeper_.names_to_defer()) {
+    if (catalog_.activations().at(name).state == Catalog::Activation::State::running &&
+        !progress_[name].is_asked) {
+      inspect(name, round, false);
+    }
+  }
   std::size_t draining = 0;
   for (const auto& [slot_name, slot] : catalog_.slots()) {
     if (catalog_.epoch_of(slot_name) != 0) {
@@ -334,6 +378,7 @@ void Drainer::run_round() {
     draining += slot.names.size();
     inspect_slot(slot, round);
   }
+  mail_.end_round([&](const std::string& name) { start_deferred(name, round); });
   leave_if_done();
   start_needed(round);
   if (course_.is_before_handover() || !catalog_.slots().empty()) {
@@ -414,7 +459,11 @@ Drainer::Round Drainer::plan_round() {
   for (const auto& [name, earlier] : earlier_) {
     round->open_actors.insert(earlier.actor.value);
   }
-  round->is_wide = awaits_only_workers();
+  for (const base::ActorId actor : keeper_.busy_actors()) {
+    round->open_actors.insert(actor.value);
+  }
+  // Or the messages of other nodes could keep an actor with mail at work for ever.
+  round->is_wide = awaits_only_workers() && mail_.is_done();
   const base::Duration passed = system_.clock().now() - began_at_;
   for (base::Duration at = first_window; at <= std::min(passed, (ends_at_ - began_at_) / 2);
        at *= 2) {
@@ -435,30 +484,42 @@ void Drainer::start_needed(const Round& round) {
   }
   for (const std::string& name :
        names_.awaited_by([&](const auto& m) { return round->admits(m); })) {
-    const std::string slot = claims_.place_of(name).slot;
-    if (catalog_.actor_of(name) || catalog_.epoch_of(slot) != 0 ||
-        !(course_.is_before_handover() || kept_slots.contains(slot))) {
-      continue;
+    if (course_.is_before_handover() || kept_slots.contains(claims_.place_of(name).slot)) {
+      start_deferred(name, round);
     }
-    catalog_.activate_in_drain(name, [this](base::ActorId actor) {
-      system_.run_in_turn(actor, [] { actors::ActorCell::current()->defer_messages(); });
-    });
-    if (catalog_.actor_of(name)) {
-      inspect(name, round, true);
-    }
+  }
+}
+
+void Drainer::start_deferred(const std::string& name, const Round& round) {
+  if (catalog_.actor_of(name) || catalog_.epoch_of(claims_.place_of(name).slot) != 0) {
+    return;
+  }
+  catalog_.activate_in_drain(name, [this](base::ActorId actor) {
+    system_.run_in_turn(actor, [] { actors::ActorCell::current()->defer_messages(); });
+  });
+  if (catalog_.actor_of(name)) {
+    inspect(name, round, true);
   }
 }
 
 void Drainer::inspect(const std::string& name, const Round& round, bool is_new) {
   Progress& progress = progress_[name];
-  progress.actor = catalog_.actor_of(name);
+  const base::ActorId actor = catalog_.actor_of(name);
+  const bool was_inspected = std::exchange(progress.actor, actor) == actor;
   progress.is_asked = true;
+  std::optional<MailPass> pass;
+  if (mail_.covers(catalog_.find_slot(*catalog_.activations().at(name).slot)->kind)) {
+    using Past = LastMail::Past;
+    const Past past = was_inspected ? Past::deferring : Past::running;
+    pass = mail_.take_pass(name, is_new ? Past::started_now : past);
+  }
   // Its next holder would come too late for the results that this node keeps.
   const bool is_last_host = course_.is_before_handover();
-  system_.run_in_turn(progress.actor, [this, name, round, is_new, is_last_host,
+  system_.run_in_turn(progress.actor, [this, name, round, is_new, is_last_host, pass,
                                        waited = waited_for_streams()] {
     actors::ActorCell& cell = *actors::ActorCell::current();
     cell.defer_messages();
+    std::optional<MailLook> mail = pass ? std::optional{admit_mail(cell, *pass)} : std::nullopt;
     const auto before = cell.open_handlers(base::Duration::min());
     const std::vector<base::ActorId> children = cell.children();
     const bool can_use_messages = before.coroutines > 0 ? !cell.holds_mailbox_while_waiting()
@@ -470,11 +531,13 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
       });
     }
     const auto open = cell.open_handlers(waited);
+    const bool has_mail = mail && mail->has_work;
     const Progress seen{.actor = cell.id(),
-                        .is_open = is_open(open) || (is_last_host && open.awaits_job),
+                        .is_open = is_open(open) || has_mail || (is_last_host && open.awaits_job),
                         .handlers = std::max(open.coroutines, open.replies),
-                        .job_nodes = nodes_with_jobs_of(cell)};
-    loop_.post([this, name, seen, children] { on_inspected(name, seen, children); });
+                        .job_nodes = nodes_with_jobs_of(cell),
+                        .has_own_work = has_mail || open.coroutines > 0 || open.replies > 0};
+    loop_.post([this, name, seen, children, mail] { on_inspected(name, seen, children, mail); });
   });
 }
 
@@ -490,26 +553,39 @@ void Drainer::inspect_queue(const std::string& name) {
     const std::uint32_t open =
         cell.has_object() ? static_cast<JobQueue&>(cell.object()).finish_messages(end) : 0;
     const Progress seen{.actor = cell.id(), .is_open = open > 0, .handlers = open};
-    loop_.post([this, name, seen] { on_inspected(name, seen, {}); });
+    loop_.post([this, name, seen] { on_inspected(name, seen, {}, {}); });
   });
 }
 
 void Drainer::on_inspected(const std::string& name, Progress progress,
-                           const std::vector<base::ActorId>& children) {
+                           const std::vector<base::ActorId>& children,
+                           std::optional<MailLook> mail) {
   if (catalog_.actor_of(name) != progress.actor) {
     return;
   }
   if (!children.empty()) {
-    const auto& known = progress_[name].children;
-    progress.children = known ? known : std::make_shared<ChildWork>(loop_, system_);
+    const Progress& last = progress_[name];
+    // The last of its mail may have given work to children that were idle until then.
+    const bool is_outdated = mail && last.has_own_work && !progress.has_own_work;
+    progress.children =
+        last.children && !is_outdated ? last.children : std::make_shared<ChildWork>(loop_, system_);
     progress.children->inspect(children, waited_for_streams());
     progress.is_open = progress.is_open || !progress.children->is_done();
+  }
+  if (mail) {
+    mail->has_work = progress.has_own_work || (progress.children && !progress.children->is_done());
+    mail_.on_look(name, progress.actor, *mail);
   }
   // Also when the time is over, or the next node would take a job that was stopped for lost.
   const bool awaits_jobs = must_await_jobs(name, progress.job_nodes);
   progress.is_open = (progress.is_open && !is_overdue_) || awaits_jobs;
   progress.is_kept_overdue = awaits_jobs && is_overdue_;
-  if (progress.is_open) {
+  // Further mail may come for an idle actor, and a new object would lack its memory and its
+  // subscriptions. But its end needs time too.
+  const bool awaits_mail = mail && !mail_.is_done() && system_.clock().now() < last_handlers_at_;
+  // In an open slot it would start again, and begin its next long handler.
+  const bool awaits_slot = keeper_.keeps(*catalog_.activations().at(name).slot);
+  if (progress.is_open || awaits_mail || awaits_slot) {
     progress_[name] = progress;
     return;
   }
@@ -544,7 +620,7 @@ void Drainer::note_cut_off(const std::string& name, const Progress& progress) {
 /// Open handlers and jobs may need the crews, and the crews may need named actors.
 void Drainer::leave_if_done() {
   if (course_.phase() == DrainPhase::handlers &&
-      ((progress_.empty() && earlier_.empty()) || is_overdue_)) {
+      ((progress_.empty() && earlier_.empty() && mail_.is_done()) || is_overdue_)) {
     course_.enter(DrainPhase::jobs);
   }
   if (!awaits_only_workers()) {
@@ -552,6 +628,9 @@ void Drainer::leave_if_done() {
   }
   const bool is_last = is_last_node();
   if (is_last && !finish_jobs()) {
+    return;
+  }
+  if (!finish_mail()) {
     return;
   }
   if (course_.phase() == DrainPhase::jobs) {
@@ -578,6 +657,99 @@ bool Drainer::finish_jobs() {
   book.limit_intake(actors::RunBook::Intake::results);
   // External jobs outlive a node, so they keep only one whose actors they may need.
   return !open.has_external || !is_only_host_ || is_overdue_;
+}
+
+/// Returns whether all mail is handled that no other node can take.
+bool Drainer::finish_mail() {
+  if (is_overdue_) {
+    return true;
+  }
+  if (awaits_slots_of_leavers()) {
+    return false;
+  }
+  // These have worked on, but their other hosts have begun to leave.
+  const std::set<std::string> last = own_kinds(false).kinds;
+  if (std::erase_if(working_on_, [&](const std::string& kind) { return last.contains(kind); }) >
+      0) {
+    shut_slots();
+    mail_.renew();
+    return false;
+  }
+  const actors::RunBook::OpenRuns open = system_.core().runs().open_runs();
+  // The clients are sent away only a moment after the last job.
+  return mail_.is_done() && (!has_unseen_client_mail_ || open.has_own || open.has_external);
+}
+
+LastMail::Scope Drainer::own_kinds(bool with_other_host) const {
+  LastMail::Scope scope;
+  for (const auto& kind : kinds_.all()) {
+    if (!kind->name.starts_with("system/") && has_other_host(kind->name) == with_other_host) {
+      scope.kinds.insert(kind->name);
+      if (kind->options.workers > 0) {
+        scope.pools.insert(kind->name);
+      }
+    }
+  }
+  return scope;
+}
+
+LastMail::Scope Drainer::plan_mail() {
+  if (is_overdue_) {
+    return {};
+  }
+  LastMail::Scope scope = own_kinds(false);
+  if (!has_other_host(JobQueue::kind)) {
+    scope.kinds.insert(JobQueue::kind);
+    scope.pools.insert(JobQueue::kind);
+  }
+  if (course_.has_reached(DrainPhase::crews)) {
+    // The workers of this node take no more messages.
+    for (const std::string& pool : std::exchange(scope.pools, {})) {
+      scope.kinds.erase(pool);
+    }
+  }
+  scope.kinds.insert("");  // an actor that the program has spawned with a name never moves
+
+  // While jobs run, the node accepts the messages of clients. But external jobs may follow each
+  // other for ever, until finish_jobs() ends that.
+  const actors::RunBook::OpenRuns open = system_.core().runs().open_runs();
+  has_unseen_client_mail_ = has_unseen_client_mail_ || open.has_own || open.has_external;
+  const bool is_endless = open.has_external && !(awaits_only_workers() && is_last_node());
+  if (has_unseen_client_mail_ && !is_endless) {
+    scope.is_all_accepted = true;
+    has_unseen_client_mail_ = clients_.intake() == ClientIntake::all;
+  }
+  scope.is_all_accepted = scope.is_all_accepted || awaits_slots_of_leavers();
+  // A request that the node has accepted may not have reached its mailbox yet.
+  for (const auto& [name, count] : clients_.debts().messages) {
+    scope.accepted.insert(name);
+  }
+  return scope;
+}
+
+/// A node that leaves counts on this one for its actors and their mail (G12).
+bool Drainer::awaits_slots_of_leavers() const {
+  const registry::Cluster& cluster = claims_.cluster();
+  std::set<base::NodeId> leavers;
+  for (const registry::Member& member : cluster.members()) {
+    if (is_live_leaver(member)) {
+      leavers.insert(member.id);
+    }
+  }
+  if (leavers.empty() || !course_.is_before_handover() || !registry::is_placeable(cluster.self()) ||
+      system_.clock().now() >= last_handlers_at_) {
+    return false;
+  }
+  const std::set<std::string> last = own_kinds(false).kinds;
+  return std::ranges::any_of(cluster.records(), [&](const auto& entry) {
+    const registry::Record& record = entry.second;
+    if (!last.contains(record.kind) || !registry::is_held(record.state)) {
+      return false;
+    }
+    const Catalog::Slot* slot = catalog_.find_slot(entry.first);
+    return leavers.contains(record.holder) ||
+           (record.holder == system_.node() && slot != nullptr && slot->is_arriving);
+  });
 }
 
 /// For the last node. A result that it took after the end of its batch would be lost (G19).

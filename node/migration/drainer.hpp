@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -12,7 +13,10 @@
 #include "node/migration/child_work.hpp"
 #include "node/migration/drain_pacer.hpp"
 #include "node/migration/drain_phase.hpp"
+#include "node/migration/last_mail.hpp"
 #include "node/migration/open_looks.hpp"
+#include "node/migration/slot_keeper.hpp"
+#include "node/routing/client_gate.hpp"
 
 namespace troupe::node {
 
@@ -27,6 +31,9 @@ namespace troupe::node {
 ///
 /// Such a message also starts its actor again, if open handlers keep its slot on this node.
 ///
+/// An actor that no other node can take over also handles its mail; see LastMail. A slot that can
+/// move stays open while an earlier handler holds it here; see SlotKeeper.
+///
 /// If only this node hosts some kinds, it stays a full member while open handlers and jobs may need
 /// them. Meanwhile the kinds that other nodes host too work on as before, and so do batches and
 /// schedules. The last node stays until its jobs have ended, and those of its batches on nodes that
@@ -40,7 +47,7 @@ class Drainer {
  public:
   Drainer(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
           const HostedKinds& hosted, const NameDirectory& names, const Claims& claims,
-          Catalog& catalog, Crews& crews)
+          Catalog& catalog, Crews& crews, const ClientGate& clients)
       : loop_(loop),
         system_(system),
         kinds_(kinds),
@@ -49,7 +56,10 @@ class Drainer {
         claims_(claims),
         catalog_(catalog),
         crews_(crews),
-        pacer_(loop, system, claims, catalog) {}
+        clients_(clients),
+        keeper_(loop, system, claims, catalog),
+        pacer_(loop, system, claims, catalog, keeper_),
+        mail_(loop, system, names, claims, catalog) {}
 
   /// Cuts off the handlers that are still open after `time`. Calls `leave` when the slots may go:
   /// at once, or after the open handlers if only this node hosts some of the names that they may
@@ -81,15 +91,22 @@ class Drainer {
     std::shared_ptr<ChildWork> children{};  ///< null if it has had none
     std::set<base::NodeId> job_nodes{};     ///< where its jobs run
     bool is_kept_overdue = false;
+    bool has_own_work = false;  ///< for LastMail; its children do not count
   };
   /// An actor that works on, and may still have a handler from before the drain.
   struct Earlier {
     base::ActorId actor{};
     bool is_asked = false;
   };
+  /// When the node decides whether other nodes can take over.
+  struct Turns {
+    base::TimePoint with_jobs;
+    base::TimePoint with_mail;
+    base::TimePoint bound_from;  ///< a node that still has mail then keeps to its turn
+  };
   using Round = std::shared_ptr<const Admission>;
 
-  void shut_slots();
+  void shut_slots(const std::function<bool(const std::string& slot)>& is_spared = nullptr);
   void leave();
   void watch_earlier_handlers();
   void ask_for_earlier_handlers(const std::string& name, base::ActorId actor, bool is_first);
@@ -99,17 +116,24 @@ class Drainer {
   void inspect_slot(const Catalog::Slot& slot, const Round& round);
   [[nodiscard]] Round plan_round();
   void start_needed(const Round& round);
+  void start_deferred(const std::string& name, const Round& round);
   void inspect(const std::string& name, const Round& round, bool is_new);
   void inspect_queue(const std::string& name);
   void on_inspected(const std::string& name, Progress progress,
-                    const std::vector<base::ActorId>& children);
-  void await_turn(base::TimePoint turn);
+                    const std::vector<base::ActorId>& children, std::optional<MailLook> mail);
+  [[nodiscard]] Turns plan_turns(base::Duration time) const;
+  void await_turn(const Turns& turns, bool had_mail);
   void begin();
   void cut_off_workers();
   void note_cut_off(const std::string& name, const Progress& progress);
   void leave_if_done();
   [[nodiscard]] bool finish_jobs();
+  [[nodiscard]] bool finish_mail();
   [[nodiscard]] bool finish_results();
+  /// The kinds of the program that have another host, or those that have none.
+  [[nodiscard]] LastMail::Scope own_kinds(bool with_other_host) const;
+  [[nodiscard]] LastMail::Scope plan_mail();
+  [[nodiscard]] bool awaits_slots_of_leavers() const;
   [[nodiscard]] bool awaits_only_workers() const;
   [[nodiscard]] bool is_last_node() const;
   [[nodiscard]] bool only_passes_on(const std::string& kind) const;
@@ -127,11 +151,16 @@ class Drainer {
   const Claims& claims_;
   Catalog& catalog_;
   Crews& crews_;
+  const ClientGate& clients_;
+  SlotKeeper keeper_;
   DrainPacer pacer_;
+  LastMail mail_;
   DrainCourse course_;
   std::function<void()> tell_cluster_;
   base::TimePoint began_at_{};
   base::TimePoint ends_at_{};
+  base::TimePoint last_handlers_at_{};   ///< from then on, no slot works on
+  bool has_unseen_client_mail_ = false;  ///< jobs have kept the node open to clients
   bool is_overdue_ = false;    ///< set when the jobs are stopped, so that no actor ends before that
   bool is_only_host_ = false;  ///< of some kind of the program
   bool may_crews_need_node_ = false;  ///< only this node hosts some kind that is no pool

@@ -1,0 +1,232 @@
+#include "node/migration/last_mail.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/pool/pool_actor.hpp"
+#include "jobs/external/job_queue.hpp"
+
+namespace troupe::node {
+
+LastMail::PoolCounts LastMail::count_in_turn() {
+  const actors::ActorCell& cell = *actors::ActorCell::current();
+  const actors::Actor* const object = cell.has_object() ? &cell.object() : nullptr;
+  if (const auto* pool = dynamic_cast<const actors::detail::PoolActor*>(object)) {
+    return {cell.queued() + pool->taken_messages(), pool->finished_messages()};
+  }
+  if (const auto* queue = dynamic_cast<const JobQueue*>(object)) {
+    return {cell.queued() + queue->taken_messages(), queue->finished_messages()};
+  }
+  return {.accepted = cell.queued()};
+}
+
+bool LastMail::is_any_waiting(const Scope& scope) {
+  bool may_pool_have_mail = false;
+  for (const auto& [slot_name, slot] : catalog_.slots()) {
+    if (!scope.kinds.contains(slot.kind)) {
+      continue;
+    }
+    for (const std::string& name : slot.names) {
+      if (has_queued(name)) {
+        return true;
+      }
+      const base::ActorId actor = catalog_.actor_of(name);
+      if (actor && scope.pools.contains(slot.kind) && !empty_pools_.contains(actor)) {
+        may_pool_have_mail = true;
+        system_.run_in_turn(actor, [this, actor] {
+          if (const PoolCounts counts = count_in_turn(); counts.finished == counts.accepted) {
+            loop_.post([this, actor] { empty_pools_.insert(actor); });
+          }
+        });
+      }
+    }
+  }
+  const auto is_mail = [](const auto& message) { return sender_of_mail(message).has_value(); };
+  return may_pool_have_mail ||
+         std::ranges::any_of(names_.awaited_by(is_mail), [&](const std::string& name) {
+           return scope.kinds.contains(claims_.place_of(name).kind);
+         });
+}
+
+void LastMail::begin_round(Scope scope) {
+  const Scope before = std::exchange(scope_, std::move(scope));
+  forget_ended();
+  const bool has_new_kinds = !std::ranges::includes(before.kinds, scope_.kinds);
+  if (has_new_kinds) {
+    rule_.renew();
+  }
+  for (const auto& [slot_name, slot] : catalog_.slots()) {
+    if (scope_.pools.contains(slot.kind)) {
+      for (const auto& [name, actor] : catalog_.actors_in(slot_name)) {
+        look_at_pool(name, actor);
+      }
+    }
+  }
+  // Once more after the last such round, for the mail that has come since.
+  if (has_new_kinds || scope_.is_all_accepted || before.is_all_accepted) {
+    cut([](const std::string& /*unused*/) { return true; });
+  } else if (!scope_.accepted.empty() || !before.accepted.empty()) {
+    cut([&](const std::string& name) {
+      return scope_.accepted.contains(name) || before.accepted.contains(name);
+    });
+  }
+  // Such a worker is a client, and the node still accepts what its handler asks or tells.
+  const bool awaits_worker = awaits_external_worker();
+  if (std::exchange(has_awaited_external_worker_, awaits_worker) || awaits_worker) {
+    cut([this](const std::string& name) { return !pools_.contains(name); });
+  }
+}
+
+bool LastMail::awaits_external_worker() const {
+  return std::ranges::any_of(pools_, [this](const auto& named) {
+    const Catalog::Slot* slot = catalog_.find_slot(named.first);
+    return named.second.finished < named.second.owed && slot != nullptr &&
+           slot->kind == JobQueue::kind;
+  });
+}
+
+void LastMail::forget_ended() {
+  for (const std::string& name : rule_.watched()) {
+    const auto found = catalog_.activations().find(name);
+    // The mail of a kind moves as always, if a further host has joined.
+    if (found == catalog_.activations().end() || found->second.actor != rule_.actor_of(name) ||
+        found->second.state != Catalog::Activation::State::running ||
+        !covers(catalog_.find_slot(*found->second.slot)->kind)) {
+      rule_.note_end(name);
+      pools_.erase(name);
+    }
+  }
+}
+
+void LastMail::cut(const std::function<bool(const std::string&)>& fits) {
+  for (const std::string& name : rule_.watched()) {
+    if (fits(name) && (rule_.has_waiting_mail(name) || has_queued(name))) {
+      rule_.cut(name);
+    }
+  }
+  for (const std::string& name : parked([](std::uint64_t /*unused*/) { return true; })) {
+    if (fits(name)) {
+      rule_.cut(name);
+    }
+  }
+}
+
+void LastMail::end_round(const Start& start) {
+  if (const std::set<std::uint64_t> feeders = rule_.feeders(); !feeders.empty()) {
+    for (const std::string& name : parked([&](std::uint64_t by) { return feeders.contains(by); })) {
+      rule_.want(name);
+    }
+  }
+  for (const std::string& name : rule_.wanted()) {
+    if (covers(claims_.place_of(name).kind) && names_.parked_for(name) > 0) {
+      start(name);
+    }
+    if (!rule_.actor_of(name) && !may_start_later(name)) {
+      rule_.give_up(name);
+    }
+  }
+  rule_.end_round(parked([](std::uint64_t sender) { return sender != MailPass::outside; }));
+}
+
+/// False if its start has failed: the drain does not wait through the back-off.
+bool LastMail::may_start_later(const std::string& name) const {
+  const Place place = claims_.place_of(name);
+  // In an open slot the actor starts and works as always. Only a pool is watched there.
+  if (place.kind.empty() || !covers(place.kind) ||
+      (catalog_.epoch_of(place.slot) != 0 && !scope_.pools.contains(place.kind))) {
+    return false;
+  }
+  if (const auto found = catalog_.activations().find(name); found != catalog_.activations().end()) {
+    return found->second.state != Catalog::Activation::State::backing_off;
+  }
+  if (names_.parked_for(name) == 0) {
+    return false;
+  }
+  if (const Catalog::Slot* slot = catalog_.find_slot(place.slot)) {
+    return slot->is_arriving || slot->state == Catalog::Slot::State::open;
+  }
+  // The first message to a slot claims it, and only a full member gets it.
+  const registry::Record* record = claims_.cluster().find(place.slot);
+  return registry::is_placeable(claims_.cluster().self()) &&
+         (record == nullptr || record->failures == 0);
+}
+
+MailPass LastMail::take_pass(const std::string& name, Past past) {
+  const base::ActorId actor = catalog_.actor_of(name);
+  if (const base::ActorId known = rule_.actor_of(name); known != actor) {
+    if (known) {
+      rule_.note_end(name);
+    }
+    rule_.watch(name, actor);
+    if (past == Past::deferring || (past == Past::running && has_queued(name))) {
+      rule_.cut(name);
+    }
+  }
+  return rule_.take_pass(name);
+}
+
+void LastMail::on_look(const std::string& name, base::ActorId actor, const MailLook& look) {
+  if (rule_.actor_of(name) == actor) {
+    rule_.on_look(name, look);
+  }
+}
+
+void LastMail::look_at_pool(const std::string& name, base::ActorId actor) {
+  if (catalog_.activations().at(name).state != Catalog::Activation::State::running ||
+      std::exchange(pools_[name].is_asked, true)) {
+    return;
+  }
+  // Its mailbox does not show the messages in its queue.
+  system_.run_in_turn(actor, [this, name, actor, pass = take_pass(name, Past::deferring)] {
+    loop_.post([this, name, actor, pass, counts = count_in_turn()] {
+      if (rule_.actor_of(name) == actor) {
+        on_pool(name, pass, counts);
+      }
+    });
+  });
+}
+
+void LastMail::on_pool(const std::string& name, const MailPass& pass, PoolCounts counts) {
+  Pool& pool = pools_.at(name);
+  pool.is_asked = false;
+  MailLook look;
+  if (pass.is_empty()) {
+    // A worker may have told an actor something after the last look at that one.
+    pool.has_moved = pool.has_moved || counts.finished > std::max(pool.finished, pool.owed);
+    pool.owed = std::min(pool.owed, counts.accepted);  // a message may have been dropped
+  } else {
+    pool.has_moved = false;
+    pool.owed = counts.accepted;
+    look.taken = {MailPass::relayed};
+  }
+  pool.finished = counts.finished;
+  look.has_work = !pass.is_empty() || counts.finished < pool.owed;
+  if (pool.has_moved || counts.accepted > std::max(counts.finished, pool.owed)) {
+    look.waiting = {MailPass::relayed};
+  }
+  rule_.on_look(name, look);
+}
+
+bool LastMail::has_queued(const std::string& name) const {
+  const actors::ActorCell* cell = system_.cell_of(catalog_.actor_of(name));
+  return cell != nullptr && cell->queued() > 0;
+}
+
+std::vector<std::string> LastMail::parked(const std::function<bool(std::uint64_t)>& fits) const {
+  // No message starts an actor of the empty kind. So most drains need not search their messages.
+  if (scope_.kinds.size() == scope_.kinds.count("")) {
+    return {};
+  }
+  std::vector<std::string> names = names_.awaited_by([&](const actors::MessageBlock& message) {
+    const std::optional<std::uint64_t> sender = sender_of_mail(message);
+    return sender && fits(*sender);
+  });
+  std::erase_if(names, [this](const std::string& name) {
+    const std::string kind = claims_.place_of(name).kind;
+    return rule_.actor_of(name) || kind.empty() || !covers(kind);
+  });
+  return names;
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,57 @@
+#include "node/migration/slot_keeper.hpp"
+
+#include "node/hosting/testing/lone_node.hpp"
+
+namespace troupe::node::lone {
+namespace {
+
+class SlotKeeperTest : public WithCatalog {
+ protected:
+  /// Orders the slot to close while a handler of that length runs in it.
+  void close_during(std::int64_t ms, std::uint64_t epochs_ago = 0) {
+    ASSERT_EQ(add("job/1"), 1);
+    ASSERT_EQ(find("job/1").tell(Add{ms}), base::Outcome::accepted);
+    run_for(10ms);
+    slot = claims.place_of("job/1").slot;
+    keeper.start({.may_keep = [](const auto& /*unused*/) { return true; },
+                  .long_time = 1s,
+                  .end = clock.now() + 5s});
+    keeper.close({slot, catalog.epoch_of(slot) - epochs_ago, {}, "a test"});
+  }
+  void look_for(base::Duration time) {
+    for (const base::TimePoint end = clock.now() + time; clock.now() < end;) {
+      run_for(5ms);
+      keeper.look_again();
+    }
+  }
+
+  SlotKeeper keeper{loop, system, claims, catalog};
+  std::string slot;
+};
+
+TEST_F(SlotKeeperTest, KeepsASlotOpenForItsEarlierHandlersOnly) {
+  close_during(2'000);
+  look_for(1s);
+  EXPECT_NE(catalog.epoch_of(slot), 0U);
+  EXPECT_EQ(keeper.names_to_defer(), std::vector<std::string>{"job/1"});
+  ASSERT_EQ(find("job/1").tell(Add{60'000}), base::Outcome::accepted);
+  look_for(1'100ms);
+  EXPECT_FALSE(keeper.keeps_any());
+}
+
+TEST_F(SlotKeeperTest, ClosesTheSlotAtItsEndDespiteAHandler) {
+  close_during(60'000);
+  look_for(4'900ms);
+  EXPECT_TRUE(keeper.keeps(slot));
+  look_for(200ms);
+  EXPECT_FALSE(keeper.keeps(slot));
+  EXPECT_FALSE(catalog.actor_of("job/1"));
+}
+
+TEST_F(SlotKeeperTest, KeepsNothingForAnOrderOfAnotherEpoch) {
+  close_during(2'000, 1);
+  EXPECT_FALSE(keeper.keeps_any());
+}
+
+}  // namespace
+}  // namespace troupe::node::lone
