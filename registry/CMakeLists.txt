@@ -5,12 +5,13 @@ endif()
 troupe_module(registry
   HEADERS
     cluster.hpp effects.hpp member.hpp messages.hpp options.hpp outbox.hpp placement.hpp
-    record.hpp slots.hpp store.hpp tree.hpp names/tree_bytes.hpp names/settings.hpp
+    record.hpp slots.hpp store.hpp tree.hpp tree_order.hpp names/tree_bytes.hpp names/settings.hpp
     stranger.hpp membership/detours.hpp membership/membership.hpp membership/strangers.hpp
     membership/leavers.hpp membership/store_pace.hpp
     names/lives.hpp names/name_table.hpp names/names.hpp names/quiet_time.hpp names/store_state.hpp
   SOURCES
     record.cpp cluster.cpp member.cpp messages.cpp placement.cpp slots.cpp tree.cpp names/tree_bytes.cpp names/settings.cpp
+    tree_order.cpp
     membership/detours.cpp membership/membership.cpp membership/membership_news.cpp
     membership/membership_probe.cpp membership/strangers.cpp store.cpp
     membership/leavers.cpp membership/store_pace.cpp names/copy_check.cpp
@@ -18,7 +19,7 @@ troupe_module(registry
     names/names_tree.cpp names/names_write.cpp names/quiet_time.cpp names/store_state.cpp
   TESTS
     cluster.test.cpp failover.test.cpp lease.test.cpp messages.test.cpp placement.test.cpp slots.test.cpp
-    member.test.cpp tree.test.cpp tree.model.test.cpp
+    member.test.cpp tree.test.cpp tree.model.test.cpp tree_order.test.cpp
     membership/membership.test.cpp membership/strangers.test.cpp
     membership/detours.test.cpp membership/leavers.test.cpp membership/store_pace.test.cpp
     names/names.test.cpp names/quiet_time.test.cpp names/store_state.test.cpp names/settings.test.cpp

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
+#include <optional>
 #include <unordered_map>
 #include <utility>
 
@@ -40,6 +42,12 @@ class Settlement {
       read();
     } while (end_stopped());
     restart_below(nullptr, false);
+    for (const TreeName& each : tree_.names) {
+      // Its siblings do not wait for the names below it either.
+      if (each.is_passed_over && !tree_.is_stopped(each.name)) {
+        (void)(tree_.restarts_subtree(each) ? halt_below(each) : restart_below(&each, false));
+      }
+    }
   }
 
  private:
@@ -91,11 +99,12 @@ class Settlement {
     return false;
   }
 
-  /// Without those that were stopped. Null has the topmost names.
+  /// Without those that were stopped or passed over. Null has the topmost names.
   [[nodiscard]] std::vector<TreeName*> children_of(const TreeName* parent) const {
     const auto found = children_.find(parent);
     auto children = found == children_.end() ? std::vector<TreeName*>{} : found->second;
-    std::erase_if(children, [](const TreeName* each) { return each->is_stopped; });
+    std::erase_if(children,
+                  [](const TreeName* each) { return each->is_stopped || each->is_passed_over; });
     return children;
   }
 
@@ -236,6 +245,7 @@ bool set_restarts_subtree(Tree& tree, TreeName& name, bool restarts) {
 void begin(Tree& tree, TreeName& name) {
   name.want = tree.is_ordered(name) ? Want::halt : Want::run;
   name.is_left_out = false;
+  name.is_passed_over = false;
   name.order = ++tree.orders;
   name.is_stopped = false;
   name.starts_again = false;
@@ -281,6 +291,10 @@ bool start(Tree& tree, const TreeEvent& event, const TreeRules& rules) {
     tree.names.push_back({.name = event.name});
     begin(tree, tree.names.back());
     return true;
+  }
+  if (name->origin == TreeOrigin::left_over) {
+    name->origin = TreeOrigin::other;  // somebody still wants it, so it must not be forgotten
+    is_changed = true;
   }
   if (name->is_stopped && !(name->want == Want::gone && name->has_ended())) {
     return !std::exchange(name->starts_again, true) || is_changed;
@@ -342,6 +356,108 @@ bool has_ended(Tree& tree, TreeName& name, const TreeEvent& event) {
   return true;
 }
 
+/// Returns whether that changes anything. `rank` is its place among the declared names.
+bool set_origin(TreeName& child, std::optional<std::size_t> rank, bool is_partial) {
+  if (rank) {
+    const bool was_passed_over = std::exchange(child.is_passed_over, false);
+    return std::exchange(child.origin, TreeOrigin::declared) != TreeOrigin::declared ||
+           was_passed_over;
+  }
+  if (child.origin != TreeOrigin::declared || is_partial) {
+    return false;
+  }
+  child.origin = TreeOrigin::left_over;
+  return true;
+}
+
+/// Gives the children the order of their parent's start. It restarts none of them, because by
+/// default a parent restarts alone.
+bool declare(Tree& tree, TreeName& parent, const TreeEvent& event) {
+  if (event.epoch < parent.declared_epoch) {
+    return false;  // its former node may run another version, and write later than the present one
+  }
+  std::unordered_map<std::string_view, std::size_t> ranks;
+  for (const std::string& name : event.names) {
+    ranks.emplace(name, ranks.size() + 1);
+  }
+  bool is_changed = false;
+  std::vector<std::size_t> places;
+  std::vector<std::pair<std::size_t, std::size_t>> ranked;  // with the place
+  std::size_t last_rank = 0;
+  for (std::size_t i = 0; i < tree.names.size(); ++i) {
+    TreeName& each = tree.names[i];
+    if (!is_below(each.name, parent.name) || tree.parent_of(each.name) != &parent) {
+      continue;
+    }
+    const auto found = ranks.find(each.name);
+    const auto rank = found == ranks.end() ? std::nullopt : std::optional{found->second};
+    is_changed |= set_origin(each, rank, event.is_partial);
+    // Any other child stays behind all that were started before it, because it may build on them.
+    last_rank = std::max(last_rank, rank.value_or(0));
+    places.push_back(i);
+    ranked.emplace_back(rank.value_or(last_rank), i);
+  }
+  const bool is_in_order = std::ranges::is_sorted(ranked);
+  // Only a group waits for this epoch. A move of any other parent need not write the whole tree.
+  if (is_changed || !is_in_order || parent.strategy != TreeStrategy::one_for_one) {
+    is_changed |= std::exchange(parent.declared_epoch, event.epoch) != event.epoch;
+  }
+  if (is_in_order) {
+    return is_changed;
+  }
+  std::ranges::sort(ranked);
+  std::vector<TreeName> children;
+  children.reserve(ranked.size());
+  for (const auto& [rank, place] : ranked) {
+    children.push_back(std::move(tree.names[place]));
+  }
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    tree.names[places[i]] = std::move(children[i]);
+  }
+  tree.places.clear();
+  return true;
+}
+
+bool pass_over(Tree& tree, TreeName& name) {
+  if (name.is_passed_over || name.is_stopped || name.origin == TreeOrigin::declared ||
+      !tree.is_ordered(name)) {
+    return false;
+  }
+  // It must not count as failed. Or each write by a node of 0.5.0 would restart its group.
+  name.want = Want::halt;
+  name.obeyed = name.order = ++tree.orders;
+  name.runs = false;
+  name.is_passed_over = true;
+  return true;
+}
+
+bool take_in(TreeName& name) {
+  if (!std::exchange(name.is_passed_over, false)) {
+    return false;
+  }
+  if (name.want == Want::halt && name.failure.empty()) {
+    name.want = Want::run;  // it counts as failed, so those that build on it begin anew after it
+  }
+  return true;
+}
+
+/// A name with a hosted one below it stays. Or that one would get another parent and its siblings.
+bool forget_unhosted(Tree& tree, const TreeName& top, const TreeEvent& event) {
+  if (top.origin != TreeOrigin::left_over) {
+    return false;  // somebody has started it meanwhile
+  }
+  std::vector<std::string> names = event.names;
+  std::ranges::sort(names, std::greater{});  // each comes before the names above it
+  const std::size_t size = tree.names.size();
+  for (const std::string& name : names) {
+    if (std::ranges::none_of(tree.names,
+                             [&](const TreeName& each) { return is_below(each.name, name); })) {
+      forget(tree, name);
+    }
+  }
+  return tree.names.size() != size;
+}
+
 bool note(Tree& tree, const TreeEvent& event, const TreeRules& rules) {
   using Kind = TreeEvent::Kind;
   if (event.kind == Kind::start) {
@@ -368,6 +484,14 @@ bool note(Tree& tree, const TreeEvent& event, const TreeRules& rules) {
       }
       begin(tree, *name);
       return true;
+    case Kind::declare: return declare(tree, *name, event);
+    case Kind::forget: return forget_unhosted(tree, *name, event);
+    case Kind::pass_over: return pass_over(tree, *name);
+    case Kind::take_in: return take_in(*name);
+    case Kind::retry:
+      // Each of its hosts tries that. None may undo a stop, or cut the next backoff short.
+      return !name->failure.empty() && !name->is_stopped && name->order == event.order &&
+             start(tree, event, rules);
     case Kind::begins: return has_begun(*name, event, rules);
     case Kind::hand_over:
       return name->runs && name->epoch == event.epoch && std::exchange(name->epoch, 0) != 0;

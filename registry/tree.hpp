@@ -29,6 +29,13 @@ enum class Want : std::uint8_t {
   gone,  ///< for good
 };
 
+/// What the parent's start has to do with a child.
+enum class TreeOrigin : std::uint8_t {
+  other,      ///< a handler, main() or an operator has started it, or nobody knows
+  declared,   ///< the parent's latest on_start() has started it
+  left_over,  ///< only an earlier on_start() has
+};
+
 struct TreeName {
   std::string name{};
   Want want = Want::run;
@@ -47,15 +54,23 @@ struct TreeName {
   bool restarts_subtree = false;  ///< see Tree::restarts_subtree()
   bool is_left_out = false;       ///< it was given up, and the others go on without it
   bool halts_with_parent = false;  ///< and not for a sibling; only with Want::halt
+
+  // A node of 0.5.0 drops these when it writes the tree. The parent's node then writes them again.
+  TreeOrigin origin = TreeOrigin::other;
+  bool is_passed_over = false;       ///< no node hosts it, and the others go on without it
+  std::uint64_t declared_epoch = 0;  ///< of the holder that has last declared its children
   TROUPE_MESSAGE(TreeName, name, want, order, strategy, is_stopped, starts_again, failure, obeyed,
-                 runs, epoch, restarts_subtree, is_left_out, halts_with_parent)
+                 runs, epoch, restarts_subtree, is_left_out, halts_with_parent, origin,
+                 is_passed_over, declared_epoch)
 
   [[nodiscard]] bool has_ended() const { return obeyed == order && !runs; }
+  /// For a name that is_ordered(): whether it runs as it should, or moves.
+  [[nodiscard]] bool is_up() const { return want == Want::run && obeyed == order && runs; }
 };
 
 struct Tree {
   std::uint64_t orders = 0;       ///< the number of the last order
-  std::vector<TreeName> names{};  ///< in the order of their start
+  std::vector<TreeName> names{};  ///< siblings stand in the order in which they start
   TROUPE_MESSAGE(Tree, orders, names)
   /// For find(): the places of the first names. Clear it after removing a name.
   mutable std::unordered_map<std::string, std::size_t> places{};
@@ -98,6 +113,11 @@ struct TreeEvent {
     hand_over,  ///< its node has stopped it, so that another one goes on with it
     left_out,   ///< its parent runs on, although it was given up because of `order`
     resume,     ///< it is_stranded()
+    declare,    ///< its on_start() has started `names`, in this order, on the node with `epoch`
+    forget,     ///< it is left over, and no node hosts `names`: itself, and some below it
+    pass_over,  ///< no node hosts it, and its parent does not start it
+    take_in,    ///< it was passed over, and has a holder again
+    retry,      ///< it was given up because of `order`, and begins again
   };
   Kind kind = Kind::start;
   std::string name{};
@@ -111,6 +131,9 @@ struct TreeEvent {
   /// Not 0: a ClaimDone with this token follows when the store has the event.
   std::uint64_t token = 0;
   bool restarts_subtree = false;
+  std::vector<std::string> names{};
+  /// For declare: the start goes on, so `names` may lack some that are not left over.
+  bool is_partial = false;
 };
 
 /// A test switches them off, one by one, to show that each is needed.

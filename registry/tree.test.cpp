@@ -131,6 +131,97 @@ TEST_F(TreeTest, OneThatIsGivenUpRestsUntilTheNextStart) {
   EXPECT_EQ(duty_of(tree_, *tree_.find("p/a"), hold).step, TreeStep::begin);
 }
 
+class ChangedTreeTest : public TreeTest {
+ protected:
+  ChangedTreeTest() {
+    start("p");
+    apply(tree_, {.kind = Kind::strategy, .name = "p", .strategy = TreeStrategy::rest_for_one});
+    for (const char* name : {"p/a", "p/b", "p/c"}) {
+      start(name);
+    }
+    settle();
+  }
+  bool declare(std::vector<std::string> names, std::uint64_t epoch = 1) {
+    return apply(tree_,
+                 {.kind = Kind::declare, .name = "p", .epoch = epoch, .names = std::move(names)});
+  }
+  bool forget(const std::string& name) {
+    return apply(tree_, {.kind = Kind::forget, .name = name, .names = {name}});
+  }
+};
+
+TEST_F(ChangedTreeTest, TakesTheDeclaredOrderAndKeepsOthersBehindTheirElders) {
+  start("p/new");
+  settle();
+  const std::uint64_t orders = tree_.orders;
+  EXPECT_TRUE(declare({"p/new", "p/b"}));
+  EXPECT_EQ(text(), "p+ p/a+ p/new+ p/b+ p/c+ ");
+  EXPECT_EQ(tree_.orders, orders) << "nothing restarts";
+  EXPECT_FALSE(declare({"p/new", "p/b"}));
+}
+
+TEST_F(ChangedTreeTest, IgnoresTheDeclarationOfAFormerHolder) {
+  declare({"p/a", "p/b", "p/c"}, 2);
+  EXPECT_FALSE(declare({"p/c", "p/a"}, 1));
+}
+
+TEST_F(ChangedTreeTest, ForgetsOnlyWhatAnEarlierStartHasDeclaredAndNobodyHasStartedSince) {
+  declare({"p/a", "p/b"});
+  declare({});
+  start("p/a");
+  EXPECT_FALSE(forget("p/a"));
+  EXPECT_FALSE(forget("p/c"));
+  EXPECT_TRUE(forget("p/b"));
+  EXPECT_EQ(text(), "p+ p/a+ p/c+ ");
+}
+
+TEST_F(ChangedTreeTest, ARetryUndoesNoStop) {
+  const TreeEvent retry{.kind = Kind::retry, .name = "p", .order = tree_.find("p")->order};
+  EXPECT_FALSE(apply(tree_, retry));
+  apply(tree_, {.kind = Kind::given_up, .name = "p", .order = retry.order, .text = "a bug"});
+  Tree other = tree_;
+  EXPECT_TRUE(apply(other, retry));
+  EXPECT_EQ(other.find("p")->failure, "");
+  stop("p");
+  EXPECT_FALSE(apply(tree_, retry));
+}
+
+/// TreeName and Tree of the release 0.5.0.
+struct TreeNameOf05 {
+  std::string name{};
+  Want want{};
+  std::uint64_t order = 0;
+  TreeStrategy strategy{};
+  bool is_stopped = false;
+  bool starts_again = false;
+  std::string failure{};
+  std::uint64_t obeyed = 0;
+  bool runs = false;
+  std::uint64_t epoch = 0;
+  bool restarts_subtree = false;
+  bool is_left_out = false;
+  bool halts_with_parent = false;
+  TROUPE_MESSAGE(TreeNameOf05, name, want, order, strategy, is_stopped, starts_again, failure,
+                 obeyed, runs, epoch, restarts_subtree, is_left_out, halts_with_parent)
+};
+struct TreeOf05 {
+  std::uint64_t orders = 0;
+  std::vector<TreeNameOf05> names{};
+  TROUPE_MESSAGE(TreeOf05, orders, names)
+};
+
+TEST_F(ChangedTreeTest, RestartsNobodyWhenAnOldNodeForgetsWhoIsPassedOver) {
+  declare({"p/a", "p/c"});
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(apply(tree_, {.kind = Kind::pass_over, .name = "p/b"}));
+    EXPECT_EQ(text(), "p+ p/a+ p/b- p/c+ ");
+    const auto released = base::from_wire<TreeOf05>(base::to_wire(tree_));
+    tree_ = base::from_wire<Tree>(base::to_wire(released.value())).value();
+    EXPECT_TRUE(declare({"p/a", "p/c"}));
+    EXPECT_EQ(text(), "p+ p/a+ p/b+ p/c+ ");
+  }
+}
+
 /// TreeName and Tree of the release 0.3.0.
 struct ReleasedTreeName {
   std::string name{};
