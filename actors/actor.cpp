@@ -191,6 +191,10 @@ base::Outcome Actor::stash_any(Envelope message, ReplyRight asker) {
 }
 void Actor::give_order(Names::Order order, const std::string& name) const {
   Names& all = names();
+  if (order == Names::Order::start && ActorCell::current() == cell_ && cell_->epoch() != 0 &&
+      cell_->parts().lists_starts && name.starts_with(cell_->parts().label + '/')) {
+    cell_->parts().use_rare().started_names.push_back(name);
+  }
   if (StoredActor* stored = ActorCell::current_stored()) {
     stored->keeper().tables().get<NameOrders>().add(order, name);
   } else {

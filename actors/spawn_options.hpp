@@ -111,6 +111,9 @@ struct SpawnOptions {
   /// stay asleep. It costs a save at each start and each end. If the class has `restores_on_start`,
   /// watches and a receive timeout do not keep it from moving either; see docs/sessions.md.
   bool fails_over = false;
+  /// For Node::host() of the root of a supervision tree: if it has failed too often, it begins
+  /// again after a backoff of 5 to 30 s. Otherwise it stays down until the next start().
+  bool begins_again = false;
 
   static constexpr RestartPolicy restart_default{.restart = Restart::transient};
   static constexpr base::Duration stop_timeout_default = std::chrono::seconds{5};

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -61,6 +62,8 @@ struct ActorCell::Parts {
   [[nodiscard]] bool has_first_message() const;
   /// Ends the open start, if the actor's other messages need not wait for it any more.
   void close_start_if_done(bool is_reentrant);
+  /// After on_start(), and again at the end of an open start.
+  void note_start_step();
   /// A start that goes on after on_start(), in the handlers of handle_first().
   struct OpenStart {
     std::uint8_t failed_starts = 0;  ///< the count if it fails
@@ -86,6 +89,10 @@ struct ActorCell::Parts {
     const std::type_info* thrown = nullptr;  ///< likewise, the class of the exception
     bool has_save_thrown = false;            ///< likewise
     std::optional<OpenStart> open_start;
+    /// The names below its own for which the start of its latest object has called start().
+    std::vector<std::string> started_names;
+    /// Called by note_start_step(), also if the start has thrown. May be empty.
+    std::function<void()> on_start_step;
     /// The message that has failed is to blame, not the actor. Until the failure is answered.
     bool restarts_at_once = false;
     FailureCause failure_cause = FailureCause::itself;  ///< until the restart
@@ -157,6 +164,7 @@ struct ActorCell::Parts {
   bool sleeps_while_waiting : 1 = false;  ///< on a waiting list, although memory is not short
   bool sleeps_with_others : 1 = false;    ///< see set_idle_time()
   bool fails_over : 1 = false;            ///< see SpawnOptions
+  bool lists_starts : 1 = false;          ///< its start goes on; see Rare::started_names
   /// Objects in a row that ended before their first message, up to 255.
   std::uint8_t failed_starts = 0;
   /// Counts the objects of this actor.

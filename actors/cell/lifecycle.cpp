@@ -260,6 +260,12 @@ void ActorCell::create_actor() {
   if (is_restart) {
     parts_->restart_wanted = false;
   }
+  if (parts_ && parts_->epoch != 0) {
+    parts_->lists_starts = true;
+    if (parts_->rare_part) {
+      parts_->rare_part->started_names.clear();
+    }
+  }
   guarded([&] {
     system().suspects().check_start(*this);
     const HandlerTimer::Scope timer{{type().kind, HandlerKey::Phase::start}};
@@ -297,6 +303,7 @@ void ActorCell::create_actor() {
                                                parts_->stored->keeper().is_erased());
       parts_->use_rare().open_start = Parts::OpenStart{if_failed, is_blank};
     }
+    parts_->note_start_step();
   }
   if (parts_ && parts_->stored) {
     parts_->stored->keeper().begin();
@@ -328,6 +335,14 @@ void ActorCell::Parts::close_start_if_done(bool is_reentrant) {
       (is_reentrant || tasks.empty())) {
     rare_part->open_start.reset();
     is_starting = false;
+    note_start_step();
+  }
+}
+
+void ActorCell::Parts::note_start_step() {
+  lists_starts = lists_starts && rare_part && rare_part->open_start;
+  if (rare_part && rare_part->on_start_step) {
+    rare_part->on_start_step();
   }
 }
 

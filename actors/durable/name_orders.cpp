@@ -30,6 +30,11 @@ void NameOrders::add(Names::Order order, const std::string& name) {
   noted_.push_back({++last_number_, order, name});
 }
 
+bool NameOrders::has_given(std::uint64_t number) const {
+  return (noted_.empty() || noted_.front().number > number) &&
+         (not_given_.empty() || not_given_.begin()->first > number);
+}
+
 void NameOrders::keep(Order order, std::uint64_t version) {
   const std::uint64_t number = order.number;
   last_of_name_[order.name] = number;

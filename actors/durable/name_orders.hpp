@@ -30,6 +30,10 @@ class NameOrders final : public WorkTable {
   [[nodiscard]] static bool has_key(std::string_view key);
   /// Notes an order of the running handler.
   void add(Names::Order order, const std::string& name);
+  /// The number of the latest order. They count from 1.
+  [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
+  /// Whether each order up to this number was given to the cluster, or rolled back.
+  [[nodiscard]] bool has_given(std::uint64_t number) const;
 
   [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry) override;
   void commit(base::StateStore::State& save, Savepoint savepoint) override;
