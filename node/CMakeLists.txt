@@ -14,6 +14,8 @@ troupe_module(node
     hosting/hosted_kinds.hpp hosting/kinds.hpp hosting/locator.hpp hosting/name_options.hpp
     hosting/orders.hpp hosting/past_ends.hpp hosting/pools.hpp hosting/run_after.hpp
     hosting/supervision.hpp hosting/tree_supervisor.hpp
+    hosting/child_lists.hpp hosting/down_names.hpp hosting/kind_changes.hpp
+    hosting/root_retries.hpp hosting/start_order.hpp hosting/stop_order.hpp
     loop/cluster_loop.hpp loop/cluster_thread.hpp
     migration/child_work.hpp migration/drain_pacer.hpp migration/drainer.hpp migration/handover.hpp
     migration/load_balancer.hpp migration/rebalancer.hpp migration/relief_plan.hpp
@@ -55,6 +57,8 @@ troupe_module(node
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/crews.cpp
     hosting/hosted_kinds.cpp hosting/kinds.cpp hosting/locator.cpp hosting/orders.cpp
     hosting/pools.cpp hosting/tree_supervisor.cpp
+    hosting/child_lists.cpp hosting/down_names.cpp hosting/kind_changes.cpp
+    hosting/root_retries.cpp hosting/start_order.cpp hosting/stop_order.cpp
     loop/cluster_loop.cpp loop/cluster_thread.cpp
     migration/child_work.cpp migration/drain_pacer.cpp migration/drainer.cpp migration/handover.cpp
     migration/load_balancer.cpp migration/rebalancer.cpp migration/relief_plan.cpp
@@ -149,6 +153,8 @@ if(TARGET node-tests)
       hosting.test.cpp
       hosting/activator.test.cpp hosting/catalog.test.cpp hosting/claims.test.cpp
       hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
+      hosting/child_lists.test.cpp hosting/down_names.test.cpp hosting/kind_changes.test.cpp
+      hosting/root_retries.test.cpp hosting/start_order.test.cpp hosting/stop_order.test.cpp
       migration/drainer.test.cpp migration/handover.test.cpp migration/silent_peers.test.cpp
       sleep/evictor.test.cpp sleep/expirer.test.cpp sleep/queued_senders.test.cpp
       sleep/sleeper_queues.test.cpp sleep/waiting_lists.test.cpp sleep/wake_pacer.test.cpp

@@ -28,7 +28,7 @@ Hosting::Hosting(Parts parts)
     : parts_(std::move(parts)),
       claims_(parts_.registry, parts_.system, hosted_),
       activator_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.router, parts_.states),
-      trees_(parts_.loop, parts_.system, parts_.kinds, parts_.names, claims_, catalog_),
+      trees_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_),
       catalog_(parts_.system, parts_.names, parts_.router, claims_, activator_, trees_,
                parts_.on_slot_closed),
       locator_(parts_.loop, parts_.system, parts_.names, parts_.router, hosted_, claims_, catalog_,
@@ -307,6 +307,7 @@ void Hosting::on_members(const std::vector<registry::Member>& members) {
   hosted_.add(members);
   follow_release(members);
   parts_.loop.post([this] { orders_.resume(); });
+  kind_changes_.look_soon();
 }
 
 void Hosting::follow_release(const std::vector<registry::Member>& members) {
@@ -332,6 +333,8 @@ void Hosting::on_returned(const base::NodeId& holder) {
 
 void Hosting::on_ready() {
   rules_.follow();
+  trees_.on_ready();
+  kind_changes_.look_soon();
   orders_.resume();
   waker_.start();
   if (!std::exchange(was_ready_, true)) {
@@ -419,12 +422,14 @@ void Hosting::on_record(const registry::Record& record) {
     parts_.system.core().absent_receivers().note_found(record.name, true);
   }
   rebalancer_.on_changed(record);
+  kind_changes_.on_record(record);
 }
 
 // The end of the node, or of its time in the cluster.
 
 void Hosting::drain(base::Duration time, std::function<void()> leave) {
   is_draining_ = true;
+  trees_.on_drain(time);
   handover_.begin_drain();
   rebalancer_.stop();
   balancer_.stop();
@@ -455,6 +460,7 @@ void Hosting::reset() {
   catalog_.reset();
   locator_.reset();
   trees_.reset();
+  claims_.reset_epochs();
   rebalancer_.reset();
 }
 

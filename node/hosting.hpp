@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "actors/names.hpp"
+#include "node/hosting/down_names.hpp"
+#include "node/hosting/kind_changes.hpp"
 #include "node/hosting/name_options.hpp"
 #include "node/hosting/orders.hpp"
 #include "node/migration/drainer.hpp"
@@ -180,6 +182,11 @@ class Hosting {
   [[nodiscard]] base::TimePoint runs_since(const std::string& name) const {
     return trees_.runs_since(name);
   }
+  /// See DownNames.
+  [[nodiscard]] std::string down_names() { return down_names_.report(); }
+  [[nodiscard]] std::string obstacle_of(const std::string& name) {
+    return down_names_.obstacle_of(name);
+  }
 
  private:
   void await_start(const std::string& name, int looks, const std::function<void()>& then);
@@ -200,6 +207,9 @@ class Hosting {
   Locator locator_;
   Handover handover_;
   Orders orders_;
+  KindChanges kind_changes_{parts_.loop, parts_.system, parts_.names, hosted_,
+                            claims_,     catalog_,      trees_};
+  DownNames down_names_{parts_.loop, parts_.system, hosted_, claims_, catalog_, trees_, orders_};
   Evictor evictor_;
   WakePacer pacer_;
   Waker waker_;

@@ -5,6 +5,7 @@ troupe_tests(sim-tests
           accepted_work.test.cpp entities.test.cpp
           epochs.test.cpp full_link.test.cpp full_link_replies.test.cpp healing.test.cpp
           hosted_names.test.cpp keys.test.cpp leave.test.cpp many_names.test.cpp names.test.cpp pool.test.cpp
+          changed_trees.test.cpp
           random.test.cpp random_tree.test.cpp rebalancing.test.cpp repeated_asks.test.cpp
           stored_state.test.cpp topics.test.cpp workers.test.cpp tree.test.cpp
           batch_model.test.cpp keyed_jobs.test.cpp long_jobs.test.cpp one_queue.test.cpp

@@ -209,6 +209,22 @@ tests:
       - expr: count by (alertname, receiver, site, schedule, instance) (ALERTS{alertstate="firing"})
         eval_time: 42m
         exp_samples: []
+  - name: a name that is down raises one alert, also while it moves between nodes
+    interval: 30s
+    input_series:
+      - { series: 'troupe_condition{code="names_down",instance="a"}', values: 0 0 1 1 0x20 }
+      - { series: 'troupe_condition{code="names_down",instance="b"}', values: 0x5 1 1 0x16 }
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 30s
+        exp_samples: []
+      - expr: count_over_time(ALERTS{alertstate="firing"}[3m15s])
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="TroupeNamesDown",alertstate="firing",severity="critical"}', value: 7 }
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 7m
+        exp_samples: []
   - name: an upgrade that is left unfinished names the old node
     interval: 5m
     input_series:

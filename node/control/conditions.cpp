@@ -16,9 +16,10 @@ namespace troupe::node {
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 20> condition_codes{
+constexpr std::array<std::string_view, 21> condition_codes{
     "hanging",       "leaving",       "joining",      "paused",         "store_failing",
-    "workers_stuck", "store_damaged", "store_slow",   "pinned",         "jobs_stuck",
+    "workers_stuck", "store_damaged", "names_down",   "store_slow",     "pinned",
+    "jobs_stuck",
     "overloaded",    "old_snapshot",  "quarantine",   "starts_failing", "process_shortage",
     "old_member",    "split",         "foreign_seed", "store_distant",  "unsteady"};
 
@@ -66,6 +67,8 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   add(Code::joining, {now, symptoms.joining, true});
   add(Code::paused, {std::min(now, symptoms.paused_since), symptoms.pause, true});
   add_store(symptoms.store);
+  // It stays ready: the fault is the name's, and the node's other actors work.
+  add(Code::names_down, {now, symptoms.down_names});
   add_workers(symptoms);
   add_left_threads(symptoms.left_threads);
   add_quarantine(symptoms.quarantined);

@@ -34,6 +34,7 @@ struct Symptoms {
   /// See WorkBook::quarantined().
   std::map<std::string, std::vector<std::string>> quarantined{};
   std::string failing_starts{};                        ///< see FailingSlots::text()
+  std::string down_names{};                            ///< see DownNames
   std::string shortage{};                              ///< see RunBook::shortage()
   std::map<std::string, base::Release> old_members{};  ///< by name
   std::string split{};                                 ///< see JoinReport
@@ -54,6 +55,7 @@ class Conditions {
     store_failing,
     workers_stuck,
     store_damaged,
+    names_down,
     store_slow,
     pinned,
     jobs_stuck,

@@ -17,6 +17,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
   const std::vector<std::pair<Symptoms, std::string>> cases{
       {{}, "live ready"},
       {{.joining = "not joined yet"}, "live joining"},
+      {{.down_names = "'app/db'"}, "live ready names_down"},
       {{.shortage = "no pipe"}, "live ready process_shortage"},
       {{.old_members = {{"n2", base::Release::v0_3}}}, "live ready old_member"},
       {{.store_distant = "2400 ms"}, "live ready store_distant"},

@@ -207,6 +207,7 @@ void NodeCore::note_conditions() {
                     .overload = overload_.text(),
                     .quarantined = system_.core().observer().work().quarantined(clock_.now()),
                     .failing_starts = hosting_.failing_starts(),
+                    .down_names = hosting_.down_names(),
                     .shortage = system_.core().runs().shortage()};
   if (system_.core().release().is_before(base::Release::v0_4)) {
     for (const registry::Member& member : cluster_->members()) {

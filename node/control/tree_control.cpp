@@ -41,6 +41,10 @@ control::TreeRow row_of(NodeCore& core, const registry::TreeName& name) {
   } else {
     row.node = record->holder.name;
     row.state = "starting";
+    row.why = core.hosting().obstacle_of(name.name);
+    if (row.why.empty() && name.origin == registry::TreeOrigin::left_over) {
+      row.why = "left over: its parent's on_start() no longer starts it";
+    }
     if (const base::TimePoint since = core.hosting().runs_since(name.name);
         since > base::TimePoint{}) {
       row.state = "running";
@@ -119,16 +123,32 @@ std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string&
   const registry::Tree* tree = core.hosting().tree_of(name);
   const registry::TreeName* found = tree == nullptr ? nullptr : tree->find(name);
   const bool is_given_up = found != nullptr && !found->failure.empty();
-  if (tree == nullptr || !(is_given_up || tree->is_stopped(name))) {
+  const bool rests = tree != nullptr && (is_given_up || tree->is_stopped(name));
+  // explain() has more to say about other names, such as the jobs that wait for a pool.
+  const bool may_wait =
+      !rests && core.knows_names() &&
+      (found != nullptr || core.hosting().status(name).state == NameStatus::State::unknown);
+  const std::string obstacle = may_wait ? core.hosting().obstacle_of(name) : "";
+  if (!rests && obstacle.empty()) {
     return std::nullopt;
   }
   control::WhyReply reply;
   reply.where.name = name;
   reply.where.kind = core.hosting().host_of(name);
+  if (!rests) {
+    reply.where.state = reply.state = "starting";
+    reply.verdict = "it is started, but " + obstacle;
+    return reply;
+  }
   reply.where.state = reply.state = is_given_up ? "given up" : "stopped";
   reply.verdict =
       is_given_up ? "it failed too often: " + found->failure : "it was stopped, or a name above it";
   reply.verdict += "; 'troupe start' starts it again";
+  if (const auto kind = core.kinds().host_of(name); is_given_up && !found->is_stopped &&
+                                                    kind != nullptr && kind->options.begins_again &&
+                                                    tree->parent_of(name) == nullptr) {
+    reply.verdict += ", or else it begins again after a backoff";
+  }
   return reply;
 }
 

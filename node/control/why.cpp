@@ -181,6 +181,10 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
     add_busy_actors(core, actor, reply);
   }
   detail::conclude(reply);
+  if (const std::string obstacle = actor ? "" : core.hosting().obstacle_of(where.name);
+      !obstacle.empty()) {
+    reply.verdict = "it is started, but " + obstacle;
+  }
   if (const auto* pause = conditions.find(Conditions::Code::paused);
       actor && where.name != control::actor_name && pause != nullptr) {
     reply.state = "paused";

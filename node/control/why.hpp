@@ -30,7 +30,7 @@ void note_unknown(control::WhyReply& reply, std::string sentence);
 
 }  // namespace detail
 
-/// Why a name of a tree rests until it is started. Empty if it does not rest.
+/// Why a name of a tree rests until it is started, or what it waits for. Empty if it does neither.
 std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string& name);
 
 }  // namespace troupe::node

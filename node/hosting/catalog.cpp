@@ -308,6 +308,10 @@ void Catalog::activate_in(const std::string& slot, const std::string& name, cons
       (present != activations_.end() && present->second.state != Activation::State::pausing)) {
     return;
   }
+  if (!slot_at(slot).is_single && claims_.place_of(name).slot != slot) {
+    names_.release(name);  // a narrower kind hosts it now, and it must not run twice (G10)
+    return;
+  }
   switch (supervision_.permit(name, epoch)) {
     case Supervision::Permit::now:
       if (passes_gate(slot, name, is_on_demand)) {
@@ -341,7 +345,7 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
   Activator::Order order{
       .name = name,
       .kind = held.kind,
-      .epoch = held.epoch,
+      .epoch = claims_.epoch_of(name, held.epoch),
       .own = start.own,
       .may_sleep = !held.is_single && origin == End::Origin::message,
       .has_successor = origin != End::Origin::spawn || !claims_.place_of(name).kind.empty(),
@@ -468,7 +472,7 @@ void Catalog::clear_awake_mark(const std::string& slot, const std::string& name)
 }
 
 void Catalog::hand_over(const std::string& name) {
-  if (const base::ActorId actor = actor_of(name)) {
+  if (const base::ActorId actor = actor_of(name); actor && supervision_.may_end(name)) {
     activations_.at(name).state = Activation::State::stopping;
     names_.expect(name);
     system_.hand_over(system_.ref_of(actor), router_.successor_of(actor, name));

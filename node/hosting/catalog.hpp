@@ -162,7 +162,8 @@ class Catalog {
   [[nodiscard]] bool fails_over(const std::string& kind) const {
     return activator_.fails_over(kind);
   }
-  /// Ends the actor. Its messages wait for the next one.
+  /// Ends the actor. Its messages wait for the next one. In a drain it does nothing while later
+  /// names of its tree have to end first; see Supervision::may_end().
   void hand_over(const std::string& name);
   /// Calls `work` once the name, in an open slot of this node, has no actor. None starts before
   /// `unlock` is called. Returns false, and calls nothing, if an actor runs on, or the name is

@@ -1,5 +1,7 @@
 #include "node/hosting/claims.hpp"
 
+#include <algorithm>
+
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
@@ -45,6 +47,20 @@ Place Claims::place_of(const std::string& name) const {
 
 const registry::Record* Claims::record_of(const std::string& name) const {
   return cluster().find(place_of(name).slot);
+}
+
+void Claims::set_epoch_min(const std::string& kind, std::uint64_t epoch) {
+  epochs_min_[kind] = epoch;
+}
+
+std::uint64_t Claims::epoch_of(const std::string& name, std::uint64_t slot_epoch) const {
+  std::uint64_t epoch = slot_epoch;
+  for (const auto& [kind, epoch_min] : epochs_min_) {
+    if (slot_epoch != 0 && (name == kind || !registry::key_of(name, kind).empty())) {
+      epoch = std::max(epoch, epoch_min);
+    }
+  }
+  return epoch;
 }
 
 std::uint64_t Claims::open(Done done, Lasts lasts, Grant grant) {

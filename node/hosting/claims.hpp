@@ -88,6 +88,12 @@ class Claims {
   [[nodiscard]] Place place_of(const std::string& name) const;
   /// The record of the name's slot, or null.
   [[nodiscard]] const registry::Record* record_of(const std::string& name) const;
+  /// The names of this kind have gone to a pattern. They need at least this epoch there.
+  void set_epoch_min(const std::string& kind, std::uint64_t epoch);
+  /// The node joins again, perhaps with another store. Its slots will be younger anyway.
+  void reset_epochs() { epochs_min_.clear(); }
+  /// The epoch of a name in a slot with this one. 0 stays 0.
+  [[nodiscard]] std::uint64_t epoch_of(const std::string& name, std::uint64_t slot_epoch) const;
 
  private:
   /// What the result of a request outlives.
@@ -109,6 +115,7 @@ class Claims {
   actors::ActorSystem& system_;
   const HostedKinds& hosted_;
   std::map<std::uint64_t, Request> requests_;
+  std::map<std::string, std::uint64_t> epochs_min_;  ///< by kind
   std::uint64_t last_token_ = 0;
   std::size_t unsynced_ = 0;     ///< results that wait for the disk
   std::uint32_t raises_ = 0;     ///< of the epochs, in a row

@@ -19,6 +19,36 @@ bool is_name(const std::string& text) {
                       [](unsigned char c) { return c <= ' ' || c == 0x7F || c == '*'; });
 }
 
+/// Whether the member will never get a name again.
+bool is_going(const registry::Member& member) {
+  return registry::is_dead(member) || member.leaving;
+}
+
+std::set<std::string, std::less<>> kinds_that_stay(const std::vector<registry::Member>& members) {
+  std::set<std::string, std::less<>> kinds;
+  for (const registry::Member& member : members) {
+    if (!is_going(member)) {
+      kinds.insert(member.hosts.begin(), member.hosts.end());
+    }
+  }
+  return kinds;
+}
+
+/// The longest other pattern that fits all names of a kind of the program, or empty.
+std::string pattern_around(std::string_view kind, const std::set<std::string, std::less<>>& kinds) {
+  if (kind.starts_with("system/")) {
+    return {};
+  }
+  kind.remove_suffix(registry::is_pattern(kind) ? 2 : 0);
+  for (auto slash = kind.rfind('/'); slash != std::string_view::npos; slash = kind.rfind('/')) {
+    kind = kind.substr(0, slash);
+    if (std::string pattern = std::string{kind} + "/*"; kinds.contains(pattern)) {
+      return pattern;
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 bool is_actor_name(const std::string& name) {
@@ -27,12 +57,67 @@ bool is_actor_name(const std::string& name) {
 
 void HostedKinds::add(const std::vector<registry::Member>& members) {
   base::MutexLock lock{mutex_};
+  present_.clear();
   for (const registry::Member& member : members) {
     for (const std::string& kind : member.hosts) {
-      insert(kinds_, kind);
+      if (!registry::is_dead(member)) {
+        present_.insert(kind);
+      }
+      if (!is_going(member)) {
+        retired_.erase(kind);
+      }
+      if (!retired_.contains(kind)) {  // the dead stay among the members for a while
+        insert(kinds_, kind);
+      }
     }
   }
   members_ = members;
+}
+
+bool HostedKinds::has_host(const std::string& name) const {
+  base::MutexLock lock{mutex_};
+  return !registry::host_of(name, present_).empty();
+}
+
+std::set<std::string> HostedKinds::nested() const {
+  std::set<std::string> kinds;
+  base::MutexLock lock{mutex_};
+  for (const std::string& kind : kinds_that_stay(members_)) {
+    if (!pattern_around(kind, kinds_).empty()) {
+      kinds.insert(kind);
+    }
+  }
+  return kinds;
+}
+
+std::map<std::string, std::string> HostedKinds::replaced() const {
+  std::map<std::string, std::string> patterns;
+  base::MutexLock lock{mutex_};
+  const Names staying = kinds_that_stay(members_);
+  for (const Names* known : {&kinds_, &stored_}) {
+    for (const std::string& kind : *known) {
+      if (std::string pattern = staying.contains(kind) ? "" : pattern_around(kind, staying);
+          !pattern.empty()) {
+        patterns.emplace(kind, std::move(pattern));
+      }
+    }
+  }
+  return patterns;
+}
+
+bool HostedKinds::retire(const std::string& kind) {
+  base::MutexLock lock{mutex_};
+  if (!kinds_.contains(kind) || kinds_that_stay(members_).contains(kind)) {
+    return false;
+  }
+  retired_.insert(kind);
+  insert(stored_, kind);
+  std::list<base::MutexLock> locks;
+  for (Stripe& stripe : stripes_) {
+    locks.emplace_back(stripe.mutex);
+  }
+  kinds_.erase(kind);
+  return true;
 }
 
 std::vector<base::NodeId> HostedKinds::hosts_of(const std::string& kind) const {

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -37,6 +38,15 @@ class HostedKinds {
   /// The same with those that are leaving, cordoned or suspect.
   [[nodiscard]] std::vector<base::NodeId> members_with(const std::string& kind) const;
 
+  /// Whether a member hosts the name now, by any kind.
+  [[nodiscard]] bool has_host(const std::string& name) const;
+  /// The kinds that lie within a known pattern, and have a host that is not leaving.
+  [[nodiscard]] std::set<std::string> nested() const;
+  /// The known kinds without such a host, each with the hosted pattern that fits its names.
+  [[nodiscard]] std::map<std::string, std::string> replaced() const;
+  /// The kind counts as only stored, until a member hosts it again. False if it did already.
+  bool retire(const std::string& kind);
+
  private:
   using Names = std::set<std::string, std::less<>>;
   /// The padding keeps two mutexes out of one cache line.
@@ -55,6 +65,8 @@ class HostedKinds {
   Names stored_;
   mutable base::Mutex mutex_;
   std::vector<registry::Member> members_ TROUPE_GUARDED_BY(mutex_);
+  Names present_ TROUPE_GUARDED_BY(mutex_);  ///< of the members that are not dead
+  Names retired_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::node

@@ -176,6 +176,9 @@ void Locator::claim_again(const std::string& slot) {
   }
   bool is_wanted = false;
   for (const std::string& name : names_of(slot)) {
+    if (catalog_.actor_of(name)) {
+      continue;  // a pattern has taken the name meanwhile, and its messages must reach that actor
+    }
     // A sender cannot sleep while its delivery waits here. Many would keep out all other actors.
     if (catalog_.is_short_of_memory()) {
       (void)names_.fail_requests(name,

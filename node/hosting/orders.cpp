@@ -115,6 +115,14 @@ void Orders::resume() {
   }
 }
 
+std::set<std::string> Orders::unhosted() const {
+  std::set<std::string> names;
+  for (const auto& [name, order] : unhosted_) {
+    names.insert(name);
+  }
+  return names;
+}
+
 void Orders::carry_out(const std::string& name) {
   std::list<Order>& line = lines_.at(name);
   if (const auto earlier = unhosted_.extract(name)) {

@@ -5,6 +5,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,6 +65,8 @@ class Orders {
   void on(const EndActivation& request, base::TimePoint deadline, base::TimePoint end,
           const std::function<void(bool)>& reply);
   [[nodiscard]] bool is_busy() const { return !lines_.empty(); }
+  /// The started names that wait in this node's memory for a host.
+  [[nodiscard]] std::set<std::string> unhosted() const;
 
  private:
   struct Order {

@@ -34,6 +34,8 @@ class Supervision {
   [[nodiscard]] virtual Permit permit(const std::string& name, std::uint64_t epoch) = 0;
   /// How an actor is restarted depends on the name above it.
   virtual void set_restart(const std::string& name, actors::SpawnOptions& options) = 0;
+  /// False while later names of its tree have to end first. A drain then asks again.
+  [[nodiscard]] virtual bool may_end(const std::string& name) = 0;
   virtual Verdict on_exit(const std::string& name, const actors::ExitReport& exit, Hold hold) = 0;
 };
 

@@ -1,6 +1,7 @@
 #include "node/hosting/tree_supervisor.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -24,8 +25,8 @@ namespace {
 
 /// Before an actor that has ended itself begins again, and before a claim is repeated.
 constexpr base::Duration begin_again_after = std::chrono::milliseconds{300};
-constexpr base::Duration start_poll_min = std::chrono::milliseconds{1};
-constexpr base::Duration start_poll_max = std::chrono::milliseconds{100};
+/// Less than the timeout of an ask, with which an on_start() may wait for a later sibling.
+constexpr base::Duration blocking_start_max = std::chrono::seconds{3};
 constexpr actors::RestartPolicy restart_by_tree{.restart = actors::Restart::temporary};
 
 /// The actor hands its mail over as in a move. But its timers end, and its parent learns why.
@@ -40,7 +41,36 @@ void note_end_by_tree(actors::ActorSystem& system, base::ActorId actor, const Tr
   });
 }
 
+/// Calls `then` if one turn of the actor takes longer than blocking_start_max, while `is_awaited`.
+void when_blocked(actors::ActorSystem& system, base::ActorId actor,
+                  const std::function<bool()>& is_awaited, const std::function<void()>& then) {
+  const auto has_answered = std::make_shared<std::atomic<bool>>(false);
+  system.run_in_turn(actor, [has_answered] { *has_answered = true; });
+  run_after(system, blocking_start_max, [=, &system] {
+    if (is_awaited() && *has_answered) {
+      when_blocked(system, actor, is_awaited, then);
+    } else if (is_awaited()) {
+      then();
+    }
+  });
+}
+
 }  // namespace
+
+TreeSupervisor::TreeSupervisor(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
+                               const HostedKinds& hosted, NameDirectory& names, Claims& claims,
+                               Catalog& catalog)
+    : loop_(loop),
+      system_(system),
+      kinds_(kinds),
+      hosted_(hosted),
+      names_(names),
+      claims_(claims),
+      catalog_(catalog),
+      child_lists_(loop, system, hosted, claims, catalog, [this] { reconcile_soon(); }),
+      start_order_(system, claims, [this] { reconcile_soon(); }),
+      stop_order_(system.clock(), hosted, claims, catalog),
+      root_retries_(system, [this](TreeEvent event) { claims_.note(std::move(event)); }) {}
 
 // What the trees say.
 
@@ -93,6 +123,7 @@ void TreeSupervisor::on_release(base::ClusterRelease release) {
 }
 
 void TreeSupervisor::on_changed(const registry::TreeChanged& change) {
+  stop_order_.on_changed(change.record);
   if (!change.has_grown) {
     on_replaced(change);
     return;
@@ -107,6 +138,7 @@ void TreeSupervisor::on_changed(const registry::TreeChanged& change) {
     return;
   }
   tree.add(change.tree);
+  child_lists_.on_changed({}, tree);
   for (const TreeName& each : change.tree.names) {
     reconcile_soon(each.name);
   }
@@ -114,6 +146,8 @@ void TreeSupervisor::on_changed(const registry::TreeChanged& change) {
 
 void TreeSupervisor::on_replaced(const registry::TreeChanged& change) {
   const Tree before = std::exchange(trees_[change.record], change.tree);
+  child_lists_.on_changed(before, change.tree);
+  start_order_.on_replaced(before, change.tree);
   if (change.tree.names.size() >= Tree::names_max && before.names.size() < Tree::names_max) {
     base::log(LogLevel::error, "node", "{} has {} started names: no further ones start",
               change.record, change.tree.names.size());
@@ -165,6 +199,17 @@ base::TimePoint TreeSupervisor::runs_since(const std::string& name) const {
   return own != own_.end() && here(name).actor ? own->second.began_at : base::TimePoint{};
 }
 
+registry::AwaitedName TreeSupervisor::awaited_by(const std::string& name) {
+  const TreeName* const found = find(name);
+  if (found == nullptr || (found->want != Want::run && !found->has_ended())) {
+    return {};  // it may still run
+  }
+  const Tree& tree = *tree_of(name);
+  const registry::AwaitedName awaited = registry::awaited_by(tree, *found);
+  return awaited.name != nullptr ? awaited
+                                 : registry::AwaitedName{start_order_.awaited_by(tree, *found)};
+}
+
 // Starting and stopping.
 
 std::vector<std::string> TreeSupervisor::started_above(const std::string& name, const IsStarting& is_starting) const {
@@ -191,6 +236,7 @@ bool TreeSupervisor::start(const std::string& name, const IsStarting& is_startin
   }
   const TreeStrategy strategy = above.empty() ? TreeStrategy{} : strategy_of(above.back());
   const bool is_in_subtree = !above.empty() && restarts_subtree(above.back());
+  child_lists_.note_start(name);
   claims_.note({.kind = TreeEvent::Kind::start,
                 .name = name,
                 .strategy = strategy,
@@ -233,13 +279,21 @@ void TreeSupervisor::on_lost(const registry::TreeEventLost& lost) {
 // Actors of this node.
 
 TreeSupervisor::Here TreeSupervisor::here(const std::string& name) const {
-  return {catalog_.epoch_of(claims_.place_of(name).slot), catalog_.actor_of(name)};
+  return {claims_.epoch_of(name, catalog_.epoch_of(claims_.place_of(name).slot)),
+          catalog_.actor_of(name)};
 }
 
 registry::TreeDuty TreeSupervisor::duty(const Tree& tree, const TreeName& name, const Here& here) {
-  return registry::duty_of(
-      tree, name,
-      {.epoch = here.epoch, .is_running = here.actor.value != 0, .begun = own_[name.name].begun});
+  const std::uint64_t begun = own_[name.name].begun;
+  registry::TreeDuty duty = registry::duty_of(
+      tree, name, {.epoch = here.epoch, .is_running = here.actor.value != 0, .begun = begun});
+  // The later names wait until the tree shows that this one has begun. So it begins first.
+  if (duty.step == TreeStep::tell && duty.event.kind == TreeEvent::Kind::begins && !here.actor &&
+      start_order_.resumes(name)) {
+    duty.step = begun == name.order ? TreeStep::tell : TreeStep::begin;
+    duty.event.kind = TreeEvent::Kind::ended;
+  }
+  return duty;
 }
 
 Supervision::Permit TreeSupervisor::permit(const std::string& name, std::uint64_t epoch) {
@@ -249,7 +303,7 @@ Supervision::Permit TreeSupervisor::permit(const std::string& name, std::uint64_
     return tree == nullptr || !tree->is_stopped(name) ? Permit::now : Permit::never;
   }
   Own& own = own_[name];
-  const registry::TreeDuty next = duty(*tree, *found, {epoch, {}});
+  const registry::TreeDuty next = duty(*tree, *found, {claims_.epoch_of(name, epoch), {}});
   if (next.step != TreeStep::begin || !may_begin_now(*found)) {
     reconcile_soon();
     return found->want == Want::gone ? Permit::never : Permit::later;
@@ -262,7 +316,8 @@ Supervision::Permit TreeSupervisor::permit(const std::string& name, std::uint64_
 bool TreeSupervisor::may_begin_now(const TreeName& name) {
   const Own& own = own_[name.name];
   return own.given_up != name.order && own.backs_off_until <= system_.clock().now() &&
-         !has_lost_supervisor(name);
+         !has_lost_supervisor(name) &&
+         start_order_.awaited_by(*tree_of(name.name), name) == nullptr;
 }
 
 /// The tree does not show yet that a supervisor above has failed with its node. The name would
@@ -273,7 +328,7 @@ bool TreeSupervisor::has_lost_supervisor(const TreeName& name) const {
        above != nullptr && tree.restarts_subtree(*above); above = tree.parent_of(above->name)) {
     const registry::Record* record = claims_.record_of(above->name);
     if (above->has_ended() ||
-        (above->epoch != 0 && (record == nullptr || record->epoch != above->epoch))) {
+        (above->epoch != 0 && (record == nullptr || record->epoch > above->epoch))) {
       return true;
     }
   }
@@ -308,11 +363,19 @@ bool TreeSupervisor::take_over_restarts(const TreeName& name, const actors::Spaw
   return true;
 }
 
+bool TreeSupervisor::may_end(const std::string& name) {
+  const TreeName* found = find(name);
+  return found == nullptr || stop_order_.may_end(*tree_of(name), *found);
+}
+
 Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const actors::ExitReport& exit, Hold hold) {
+  child_lists_.on_exit(name);
   const TreeName* found = find(name);
   if (found == nullptr) {
     return Verdict::in_no_tree;
   }
+  hold.epoch = claims_.epoch_of(name, hold.epoch);
+  hold.moves = hold.moves || here(name).epoch != hold.epoch;  // to a narrower kind
   reconcile_soon();
   Own& own = own_[name];
   const bool is_ordered = tree_of(name)->is_ordered(*found);
@@ -432,6 +495,7 @@ void TreeSupervisor::answer_stops() {
 
 void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
   reconcile_anywhere(tree, name);
+  child_lists_.follow(tree, name);
   const Here now = here(name.name);
   if (now.epoch == 0) {
     reconcile_unheld(tree, name);
@@ -445,7 +509,7 @@ void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
   }
   registry::TreeDuty next = duty(tree, name, now);
   switch (next.step) {
-    case TreeStep::tell: tell(tree, name, std::move(next.event)); break;
+    case TreeStep::tell: tell(name, std::move(next.event)); break;
     case TreeStep::begin:
       if (may_begin_now(name)) {
         catalog_.activate(name.name);
@@ -467,6 +531,12 @@ void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
 
 /// What does not depend on the holder of the name, which may be a node of 0.3.0.
 void TreeSupervisor::reconcile_anywhere(const Tree& tree, const TreeName& name) {
+  if (!name.failure.empty() && !name.is_stopped && tree.parent_of(name.name) == nullptr) {
+    if (const auto kind = kinds_.host_of(name.name);
+        kind != nullptr && kind->options.begins_again) {
+      root_retries_.on_given_up(name);
+    }
+  }
   if (name.restarts_subtree && !do_all_know_subtrees_) {
     // Such a node would not report to the tree, and the others would wait for it.
     claims_.note({.kind = TreeEvent::Kind::strategy, .name = name.name, .strategy = name.strategy});
@@ -505,10 +575,10 @@ void TreeSupervisor::reconcile_running(const Tree& tree, const TreeName& name,
   }
 }
 
-/// In a subtree the next name waits for on_start() of this one, unless its last actor still hangs.
-void TreeSupervisor::tell(const Tree& tree, const TreeName& name, TreeEvent event) {
+/// The next name waits for on_start() of this one, unless its last actor still hangs.
+void TreeSupervisor::tell(const TreeName& name, TreeEvent event) {
   const base::ActorId actor = here(name.name).actor;
-  if (event.kind == TreeEvent::Kind::begins && !name.runs && tree.restarts_subtree(name) &&
+  if (event.kind == TreeEvent::Kind::begins && (!name.runs || start_order_.resumes(name)) &&
       actor != own_[name.name].halting) {
     note_when_started(name.name, event);
   } else {
@@ -525,20 +595,18 @@ void TreeSupervisor::note_when_started(const std::string& name, const TreeEvent&
   }
   own.awaited = actor;
   own.awaited_order = event.order;
-  await_start(actor, [this, event] { claims_.note(event); }, start_poll_min);
-}
-
-/// Calls nothing if the actor ends before.
-void TreeSupervisor::await_start(base::ActorId actor, const std::function<void()>& then,
-                                 base::Duration pause) {
-  system_.run_in_turn(actor, [=, this] {
-    if (const auto* cell = actors::ActorCell::current(); cell->has_object() || cell->is_dormant()) {
-      loop_.post(then);
-    } else {
-      run_after(system_, pause,
-                [=, this] { await_start(actor, then, std::min(2 * pause, start_poll_max)); });
-    }
-  });
+  child_lists_.await_start(name, [this, event] { claims_.note(event); });
+  // In a group, a released program may block in on_start() for good, or until a later child runs.
+  const auto kind = kinds_.host_of(name);
+  if (event.kind == TreeEvent::Kind::begins && kind != nullptr && kind->options.own_thread &&
+      !tree_of(name)->restarts_subtree(*find(name))) {
+    const auto is_awaited = [this, event, actor] {
+      const TreeName* const now = find(event.name);
+      return now != nullptr && now->order == event.order && (!now->runs || now->epoch == 0) &&
+             catalog_.actor_of(event.name) == actor;
+    };
+    when_blocked(system_, actor, is_awaited, [this, event] { claims_.note(event); });
+  }
 }
 
 /// A handler cannot be interrupted, so the subtree restarts without an actor that hangs. Its name
@@ -584,7 +652,8 @@ void TreeSupervisor::reconcile_unheld(const Tree& tree, const TreeName& name) {
     return;
   }
   // A name that no node hosts must not keep its supervisor from restarting.
-  const bool is_unhosted = tree.restarts_subtree(name) && claims_.place_of(name.name).kind.empty();
+  const bool is_unhosted =
+      (tree.restarts_subtree(name) || name.is_passed_over) && !hosted_.has_host(name.name);
   if (record == nullptr && name.want != Want::gone && !is_unhosted) {
     claim(name.name);
   } else if (name.want != Want::run && !name.has_ended()) {
@@ -649,6 +718,9 @@ void TreeSupervisor::reset() {
   trees_.clear();
   supervisors_.clear();
   own_.clear();
+  child_lists_.reset();
+  start_order_.reset();
+  root_retries_.reset();
   claiming_.clear();
 }
 

@@ -12,8 +12,13 @@
 #include "actors/actor_system.hpp"
 #include "base/mutex.hpp"
 #include "node/hosting/catalog.hpp"
+#include "node/hosting/child_lists.hpp"
+#include "node/hosting/root_retries.hpp"
+#include "node/hosting/start_order.hpp"
+#include "node/hosting/stop_order.hpp"
 #include "registry/effects.hpp"
 #include "registry/tree.hpp"
+#include "registry/tree_order.hpp"
 
 namespace troupe::node {
 
@@ -25,13 +30,7 @@ namespace troupe::node {
 class TreeSupervisor final : public Supervision {
  public:
   TreeSupervisor(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
-                 NameDirectory& names, Claims& claims, Catalog& catalog)
-      : loop_(loop),
-        system_(system),
-        kinds_(kinds),
-        names_(names),
-        claims_(claims),
-        catalog_(catalog) {}
+                 const HostedKinds& hosted, NameDirectory& names, Claims& claims, Catalog& catalog);
 
   [[nodiscard]] bool is_stopped(const std::string& name) const override;
   [[nodiscard]] bool supervises(const std::string& name) const override {
@@ -39,6 +38,7 @@ class TreeSupervisor final : public Supervision {
   }
   [[nodiscard]] Permit permit(const std::string& name, std::uint64_t epoch) override;
   void set_restart(const std::string& name, actors::SpawnOptions& options) override;
+  [[nodiscard]] bool may_end(const std::string& name) override;
   Verdict on_exit(const std::string& name, const actors::ExitReport& exit, Hold hold) override;
 
   /// Lets a name always run, below the nearest started name above it. Returns false, and calls
@@ -58,7 +58,13 @@ class TreeSupervisor final : public Supervision {
 
   /// When the actor of a name began to run on this node. 0 if it does not run here.
   [[nodiscard]] base::TimePoint runs_since(const std::string& name) const;
+  /// The name for which this one waits before it can begin, if any.
+  [[nodiscard]] registry::AwaitedName awaited_by(const std::string& name);
 
+  /// The node knows the names of its cluster.
+  void on_ready() { start_order_.on_ready(); }
+  /// The node drains, for at most this time.
+  void on_drain(base::Duration time) { stop_order_.begin_drain(time); }
   void on_release(base::ClusterRelease release);
   void on_changed(const registry::TreeChanged& change);
   void on_lost(const registry::TreeEventLost& lost);
@@ -106,13 +112,12 @@ class TreeSupervisor final : public Supervision {
   void reconcile_running(const registry::Tree& tree, const registry::TreeName& name,
                          base::ActorId actor);
   void reconcile_anywhere(const registry::Tree& tree, const registry::TreeName& name);
-  void tell(const registry::Tree& tree, const registry::TreeName& name, registry::TreeEvent event);
+  void tell(const registry::TreeName& name, registry::TreeEvent event);
   void halt_in_time(const registry::TreeName& name, const Here& here);
   [[nodiscard]] bool take_over_restarts(const registry::TreeName& name,
                                         const actors::SpawnOptions& options);
   [[nodiscard]] bool has_lost_supervisor(const registry::TreeName& name) const;
   void note_when_started(const std::string& name, const registry::TreeEvent& event);
-  void await_start(base::ActorId actor, const std::function<void()>& then, base::Duration pause);
   void end_below(const registry::Tree& tree, const std::string& stopped);
   void answer_stops();
   void claim(const std::string& name);
@@ -128,9 +133,14 @@ class TreeSupervisor final : public Supervision {
   ClusterLoop& loop_;
   actors::ActorSystem& system_;
   const Kinds& kinds_;
+  const HostedKinds& hosted_;
   NameDirectory& names_;
   Claims& claims_;
   Catalog& catalog_;
+  ChildLists child_lists_;
+  StartOrder start_order_;
+  StopOrder stop_order_;
+  RootRetries root_retries_;
   std::map<std::string, registry::Tree> trees_;  ///< by record
   std::map<std::string, Own> own_;
   std::set<std::string> claiming_;

@@ -66,6 +66,14 @@ groups:
         annotations:
           summary: "Actors of the kind {{ $labels.kind }} keep crashing"
           description: "'troupe top --by failures' names them."
+      - alert: TroupeNamesDown
+        # The condition moves with a name that starts nowhere, and pauses for seconds when it does.
+        expr: max by (cluster, namespace, job) (max_over_time(troupe_condition{code="names_down"}[2m])) == 1
+        for: 0s
+        labels: { severity: critical }
+        annotations:
+          summary: "Started actors have not run for over a minute"
+          description: "'troupe status' names them, and what each waits for. So does 'troupe why NAME'."
       - alert: TroupeDeadLetters
         expr: sum without (instance) (increase(troupe_kind_dead_letters_total[2m])) > 10
         for: 3m

@@ -156,6 +156,7 @@ class FakeSupervision final : public Supervision {
   }
   [[nodiscard]] Permit permit(const std::string&, std::uint64_t) override { return next; }
   void set_restart(const std::string&, actors::SpawnOptions&) override {}
+  [[nodiscard]] bool may_end(const std::string&) override { return true; }
   Verdict on_exit(const std::string&, const actors::ExitReport&, Hold) override { return verdict; }
 
   Permit next = Permit::now;

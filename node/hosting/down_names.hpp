@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+
+#include "node/hosting/orders.hpp"
+
+namespace troupe::node {
+
+/// Finds the started names that have not run for a minute, and says what they wait for.
+///
+/// A node reports the names that it holds. The leader also reports those of which the registry
+/// shows that they cannot run. Owned by the cluster thread.
+class DownNames {
+ public:
+  static constexpr base::Duration down_after = std::chrono::minutes{1};
+  /// So many names have their causes in the text. It counts the others.
+  static constexpr std::size_t named_max = 20;
+
+  DownNames(ClusterLoop& loop, actors::ActorSystem& system, const HostedKinds& hosted,
+            const Claims& claims, const Catalog& catalog, TreeSupervisor& trees,
+            const Orders& orders)
+      : loop_(loop),
+        system_(system),
+        hosted_(hosted),
+        claims_(claims),
+        catalog_(catalog),
+        trees_(trees),
+        orders_(orders) {}
+
+  /// Empty if all is well. Call it each second: from time to time it looks at all started names.
+  [[nodiscard]] std::string report();
+  /// What keeps a started name from beginning. Empty if it runs, is not started, or has only its
+  /// own start ahead.
+  [[nodiscard]] std::string obstacle_of(const std::string& name);
+
+ private:
+  struct Down {
+    base::TimePoint since{};
+    /// Since then this node knows that the name is down. Before, its last holder may have known.
+    base::TimePoint known_since = base::time_never;
+    bool is_reported_here = false;
+    std::string cause{};
+  };
+  using Downs = std::map<std::string, Down>;
+
+  void look();
+  void look_at(const std::string& name, const Downs& before);
+  void probe(const std::string& name, base::ActorId actor);
+  void note_down(const std::string& name, const Downs& before, std::string cause, bool is_own);
+  [[nodiscard]] std::string obstacle_of_started(const std::string& name);
+  [[nodiscard]] std::string own_obstacle_of(const std::string& name) const;
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  const HostedKinds& hosted_;
+  const Claims& claims_;
+  const Catalog& catalog_;
+  TreeSupervisor& trees_;
+  const Orders& orders_;
+  Downs down_;
+  std::map<std::string, base::ActorId> probed_;  ///< they have not answered yet
+  base::TimePoint looks_at_{};
+  bool is_leader_ = false;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "node/hosting/claims.hpp"
+#include "registry/tree.hpp"
+
+namespace troupe::node {
+
+/// Keeps the order of a tree's start where its record is out of date: after a stop of all nodes,
+/// the record says that each name runs.
+///
+/// A name *resumes* if it was handed over, and had no next holder yet when this node joined. It has
+/// not failed, so nothing restarts with it. But it begins in its turn. Owned by the cluster thread.
+class StartOrder {
+ public:
+  /// So long a group waits for the start of its parent, which may insert a child. It is less than
+  /// the timeout of an ask, because an on_start() on its own thread may wait for a child.
+  static constexpr base::Duration parent_wait_max = std::chrono::seconds{3};
+
+  /// `look_again` is called when such a wait is over.
+  StartOrder(actors::ActorSystem& system, const Claims& claims, std::function<void()> look_again)
+      : system_(system), claims_(claims), look_again_(std::move(look_again)) {}
+
+  /// The node knows the names of its cluster. Until then, each tree is one that it has found.
+  void on_ready() { is_ready_ = true; }
+  void on_replaced(const registry::Tree& before, const registry::Tree& now);
+  void reset();
+
+  [[nodiscard]] bool resumes(const registry::TreeName& name) const;
+  /// For a name that its tree lets begin: another one that has to begin before it, or null.
+  [[nodiscard]] const registry::TreeName* awaited_by(const registry::Tree& tree,
+                                                     const registry::TreeName& name);
+
+ private:
+  [[nodiscard]] bool is_about_to_report(const registry::TreeName& name) const;
+  [[nodiscard]] bool awaits_list_of(const registry::TreeName& parent);
+
+  actors::ActorSystem& system_;
+  const Claims& claims_;
+  const std::function<void()> look_again_;
+  bool is_ready_ = false;
+  /// The names that this node has found, with their epochs, until they have begun anywhere.
+  std::map<std::string, std::uint64_t> found_;
+  std::map<std::string, base::TimePoint> awaited_until_;  ///< by parent
+};
+
+}  // namespace troupe::node

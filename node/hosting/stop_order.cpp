@@ -1,0 +1,75 @@
+#include "node/hosting/stop_order.hpp"
+
+#include <algorithm>
+
+#include "registry/tree_order.hpp"
+
+namespace troupe::node {
+
+using registry::Tree;
+using registry::TreeName;
+
+void StopOrder::begin_drain(base::Duration time) {
+  knows_leavers_at_ = clock_.now() + news_time;
+  holds_until_ = base::later(clock_.now(), time / 2);
+}
+
+bool StopOrder::may_end(const Tree& tree, const TreeName& name) {
+  // In an open slot it is the tree that ends the actor, in an order of its own.
+  if (clock_.now() >= holds_until_ || catalog_.epoch_of(claims_.place_of(name.name).slot) != 0 ||
+      !may_stop_for_good(name.name)) {
+    return true;
+  }
+  const Sequence& sequence = sequence_of(tree, name.name);
+  const bool is_ordered = tree.is_ordered(name);
+  // Each waits only for later names, so no two wait for each other.
+  for (std::size_t i = sequence.places.at(name.name) + 1; i < sequence.names.size(); ++i) {
+    const TreeName& later = *tree.find(sequence.names[i]);
+    if (!is_ordered && !registry::is_below(later.name, name.name)) {
+      break;
+    }
+    if (tree.is_ordered(later) && is_about_to_end(later)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+const StopOrder::Sequence& StopOrder::sequence_of(const Tree& tree, const std::string& name) {
+  const auto [entry, is_new] = sequences_.try_emplace(registry::tree_of(name));
+  Sequence& sequence = entry->second;
+  if (is_new) {
+    for (const TreeName* each : registry::start_sequence(tree)) {
+      sequence.places.emplace(each->name, sequence.names.size());
+      sequence.names.push_back(each->name);
+    }
+  }
+  return sequence;
+}
+
+bool StopOrder::may_stop_for_good(const std::string& name) const {
+  const base::NodeId self = claims_.cluster().self().id;
+  return clock_.now() < knows_leavers_at_ ||
+         std::ranges::all_of(hosted_.hosts_of(claims_.place_of(name).kind),
+                             [&self](const base::NodeId& host) { return host == self; });
+}
+
+/// Whether the name still runs, on a node that is ending it and finds no other holder.
+bool StopOrder::is_about_to_end(const TreeName& name) const {
+  if (catalog_.actor_of(name.name)) {
+    // A slot that stays open serves the open handlers, so it closes only after them.
+    return catalog_.epoch_of(claims_.place_of(name.name).slot) == 0 && may_stop_for_good(name.name);
+  }
+  const registry::Record* const record = claims_.record_of(name.name);
+  if (!name.runs || record == nullptr || !registry::is_held(record->state) ||
+      name.epoch < record->epoch || record->holder == claims_.cluster().self().id) {
+    return false;
+  }
+  return clock_.now() < knows_leavers_at_ ||
+         (may_stop_for_good(name.name) &&
+          std::ranges::any_of(claims_.cluster().members(), [record](const auto& member) {
+            return member.id == record->holder && member.leaving && registry::is_live(member);
+          }));
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "node/hosting/catalog.hpp"
+#include "registry/tree.hpp"
+
+namespace troupe::node {
+
+/// Lets the names of a tree end in reverse order in a drain, if no node stays that could go on with
+/// them. A name that moves waits for nobody. Owned by the cluster thread.
+class StopOrder {
+ public:
+  /// Nodes that are stopped together know of each other after this time.
+  static constexpr base::Duration news_time = std::chrono::milliseconds{100};
+
+  StopOrder(const base::Clock& clock, const HostedKinds& hosted, const Claims& claims,
+            const Catalog& catalog)
+      : clock_(clock), hosted_(hosted), claims_(claims), catalog_(catalog) {}
+
+  /// The order holds for the first half of the time, so that one long handler cannot cost the
+  /// others their last saves.
+  void begin_drain(base::Duration time);
+  void on_changed(const std::string& record) { sequences_.erase(record); }
+  [[nodiscard]] bool may_end(const registry::Tree& tree, const registry::TreeName& name);
+
+ private:
+  struct Sequence {
+    std::vector<std::string> names;  ///< see registry::start_sequence()
+    std::unordered_map<std::string, std::size_t> places;
+  };
+
+  [[nodiscard]] const Sequence& sequence_of(const registry::Tree& tree, const std::string& name);
+  [[nodiscard]] bool may_stop_for_good(const std::string& name) const;
+  [[nodiscard]] bool is_about_to_end(const registry::TreeName& name) const;
+
+  const base::Clock& clock_;
+  const HostedKinds& hosted_;
+  const Claims& claims_;
+  const Catalog& catalog_;
+  base::TimePoint knows_leavers_at_{};
+  base::TimePoint holds_until_ = base::TimePoint::min();
+  std::map<std::string, Sequence> sequences_;  ///< by the record of the tree
+};
+
+}  // namespace troupe::node
