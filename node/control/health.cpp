@@ -207,6 +207,7 @@ void NodeCore::note_conditions() {
                     .overload = overload_.text(),
                     .quarantined = system_.core().observer().work().quarantined(clock_.now()),
                     .failing_starts = hosting_.failing_starts(),
+                    .down_names = hosting_.down_names(),
                     .shortage = system_.core().runs().shortage()};
   crashes_.look(system_.core().observer().events(), clock_.now());
   // Slots whose starts fail may have moved on already, and then a drain is the wrong advice.
