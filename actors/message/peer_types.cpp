@@ -35,9 +35,8 @@ bool PeerTypes::find_other_version(const MessageType& type) const {
   }
   const std::uint32_t shape = type.shape();
   const base::MutexLock lock{mutex_};
-  return std::ranges::any_of(foreign_, [&](const auto& peer) {
-    return lists_other_version(peer.second, type.id, shape);
-  });
+  return std::ranges::any_of(
+      foreign_, [&](const auto& peer) { return lists_other_version(peer.second, type.id, shape); });
 }
 
 base::Bytes PeerTypes::encode(const MessageBlock& message, const void* context) const {

@@ -836,7 +836,8 @@ void expect_like_fresh(Site& site, std::uint64_t its_seed) {
 }
 
 TEST(ChangedTrees, EndLikeFreshOnesAfterRandomRollouts) {
-  for (const std::uint64_t each : seeds(4)) {
+  for (const std::uint64_t number : seeds(4)) {
+    const std::uint64_t each = number + from_environment("TROUPE_FIRST_SEED", 1) - 1;
     SCOPED_TRACE("replay: TROUPE_SEED=" + std::to_string(each));
     base::Random random{each};
     const auto [first, next] = draw_change(random);

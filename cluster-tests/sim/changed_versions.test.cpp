@@ -174,8 +174,9 @@ class Rollout {
   void start(const std::string& name, int version) {
     versions_[name] = version;
     node::Node& node = world.start(
-        name, {.hidden_types = version == 2 ? types_of<first::PayIn, first::Slip, first::Paid>()
-                                            : types_of<renamed::PayIn, renamed::Slip, renamed::Paid>()});
+        name,
+        {.hidden_types = version == 2 ? types_of<first::PayIn, first::Slip, first::Paid>()
+                                      : types_of<renamed::PayIn, renamed::Slip, renamed::Paid>()});
     with_purse(version, [&]<class Purse>(std::type_identity<Purse>) {
       (void)node.system().spawn<Listener<typename Purse::Paid>>({}, std::ref(heard));
     });

@@ -11,7 +11,7 @@ using registry::TreeName;
 
 void StopOrder::begin_drain(base::Duration time) {
   knows_leavers_at_ = clock_.now() + news_time;
-  holds_until_ = base::later(clock_.now(), time / 2);
+  holds_until_ = base::later(clock_.now(), time - std::min(time / 8, last_saves_time));
 }
 
 bool StopOrder::may_end(const Tree& tree, const TreeName& name) {

@@ -17,13 +17,15 @@ class StopOrder {
  public:
   /// Nodes that are stopped together know of each other after this time.
   static constexpr base::Duration news_time = std::chrono::milliseconds{100};
+  /// At the end of a drain; at most an eighth of it.
+  static constexpr base::Duration last_saves_time = std::chrono::milliseconds{2500};
 
   StopOrder(const base::Clock& clock, const HostedKinds& hosted, const Claims& claims,
             const Catalog& catalog)
       : clock_(clock), hosted_(hosted), claims_(claims), catalog_(catalog) {}
 
-  /// The order holds for the first half of the time, so that one long handler cannot cost the
-  /// others their last saves.
+  /// The order holds until the time is nearly over, so that one long handler cannot cost the others
+  /// their last saves. It outlasts the mail of a last node, for which the actors stay too.
   void begin_drain(base::Duration time);
   void on_changed(const std::string& record) { sequences_.erase(record); }
   [[nodiscard]] bool may_end(const registry::Tree& tree, const registry::TreeName& name);

@@ -32,9 +32,11 @@ TEST_F(StopOrderTest, EndsTheLastOneOfAGroupFirst) {
   EXPECT_FALSE(may_end("solo"));
 }
 
-TEST_F(StopOrderTest, GivesUpTheOrderAfterHalfOfTheTime) {
+TEST_F(StopOrderTest, GivesUpTheOrderWhenTheTimeIsNearlyOver) {
   drain(registry::TreeStrategy::one_for_all);
-  run_for(1s);
+  run_for(1500ms);
+  EXPECT_FALSE(may_end("solo"));
+  run_for(150ms);
   EXPECT_TRUE(may_end("solo"));
 }
 

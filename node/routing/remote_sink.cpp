@@ -210,16 +210,17 @@ bool RemoteSink::needs_names(const actors::MessageBlock& message) const {
 }
 
 Envelope RemoteSink::with_names(Envelope&& reply) const {
-  if (!needs_names(*reply)) {
-    return std::move(reply);
-  }
   base::Bytes body;
-  if (reply->type != nullptr && known_types_.has_other_version(*reply->type)) {
+  // Also for a peer of this version, because it may pass the reply on to an old one.
+  if (reply->type != nullptr && system().peer_types().has_other_version(*reply->type)) {
     try {
       body = actors::encode_with_former_names(*reply->type, reply->value());
     } catch (...) {  // a field's own codec. PeerReplies meets that too, and tells the asker
       body.clear();
     }
+  }
+  if (body.empty() && !needs_names(*reply)) {
+    return std::move(reply);
   }
   if (!body.empty() ||
       (reply->type == nullptr && actors::encode_by_name(*reply, body, system().resolver()))) {

@@ -20,8 +20,8 @@ Member host(const std::string& name, int version) {
 TEST(VersionGuard, RefusesOnlyAHostThatIsKnownToBeLower) {
   const Member self = host("self", 2);
   VersionGuard guard;
-  guard.follow({self, host("old", 1), host("same", 2), host("next", 10),
-                host("silent", release_0_5_value)});
+  guard.follow(
+      {self, host("old", 1), host("same", 2), host("next", 10), host("silent", release_0_5_value)});
   const auto allows = [&](const char* to, const char* kind) {
     return guard.allows(self.id, {to, 1}, kind, 0, 0);
   };

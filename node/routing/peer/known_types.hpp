@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "actors/message/message_type.hpp"
-#include "actors/message/readable_types.hpp"
 #include "transport/transport.hpp"
 
 namespace troupe::node {
@@ -43,9 +42,6 @@ class KnownTypes {
                : std::any_of(types_.begin(), types_.end(), [shape](std::uint64_t type) {
                    return static_cast<std::uint32_t>(type) == shape;
                  });
-  }
-  [[nodiscard]] bool has_other_version(const actors::MessageType& type) const {
-    return type.shape != nullptr && actors::lists_other_version(types_, type.id, type.shape());
   }
   /// Which limit keeps the peer from decoding a body of this type. Empty if there is none.
   [[nodiscard]] std::string exceeded_limit(std::uint32_t id, base::ByteView body) const {
