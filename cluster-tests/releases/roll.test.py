@@ -188,6 +188,39 @@ class Bank:
         print(f"{len(transfers)} transfers, every balance is right", end=" ", flush=True)
 
 
+class Firm:
+    """A supervision tree whose children have state."""
+
+    CHILDREN = ("db", "cache", "web")
+
+    def __init__(self, cluster):
+        self.cluster, self.visits = cluster, 0
+        next(iter(cluster.nodes.values())).command("start", "firm").check_returncode()
+        self.check()
+
+    def visit(self):
+        self.visits += 1
+        for child in self.CHILDREN:
+            found = self.cluster.ask(f"firm/{child}", "Visit", {"id": str(self.visits)})
+            self.cluster.test.assertEqual(found, self.visits, child)
+
+    def check(self):
+        """A crash of the first child restarts all in order, and they keep their state."""
+        journal = Path("firm.starts")
+        eventually(lambda: journal.exists() and "web" in journal.read_text("utf-8"), "the tree")
+        self.visit()
+        journal.write_text("", "utf-8")
+        with self.cluster.connect() as client:
+            client.send("firm/db", "Stumble")
+
+        def have_started_in_order():
+            starts = iter(journal.read_text("utf-8").split())  # a move may add further ones
+            return all(child in starts for child in self.CHILDREN)
+
+        eventually(have_started_in_order, "the restart of the tree")
+        self.visit()
+
+
 class Batch:
     """One job for each of the words `hows`, which roll_worker.py explains."""
 
@@ -346,7 +379,7 @@ class Promises:
 
     def test_rolls_to_this_build_and_back(self):
         cluster = Cluster(self, self.store(), [OLD] * 3)
-        bank, work = Bank(cluster), Work(cluster)
+        bank, work, firm = Bank(cluster), Work(cluster), Firm(cluster)
         with bank.under_load():
             for build in (NEW, OLD):
                 for name in ADDRESSES:
@@ -355,6 +388,7 @@ class Promises:
                         cluster.start(name, build)
                         cluster.rebalance()
                         bank.serves()
+                    firm.check()
                     if name == "n2":  # one node of one build, two of the other
                         work.check_each_pair_of_builds()
                     # Only a node before 0.4.0 causes these.

@@ -1,6 +1,6 @@
-// The node of roll.test.py: a bank, workers whose jobs end in every way, and actors that exchange
-// values and watches. It is compiled with today's library and with the last release, so it uses
-// only what both have.
+// The node of roll.test.py: a bank, workers whose jobs end in every way, a tree, and actors that
+// exchange values and watches. It is compiled with today's library and with the last release, so it
+// uses only what both have.
 //   roll-node BUILD [flags of a node]    BUILD is "old" or "new"
 #include <chrono>
 #include <cstdint>
@@ -372,6 +372,41 @@ class Courier : public troupe::Actor {
   }
 };
 
+struct Visit {
+  using Reply = int;
+  std::string id;
+  static constexpr auto once = &Visit::id;
+  TROUPE_MESSAGE(Visit, id)
+};
+struct Stumble {
+  TROUPE_MESSAGE(Stumble)
+};
+
+/// The children of "firm" note their starts in the file "firm.starts".
+class Department : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Visit, Stumble>;
+
+  void on_start() override { std::ofstream{"firm.starts", std::ios::app} << key() << '\n'; }
+  int on(const Visit& /*unused*/) { return ++visits_; }
+  void on(const Stumble& /*unused*/) { throw std::runtime_error{name() + " has stumbled"}; }
+
+ private:
+  int visits_ = 0;
+  TROUPE_STATE(visits_)
+};
+
+class Firm : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<>;
+
+  void on_start() override {
+    for (const char* key : {"db", "cache", "web"}) {
+      start<Department>("firm", key);
+    }
+  }
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -389,5 +424,7 @@ int main(int argc, char** argv) {
   node.host<Press>("press-" + config.arguments.at(0), {.mailbox_messages_max = 100});
   node.host<Press>("presses", {.workers = 1});
   node.host<Courier>("courier-" + config.arguments.at(0));
+  node.host<Firm>("firm", {.strategy = troupe::Strategy::rest_for_one, .restarts_subtree = true});
+  node.host<Department>("firm/*", {.restart = {.restarts_max = 100}});
   return node.run();
 }
