@@ -53,7 +53,7 @@ struct Scripted {
 };
 }  // namespace after
 
-class PeerTypesTest : public testing::Test {
+class PeerTypesTest : public ::testing::Test {
  protected:
   PeerTypesTest() {
     types_.set_own({entry_of(readable_type<after::Renamed>.type())});

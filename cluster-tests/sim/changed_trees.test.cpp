@@ -581,6 +581,8 @@ TEST(ChangedTrees, ForgetARemovedChildAndKeepItsState) {
     Site site{first, {"n1", "n2"}};
     EXPECT_EQ(site.count_up("cache").count, 1);
     site.roll(with(first, {"db", "web"}));
+    EXPECT_EQ(site.stored(), (Names{"db", "cache", "web"})) << "its host may only be restarting";
+    site.run_for(10s);
     EXPECT_EQ(site.stored(), (Names{"db", "web"}));
     site.crash("db");
     site.crash("app");

@@ -15,6 +15,11 @@ struct Grind {
   bool is_endless = false;  ///< the route is a ring
   TROUPE_MESSAGE(Grind, ms, route, is_endless)
 };
+/// Takes its time, and is finished only if the name then answers.
+struct Consult {
+  std::string name{};
+  TROUPE_MESSAGE(Consult, name)
+};
 /// Has the actor send Grind in one of these ways.
 struct Feed {
   enum class Way : std::uint8_t { timer, child, topic, new_names, pipe };
@@ -25,7 +30,7 @@ struct Feed {
 
 class Miller : public actors::Actor {
  public:
-  using Protocol = actors::Protocol<Grind, Feed, Listen, Quit, Fail>;
+  using Protocol = actors::Protocol<Grind, Consult, Feed, Listen, Quit, Fail>;
   explicit Miller(Diaries* diaries, const std::string& diary = {})
       : diaries_(diaries), diary_((*diaries)[diary.empty() ? name() : diary]) {
     ++diary_.starts;
@@ -43,6 +48,12 @@ class Miller : public actors::Actor {
       }
       (void)find<Miller>(next).tell(std::move(m));
     }
+  }
+  actors::Task<> on(Consult m) {
+    co_await delay(300ms);
+    auto asking = find<Miller>(m.name).ask(Grind{});
+    const auto answer = co_await std::move(asking);
+    diary_.finished += answer.ok() ? 1 : 0;
   }
   void on(const Feed& m) {
     switch (m.way) {
@@ -169,6 +180,15 @@ TEST_F(LastNode, KeepsAnIdleActorWithItsMemoryForMailThatMayFollow) {
   (void)drain_first();
   EXPECT_EQ(ground("plain/1"), 4);
   EXPECT_EQ(diaries["plain/1"].starts, 1);
+}
+
+TEST_F(LastNode, LetsAnIdleActorAnswerTheWorkersOfAPool) {
+  tell("mill/stock", Grind{});
+  tell("pool", Consult{"mill/stock"}, 6);
+  world.run_for(100ms);
+  EXPECT_EQ(drain_first(), 0U);
+  EXPECT_EQ(ground("pool"), 6);
+  EXPECT_LT(took, 3s);
 }
 
 TEST_F(LastNode, FollowsItsMailThroughChildrenAndTopics) {

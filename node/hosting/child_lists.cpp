@@ -160,17 +160,18 @@ void ChildLists::follow_undeclared(const Tree& tree, const TreeName& name,
     }
     return;
   }
-  if (is_left_over) {
+  const base::TimePoint now = system_.clock().now();
+  const auto [since, is_new] = unhosted_since_.try_emplace(name.name, now);
+  if (is_new) {
+    run_after(system_, host_wait_max, look_again_);
+  }
+  // Its only host may just be restarting.
+  const bool has_waited = now >= since->second + host_wait_max;
+  if (!is_left_over && !has_waited) {
+    return;
+  }
+  if (is_left_over && has_waited && !started_here_.contains(name.name)) {
     forget(tree, name);
-  } else {
-    const base::TimePoint now = system_.clock().now();
-    const auto [since, is_new] = unhosted_since_.try_emplace(name.name, now);
-    if (is_new) {
-      run_after(system_, host_wait_max, look_again_);
-    }
-    if (now < since->second + host_wait_max) {
-      return;
-    }
   }
   if (may_hold_up) {  // also one that is left over, in case a hosted name below it keeps it
     note_once({.kind = TreeEvent::Kind::pass_over, .name = name.name});

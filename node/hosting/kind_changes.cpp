@@ -142,7 +142,13 @@ bool KindChanges::is_removed(const std::string& kind, const std::string& pattern
   const bool has_one_returned =
       std::ranges::any_of(hosted_.hosts_of(pattern),
                           [&hosts](const base::NodeId& node) { return hosts.contains(node.name); });
-  if (has_one_returned || now >= since + absence_max) {
+  // A program that hosts a name beside its pattern means another class, such as a pool that may
+  // have no node for hours. The pattern must not get its jobs.
+  const bool is_set_apart =
+      !registry::is_pattern(kind) &&
+      std::ranges::any_of(former_hosts_[pattern],
+                          [&hosts](const std::string& node) { return hosts.contains(node); });
+  if (has_one_returned || (now >= since + absence_max && !is_set_apart)) {
     removed_.insert(kind);
   }
   return removed_.contains(kind);

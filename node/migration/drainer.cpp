@@ -450,6 +450,9 @@ Drainer::Round Drainer::plan_round() {
     if (progress.is_open || progress.is_asked) {  // a handler on its own thread may block
       round->open_actors.insert(progress.actor.value);
     }
+    if (progress.handlers == 0) {
+      round->idle_actors.insert(progress.actor.value);
+    }
     if (progress.children) {
       for (const base::ActorId child : progress.children->busy_actors()) {
         round->open_actors.insert(child.value);
@@ -528,6 +531,14 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
       cell.admit([&](const actors::MessageBlock& message) {
         return round->admits(message) ||
                (before.replies > 0 && (round->is_wide || !message.reply()));
+      });
+    }
+    if (pass) {
+      // It stays for the mail of others. Their handlers, workers and children may wait for it.
+      cell.admit([&](const actors::MessageBlock& message) {
+        return message.reply() && message.sender &&
+               (message.sender.value & actors::MessageBlock::remote_sender.value) == 0 &&
+               !round->idle_actors.contains(message.sender.value);
       });
     }
     const auto open = cell.open_handlers(waited);

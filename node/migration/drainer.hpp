@@ -81,6 +81,8 @@ class Drainer {
   struct Admission {
     std::set<std::uint64_t> open_actors;
     bool is_wide = false;
+    /// They stay for mail, and have no open handler. MailRule alone admits their requests.
+    std::set<std::uint64_t> idle_actors{};
     [[nodiscard]] bool admits(const actors::MessageBlock& message) const;
   };
   struct Progress {

@@ -8,7 +8,7 @@
 namespace troupe::node {
 namespace {
 
-class CrashWatchTest : public testing::Test {
+class CrashWatchTest : public ::testing::Test {
  protected:
   /// Adds the incident so many times, each after `pause`.
   void repeat(const actors::Incident& incident, int times, base::Duration pause) {

@@ -212,12 +212,10 @@ bool RemoteSink::needs_names(const actors::MessageBlock& message) const {
 Envelope RemoteSink::with_names(Envelope&& reply) const {
   base::Bytes body;
   // Also for a peer of this version, because it may pass the reply on to an old one.
-  if (reply->type != nullptr && system().peer_types().has_other_version(*reply->type)) {
-    try {
-      body = actors::encode_with_former_names(*reply->type, reply->value());
-    } catch (...) {  // a field's own codec. PeerReplies meets that too, and tells the asker
-      body.clear();
-    }
+  try {
+    body = system().peer_types().with_former_names(*reply, system().resolver());
+  } catch (...) {  // a field's own codec. PeerReplies meets that too, and tells the asker
+    body.clear();
   }
   if (body.empty() && !needs_names(*reply)) {
     return std::move(reply);
