@@ -51,8 +51,8 @@ class Miller : public actors::Actor {
   }
   actors::Task<> on(Consult m) {
     co_await delay(300ms);
-    auto asking = find<Miller>(m.name).ask(Grind{});
-    const auto answer = co_await std::move(asking);
+    const Grind question;
+    const auto answer = co_await find<Miller>(m.name).ask(question);
     diary_.finished += answer.ok() ? 1 : 0;
   }
   void on(const Feed& m) {
@@ -425,7 +425,8 @@ TEST_F(SharedSlot, LosesOnlyTheHandlerThatHangs) {
   world.run_for(4'500ms);
   const auto late = world.follow(world.node(guest).find<Miller>(names[1]).ask(Grind{1'800}, 60s));
   ASSERT_TRUE(world.run_until([&] { return late->is_over() && !left.node.empty(); }, 10s));
-  EXPECT_TRUE(late->result->ok()) << "it would not have ended there in time";
+  const auto& result = late->result;
+  EXPECT_TRUE(result && result->ok()) << "it would not have ended there in time";
   EXPECT_EQ(left.names_left, Route{names[0]});
 }
 

@@ -24,7 +24,7 @@ class Rollout(StoreTest):
         self.nodes[name].ready().command("wait", "--for", f"nodes={len(self.nodes)}")
 
     def pay(self):
-        """The client of each version pays at each node. Returns the unconverted that it saw first."""
+        """Each version's client pays at each node. Returns how many were unconverted before."""
         counts = []
         for node in self.nodes.values():
             for version in ("new", "old"):
@@ -33,10 +33,17 @@ class Rollout(StoreTest):
                 self.total += 1
                 self.assertEqual(sums, [str(self.total)] * ACCOUNTS)
                 counts.append(int(unconverted))
-        with troupe.Client(node.address()) as client:
-            self.visits += 1
-            self.assertEqual(client.ask("shop/main", "Visit", {}, WAIT_SECONDS), self.visits)
+        self.visits += 1
+        # After its last old host, an exact name waits for 30 s before the pattern takes it.
+        self.assertEqual(self.visit(node, "shop/main"), self.visits)
         return counts[0]
+
+    def visit(self, node, name):
+        def attempt():
+            with contextlib.suppress(troupe.NotRun), troupe.Client(node.address()) as client:
+                return client.ask(name, "Visit", {}, WAIT_SECONDS)
+
+        return eventually(attempt, f"an answer of {name}")
 
     def starts_after_crash(self, client, child):
         journal = Path("starts")
@@ -68,13 +75,8 @@ class Rollout(StoreTest):
             self.pay()
         self.assertEqual(self.pay(), 0)
 
+        self.assertEqual(self.visit(self.nodes["m1"], "app/queue"), 1)
         with troupe.Client(self.nodes["m1"].address()) as client:
-
-            def answers():
-                with contextlib.suppress(troupe.NotRun):
-                    return client.ask("app/queue", "Visit")
-
-            eventually(answers, "the new child")
             tree = ["app/db", "app/queue", "app/web"]
             for index, child in enumerate(tree):
                 self.assertEqual(self.starts_after_crash(client, child), tree[index:])
