@@ -86,10 +86,9 @@ void NodeLink::add_to_frame(SharedCall call, std::uint64_t number, base::TimePoi
   }
   const base::TimePoint deadline =
       std::max({call->deadline, call->receipt_deadline, now + std::chrono::milliseconds{1}});
-  base::append_record(frame_,
-                      request.wants_receipt ? base::RecordKind::offer : base::RecordKind::request,
-                      body_for(*transport_, request),
-                      base::Request{number, base::to_wire_time(deadline)});
+  base::append_record(
+      frame_, request.wants_receipt ? base::RecordKind::offer : base::RecordKind::request,
+      body_for(*transport_, request), base::Request{number, base::to_wire_time(deadline)});
   if (targets_) {
     ++(*targets_)[request.target];
   }

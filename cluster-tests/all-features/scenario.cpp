@@ -165,7 +165,7 @@ void Scenario::sicken(Ailments& ailments) {
   if (sound.empty()) {
     return;
   }
-  const std::string node = sound[random_.below(sound.size())];
+  const std::string& node = sound[random_.below(sound.size())];
   const std::uint64_t choice = random_.below(is_gentle_ ? 2 : 3);
   if (choice == 0) {
     report("pinned actors move", node);
@@ -177,7 +177,7 @@ void Scenario::sicken(Ailments& ailments) {
   } else {
     report("store distant", node);
     ailments.set_round_trip(node, 1100ms + up_to(1s));
-    mend_within(25s, [&ailments, node] { ailments.set_round_trip(node, {}); });
+    mend_within(25s, [&ailments, own = std::string{node}] { ailments.set_round_trip(own, {}); });
   }
 }
 

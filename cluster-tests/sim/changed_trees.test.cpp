@@ -311,6 +311,7 @@ std::string text_of(const SpawnOptions& root) {
          (root.restarts_subtree ? " with subtree" : "");
 }
 
+// NOLINTBEGIN(bugprone-throwing-static-initialization): a throw here fails the tests, as it should
 const Names whole{"app", "cache", "db", "web"};
 const Program rest{.root = {.strategy = Strategy::rest_for_one}};
 const std::vector<SpawnOptions> ordered_roots{
@@ -319,6 +320,7 @@ const std::vector<SpawnOptions> ordered_roots{
     {.restarts_subtree = true},
     {.strategy = Strategy::rest_for_one, .restarts_subtree = true},
     {.strategy = Strategy::one_for_all, .restarts_subtree = true}};
+// NOLINTEND(bugprone-throwing-static-initialization)
 
 // Outages.
 

@@ -202,17 +202,16 @@ void list_stored_states(NodeCore& core, const control::States& request,
       done(rows ? reply_of_page(StateStore::Page{std::move(rows).value()}) : rows.error());
     });
   } else {
-    (*store)->list_page(
-        {request.prefix, request.after, std::min(request.count_max, count_max),
-         request.with_fields},
-        [done = std::move(done), with_fields = request.with_fields,
-         versions = HostedVersions{core.cluster().members()}](auto page) {
-          auto reply = reply_of_page(std::move(page));
-          if (reply && with_fields) {
-            versions.add_to(reply.value());
-          }
-          done(std::move(reply));
-        });
+    (*store)->list_page({request.prefix, request.after, std::min(request.count_max, count_max),
+                         request.with_fields},
+                        [done = std::move(done), with_fields = request.with_fields,
+                         versions = HostedVersions{core.cluster().members()}](auto page) {
+                          auto reply = reply_of_page(std::move(page));
+                          if (reply && with_fields) {
+                            versions.add_to(reply.value());
+                          }
+                          done(std::move(reply));
+                        });
   }
 }
 

@@ -50,8 +50,9 @@ const StopOrder::Sequence& StopOrder::sequence_of(const Tree& tree, const std::s
 bool StopOrder::may_stop_for_good(const std::string& name) const {
   const base::NodeId self = claims_.cluster().self().id;
   return clock_.now() < knows_leavers_at_ ||
-         std::ranges::all_of(hosted_.hosts_of(claims_.place_of(name).kind),
-                             [&self](const base::NodeId& host) { return host == self; });
+         std::ranges::all_of(
+             hosted_.hosts_of(claims_.place_of(name).kind),
+             [&self](const base::NodeId& host) { return host == self; });
 }
 
 /// Whether the name still runs, on a node that is ending it and finds no other holder.
@@ -66,10 +67,12 @@ bool StopOrder::is_about_to_end(const TreeName& name) const {
     return false;
   }
   return clock_.now() < knows_leavers_at_ ||
-         (may_stop_for_good(name.name) &&
-          std::ranges::any_of(claims_.cluster().members(), [record](const auto& member) {
-            return member.id == record->holder && member.leaving && registry::is_live(member);
-          }));
+         (may_stop_for_good(name.name) && std::ranges::any_of(
+                                              claims_.cluster().members(),
+                                              [record](const auto& member) {
+                                                return member.id == record->holder &&
+                                                       member.leaving && registry::is_live(member);
+                                              }));
 }
 
 }  // namespace troupe::node

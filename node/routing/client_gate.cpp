@@ -10,8 +10,8 @@ namespace troupe::node {
 
 namespace {
 
-/// Python names its connections py-PROCESS-CONNECTION; see docs/wire-protocol.md. Empty for any other
-/// name.
+/// Python names its connections py-PROCESS-CONNECTION; see docs/wire-protocol.md. Empty for any
+/// other name.
 std::string process_of_client(const std::string& name) {
   return name.starts_with("py-") ? name.substr(0, name.rfind('-')) : "";
 }
