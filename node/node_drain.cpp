@@ -349,12 +349,14 @@ control::DrainReply NodeDrain::account() const {
       reply.moved += held.actors;
       continue;
     }
-    if (held.is_pool && record->state == registry::NameState::unplaced) {
+    // A member that has not heard of the leaving yet may have given the slot back to this node.
+    const bool awaits_host = record->state == registry::NameState::unplaced ||
+                             record->state == registry::NameState::starting;
+    if (held.is_pool && awaits_host) {
       continue;  // its jobs are stored with their senders, and its other messages count by
                  // themselves
     }
-    if (held.remembers && !parts_.is_store_temporary() &&
-        record->state == registry::NameState::unplaced) {
+    if (held.remembers && !parts_.is_store_temporary() && awaits_host) {
       base::log(LogLevel::info, "node", "'{}' is stored, and continues when a node hosts it{}",
                 held.first_names.front(),
                 held.actors > 1 ? fmt::format(", like {} more of its slot", held.actors - 1) : "");

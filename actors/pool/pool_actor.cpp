@@ -260,6 +260,10 @@ std::size_t PoolActor::waiting() const {
 }
 
 bool PoolActor::is_full() const {
+  // A crew that ends returns what is in its mailbox now, before its pool's actor has moved (G12).
+  if (is_ending_) {
+    return false;
+  }
   // What is held back from a crew's free room does not close the mailbox to other keys.
   const bool has_crews = queued_for_keys_ > 0 && !workers_.empty() && workers_.front()->is_pool;
   const std::size_t spared = has_crews ? workers_.front()->room / 2 : 0;

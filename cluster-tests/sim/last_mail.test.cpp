@@ -152,7 +152,8 @@ TEST_F(LastNode, HandlesTheTellsAndAsksOfEachKindOfActor) {
   EXPECT_EQ(drain("n1").names_left, Route{"plain/1"}) << "only its memory is lost";
   for (std::size_t i = 0; i < names.size(); ++i) {
     EXPECT_EQ(ground(names[i]), 101) << names[i];
-    EXPECT_TRUE(asks[i]->result && asks[i]->result->ok()) << names[i];
+    const auto& result = asks[i]->result;
+    EXPECT_TRUE(result && result->ok()) << names[i];
   }
 }
 

@@ -542,12 +542,17 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
       });
     }
     const auto open = cell.open_handlers(waited);
-    const bool has_mail = mail && mail->has_work;
+    // Such as the reader of an endless stream. Only its end frees its mailbox, and its writer.
+    const bool lingers =
+        pass && !cell.parts().tasks.empty() && open.coroutines == 0 && open.replies == 0;
+    const bool has_mail = mail && mail->has_work && !lingers;
+    const bool has_handlers = is_open(open) && !lingers;
     const Progress seen{.actor = cell.id(),
-                        .is_open = is_open(open) || has_mail || (is_last_host && open.awaits_job),
+                        .is_open = has_handlers || has_mail || (is_last_host && open.awaits_job),
                         .handlers = std::max(open.coroutines, open.replies),
                         .job_nodes = nodes_with_jobs_of(cell),
-                        .has_own_work = has_mail || open.coroutines > 0 || open.replies > 0};
+                        .has_own_work = has_mail || open.coroutines > 0 || open.replies > 0,
+                        .lingers = lingers};
     loop_.post([this, name, seen, children, mail] { on_inspected(name, seen, children, mail); });
   });
 }
@@ -593,7 +598,8 @@ void Drainer::on_inspected(const std::string& name, Progress progress,
   progress.is_kept_overdue = awaits_jobs && is_overdue_;
   // Further mail may come for an idle actor, and a new object would lack its memory and its
   // subscriptions. But its end needs time too.
-  const bool awaits_mail = mail && !mail_.is_done() && system_.clock().now() < last_handlers_at_;
+  const bool awaits_mail =
+      mail && !mail_.is_done() && !progress.lingers && system_.clock().now() < last_handlers_at_;
   // In an open slot it would start again, and begin its next long handler.
   const bool awaits_slot = keeper_.keeps(*catalog_.activations().at(name).slot);
   if (progress.is_open || awaits_mail || awaits_slot) {

@@ -94,6 +94,7 @@ class Drainer {
     std::set<base::NodeId> job_nodes{};     ///< where its jobs run
     bool is_kept_overdue = false;
     bool has_own_work = false;  ///< for LastMail; its children do not count
+    bool lingers = false;       ///< it has coroutines, but none for which a drain waits
   };
   /// An actor that works on, and may still have a handler from before the drain.
   struct Earlier {

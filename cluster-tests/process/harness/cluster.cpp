@@ -128,13 +128,15 @@ void Cluster::start_nodes(std::size_t count, const Words& flags) {
 }
 
 void Cluster::wait_for_nodes(std::size_t count) {
+  // A node that a test has frozen twice is `unsteady`, and ready only after 30 s as a member.
+  constexpr base::Duration ready_max = form_max + std::chrono::seconds{30};
   std::list<std::unique_ptr<Process>> waiting;
   for (const auto& name : running()) {
     waiting.push_back(begin({"-s", address(name), "wait", "--for", "ready", "--for",
-                             "nodes=" + std::to_string(count), "--timeout", "30s"}));
+                             "nodes=" + std::to_string(count), "--timeout", "60s"}));
   }
   for (const auto& wait : waiting) {
-    const Ran ran = finish(*wait, form_max + std::chrono::seconds{10});
+    const Ran ran = finish(*wait, ready_max + std::chrono::seconds{10});
     ASSERT_EQ(ran.exit_code, 0) << ran.text();
   }
 }
