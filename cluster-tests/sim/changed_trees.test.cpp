@@ -27,8 +27,8 @@ namespace {
 using namespace std::chrono_literals;
 using actors::SpawnOptions;
 using actors::Strategy;
-using testing::HasSubstr;
-using testing::Not;
+using ::testing::HasSubstr;
+using ::testing::Not;
 using Names = std::vector<std::string>;
 namespace control = node::control;
 
@@ -461,7 +461,7 @@ TEST(DownNames, IncludeThoseOutsideOfATree) {
   site.crash("app");
   site.run_for(70s);
   EXPECT_THAT(site.complaints(), HasSubstr("'typo' (no node hosts it)"));
-  EXPECT_THAT(site.complaints(), testing::ContainsRegex("'app' .[a-z ]+: connection refused"));
+  EXPECT_THAT(site.complaints(), ::testing::ContainsRegex("'app' .[a-z ]+: connection refused"));
   EXPECT_THAT(site.why("typo"), HasSubstr("no node hosts it"));
 }
 
@@ -568,7 +568,7 @@ TEST(TreeOrder, IncludesAPoolAmongTheChildren) {
   site.start("n1");
   site.run_for(2s);
   EXPECT_EQ(site.count_up("cache").node, "n1");
-  EXPECT_THAT(site.crash("db"), testing::ContainsRegex("!db -web .*[+]db .*[+]web"));
+  EXPECT_THAT(site.crash("db"), ::testing::ContainsRegex("!db -web .*[+]db .*[+]web"));
   site.roll(with(site.program, {"db", "web"}));
   EXPECT_EQ(site.crash("db"), "!db -web +db +web");
 }
@@ -663,9 +663,9 @@ TEST(ChangedTrees, WarnOfHostedChildrenThatAreLeftOver) {
   EXPECT_EQ(site.find("app").tell(Adopt{"app/adopted"}), base::Outcome::accepted);
   site.run_for(1s);
   base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "n1");
-  testing::internal::CaptureStderr();
+  ::testing::internal::CaptureStderr();
   site.roll(with(eight, {"1", "2", "3", "4"}, {"*"}));
-  const std::string log = testing::internal::GetCapturedStderr();
+  const std::string log = ::testing::internal::GetCapturedStderr();
   base::Log::configure(base::LogLevel::off, base::LogFormat::text, "n1");
   EXPECT_THAT(log, HasSubstr("left over: 'app/5', 'app/6', 'app/7', 'app/8'. "));
   EXPECT_EQ(log.find("left over"), log.rfind("left over")) << log;
