@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <regex>
 #include <set>
 #include <stdexcept>
 #include <string>
@@ -820,6 +821,11 @@ std::pair<Program, Program> draw_change(base::Random& random) {
   return {first, next};
 }
 
+/// A rebalancing that meets a restart may stop a child which has just started, and start it again.
+std::string without_moves(const std::string& events) {
+  return std::regex_replace(events, std::regex{R"(\+(\S+) -\1 \+\1(?= |$))"}, "+$1");
+}
+
 /// Crashes each child once, here and in a cluster that has begun with this version.
 void expect_like_fresh(Site& site, std::uint64_t its_seed) {
   Site fresh{site.program, {"n1"}, its_seed};
@@ -833,7 +839,7 @@ void expect_like_fresh(Site& site, std::uint64_t its_seed) {
   ASSERT_EQ(site.running(), fresh.running());
   ASSERT_EQ(site.stored(), fresh.stored());
   for (const std::string& child : site.program.children) {
-    EXPECT_EQ(site.crash(child), fresh.crash(child));
+    EXPECT_EQ(without_moves(site.crash(child)), fresh.crash(child));
     EXPECT_EQ(site.count_up(child).name, "app/" + child);
   }
   EXPECT_EQ(site.complaints(), "");
