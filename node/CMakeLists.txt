@@ -29,6 +29,7 @@ troupe_module(node
     monitoring/topic_listener.hpp monitoring/topic_ring.hpp monitoring/watch_actor.hpp
     monitoring/worker_load.hpp
     names/cluster_store.hpp names/death_book.hpp names/join_report.hpp names/names_access.hpp
+    names/loss_watch.hpp
     names/names_store.hpp names/shared_names.hpp names/steadiness.hpp names/store_identity.hpp
     process/build_id.hpp process/incarnation.hpp process/job_access.hpp process/node_keys.hpp
     process/plugin.hpp process/process_memory.hpp process/seed_watcher.hpp process/signals.hpp
@@ -74,6 +75,7 @@ troupe_module(node
     monitoring/topic_listener.cpp monitoring/topic_ring.cpp monitoring/watch_actor.cpp
     monitoring/worker_load.cpp monitoring/crash_watch.cpp
     names/cluster_store.cpp names/death_book.cpp names/death_note.cpp names/join_report.cpp
+    names/loss_watch.cpp
     names/names_access.cpp names/shared_names.cpp names/steadiness.cpp names/store_identity.cpp
     process/build_id.cpp process/death_watch.cpp process/fatal_signals.cpp process/heap.cpp
     process/incarnation.cpp process/job_access.cpp process/node_keys.cpp process/plugin.cpp
@@ -102,7 +104,7 @@ troupe_module(node
     monitoring/metrics.test.cpp monitoring/otlp_settings.test.cpp monitoring/otlp_verdict.test.cpp
     monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp monitoring/crash_watch.test.cpp
     names/cluster_store.test.cpp names/join_report.test.cpp names/names_access.test.cpp
-    names/shared_names.test.cpp names/steadiness.test.cpp
+    names/loss_watch.test.cpp names/shared_names.test.cpp names/steadiness.test.cpp
     process/heap.test.cpp process/incarnation.test.cpp process/job_access.test.cpp
     process/node_keys.test.cpp process/plugin.test.cpp process/process_memory.test.cpp
     process/seed_watcher.test.cpp process/signals.test.cpp process/stop_signals.test.cpp

@@ -123,6 +123,8 @@ void Hosting::give_order(actors::Names::Order order, const std::string& name,
   FreshStarts& fresh = parts_.names.fresh_starts();
   fresh.remove(name);
   const std::uint64_t start = verb == Orders::Verb::start ? fresh.add(name) : 0;
+  // Only stored actors want to know that an order is recorded.
+  const auto origin = recorded ? Claims::Origin{parts_.system.core().lease().boot()} : std::nullopt;
   const Done done = [this, name, start, recorded = std::move(recorded)](const auto& result) {
     parts_.names.fresh_starts().note_recorded(name, start, parts_.system.clock().now());
     if (recorded && (result.ok() || result.error().code != Errc::closed)) {
@@ -130,7 +132,7 @@ void Hosting::give_order(actors::Names::Order order, const std::string& name,
     }
   };
   const auto time = verb == Orders::Verb::stop ? orders_.time_of_stop(name, parts_.names) : nullptr;
-  parts_.loop.post([this, verb, name, done, time] { orders_.give(verb, name, done, time); });
+  parts_.loop.post([=, this] { orders_.give(verb, name, done, time, origin); });
 }
 
 void Hosting::stop(const std::string& name, Done done) {

@@ -98,10 +98,7 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       hidden_types_(std::move(parts.hidden_types)),
       remember_store_(std::move(parts.remember_store)),
       names_access_({loop_, std::move(parts.open_names), [this] { return other_controls(); },
-                     [this](const registry::StoreAnswer& answer) {
-                       deaths_.on_answer(answer);
-                       apply(cluster_->on_store(answer, clock_.now()));
-                     }}),
+                     [this](const registry::StoreAnswer& answer) { on_store(answer); }}),
       next_incarnation_(std::move(parts.next_incarnation)),
       started_at_(parts.clock.now()),
       watch_(make_watch()) {
@@ -382,10 +379,15 @@ void NodeCore::note_refused_store() {
     return;
   }
   const std::optional<registry::StoreId> other = cluster_->refused_store();
-  if (std::exchange(has_met_other_store_, other.has_value()) && !other) {
+  const std::optional<base::NodeId> copy_user = cluster_->user_of_other_copy();
+  if (std::exchange(has_met_other_store_, other || copy_user) && !other && !copy_user) {
     stay_outside({});
   }
-  if (other) {
+  if (copy_user) {
+    stay_outside("it uses another copy of the store than " + copy_user->name + ": " +
+                 store_text(own_store_) +
+                 ". Let --store lead all nodes to one copy, or remove that node from --seeds");
+  } else if (other) {
     stay_outside("the cluster uses " + store_text(*other) + ", but this node " +
                  store_text(own_store_) +
                  ". Stop the nodes with the wrong store, and give all the same --store; a folder "
@@ -572,6 +574,20 @@ void NodeCore::apply(registry::Effects effects) {
   if (has_joined_ && !knows_names_ && cluster_->has_table()) {
     become_ready();
   }
+}
+
+void NodeCore::on_store(const registry::StoreAnswer& answer) {
+  deaths_.on_answer(answer);
+  // Before the actors of this life start.
+  if (answer.life == id()) {
+    system_.core().lease().set_boot(answer.boot);
+  }
+  // A snapshot that a node of 0.5.0 writes lacks the loss, so this node keeps what it knows.
+  if (answer.lost && answer.lost->before != lost_commits_.before) {
+    lost_commits_ = *answer.lost;
+    store_losses_ = std::max(store_losses_ + 1, lost_commits_.losses);
+  }
+  apply(cluster_->on_store(answer, clock_.now()));
 }
 
 void NodeCore::look_at_store(registry::StoreRequest look) {

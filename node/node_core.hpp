@@ -171,6 +171,7 @@ class NodeCore final : public RouterListener {
   void take_seeds(std::vector<std::string> seeds);
   void apply(registry::Effects effects);
   void look_at_store(registry::StoreRequest look);
+  void on_store(const registry::StoreAnswer& answer);
   void on_ready(const registry::Ready& ready);
   void host_only_what_can_start();
   [[nodiscard]] std::vector<actors::AnyRef> other_controls();
@@ -262,6 +263,7 @@ class NodeCore final : public RouterListener {
   // Cluster thread.
   WorkerGauge workers_;
   CrashWatch crashes_;
+  registry::LostCommits lost_commits_;
   std::unique_ptr<NodeWatch> watch_;
   std::unique_ptr<ScheduleSweep> schedule_sweep_;  ///< null unless this node hosts schedules
   /// The HTTP thread reads it too.
@@ -299,6 +301,7 @@ class NodeCore final : public RouterListener {
   std::shared_ptr<base::StateStore> states_ TROUPE_GUARDED_BY(mutex_);
   std::function<void(const std::string&)> end_request_ TROUPE_GUARDED_BY(mutex_);
   std::atomic<std::int64_t> messages_per_second_{0};
+  std::atomic<std::uint64_t> store_losses_{0};
 };
 
 }  // namespace troupe::node

@@ -236,6 +236,7 @@ Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
     } else {
       if (parts_->names.awaits(answer)) {
         parts_->membership.on_renewal(answer, now);
+        parts_->membership.take_offers(now, out);
         parts_->membership.pace().on_renewal(answer.lives, parts_->names.acts_until(), now);
         if (answer.number == 1) {
           parts_->names.note_unrenewed(parts_->membership.strangers().unrenewed());
@@ -383,6 +384,10 @@ std::vector<Stranger> Cluster::strangers() const {
 }
 std::optional<StoreId> Cluster::refused_store() const {
   return parts_->membership.refused_store();
+}
+
+std::optional<NodeId> Cluster::user_of_other_copy() const {
+  return parts_->membership.user_of_other_copy();
 }
 
 const StoreId& Cluster::store() const {

@@ -151,6 +151,8 @@ class Cluster {
   [[nodiscard]] const StoreId& store() const;
   /// The store of a running cluster that this node has met and must not join.
   [[nodiscard]] std::optional<StoreId> refused_store() const;
+  /// Before Ready: a seed or a former member that runs a cluster on another copy of this store.
+  [[nodiscard]] std::optional<base::NodeId> user_of_other_copy() const;
   /// Before Ready.
   [[nodiscard]] Hindrance hindrance() const;
   /// Empty without ClusterOptions::discovers_by_store.

@@ -43,8 +43,10 @@ struct State {
   bool prefers_kept_store = false;
   /// Nor if the receiver is alone. Only the sender decides that, so that never both give way.
   bool outranks_lone_receiver = false;
+  /// The store does not answer the sender. So it may use the receiver's, although it does not renew.
+  bool lacks_store = false;
   TROUPE_MESSAGE(State, sender, ready, members, store, wants_state, prefers_kept_store,
-                 outranks_lone_receiver)
+                 outranks_lone_receiver, lacks_store)
 };
 
 struct Ping {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/clock.hpp"
 #include "base/ids.hpp"
 #include "base/process_death.hpp"
 #include "base/wire/ids_wire.hpp"
@@ -118,6 +119,14 @@ struct Life {
   TROUPE_MESSAGE(Life, id, renewals, lease, lease_wanted, presence)
 };
 
+/// The last time that the database has lost commits while nodes ran.
+struct LostCommits {
+  base::WallTime after{};  ///< they lie between these two times; zero: not known
+  base::WallTime before{};
+  std::uint64_t losses = 0;  ///< with this one
+  TROUPE_MESSAGE(LostCommits, after, before, losses)
+};
+
 /// Requests and answers get no more records once they are this large. A record is never larger.
 inline constexpr std::size_t store_bytes_max = std::size_t{1} << 20U;
 
@@ -143,8 +152,9 @@ struct StoreAnswer {
   /// Only for a look: those of `lives` that will never renew, and whether the store has ever had one.
   std::vector<base::NodeId> gone{};
   bool was_used = false;
+  std::optional<LostCommits> lost{};
   TROUPE_MESSAGE(StoreAnswer, life, number, ended, boot, revision, more, written, lives, changed,
-                 deaths, unmarked_at, waiting, gone, was_used)
+                 deaths, unmarked_at, waiting, gone, was_used, lost)
 };
 
 }  // namespace troupe::registry

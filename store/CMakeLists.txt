@@ -4,6 +4,7 @@ troupe_module(store
     process_lock.hpp shared_log.hpp state_table.hpp format/progress_mark.hpp
     postgres/postgres_log.hpp postgres/postgres_place.hpp postgres/postgres_table.hpp
     postgres/postgres_finder.hpp postgres/spare_connection.hpp postgres/postgres_writer.hpp
+    postgres/postgres_hosts.hpp postgres/server_choice.hpp postgres/server_history.hpp
     sqlite/sqlite_table.hpp sqlite/sqlite_upgrade.hpp commit_requests.hpp large_saves.hpp
     commit_pace.hpp commit_pipeline.hpp due_lookups.hpp entry_reads.hpp refused_holders.hpp
   SOURCES
@@ -11,7 +12,8 @@ troupe_module(store
     shared_log.cpp
     format/folder_upgrade.cpp format/format.cpp
     postgres/postgres_connection.cpp postgres/postgres_log.cpp postgres/postgres_schema.cpp
-    postgres/postgres_finder.cpp
+    postgres/postgres_finder.cpp postgres/postgres_hosts.cpp postgres/server_choice.cpp
+    postgres/server_history.cpp postgres/server_search.cpp
     postgres/postgres_place.cpp postgres/postgres_table.cpp postgres/postgres_writer.cpp
     sqlite/sqlite_connection.cpp sqlite/sqlite_table.cpp sqlite/sqlite_upgrade.cpp
     sqlite/file_list.cpp sqlite/page_checksums.cpp sqlite/state_file.cpp sqlite/slot_claims.cpp sqlite/state_folder.cpp
@@ -28,6 +30,8 @@ troupe_module(store
     process_lock.test.cpp shared_log.test.cpp state_store.test.cpp
     format/format.test.cpp postgres/postgres_log.test.cpp postgres/postgres_schema.test.cpp
     postgres/postgres_table.test.cpp postgres/spare_connection.test.cpp
+    postgres/postgres_hosts.test.cpp postgres/server_choice.test.cpp
+    postgres/server_history.test.cpp
     sqlite/failed_sync.test.cpp sqlite/recent_heads.test.cpp
     sqlite/folder_model.test.cpp sqlite/sqlite_table.test.cpp sqlite/sqlite_upgrade.test.cpp
     sqlite/state_folder.test.cpp sqlite/state_sweeper.test.cpp copy/folder_export.test.cpp

@@ -24,6 +24,9 @@ class StateMachine {
   /// The database has lost commits that this process has seen. If entries are among them, restore()
   /// follows. Other processes may not notice it, so this must not change the state.
   virtual void on_commits_lost() {}
+  /// All entries of another server are applied, which may lack commits of any process. States wait
+  /// until Log::settle(). This must not change the state either.
+  virtual void on_other_history() {}
 };
 
 /// Puts the entries of several processes into one order and keeps them. Not thread-safe. Its
@@ -43,6 +46,9 @@ class Log {
   /// that were applied outlive a power cut, or with the reason why they may not. Does not wait.
   /// The default is for a log whose append() waits for the disk.
   virtual void sync(const Synced& done) { done({}); }
+  /// Call it after a read() that has succeeded, once each loss of commits is known and in the log.
+  /// States of holders below `epoch_min` are refused from now on.
+  virtual void settle(std::uint64_t /*epoch_min*/) {}
   /// Ends a wait for the network soon; the log is of no use afterwards. Any thread may call it.
   virtual void abandon() {}
 

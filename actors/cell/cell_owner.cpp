@@ -157,7 +157,10 @@ std::optional<bool> CellOwner::hosts_message(const std::string& name, std::uint3
 
 void CellOwner::give_order(Names::Order order, const std::string& name,
                            std::function<void()> recorded) {
-  if (Names* const names = cell_.system().names()) {
+  // The order of a holder from before a loss may be lost itself. The next one gives those that are
+  // stored (G15).
+  if (Names* const names = cell_.system().names();
+      names != nullptr && (epoch() == 0 || epoch() > store_boot())) {
     call_outside([&] { names->give_order(order, name, std::move(recorded)); });
   }
 }
@@ -168,6 +171,10 @@ base::TransitBudget& CellOwner::budget() {
 
 base::ClusterRelease CellOwner::release() const {
   return cell_.system().release();
+}
+
+std::uint64_t CellOwner::store_boot() const {
+  return cell_.system().lease().boot();
 }
 
 const QueueNews* CellOwner::queue_news() const {

@@ -44,6 +44,7 @@ class CellOwner final : public WorkOwner {
 
   [[nodiscard]] base::TransitBudget& budget() override;
   [[nodiscard]] base::ClusterRelease release() const override;
+  [[nodiscard]] std::uint64_t store_boot() const override;
   [[nodiscard]] const QueueNews* queue_news() const override;
   void wake_from_list(std::uint32_t list, std::uint32_t count) override;
 

@@ -32,6 +32,11 @@ class Lease {
   /// The system stops. Named actors end where they would pause.
   void close();
 
+  /// Grows whenever the store went back. Each holder since then has a higher epoch, and each earlier
+  /// one may know of commits that are lost.
+  [[nodiscard]] std::uint64_t boot() const { return boot_.load(std::memory_order_acquire); }
+  void set_boot(std::uint64_t boot) { boot_.store(boot, std::memory_order_release); }
+
   /// A number for the actors that are spawned now. Never 0.
   [[nodiscard]] std::uint8_t life() const { return life_.load(std::memory_order_acquire); }
   /// Whether rule() would say `act`. Cheaper.
@@ -59,6 +64,7 @@ class Lease {
   base::Mutex mutex_;  // also held to write the two above
   bool is_closed_ TROUPE_GUARDED_BY(mutex_) = false;
   std::vector<Paused> paused_ TROUPE_GUARDED_BY(mutex_);
+  std::atomic<std::uint64_t> boot_{0};
 };
 
 }  // namespace troupe::actors

@@ -66,6 +66,7 @@ class Deduplicator final : public WorkTable {
   void end() override;
 
  private:
+  [[nodiscard]] bool is_of_other_history(const StoredDelivery& delivery) const;
   [[nodiscard]] Attempts& attempts();
   [[nodiscard]] std::int64_t wall_ms_at(base::TimePoint time) const;
   void join(OpenRequest& request, ReplyRight& asker) const;

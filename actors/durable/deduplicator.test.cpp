@@ -43,6 +43,20 @@ class DeduplicatorTest : public ::testing::Test {
   Deduplicator::Verdict verdict_;
 };
 
+TEST_F(DeduplicatorTest, RunsADeliveryFromBeforeALossOnlyIfItsSenderHasFoundItAgain) {
+  owner_.oldest_release = base::Release::v0_6;
+  owner_.boot = 50;
+  owner_.its_epoch = 60;
+  for (const DeliverySerial first : {DeliverySerial{1, 1}, {0, 40}, {0, 70}}) {
+    EXPECT_EQ(deliver({.key = {"a", 1, 1}, .first = first}), Verdict::answered);
+    EXPECT_EQ(last_error().kind, AskError::Kind::not_run);
+  }
+  EXPECT_EQ(deliver({.key = {"a", 1, 1}, .first = {0, 50}}), Verdict::run);
+  EXPECT_EQ(deliver({.key = {"b", 51, 1}, .first = {51, 1}}), Verdict::run);
+  owner_.oldest_release = base::Release::v0_5;
+  EXPECT_EQ(deliver({.key = {"c", 1, 1}, .first = {1, 1}}), Verdict::run);
+}
+
 TEST_F(DeduplicatorTest, RunsADeliveryOnceAndInOrder) {
   const StoredDelivery first{.key = {"a", 1, 1}, .wants_reply = true};
   const StoredDelivery second{.key = {"a", 1, 2}, .previous = {1, 1}, .first = {1, 1}};

@@ -211,6 +211,11 @@ void Deliveries::send_next(const std::string& to, Queue& queue, base::Bytes larg
   if (!queue.unstored.empty()) {
     content.first = std::min(content.first, *queue.unstored.begin());
   }
+  // This holder has found it in the store after a loss. A copy that is still on its way from before
+  // says otherwise; see Deduplicator::is_of_other_history().
+  if (content.key.epoch != 0 && content.key.epoch < owner.store_boot()) {
+    content.first = {0, std::min(owner.store_boot(), owner.epoch())};
+  }
   const bool wants_reply = content.wants_reply;
   Envelope request = queue.is_urgent
                          ? request_of(UrgentDelivery{std::move(content), size_}, owner.id())

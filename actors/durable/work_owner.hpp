@@ -115,6 +115,8 @@ class WorkOwner {
   // The node.
   [[nodiscard]] virtual base::TransitBudget& budget() = 0;
   [[nodiscard]] virtual base::ClusterRelease release() const = 0;
+  /// See Lease::boot().
+  [[nodiscard]] virtual std::uint64_t store_boot() const = 0;
   /// The work of this actor goes on, so that of others on its list can.
   virtual void wake_from_list(std::uint32_t list, std::uint32_t count) = 0;
   /// Null outside of a node.

@@ -95,7 +95,8 @@ struct StoredDelivery {
   base::Bytes body{};
   /// The receiver must have answered this one before. Zero if the sender waits for no earlier one.
   DeliverySerial previous{};
-  /// The sender has stored all answers before this one, so the receiver may forget them.
+  /// The sender has stored all answers before this one, so the receiver may forget them. If the
+  /// store went back since `key` was made, this has no epoch, and Lease::boot() as its number.
   DeliverySerial first{};
   /// The receiver refuses it, unless it has handled it.
   bool is_recalled = false;

@@ -174,7 +174,8 @@ Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&
     const auto read =
         place_.url.empty()
             ? store::export_folder(place_.folder, writer.names(), visitor, command_.skips_damaged)
-            : store::export_postgres({place_.url, place_.cluster}, writer.names(), visitor);
+            : store::export_postgres({place_.url, place_.cluster}, writer.names(), visitor,
+                                     [this](const auto& text) { output_.warn_once({text}); });
     progress_.clear();
     if (!read) {
       return problem_of_store("the store cannot be read", read.error());

@@ -113,7 +113,8 @@ class SimulatedNames::Access final : public node::NamesStore {
 
 std::unique_ptr<node::NamesStore> SimulatedNames::open(const registry::StoreId& store,
                                                        const base::NodeId& life) {
-  return std::make_unique<Access>(*this, store.number, life);
+  const auto copy = copies.find(life.name);
+  return std::make_unique<Access>(*this, copy == copies.end() ? store.number : copy->second, life);
 }
 
 base::TimePoint SimulatedNames::next_event() const {
@@ -148,7 +149,13 @@ void SimulatedNames::ask(std::uint64_t store, const base::NodeId& life,
     if (clock_.now() >= own.synced_at + std::chrono::seconds{1}) {
       (void)sync_now(own);
     }
+    if (on_access) {
+      on_access(life, own.state);
+    }
     own.state.apply(life, request);
+    if (on_access) {
+      on_access(life, own.state);
+    }
     own.log.emplace_back(life, request);
     const bool waits_for_sync =
         own.has_failed_sync || request.number == 1 || own.state.has_outrun(own.synced_revision);

@@ -31,6 +31,8 @@ class SimulatedNames {
   /// Each store loses some of the requests since its last sync, and begins a new boot with a
   /// calendar that is behind. End the nodes first, or wait for their leases.
   void cut_power();
+  /// Of the store with this StoreId::number. cut_power() forgets a change that is made here.
+  [[nodiscard]] registry::StoreState& state(std::uint64_t store) { return stores_[store].state; }
 
   /// Until this time, requests are lost.
   base::TimePoint down_until;
@@ -44,6 +46,10 @@ class SimulatedNames {
   /// As on one machine. Otherwise only a witness or the lease ends the life of a killed node.
   bool proves_deaths = true;
   std::uint64_t requests = 0;  ///< so far, of all nodes
+  /// By the name of a node: the number of the store that it reaches, whichever it asks for.
+  std::map<std::string, std::uint64_t> copies;
+  /// Called before and after each request of a life is applied.
+  std::function<void(const base::NodeId&, registry::StoreState&)> on_access;
 
  private:
   /// A store and its disk.

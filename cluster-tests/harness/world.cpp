@@ -307,7 +307,8 @@ bool World::run_life(Life& life) {
                          life.name + " " + std::to_string(now().time_since_epoch().count() / 1000));
   }
   bool did = false;
-  if (const auto states = life.states.lock(); states && states->next_event() <= now()) {
+  if (const auto states = life.states.lock();
+      states && states->next_event() <= now() && !held_stores.contains(life.name)) {
     states->run_until(now());
     did = true;
   }
@@ -375,7 +376,7 @@ void World::step(base::TimePoint latest) {
     if (!life->is_frozen) {
       next = std::min(next, life->is_woken ? now() : life->due);
       const auto states = life->states.lock();
-      next = states ? std::min(next, states->next_event()) : next;
+      next = states && !held_stores.contains(name) ? std::min(next, states->next_event()) : next;
     }
   }
   ++instants_;

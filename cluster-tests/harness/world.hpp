@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -86,6 +87,8 @@ class World {
 
   /// Called for every new node before it starts, to register kinds.
   std::function<void(node::Node&)> prepare;
+  /// The requests of these nodes for states wait.
+  std::set<std::string> held_stores;
 
   /// Starts a node, which must not run yet. It gets a new incarnation.
   node::Node& start(const std::string& name, StartOptions options = {});

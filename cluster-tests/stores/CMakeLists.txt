@@ -21,11 +21,19 @@ foreach(name applications backup class_changes deployment failover full_disk goi
   set_tests_properties(stores.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600 ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/clients/python;TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
 endforeach()
+# troupe_store_script(NAME SCRIPT CLASSES [CONFIGURATIONS …])
+function(troupe_store_script name script classes)
+  add_test(NAME ${name} ${ARGN}
+    COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${script}.test.py ${classes})
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1500 ENVIRONMENT
+    "PYTHONPATH=${PROJECT_SOURCE_DIR}/clients/python;TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
+endfunction()
+troupe_store_script(stores.standbys standbys "Failovers;TwoServers")
 # These take minutes, so only `ctest -C endurance` runs them.
 foreach(name SickMachine SickNetwork)
-  add_test(NAME endurance.${name} CONFIGURATIONS endurance
-    COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/sick_nodes.test.py ${name})
-  set_tests_properties(endurance.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1500 ENVIRONMENT
-    "TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
+  troupe_store_script(endurance.${name} sick_nodes ${name} CONFIGURATIONS endurance)
 endforeach()
-troupe_cluster_tests(BUSY stores.applications stores.deployment stores.failover stores.witness)
+troupe_store_script(endurance.DeadSessions standbys DeadSessions CONFIGURATIONS endurance)
+# It needs the packages patroni, python3-etcd and etcd-server: `ctest -C patroni -R patroni`.
+troupe_store_script(stores.patroni patroni UnderPatroni CONFIGURATIONS patroni)
+troupe_cluster_tests(BUSY stores.standbys stores.applications stores.deployment stores.failover stores.witness)

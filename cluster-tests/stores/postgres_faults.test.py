@@ -5,7 +5,7 @@ import signal
 import unittest
 
 from nodes import Node, StoreTest, eventually
-from servers import Pooler, Server, url_of_all
+from servers import Pooler, Server
 
 WAITING_SAVES = "FROM pg_stat_activity WHERE wait_event='SyncRep' AND query LIKE '%state_save%'"
 EPOCH = "SELECT epoch FROM troupe.troupe_state WHERE name='counter/a'"
@@ -106,7 +106,7 @@ class Faults(StoreTest):
         first.add("a", 1)
         copy = Server(self, primary)
         copy.promote()
-        second = Node(self, "n2", "--store", url_of_all(copy, primary), "--seeds", first.address())
+        second = Node(self, "n2", "--store", copy.url(), "--seeds", first.address())
         second.stays_outside("another copy of the store than n1")
         self.assertEqual(first.add("a", 1), 2)
 

@@ -18,7 +18,7 @@ PGBOUNCER = Path("/usr/sbin/pgbouncer")
 if not SERVERS or not PGBOUNCER.exists():
     print("skipped: PostgreSQL or PgBouncer is not installed")
     sys.exit(77)
-TOOLS = SERVERS[-1].parent
+TOOLS = Path(os.environ.get("TROUPE_POSTGRES_BIN", SERVERS[-1].parent))
 AS_OWNER = ["setpriv", "--pdeathsig", "QUIT"]
 if os.geteuid() == 0:
     AS_OWNER += ["--reuid", "postgres", "--regid", "postgres", "--clear-groups"]
@@ -90,10 +90,29 @@ class Server(Endpoint):
         super().__init__(test, port)
         self.data = self.folder / "data"
         if primary:
-            run_as_owner(TOOLS / "pg_basebackup", "-NRcfast", "-d", primary.url(), "-D", self.data)
+            self.follow(primary)
         else:
             run_as_owner("cp", "-a", empty_database(), self.data)
+            self.start()
+
+    def follow(self, primary: Endpoint) -> None:
+        """Starts anew as a standby, under the name that the manual gives it."""
+        shutil.rmtree(self.data, ignore_errors=True)
+        name = re.findall(r"application_name=\w+", from_manual("pg_basebackup"))[0]
+        source = f"{primary.url()}&{name}"
+        run_as_owner(TOOLS / "pg_basebackup", "-NRcfast", "-d", source, "-D", self.data)
         self.start()
+
+    def await_replay(self, primary: Endpoint) -> None:
+        end = primary.sql("SELECT pg_current_wal_lsn()")
+        has_all = f"SELECT 1 WHERE pg_last_wal_replay_lsn()>='{end}'"
+        eventually(lambda: self.sql(has_all), "the standby")
+
+    def stop(self) -> None:
+        """Its standbys get all commits."""
+        if self.process:
+            self.process.send_signal(signal.SIGINT)
+            self.process.wait()
 
     def start(self, *flags: str) -> None:
         place = ["-h", "", f"-k{self.folder}", f"-p{self.port}", "--wal_keep_size=256MB"]
@@ -139,5 +158,7 @@ class Pooler(Endpoint):
             self.process.wait()
 
 
-def url_of_all(*servers: Server) -> str:
-    return "postgresql://postgres@/postgres?host=" + ",".join(str(each.folder) for each in servers)
+def url_of_all(*servers: Endpoint) -> str:
+    hosts = ",".join(str(each.folder) for each in servers)
+    ports = ",".join(str(each.port) for each in servers)
+    return f"postgresql://postgres@/postgres?host={hosts}&port={ports}"

@@ -66,6 +66,16 @@ tests:
           - { labels: '{alertname="TroupeNodeFlaps",instance="a"}', value: 1 }
           - { labels: '{alertname="TroupeStartsFail",instance="a"}', value: 1 }
           - { labels: '{alertname="TroupeCrashesOnFewNodes",instance="a"}', value: 1 }
+  - name: lost commits raise one alert for the cluster
+    interval: 1m
+    input_series:
+      - { series: 'troupe_condition{code="commits_lost",job="one",instance="a"}', values: 0 1 }
+      - { series: 'troupe_condition{code="commits_lost",job="one",instance="b"}', values: 0 1 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{alertname="TroupeCommitsLost",severity="critical"}', value: 1 }
   - name: healthy work raises no alert
     interval: 1m
     input_series:

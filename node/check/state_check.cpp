@@ -133,7 +133,8 @@ base::Result<void> visit_store(const Config& config, store::StoreVisitor& visito
   }
   IgnoredNames names;
   if (store::is_database_url(config.store)) {
-    return store::export_postgres({config.store, config.cluster}, names, visitor);
+    const auto warn = [](const std::string& text) { std::cerr << "warning: " << text << '\n'; };
+    return store::export_postgres({config.store, config.cluster}, names, visitor, warn);
   }
   const auto folder = folder_to_check(config);
   return folder ? store::export_folder(*folder, names, visitor) : folder.error();

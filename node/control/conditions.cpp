@@ -10,18 +10,19 @@
 
 #include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
+#include "base/text/time_text.hpp"
 
 namespace troupe::node {
 
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 22> condition_codes{
+constexpr std::array<std::string_view, 23> condition_codes{
     "hanging",       "leaving",          "joining",      "paused",     "store_failing",
     "workers_stuck", "store_damaged",    "names_down",   "store_slow", "pinned",
     "jobs_stuck",    "overloaded",       "old_snapshot", "quarantine", "starts_failing",
     "crashing",      "process_shortage", "old_member",   "split",      "foreign_seed",
-    "store_distant", "unsteady"};
+    "store_distant", "unsteady",         "commits_lost"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));
@@ -56,6 +57,19 @@ base::LogLevel level_of(Conditions::Code code) {
 
 }  // namespace
 
+std::string lost_commits_text(const registry::LostCommits& lost, base::WallTime now) {
+  const base::WallTime ends_at = lost.before + std::chrono::days{1};
+  if (lost.losses == 0 || now >= ends_at) {
+    return {};
+  }
+  const std::string before = base::exact_text(std::chrono::ceil<std::chrono::seconds>(lost.before));
+  const std::string after = base::exact_text(std::chrono::floor<std::chrono::seconds>(lost.after));
+  return fmt::format(
+      "the database went back, and changes that were confirmed {} may be lost; check what clients "
+      "were told then. This condition ends a day after that",
+      lost.after == base::WallTime{} ? "before " + before : "between " + after + " and " + before);
+}
+
 Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Conditions& before)
     : now_(now) {
   if (symptoms.heartbeat <= now - failing_after) {
@@ -87,6 +101,7 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   add(Code::foreign_seed, {now, symptoms.foreign_seed});
   add(Code::store_distant, {now, symptoms.store_distant});
   add(Code::unsteady, {now, symptoms.unsteady, true});
+  add(Code::commits_lost, {now, symptoms.lost_commits});
   add(Code::pinned, {now, symptoms.pins});
   // It stays ready: a balancer would only send the same requests by way of another node. But a
   // node that stays stuck at its bound should take on no clients. It stays live, because a restart

@@ -12,6 +12,7 @@
 #include "base/cluster_release.hpp"
 #include "base/state_store.hpp"
 #include "protocol/control_protocol.hpp"
+#include "registry/store.hpp"
 
 namespace troupe::node {
 
@@ -42,7 +43,11 @@ struct Symptoms {
   std::string store_distant{};  ///< see Cluster::store_lag()
   std::string unsteady{};       ///< see Steadiness
   std::string crashes{};        ///< see CrashWatch
+  std::string lost_commits{};   ///< see lost_commits_text()
 };
+
+/// Empty once the loss is a day old, which is long enough for every shift to see it.
+[[nodiscard]] std::string lost_commits_text(const registry::LostCommits& lost, base::WallTime now);
 
 /// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
 /// all show this list, and judge nothing themselves.
@@ -71,6 +76,7 @@ class Conditions {
     foreign_seed,
     store_distant,
     unsteady,
+    commits_lost,
   };
   struct Condition {
     base::TimePoint since{};

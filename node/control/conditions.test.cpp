@@ -24,6 +24,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{.unsteady = "twice"}, "live unsteady"},
       {{.failing_starts = "actors fail to start"}, "live ready starts_failing"},
       {{.crashes = "actors keep crashing"}, "live ready crashing"},
+      {{.lost_commits = "went back"}, "live ready commits_lost"},
       {{.left_threads = 31}, "live ready jobs_stuck"},
       {{.quarantined = {{"renderers", {"n2"}}}}, "live ready quarantine"},
       {{.left_threads = 32}, " hanging jobs_stuck"},
@@ -53,6 +54,14 @@ TEST(Conditions, FollowFromTheSymptoms) {
     }
     EXPECT_EQ(seen, expected);
   }
+}
+
+TEST(Conditions, TellTheSpanOfALossForADay) {
+  const registry::LostCommits lost{base::WallTime{1500ms}, base::WallTime{8500ms}, 1};
+  EXPECT_NE(lost_commits_text(lost, base::WallTime{24h})
+                .find("between 1970-01-01T00:00:01Z and 1970-01-01T00:00:09Z"),
+            std::string::npos);
+  EXPECT_EQ(lost_commits_text(lost, base::WallTime{24h + 9s}), "");
 }
 
 TEST(Conditions, KeepTheirBeginningWhileTheyLast) {

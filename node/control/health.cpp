@@ -212,6 +212,7 @@ void NodeCore::note_conditions() {
   crashes_.look(system_.core().observer().events(), clock_.now());
   // Slots whose starts fail may have moved on already, and then a drain is the wrong advice.
   symptoms.crashes = crashes_.text(id().name, !symptoms.failing_starts.empty());
+  symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());
   if (system_.core().release().is_before(base::Release::v0_4)) {
     for (const registry::Member& member : cluster_->members()) {
       const base::Release release = registry::release_of(member).value_or(base::Release::v0_4);
@@ -293,6 +294,7 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   const base::TimePoint now = clock_.now();
   snapshot.store_oldest = now - std::min(now, store.oldest_since);
   snapshot.commits = store.commits;
+  snapshot.store_losses = store_losses_.load(std::memory_order_relaxed);
   snapshot.kinds = system_.core().observer().figures();
   for (const auto& kind : kinds_.all()) {
     snapshot.kinds.try_emplace(kind->counted_type->kind);  // so that its first failure is a rise

@@ -13,6 +13,8 @@ using base::Error;
 
 namespace {
 
+constexpr base::Duration table_poll = std::chrono::milliseconds{100};
+
 registry::Claim claim_for(std::uint64_t token, const Place& place, const std::string& placement) {
   return {.token = token,
           .name = place.slot,
@@ -116,11 +118,32 @@ void Claims::withdraw(const std::string& name, Done done) {
   }
 }
 
-void Claims::note(registry::TreeEvent event, Done done) {
+bool Claims::may_be_lost(Origin origin) const {
+  return origin && *origin != system_.core().lease().boot();
+}
+
+Error Claims::lost_order() {
+  return {Errc::refused, "the store went back, and may have lost this order"};
+}
+
+void Claims::note(registry::TreeEvent event, Done done, Origin origin) {
   if (done) {
     event.token = open(std::move(done), Lasts::power_cut);
     if (event.token != 0) {
       requests_.at(event.token).event = event;
+      requests_.at(event.token).origin = origin;
+    }
+  }
+  if (const auto request = requests_.find(event.token);
+      request != requests_.end() && request->second.origin) {
+    if (may_be_lost(request->second.origin)) {
+      finish({event.token, lost_order()});
+      return;
+    }
+    // Only the next life learns whether the store went back.
+    if (!cluster().has_table()) {
+      run_after(system_, table_poll, [this, event] { note(event); });
+      return;
     }
   }
   if (!is_closed_) {

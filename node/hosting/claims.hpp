@@ -47,6 +47,9 @@ class Claims {
   using Done = std::function<void(const base::Result<control::NameRow>&)>;
   /// Takes a name that was granted to this node, in place of the usual start.
   using Grant = std::function<void(const registry::Record&)>;
+  /// Of an order that a stored actor has given: Lease::boot() at that time. If the store goes back,
+  /// the order fails, and the actor's next holder gives it again unless it is lost (G15).
+  using Origin = std::optional<std::uint64_t>;
   static constexpr base::Duration grant_wait_max = std::chrono::seconds{10};
 
   Claims(Registry registry, actors::ActorSystem& system, const HostedKinds& hosted)
@@ -61,7 +64,7 @@ class Claims {
   /// Ends when the name is free.
   void withdraw(const std::string& name, Done done);
   /// `done` may be empty. An event that was lost keeps its request when it is noted again.
-  void note(registry::TreeEvent event, Done done = nullptr);
+  void note(registry::TreeEvent event, Done done = nullptr, Origin origin = {});
   /// See registry::Cluster::set().
   void set(registry::Settings change, Done done);
 
@@ -81,6 +84,8 @@ class Claims {
   /// The node has left or ends: requests fail with `closed`, and nothing is reported any more.
   void close();
 
+  [[nodiscard]] bool may_be_lost(Origin origin) const;
+  [[nodiscard]] static base::Error lost_order();
   [[nodiscard]] bool is_closed() const { return is_closed_; }
   /// Whether a result waits for the disk.
   [[nodiscard]] bool awaits_sync() const { return unsynced_ > 0; }
@@ -103,6 +108,7 @@ class Claims {
     Grant grant;
     Lasts lasts = Lasts::power_cut;
     std::optional<registry::TreeEvent> event{};  ///< noted again if the store loses it
+    Origin origin{};                             ///< of that event
   };
 
   /// Returns the token, or 0 if the request has failed already.

@@ -65,13 +65,14 @@ Orders::StopTime Orders::time_of_stop(const std::string& name, NameDirectory& na
   return time;
 }
 
-void Orders::give(Verb verb, const std::string& name, Claims::Done done, StopTime ordered) {
+void Orders::give(Verb verb, const std::string& name, Claims::Done done, StopTime ordered,
+                  Claims::Origin origin) {
   if (ordered && catalog_.actor_of(name)) {
     // This actor is older, even if the clock has not moved since its start.
     *ordered = system_.clock().now() + one_stamp;
   }
   add({verb, name, done ? std::vector{std::move(done)} : std::vector<Claims::Done>{},
-       std::move(ordered)});
+       std::move(ordered), origin});
 }
 
 bool Orders::defer_behind_stop(const std::string& name, const std::function<void()>& then) {
@@ -108,9 +109,12 @@ void Orders::resume() {
     add(std::move(order));
   }
   for (auto next = unhosted_.begin(); next != unhosted_.end();) {
+    const Claims::Origin origin = next->second.origin;
     const std::string name = next++->first;
-    if (!claims_.place_of(name).kind.empty() && !lines_.contains(name)) {
-      give(Verb::start, name, nullptr);
+    if (claims_.may_be_lost(origin)) {
+      unhosted_.extract(name).mapped()(Claims::lost_order());
+    } else if (!claims_.place_of(name).kind.empty() && !lines_.contains(name)) {
+      give(Verb::start, name, nullptr, {}, origin);
     }
   }
 }
@@ -125,17 +129,28 @@ std::set<std::string> Orders::unhosted() const {
 
 void Orders::carry_out(const std::string& name) {
   std::list<Order>& line = lines_.at(name);
+  // Only the next life learns whether the store went back.
+  if (line.front().origin && !claims_.cluster().has_table()) {
+    finish(name, Error{Errc::unavailable, "this node joins again"});
+    return;
+  }
+  if (claims_.may_be_lost(line.front().origin)) {
+    take_first(name)(Claims::lost_order());
+    return;
+  }
   if (const auto earlier = unhosted_.extract(name)) {
     std::vector<Claims::Done>& waiting = line.front().waiting;
     waiting.insert(waiting.begin(), earlier.mapped().waiting.begin(),
                    earlier.mapped().waiting.end());
   }
   // The registry keeps the order of all events of a tree, so they need not wait for each other.
-  while (!line.empty() && pass_to_tree(line.front())) {
+  while (!line.empty() && !claims_.may_be_lost(line.front().origin) && pass_to_tree(line.front())) {
     line.pop_front();
   }
   if (line.empty()) {
     lines_.erase(name);
+  } else if (claims_.may_be_lost(line.front().origin)) {
+    take_first(name)(Claims::lost_order());
   } else if (line.front().verb == Verb::start) {
     start(name);
   } else {
@@ -153,18 +168,19 @@ bool Orders::pass_to_tree(const Order& order) {
       return line != lines_.end() ? line->second.back().verb == Verb::start
                                   : unhosted_.contains(name);
     };
-    return trees_.start(order.name, is_starting, order);
+    return trees_.start(order.name, is_starting, order, order.origin);
   }
   if (!trees_.contains(order.name)) {
     return false;
   }
-  trees_.stop(order.name, [this, order](const auto& result) {
+  const Claims::Done recorded = [this, order](const auto& result) {
     if (result.ok() && order.verb == Verb::stop_and_wait) {
       trees_.await_end(order.name, order);
     } else {
       order(result);
     }
-  });
+  };
+  trees_.stop(order.name, recorded, order.origin);
   return true;
 }
 

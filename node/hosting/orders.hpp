@@ -55,8 +55,9 @@ class Orders {
   using StopTime = std::shared_ptr<std::atomic<base::TimePoint>>;
   /// For the thread that orders the stop, before it sends anything else.
   [[nodiscard]] StopTime time_of_stop(const std::string& name, NameDirectory& names) const;
-  /// `done` may be empty, and so may `ordered`, which then spares none.
-  void give(Verb verb, const std::string& name, Claims::Done done, StopTime ordered = {});
+  /// `done` may be empty, and so may `ordered`, which then spares none. See Claims::Origin.
+  void give(Verb verb, const std::string& name, Claims::Done done, StopTime ordered = {},
+            Claims::Origin origin = {});
   /// If the last order for the name is a stop under way, calls `then` after it, and returns true.
   [[nodiscard]] bool defer_behind_stop(const std::string& name, const std::function<void()>& then);
   /// The node knows the names of its cluster now, or a member may host other names.
@@ -74,6 +75,7 @@ class Orders {
     std::string name;
     std::vector<Claims::Done> waiting;
     StopTime ordered{};
+    Claims::Origin origin{};
     void operator()(const base::Result<control::NameRow>& result) const;
   };
 

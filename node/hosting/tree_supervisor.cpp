@@ -229,7 +229,7 @@ std::vector<std::string> TreeSupervisor::started_above(const std::string& name, 
 }
 
 bool TreeSupervisor::start(const std::string& name, const IsStarting& is_starting,
-                           const Claims::Done& recorded) {
+                           const Claims::Done& recorded, Claims::Origin origin) {
   std::vector<std::string> above = started_above(name, is_starting);
   if (above.empty() && !contains(name)) {
     return false;
@@ -245,12 +245,14 @@ bool TreeSupervisor::start(const std::string& name, const IsStarting& is_startin
                [this, entry = starting_.insert(name), recorded](const auto& result) {
                  starting_.erase(entry);
                  recorded(result);
-               });
+               },
+               origin);
   return true;
 }
 
-void TreeSupervisor::stop(const std::string& name, const Claims::Done& recorded) {
-  claims_.note({.kind = TreeEvent::Kind::stop, .name = name}, recorded);
+void TreeSupervisor::stop(const std::string& name, const Claims::Done& recorded,
+                          Claims::Origin origin) {
+  claims_.note({.kind = TreeEvent::Kind::stop, .name = name}, recorded, origin);
 }
 
 void TreeSupervisor::await_end(const std::string& name, const Claims::Done& done) {

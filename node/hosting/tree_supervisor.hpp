@@ -44,9 +44,10 @@ class TreeSupervisor final : public Supervision {
   /// Lets a name always run, below the nearest started name above it. Returns false, and calls
   /// nothing, if that makes no tree. `is_starting` knows of starts that the registry does not show.
   using IsStarting = std::function<bool(const std::string&)>;
-  bool start(const std::string& name, const IsStarting& is_starting, const Claims::Done& recorded);
+  bool start(const std::string& name, const IsStarting& is_starting, const Claims::Done& recorded,
+             Claims::Origin origin = {});
   /// Ends a name of a tree, and before it all below it.
-  void stop(const std::string& name, const Claims::Done& recorded);
+  void stop(const std::string& name, const Claims::Done& recorded, Claims::Origin origin = {});
   /// After a recorded stop(): calls `done` when the name has ended, or was started again.
   void await_end(const std::string& name, const Claims::Done& done);
 

@@ -23,6 +23,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read a stored state"
           description: "'troupe store check' lists the damage."
+      - alert: TroupeCommitsLost
+        # All nodes of a cluster have the condition, for a day.
+        expr: max by (cluster, namespace, job) (troupe_condition{code="commits_lost"}) == 1
+        for: 0s
+        labels: { severity: critical }
+        annotations:
+          summary: "The database went back, and confirmed changes may be lost"
+          description: "'troupe status' shows the span of time."
       - alert: TroupeWorkersStuck
         expr: max without (code) (troupe_condition{code=~"workers_stuck|hanging"}) == 1
         for: 1m

@@ -179,6 +179,8 @@ void add_store(Families& to, const MetricsSnapshot& from) {
   to.value(std::chrono::duration<double>(from.store_oldest).count());
   to.histogram("troupe_store_commit_seconds", "Time of each commit of states.");
   to.value(from.commits);
+  to.counter("troupe_store_losses_total", "How often the database has lost confirmed commits.");
+  to.value(from.store_losses);
   to.gauge("troupe_deliveries_waiting", "Messages of deliver() in the outboxes of this node.");
   to.value(from.deliveries_waiting);
 }

@@ -111,6 +111,7 @@ struct MetricsSnapshot {
   std::map<std::string, TransitFigures> transit{};  ///< by use
   actors::PoolRules::All rules{};
   MarkFigures marks{};
+  std::uint64_t store_losses = 0;  ///< see registry::LostCommits
 };
 
 /// Writes the figures in Prometheus' text format. Uses base units, and counters end in `_total`. No

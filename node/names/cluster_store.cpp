@@ -182,7 +182,8 @@ std::unique_ptr<store::PostgresFinder> ClusterStore::find_database(
       last_ ? ". This node has used " + store_text(last_->id) + how_to_change_store(options_.data)
             : "";
   return std::make_unique<store::PostgresFinder>(
-      store::PostgresPlace{options_.where, options_.cluster, last_ ? last_->id.number : 0}, spare_,
+      store::PostgresPlace{options_.where, options_.cluster, last_ ? last_->id.number : 0, server_},
+      spare_,
       [this, advice, found = std::move(found)](const base::Result<store::PostgresIdentity>& id) {
         if (id) {
           is_own_new_ = id->is_new;
@@ -258,12 +259,18 @@ std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
                 "no lock can be made in the temporary folder; if this node dies, the others wait "
                 "for the end of its lease");
     }
-    const store::PostgresLogOptions log{.place = {options_.where, options_.cluster, store.number},
-                                        .writer = writer_,
-                                        .spare = spare_};
-    return std::make_unique<SharedNames>(locks, life, [log](store::StateMachine& names) {
-      return store::make_postgres_log(log, names);
-    });
+    // The last life may have ended because the other nodes have gone on to another server.
+    if (has_entered_) {
+      server_->reconsider();
+    }
+    const store::PostgresLogOptions log{
+        .place = {options_.where, options_.cluster, store.number, server_},
+        .writer = writer_,
+        .spare = spare_};
+    return std::make_unique<SharedNames>(
+        locks, life,
+        [log](store::StateMachine& names) { return store::make_postgres_log(log, names); }, nullptr,
+        losses_);
   }
   if (folder.empty()) {
     return nullptr;
@@ -296,7 +303,9 @@ base::Result<std::shared_ptr<base::StateStore>> ClusterStore::open_states(
     if (store.number == 0) {
       return Error{Errc::unavailable, "this node has not joined its cluster yet"};
     }
-    table = store::make_postgres_table({options_.where, options_.cluster, store.number}, writer_);
+    table = store::make_postgres_table({options_.where, options_.cluster, store.number, server_,
+                                        store::PostgresPlace::Use::states},
+                                       writer_);
   } else {
     const std::string folder = folder_of(store);
     if (folder.empty()) {

@@ -10,12 +10,14 @@
 #include "base/errors.hpp"
 #include "base/ids.hpp"
 #include "base/state_store.hpp"
+#include "node/names/loss_watch.hpp"
 #include "node/names/names_store.hpp"
 #include "node/names/store_identity.hpp"
 #include "registry/options.hpp"
 #include "registry/store.hpp"
 #include "store/postgres/postgres_finder.hpp"
 #include "store/postgres/postgres_writer.hpp"
+#include "store/postgres/server_choice.hpp"
 #include "store/process_lock.hpp"
 
 namespace troupe::node {
@@ -83,6 +85,8 @@ class ClusterStore {
   std::map<std::string, base::Result<store::ProcessLock>> temporary_folders_;
   /// Shared by the logs and the table of a database.
   const std::shared_ptr<store::PostgresWriter> writer_ = std::make_shared<store::PostgresWriter>();
+  const std::shared_ptr<store::ServerChoice> server_ = std::make_shared<store::ServerChoice>(writer_);
+  const std::shared_ptr<LossWatch> losses_ = std::make_shared<LossWatch>();
   const std::shared_ptr<store::SpareConnection> spare_ = std::make_shared<store::SpareConnection>();
 };
 

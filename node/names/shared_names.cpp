@@ -20,32 +20,30 @@ using Entry = registry::LogEntry;
 
 class SharedNames::State final : public store::StateMachine {
  public:
-  explicit State(std::function<bool(const base::NodeId&)> may_act) : may_act_(std::move(may_act)) {}
+  State(std::function<bool(const base::NodeId&)> may_act, LossWatch& losses)
+      : may_act_(std::move(may_act)), losses_(losses) {}
 
   void apply(base::ByteView bytes) override { registry::apply_log_entry(names_, bytes); }
   [[nodiscard]] base::Bytes snapshot() const override { return names_.snapshot(); }
   [[nodiscard]] bool restore(base::ByteView snapshot) override { return names_.restore(snapshot); }
   void reboot() override { names_.reboot(base::wall_clock_ms() * 1000, may_act_); }
-  void on_commits_lost() override {
-    base::log(base::LogLevel::error, "node", "the database has lost commits that it had confirmed");
-    loss = {.boot = names_.boot(),
-            .epoch_min = std::max(names_.revision(), base::wall_clock_ms() * 1000)};
-  }
+  void on_commits_lost() override { losses_.on_commits_lost(); }
+  void on_other_history() override { losses_.on_other_history(); }
   [[nodiscard]] const registry::StoreState& names() const { return names_; }
-
-  std::optional<registry::StoreRequest> loss;  ///< not in the log yet
 
  private:
   const std::function<bool(const base::NodeId&)> may_act_;
+  LossWatch& losses_;
   registry::StoreState names_;
 };
 
 SharedNames::SharedNames(std::string locks, base::NodeId life, OpenLog open_log,
-                         NoteLease note_lease)
+                         NoteLease note_lease, std::shared_ptr<LossWatch> losses)
     : locks_(std::move(locks)),
       life_(std::move(life)),
       open_log_(std::move(open_log)),
       note_lease_(std::move(note_lease)),
+      losses_(std::move(losses)),
       thread_([this] { run(); }) {}
 
 SharedNames::~SharedNames() {
@@ -140,7 +138,8 @@ base::Result<void> SharedNames::open() {
   if (log_ == nullptr) {
     // The log may take a new container for a reboot. A node of another machine has its lease then.
     state_ = std::make_unique<State>(
-        [this](const base::NodeId& life) { return !store::is_owner_dead(lock_of(life)); });
+        [this](const base::NodeId& life) { return !store::is_owner_dead(lock_of(life)); },
+        *losses_);
     state_->reboot();  // a new store begins with epochs above those of a deleted one
     auto log = open_log_(*state_);
     if (!log) {
@@ -164,14 +163,34 @@ base::Result<void> SharedNames::open() {
 /// No request is answered from a log that went back before the log says so.
 base::Result<void> SharedNames::read_log() {
   for (;;) {
-    if (auto read = log_->read(); !read || !state_->loss) {
+    if (auto read = log_->read(); !read) {
       return read;
     }
-    if (auto added = log_->append(base::to_wire(Entry{life_, *state_->loss, true})); !added) {
+    const base::WallTime now{std::chrono::milliseconds{base::wall_clock_ms()}};
+    const std::optional<Entry> report = losses_->on_read(state_->names(), life_, now);
+    if (!report) {
+      if (losses_->is_settled()) {
+        log_->settle(state_->names().boot());
+      }
+      return {};
+    }
+    if (auto added = log_->append(base::to_wire(*report)); !added) {
       return added;
     }
-    state_->loss.reset();
+    losses_->on_reported();
   }
+}
+
+/// A loss goes into the log first, because the other nodes take a renewal as proof of none.
+base::Result<void> SharedNames::append(const Entry& entry) {
+  const base::Bytes bytes = base::to_wire(entry);
+  if (!losses_->has_news()) {
+    if (auto added = log_->append(bytes); added || !losses_->has_news()) {
+      return added;
+    }
+  }
+  const base::Result<void> read = read_log();
+  return read ? log_->append(bytes) : read;
 }
 
 void SharedNames::begin_sync(std::vector<Synced> waiting, const base::Result<void>& read) {
@@ -216,8 +235,22 @@ base::Result<void> SharedNames::refuse_used_life(std::vector<Request>& requests)
   if (!is_life_new_) {
     own->done(state_->names().refusal(life_, own->request));
     requests.erase(own);
+    return {};
   }
-  return {};
+  const base::Result<void> passed = pass_earlier_epochs();
+  is_life_new_ = passed.ok();
+  return passed;
+}
+
+/// The store may be a backup that was restored while no node ran. The epochs that were given out
+/// after the backup are still below the clock's, and must not come again (G10).
+base::Result<void> SharedNames::pass_earlier_epochs() {
+  const std::uint64_t epoch_min = base::wall_clock_ms() * 1000;
+  // With the store's own boot, this entry would end all lives.
+  if (state_->names().revision() >= epoch_min || state_->names().boot() == 0) {
+    return {};
+  }
+  return append({life_, {.boot = 0, .epoch_min = epoch_min}, true});
 }
 
 registry::StoreAnswer SharedNames::answer(const Request& asked) const {
@@ -287,7 +320,7 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
         each.request.deaths.push_back(death);
       }
     }
-    if (auto added = log_->append(base::to_wire(Entry{each.life, each.request})); !added) {
+    if (auto added = append({each.life, each.request}); !added) {
       return added;
     }
   }

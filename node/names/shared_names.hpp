@@ -10,6 +10,7 @@
 
 #include "base/errors.hpp"
 #include "base/mutex.hpp"
+#include "node/names/loss_watch.hpp"
 #include "node/names/names_store.hpp"
 #include "store/log.hpp"
 #include "store/process_lock.hpp"
@@ -32,7 +33,8 @@ class SharedNames final : public NamesStore {
   using NoteLease = std::function<base::Result<void>(base::Duration lease)>;
 
   /// `locks` is a folder that exists, or empty for no locks. `open_log` is called until it succeeds.
-  SharedNames(std::string locks, base::NodeId life, OpenLog open_log, NoteLease note_lease = {});
+  SharedNames(std::string locks, base::NodeId life, OpenLog open_log, NoteLease note_lease = {},
+              std::shared_ptr<LossWatch> losses = std::make_shared<LossWatch>());
   ~SharedNames() override;
   SharedNames(const SharedNames&) = delete;
   SharedNames& operator=(const SharedNames&) = delete;
@@ -53,6 +55,8 @@ class SharedNames final : public NamesStore {
   void run();
   base::Result<void> open();
   base::Result<void> read_log();
+  base::Result<void> append(const registry::LogEntry& entry);
+  base::Result<void> pass_earlier_epochs();
   base::Result<void> refuse_used_life(std::vector<Request>& requests);
   base::Result<void> carry_out(std::vector<Request>& requests);
   base::Result<void> sync_before_answers(const std::vector<Request>& requests);
@@ -65,6 +69,7 @@ class SharedNames final : public NamesStore {
   const base::NodeId life_;
   const OpenLog open_log_;
   const NoteLease note_lease_;
+  const std::shared_ptr<LossWatch> losses_;
   /// Of the thread.
   base::Duration noted_lease_ = registry::lease_default;
   std::uint64_t synced_revision_ = 0;  ///< the disk has at least this one

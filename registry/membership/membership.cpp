@@ -185,6 +185,7 @@ void Membership::send_state(const base::NodeId& to, Outbox& out) const {
   State state{.sender = self_, .ready = ready_, .members = {}, .store = store_};
   state.prefers_kept_store = true;
   state.outranks_lone_receiver = watches_store() && side().outranks_lone(to);
+  state.lacks_store = watches_store() && awake_at_ > store_answered_at_ + options_.suspicion_max;
   for (const auto& [name, entry] : entries_) {
     if (entry.member.state != MemberState::joining && entry.is_shared) {
       state.members.push_back(entry.member);

@@ -71,6 +71,8 @@ class Membership {
   /// The answers of the store, before and after this node has become a member.
   void on_look(const StoreAnswer& answer, Now now, Outbox& out);
   void on_renewal(const StoreAnswer& answer, Now now);
+  /// Joins those that the last answer has shown to run on this store.
+  void take_offers(Now now, Outbox& out);
   void add_presence(StoreRequest& renewal);
   /// See Cluster::set_store().
   void set_store(StoreId store, Now now, Outbox& out);
@@ -105,6 +107,8 @@ class Membership {
   /// The store of this node's cluster.
   [[nodiscard]] const StoreId& store() const { return store_; }
   [[nodiscard]] std::optional<StoreId> refused_store() const;
+  /// See Cluster::user_of_other_copy().
+  [[nodiscard]] std::optional<base::NodeId> user_of_other_copy() const;
   [[nodiscard]] Hindrance hindrance() const;
   [[nodiscard]] const Strangers& strangers() const { return strangers_; }
   /// The suspects whose time to answer is over.
@@ -139,6 +143,7 @@ class Membership {
     std::optional<State> cluster;    ///< its own, while this node has not joined that
     std::optional<Now> answered_at;  ///< a ping
     bool awaits_cure = false;        ///< as in that answer
+    std::optional<Now> offered_at{};  ///< its first `cluster` on the store of this node
   };
   /// The looks at the store, until this node is a member.
   struct Looks {
@@ -175,6 +180,9 @@ class Membership {
   [[nodiscard]] bool gives_way_to(const State& other) const;
   [[nodiscard]] bool would_give_way(const Strangers::Side& joined) const;
   [[nodiscard]] bool awaits_contact(Now now) const;
+  [[nodiscard]] bool may_use_copy(const base::NodeId& node) const;
+  [[nodiscard]] bool is_kept_out_by_copy(const Entry& entry) const;
+  [[nodiscard]] bool is_vouched_for(const Entry& entry) const;
   void join_if_proven(Entry& entry, Now now, Outbox& out);
   void join(const State& message, Now now, Outbox& out);
   [[nodiscard]] bool awaits_cure() const;
@@ -246,6 +254,7 @@ class Membership {
   Looks looks_;
   std::vector<std::string> found_;  ///< addresses from the store
   Now kept_out_until_{};            ///< by a cluster with another store, which may return
+  Now store_answered_at_{};
   bool has_told_leaving_ = false;   ///< the store
   std::vector<std::string> awaited_;
   std::uint64_t sequence_ = 0;

@@ -57,17 +57,65 @@ void Membership::on(const base::NodeId& from, const State& message, Now now, Out
     return;
   }
   Entry* entry = find(from);
-  const bool knows_this_node = ready_ && std::ranges::count(message.members, self_.id, &Member::id) != 0;
-  if (!watches_store() || message.store != store_ || knows_this_node || entry == nullptr ||
+  if (!watches_store() || message.store != store_ || entry == nullptr ||
       entry->member.state != MemberState::joining) {
     join(message, now, out);
     return;
   }
   entry->cluster = message;
-  if (entry->answered_at) {
-    join_if_proven(*entry, now, out);
-  } else {
+  entry->offered_at = entry->offered_at.value_or(now);
+  if (!is_vouched_for(*entry)) {
     out.send(from, Ping{++sequence_, {}});
+  }
+  join_if_proven(*entry, now, out);
+}
+
+/// Its state has come, but only an answer proves that it hears this node, or that it lists it.
+bool Membership::is_vouched_for(const Entry& entry) const {
+  return entry.answered_at ||
+         (ready_ && std::ranges::count(entry.cluster->members, self_.id, &Member::id) != 0);
+}
+
+/// A copy of the store has the same identity, and the lives that the original had. Only a renewal
+/// shows that a node uses this very store. Until then it is not joined, and nothing that it says
+/// counts. So a node on a copy expels nobody, however old it is.
+bool Membership::may_use_copy(const base::NodeId& node) const {
+  return watches_store() && (ready_ || looks()) && !is_live(node) && !strangers_.is_running(node);
+}
+
+/// This node was told to join that one, so it forms no second cluster. A node that merely calls here
+/// keeps nobody out.
+bool Membership::is_kept_out_by_copy(const Entry& entry) const {
+  const std::string& address = entry.member.address;
+  return entry.linked && entry.cluster && entry.cluster->store == store_ &&
+         !entry.cluster->lacks_store && may_use_copy(entry.member.id) &&
+         std::ranges::count(seeds_, address) + std::ranges::count(contacts_, address) != 0 &&
+         (looks_.company < Strangers::outvoting_min ||
+          std::ranges::any_of(entry.cluster->members, registry::is_live));
+}
+
+std::optional<base::NodeId> Membership::user_of_other_copy() const {
+  for (const auto& [name, entry] : entries_) {
+    // By then, each node that runs on this store has renewed.
+    if (!ready_ && looks_.is_current && is_kept_out_by_copy(entry) &&
+        entry.offered_at < store_answered_at_ - 2 * options_.suspicion_max) {
+      return entry.member.id;
+    }
+  }
+  return std::nullopt;
+}
+
+void Membership::take_offers(Now now, Outbox& out) {
+  std::vector<base::NodeId> offers;
+  for (const auto& [name, entry] : entries_) {
+    if (entry.cluster) {
+      offers.push_back(entry.member.id);
+    }
+  }
+  for (const base::NodeId& id : offers) {
+    if (Entry* entry = find(id); entry != nullptr && !over_) {
+      join_if_proven(*entry, now, out);
+    }
   }
 }
 
@@ -126,11 +174,8 @@ bool Membership::awaits_contact(Now now) const {
 /// Joins the cluster of a node on the same store, unless this node would then be ready without
 /// reaching all names (G18).
 void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
-  // Its state has come, but only an answer proves that it hears this node.
-  if (!entry.cluster || entry.cluster->store != store_ || !entry.answered_at || !entry.linked) {
-    return;
-  }
-  if (looks() && store_tie_ == StoreTie::own_copy && !strangers_.is_running(entry.member.id)) {
+  if (!entry.cluster || entry.cluster->store != store_ || !is_vouched_for(entry) || !entry.linked ||
+      may_use_copy(entry.member.id)) {
     return;
   }
   const std::size_t joiners = company(now, false);
@@ -186,6 +231,9 @@ void Membership::on(const base::NodeId& from, const News& message, Now now, Outb
 
 void Membership::hear_all(const std::vector<Member>& said, const base::NodeId& by, Now now,
                           Outbox& out) {
+  if (may_use_copy(by)) {
+    return;
+  }
   for (const Member& member : said) {
     hear(member, by, now, out);
     if (over_) {

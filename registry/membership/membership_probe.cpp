@@ -329,7 +329,9 @@ base::TimePoint Membership::form_at() const {
 /// several nodes that agree are more likely right than one, so that one does not keep them down.
 Hindrance Membership::hindrance() const {
   if (store_tie_ == StoreTie::joins_only || store_tie_ == StoreTie::own_copy ||
-      std::ranges::any_of(entries_, [this](const auto& at) { return is_kept_out_by(at.second); })) {
+      std::ranges::any_of(entries_, [this](const auto& at) {
+        return is_kept_out_by(at.second) || is_kept_out_by_copy(at.second);
+      })) {
     return Hindrance::other_store;
   }
   if (looks() && !looks_.is_current) {
@@ -408,17 +410,7 @@ void Membership::on_look(const StoreAnswer& answer, Now now, Outbox& out) {
   if (const Hindrance why = hindrance(); why != Hindrance::none && why != Hindrance::no_seed) {
     looks_.next_report = std::min(looks_.next_report, now + 2 * look_repeat);
   }
-  std::vector<base::NodeId> offers;
-  for (const auto& [name, entry] : entries_) {
-    if (entry.cluster) {
-      offers.push_back(entry.member.id);
-    }
-  }
-  for (const base::NodeId& id : offers) {
-    if (Entry* entry = find(id)) {
-      join_if_proven(*entry, now, out);
-    }
-  }
+  take_offers(now, out);
   tick(now, out);
 }
 
@@ -426,6 +418,7 @@ void Membership::on_renewal(const StoreAnswer& answer, Now now) {
   if (!watches_store()) {
     return;
   }
+  store_answered_at_ = now;
   const std::vector<base::NodeId> detoured = detours_.current(now);
   const auto tie_of = [&](const base::NodeId& id) {
     const Entry* entry = find(id);

@@ -13,7 +13,7 @@ void CopyCheck::on(const base::NodeId& from, const Nudge& nudge) {
 }
 
 void CopyCheck::on_unseen_by(const base::NodeId& member) {
-  if (!unseen_by_) {
+  if (!unseen_by_ && seen_.contains(member)) {
     unseen_by_.emplace(member, names_.ask_anew());
   }
 }
@@ -22,6 +22,11 @@ void CopyCheck::on_answer(const StoreAnswer& answer, const StoreId& store, Outbo
   const auto is_missing = [&](const base::NodeId& id) {
     return std::ranges::find(answer.lives, id, &Life::id) == answer.lives.end();
   };
+  const auto& members = names_.lives().members();
+  std::erase_if(seen_, [&](const base::NodeId& id) { return !members.contains(id); });
+  for (const Life& life : answer.lives) {
+    seen_.insert(life.id);
+  }
   std::erase_if(expected_, [&](const auto& each) {
     const bool is_decided = answer.number >= each.second;
     if (is_decided && is_missing(each.first)) {
@@ -32,7 +37,7 @@ void CopyCheck::on_answer(const StoreAnswer& answer, const StoreId& store, Outbo
   if (!names_.lives().is_one_missing()) {
     return;
   }
-  for (const auto& [id, member] : names_.lives().members()) {
+  for (const auto& [id, member] : members) {
     if (is_older(id, self_) && is_missing(id)) {
       out.send(id, Nudge{answer.revision});
     }

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "registry/names/names.hpp"
@@ -13,6 +14,8 @@ namespace troupe::registry {
 ///
 /// The proof needs no clock: the younger member finds its life in the store, then the older one
 /// does not, then the younger one does again. In one store, a life that has ended never returns.
+/// Members get there when a failover leaves two primaries. A node that was never in this store uses
+/// a copy, and has no say.
 /// Not thread-safe. Part of a Cluster.
 class CopyCheck {
  public:
@@ -30,6 +33,7 @@ class CopyCheck {
   /// Members, with the first request whose answer decides about them.
   std::map<base::NodeId, std::uint64_t> expected_;
   std::optional<std::pair<base::NodeId, std::uint64_t>> unseen_by_;
+  std::set<base::NodeId> seen_;  ///< the members whose lives this store has had
 };
 
 }  // namespace troupe::registry

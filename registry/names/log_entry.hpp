@@ -1,5 +1,8 @@
 #pragma once
 
+#include <chrono>
+#include <optional>
+
 #include "registry/names/store_state.hpp"
 
 namespace troupe::registry {
@@ -8,16 +11,24 @@ namespace troupe::registry {
 struct LogEntry {
   base::NodeId life;
   StoreRequest request;
-  /// The database has lost commits. Of `request`, only `boot` and `epoch_min` count.
+  /// The database has lost commits. Of `request`, only `boot` and `epoch_min` count. With an earlier
+  /// `boot` than the store's, it only raises the epochs.
   bool reports_loss = false;
-  TROUPE_MESSAGE(LogEntry, life, request, reports_loss)
+  std::optional<LostCommits> span{};  ///< of that loss; none from a node of 0.5.0
+  TROUPE_MESSAGE(LogEntry, life, request, reports_loss, span)
 };
 
 /// Returns false, and changes nothing, if the bytes are no LogEntry.
 inline bool apply_log_entry(StoreState& state, base::ByteView bytes) {
   const auto entry = base::from_wire<LogEntry>(bytes);
   if (entry && entry->reports_loss) {
-    state.raise_epochs(entry->request.epoch_min, entry->request.boot);
+    const StoreRequest& request = entry->request;
+    if (request.boot >= state.boot()) {
+      // Epochs follow the microseconds since 1970.
+      const base::WallTime reported{std::chrono::microseconds{request.epoch_min}};
+      state.note_loss(entry->span.value_or(LostCommits{.before = reported}));
+    }
+    state.raise_epochs(request.epoch_min, request.boot);
   } else if (entry) {
     state.apply(entry->life, entry->request);
   }

@@ -208,6 +208,7 @@ StoreAnswer StoreState::refusal(const base::NodeId& life, const StoreRequest& re
   answer.life = life;
   answer.number = request.number;
   answer.boot = boot_;
+  answer.lost = lost_;
   answer.ended = std::max(life.incarnation, last_ended(life.name));
   // The life of a process that was killed has not ended yet, but its incarnation is used.
   for (const auto& [id, entry] : lives_) {
@@ -248,6 +249,7 @@ StoreAnswer StoreState::answer(const base::NodeId& life, const StoreRequest& req
   answer.revision = revision_;
   answer.unmarked_at = unmarked_at_;
   answer.waiting = waiting_;
+  answer.lost = lost_;
   if (own->second.request == request.number) {
     answer.written = own->second.written;
   }
@@ -279,7 +281,8 @@ base::Bytes StoreState::snapshot() const {
                  .all_ended = all_ended_,
                  .deaths = deaths_,
                  .deaths_at = deaths_at_,
-                 .unmarked_at = unmarked_at_};
+                 .unmarked_at = unmarked_at_,
+                 .lost = lost_};
   for (const auto& [id, entry] : lives_) {
     state.lives.push_back(entry);
   }
@@ -304,6 +307,7 @@ bool StoreState::restore(base::ByteView snapshot) {
   all_ended_ = state.all_ended;
   deaths_ = std::move(state.deaths);
   deaths_at_ = state.deaths_at;
+  lost_ = state.lost;
   unmarked_at_ = state.unmarked_at.value_or(revision_);  // else an earlier release has written it
   for (Entry& entry : state.lives) {
     const base::NodeId id = entry.life.id;
@@ -330,6 +334,19 @@ void StoreState::raise_epochs(std::uint64_t epoch_min, std::uint64_t boot) {
   }
   revision_ = std::max(revision_, epoch_min) + lost_max;
   boot_ = revision_;
+}
+
+void StoreState::note_loss(LostCommits span) {
+  span.losses = lost_ ? lost_->losses + 1 : 1;
+  lost_ = span;
+}
+
+std::map<base::NodeId, std::uint64_t> StoreState::renewals() const {
+  std::map<base::NodeId, std::uint64_t> all;
+  for (const auto& [id, entry] : lives_) {
+    all.emplace_hint(all.end(), id, entry.life.renewals);
+  }
+  return all;
 }
 
 bool StoreState::has_outrun(std::uint64_t synced) const {

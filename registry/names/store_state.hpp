@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -59,6 +60,10 @@ class StoreState {
   /// what the store has, with epochs above `epoch_min`. `boot` is the last one that the caller knew
   /// before: if several nodes report one loss, only the first report cuts lives off.
   void raise_epochs(std::uint64_t epoch_min, std::uint64_t boot);
+  /// Keeps it for operators, and counts it.
+  void note_loss(LostCommits span);
+  /// Of each life.
+  [[nodiscard]] std::map<base::NodeId, std::uint64_t> renewals() const;
   [[nodiscard]] std::uint64_t boot() const { return boot_; }
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
   [[nodiscard]] const std::map<std::string, Record>& records() const { return names_; }
@@ -84,8 +89,9 @@ class StoreState {
     std::vector<base::ProcessDeath> deaths{};
     std::uint64_t deaths_at = 0;
     std::optional<std::uint64_t> unmarked_at{};
+    std::optional<LostCommits> lost{};
     TROUPE_MESSAGE(Snapshot, revision, boot, ended, lives, names, all_ended, deaths, deaths_at,
-                   unmarked_at)
+                   unmarked_at, lost)
   };
 
   /// The last incarnation of a node that has ended, or 0.
@@ -112,6 +118,7 @@ class StoreState {
   std::vector<base::ProcessDeath> deaths_;
   std::uint64_t deaths_at_ = 0;  ///< the revision of their last change
   std::uint64_t unmarked_at_ = 0;  ///< see StoreAnswer
+  std::optional<LostCommits> lost_;
   std::uint64_t revision_ = 0;
   std::uint64_t boot_ = 0;  ///< the revision at the last reboot()
 };

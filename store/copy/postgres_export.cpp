@@ -79,9 +79,10 @@ void visit_rows(PostgresConnection& connection, StoreVisitor& visitor) {
 
 }  // namespace
 
-base::Result<void> export_postgres(const PostgresPlace& place, StateMachine& names,
-                                   StoreVisitor& visitor) {
-  PostgresConnection connection{place, [] {}};
+base::Result<void> export_postgres(PostgresPlace place, StateMachine& names, StoreVisitor& visitor,
+                                   const std::function<void(const std::string&)>& warn) {
+  place.use = PostgresPlace::Use::reading;
+  PostgresConnection connection{std::move(place), [] {}};
   return connection.guarded([&]() -> base::Result<void> {
     connection.begin("ISOLATION LEVEL REPEATABLE READ READ ONLY");
     connection.run_script("SET LOCAL idle_in_transaction_session_timeout='1h'");  // a slow pipe
@@ -90,6 +91,10 @@ base::Result<void> export_postgres(const PostgresPlace& place, StateMachine& nam
       return connection.run("SELECT WHERE to_regclass('troupe_log') IS NOT NULL").size() != 0
                  ? not_upgraded(schema)
                  : base::Error{base::Errc::not_found, "there is no store in " + schema};
+    }
+    if (!connection.takes_writes() && warn) {
+      warn(connection.place().choice->chosen().host.text() +
+           " is read-only; if it is a standby, it may lack the last commits");
     }
     replay_names(connection, names, visitor);
     visitor.on_begin(connection.run("SELECT count(*) FROM troupe_state").number(0, 0));

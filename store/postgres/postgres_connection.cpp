@@ -7,8 +7,10 @@
 #include <bit>
 #include <csignal>
 #include <numeric>
-#include <set>
 #include <vector>
+
+#include "store/postgres/postgres_hosts.hpp"
+#include "store/postgres/server_search.hpp"
 
 namespace troupe::store {
 
@@ -33,11 +35,36 @@ constexpr std::array fixed_settings{
     "'enable_seqscan', 'off'", "'enable_bitmapscan', 'off'", "'enable_indexscan', 'on'",
     "'jit', 'off'", "'enable_tidscan', 'on'", "'plan_cache_mode', 'force_generic_plan'"};
 
-// The default, pglz, takes most of the server's time for images and other values that do not shrink.
-// An administrator's choice stays.
-constexpr const char* describe_server =
-    "SELECT pg_backend_pid(), (SELECT count(*) FROM pg_settings WHERE source='default'"
-    " AND name='default_toast_compression' AND 'lz4'=ANY(enumvals))";
+constexpr const char* run_of_server = "(extract(epoch FROM pg_postmaster_start_time())*1e6)::bigint";
+constexpr const char* server_has_changed = "the node has just changed its server";
+
+// The default compression, pglz, takes most of the server's time for images and other values that
+// do not shrink. An administrator's choice stays.
+//
+// Without a pooler, the server is also told to end this session if the node is gone. By default it
+// would keep it for two hours. A proxy answers keepalives itself, so idle sessions end too.
+const std::string& describe_server() {
+  static const std::string sql =
+      std::string{"SELECT pg_backend_pid(), clock_timestamp(), "} + run_of_server +
+      ", to_regclass('troupe_store')::oid, current_setting('transaction_read_only')='off',"
+      " count(*) FILTER (WHERE source='default' AND name='default_toast_compression'"
+      " AND 'lz4'=ANY(enumvals)),"
+      " count(CASE WHEN most IS NULL OR pg_backend_pid()<>$1::bigint THEN NULL"
+      " WHEN setting::bigint NOT BETWEEN 1 AND most THEN set_config(name, most::text, false) END)"
+      " FROM (SELECT *, CASE name WHEN 'tcp_keepalives_idle' THEN 5"
+      " WHEN 'tcp_keepalives_interval' THEN 2 WHEN 'tcp_keepalives_count' THEN 8"
+      " WHEN 'tcp_user_timeout' THEN 20000 WHEN 'idle_session_timeout' THEN 45000 END AS most"
+      " FROM pg_settings) settings";
+  return sql;
+}
+
+// No timeout ends a session that waits for the rest of a request. A later session with the same
+// process number has begun later. A commit that waits for its standby stays: its end would show it
+// to all readers.
+constexpr const char* end_own_session =
+    "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid=$1::bigint"
+    " AND backend_start<=$2::timestamptz AND usename=current_user AND state<>'idle'"
+    " AND wait_event_type='Client'";
 
 // A node may freeze, or lose its network, when all but the last bytes of a request have arrived.
 // No timeout of the server ends that transaction. So the node that it blocks does.
@@ -47,35 +74,11 @@ constexpr const char* end_stalled_requests =
     " AND datname=current_database() AND starts_with(query, '/*troupe*/') AND state='active'"
     " AND wait_event_type='Client' AND backend_xid IS NOT NULL AND query_start<now()-interval '2s'";
 
-/// libpq has a line for each host that it has tried. Indented lines are advice.
-std::string without_advice(std::string_view text) {
-  std::string lines;
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    if (!line.empty() && !line.starts_with('\t')) {
-      lines.append(lines.empty() ? "" : "; ").append(line);
-    }
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
+PostgresPlace with_choice(PostgresPlace place) {
+  if (!place.choice) {
+    place.choice = std::make_shared<ServerChoice>();
   }
-  return lines;
-}
-
-/// The options that the URL, a service file or the environment gives a value.
-std::set<std::string> given_options(const std::string& url) {
-  // libpq tells them only of a connection. The wrong sslmode ends this one before it uses a socket.
-  constexpr std::array<const char*, 3> keys{"dbname", "sslmode", nullptr};
-  const std::array<const char*, 3> values{url.c_str(), "none of them", nullptr};
-  const std::unique_ptr<PGconn, void (*)(PGconn*)> unopened{
-      PQconnectStartParams(keys.data(), values.data(), 1), PQfinish};
-  const std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> options{
-      PQconninfo(unopened.get()), PQconninfoFree};
-  std::set<std::string> given;
-  for (const auto* each = options.get(); each != nullptr && each->keyword != nullptr; ++each) {
-    if (each->val != nullptr && *each->val != '\0') {
-      given.insert(each->keyword);
-    }
-  }
-  return given;
+  return place;
 }
 
 /// A server that speaks unasked is closing the connection, for example because it was idle.
@@ -129,6 +132,20 @@ std::string quoted_name(const std::string& name) {
   return quoted + '"';
 }
 
+PostgresConnection::PostgresConnection(PostgresPlace place, std::function<void()> on_connect,
+                                       std::shared_ptr<SpareConnection> spare)
+    : place_(with_choice(std::move(place))),
+      on_connect_(std::move(on_connect)),
+      spare_(std::move(spare)) {}
+
+void PostgresConnection::close() {
+  if (connection_ && is_direct_ && is_prepared_ && is_in_transaction()) {
+    given_up_ = session_;
+  }
+  connection_.reset();
+  sent_.clear();
+}
+
 void PostgresConnection::connect_if_needed() {
   if (is_abandoned_) {
     throw PostgresError{"the connection was closed"};
@@ -136,32 +153,18 @@ void PostgresConnection::connect_if_needed() {
   if (!sent_.empty()) {
     return;
   }
-  if (!connection_ || (is_prepared_ && !is_in_transaction() && is_closing(*connection_))) {
+  if (!connection_ || (is_prepared_ && !is_in_transaction() &&
+                       (server_number_ != place_.choice->number() || is_closing(*connection_)))) {
     connect();
   }
 }
 
-void PostgresConnection::connect() {
-  // What the URL says comes later and counts. A server that vanished is noticed after 8 seconds.
-  constexpr const char* end = nullptr;
-  constexpr std::array keys{"connect_timeout",      "keepalives_idle",  "keepalives_interval",
-                            "keepalives_count",     "tcp_user_timeout", "application_name",
-                            "target_session_attrs", "dbname",           end};
-  std::array values{"3", "5", "1", "3", "8000", "troupe", "read-write", place_.url.c_str(), end};
-  // A service file and the environment count too, but not for the last: a store needs the primary.
-  const std::set<std::string> given = given_options(place_.url);
-  for (std::size_t i = 0; keys[i] != std::string_view{"target_session_attrs"}; ++i) {
-    values[i] = given.contains(keys[i]) ? "" : values[i];
-  }
+PostgresServerFacts PostgresConnection::adopt(std::shared_ptr<PGconn> session) {
+  close();
   is_prepared_ = has_session_ = false;
   prepared_names_.clear();
-  // A spare one passes the same checks below, because the store may have changed while it waited.
-  connection_ = spare_ ? spare_->take() : nullptr;
-  if (!connection_ || is_closing(*connection_)) {
-    connection_.reset(PQconnectdbParams(keys.data(), values.data(), 1), PQfinish);
-  }
-  require(PQstatus(connection_.get()) == CONNECTION_OK &&
-          PQsetnonblocking(connection_.get(), 1) == 0);
+  connection_ = std::move(session);
+  require(PQsetnonblocking(connection_.get(), 1) == 0);
   const std::string engine =
       unfit_engine([this](const char* name) { return PQparameterStatus(connection_.get(), name); });
   if (!engine.empty()) {
@@ -176,24 +179,84 @@ void PostgresConnection::connect() {
   };
   PQsetNoticeReceiver(connection_.get(), on_notice, &is_unconfirmed_);
   choose_schema();
-  const PostgresRows server = run(describe_server);
   // A pooler makes up a number of its own.
-  is_direct_ = std::cmp_equal(server.number(0, 0), PQbackendPID(connection_.get()));
-  if (server.number(0, 1) > 0) {
+  const auto announced = static_cast<std::uint64_t>(PQbackendPID(connection_.get()));
+  const PostgresRows server = run(describe_server().c_str(), std::array{to_bigint(announced)});
+  session_ = {.server = {{server.number(0, 2), server.number(0, 3)}, server.number(0, 4) != 0},
+              .process = server.number(0, 0),
+              .seen_at = server.text(0, 1)};
+  is_direct_ = session_.process == announced;
+  if (server.number(0, 5) > 0) {
     add_setting("'default_toast_compression', 'lz4'");
   }
+  return session_.server;
+}
+
+void PostgresConnection::connect() {
+  close();
+  // A spare one passes the same checks, because the store may have changed while it waited.
+  std::shared_ptr<PGconn> spare = spare_ ? spare_->take() : nullptr;
+  const ServerChoice::Chosen found = ServerSearch{*this, is_abandoned_}.run(
+      spare && !is_closing(*spare) ? std::move(spare) : nullptr);
+  end_given_up_session();
   if (std::exchange(was_blocked_, false)) {
     run(end_stalled_requests);
   }
   on_connect_();
+  // Not earlier: a server with another store is no choice.
+  const std::optional<std::uint64_t> number = place_.choice->choose(found);
+  if (!number) {
+    throw PostgresError{server_has_changed};
+  }
+  server_number_ = *number;
   checks_ = set_durability;
-  if (place_.identity != 0) {  // a pooler may lead the next transaction to another database
-    const std::string expect = ", " + (schema_.empty() ? "" : quoted_name(schema_) + ".") +
-                               "troupe_expect('" + std::to_string(place_.identity) + "')";
-    settings_ += expect;
-    checks_ += expect;
+  if (place_.identity != 0) {
+    expect_same_server();
+  }
+  if (place_.use == PostgresPlace::Use::states) {
+    await_settled_history();
   }
   is_prepared_ = true;
+}
+
+void PostgresConnection::end_given_up_session() {
+  const Session old = std::exchange(given_up_, {});
+  if (old.process != 0 && old.server.run.started == session_.server.run.started) {
+    run(end_own_session, std::array{to_bigint(old.process), old.seen_at});
+  }
+}
+
+/// A pooler may lead the next transaction to another server, and a restore may replace the tables
+/// under any session. Then the transaction fails before its request, and the connection is made
+/// anew.
+void PostgresConnection::expect_same_server() {
+  const std::string schema = schema_.empty() ? "" : quoted_name(schema_) + ".";
+  const std::string identity = std::to_string(place_.identity);
+  const ServerRun& run = session_.server.run;
+  std::string expect = ", CASE WHEN NOT EXISTS(SELECT FROM " + schema +
+                       "troupe_store WHERE key='identity' AND value='" + identity +
+                       "' AND tableoid='" + std::to_string(run.tables) + "'";
+  if (!is_direct_) {
+    expect += std::string{" AND "} + run_of_server + "=" + std::to_string(run.started);
+  }
+  expect += ") THEN " + schema + "troupe_expect('" + identity + " as it was') END";
+  settings_ += expect;
+  checks_ += expect;
+}
+
+/// A save may follow from another node's commit that the new server lacks (G15).
+void PostgresConnection::await_settled_history() {
+  constexpr std::chrono::milliseconds slice{50};
+  for (auto waited = slice; !place_.choice->await_settled(slice); waited += slice) {
+    if (waited >= request_silence_max || is_abandoned_) {
+      throw PostgresError{"the server has changed, and not all nodes have checked its commits yet"};
+    }
+  }
+  // The caller has put its request together before the loss was known.
+  if (server_number_ != place_.choice->number() ||
+      (epoch_min_ != 0 && epoch_min_ != place_.choice->epoch_min())) {
+    throw PostgresError{server_has_changed};
+  }
 }
 
 void PostgresConnection::add_setting(const std::string& name_and_value) {
@@ -245,7 +308,7 @@ bool PostgresConnection::is_in_transaction() const {
 
 void PostgresConnection::require(int status) const {
   if (status == 0) {
-    throw PostgresError{without_advice(PQerrorMessage(connection_.get()))};
+    throw PostgresError{error_of(connection_.get())};
   }
 }
 
@@ -407,6 +470,10 @@ PostgresRows PostgresConnection::take(std::uint64_t number) {
   sent_.pop_front();
   PostgresRows rows = receive(sent.sql, sent.silence_max);
   has_session_ = has_session_ || sent.sets_session;  // a failure would have undone the settings
+  // The log has checked the new server without knowing of this commit.
+  if (is_prepared_ && server_number_ != place_.choice->number()) {
+    throw PostgresError{server_has_changed};
+  }
   return rows;
 }
 

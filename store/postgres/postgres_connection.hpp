@@ -22,6 +22,7 @@
 #include "base/errors.hpp"
 #include "store/format/format.hpp"
 #include "store/postgres/postgres_place.hpp"
+#include "store/postgres/server_choice.hpp"
 #include "store/postgres/spare_connection.hpp"
 
 namespace troupe::store {
@@ -105,7 +106,14 @@ class PostgresRows {
   std::unique_ptr<PGresult, void (*)(PGresult*)> result_;
 };
 
-/// A connection that is made at the first request, and anew after an error.
+/// What a server tells a new connection.
+struct PostgresServerFacts {
+  ServerRun run{};
+  bool takes_writes = false;
+};
+
+/// A connection that is made at the first request, and anew after an error or when its process has
+/// chosen another server.
 ///
 /// It needs no session, so a pooler may give each transaction to another server process. Each
 /// of them then sets its own schema, isolation, durability and plans. A request fails if the server
@@ -115,8 +123,12 @@ class PostgresConnection {
  public:
   /// `on_connect` prepares the database with run().
   PostgresConnection(PostgresPlace place, std::function<void()> on_connect,
-                     std::shared_ptr<SpareConnection> spare = nullptr)
-      : place_(std::move(place)), on_connect_(std::move(on_connect)), spare_(std::move(spare)) {}
+                     std::shared_ptr<SpareConnection> spare = nullptr);
+
+  /// For ServerSearch: takes over a session that libpq has just opened. Throws PostgresError.
+  PostgresServerFacts adopt(std::shared_ptr<PGconn> session);
+  /// Throws PostgresError.
+  void connect_if_needed();
 
   /// Connects anew, and gives that connection away. Throws PostgresError.
   void connect_for(SpareConnection& heir) {
@@ -127,6 +139,7 @@ class PostgresConnection {
   /// Returns what `work` returns, or `unavailable` if it throws a PostgresError.
   template <class Work>
   std::invoke_result_t<Work> guarded(Work work) {
+    epoch_min_ = place_.choice->epoch_min();
     try {
       return work();
     } catch (const PostgresError& error) {
@@ -176,14 +189,15 @@ class PostgresConnection {
   /// it if this process sends nothing for a minute.
   void begin(const std::string& mode = "ISOLATION LEVEL READ COMMITTED");
   void commit() { run_script("COMMIT"); }
-  void close() {
-    connection_.reset();
-    sent_.clear();
-  }
+  void close();
   /// Lets the present request and all later ones fail soon.
   void abandon() { is_abandoned_ = true; }
 
+  /// Its `choice` is never null.
   [[nodiscard]] const PostgresPlace& place() const { return place_; }
+  /// These two are known once connected. The number is that of ServerChoice::Chosen.
+  [[nodiscard]] std::uint64_t server_number() const { return server_number_; }
+  [[nodiscard]] bool takes_writes() const { return session_.server.takes_writes; }
   /// That of the place, unless PostgreSQL does not allow its name. Known once connected.
   [[nodiscard]] const std::string& schema() const { return schema_; }
 
@@ -196,12 +210,19 @@ class PostgresConnection {
     Seconds silence_max{};
     bool sets_session = false;
   };
+  struct Session {
+    PostgresServerFacts server{};
+    std::uint64_t process = 0;
+    std::string seen_at{};  ///< by the server's clock
+  };
 
   std::uint64_t send(const char* sql, int size, const char* const* values, const int* lengths);
   /// Sends the statement's preparation if this connection lacks it.
   [[nodiscard]] const std::string& prepared_name(const std::string& statement);
-  void connect_if_needed();
   void connect();
+  void end_given_up_session();
+  void expect_same_server();
+  void await_settled_history();
   /// Both are SQL, with a comma between them.
   void add_setting(const std::string& name_and_value);
   void use_schema(std::string schema);
@@ -217,6 +238,10 @@ class PostgresConnection {
   const std::function<void()> on_connect_;
   const std::shared_ptr<SpareConnection> spare_;
   std::shared_ptr<PGconn> connection_;
+  Session session_;
+  Session given_up_;  ///< the last one that was closed in the middle of a request
+  std::uint64_t server_number_ = 0;
+  std::uint64_t epoch_min_ = 0;  ///< of the choice, when the present work began
   std::string schema_;
   std::string settings_;  ///< the statement that begins each transaction
   std::string session_settings_;  ///< sets most of that for all later transactions

@@ -33,7 +33,8 @@ constexpr const char* append_entry =
 constexpr const char* read_entries =
     "SELECT last_number, (SELECT number FROM troupe_log_state WHERE log=$1), number, entry, mark,"
     " (SELECT mark FROM troupe_log_entry WHERE log=$1 AND number=$2),"
-    " (SELECT request FROM troupe_writer WHERE id=$3::bigint)"
+    " (SELECT request FROM troupe_writer WHERE id=$3::bigint),"
+    " current_setting('synchronous_standby_names')<>''"
     " FROM troupe_log l LEFT JOIN (SELECT * FROM troupe_log_entry"
     " WHERE log=$1::bytea AND number>$2::bigint ORDER BY number LIMIT 1000) e ON true"
     " WHERE l.log=$1 ORDER BY e.number";
@@ -63,10 +64,12 @@ class PostgresLog final : public Log {
 
   Result<void> append(base::ByteView entry) override;
   Result<void> read() override;
+  void settle(std::uint64_t epoch_min) override { choice_.settle(read_server_, epoch_min); }
   void abandon() override { connection_.abandon(); }
 
  private:
   void begin();
+  void read_all();
   [[nodiscard]] bool read_page();
   void restore();
   void shorten();
@@ -74,6 +77,9 @@ class PostgresLog final : public Log {
   const PostgresLogOptions options_;
   StateMachine& machine_;
   PostgresConnection connection_;
+  ServerChoice& choice_ = *connection_.place().choice;
+  std::uint64_t read_server_ = 0;  ///< the number of the one from which all entries were last read
+  std::uint64_t news_ = 0;  ///< how often the machine was told of a loss, or of another history
   std::uint64_t applied_ = 0;  ///< the number of the last entry
   std::uint64_t mark_ = 0;     ///< its mark; 0: not known
   std::uint64_t reads_ = 0;
@@ -102,6 +108,15 @@ Result<void> PostgresLog::append(base::ByteView entry) {
                                            std::to_string(entry_bytes_max)};
   }
   return connection_.guarded([&]() -> Result<void> {
+    // The other nodes take an entry on a new server as this node's word that it has lost nothing.
+    connection_.connect_if_needed();
+    const std::uint64_t server = connection_.server_number();
+    if (const std::uint64_t before = news_; server != read_server_ && server > 1) {
+      read_all();
+      if (news_ != before) {
+        return Error{Errc::unavailable, "PostgreSQL: the server has another history"};
+      }
+    }
     const PostgresRows rows =
         connection_.run(append_entry, std::array{options_.name, std::string{base::as_text(entry)}});
     if (rows.size() == 0) {
@@ -116,8 +131,7 @@ Result<void> PostgresLog::append(base::ByteView entry) {
 
 Result<void> PostgresLog::read() {
   return connection_.guarded([&]() -> Result<void> {
-    while (!read_page()) {
-    }
+    read_all();
     if (++reads_ % reads_between_keeps == 0) {
       connection_.run(keep_writer, std::array{to_bigint(options_.writer->position().id)});
     }
@@ -129,6 +143,17 @@ Result<void> PostgresLog::read() {
     }
     return {};
   });
+}
+
+void PostgresLog::read_all() {
+  while (!read_page()) {
+  }
+  const std::uint64_t server = connection_.server_number();
+  if (std::exchange(read_server_, server) != server &&
+      choice_.doubt() == ServerChoice::Doubt::all_commits) {
+    ++news_;
+    machine_.on_other_history();
+  }
 }
 
 /// Returns whether all entries are applied.
@@ -150,6 +175,7 @@ bool PostgresLog::read_page() {
   const bool is_behind = mark == 0 && rows.number(0, 1) > applied_;
   const bool went_back = !is_behind && (last < applied_ || (mark_ != 0 && mark != mark_));
   if (options_.writer->take_loss() || went_back) {
+    ++news_;
     machine_.on_commits_lost();
   }
   if (is_behind || went_back) {
@@ -170,6 +196,9 @@ bool PostgresLog::read_page() {
     ++applied_;
     replay_bytes_ += applied_ > state_number_ ? entry.size() + entry_overhead_bytes : 0;
     mark_ = rows.number(i, 4);
+  }
+  if (last == applied_) {
+    choice_.note_read(connection_.server_number(), {applied_, mark_}, rows.number(0, 7) != 0);
   }
   return last == applied_;
 }

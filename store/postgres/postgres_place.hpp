@@ -1,19 +1,31 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "base/errors.hpp"
 
 namespace troupe::store {
 
+class ServerChoice;
+
 struct PostgresPlace {
+  enum class Use : std::uint8_t {
+    writing,
+    states,   ///< the same, but it waits while the choice is in doubt
+    reading,  ///< a standby will do
+  };
+
   std::string url;  ///< what libpq takes, such as "postgresql://user@host/database"
   /// The schema for the tables, which is made if necessary. Each cluster needs its own. Empty: the
   /// one that the server chooses.
   std::string schema{};
   /// Not 0: each request fails unless it reaches the store with this identity, and none is founded.
   std::uint64_t identity = 0;
+  /// Shared by all connections of a node. Null: the connection chooses its server alone.
+  std::shared_ptr<ServerChoice> choice{};
+  Use use = Use::writing;
 };
 
 struct PostgresIdentity {

@@ -23,7 +23,7 @@ class SimulatedTable final : public StateTable {
     return transact([&] {
       for (Open& each : batch) {
         auto& row = database_.rows_[each.name];
-        each.is_refused = each.epoch < row.epoch;
+        each.is_refused = each.epoch < std::max(row.epoch, database_.epoch_min);
         if (!each.is_refused) {
           row.is_erased = false;
           row.epoch = each.epoch;
@@ -39,6 +39,10 @@ class SimulatedTable final : public StateTable {
     database_.worked_ += database_.time_a_save * std::ssize(batch);
     const Result<void> saved = transact([&] {
       for (Save& each : batch) {
+        if (each.epoch < database_.epoch_min) {
+          each.is_refused = true;
+          continue;
+        }
         if (!database_.ignores_epochs && !database_.rows_.contains(each.name)) {
           each.is_refused = !each.state.is_gone || !removed_.contains({each.name, each.epoch});
           continue;

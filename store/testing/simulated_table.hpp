@@ -28,6 +28,7 @@ class SimulatedDatabase {
   std::string old_snapshot;     ///< see StateStore::Health
   /// Set it before the processes start. From 2 ms on their commits overlap; see CommitPipeline.
   base::Duration round_trip{};
+  std::uint64_t epoch_min = 0;   ///< lower ones are refused, as after a loss of commits
   std::uint64_t overlapped = 0;  ///< batches that were sent while another was under way
 
  private:

@@ -167,7 +167,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
 
   // WorkOwner.
   [[nodiscard]] std::string_view label() const override { return "own"; }
-  [[nodiscard]] std::uint64_t epoch() const override { return 1; }
+  [[nodiscard]] std::uint64_t epoch() const override { return its_epoch; }
   [[nodiscard]] base::ActorId id() const override { return {1}; }
   [[nodiscard]] AnyRef ref() const override { return {*self_, id()}; }
   [[nodiscard]] bool is_running() const override { return true; }
@@ -211,6 +211,9 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   [[nodiscard]] base::ClusterRelease release() const override {
     return base::ClusterRelease{oldest_release};
   }
+  [[nodiscard]] std::uint64_t store_boot() const override { return boot; }
+  std::uint64_t boot = 0;
+  std::uint64_t its_epoch = 1;
   base::Release oldest_release = base::Release::v0_4;
   [[nodiscard]] const QueueNews* queue_news() const override { return nullptr; }
   void wake_from_list(std::uint32_t /*list*/, std::uint32_t count) override { woken += count; }

@@ -1,0 +1,234 @@
+"""The bank beside two servers that answer. TROUPE_FAILOVERS sets the number of lossy failovers."""
+
+import os
+import re
+import socket
+import subprocess
+import threading
+import unittest
+from contextlib import suppress
+
+from bank_load import Bank
+from nodes import PROGRAMS, Node, StoreTest, eventually
+from servers import Pooler, Server, url_of_all
+
+FAILOVERS = int(os.environ.get("TROUPE_FAILOVERS", "2"))
+SESSIONS = "FROM pg_stat_activity WHERE application_name='troupe'"
+
+
+def export(url):
+    line = [PROGRAMS / "troupe", "store", "export", "--store", url, "-"]
+    return subprocess.run(line, capture_output=True, text=True, check=False)
+
+
+def counted_in(lines):
+    return len(re.findall('"counter/', lines))
+
+
+class Failovers(StoreTest):
+    def test_the_recipe_loses_nothing_and_the_old_primary_gets_nothing_back(self):
+        old = Server(self)
+        new = Server(self, old)
+        old.make_synchronous()
+        bank = Bank(self, url_of_all(old, new))
+        with bank.trading():
+            old.crash()
+            new.promote()
+            bank.await_answers()
+            old.start()
+            old.set(synchronous_standby_names="")
+            for _ in range(3):
+                new.sql(f"SELECT pg_terminate_backend(pid) {SESSIONS} ORDER BY random() LIMIT 4")
+                bank.await_answers()
+            bank.restart_in_turn()
+        bank.audit(has_all=True)
+        self.assertEqual(old.sql(f"SELECT count(*) {SESSIONS}"), "0")
+        self.assertNotIn("commits_lost", bank.conditions())
+        exported = export(url_of_all(old, new))
+        self.assertIn(bank.confirmed[-1]["to"], exported.stdout)
+        self.assertIn("takes writes too", exported.stderr)
+
+    def test_a_lagging_standby_keeps_the_sum_and_the_operator_is_told(self):
+        primary = Server(self)
+        standby = Server(self, primary)
+        bank = Bank(self, url_of_all(primary, standby))
+        for number in range(1, FAILOVERS + 1):
+            with bank.trading():
+                standby.crash()
+                bank.await_answers()
+                primary.crash()
+                if number % 2 == 0:
+                    bank.kill_one()
+                standby.start()
+                standby.promote()
+                bank.await_answers()
+            bank.audit(has_all=False)
+            told = bank.conditions()["commits_lost"]
+            self.assertRegex(told, r"between \S+Z and \S+Z may be lost")
+            self.assertEqual(bank.losses(), number)
+            primary.follow(standby)
+            primary, standby = standby, primary
+        print(f"{FAILOVERS} failovers, {len(bank.confirmed)} transfers, the sum is right")
+
+
+class TwoServers(StoreTest):
+    def start(self, url, name="n1"):
+        return Node(self, name, "--store", url).ready()
+
+    def test_reads_leave_a_server_that_has_become_read_only(self):
+        old, new = Server(self), Server(self)
+        new.crash()
+        node = self.start(url_of_all(old, new))
+        node.add("a", 1)
+        self.assertIn("counter/a", node.command("state", "ls").stdout)
+        old.set(default_transaction_read_only="on")
+        eventually(lambda: "read-only" in node.log(), "a failed renewal")
+        new.start()
+        new.sql(f"BEGIN; {old.dump()}; COMMIT")
+        self.assertEqual(node.add("b", 1), 1)
+        self.assertIn("counter/b", node.command("state", "ls").stdout)
+        self.assertNotIn("went back", node.log())
+
+    def test_a_loss_waits_while_a_listed_standby_has_the_commits(self):
+        primary = Server(self)
+        lagging, complete = Server(self, primary), Server(self, primary)
+        node = self.start(url_of_all(primary, lagging, complete))
+        node.add("a", 1)
+        lagging.await_replay(primary)
+        lagging.crash()
+        node.add("a", 10)
+        complete.await_replay(primary)
+        primary.crash()
+        lagging.start()
+        lagging.promote()
+        node.says(f"{lagging.folder}:5432 lacks commits that {complete.folder}:5432 has")
+        lagging.crash()
+        complete.promote()
+        self.assertEqual(node.add("a", 100), 111)
+
+    def test_the_old_primary_gets_nothing_while_the_new_one_restarts(self):
+        old = Server(self)
+        new = Server(self, old)
+        node = self.start(url_of_all(old, new))
+        node.add("a", 1)
+        old.stop()
+        new.promote()
+        node.add("a", 10)
+        old.start()
+        new.crash()
+        node.says(f"{old.folder}:5432 has an earlier history than {new.folder}:5432")
+        new.start()
+        self.assertEqual(node.add("a", 100), 111)
+        self.assertNotIn("went back", node.log())
+
+    def test_a_standby_that_was_promoted_by_mistake_gets_no_node(self):
+        primary = Server(self)
+        first = self.start(primary.url())
+        stray = Server(self, primary)
+        stray.promote()
+        first.add("a", 1)
+        self.assertEqual(self.start(url_of_all(stray, primary), "n2").add("a", 1), 2)
+
+    def test_two_histories_are_refused_by_their_names(self):
+        one, two = Server(self), Server(self)
+        self.start(one.url()).stop()
+        two.sql(one.dump())
+        for server in (one, two):
+            node = self.start(server.url())
+            node.add("a", 1)
+            node.stop()
+        both = f"{one.folder}:5432 and {two.folder}:5432 both take writes"
+        Node(self, "n1", "--store", url_of_all(one, two)).stays_outside(both)
+        refused = export(url_of_all(one, two))
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn(both, refused.stderr)
+
+    def test_an_export_reads_a_standby_and_says_so(self):
+        primary = Server(self)
+        standby = Server(self, primary)
+        self.start(primary.url()).add("a", 1)
+        standby.await_replay(primary)
+        self.assertNotIn("read-only", export(url_of_all(standby, primary)).stderr)
+        primary.crash()
+        for url in (standby.url(), url_of_all(primary, standby)):
+            exported = export(url)
+            self.assertEqual((exported.returncode, counted_in(exported.stdout) > 0), (0, True))
+            self.assertIn("is read-only", exported.stderr)
+
+    def test_a_promotion_behind_a_pooler_is_noticed(self):
+        primary = Server(self)
+        standby = Server(self, primary)
+        pooler = Pooler(self, primary)
+        node = self.start(pooler.url())
+        node.add("a", 1)
+        primary.stop()
+        pooler.lead_to(standby)
+        node.says("the server is read-only")
+        standby.promote()
+        self.assertEqual(node.add("a", 1), 2)
+
+    def test_epochs_are_new_after_a_restore_without_nodes(self):
+        server = Server(self)
+        epoch = "SELECT epoch FROM troupe.troupe_state WHERE name='counter/a'"
+        self.start(server.url()).stop()
+        backup = server.dump()
+        epochs = []
+        for _ in range(2):
+            server.sql(f"SET client_min_messages=error; DROP SCHEMA troupe CASCADE; {backup}")
+            node = self.start(server.url())
+            node.add("a", 1)
+            epochs.append(int(server.sql(epoch)))
+            node.stop()
+        self.assertGreater(epochs[1], epochs[0])
+
+
+class Relay:
+    """A proxy before a server, which can swallow all that its present connections carry."""
+
+    def __init__(self, test, server):
+        self._listener = test.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self._sockets = []
+        self._swallowed = []
+        test.addCleanup(lambda: [each.close() for each in self._sockets])
+        self.url = f"postgresql://postgres@127.0.0.1:{self._listener.getsockname()[1]}/postgres"
+        threading.Thread(target=self._accept, args=(server,), daemon=True).start()
+
+    def _accept(self, server):
+        with suppress(OSError):
+            while True:
+                front, back = self._listener.accept()[0], socket.socket(socket.AF_UNIX)
+                back.connect(f"{server.folder}/.s.PGSQL.{server.port}")
+                self._sockets += [front, back]
+                for ends in ((front, back), (back, front)):
+                    threading.Thread(target=self._carry, args=ends, daemon=True).start()
+
+    def _carry(self, source, target):
+        with suppress(OSError):
+            while (data := source.recv(65536)) and source not in self._swallowed:
+                target.sendall(data)
+            if source not in self._swallowed:
+                target.shutdown(socket.SHUT_RDWR)
+
+    def swallow(self):
+        self._swallowed = list(self._sockets)
+
+
+class DeadSessions(StoreTest):
+    """It takes most of a minute."""
+
+    def test_end_behind_a_proxy_and_those_of_others_stay(self):
+        server = Server(self)
+        relay = Relay(self, server)
+        other = subprocess.Popen(["psql", "-Xq", server.url()], stdin=subprocess.PIPE)
+        self.addCleanup(other.communicate)
+        node = Node(self, "n1", "--store", relay.url)
+        node.add("a", 1)
+        dead = server.sql(f"SELECT string_agg(pid::text, ',') {SESSIONS}")
+        relay.swallow()
+        self.assertEqual(node.add("a", 1), 2)
+        eventually(lambda: not server.sql(f"SELECT 1 {SESSIONS} AND pid IN ({dead})"), "ends", 1)
+        others = "SELECT count(*) FROM pg_stat_activity WHERE application_name='psql'"
+        self.assertEqual(server.sql(others), "2")
+
+
+unittest.main()

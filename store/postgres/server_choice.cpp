@@ -1,0 +1,84 @@
+#include "store/postgres/server_choice.hpp"
+
+#include <algorithm>
+
+namespace troupe::store {
+
+std::optional<std::uint64_t> ServerChoice::choose(Chosen found) {
+  const base::MutexLock lock{mutex_};
+  if (chosen_.number != 0 && found.run.continues(chosen_.run)) {
+    chosen_.run = found.run;
+    chosen_.needs_survey = false;
+    chosen_.host = std::move(found.host);  // one server may have several addresses
+    return chosen_.number;
+  }
+  if (found.number != chosen_.number) {
+    return std::nullopt;
+  }
+  if (chosen_.number != 0) {
+    // A restart loses no commit, and neither does the promotion of a synchronous standby.
+    const bool is_complete = (found.run.tables == chosen_.run.tables || chosen_.run.tables == 0) &&
+                             (found.timeline == chosen_.timeline ||
+                              (is_synchronous_ && found.timeline.follows(chosen_.timeline)));
+    doubt_ = std::max(doubt_, is_complete ? Doubt::own_commits : Doubt::all_commits);
+    if (chosen_.timeline.system != 0) {
+      left_.push_back(chosen_.timeline);
+    }
+    std::erase(left_, found.timeline);
+  }
+  is_synchronous_ = false;
+  chosen_ = std::move(found);
+  number_ = ++chosen_.number;
+  return chosen_.number;
+}
+
+void ServerChoice::reconsider() {
+  const base::MutexLock lock{mutex_};
+  chosen_.needs_survey = true;
+}
+
+void ServerChoice::note_read(std::uint64_t number, LogPoint last, bool is_synchronous) {
+  const base::MutexLock lock{mutex_};
+  if (number == chosen_.number) {
+    last_ = last;
+    is_synchronous_ = is_synchronous;
+  }
+}
+
+void ServerChoice::settle(std::uint64_t number, std::uint64_t epoch_min) {
+  const base::MutexLock lock{mutex_};
+  if (number == chosen_.number) {
+    epoch_min_ = epoch_min;
+    doubt_ = Doubt::none;
+    settled_.notify_all();
+  }
+}
+
+bool ServerChoice::await_settled(std::chrono::milliseconds time) {
+  const base::MutexLock lock{mutex_};
+  return settled_.wait_for(mutex_, time,
+                           [this]() TROUPE_REQUIRES(mutex_) { return doubt_ == Doubt::none; });
+}
+
+ServerChoice::Chosen ServerChoice::chosen() const {
+  const base::MutexLock lock{mutex_};
+  return chosen_;
+}
+
+ServerChoice::Doubt ServerChoice::doubt() const {
+  const base::MutexLock lock{mutex_};
+  return doubt_;
+}
+
+ServerChoice::Commits ServerChoice::commits() const {
+  const PostgresWriter::Position writer = writer_->position();
+  const base::MutexLock lock{mutex_};
+  return {writer, last_};
+}
+
+std::vector<Timeline> ServerChoice::left() const {
+  const base::MutexLock lock{mutex_};
+  return left_;
+}
+
+}  // namespace troupe::store

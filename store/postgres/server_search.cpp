@@ -1,0 +1,222 @@
+#include "store/postgres/server_search.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+#include "base/log.hpp"
+
+namespace troupe::store {
+
+namespace {
+
+constexpr const char* read_last_commits =
+    "SELECT (SELECT value FROM troupe_store WHERE key='identity')::bigint, number, mark,"
+    " (SELECT sum(request) FROM troupe_writer)::bigint,"
+    " (SELECT request FROM troupe_writer WHERE id=$1::bigint) FROM (SELECT) one LEFT JOIN"
+    " (SELECT number, mark FROM troupe_log_entry WHERE log='names' ORDER BY number DESC LIMIT 1) e"
+    " ON true";
+constexpr const char* read_next_mark =
+    "SELECT number, mark FROM troupe_log_entry WHERE log='names' AND number>=$1::bigint"
+    " ORDER BY number LIMIT 1";
+
+/// Of a primary. A managed service may refuse these functions.
+Timeline read_timeline(PostgresConnection& connection) {
+  try {
+    const PostgresRows rows = connection.run_script(
+        "SELECT system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8)"
+        " FROM pg_control_system()");
+    const std::string number = rows.text(0, 1);
+    Timeline timeline{.system = Checksum{}.add(rows.text(0, 0)).value() | 1U};
+    std::from_chars(number.data(), number.data() + number.size(), timeline.number, 16);
+    return timeline;
+  } catch (const PostgresError& error) {
+    if (error.code.empty()) {
+      throw;  // the connection is lost
+    }
+    connection.skip_failed_script();
+    return {};
+  }
+}
+
+ServerHistory::Holds holds(PostgresConnection& connection, LogPoint point) {
+  using Holds = ServerHistory::Holds;
+  if (point.mark == 0) {
+    return Holds::yes;  // of a log that has no entry yet
+  }
+  const PostgresRows next = connection.run(read_next_mark, std::array{to_bigint(point.number)});
+  if (next.size() == 0) {
+    return Holds::no;
+  }
+  if (next.number(0, 0) != point.number) {
+    return Holds::too_old;
+  }
+  return next.number(0, 1) == point.mark ? Holds::yes : Holds::no;
+}
+
+void add_sentence(std::string& text, const std::string& sentence) {
+  text += (text.empty() || sentence.empty() ? "" : "; ") + sentence;
+}
+
+}  // namespace
+
+ServerSearch::ServerSearch(PostgresConnection& connection, const std::atomic<bool>& is_abandoned)
+    : connection_(connection),
+      is_abandoned_(is_abandoned),
+      place_(connection.place()),
+      hosts_(place_.url),
+      before_(place_.choice->chosen()) {}
+
+std::shared_ptr<pg_conn> ServerSearch::dial(const PostgresHost& host) const {
+  PostgresHosts::Dialled dialled = hosts_.dial({host}, is_abandoned_).front();
+  if (!dialled.connection) {
+    throw PostgresError{dialled.error};
+  }
+  return std::move(dialled.connection);
+}
+
+bool ServerSearch::is_usable(const PostgresServerFacts& server) const {
+  return server.takes_writes || place_.use == PostgresPlace::Use::reading;
+}
+
+ServerChoice::Chosen ServerSearch::run(std::shared_ptr<pg_conn> spare) {
+  std::optional<PostgresServerFacts> server;
+  bool has_failed = false;
+  if (spare || (before_.number != 0 && !before_.needs_survey)) {
+    const bool is_spare = spare != nullptr;
+    try {
+      server = connection_.adopt(is_spare ? std::move(spare) : dial(before_.host));
+      if (is_usable(*server) && (before_.number == 0 || server->run.continues(before_.run))) {
+        return take(before_.host, server->run, {});
+      }
+    } catch (const PostgresError& error) {
+      server.reset();
+      has_failed = !is_spare;
+      failures_ = is_spare ? "" : error.what();
+    }
+    place_.choice->reconsider();
+  }
+  std::vector<PostgresHost> hosts = hosts_.list();
+  if (hosts.size() > 1) {
+    connection_.close();
+    if (has_failed) {
+      std::erase(hosts, before_.host);  // the wait for a silent one is not repeated
+    }
+    return survey(std::move(hosts));
+  }
+  // With one address there is nothing to choose. The log notices what the server has lost.
+  if (has_failed && before_.host == hosts.front()) {
+    throw PostgresError{failures_};
+  }
+  if (!server || before_.host != hosts.front()) {
+    connection_.close();
+    server = connection_.adopt(dial(hosts.front()));
+  }
+  if (!is_usable(*server)) {
+    throw PostgresError{"the server is read-only; promote it, or give --store the primary"};
+  }
+  return take(hosts.front(), server->run, {});
+}
+
+ServerChoice::Chosen ServerSearch::take(const PostgresHost& host, const ServerRun& run,
+                                        std::optional<Timeline> timeline) {
+  if (!timeline) {
+    const bool is_known = before_.number != 0 && run.started == before_.run.started;
+    timeline = is_known || place_.use == PostgresPlace::Use::reading ? before_.timeline
+                                                                     : read_timeline(connection_);
+  }
+  return {before_.number, host, run, *timeline};
+}
+
+ServerChoice::Chosen ServerSearch::survey(std::vector<PostgresHost> hosts) {
+  std::vector<PostgresHosts::Dialled> dialled = hosts_.dial(hosts, is_abandoned_);
+  for (std::size_t i = 0; i < hosts.size(); ++i) {
+    add_sentence(failures_, dialled[i].error);
+    try {
+      if (dialled[i].connection && !is_abandoned_) {
+        ask(hosts[i], std::move(dialled[i].connection));
+      }
+    } catch (const PostgresError& error) {
+      add_sentence(failures_, hosts[i].text() + ": " + error.what());
+    }
+  }
+  // A pooler or a proxy answers under the old address, but may lead to another server.
+  const bool is_silent = before_.number != 0 && std::ranges::none_of(answering_, [&](auto& each) {
+                           return each.host == before_.host ||
+                                  each.run.started == before_.run.started;
+                         });
+  const auto chosen =
+      choose_server(histories_, {.store = place_.identity,
+                                 .only_reads = place_.use == PostgresPlace::Use::reading,
+                                 .prefers_standby = hosts_.prefers_standby(),
+                                 .silent_server = is_silent ? before_.host.text() : "",
+                                 .timeline = before_.timeline,
+                                 .left = place_.choice->left()});
+  if (!chosen) {
+    add_sentence(failures_, chosen.error().context);
+    throw PostgresError{failures_};
+  }
+  warn_of_other_primaries(*chosen);
+  Answering winner = std::move(answering_[*chosen]);
+  answering_.clear();
+  winner.connection.reset();
+  const PostgresServerFacts server =
+      connection_.adopt(winner.session ? winner.session : dial(winner.host));
+  if (!server.run.continues(winner.run) || !is_usable(server)) {
+    throw PostgresError{winner.host.text() + " has just changed"};
+  }
+  return take(winner.host, server.run, histories_[*chosen].timeline);
+}
+
+void ServerSearch::ask(const PostgresHost& host, std::shared_ptr<pg_conn> session) {
+  auto connection = std::make_unique<PostgresConnection>(place_, [] {});
+  const PostgresServerFacts server = connection->adopt(session);
+  const auto is_same = [&](const Answering& each) { return each.run.started == server.run.started; };
+  if (std::ranges::any_of(answering_, is_same)) {
+    return;
+  }
+  ServerHistory history{.name = host.text(), .takes_writes = server.takes_writes};
+  if (server.takes_writes) {
+    history.timeline = read_timeline(*connection);
+  }
+  try {
+    if (server.run.tables != 0) {
+      read_history(*connection, history);
+    }
+  } catch (const PostgresError& error) {
+    // Class 42: a table or a right is missing. If this server is chosen, its user says which.
+    if (!error.code.starts_with("42")) {
+      throw;
+    }
+    history.store = 0;
+    session = nullptr;
+  }
+  answering_.push_back({host, std::move(session), std::move(connection), server.run});
+  histories_.push_back(std::move(history));
+}
+
+void ServerSearch::read_history(PostgresConnection& connection, ServerHistory& history) const {
+  const ServerChoice::Commits own = place_.choice->commits();
+  const PostgresRows rows = connection.run(read_last_commits, std::array{to_bigint(own.writer.id)});
+  history.store = rows.number(0, 0);
+  history.last = {rows.number(0, 1), rows.number(0, 2)};
+  history.requests = rows.number(0, 3);
+  history.holds = [&connection](LogPoint point) { return holds(connection, point); };
+  history.has_own_commits = rows.number(0, 4) >= own.writer.confirmed &&
+                            holds(connection, own.log) != ServerHistory::Holds::no;
+}
+
+void ServerSearch::warn_of_other_primaries(std::size_t chosen) const {
+  const ServerHistory& best = histories_[chosen];
+  for (const ServerHistory& each : histories_) {
+    if (&each != &best && each.takes_writes && each.store == best.store && each.store != 0) {
+      base::log(base::LogLevel::warn, "store",
+                "{} has the newest history of the store, but {} takes writes too; stop that one, "
+                "or make it a standby",
+                best.name, each.name);
+    }
+  }
+}
+
+}  // namespace troupe::store

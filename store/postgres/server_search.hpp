@@ -1,0 +1,58 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "store/postgres/postgres_connection.hpp"
+#include "store/postgres/postgres_hosts.hpp"
+#include "store/postgres/server_choice.hpp"
+#include "store/postgres/server_history.hpp"
+
+namespace troupe::store {
+
+/// Leads one connection to the server of its process. It asks all listed hosts only if the chosen
+/// one is gone or has changed, and server_history.hpp then decides.
+///
+/// Not thread-safe. Throws PostgresError.
+class ServerSearch {
+ public:
+  ServerSearch(PostgresConnection& connection, const std::atomic<bool>& is_abandoned);
+
+  /// Lets the connection adopt one to that server. `spare` is tried first, and may be null. The
+  /// result is for ServerChoice::choose().
+  [[nodiscard]] ServerChoice::Chosen run(std::shared_ptr<pg_conn> spare);
+
+ private:
+  /// A host that has answered.
+  struct Answering {
+    PostgresHost host;
+    std::shared_ptr<pg_conn> session;  ///< null if a statement has failed in it
+    std::unique_ptr<PostgresConnection> connection;
+    ServerRun run;
+  };
+
+  [[nodiscard]] std::shared_ptr<pg_conn> dial(const PostgresHost& host) const;
+  [[nodiscard]] bool is_usable(const PostgresServerFacts& server) const;
+  [[nodiscard]] ServerChoice::Chosen take(const PostgresHost& host, const ServerRun& run,
+                                          std::optional<Timeline> timeline);
+  [[nodiscard]] ServerChoice::Chosen survey(std::vector<PostgresHost> hosts);
+  void ask(const PostgresHost& host, std::shared_ptr<pg_conn> session);
+  void read_history(PostgresConnection& connection, ServerHistory& history) const;
+  void warn_of_other_primaries(std::size_t chosen) const;
+
+  PostgresConnection& connection_;
+  const std::atomic<bool>& is_abandoned_;
+  const PostgresPlace& place_;
+  const PostgresHosts hosts_;
+  const ServerChoice::Chosen before_;
+  std::string failures_;              ///< of the hosts that do not answer
+  std::vector<Answering> answering_;  ///< one for each server
+  std::vector<ServerHistory> histories_;  ///< in the same order
+};
+
+}  // namespace troupe::store
