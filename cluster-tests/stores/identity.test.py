@@ -121,7 +121,7 @@ class Identity(StoreTest):
         node = Node(self, "n1", "--store", "s")
         self.assertEqual([node.get(key) for key in "9876543210"], [7] * 10)
         self.assertEqual(node.add("8", 1), 8)
-        self.assertEqual(node.log().count("is newer than its name"), 1)
+        self.assertNotIn("joining again", node.log())  # its start has raised them
 
 
 unittest.main()
