@@ -7,6 +7,7 @@ namespace troupe::base {
 void StateStore::State::apply(State save) {
   version = save.version;
   fields = std::move(save.fields);
+  has_same_fields = has_same_fields && save.has_same_fields;  // the first may have changed them
   packed = std::move(save.packed);
   due = save.due;
   is_gone = save.is_gone;

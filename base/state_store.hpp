@@ -38,6 +38,11 @@ class StateStore {
   static constexpr const char* sender_prefix = "from/";
   static constexpr const char* behind_senders = "from0";
   static constexpr std::size_t senders_opened_max = 1'000;
+  /// The items of maps. open() gives the first ones, as far as both bounds allow.
+  static constexpr const char* item_prefix = "map/";
+  static constexpr const char* behind_items = "map0";
+  static constexpr std::size_t items_opened_max = 256;
+  static constexpr std::size_t item_bytes_opened_max = std::size_t{64} << 10U;
   /// Entries whose keys begin with this, or sort behind it, stay in the store until they are needed.
   static constexpr const char* deferred_prefix = "~";
   /// An entry with this prefix is written once, and has no meaning before the save that brings it.
@@ -62,6 +67,12 @@ class StateStore {
     Bytes packed{};
     /// Nothing stands still until this save is done. So it may wait some milliseconds for others.
     bool can_wait = false;
+    /// open() has left out all entries with item_prefix behind the last one that it gives.
+    /// read_entries() gives them.
+    bool lacks_items = false;
+    /// `fields` are those of the holder's last save, or else of its open(). They are complete all
+    /// the same, so a store may ignore this.
+    bool has_same_fields = false;
 
     /// Makes this the state after a later save.
     void apply(State save);
@@ -92,6 +103,10 @@ class StateStore {
     std::string prefix{};  ///< of the keys
     std::string from{};    ///< the lowest key; `next` of the page before
     std::size_t count_max = 1'000;
+    std::size_t bytes_max = page_bytes_max;  ///< above 0; the last entry may exceed it
+    /// Unless it is 0, the read is `refused` whenever a save with this epoch would be. So pages
+    /// with the version that the holder's open() has given belong to that very state.
+    std::uint64_t epoch = 0;
   };
   struct EntryPage {
     State state{};       ///< with the entries of this page
@@ -200,6 +215,8 @@ class StateStore {
   [[nodiscard]] virtual Health health() const = 0;
   /// Cheap enough for each message. A store without this function never pushes back.
   [[nodiscard]] virtual Pace pace_of_commits() const { return {}; }
+  /// Whether State::has_same_fields makes a save cheaper.
+  [[nodiscard]] virtual bool skips_same_fields() const { return false; }
 };
 
 }  // namespace troupe::base

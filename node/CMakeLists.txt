@@ -43,6 +43,7 @@ troupe_module(node
     routing/peer/request_use.hpp routing/peer/room_waits.hpp routing/peer/rounded_values.hpp
     sleep/evictor.hpp sleep/expirer.hpp sleep/memory_meter.hpp sleep/queued_senders.hpp
     sleep/sleeper_queues.hpp sleep/waiting_lists.hpp sleep/wake_pacer.hpp sleep/waker.hpp
+    sleep/page_pacer.hpp
   SOURCES
     demo_actors.cpp hosting.cpp name_pages.cpp node.cpp node_core.cpp program.cpp
     node_drain.cpp rejoining.cpp rule_keeper.cpp
@@ -87,7 +88,7 @@ troupe_module(node
     routing/peer/peer_watches.cpp routing/peer/request_use.cpp routing/peer/room_waits.cpp
     routing/peer/rounded_values.cpp
     sleep/evictor.cpp sleep/expirer.cpp sleep/queued_senders.cpp sleep/sleeper_queues.cpp
-    sleep/waiting_lists.cpp sleep/wake_pacer.cpp sleep/waker.cpp
+    sleep/waiting_lists.cpp sleep/wake_pacer.cpp sleep/waker.cpp sleep/page_pacer.cpp
   TESTS
     demo_actors.test.cpp embedding.test.cpp node.test.cpp node_core.test.cpp program.test.cpp
     saturation.test.cpp
@@ -164,7 +165,7 @@ if(TARGET node-tests)
       migration/drainer.test.cpp migration/handover.test.cpp migration/silent_peers.test.cpp
       sleep/evictor.test.cpp sleep/expirer.test.cpp sleep/queued_senders.test.cpp
       sleep/sleeper_queues.test.cpp sleep/waiting_lists.test.cpp sleep/wake_pacer.test.cpp
-      sleep/waker.test.cpp
+      sleep/waker.test.cpp sleep/page_pacer.test.cpp
     LINKS troupe::cluster_test_kit)
   target_link_libraries(node-tests PRIVATE troupe::test_kit)
   add_library(greeter MODULE ${PROJECT_SOURCE_DIR}/examples/plugin.cpp)

@@ -7,6 +7,7 @@
 
 #include "base/check.hpp"
 #include "base/log.hpp"
+#include "store/format/format.hpp"
 
 namespace troupe::store {
 
@@ -45,19 +46,16 @@ std::size_t bytes_left_of(const StateTable::Save& save) {
 Error closed() {
   return {Errc::closed, "the store was closed"};
 }
-Error refused(const std::string& name) {
-  return {Errc::refused, "'" + name + "' has another holder, or its state was erased"};
-}
 Error refused(const StateTable::Save& save) {
   if (!save.is_damaged) {
-    return refused(save.name);
+    return other_holder(save.name);
   }
   return {Errc::refused, "the store of '" + save.name + "' is damaged; run 'troupe store check'"};
 }
 
 Result<State> answer_to(StateTable::Open open) {
   if (open.is_refused) {
-    return refused(open.name);
+    return other_holder(open.name);
   }
   if (!open.damage.empty()) {
     return Error{Errc::malformed, std::move(open.damage)};
@@ -88,6 +86,32 @@ void put_first_name_last(CommitRequests& requests) {
     place.open_callbacks.push_back(std::move(callbacks[i]));
   }
   requests.append(std::move(last));
+}
+
+/// They stand before all other opens.
+std::size_t count_unfinished(const CommitRequests& requests) {
+  const auto end = std::ranges::find(requests.opens, false, &StateTable::Open::is_unfinished);
+  return static_cast<std::size_t>(end - requests.opens.begin());
+}
+
+/// Among the first `count` opens, puts those with an answer before the unfinished ones. Both keep
+/// their order. Returns how many have an answer.
+std::size_t put_answered_first(CommitRequests& requests, std::size_t count) {
+  CommitRequests unfinished;
+  std::size_t answered = 0;
+  for (std::size_t i = 0; i < count; ++i) {
+    if (requests.opens[i].is_unfinished) {
+      unfinished.opens.push_back(std::move(requests.opens[i]));
+      unfinished.open_callbacks.push_back(std::move(requests.open_callbacks[i]));
+    } else if (const std::size_t place = answered++; place != i) {
+      requests.opens[place] = std::move(requests.opens[i]);
+      requests.open_callbacks[place] = std::move(requests.open_callbacks[i]);
+    }
+  }
+  const auto behind = static_cast<std::ptrdiff_t>(answered);
+  std::ranges::move(unfinished.opens, requests.opens.begin() + behind);
+  std::ranges::move(unfinished.open_callbacks, requests.open_callbacks.begin() + behind);
+  return answered;
 }
 
 /// A server may have closed an idle connection. The table then makes a new one.
@@ -160,7 +184,7 @@ void GroupCommit::erase(std::string name, Callback<void> done) {
   ask(name, std::move(done), [this, name](StateTable& table) {
     auto erased = table.erase(name);
     if (erased) {
-      note_damage(name, "");
+      damages_->note(name, "");
     }
     return erased;
   });
@@ -170,7 +194,7 @@ void GroupCommit::set_fields(std::string name, base::Bytes fields, Callback<void
   ask(name, std::move(done), [this, name, fields = std::move(fields)](StateTable& table) {
     auto set = table.set_fields(name, fields);
     if (set) {
-      note_damage(name, "");
+      damages_->note(name, "");
     }
     return set;
   });
@@ -189,6 +213,15 @@ void GroupCommit::list_page(PageQuery query, Callback<Page> done) {
 
 void GroupCommit::read_entries(EntryQuery query, Callback<EntryPage> done) {
   query.count_max = std::max<std::size_t>(query.count_max, 1);
+  // A holder reads the rest of its open, and damage there keeps the actor from starting too.
+  if (query.epoch != 0) {
+    done = [damages = damages_, name = query.name, next = std::move(done)](Result<EntryPage> page) {
+      if (!page && page.error().code == Errc::malformed) {
+        damages->note(name, page.error().context);
+      }
+      next(std::move(page));
+    };
+  }
   if (reader_ == nullptr) {
     ask(query.name, std::move(done),
         with_second_try([query](StateTable& table) { return table.read_entries(query); }));
@@ -288,7 +321,7 @@ void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
   ask("", std::move(done), [this, query = std::move(query)](StateTable& table) {
     auto page = table.list_due(query);
     if (!page && page.error().code == Errc::malformed) {
-      note_damage("", page.error().context);  // no start of an actor would report it
+      damages_->note("", page.error().context);  // no start of an actor would report it
     }
     return page;
   });
@@ -298,7 +331,7 @@ void GroupCommit::list_expired(DueQuery query, Callback<std::vector<base::Expire
   ask("", std::move(done), [this, query = std::move(query)](StateTable& table) {
     auto page = table.list_expired(query);
     if (!page && page.error().code == Errc::malformed) {
-      note_damage("", page.error().context);
+      damages_->note("", page.error().context);
     }
     return page;
   });
@@ -402,12 +435,14 @@ bool GroupCommit::tidy_table() {
 
 StateStore::Health GroupCommit::health() const {
   base::MutexLock lock(mutex_);
+  Damages& damages = *damages_;
+  base::MutexLock damages_lock(damages.mutex);
   return {.waiting = next_.size() + under_way_,
           .problem = problem_,
           .failing_since = failing_since_,
           .oldest_since = std::min(next_.since, under_way_since_),
-          .damaged = damages_.size(),
-          .damage = damages_.empty() ? "" : damages_.begin()->second,
+          .damaged = damages.by_name.size(),
+          .damage = damages.by_name.empty() ? "" : damages.by_name.begin()->second,
           .commits = commits_,
           .slow_commit = clock_.now() < slow_until_ ? last_commit_ : base::Duration{},
           .old_snapshot = old_snapshot_};
@@ -716,21 +751,29 @@ void GroupCommit::confirm_saves(Requests& requests, std::size_t count) {
 
 /// One batch only, so that running actors can save while many others start.
 std::span<StateTable::Open> GroupCommit::next_opens(Requests& requests) const {
-  return std::span{requests.opens}.first(std::min(requests.opens.size(), opens_pace_.batch_size()));
+  const auto fresh = std::span{requests.opens}.subspan(count_unfinished(requests));
+  return fresh.first(std::min(fresh.size(), opens_pace_.batch_size()));
 }
 
 Result<void> GroupCommit::open_some(Requests& requests) {
-  const auto batch = next_opens(requests);
+  // The unfinished ones take no place in the batch, or small states would wait for large ones.
+  const auto batch =
+      std::span{requests.opens}.first(count_unfinished(requests) + next_opens(requests).size());
   const base::TimePoint began = clock_.now();
-  const Result<void> result = table_->open(batch);
+  const Result<void> result = table_->open_in_turns(batch);
   if (!result) {
+    for (StateTable::Open& each : batch) {
+      each.is_unfinished = false;  // so that smaller batches can find the one that fails
+    }
     opens_pace_.note_failure(batch.size());
     if (batch.size() == 1) {
       put_first_name_last(requests);  // a bad block in its state must not keep others from starting
     }
     return result;
   }
-  confirm_opens(requests, batch.size(), began);
+  if (const std::size_t answered = put_answered_first(requests, batch.size()); answered > 0) {
+    confirm_opens(requests, answered, began);
+  }
   return result;
 }
 
@@ -739,7 +782,7 @@ void GroupCommit::confirm_opens(Requests& requests, std::size_t count, base::Tim
   const base::TimePoint now = clock_.now();
   opens_pace_.note(count, now - began, now);
   for (const StateTable::Open& each : std::span{requests.opens}.first(count)) {
-    note_damage(each.name, each.damage);
+    damages_->note(each.name, each.damage);
     refused_.note_opened(each);
   }
   answers_.push_back([opens = take_first(requests.opens, count),
@@ -751,12 +794,12 @@ void GroupCommit::confirm_opens(Requests& requests, std::size_t count, base::Tim
   note_pace(requests);
 }
 
-void GroupCommit::note_damage(const std::string& name, const std::string& damage) {
-  base::MutexLock lock(mutex_);
+void GroupCommit::Damages::note(const std::string& name, const std::string& damage) {
+  base::MutexLock lock(mutex);
   if (damage.empty()) {
-    damages_.erase(name);
-  } else if (damages_.size() < damages_max) {
-    damages_[name] = damage;
+    by_name.erase(name);
+  } else if (by_name.size() < damages_max) {
+    by_name[name] = damage;
   }
 }
 

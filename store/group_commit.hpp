@@ -30,6 +30,7 @@ namespace troupe::store {
 /// together: so the slower the disk, the larger the batch, up to 16 MiB and the size that
 /// CommitPace allows. Small saves pass large ones of other
 /// names; see LargeSaves. Small batches for a distant database overlap; see CommitPipeline.
+/// An open that the table carries out in turns lets saves and other opens pass between them.
 /// Later saves join one that has failed, and end with one that was refused; see RefusedHolders.
 ///
 /// It has no thread. CommitThread, or a simulation, calls commit() and answer() in turn.
@@ -65,6 +66,7 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   [[nodiscard]] bool reads_marks() const override { return table_->reads_marks(); }
   [[nodiscard]] bool keeps_packed() const override { return keeps_packed_; }
   [[nodiscard]] bool defers_entries() const override { return defers_entries_; }
+  [[nodiscard]] bool skips_same_fields() const override { return skips_same_fields_; }
   [[nodiscard]] StateStore::Health health() const override;
   [[nodiscard]] Pace pace_of_commits() const override {
     return {commit_time_.load(std::memory_order_relaxed), backlog_.load(std::memory_order_relaxed)};
@@ -92,6 +94,14 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   using Answer = Requests::Answer;
   /// A set of names that may hold too many. An exact one would cost each save an allocation.
   using Names = std::bitset<4'096>;
+  /// What is wrong with the states that could not be loaded.
+  struct Damages {
+    /// An empty text says that the state is whole.
+    void note(const std::string& name, const std::string& damage);
+
+    base::Mutex mutex;
+    std::map<std::string, std::string> by_name TROUPE_GUARDED_BY(mutex);
+  };
 
   template <class T, class Call>
   void ask(std::string name, Callback<T> done, Call call);
@@ -126,11 +136,13 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   void note_commit(base::TimePoint began);
   void note_pace(const Requests& left);
   void update_backlog() TROUPE_REQUIRES(mutex_);
-  void note_damage(const std::string& name, const std::string& damage);
 
   const std::unique_ptr<StateTable> table_;
   const bool keeps_packed_ = table_->keeps_packed();
   const bool defers_entries_ = table_->defers_entries();
+  const bool skips_same_fields_ = table_->skips_same_fields();
+  /// Shared with the callbacks of pages, which the reader may call after this object's end.
+  const std::shared_ptr<Damages> damages_ = std::make_shared<Damages>();
   const base::Clock& clock_;
   const std::function<void()> wake_;
   GroupCommit* const reader_;
@@ -164,7 +176,6 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   base::TimePoint gathers_until_ TROUPE_GUARDED_BY(mutex_){};
   std::size_t under_way_ TROUPE_GUARDED_BY(mutex_) = 0;
   base::TimePoint under_way_since_ TROUPE_GUARDED_BY(mutex_) = base::time_never;
-  std::map<std::string, std::string> damages_ TROUPE_GUARDED_BY(mutex_);  ///< by name
   base::Duration time_a_save_ TROUPE_GUARDED_BY(mutex_){};
   base::Duration time_an_open_ TROUPE_GUARDED_BY(mutex_){};
   std::size_t saves_under_way_ TROUPE_GUARDED_BY(mutex_) = 0;

@@ -31,6 +31,7 @@ class StateTable {
     State state;              ///< the answer
     bool is_refused = false;  ///< the other answer
     std::string damage{};     ///< not empty: why this one state cannot be read
+    bool is_unfinished = false;  ///< it has no answer yet; see open_in_turns()
   };
   /// Says where a value was written ahead. Only the table understands it, and may keep a weak_ptr
   /// to learn that the save was given up.
@@ -63,6 +64,9 @@ class StateTable {
 
   virtual ~StateTable() = default;
   virtual base::Result<void> open(std::span<Open> batch) = 0;
+  /// As open(), but it leaves work unfinished that would keep saves waiting. The caller repeats
+  /// such opens until they have answers, and lets no later open of their names pass them.
+  virtual base::Result<void> open_in_turns(std::span<Open> batch) { return open(batch); }
   /// All of the batch is stored, or nothing. A refused save does not hinder the others.
   /// After a refusal, the caller gives no save of that holder until it has opened the name again.
   /// A save with `is_gone` that has failed may be repeated, although its state is gone by then.
@@ -176,6 +180,7 @@ class StateTable {
   [[nodiscard]] virtual bool keeps_packed() const { return false; }
   [[nodiscard]] virtual bool defers_entries() const { return false; }
   [[nodiscard]] virtual bool reads_marks() const { return false; }
+  [[nodiscard]] virtual bool skips_same_fields() const { return false; }
   /// About so many bytes of values go into one commit.
   [[nodiscard]] virtual std::size_t ahead_bytes() const { return std::size_t{1} << 20U; }
   /// A second connection, on which another thread calls list(), list_page() and read_entries().

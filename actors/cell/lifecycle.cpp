@@ -54,7 +54,7 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
     parts().use_rare().warns_of_spawn = true;
   }
   if (type.state != nullptr) [[unlikely]] {
-    parts().stored = std::make_unique<StoredActor>(*this, *type.state, options.store);
+    parts().stored = std::make_unique<StoredActor>(*this, type, options.store);
   }
   // The root has no lease, and another thread may be ending it.
   const bool has_actor_above = parent != nullptr && !parent->is_root();

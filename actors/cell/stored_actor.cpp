@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/load_sizes.hpp"
 #include "actors/coroutine/pause.hpp"
 #include "actors/durable/deduplicator.hpp"
+#include "actors/durable/item_reader.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
 #include "actors/scheduler/handler_timer.hpp"
@@ -42,16 +44,22 @@ bool detail::Saved::await_suspend(std::coroutine_handle<> waiting) {
 
 // Loading and saving.
 
-StoredActor::StoredActor(ActorCell& cell, const StateFields& fields, base::StateStore* store)
-    : owner_(cell), keeper_(owner_, fields, store), is_loading_(store != nullptr) {
+StoredActor::StoredActor(ActorCell& cell, const ActorType& type, base::StateStore* store)
+    : owner_(cell), keeper_(owner_, *type.state, store), is_loading_(store != nullptr) {
   if (is_loading_) {
     cell.system().loading().fetch_add(1, std::memory_order_relaxed);
+    reserved_bytes_ = cell.system().load_sizes().reserve(type.kind);
   }
+}
+
+StoredActor::~StoredActor() {
+  end_loading();
 }
 
 void StoredActor::end_loading() {
   if (std::exchange(is_loading_, false)) {
     cell().system().loading().fetch_sub(1, std::memory_order_relaxed);
+    cell().system().load_sizes().release(reserved_bytes_);
   }
 }
 
@@ -64,7 +72,41 @@ void StoredActor::open() {
 }
 
 void StoredActor::on_opened(base::Result<base::StateStore::State>& opened) {
+  if (opened.ok() && opened->lacks_items) {
+    read_items(std::move(opened).value());
+  } else {
+    on_loaded(opened, 0);
+  }
+}
+
+/// No handler runs before the last page, so the actor never sees a part of a map (G15).
+void StoredActor::read_items(base::StateStore::State&& opened) {
+  items_ = std::make_unique<ItemReader>(
+      owner_, *keeper_.store(), cell().system().page_gate(),
+      ItemReader::Calls{.take = std::bind_front(&StateKeeper::load_item, &keeper_),
+                        .end = std::bind_front(&StoredActor::on_items, this)});
+  items_->begin(std::move(opened));
+}
+
+void StoredActor::on_items(base::Result<base::StateStore::State>& loaded) {
+  // The gate counts this actor until its object has the items too.
+  const std::unique_ptr<ItemReader> items = std::move(items_);
+  if (loaded.ok() || loaded.error().code != base::Errc::refused) {
+    on_loaded(loaded, items->memory());
+    return;
+  }
+  // The state has changed between two pages. Only an open tells whether this actor still holds it.
+  keeper_.unload_items();
+  open();
+}
+
+void StoredActor::on_loaded(base::Result<base::StateStore::State>& opened,
+                            std::uint64_t item_memory) {
   ActorCell& own = cell();
+  // A name without a state says nothing about the states of its pattern.
+  if (opened.ok() && opened->version != 0) {
+    own.system().load_sizes().note(own.kind(), memory_of_state(opened.value()) + item_memory);
+  }
   end_loading();
   if (own.state_ == ActorCell::State::stopping && own.parts_->fails_over) {
     if (keeper_.load(opened)) {  // see settle_awake_mark()

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -9,21 +11,23 @@
 
 namespace troupe::actors {
 
+class ItemReader;
+
 /// The part of a cell for an actor with TROUPE_STATE. It has the StateKeeper, and calls the user's
 /// handlers for deliveries, reminders and requests with `once`.
 ///
 /// Belongs to the actor's turn, and lives as long as the actor.
 class StoredActor {
  public:
-  StoredActor(ActorCell& cell, const StateFields& fields, base::StateStore* store);
-  ~StoredActor() { end_loading(); }
+  StoredActor(ActorCell& cell, const ActorType& type, base::StateStore* store);
+  ~StoredActor();
   StoredActor(const StoredActor&) = delete;
   StoredActor& operator=(const StoredActor&) = delete;
 
   [[nodiscard]] ActorCell& cell() const { return owner_.cell(); }
   [[nodiscard]] StateKeeper& keeper() { return keeper_; }
 
-  /// Asks the store for the state. The actor starts when it has answered.
+  /// Asks the store for the state. The actor starts when it has all items of its maps.
   void open();
   /// User code has run: saves what it has changed, unless the actor has crashed.
   void commit();
@@ -80,6 +84,9 @@ class StoredActor {
   }
   void end_loading();
   void on_opened(base::Result<base::StateStore::State>& opened);
+  void read_items(base::StateStore::State&& opened);
+  void on_items(base::Result<base::StateStore::State>& loaded);
+  void on_loaded(base::Result<base::StateStore::State>& opened, std::uint64_t item_memory);
   [[nodiscard]] bool needs_object() const;
   [[nodiscard]] bool is_in_hand(base::ActorId request) const;
   void run_delivery(const StoredDelivery& delivery);
@@ -87,7 +94,9 @@ class StoredActor {
 
   CellOwner owner_;
   StateKeeper keeper_;
-  bool is_loading_;  ///< see SystemCore::loading()
+  std::unique_ptr<ItemReader> items_;  ///< while the pages of its maps come
+  std::uint32_t reserved_bytes_ = 0;   ///< in LoadSizes, while it loads
+  bool is_loading_;                    ///< see SystemCore::loading()
 };
 
 }  // namespace troupe::actors

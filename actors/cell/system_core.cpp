@@ -7,6 +7,7 @@
 #include "actors/cell/former_subscribers.hpp"
 #include "actors/cell/job_run.hpp"
 #include "actors/cell/load_shedder.hpp"
+#include "actors/cell/load_sizes.hpp"
 #include "actors/cell/name_watch.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
@@ -32,7 +33,8 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
       errands_(scheduler),
       runs_(std::make_unique<RunBook>(
           clock, timers_, run_links_of(*this, *budget_))),
-      former_subscribers_(std::make_unique<FormerSubscribers>()) {
+      former_subscribers_(std::make_unique<FormerSubscribers>()),
+      load_sizes_(std::make_unique<LoadSizes>()) {
   set_node(options_.node);
   requests_->set_on_failure([this](base::ActorId asker, const Envelope& failure) {
     observer_->note_failed_ask(asker, failure);

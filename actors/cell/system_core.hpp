@@ -32,9 +32,11 @@ namespace troupe::actors {
 class Activations;
 class FormerSubscribers;
 class LoadShedder;
+class LoadSizes;
 class Names;
 class Observer;
 class RunBook;
+struct PageRequest;
 struct QueueNews;
 
 /// The part of an actor system that cells and sinks share: time, ledger, open asks and cells. Users
@@ -68,6 +70,7 @@ class SystemCore {
   [[nodiscard]] base::TransitBudget& budget() const { return *budget_; }
   /// The actors that have started, and do not have their state from the store yet.
   [[nodiscard]] std::atomic<std::uint32_t>& loading() { return loading_; }
+  [[nodiscard]] LoadSizes& load_sizes() const { return *load_sizes_; }
   /// The streams that their writers have finished, and whose readers do not have the end yet.
   [[nodiscard]] std::atomic<std::uint32_t>& finished_streams() { return finished_streams_; }
   [[nodiscard]] CellTable& cells() { return cells_; }
@@ -123,6 +126,11 @@ class SystemCore {
       wake_from_list_(list, count);
     }
   }
+
+  using PageGate = std::function<void(PageRequest)>;
+  /// Before the first message. Without a gate, actors read the pages of their maps at once.
+  void set_page_gate(PageGate gate) { page_gate_ = std::move(gate); }
+  [[nodiscard]] const PageGate& page_gate() const { return page_gate_; }
 
   /// The actor that gives the messages of topics to the subscribers here, and watches them.
   void set_relay(base::ActorId relay) { relay_.store(relay.value); }
@@ -222,6 +230,8 @@ class SystemCore {
   std::unique_ptr<FormerSubscribers> former_subscribers_;
   std::atomic<std::size_t> kept_topic_bytes_{0};
   PeerTypes peer_types_;
+  std::unique_ptr<LoadSizes> load_sizes_;
+  PageGate page_gate_;
 };
 
 }  // namespace troupe::actors

@@ -22,6 +22,8 @@ namespace {
 
 /// A larger state is worth a warning: all of it is compared after each message.
 constexpr std::size_t large_state_bytes = std::size_t{64} << 10U;
+/// A database writes smaller fields with their row anyway.
+constexpr std::size_t same_fields_bytes_min = 2'000;
 
 constexpr base::WallTime never_due = base::StateStore::never_due;
 /// An actor does not fall asleep so shortly before it is due.
@@ -236,6 +238,12 @@ void StateKeeper::on_alarm() {
 
 // The actor's life.
 
+void StateKeeper::load_item(std::string_view key, const base::Bytes& entry) {
+  if (!entry.empty() && !MapEntries::field_of(key).empty()) {
+    values_.load_entry(key, entry);
+  }
+}
+
 bool StateKeeper::load(base::Result<base::StateStore::State>& opened) {
   if (!opened.ok()) {
     is_outdated_ = opened.error().code == base::Errc::refused;
@@ -243,12 +251,11 @@ bool StateKeeper::load(base::Result<base::StateStore::State>& opened) {
     return false;
   }
   for (const auto& [key, entry] : opened->entries) {
-    if (!entry.empty() && !MapEntries::field_of(key).empty()) {
-      values_.load_entry(key, entry);
-    }
+    load_item(key, entry);
   }
   const bool has_work = !opened->entries.empty() || !opened->packed.empty() ||
                         without_stored_work(opened->fields).size() != opened->fields.size();
+  (void)note_stored_fields(opened->fields, has_work || opened->lacks_items);
   if (const auto read = has_work ? tables().load(opened.value()) : base::Result<void>{}; !read) {
     lose(read.error());
     return false;
@@ -495,6 +502,7 @@ void StateKeeper::save() {
     state_.note_stored(version);
     return;
   }
+  state.has_same_fields = note_stored_fields(state.fields, work_ || !state.entries.empty());
   saved_due_ = due_to_save();
   state.due = listed_if_expiry(saved_due_, needs(), owner_);
   state_.store->save(std::string{owner_.label()}, owner_.epoch(), std::move(state),
@@ -505,6 +513,24 @@ void StateKeeper::save() {
                          port.post(InTurn::always, [=, this] { on_saved(version, result); });
                        }
                      });
+}
+
+/// The store has these fields, or gets them now. Returns whether it had them before. It compares
+/// bytes, because the store would pair a hash's false match with the new checksum.
+bool StateKeeper::note_stored_fields(const base::Bytes& fields, bool has_entries) {
+  if (fields.size() < same_fields_bytes_min) {
+    stored_fields_.reset();
+    return false;
+  }
+  if (stored_fields_ && base::as_text(*stored_fields_) == base::as_text(fields)) {
+    return true;
+  }
+  // An actor without entries saves only when its fields have changed, and needs no copy.
+  if (stored_fields_ ||
+      (has_entries && state_.store != nullptr && state_.store->skips_same_fields())) {
+    stored_fields_ = std::make_unique<base::Bytes>(fields);
+  }
+  return false;
 }
 
 void StateKeeper::on_saved(std::uint64_t version, const base::Result<void>& saved) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "actors/durable/backlog.hpp"
@@ -58,6 +59,10 @@ class StateKeeper final : public Committer {
   StateKeeper& operator=(const StateKeeper&) = delete;
 
   // The actor's life, in its order.
+  /// Takes an entry if it belongs to a map. They come in the order of their keys.
+  void load_item(std::string_view key, const base::Bytes& entry);
+  /// Forgets those, before load().
+  void unload_items() { values_.unload_entries(); }
   /// Takes what the store has opened. Returns false if it is of no use; then the actor ends.
   [[nodiscard]] bool load(base::Result<base::StateStore::State>& opened);
   /// Gives the last good values to a new object. Throws std::runtime_error if a field does not fit.
@@ -153,6 +158,7 @@ class StateKeeper final : public Committer {
   void check_savepoint(const Step& step);
   void release_savepoint();
   void save();
+  [[nodiscard]] bool note_stored_fields(const base::Bytes& fields, bool has_entries);
   void on_saved(std::uint64_t version, const base::Result<void>& saved);
   void let_output_out();
   void pass_answer_on(Envelope answer);
@@ -179,6 +185,8 @@ class StateKeeper final : public Committer {
   base::WallTime saved_due_ = base::StateStore::never_due;
   std::unique_ptr<Work> work_;
   std::unique_ptr<Backlog> backlog_;
+  /// The fields of the last save, with the reminder that may lie among them. Null for most actors.
+  std::unique_ptr<base::Bytes> stored_fields_;
 };
 
 }  // namespace troupe::actors

@@ -43,6 +43,8 @@ class FieldValues {
   void load(base::Bytes fields) { good_ = std::make_unique<base::Bytes>(std::move(fields)); }
   /// An entry for which MapEntries::field_of() names a field.
   void load_entry(std::string_view key, const base::Bytes& value);
+  /// Forgets the entries of load_entry(). Only before the first restore().
+  void unload_entries() { rare_.reset(); }
   /// Gives the values to a new object. Throws std::runtime_error if a field does not fit.
   /// `name` is the actor's, for warnings.
   void restore(Actor& actor, std::string_view name);

@@ -50,6 +50,11 @@ bool Activator::is_stored(const std::string& kind) const {
   return found != nullptr && found->type->state != nullptr;
 }
 
+const actors::ActorType* Activator::type_of(const std::string& kind) const {
+  const auto found = kinds_.find(kind);
+  return found != nullptr ? found->counted_type : nullptr;
+}
+
 bool Activator::fails_over(const std::string& kind) const {
   const auto found = kinds_.find(kind);
   return found != nullptr && found->options.fails_over;

@@ -296,8 +296,13 @@ bool Catalog::passes_gate(const std::string& slot, const std::string& name, bool
   }
   const End::Origin origin = origin_of(held, name);
   const bool is_started = origin == End::Origin::start;
-  return !(is_started || (origin == End::Origin::message && is_on_demand)) ||
-         gate_->admit(name, {is_started, activator_.is_stored(held.kind)});
+  if (!is_started && !(origin == End::Origin::message && is_on_demand)) {
+    return true;
+  }
+  const actors::ActorType* const type = activator_.type_of(held.kind);
+  return gate_->admit(name, type == nullptr
+                                ? Gate::Wanted{is_started}
+                                : Gate::Wanted{is_started, type->state != nullptr, type->kind});
 }
 
 void Catalog::activate_in(const std::string& slot, const std::string& name, const OwnActor* own,

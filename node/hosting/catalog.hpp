@@ -78,6 +78,7 @@ class Catalog {
     struct Wanted {
       bool is_started = false;
       bool is_stored = false;
+      actors::KindId kind = actors::other_kind;
     };
     virtual ~Gate() = default;
     /// If it returns false, it calls activate() or activate_if_started() later, or frees the name.

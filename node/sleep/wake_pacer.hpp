@@ -8,8 +8,10 @@
 #include <vector>
 
 #include "actors/cell/load_shedder.hpp"
+#include "actors/cell/load_sizes.hpp"
 #include "node/hosting/catalog.hpp"
 #include "node/sleep/evictor.hpp"
+#include "node/sleep/page_pacer.hpp"
 
 namespace troupe::node {
 
@@ -18,15 +20,20 @@ namespace troupe::node {
 /// their own. It fails the asks that would wait in vain. At the bound, a few actors still start for
 /// stored work, and sleep again at once.
 ///
+/// An actor that loads counts with the size that LoadSizes has measured for its pattern. If it
+/// turns out to have large maps, PagePacer holds their pages back.
+///
 /// Owned by the cluster thread. It is the Catalog's gate.
 class WakePacer final : public Catalog::Gate {
  public:
   /// So many started names begin before other work of the cluster thread has its turn.
   static constexpr std::uint32_t slice = 256;
-  /// What an actor may take with the largest fields. So many bytes are kept for each one that
-  /// loads.
-  static constexpr std::uint64_t actor_bytes_max = std::uint64_t{2} << 20U;
+  /// What an actor may take with the largest fields. So many free bytes are a place for any actor.
+  static constexpr std::uint64_t actor_bytes_max = actors::LoadSizes::unknown_bytes;
   static constexpr std::uint64_t loading_min = 8;
+  /// So many actors may load without such places, if their patterns have had small states. That
+  /// fills a request to the store, and limits the harm if the next states are large after all.
+  static constexpr std::uint64_t loading_by_size_max = 64;
   /// So many batches with one job load in the place of one actor. Near the bound, each commit would
   /// otherwise serve only `loading_min` jobs.
   static constexpr std::uint64_t small_ones_a_place = 8;
@@ -54,12 +61,27 @@ class WakePacer final : public Catalog::Gate {
     std::string name;
     bool had_messages = false;
     bool is_small = false;
+    actors::KindId kind = actors::other_kind;
+  };
+  /// What may start until the next look at the memory.
+  struct Credit {
+    std::uint64_t sure_starts = 0;  ///< of any size
+    std::uint64_t starts = 0;
+    std::uint64_t bytes = 0;
+
+    [[nodiscard]] bool covers(std::uint64_t size) const {
+      return sure_starts > 0 || (starts > 0 && bytes >= size);
+    }
+    void take(std::uint64_t size);
   };
   using Verdict = std::function<bool(const actors::MessageBlock& ask)>;
 
-  [[nodiscard]] bool has_room(bool is_small = false);
-  /// How many more actors may load, by the last look at the memory.
-  [[nodiscard]] std::uint64_t free_places(bool is_small) const;
+  [[nodiscard]] bool has_room(actors::KindId kind, bool is_small);
+  // These four go by the last look at the memory.
+  [[nodiscard]] Credit free_credit() const;
+  [[nodiscard]] std::uint64_t free_small_places() const;
+  [[nodiscard]] std::uint64_t expected_bytes(actors::KindId kind) const;
+  [[nodiscard]] std::uint64_t average_bytes() const;
   [[nodiscard]] bool is_worth_loading(const std::string& name, bool had_messages, bool is_stored);
   [[nodiscard]] bool may_use_reserve(const std::string& name, bool had_messages);
   [[nodiscard]] bool has_request(const std::string& name, const Verdict& fits);
@@ -77,13 +99,14 @@ class WakePacer final : public Catalog::Gate {
   Catalog& catalog_;
   Evictor& evictor_;
   const OpenStates states_;
+  PagePacer pages_{loop_, system_, evictor_};
   std::deque<Waiting> asked_;
   std::deque<Waiting> demanded_;          ///< by other messages, or because their states are due
   std::set<std::string> demanded_names_;  ///< of both
   std::deque<Waiting> started_;
   const Waiting* served_ = nullptr;  ///< whose turn it is
-  std::uint64_t credit_ = 0;         ///< of starts, until the next look at the memory
-  std::uint64_t small_credit_ = 0;   ///< the same for batches with one job
+  Credit credit_;
+  std::uint64_t small_credit_ = 0;  ///< of starts of batches with one job
   const std::string* small_ = nullptr;
   std::uint32_t started_in_slice_ = 0;
   std::vector<base::ActorId> reserve_;

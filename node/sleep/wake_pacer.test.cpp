@@ -44,6 +44,58 @@ TEST_F(WakePacerTest, LetsMoreSmallActorsLoadAtOnceButNotWithoutABound) {
   EXPECT_FALSE(pacer.is_backed_up());
 }
 
+class WakePacerWithSizes : public BoundedNode {
+ protected:
+  /// Asks 200 actors while the store is away. Returns how many of them load.
+  std::uint32_t loading_in_a_burst(const std::string& prefix) {
+    database.is_away = true;
+    for (int i = 0; i < 200; ++i) {
+      find(prefix + std::to_string(i)).ask(Add{}, 60s).then([](const auto& sum) {
+        EXPECT_TRUE(sum.ok());
+      });
+    }
+    run_for(500ms);
+    const std::uint32_t loading = system.core().loading();
+    database.is_away = false;
+    run_for(20s);
+    EXPECT_EQ(system.core().loading(), 0U);
+    EXPECT_EQ(system.core().load_sizes().reserved(), 0U);
+    return loading;
+  }
+  void measure(const char* pattern, std::uint64_t bytes) {
+    system.core().load_sizes().note(actors::kind_id(pattern), bytes);
+  }
+  /// So many actors run already.
+  void wake(int count) {
+    for (int job = 0; job < count; ++job) {
+      ask(1'000 + job).then([](const auto& sum) { EXPECT_TRUE(sum.ok()); });
+    }
+    run_for(5s);
+  }
+};
+
+TEST_F(WakePacerWithSizes, ReservesByTheStatesOfEachPattern) {
+  actor_bytes = 1'000;
+  other_megabytes = 60;
+  wake(1'000);
+  EXPECT_EQ(loading_in_a_burst("job/new "), 19U);  // 2 MiB for each
+  measure("job/*", 10'000);
+  measure("solo/*", std::uint64_t{4} << 20U);
+  EXPECT_EQ(loading_in_a_burst("job/"), WakePacer::loading_by_size_max);
+  EXPECT_EQ(loading_in_a_burst("solo/"), 9U);
+}
+
+TEST_F(WakePacerWithSizes, LetsStatesLoadThatAreLargerThanTheBound) {
+  measure("job/*", std::uint64_t{300} << 20U);
+  EXPECT_EQ(loading_in_a_burst("job/"), WakePacer::loading_min);
+}
+
+TEST_F(WakePacerWithSizes, ReservesForObjectsThatAreLargerThanTheirStates) {
+  wake(70);
+  measure("job/*", 10'000);
+  EXPECT_LT(loading_in_a_burst("job/"), 32U);
+}
+
 TEST_F(WakePacerTest, LetsAsksAndOtherWorkTakeTurns) {
   constexpr int backlog = 2'000;
   for (int job = 0; job < backlog; ++job) {

@@ -42,7 +42,7 @@ EntryMerger::Visit page_filler(base::StateStore::EntryPage& page,
     if (!key.starts_with(query.prefix)) {
       return false;
     }
-    if (page.state.entries.size() >= query.count_max || bytes >= base::StateStore::page_bytes_max) {
+    if (page.state.entries.size() >= query.count_max || bytes >= query.bytes_max) {
       page.next = std::move(key);
       return false;
     }

@@ -49,6 +49,10 @@ base::Error damaged_state(const std::string& place, const std::string& name) {
                                      "Restore the store from a backup"};
 }
 
+base::Error other_holder(const std::string& name) {
+  return {base::Errc::refused, "'" + name + "' has another holder, or its state was erased"};
+}
+
 base::Error damaged_file(const std::string& path, const std::string& what) {
   return {base::Errc::malformed, path + " " + what +
                                      ". Restore a backup, or save what is left with "

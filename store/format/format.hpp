@@ -35,6 +35,7 @@ class Checksum {
 
 /// `place` is a file, a folder or a table.
 [[nodiscard]] base::Error damaged_state(const std::string& place, const std::string& name);
+[[nodiscard]] base::Error other_holder(const std::string& name);
 /// `what` goes on after the path: "is missing".
 [[nodiscard]] base::Error damaged_file(const std::string& path, const std::string& what);
 [[nodiscard]] base::Error other_format(const std::string& place, const std::string& format);

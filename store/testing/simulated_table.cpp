@@ -8,6 +8,7 @@
 #include "base/name_hash.hpp"
 #include "base/waiting_list.hpp"
 #include "store/format/entry_merger.hpp"
+#include "store/format/format.hpp"
 
 namespace troupe::store::testing {
 
@@ -29,6 +30,7 @@ class SimulatedTable final : public StateTable {
           row.epoch = each.epoch;
           each.state = row.state;
           leave_out_entries(each.state);
+          leave_out_items(each.state);
         }
       }
       return Result<void>{};
@@ -50,6 +52,7 @@ class SimulatedTable final : public StateTable {
           database_.rows_.erase(each.name);
           removed_.emplace(each.name, each.epoch);
         } else if (!each.is_refused) {
+          check_same_fields(each.state, row.state);
           row.state.apply(each.state);
           take_values(each, row.state);
           for (const auto& [key, value] : each.state.entries) {
@@ -156,9 +159,17 @@ class SimulatedTable final : public StateTable {
         return nothing(query.name);
       }
       const State& state = row->second.state;
+      StateStore::EntryQuery cut = query;
+      if (query.epoch != 0) {
+        if (query.epoch != row->second.epoch || row->second.is_erased) {
+          return other_holder(query.name);
+        }
+        ++database_.item_pages;
+        cut.count_max = items_at_a_time(query.count_max);
+      }
       StateStore::EntryPage page{{state.version, state.fields, {}, state.due}};
       const std::string& from = std::max(query.prefix, query.from);
-      EntryMerger merger{state.packed, from, page_filler(page, query)};
+      EntryMerger merger{state.packed, from, page_filler(page, cut)};
       auto at = state.entries.lower_bound(from);
       while (at != state.entries.end() && merger.add_row(at->first, at->second)) {
         ++at;
@@ -267,6 +278,7 @@ class SimulatedTable final : public StateTable {
   [[nodiscard]] std::string old_snapshot() const override { return database_.old_snapshot; }
   [[nodiscard]] bool keeps_packed() const override { return true; }
   [[nodiscard]] bool defers_entries() const override { return true; }
+  [[nodiscard]] bool skips_same_fields() const override { return true; }
   /// Little, so that small tests write ahead.
   [[nodiscard]] std::size_t ahead_bytes() const override { return std::size_t{128} << 10U; }
 
@@ -312,6 +324,32 @@ class SimulatedTable final : public StateTable {
     state.lacks_senders = std::distance(first, end) > 2;
     if (state.lacks_senders) {
       state.entries.erase(std::next(first, 2), end);
+    }
+  }
+
+  [[nodiscard]] std::size_t items_at_a_time(std::size_t bound) const {
+    return database_.items_a_page == 0 ? bound : std::min(bound, database_.items_a_page);
+  }
+
+  void leave_out_items(State& state) const {
+    auto at = state.entries.lower_bound(StateStore::item_prefix);
+    const auto end = state.entries.lower_bound(StateStore::behind_items);
+    std::size_t bytes = 0;
+    for (std::size_t left = items_at_a_time(StateStore::items_opened_max); at != end; ++at) {
+      bytes += at->first.size() + at->second.size();
+      if (left-- == 0 || bytes > StateStore::item_bytes_opened_max) {
+        break;
+      }
+    }
+    state.lacks_items = at != end;
+    state.entries.erase(at, end);
+  }
+
+  /// A real table would keep the stored fields, under the checksum of the others.
+  void check_same_fields(const State& save, const State& stored) {
+    if (save.has_same_fields && !database_.ignores_epochs) {
+      TROUPE_CHECK(save.fields == stored.fields, "a save takes other fields for the stored ones");
+      ++database_.saves_of_same_fields;
     }
   }
 

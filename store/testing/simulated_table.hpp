@@ -28,6 +28,10 @@ class SimulatedDatabase {
   std::string old_snapshot;     ///< see StateStore::Health
   /// Set it before the processes start. From 2 ms on their commits overlap; see CommitPipeline.
   base::Duration round_trip{};
+  /// Unless it is 0, a holder gets so many items of its maps at a time, so that small tests page.
+  std::size_t items_a_page = 0;
+  std::uint64_t item_pages = 0;  ///< that holders have read behind their opens
+  std::uint64_t saves_of_same_fields = 0;
   std::uint64_t overlapped = 0;  ///< batches that were sent while another was under way
 
  private:

@@ -35,6 +35,16 @@ inline State state_with_values(std::uint64_t version, std::size_t count, std::si
   return state;
 }
 
+/// Has the items "map/m/100000" and so on, whose bytes tell the version.
+inline State state_with_items(std::uint64_t version, std::size_t count, std::size_t bytes = 8) {
+  State state{.version = version, .fields = {std::byte{'i'}}};
+  for (std::size_t i = 0; i < count; ++i) {
+    state.entries["map/m/" + std::to_string(100'000 + i)].assign(bytes,
+                                                                 static_cast<std::byte>(version));
+  }
+  return state;
+}
+
 /// Writes all values of the save ahead.
 inline base::Result<void> write_all_ahead(StateTable& table, StateTable::Save& save) {
   std::vector<StateTable::Value> values;

@@ -20,6 +20,7 @@ class BoundedNode : public WithCatalog, private MemoryMeter {
   }
 
   std::uint64_t other_megabytes = 0;
+  std::uint64_t actor_bytes = std::uint64_t{1} << 20U;
   bool is_bound_default = false;  ///< it is then 80 % of a limit
   Evictor evictor{loop, system, catalog, this};
   WakePacer pacer{loop, system, names, catalog, evictor, open_states()};
@@ -29,7 +30,9 @@ class BoundedNode : public WithCatalog, private MemoryMeter {
   [[nodiscard]] std::uint64_t limit() const override {
     return is_bound_default ? bound() / 4 * 5 : 0;
   }
-  std::uint64_t used() override { return (other_megabytes + system.actor_count()) << 20U; }
+  std::uint64_t used() override {
+    return (other_megabytes << 20U) + (system.actor_count() * actor_bytes);
+  }
 };
 
 }  // namespace troupe::node::lone
