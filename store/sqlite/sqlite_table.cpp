@@ -11,12 +11,14 @@
 #include "base/name_hash.hpp"
 #include "base/waiting_list.hpp"
 #include "store/format/entry_merger.hpp"
+#include "store/format/format.hpp"
 #include "store/local_folder.hpp"
 #include "store/process_lock.hpp"
 #include "store/sqlite/file_list.hpp"
 #include "store/sqlite/folder_expiry.hpp"
 #include "store/sqlite/folder_marks.hpp"
 #include "store/sqlite/sqlite_upgrade.hpp"
+#include "store/sqlite/state_copier.hpp"
 #include "store/sqlite/state_folder.hpp"
 #include "store/sqlite/state_sweeper.hpp"
 
@@ -50,7 +52,10 @@ class SqliteTable final : public StateTable {
   SqliteTable(std::string folder, std::string file, std::optional<ProcessLock> lock)
       : path_(std::move(folder)), file_(std::move(file)), lock_(std::move(lock)) {}
 
-  Result<void> open(std::span<Open> batch) override;
+  Result<void> open(std::span<Open> batch) override {
+    return open_within(batch, RowBudget::unlimited());
+  }
+  Result<void> open_in_turns(std::span<Open> batch) override { return open_within(batch, {}); }
   Result<void> save(std::span<Save> batch) override { return save_before(batch, {}); }
   Result<void> save_before(std::span<Save> batch, std::span<const Open> next) override;
   Result<void> write_ahead(std::span<const Value> values) override;
@@ -114,6 +119,7 @@ class SqliteTable final : public StateTable {
   Result<void> attempt(const std::function<void()>& work);
   /// Ready for a transaction.
   StateFile& own();
+  Result<void> open_within(std::span<Open> batch, RowBudget budget);
   void open_all(std::span<Open> batch);
   static void claim(StateFile& file, const Open& open);
   static void claim_early(StateFile& file, std::span<const Save> saved, std::span<const Open> next);
@@ -131,7 +137,8 @@ class SqliteTable final : public StateTable {
   const std::optional<ProcessLock> lock_;
   StateFolder folder_{path_};
   ValueSweeper values_{folder_, file_};
-  StateSweeper sweeper_{folder_, values_, file_};
+  StateCopier copier_;
+  StateSweeper sweeper_{folder_, values_, copier_, file_};
   std::size_t unswept_bytes_ = 0;  ///< of the values that were written since a write has swept
   bool may_sweep_ = true;          ///< false after a sweep has failed, until tidy() succeeds
   std::string tidy_problem_;       ///< the last one that was logged
@@ -292,11 +299,19 @@ bool SqliteTable::has_successor(const StateFile& file, Save& save, std::uint64_t
   }
 }
 
-Result<void> SqliteTable::open(std::span<Open> batch) {
-  return around_damage(batch, &SqliteTable::open_all, [](Open& each, const std::string& damage) {
-    each.is_refused = false;
+Result<void> SqliteTable::open_within(std::span<Open> batch, RowBudget budget) {
+  copier_.begin_turn(budget);
+  const auto fail = [](Open& each, const std::string& damage) {
+    each.is_refused = each.is_unfinished = false;
     each.damage = damage;
-  });
+  };
+  const Result<void> done = around_damage(batch, &SqliteTable::open_all, fail);
+  for (const Open& each : batch.first(done ? batch.size() : 0)) {
+    if (!each.is_unfinished) {
+      copier_.forget(each.name);
+    }
+  }
+  return done;
 }
 
 /// Writes nothing for a name that this file has with the same epoch.
@@ -306,6 +321,7 @@ void SqliteTable::open_all(std::span<Open> batch) {
     for (Open& each : batch) {
       try {
         each.damage.clear();
+        each.is_unfinished = false;
         step(file, each);
       } catch (const DamagedState& error) {
         each.damage = error.what();
@@ -316,6 +332,7 @@ void SqliteTable::open_all(std::span<Open> batch) {
   const auto take_all = [&] { folder_.view_listed([&] { for_all(take); }, file); };
   // The other files are read only after the claims are committed (G15). Those of claim_early() are.
   bool were_claimed = false;
+  copier_.roll_back();
   file.transact([&] {
     for_all(claim);
     were_claimed = !file.has_changes();
@@ -325,6 +342,9 @@ void SqliteTable::open_all(std::span<Open> batch) {
   });
   if (!were_claimed) {
     file.transact(take_all);
+  }
+  if (copier_.commit()) {
+    file.connection().checkpoint();  // else a later save would wait for that of 32 MiB
   }
 }
 
@@ -358,6 +378,10 @@ void SqliteTable::claim(StateFile& file, const Open& open) {
 }
 
 void SqliteTable::take_over(StateFile& file, Open& open) {
+  if (copier_.has_to_wait(open.name)) {
+    open.is_unfinished = true;
+    return;
+  }
   const NewestCopy found = folder_.newest(open.name);
   if (found.rows > 1) {
     file.note_untidy(open.name);
@@ -372,14 +396,18 @@ void SqliteTable::take_over(StateFile& file, Open& open) {
   if (found.rows == 1 && found.file == &file && found.head.is_bare_claim()) {
     return;
   }
-  open.state = found.file->read_opened(open.name, found.head);
   const bool is_here = found.file == &file;
+  if (!is_here && !copier_.prepare(open.name, file, found)) {
+    open.is_unfinished = true;
+    return;
+  }
+  open.state = found.file->read_opened(open.name, found.head);
   StateHead head = is_here ? found.head : file.head(open.name);
   head.epoch = open.epoch;
   head.generation = found.head.generation + (found.head.is_erased ? 1 : 0);
   head.is_erased = false;
   if (!is_here) {
-    file.copy(open.name, head, open.state, *found.file, found.head);
+    copier_.finish(open.name, file, found, head, open.state);
   } else if (found.head.epoch != open.epoch || found.head.is_erased) {
     file.write_head(open.name, head);
   }
@@ -400,9 +428,19 @@ Result<StateStore::EntryPage> SqliteTable::read_entries(const StateStore::EntryQ
     if (!found.head.has_state()) {
       return;
     }
+    const bool is_held =
+        found.holder == query.epoch && found.head.epoch == query.epoch && !found.head.is_erased;
+    if (query.epoch != 0 && !is_held) {
+      page = other_holder(query.name);
+      return;
+    }
     page = StateStore::EntryPage{found.file->read(query.name, found.head)};
     found.file->visit_entries(query.name, found.head, std::max(query.prefix, query.from),
                               page_filler(page.value(), query, load));
+    // Its open has not seen all rows, and a map that lacks one must not pass for whole (G15).
+    if (query.epoch != 0 && page->next.empty()) {
+      found.file->check_row_count(query.name, found.head);
+    }
   };
   for (int reads = 1;; ++reads) {  // see StateFolder::value_of()
     auto page = viewed<StateStore::EntryPage>(nothing(query.name), fill);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -20,6 +21,21 @@ namespace troupe::store {
 class DamagedState : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
+};
+
+/// How many entries one step of a long task may still write or remove. Saves wait for such a step,
+/// which takes some milliseconds.
+struct RowBudget {
+  std::size_t rows = 4'096;
+  std::size_t bytes = std::size_t{1} << 20U;  ///< the last row may exceed it
+
+  [[nodiscard]] static RowBudget unlimited() { return {SIZE_MAX, SIZE_MAX}; }
+  [[nodiscard]] bool is_spent() const { return rows == 0 || bytes == 0; }
+  /// Call it only while it is not spent.
+  void take_row(std::size_t its_bytes) {
+    --rows;
+    bytes -= std::min(bytes, its_bytes);
+  }
 };
 
 /// The tables of one SQLite file, with their checksums. It knows nothing of the other files.
@@ -66,6 +82,14 @@ class StateFile {
   /// Changes nothing if one is damaged. The entries of `state` are ignored.
   void copy(const std::string& name, StateHead head, const State& state, StateFile& from,
             const StateHead& from_head);
+  /// The end of copy(), for a file that has those rows already.
+  void adopt(const std::string& name, StateHead head, const State& state,
+             const StateHead& from_head);
+  /// Leaves only the claim of a copy that another file outranks. The rows of its entries stay.
+  void strip_to_claim(const std::string& name, const StateHead& head);
+  /// For a copy that another file outranks, because its head then counts too many. Returns whether
+  /// none is left.
+  bool remove_some_entries(const std::string& name, RowBudget& budget);
   /// Returns false if the key exists. The caller counts the entry in its head.
   bool add_entry(const std::string& name, const std::string& key, base::ByteView value);
   /// Removes all of a name but its values.
@@ -86,13 +110,18 @@ class StateFile {
   /// Empty if the entry has no row.
   [[nodiscard]] base::Bytes entry_row(const std::string& name, const std::string& key);
   [[nodiscard]] StateHead head(const std::string& name);
-  /// Call these four in the transaction that has read `head`. read() leaves the entries out.
+  /// Call these six in the transaction that has read `head`. read() leaves the entries out.
   [[nodiscard]] State read(const std::string& name, const StateHead& head);
   [[nodiscard]] base::Bytes packed(const std::string& name, const StateHead& head);
   /// With the entries as StateStore::open() gives them.
   [[nodiscard]] State read_opened(const std::string& name, const StateHead& head);
   void visit_entries(const std::string& name, const StateHead& head, const std::string& from,
                      const VisitEntry& visit);
+  /// The entries that are not packed.
+  void visit_rows(const std::string& name, const StateHead& head, const std::string& from,
+                  const VisitEntry& visit);
+  /// Finds a missing row, which a visit does only if it goes from the first one to the last.
+  void check_row_count(const std::string& name, const StateHead& head);
   /// In the order of the names. The next two functions read these rows. `from` must outlive them.
   [[nodiscard]] SqliteRows heads_from(const std::string& from);
   [[nodiscard]] static std::string name_in(const SqliteRows& row);
@@ -116,9 +145,6 @@ class StateFile {
   bool change_entry(const std::string& name, const std::string& key, base::ByteView value);
   void write_row(const std::string& name, StateHead head, const State& state);
   void end_transaction();
-  /// The entries that are not packed.
-  void visit_rows(const std::string& name, const StateHead& head, const std::string& from,
-                  const VisitEntry& visit);
   void require(bool is_whole, const std::string& name) const;
 
   const std::string path_;

@@ -21,8 +21,9 @@ constexpr std::uint32_t steps_after_failed_indexing = 600;
 
 }  // namespace
 
-StateSweeper::StateSweeper(StateFolder& folder, ValueSweeper& values, std::string own_file)
-    : folder_(folder), values_(values), own_file_(std::move(own_file)) {}
+StateSweeper::StateSweeper(StateFolder& folder, ValueSweeper& values, const StateCopier& copier,
+                           std::string own_file)
+    : folder_(folder), values_(values), copier_(copier), own_file_(std::move(own_file)) {}
 
 bool StateSweeper::step() {
   folder_.connect();
@@ -36,10 +37,14 @@ bool StateSweeper::step() {
     has_more = has_more || !next.empty() || page.size() == share;
     next = page.size() == share ? page.back() + '\0' : "";
   }
-  if (!names.empty() && sweep(names) && has_more) {
+  RowBudget budget;
+  if (!names.empty() && sweep(names, budget) && has_more) {
     return true;
   }
   empty_logs();  // first, so that a damaged page of values does not hinder it
+  if (budget.is_spent()) {
+    return true;
+  }
   if (steps_until_indexing_-- == 0) {
     steps_until_indexing_ = steps_after_failed_indexing;
     add_mark_indexes();
@@ -79,12 +84,13 @@ bool StateSweeper::sweep_values() {
 }
 
 void StateSweeper::sweep_now(const std::string& name) {
-  sweep({name});
+  RowBudget budget = RowBudget::unlimited();
+  sweep({name}, budget);
   empty_logs();
 }
 
 /// Returns whether it has changed anything.
-bool StateSweeper::sweep(const std::set<std::string>& names) {
+bool StateSweeper::sweep(const std::set<std::string>& names, RowBudget& budget) {
   std::vector<StateFile*> files = folder_.files();
   // The own file comes last, because its tombstones wait for the others.
   std::partition(files.begin(), files.end(),
@@ -102,7 +108,7 @@ bool StateSweeper::sweep(const std::set<std::string>& names) {
         return;
       }
       for (const std::string& name : names) {
-        sweep_row(*file, name);
+        sweep_row(*file, name, budget);
       }
     };
     if_writable(*file, [&] {
@@ -112,16 +118,21 @@ bool StateSweeper::sweep(const std::set<std::string>& names) {
   return has_changed;
 }
 
-void StateSweeper::sweep_row(StateFile& file, const std::string& name) {
+void StateSweeper::sweep_row(StateFile& file, const std::string& name, RowBudget& budget) {
   try {
     const StateHead head = file.head(name);
     if (head.row == 0) {
       file.note_tidy(name);  // a set_fields() has ended before its copy
       return;
     }
+    if (head.is_bare_claim() && file.path() == own_file_ && copier_.is_copying(name)) {
+      return;  // its entries are the beginning of a newer copy, and the copier counts on them
+    }
     const NewestCopy newest = folder_.newest(name);
     if (head.rank() < newest.head.rank() || newest.tombstones == newest.rows) {
-      file.remove(name);
+      if (head.is_tombstone() || file.remove_some_entries(name, budget)) {
+        file.remove(name);
+      }
     } else if (newest.rows == 1) {
       file.note_tidy(name);
     }

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "store/sqlite/state_copier.hpp"
 #include "store/sqlite/state_folder.hpp"
 #include "store/sqlite/value_sweeper.hpp"
 
@@ -15,12 +16,14 @@ namespace troupe::store {
 /// file of this process, and the files that have no process. It also gives them the index of marks.
 ///
 /// A file that outdates a row of another one notes the name as untidy, in the same commit. The note
-/// stays until the other rows are gone, so a kill only delays the work.
+/// stays until the other rows are gone, so a kill only delays the work. A large copy loses its
+/// entries over several steps, and its row last.
 ///
-/// Not thread-safe. Throws as StateFolder does, which must outlive it, as must `values`.
+/// Not thread-safe. Throws as StateFolder does, which must outlive it, as must the other parts.
 class StateSweeper {
  public:
-  StateSweeper(StateFolder& folder, ValueSweeper& values, std::string own_file);
+  StateSweeper(StateFolder& folder, ValueSweeper& values, const StateCopier& copier,
+               std::string own_file);
 
   /// Sweeps the next few untidy names and values. Returns whether it should go on soon.
   bool step();
@@ -28,8 +31,8 @@ class StateSweeper {
   void sweep_now(const std::string& name);
 
  private:
-  bool sweep(const std::set<std::string>& names);
-  void sweep_row(StateFile& file, const std::string& name);
+  bool sweep(const std::set<std::string>& names, RowBudget& budget);
+  void sweep_row(StateFile& file, const std::string& name, RowBudget& budget);
   void add_mark_indexes();
   bool sweep_values();
   void empty_logs();
@@ -37,6 +40,7 @@ class StateSweeper {
 
   StateFolder& folder_;
   ValueSweeper& values_;
+  const StateCopier& copier_;
   const std::string own_file_;
   std::map<std::string, std::string> next_names_;    ///< by file: where step() goes on
   std::map<std::string, std::uint64_t> emptied_at_;  ///< by file: its removals at that time
