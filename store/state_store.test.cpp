@@ -705,6 +705,70 @@ TEST_P(StateStoreSuite, OpensAStateWithoutMostOfItsSenders) {
   EXPECT_EQ(b_->read_entries({.name = "hub", .count_max = 4'000})->state.entries, saved.entries);
 }
 
+TEST_P(StateStoreSuite, OpensAStateWithItsFirstItemsAndAllOtherEntries) {
+  struct Case {
+    std::size_t items;
+    std::size_t bytes;
+    std::size_t opened;
+  };
+  constexpr std::size_t key_bytes = 12;
+  constexpr std::size_t half = (StateStore::item_bytes_opened_max / 2) - key_bytes;
+  for (const Case each : {Case{256, 8, 256}, Case{257, 8, 256}, Case{9'000, 8, 256},
+                          Case{2, half, 2}, Case{3, half, 2}, Case{2, 70'000, 0}}) {
+    const std::string name = std::to_string(each.items) + "x" + std::to_string(each.bytes);
+    State saved = testing::state_with_items(1, each.items, each.bytes);
+    State right = testing::state_with_items(1, each.opened, each.bytes);
+    for (const char* key : {"a", "from/1", "initialised/m", "map", "map0", "to/1"}) {
+      right.entries[key] = saved.entries[key] = saved.fields;
+    }
+    ASSERT_TRUE(a_->open(name, 1).ok() && a_->save(name, 1, saved).ok());
+    for (int times = 0; times < 2; ++times) {  // from another process, and from this one
+      const State opened = b_->open(name, 2).value();
+      EXPECT_EQ(opened.lacks_items, each.opened < each.items) << name;
+      EXPECT_TRUE(opened.entries == right.entries) << name << ": " << opened.entries.size();
+    }
+    EXPECT_TRUE(testing::all_entries(*b_, name) == saved.entries) << name;
+  }
+}
+
+TEST_P(StateStoreSuite, EndsAPageOfEntriesAtTheBytesOfItsQuery) {
+  ASSERT_TRUE(a_->open("m", 1).ok() && a_->save("m", 1, testing::state_with_items(1, 9, 88)).ok());
+  const auto page = a_->read_entries({.name = "m", .bytes_max = 201, .epoch = 1}).value();
+  EXPECT_EQ(page.state.entries.size(), 3U);
+  EXPECT_EQ(page.next, "map/m/100003");
+}
+
+TEST_P(StateStoreSuite, RefusesTheReadsOfAHolderWhenItWouldRefuseItsSaves) {
+  const auto read = [this](std::uint64_t epoch) {
+    const auto page = a_->read_entries({.name = "m", .epoch = epoch});
+    return page ? text(page->state) : text(page.error());
+  };
+  ASSERT_TRUE(a_->open("m", 1).ok() && a_->save("m", 1, testing::state_with_items(1, 3)).ok());
+  EXPECT_EQ(read(1), "1:i");
+  // The successor stores other items under the same version.
+  ASSERT_TRUE(b_->erase("m").ok() && b_->open("m", 2).ok());
+  ASSERT_TRUE(b_->save("m", 2, testing::state_with_items(1, 2)).ok());
+  EXPECT_EQ(read(1), "refused");
+  EXPECT_EQ(read(2), "1:i");
+  ASSERT_TRUE(b_->set_fields("m", {std::byte{'s'}}).ok());
+  EXPECT_EQ(read(2), "refused");
+  EXPECT_EQ(read(0), "2:s");
+}
+
+TEST_P(StateStoreSuite, KeepsTheFieldsOfASaveThatOneWithTheSameFieldsHasJoined) {
+  const std::string first(5'000, 'a');
+  const std::string second(5'000, 'b');
+  ASSERT_TRUE(a_->open("m", 1).ok() && a_->save("m", 1, state(1, first)).ok());
+  for (std::uint64_t version = 2; version < 40; version += 2) {
+    const std::string& fields = version % 4 == 0 ? first : second;
+    State same = state(version + 1, fields);
+    same.has_same_fields = true;
+    a_->store().save("m", 1, state(version, fields), [](const auto&) {});
+    ASSERT_TRUE(a_->save("m", 1, same).ok());
+    EXPECT_TRUE(b_->read("m").value().fields == same.fields) << version;
+  }
+}
+
 TEST_P(StateStoreSuite, LeavesDeferredEntriesInTheStore) {
   State saved = state(1, "x");
   saved.entries = {{"a", saved.fields}, {"to/1", saved.fields}, {"~a/1", saved.fields}};

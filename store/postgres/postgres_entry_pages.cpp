@@ -7,33 +7,39 @@
 #include <utility>
 
 #include "store/format/entry_merger.hpp"
+#include "store/format/format.hpp"
 #include "store/postgres/postgres_cursor.hpp"
 
 namespace troupe::store {
 
 // Each query has a row for its state, with the place 0. Then come its entries, with the key in the
 // column of the packed ones. An entry behind the end of the page has the place -1, and no value.
+// The last column says that the state refuses the query's epoch.
 // length() does not fetch a large value, and neither does a window or a sort.
 const char* const read_entry_pages_sql =
     "SELECT name, version, body, due, checksum, packed, number,"
-    " CASE WHEN fits THEN place ELSE -1 END"
+    " CASE WHEN fits THEN place ELSE -1 END, is_refused"
     " FROM (SELECT *, sum(bytes) OVER (ORDER BY number"
     " RANGE BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before"
-    " FROM unnest($1::bytea[], $2::bytea[], $3::bytea[], $4::bigint[], $5::bigint[])"
-    " WITH ORDINALITY AS q(actor, first_key, end_key, count_max, is_first, number), LATERAL ("
+    " FROM unnest($1::bytea[], $2::bytea[], $3::bytea[], $4::bigint[], $5::bigint[],"
+    " $6::bigint[], $7::bigint[]) WITH ORDINALITY"
+    " AS q(actor, first_key, end_key, count_max, is_first, bytes_max, holder, number), LATERAL ("
     " SELECT name, version, CASE is_first WHEN 1 THEN fields END AS body, due, checksum, packed,"
-    " 0::bigint AS place, true AS fits, coalesce(length(fields), 0) AS bytes"
+    " 0::bigint AS place, true AS fits, coalesce(length(fields), 0) AS bytes,"
+    " holder<>0 AND (epoch<>holder OR erased) AS is_refused"
     " FROM (SELECT) one LEFT JOIN (SELECT * FROM troupe_state WHERE name=actor OFFSET 0) s ON true"
     " UNION ALL"
     " SELECT NULL, NULL, CASE WHEN fits THEN value END, NULL, checksum, key, place, fits,"
-    " CASE WHEN fits THEN size ELSE 0 END"
+    " CASE WHEN fits THEN size ELSE 0 END, false"
     " FROM (SELECT *, row_number() OVER w AS place,"
-    " row_number() OVER w<=count_max AND sum(size) OVER w-size<$6::bigint AS fits,"
-    " sum(size) OVER w-size-lag(size, 1, 0) OVER w<$6::bigint AS is_needed"
+    " row_number() OVER w<=count_max AND sum(size) OVER w-size<bytes_max AS fits,"
+    " sum(size) OVER w-size-lag(size, 1, 0) OVER w<bytes_max AS is_needed"
     " FROM (SELECT key, value, checksum, length(key)+length(value) AS size FROM troupe_entry"
-    " WHERE name=actor AND key>=first_key AND key<end_key ORDER BY key LIMIT count_max+1) near"
+    " WHERE name=actor AND key>=first_key AND key<end_key"
+    " AND (holder=0 OR generation=(SELECT generation FROM troupe_state WHERE name=actor))"
+    " ORDER BY key LIMIT count_max+1) near"
     " WINDOW w AS (ORDER BY key ROWS UNBOUNDED PRECEDING)) counted WHERE is_needed) r) pages"
-    " WHERE coalesce(bytes_before, 0)<$7::bigint ORDER BY number, place";
+    " WHERE coalesce(bytes_before, 0)<$8::bigint ORDER BY number, place";
 
 namespace {
 
@@ -57,6 +63,8 @@ PostgresRows fetch_entry_pages(PostgresConnection& connection,
   PostgresArray end_keys{PostgresArray::bytea, size};
   PostgresArray counts{PostgresArray::bigint, size};
   PostgresArray firsts{PostgresArray::bigint, size};
+  PostgresArray bytes{PostgresArray::bigint, size};
+  PostgresArray epochs{PostgresArray::bigint, size};
   std::set<std::string_view> seen;
   for (const StateStore::EntryQuery& query : queries.first(size)) {
     const std::string end = end_of_prefix(query.prefix);
@@ -65,11 +73,13 @@ PostgresRows fetch_entry_pages(PostgresConnection& connection,
     end_keys.add(end.empty() ? std::string(key_bytes_beyond, '\xFF') : end);
     counts.add(entries_wanted(query));
     firsts.add(std::uint64_t{seen.insert(query.name).second});
+    bytes.add(std::min(query.bytes_max, StateTable::read_bytes_max));
+    epochs.add(query.epoch);
   }
   return connection.run(
       read_entry_pages_sql,
       std::array{names.take(), first_keys.take(), end_keys.take(), counts.take(), firsts.take(),
-                 to_bigint(StateStore::page_bytes_max), to_bigint(StateTable::read_bytes_max)});
+                 bytes.take(), epochs.take(), to_bigint(StateTable::read_bytes_max)});
 }
 
 base::Result<State> state_of_page(const PostgresRows& rows, int row, const std::string& name) {
@@ -127,7 +137,11 @@ StateTable::EntryPages read_entry_pages(PostgresConnection& connection,
       states.emplace(query.name, state_of_page(rows, row, query.name));
     }
     const base::Result<State>& state = states.at(query.name);
-    pages.push_back(state ? page_of_rows(query, *state, rows, row + 1, end) : state.error());
+    if (state && rows.number(row, 8) != 0) {
+      pages.emplace_back(other_holder(query.name));
+    } else {
+      pages.push_back(state ? page_of_rows(query, *state, rows, row + 1, end) : state.error());
+    }
   }
   return pages;
 }

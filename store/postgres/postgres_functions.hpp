@@ -56,7 +56,8 @@ BEGIN
 END $$;
 
 -- removals: 0, or a number that stands for this removal of the state. owners: the position of each
--- entry's state. Returns the positions of the refused states.
+-- entry's state. Returns the positions of the refused states. A body that is NULL keeps the stored
+-- fields, and the server then leaves their bytes where they are.
 CREATE OR REPLACE FUNCTION troupe_state_save(ticket bigint[], names bytea[], epochs bigint[],
   versions bigint[], bodies bytea[], packs bytea[], dues bigint[], sums bigint[], removals bigint[],
   owners bigint[], keys bytea[], contents bytea[], entry_sums bigint[])
@@ -71,8 +72,8 @@ DECLARE
   to_check int := cardinality(names);
 BEGIN
   WITH changed AS (
-    UPDATE troupe_state s SET version=a.version, fields=a.body, packed=a.pack, checksum=a.sum,
-      due=nullif(a.due, 9223372036854775807)
+    UPDATE troupe_state s SET version=a.version, fields=coalesce(a.body, s.fields), packed=a.pack,
+      checksum=a.sum, due=nullif(a.due, 9223372036854775807)
     FROM (SELECT *, (SELECT ctid FROM troupe_state WHERE name BETWEEN u.name AND u.name
         ORDER BY name DESC LIMIT 1) AS place  -- backwards, where the newest version mostly is
       FROM unnest(names, epochs, versions, bodies, packs, dues, sums, removals) WITH ORDINALITY
@@ -149,5 +150,8 @@ BEGIN
   END IF;
   RETURN FOUND;
 END $$)sql";
+
+/// Only a troupe_state_save() whose text has this takes NULL for a body.
+inline constexpr const char* sign_of_kept_fields = "coalesce(a.body, s.fields)";
 
 }  // namespace troupe::store

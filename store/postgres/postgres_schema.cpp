@@ -17,7 +17,7 @@ namespace troupe::store {
 namespace {
 
 // Names are bytes, so that none fails for its encoding, and all engines sort them alike. With a
-// fill factor, an update finds room in its page. Compressing large fields costs more than it saves.
+// fill factor, an update finds room in its page.
 constexpr const char* create_missing = R"(
   CREATE TABLE IF NOT EXISTS troupe_store(key TEXT PRIMARY KEY, value TEXT NOT NULL);
   CREATE TABLE IF NOT EXISTS troupe_state(name BYTEA PRIMARY KEY, epoch BIGINT NOT NULL,
@@ -42,6 +42,13 @@ constexpr const char* create_missing = R"(
   CREATE TABLE IF NOT EXISTS troupe_writer(id BIGINT PRIMARY KEY, request BIGINT NOT NULL DEFAULT 0,
     removed BIGINT[] NOT NULL DEFAULT '{}', used DATE NOT NULL DEFAULT current_date)
     WITH (fillfactor=20))";
+
+// PostgresConnection chooses lz4 if the server has it, unless an administrator has chosen. With
+// pglz, compressing large fields costs more than it saves. The column names no method, so that a
+// dump of it suits any server.
+constexpr const char* has_lz4 = "current_setting('default_toast_compression', true)='lz4'";
+constexpr const char* compress_fields =
+    "ALTER TABLE troupe_state ALTER fields SET STORAGE EXTENDED";
 
 // The server ends the transaction of a frozen process. The number of the lock spells "trou".
 constexpr const char* wait_until_alone = R"(
@@ -166,6 +173,44 @@ void try_to_make_append_only(PostgresConnection& connection, const Columns& colu
   }
 }
 
+struct FieldSupport {
+  bool keeps_same = false;
+  bool may_replace_functions = false;
+  bool may_compress = false;
+};
+
+/// The present functions need the tables of postgres_append_only.hpp.
+FieldSupport read_field_support(PostgresConnection& connection) {
+  const PostgresRows rows = connection.run_script(
+      std::string{"SELECT strpos(prosrc, '"} + sign_of_kept_fields +
+      "')>0, pg_has_role(proowner, 'USAGE') AND to_regclass('troupe_request') IS NOT NULL, " +
+      has_lz4 +
+      " AND (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class"
+      " WHERE oid=to_regclass('troupe_state')) AND (SELECT attstorage='e' FROM pg_attribute"
+      " WHERE attrelid=to_regclass('troupe_state') AND attname='fields')"
+      " FROM pg_proc WHERE oid=to_regproc('troupe_state_save')");
+  const auto is_true = [&](int column) { return rows.size() > 0 && rows.text(0, column) == "t"; };
+  return {is_true(0), is_true(1), is_true(2)};
+}
+
+/// Returns why the server has refused the script, or nothing. Saves queue behind a lock that it
+/// waits for, so it gives up soon.
+std::string try_script(PostgresConnection& connection, const std::string& script) {
+  try {
+    connection.run_script(
+        "SET LOCAL statement_timeout='2s'; SET LOCAL lock_timeout='100ms';"
+        " SELECT pg_advisory_xact_lock(1953656693, hashtext(current_setting('search_path')));" +
+        script);
+    return {};
+  } catch (const PostgresError& error) {
+    if (error.code.empty()) {
+      throw;  // the connection is lost
+    }
+    connection.skip_failed_script();
+    return error.what();
+  }
+}
+
 /// A living node renews its lease in the log each second. Afterwards no old node can.
 void upgrade_log(PostgresConnection& connection) {
   const std::string count = "SELECT sum(last) FROM troupe_log";
@@ -257,6 +302,8 @@ void complete(PostgresConnection& connection, const Columns& columns) {
     add_entry_checksums(connection);
   }
   connection.run_script(create_missing);
+  connection.run_script(std::string{"DO $lz4$ BEGIN IF "} + has_lz4 + " THEN " + compress_fields +
+                        "; END IF; END $lz4$");
   connection.run_script(
       std::string{"CREATE INDEX IF NOT EXISTS troupe_entry_queue ON troupe_entry"} +
       mark_index_columns);
@@ -287,6 +334,23 @@ PostgresIdentity read_identity(PostgresConnection& connection) {
 std::optional<PostgresIdentity> find_store(PostgresConnection& connection) {
   return is_complete(read_columns(connection)) ? std::optional{read_identity(connection)}
                                                : std::nullopt;
+}
+
+PostgresFields improve_fields(PostgresConnection& connection) {
+  const FieldSupport found = read_field_support(connection);
+  PostgresFields fields{.keeps_same = found.keeps_same, .obstacle = {}};
+  // Two transactions, because a backup hinders only the second.
+  if (!found.keeps_same && found.may_replace_functions) {
+    fields.obstacle = try_script(connection, create_postgres_functions);
+    fields.keeps_same = read_field_support(connection).keeps_same;
+  }
+  if (found.may_compress) {
+    std::string obstacle = try_script(connection, compress_fields);
+    if (fields.obstacle.empty()) {
+      fields.obstacle = std::move(obstacle);
+    }
+  }
+  return fields;
 }
 
 bool begin_new_store(PostgresConnection& connection) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 
@@ -126,6 +127,137 @@ TEST_P(PostgresRequests, OnlyReadANameThatHasItsEpochUnlessItWasErased) {
   EXPECT_EQ(testing::opened(*make_postgres_table(place_), "a", 2), "1:");
   ASSERT_TRUE(table_->open(opens).ok());
   EXPECT_TRUE(opens[0].is_refused);
+}
+
+TEST_P(PostgresRequests, WriteNothingToOpenRowsThatHaveTheirEpoch) {
+  // A lock changes xmax too.
+  const auto written = [this] {
+    return sql(
+        "SELECT (max(number), (SELECT (xmin, xmax) FROM troupe_state WHERE name='a'))"
+        " FROM troupe_request");
+  };
+  const std::string before = written();
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "1:6 key=1");
+  std::vector<StateTable::Open> first{{"a", 1, {}}};
+  std::vector<StateTable::Open> second = first;
+  const auto first_opened = table_->begin_open(first);
+  const auto second_opened = table_->begin_open(second);
+  ASSERT_TRUE(first_opened().ok() && second_opened().ok());
+  EXPECT_EQ(second[0].state.version, 1U);
+  EXPECT_EQ(written(), before);
+  EXPECT_EQ(save(1, testing::state_with_entry()), "saved");  // no number counts as lost
+
+  const std::string row = "SELECT (xmin, xmax) FROM troupe_state WHERE name='a'";
+  const std::string row_before = sql(row);
+  std::vector<StateTable::Open> mixed{{"a", 1, {}}, {"new", 1, {}}};
+  ASSERT_TRUE(table_->open(mixed).ok());
+  EXPECT_FALSE(mixed[0].is_refused || mixed[1].is_refused);
+  EXPECT_EQ(sql(row), row_before);
+}
+
+TEST_P(PostgresRequests, NoticeALostCommitAlsoIfTheyOnlyRead) {
+  sql("UPDATE troupe_writer SET request=request-1");
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "PostgreSQL: the database has lost commits");
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "refused");
+  EXPECT_EQ(testing::opened(*table_, "a", 2), "1:6 key=1");
+  sql("DELETE FROM troupe_writer_head");
+  EXPECT_EQ(testing::opened(*table_, "a", 2), "PostgreSQL: the database has lost commits");
+}
+
+TEST_P(PostgresRequests, KeepTheirWriterInUseAlsoIfTheyOnlyRead) {
+  sql("UPDATE troupe_writer_head SET used=current_date-29");
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "1:6 key=1");
+  EXPECT_EQ(sql("SELECT used>=current_date-1 FROM troupe_writer_head"), "t");
+}
+
+TEST_P(PostgresRequests, ShutALateSaveOutBeforeTheyRead) {
+  EXPECT_NE(save_late({.version = 2, .fields = {std::byte{'L'}}}), "saved");
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "1:6 key=1");
+  thaw();
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "1:6 key=1");
+}
+
+/// Fields that no compression shrinks.
+State state_with_random_fields(std::uint64_t version) {
+  base::Random random{1};
+  State state{.version = version, .fields = base::Bytes(100'000)};
+  std::ranges::generate(state.fields, [&] { return static_cast<std::byte>(random.below(256)); });
+  return state;
+}
+
+TEST_P(PostgresRequests, LeaveTheSameFieldsWhereTheyAre) {
+  const std::string chunks =
+      "SELECT max(chunk_id) FROM " + sql("SELECT reltoastrelid::regclass FROM pg_class"
+                                         " WHERE oid='troupe_state'::regclass");
+  ASSERT_EQ(save(1, state_with_random_fields(2)), "saved");
+  const std::string before = sql(chunks);
+  std::uint64_t version = 2;
+  for (const State& entries :
+       {State{}, testing::state_with_items(1, 1), testing::state_with_values(1, 1, 100'000)}) {
+    std::vector<StateTable::Save> batch{{"a", 1, state_with_random_fields(++version)}};
+    batch[0].state.entries = entries.entries;
+    batch[0].state.has_same_fields = true;
+    ASSERT_TRUE(testing::write_all_ahead(*table_, batch[0]).ok() && table_->save(batch).ok());
+    const State read = table_->read("a").value();
+    EXPECT_EQ(read.version, version);
+    EXPECT_TRUE(read.fields == batch[0].state.fields);
+    EXPECT_EQ(sql(chunks), before);
+  }
+}
+
+TEST_P(PostgresRequests, ImproveTheFieldsOfAnEarlierStoreIfTheirRoleMay) {
+  const auto make_earlier = [this] {
+    sql("DO $$ BEGIN EXECUTE replace(pg_get_functiondef('troupe_state_save'::regproc),"
+        " 'coalesce(a.body, s.fields)', 'a.body'); END $$;"
+        "ALTER TABLE troupe_state ALTER fields SET STORAGE EXTERNAL");
+  };
+  const auto improvements = [this] {
+    return sql(
+        "SELECT (prosrc LIKE '%coalesce(a.body%', pg_column_compression(fields))"
+        " FROM pg_proc, troupe_state WHERE oid='troupe_state_save'::regproc");
+  };
+  std::uint64_t version = 1;
+  const auto save_twice = [&] {
+    State state = testing::state_with_items(++version, 1);
+    state.fields.resize(100'000, static_cast<std::byte>(version));
+    EXPECT_EQ(save(1, state), "saved");
+    state.has_same_fields = true;
+    return save(1, state);
+  };
+  EXPECT_EQ(save_twice(), "saved");
+  EXPECT_EQ(improvements(), "(t,lz4)");
+
+  // As if a backup were restored behind a pooler.
+  make_earlier();
+  EXPECT_NE(save_twice(), "saved");
+  EXPECT_EQ(save_twice(), "saved");
+  EXPECT_EQ(improvements(), "(t,lz4)");
+
+  make_earlier();
+  sql("DROP ROLE IF EXISTS guest; CREATE ROLE guest LOGIN; GRANT USAGE ON SCHEMA shop TO guest;"
+      "GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA shop TO guest");
+  table_ = make_postgres_table({place_.url + " user=guest", place_.schema});
+  EXPECT_EQ(save_twice(), "saved");
+  EXPECT_EQ(improvements(), "(f,)");
+
+  PostgresConnection backup{place_, [] {}};
+  backup.begin();
+  backup.run_script("TABLE troupe_state");
+  table_ = make_postgres_table(place_);
+  EXPECT_EQ(save_twice(), "saved");
+  EXPECT_EQ(improvements(), "(t,)");
+  backup.commit();
+  for (int second = 0; second < 600; ++second) {
+    table_->tidy();
+  }
+  EXPECT_EQ(save_twice(), "saved");
+  EXPECT_EQ(improvements(), "(t,lz4)");
+
+  make_earlier();
+  table_ = make_postgres_table(
+      {place_.url + " options=-cdefault_toast_compression=pglz", place_.schema});
+  EXPECT_EQ(save_twice(), "saved");
+  EXPECT_EQ(improvements(), "(t,)");
 }
 
 TEST_P(PostgresRequests, KeepTheirSettingsInEachNewSession) {
@@ -465,6 +597,40 @@ TEST_P(PostgresRequests, UpdateNoRowOfTheirOwnAndNameAnOldSnapshot) {
       " EXCEPTION WHEN others THEN END; END LOOP; END'");
   EXPECT_NE(old_snapshot().find("application 'report'"), std::string::npos);
   report.commit();
+  EXPECT_EQ(old_snapshot(), "");
+}
+
+TEST_P(PostgresRequests, NameTheSlotOfAStandbyWithAnOldSnapshotAlsoAfterItsDeath) {
+  const std::string start =
+      "START_REPLICATION SLOT spare PHYSICAL " +
+      sql("SELECT lsn FROM pg_create_physical_replication_slot('spare', true)");
+  std::unique_ptr<PGconn, void (*)(PGconn*)> standby{
+      PQconnectdb((place_.url + " replication=true").c_str()), PQfinish};
+  PQclear(PQexec(standby.get(), start.c_str()));
+  // Hot standby feedback: a time, and the oldest transactions for tables and for the catalog.
+  std::string feedback = "h" + to_bigint(0);
+  put_big_endian(feedback, std::stoull(sql("SELECT txid_current()")), 4);
+  feedback.append(12, '\0');
+  ASSERT_EQ(PQputCopyData(standby.get(), feedback.data(), static_cast<int>(feedback.size())), 1)
+      << PQerrorMessage(standby.get());
+  ASSERT_EQ(PQflush(standby.get()), 0);
+  while (sql("SELECT xmin FROM pg_replication_slots").empty()) {
+  }
+  const auto old_snapshot = [&] {
+    for (int i = 0; i < 10; ++i) {
+      table_->tidy();
+    }
+    return table_->old_snapshot();
+  };
+  EXPECT_EQ(old_snapshot(), "");
+  sql("CREATE TABLE t(); DO 'BEGIN FOR i IN 1..5000 LOOP BEGIN INSERT INTO t DEFAULT VALUES;"
+      " EXCEPTION WHEN others THEN END; END LOOP; END'");
+  EXPECT_EQ(old_snapshot(), "the replication slot 'spare' (in use)");
+  standby.reset();
+  while (sql("SELECT active FROM pg_replication_slots") == "t") {
+  }
+  EXPECT_EQ(old_snapshot(), "the replication slot 'spare' (not in use)");
+  sql("SELECT pg_drop_replication_slot('spare')");
   EXPECT_EQ(old_snapshot(), "");
 }
 
