@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "cluster-tests/all-features/albums.hpp"
+#include "cluster-tests/all-features/atlases.hpp"
 #include "cluster-tests/all-features/ballads.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/crawls.hpp"
@@ -190,6 +191,7 @@ void host_application(node::Node& node, History& history) {
   host_serials(node, history, account);
   host_films(node, history, account);
   host_mishaps(node, history, account);
+  host_atlases(node, history, account);
   host_ballads(node, history);
   host_crawls(node, history);
   host_leaflets(node, history);

@@ -42,6 +42,7 @@ class Audit {
     check_orders();
     check_errands();
     check_tabs();
+    check_atlases();
     check_visits();
     check_verses();
     check_chimes();
@@ -247,6 +248,14 @@ class Audit {
     for (std::size_t i = 1; i < tries.size(); ++i) {
       expect(std::stoll(tries[i]->text) - std::stoll(tries[i - 1]->text) >= pause_ms_min,
              "failing work waits its turn", *tries[i]);
+    }
+  }
+
+  void check_atlases() {
+    for (const Event* revision : all("revise")) {
+      const std::size_t times = count("revised", revision->id);
+      expect(times <= 1, "a request with `once` is handled once", *revision);
+      check_outcome(*revision, times);
     }
   }
 

@@ -7,6 +7,7 @@
 
 #include "cluster-tests/all-features/albums.hpp"
 #include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/atlases.hpp"
 #include "cluster-tests/all-features/ballads.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/crawls.hpp"
@@ -81,6 +82,8 @@ class Client final : public actors::Actor {
         co_await show<ShowTabs>("barkeeper/1");
         co_await show<ShowFilms>("director/1");
         co_await show<ShowFilms>("director/2");
+        co_await show<ShowAtlas>("atlas/1");
+        co_await show<ShowAtlas>("atlas/2");
         co_await show_chimes();
       }
       co_await read(receivers, is_auditor());
@@ -102,6 +105,10 @@ class Client final : public actors::Actor {
     }
     if (random().chance(0.03)) {
       wind_chime();
+    }
+    if (random().chance(0.04)) {
+      const Id id = begin("revise", 1).id;
+      follow(id, find<actors::Protocol<Revise>>("atlas", up_to(2)).ask(Revise{id}, ask_time));
     }
     if (random().chance(0.1)) {
       make_film();

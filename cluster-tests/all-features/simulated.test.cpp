@@ -31,6 +31,7 @@ class SimulatedMachines final : public Machines,
     world.names().proves_deaths = seed % 4 != 3;
     world.states().round_trip = std::chrono::milliseconds{seed % 7 < 2 ? 12 : 0};
     world.states().old_snapshot = seed % 7 == 1 || seed % 7 == 2 ? "a report" : "";
+    world.states().items_a_page = seed % 5 < 2 ? 5 : 0;
     set_syncs_failing(false);
     const bool has_limit = seed % 3 == 2;
     if (has_limit) {
@@ -335,6 +336,9 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
       machines.met["a restart of a subtree"] += event.what == "jammed" ? 1 : 0;
       machines.met["a long outage of the store"] += event.text == "store away for long" ? 1 : 0;
     }
+    machines.met["maps of several pages"] += machines.world.states().item_pages > 1 ? 1 : 0;
+    machines.met["saves with the same fields"] +=
+        machines.world.states().saves_of_same_fields > 0 ? 1 : 0;
     for (const auto& [what, count] : machines.met) {
       runs_with[what] += count > 0 ? 1 : 0;
     }
