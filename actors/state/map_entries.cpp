@@ -14,11 +14,6 @@ namespace {
 constexpr std::string_view item_prefix = "map/";
 constexpr std::string_view initialised_prefix = "initialised/";
 
-base::ByteView item_in(const MapEntries::Entries& items, const std::string& key) {
-  const auto item = items.find(key);
-  return item == items.end() ? base::ByteView{} : item->second;
-}
-
 std::size_t item_bytes(std::string_view key, base::ByteView value) {
   return value.empty() ? 0 : key.size() + value.size();
 }
@@ -54,36 +49,41 @@ std::string_view MapEntries::field_of(std::string_view key) {
              : std::string_view{};
 }
 
-const std::string& MapEntries::stored_key(const std::string& key) const {
+std::string_view MapEntries::stored_key(std::string_view key) const {
   const auto other = stored_keys_.find(key);
   return other == stored_keys_.end() ? key : other->second;
 }
 
-std::string MapEntries::entry_of(const std::string& key) const {
+std::string MapEntries::entry_of(std::string_view key) const {
   return std::string{item_prefix}.append(field_).append("/").append(stored_key(key));
 }
 
-std::string MapEntries::own_key(const AnyStoredMap& map, const std::string& key) {
+std::string MapEntries::own_key(const AnyStoredMap& map, std::string_view key) {
   base::ReadNotes notes;
   base::WireReader in{base::as_bytes(key)};
   in.notes = &notes;
   const base::Bytes own = map.own_form_of_key(in);
   // Any other note says that reading has changed the key, as after a change of its type.
   const bool is_same = notes.all.empty() || notes.has(base::WireReader::Note::other_sign);
-  return !own.empty() && is_same ? std::string{base::as_text(own)} : key;
+  return std::string{!own.empty() && is_same ? base::as_text(own) : key};
 }
 
 /// An entry keeps the name that another build gave it, so no item is stored twice.
 void MapEntries::adopt_keys(const AnyStoredMap& map) {
-  for (auto next = good_.begin(); next != good_.end();) {
-    const auto item = next++;
+  std::vector<std::pair<std::string, std::string>> others;
+  good_.for_each([&](std::string_view key, base::ByteView /*value*/) {
+    if (std::string own = own_key(map, key); own != key) {
+      others.emplace_back(key, std::move(own));
+    }
+    return true;
+  });
+  for (const auto& [key, own] : others) {
     // Of two keys that have become one, the second stays as it is, and read_item() refuses it.
-    if (std::string own = own_key(map, item->first); !good_.contains(own)) {
-      auto entry = good_.extract(item);
-      bytes_ = bytes_ + item_bytes(own, entry.mapped()) - item_bytes(entry.key(), entry.mapped());
-      stored_keys_[own] = stored_key(entry.key());
-      entry.key() = std::move(own);
-      good_.insert(std::move(entry));
+    if (good_.find(own).empty()) {
+      const base::ByteView value = good_.find(key);
+      good_.set(own, base::Bytes{value.begin(), value.end()});
+      good_.set(key, {});
+      stored_keys_[own] = stored_key(key);
     }
   }
 }
@@ -94,17 +94,17 @@ void MapEntries::load(std::string_view key, const base::Bytes& value) {
     return;
   }
   key.remove_prefix(item_prefix.size() + field_.size() + 1);
-  good_.emplace_hint(good_.end(), key, value);
-  bytes_ += item_bytes(key, value);
+  good_.set(key, value);
 }
 
 base::Bytes MapEntries::whole() const {
   base::WireWriter out;
-  out.map(good_.size());
-  for (const auto& [key, value] : good_) {
+  out.map(good_.count());
+  good_.for_each([&](std::string_view key, base::ByteView value) {
     out.text(item_key_text(stored_key(key)));
     out.raw(value);
-  }
+    return true;
+  });
   return out.take();
 }
 
@@ -117,21 +117,23 @@ std::string MapEntries::restore(AnyStoredMap& map, base::ByteView whole, ValueRe
     adopt_keys(map);
   }
   has_initialiser_ = map.item_count() > 0;
-  map.is_replaced_ = !whole.empty() || (has_initialiser_ && !is_initialised_ && good_.empty());
+  map.is_replaced_ = !whole.empty() || (has_initialiser_ && !is_initialised_ && good_.is_empty());
   if (map.is_replaced_) {
     return whole.empty() ? std::string{} : restore_whole(map, whole, reader);
   }
   map.erase_all();
-  for (const auto& [key, value] : good_) {
-    if (std::string misfit = read_item(map, key, value, reader); !misfit.empty()) {
-      map.erase_all();
-      return misfit;
-    }
+  std::string misfit;
+  good_.for_each([&](std::string_view key, base::ByteView value) {
+    misfit = read_item(map, key, value, reader);
+    return misfit.empty();
+  });
+  if (!misfit.empty()) {
+    map.erase_all();
   }
-  return {};
+  return misfit;
 }
 
-std::string MapEntries::read_item(AnyStoredMap& map, const std::string& key, base::ByteView value,
+std::string MapEntries::read_item(AnyStoredMap& map, std::string_view key, base::ByteView value,
                                   ValueReader& reader) {
   ValueReader::Result read =
       reader.read({.stored = value,
@@ -143,7 +145,8 @@ std::string MapEntries::read_item(AnyStoredMap& map, const std::string& key, bas
     return misfit_inside(field_, misfit_inside(item_key_text(key), read.misfit));
   }
   if (!read.partial.empty()) {
-    partial_[key] = {std::move(read.partial), map.encode_item(key), std::move(read.lists)};
+    partial_[std::string{key}] = {std::move(read.partial), map.encode_item(key),
+                                  std::move(read.lists)};
   }
   return {};
 }
@@ -176,7 +179,7 @@ std::string MapEntries::read_items_again(AnyStoredMap& map, base::ByteView whole
   for (std::size_t i = 0; i < members.size(); i += 2) {
     std::string text = item_key_text(base::as_text(members[i]));
     if (std::int64_t number = 0; map.has_forms_of_keys() && base::detail::read_key(text, number)) {
-      text = item_key_text(own_key(map, std::string{base::as_text(base::to_wire(number))}));
+      text = item_key_text(own_key(map, base::as_text(base::to_wire(number))));
     }
     by_text[text] = members[i + 1];
   }
@@ -200,9 +203,10 @@ void MapEntries::collect_touched(AnyStoredMap& map) {
   map.touched_.insert(watched_.begin(), watched_.end());
   if (std::exchange(map.is_replaced_, false)) {
     map.touch_all();
-    for (const auto& [key, value] : good_) {
-      map.touched_.insert(key);
-    }
+    good_.for_each([&](std::string_view key, base::ByteView /*value*/) {
+      map.touched_.emplace(key);
+      return true;
+    });
   }
 }
 
@@ -216,7 +220,7 @@ void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context
     watched_.pop_front();
   }
   changes_.clear();
-  std::size_t bytes = bytes_;
+  std::size_t bytes = good_.bytes();
   for (const std::string& key : std::exchange(map.touched_, {})) {
     Change change{key, map.encode_item(key), {}};
     if (const auto old = partial_.find(key); old != partial_.end() && !change.value.empty()) {
@@ -225,13 +229,13 @@ void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context
           {old->second.stored, old->second.known, change.known, &old->second.lists, &inherited},
           "/" + field_ + "/" + item_key_text(key));
     }
-    if (const base::ByteView good = item_in(good_, key); !std::ranges::equal(good, change.value)) {
+    if (const base::ByteView good = good_.find(key); !std::ranges::equal(good, change.value)) {
       check(map, change, context);
       bytes = bytes + item_bytes(key, change.value) - item_bytes(key, good);
       changes_.push_back(std::move(change));
     }
   }
-  if (map.item_count() > AnyStoredMap::items_max || bytes > std::max(bytes_max, bytes_)) {
+  if (map.item_count() > AnyStoredMap::items_max || bytes > std::max(bytes_max, good_.bytes())) {
     throw std::length_error{"the StoredMap '" + field_ + "' may hold " +
                             std::to_string(AnyStoredMap::items_max) + " items with " +
                             std::to_string(bytes_max >> 20U) +
@@ -265,10 +269,9 @@ void MapEntries::keep(Entries& unsaved) {
     unsaved[std::string{initialised_prefix} + field_] = base::to_wire(true);
   }
   for (Change& change : std::exchange(changes_, {})) {
-    const auto good = good_.try_emplace(change.key).first;
-    bytes_ = bytes_ + item_bytes(change.key, change.value) - item_bytes(change.key, good->second);
     if (at_mark_) {
-      at_mark_->emplace(change.key, good->second);
+      const base::ByteView good = good_.find(change.key);
+      at_mark_->try_emplace(change.key, good.begin(), good.end());
     }
     if (change.known.empty()) {
       partial_.erase(change.key);
@@ -277,23 +280,19 @@ void MapEntries::keep(Entries& unsaved) {
       partial.stored = change.value;
       partial.known = std::move(change.known);
     }
-    if (change.value.empty()) {
-      good_.erase(good);
-    } else {
-      good->second = change.value;
-    }
+    good_.set(change.key, change.value);
     unsaved[entry_of(change.key)] = std::move(change.value);
   }
 }
 
 void MapEntries::erase_all(Entries& unsaved) {
-  for (const auto& [key, value] : std::exchange(good_, {})) {
+  std::exchange(good_, {}).for_each([&](std::string_view key, base::ByteView /*value*/) {
     unsaved[entry_of(key)] = {};
-  }
+    return true;
+  });
   if (std::exchange(is_initialised_, false)) {
     unsaved[std::string{initialised_prefix} + field_] = {};
   }
-  bytes_ = 0;
 }
 
 void MapEntries::set_mark(bool is_set) {
@@ -307,8 +306,8 @@ void MapEntries::roll_back(AnyStoredMap& map, ValueReader& reader) {
     map.touched_.insert(key);
   }
   for (const std::string& key : map.touched_) {
-    const base::ByteView value = item_in(earlier.contains(key) ? earlier : good_, key);
-    (void)read_item(map, key, value, reader);
+    const auto marked = earlier.find(key);
+    (void)read_item(map, key, marked != earlier.end() ? marked->second : good_.find(key), reader);
   }
 }
 

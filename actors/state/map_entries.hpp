@@ -2,12 +2,14 @@
 
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "actors/state/packed_items.hpp"
 #include "actors/state/stored_map.hpp"
 #include "actors/state/value_reader.hpp"
 #include "base/state_store.hpp"
@@ -29,9 +31,10 @@ class MapEntries {
 
   /// The field that an entry belongs to. Empty if it belongs to no map.
   [[nodiscard]] static std::string_view field_of(std::string_view key);
+  /// Entries may come in any order. One that comes again replaces the earlier value.
   void load(std::string_view key, const base::Bytes& value);
-  [[nodiscard]] bool is_empty() const { return good_.empty(); }
-  [[nodiscard]] bool has_entries() const { return !good_.empty() || is_initialised_; }
+  [[nodiscard]] bool is_empty() const { return good_.is_empty(); }
+  [[nodiscard]] bool has_entries() const { return !good_.is_empty() || is_initialised_; }
   /// As a std::map is stored.
   [[nodiscard]] base::Bytes whole() const;
 
@@ -70,25 +73,25 @@ class MapEntries {
     PartialLists lists;
   };
 
-  [[nodiscard]] const std::string& stored_key(const std::string& key) const;
-  [[nodiscard]] std::string entry_of(const std::string& key) const;
+  [[nodiscard]] std::string_view stored_key(std::string_view key) const;
+  [[nodiscard]] std::string entry_of(std::string_view key) const;
   void adopt_keys(const AnyStoredMap& map);
   /// `key` itself, unless this build writes the same value with other bytes.
-  [[nodiscard]] static std::string own_key(const AnyStoredMap& map, const std::string& key);
+  [[nodiscard]] static std::string own_key(const AnyStoredMap& map, std::string_view key);
   [[nodiscard]] std::string restore_whole(AnyStoredMap& map, base::ByteView whole,
                                           ValueReader& reader);
   /// Returns what does not fit.
-  [[nodiscard]] std::string read_item(AnyStoredMap& map, const std::string& key,
-                                      base::ByteView value, ValueReader& reader);
+  [[nodiscard]] std::string read_item(AnyStoredMap& map, std::string_view key, base::ByteView value,
+                                      ValueReader& reader);
   [[nodiscard]] std::string read_items_again(AnyStoredMap& map, base::ByteView whole,
                                              ValueReader& reader);
   void collect_touched(AnyStoredMap& map);
   void check(const AnyStoredMap& map, const Change& change, const void* context) const;
 
   const std::string field_;
-  Entries good_;  ///< by encoded key; after restore(), as this build writes it
-  std::map<std::string, std::string> stored_keys_;  ///< where the store has another form
-  std::size_t bytes_ = 0;
+  PackedItems good_;  ///< by encoded key; after restore(), as this build writes it
+  /// Where the store has another form of a key.
+  std::map<std::string, std::string, std::less<>> stored_keys_;
   std::map<std::string, Partial> partial_;
   std::vector<Change> changes_;
   std::deque<std::string> watched_;

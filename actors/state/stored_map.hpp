@@ -233,6 +233,10 @@ class StoredMap final : public AnyStoredMap {
     if (!read.ok() || base::as_text(encoded_key(read.value())) != key) {
       return value.fail("keys of another type");
     }
+    // Stored items mostly come in the order of their keys, and then need no search.
+    if (!value.at_end() && (empty() || rbegin()->first < read.value())) {
+      return base::wire_decode(value, items_.try_emplace(items_.end(), read.value())->second);
+    }
     items_.erase(read.value());
     return value.at_end() || base::wire_decode(value, items_[read.value()]);
   }
