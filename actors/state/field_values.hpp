@@ -95,7 +95,7 @@ class FieldValues {
 
   [[nodiscard]] Rare& rare();
   [[nodiscard]] MapEntries& map_of(std::string_view field);
-  void encode(const Actor& actor, base::WireWriter& out) const;
+  void encode(const Actor& actor, base::WireWriter& out, StateFields::OpaqueFields& opaque) const;
   [[nodiscard]] base::Bytes encode(const Actor& actor) const;
   [[nodiscard]] bool restore_exactly(Actor& actor);
   [[nodiscard]] Reading begin_reading(std::string_view actor) const;

@@ -5,11 +5,13 @@
 #include <functional>
 #include <string_view>
 #include <type_traits>
+#include <vector>
 
 #include "actors/message/protocol.hpp"
 #include "actors/state/old_state.hpp"
 #include "actors/state/stored_map.hpp"
 #include "base/wire/message.hpp"
+#include "base/wire/whole_floats.hpp"
 
 namespace troupe::actors {
 
@@ -21,10 +23,13 @@ struct StateFields {
   enum class Read : std::uint8_t { done, failed, unknown };
 
   using VisitMap = std::function<void(std::string_view name, AnyStoredMap& map)>;
+  /// Those for which detail::is_opaque() holds.
+  using OpaqueFields = std::vector<base::FieldSpan>;
 
   std::size_t count = 0;
   /// Writes a map with the fields that are no StoredMap. The caller appends `more` members.
-  void (*encode)(const Actor& actor, base::WireWriter& out, std::size_t more) = nullptr;
+  void (*encode)(const Actor& actor, base::WireWriter& out, std::size_t more,
+                 OpaqueFields& opaque) = nullptr;
   /// Reads the value of the field with this name. If the class has no such field, reads nothing.
   Read (*decode)(Actor& actor, std::string_view name, base::WireReader& in) = nullptr;
   /// Whether decode() can read what encode() has written.
@@ -98,7 +103,8 @@ struct StateOf {
   }
 
   template <class A>
-  static void encode(const Actor& actor, base::WireWriter& out, std::size_t more) {
+  static void encode(const Actor& actor, base::WireWriter& out, std::size_t more,
+                     [[maybe_unused]] StateFields::OpaqueFields& opaque) {
     const A& own = static_cast<const A&>(actor);
     visit(own, [](const auto&... fields) { (check_field<A>(fields), ...); });
     for_each(own, [&]<class T>(std::string_view, const T&) { more += is_stored_map<T> ? 0 : 1; });
@@ -106,7 +112,11 @@ struct StateOf {
     for_each(own, [&]<class T>([[maybe_unused]] std::string_view name, const T& field) {
       if constexpr (!is_stored_map<T> && base::Serialisable<T>) {
         out.text(name);
+        [[maybe_unused]] const std::size_t begin = out.written().size();
         base::wire_encode(out, field);
+        if constexpr (is_opaque<T>()) {
+          opaque.push_back({begin, out.written().size()});
+        }
       }
     });
   }

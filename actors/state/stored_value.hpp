@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -94,6 +95,39 @@ auto inner_types() {
     return wire::TypeList<typename T::value_type>{};
   } else {
     return wire::TypeList<>{};
+  }
+}
+
+template <class T>
+inline constexpr bool is_reference_to_actor = std::is_same_v<T, AnyRef>;
+template <class A>
+inline constexpr bool is_reference_to_actor<ActorRef<A>> = true;
+
+/// Whether only the bytes of a value tell how deep it is, and which of its floats lie in rows. That
+/// holds if it contains itself, or if a codec writes a part of it. See base/wire/whole_floats.hpp.
+template <class T, class... Outer>
+constexpr bool is_opaque() {
+  namespace wire = base::detail;
+  constexpr std::size_t levels_max = 64;
+  constexpr bool is_tuple =
+      wire::HasParts<T> && !base::HasWireCodec<T> && requires { std::tuple_size<T>::value; };
+  if constexpr (base::HasCodec<T> && !is_tuple) {
+    // Troupe's codecs of times and references are flat, and note no float.
+    return !is_reference_to_actor<T> &&
+           !std::is_base_of_v<wire::FarTimeCodec<true>, base::CodecOf<T>> &&
+           !std::is_base_of_v<wire::FarTimeCodec<false>, base::CodecOf<T>>;
+  } else if constexpr (std::is_scalar_v<T> || std::is_same_v<T, std::string>) {
+    return false;
+  } else if constexpr ((std::is_same_v<T, Outer> || ...) || sizeof...(Outer) > levels_max ||
+                       (base::Message<T> && (wire::ListLike<T> || wire::MapLike<T>))) {
+    return true;
+  } else {
+    // A tuple is a list too, but its codec does not tell the writer of its rows.
+    return []<class... Inner>(wire::TypeList<Inner...>) {
+      return ((is_opaque<std::remove_const_t<Inner>, T, Outer...>() ||
+               (is_tuple && wire::is_row<std::remove_const_t<Inner>>())) ||
+              ...);
+    }(decltype(inner_types<T>()){});
   }
 }
 

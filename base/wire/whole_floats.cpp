@@ -3,9 +3,14 @@
 #include <bit>
 #include <cmath>
 
+#include "base/check.hpp"
+
 namespace troupe::base {
 
 namespace {
+
+/// A deeper value keeps its bytes.
+constexpr std::uint32_t rewritten_depth_max = 256;
 
 /// Where a number lies. A row is a map inside a list.
 enum class NumberPlace : std::uint8_t { outside, in_list, in_row };
@@ -42,7 +47,7 @@ bool visit_numbers(WireReader& in, NumberPlace place, const Visit& visit) {
 template <class Select>
 Bytes rewrite_numbers(ByteView value, void (*write)(WireWriter&, double), const Select& selects) {
   WireWriter out;
-  WireReader in{value, nullptr, {.depth_max = 256, .elements_max = ~0U}};
+  WireReader in{value, nullptr, {.depth_max = rewritten_depth_max, .elements_max = ~0U}};
   const std::byte* copied = value.data();
   const auto rewrite = [&](ByteView number, NumberPlace place) {
     if (double real = 0; selects(number, place) && WireReader{number}.floating(real)) {
@@ -70,6 +75,26 @@ Bytes with_floats_up_to(NumberPlace deepest, ByteView value,
   });
 }
 
+/// Precondition: a number begins at each offset.
+Bytes splice_floats(ByteView value, std::span<const std::uint32_t> offsets) {
+  Bytes full(value.size() + sizeof(double) * offsets.size());
+  WireWriter out{full.data(), full.size()};
+  std::size_t copied = 0;
+  for (const std::uint32_t offset : offsets) {
+    WireReader in{value.subspan(offset)};
+    double real = 0;
+    const bool is_number = in.floating(real);
+    TROUPE_CHECK(is_number, "the writer has noted where a number begins");
+    out.raw(value.subspan(copied, offset - copied));
+    detail::write_float64(out, real);
+    copied = value.size() - in.remaining_bytes();
+  }
+  out.raw(value.subspan(copied));
+  TROUPE_CHECK(out.is_in_room(), "a float takes at most eight bytes more than an integer");
+  full.resize(out.written().size());
+  return full;
+}
+
 }  // namespace
 
 Bytes CompactValue::full() && {
@@ -94,6 +119,42 @@ Bytes with_floats(ByteView value, std::span<const std::uint32_t> offsets) {
 
 Bytes with_floats_outside_of_rows(ByteView value, std::span<const std::uint32_t> offsets) {
   return with_floats_up_to(NumberPlace::in_list, value, offsets);
+}
+
+Bytes with_floats_of_fields(ByteView fields, std::span<const std::uint32_t> offsets,
+                            std::span<const FieldSpan> opaque) {
+  if (opaque.empty()) {
+    return splice_floats(fields, offsets);
+  }
+  std::vector<std::uint32_t> chosen;
+  auto next = offsets.begin();
+  const auto skip_to = [&](std::size_t offset) {
+    while (next != offsets.end() && *next < offset) {
+      ++next;
+    }
+  };
+  const auto choose = [&](ByteView number, NumberPlace place) {
+    const auto offset = static_cast<std::size_t>(number.data() - fields.data());
+    skip_to(offset);
+    if (next != offsets.end() && *next == offset && place != NumberPlace::in_row) {
+      chosen.push_back(*next);
+    }
+  };
+  for (const FieldSpan field : opaque) {
+    for (; next != offsets.end() && *next < field.begin; ++next) {
+      chosen.push_back(*next);
+    }
+    WireReader in{fields.subspan(field.begin, field.end - field.begin),
+                  nullptr,
+                  {.depth_max = rewritten_depth_max - 1, .elements_max = ~0U}};
+    // A field that is too deep, or is not one value, decides the bytes of the others too.
+    if (!visit_numbers(in, NumberPlace::outside, choose) || !in.at_end()) {
+      return with_floats_outside_of_rows(fields, offsets);
+    }
+    skip_to(field.end);
+  }
+  chosen.insert(chosen.end(), next, offsets.end());
+  return splice_floats(fields, chosen);
 }
 
 Bytes without_whole_floats(ByteView value) {

@@ -145,7 +145,11 @@ void WireWriter::floating(double value) {
   const std::size_t offset = written().size();
   Packer{*this}.pack_double(value);
   if (whole_floats != nullptr && written()[offset] != std::byte{0xCB}) {
-    whole_floats->push_back(length(offset));
+    if (is_in_row && is_state) {
+      ++floats_in_rows;
+    } else {
+      whole_floats->push_back(length(offset));
+    }
   }
 }
 
