@@ -41,7 +41,10 @@ void move_behind_trace(Envelope& message, const TraceHead& head) {
     type->move(traced->value(), message->value());
     traced->type = type;
   } else {
-    std::memcpy(traced->value(), message->value(), value_bytes);
+    const base::ByteView body = message->body();  // it may be shared, and lie elsewhere
+    auto* const encoded = new (traced->value())
+        MessageBlock::EncodedHead{message->shape(), static_cast<std::uint32_t>(body.size())};
+    std::ranges::copy(body, reinterpret_cast<std::byte*>(encoded + 1));
   }
   message = std::move(traced);
 }
@@ -72,6 +75,32 @@ Envelope Envelope::encoded(BlockKind kind, std::uint32_t type_id, std::uint32_t 
     std::memcpy(head + 1, body.data(), body.size());
   }
   return Envelope{block};
+}
+
+Envelope Envelope::sharing(std::uint32_t type_id, std::uint32_t shape, SharedBody body,
+                           Answerable answerable, std::size_t more_bytes) {
+  using Head = MessageBlock::EncodedHead;
+  static_assert(sizeof(Head) % alignof(SharedBody) == 0);
+  TROUPE_CHECK(body != nullptr, "a message has a body");
+  MessageBlock* block = make_block(sizeof(Head) + sizeof(SharedBody) + more_bytes, answerable);
+  block->type_id = type_id;
+  block->size_class = static_cast<std::uint8_t>(block->size_class + MessageBlock::sharing_mark);
+  auto* head = new (block->value()) Head{shape, static_cast<std::uint32_t>(body->size())};
+  new (head + 1) SharedBody{std::move(body)};
+  return Envelope{block};
+}
+
+void free_rare_block(const MessageBlock& block, void* memory) {
+  std::size_t size_class = block.size_class;
+  if (size_class >= MessageBlock::sharing_mark) {
+    std::destroy_at(block.shared_body());
+    size_class -= MessageBlock::sharing_mark;
+  }
+  if (size_class < block_pool::classes) {
+    block_pool::release(memory, size_class);
+  } else {
+    ::operator delete(memory);
+  }
 }
 
 const MessagePair* MessagePair::in(const MessageBlock& message) {
@@ -111,7 +140,9 @@ Envelope make_answerable(Envelope message) {
     return message;
   }
   Envelope answerable;
-  if (message->type == nullptr) {
+  if (message->shared_body() != nullptr) {
+    answerable = copy_message(*message, Answerable::yes);
+  } else if (message->type == nullptr) {
     answerable =
         Envelope::encoded(message->kind, message->type_id, message->shape(), message->body());
   } else {
@@ -134,6 +165,10 @@ Envelope copy_message(const MessageBlock& message, Answerable answerable) {
     copy->type = message.type;
     copy->type_id = message.type_id;
     return copy;
+  }
+  if (const SharedBody* const body = message.shared_body()) {
+    // Answerable like each encoded copy, so that a mailbox counts the same bytes for both.
+    return Envelope::sharing(message.type_id, message.shape(), *body, Answerable::yes);
   }
   return encoded_copy(message);
 }

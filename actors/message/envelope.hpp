@@ -6,9 +6,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <memory>
 #include <new>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "actors/message/block_pool.hpp"
@@ -49,7 +51,13 @@ enum class BlockKind : std::uint8_t {
 
 enum class Answerable : bool { no, yes };
 
+/// The encoded bytes of several messages, such as those of the subscribers of a topic.
+using SharedBody = std::shared_ptr<const base::Bytes>;
+/// Up to this size, a copy of a body costs no more than to share it among threads.
+inline constexpr std::size_t unshared_bytes_max = 256;
+
 /// A message in memory: this header, followed by the value, or by an EncodedHead and encoded bytes.
+/// A SharedBody may lie in place of those bytes.
 ///
 /// An answerable message has its ReplyAddress before the header. So a message without one fits into
 /// one cache line with 16 bytes of value.
@@ -74,6 +82,9 @@ struct alignas(detail::room_alignment) MessageBlock {
   /// See block_pool::mark_of(); or `borrowed`.
   std::uint8_t size_class = block_pool::classes;
 
+  /// Added to `size_class` if the block has a SharedBody. So no other block needs a further test
+  /// when it is freed.
+  static constexpr std::uint8_t sharing_mark = 64;
   /// Set in the `sender` of a message from another node. A reply has only this bit.
   static constexpr base::ActorId remote_sender{std::uint64_t{1} << 63U};
   /// In `control`: the body comes from a store, and can wait for a program that reads it rightly.
@@ -134,7 +145,16 @@ struct alignas(detail::room_alignment) MessageBlock {
   [[nodiscard]] T& as() {
     return *std::launder(detail::value_in<T>(value()));
   }
+  /// Null unless it shares its encoded bytes.
+  [[nodiscard]] const SharedBody* shared_body() const {
+    return size_class >= sharing_mark
+               ? std::launder(reinterpret_cast<const SharedBody*>(encoded_head() + 1))
+               : nullptr;
+  }
   [[nodiscard]] base::ByteView body() const {
+    if (size_class >= sharing_mark) [[unlikely]] {
+      return **std::launder(reinterpret_cast<const SharedBody*>(encoded_head() + 1));
+    }
     return {reinterpret_cast<const std::byte*>(encoded_head() + 1), encoded_head()->bytes};
   }
   /// The fingerprint of the value's fields. 0 if it is unknown, or if the value never leaves the
@@ -155,6 +175,7 @@ struct alignas(detail::room_alignment) MessageBlock {
 };
 static_assert(sizeof(MessageBlock) == 48);
 static_assert(sizeof(ReplyAddress) == alignof(MessageBlock));
+static_assert(block_pool::borrowed < MessageBlock::sharing_mark);
 
 /// The number of places that the message fills in its mailbox.
 [[nodiscard]] inline std::uint32_t places_of(const MessageBlock& block) {
@@ -176,6 +197,9 @@ static_assert(sizeof(ReplyAddress) == alignof(MessageBlock));
   return block;
 }
 
+/// Frees a block that is too large for the pool, or has a SharedBody. `memory` is its beginning.
+void free_rare_block(const MessageBlock& block, void* memory);
+
 inline void destroy_block(MessageBlock* block) {
   if (block->type != nullptr && block->type->destroy != nullptr) {
     block->type->destroy(block->value());
@@ -188,11 +212,11 @@ inline void destroy_block(MessageBlock* block) {
       memory = static_cast<TraceHead*>(memory) - 1;
     }
   }
-  block->~MessageBlock();
+  static_assert(std::is_trivially_destructible_v<MessageBlock>);
   if (size_class < block_pool::classes) {
     block_pool::release(memory, size_class);
   } else if (size_class != block_pool::borrowed) {
-    ::operator delete(memory);
+    free_rare_block(*block, memory);
   }
 }
 
@@ -230,6 +254,9 @@ class Envelope {
   /// later, by the worker that calls the handler.
   static Envelope encoded(BlockKind kind, std::uint32_t type_id, std::uint32_t shape,
                           base::ByteView body);
+  /// Makes an encoded message that shares its bytes. `more_bytes` of room follow the SharedBody.
+  static Envelope sharing(std::uint32_t type_id, std::uint32_t shape, SharedBody body,
+                          Answerable answerable, std::size_t more_bytes = 0);
 
   MessageBlock* operator->() const { return block_; }
   MessageBlock& operator*() const { return *block_; }
@@ -274,7 +301,7 @@ void encode_body(const MessageBlock& block, base::Bytes& out, bool by_name);
 /// Gives a copy the trace of its original, if that has one.
 void copy_trace(const MessageBlock& original, Envelope& copy);
 
-/// Copies the value into a new message without sender, asker and deadline.
+/// Copies the value into a new message without sender, asker and deadline. A SharedBody is shared.
 [[nodiscard]] Envelope copy_message(const MessageBlock& message, Answerable answerable);
 
 }  // namespace troupe::actors

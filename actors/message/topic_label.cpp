@@ -14,8 +14,28 @@ struct LabelHead {
 };
 
 std::size_t label_offset(const MessageBlock& message) {
-  return message.type != nullptr ? message.type->bytes_of_value
-                                 : sizeof(MessageBlock::EncodedHead) + message.body().size();
+  if (message.type != nullptr) {
+    return message.type->bytes_of_value;
+  }
+  return sizeof(MessageBlock::EncodedHead) +
+         (message.shared_body() != nullptr ? sizeof(SharedBody) : message.body().size());
+}
+
+Envelope copy_with_room(const MessageBlock& original, std::size_t label_bytes) {
+  if (const SharedBody* const body = original.shared_body()) {
+    return Envelope::sharing(original.type_id, original.shape(), *body, Answerable::no,
+                             label_bytes);
+  }
+  const std::size_t offset = label_offset(original);
+  Envelope copy{make_block(offset + label_bytes, Answerable::no)};
+  if (original.type != nullptr) {
+    original.type->copy(copy->value(), original.value());
+  } else {
+    std::memcpy(copy->value(), original.value(), offset);
+  }
+  copy->type = original.type;
+  copy->type_id = original.type_id;
+  return copy;
 }
 
 }  // namespace
@@ -25,18 +45,10 @@ Envelope TopicLabel::on_copy_of(const MessageBlock& message) const {
   const Envelope encoded = is_move_only ? encoded_copy(message) : Envelope{};
   const MessageBlock& original = encoded ? *encoded : message;
 
-  const std::size_t offset = label_offset(original);
   const LabelHead head{type, static_cast<std::uint32_t>(topic.size())};
-  Envelope copy{make_block(offset + sizeof head + topic.size(), Answerable::no)};
-  if (original.type != nullptr) {
-    original.type->copy(copy->value(), original.value());
-  } else {
-    std::memcpy(copy->value(), original.value(), offset);
-  }
-  copy->type = original.type;
-  copy->type_id = original.type_id;
+  Envelope copy = copy_with_room(original, sizeof head + topic.size());
   copy->control = MessageBlock::label_mark;
-  char* const place = static_cast<char*>(copy->value()) + offset;
+  char* const place = static_cast<char*>(copy->value()) + label_offset(original);
   std::memcpy(place, &head, sizeof head);
   std::ranges::copy(topic, place + sizeof head);
   return copy;

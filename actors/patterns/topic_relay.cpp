@@ -14,6 +14,15 @@ constexpr base::Duration retry_interval = std::chrono::seconds{1};
 /// After so many attempts to reach a topic, its subscribers go on without it.
 constexpr std::uint32_t attempts_awaited = 5;
 
+/// What each subscriber gets a copy of. Thousands of mailboxes may hold it for long, so they share
+/// a large body. Each of them still counts all its bytes against its own limit.
+Envelope message_for_subscribers(const TopicMessage& m) {
+  return m.body.size() > unshared_bytes_max
+             ? Envelope::sharing(m.number.type, m.shape,
+                                 std::make_shared<const base::Bytes>(m.body), Answerable::no)
+             : Envelope::encoded(BlockKind::message, m.number.type, m.shape, m.body);
+}
+
 }  // namespace
 
 TopicRelay::TopicRelay(Topics::Find find, const std::shared_ptr<TopicRelay*>& place,
@@ -324,7 +333,7 @@ void TopicRelay::on(const TopicMessage& m) {
   if (namesakes_) {
     namesakes_->inspect(m, cell().decode_context());
   }
-  give(m.topic, *topic, *Envelope::encoded(BlockKind::message, m.number.type, m.shape, m.body));
+  give(m.topic, *topic, *message_for_subscribers(m));
   // With the turns of one actor, the relay would fall behind thousands of topics.
   const auto keeps_up = [](const Subscriber& one) {
     const ActorCell* const cell = one.actor.sink()->local_cell();

@@ -29,7 +29,8 @@ const char* const general = "room/general";
 
 struct Said {
   std::int64_t number = 0;
-  TROUPE_MESSAGE(Said, number)
+  std::string text{};
+  TROUPE_MESSAGE(Said, number, text)
 };
 
 /// What a reader got: the numbers of messages, and between them what it missed, below 0. 0 stands
@@ -85,8 +86,11 @@ class Topics : public WorldTest {
  protected:
   void SetUp() override { ASSERT_TRUE(world.start_all()) << world.differences(); }
   void say(const std::string& at, std::int64_t number) {
-    EXPECT_EQ(world.node(at).publish(general, Said{number}), base::Outcome::accepted);
+    const std::string text(text_bytes, static_cast<char>(number));
+    EXPECT_EQ(world.node(at).publish(general, Said{number, text}), base::Outcome::accepted);
   }
+
+  std::size_t text_bytes = 0;
 };
 
 TEST_F(Topics, ReachSubscribersOnAllNodesInOneOrder) {
@@ -297,6 +301,7 @@ class Screen : public actors::Actor {
   }
   actors::Task<> on(Said m) {
     diary().lines.push_back(m.number);
+    EXPECT_EQ(m.text.find_first_not_of(static_cast<char>(m.number)), std::string::npos);
     co_await delay(milliseconds{m.number == 1 ? 1000 : 400});
   }
   void on(const actors::Missed& m) {
@@ -365,6 +370,21 @@ TEST_F(LaggingSubscribers, KeepTheirNoticesInADrain) {
 }
 
 TEST_F(LaggingSubscribers, KeepTheirNoticesWhenANodeJoins) {
+  world.start("n4");
+  expect_moves_without_loss();
+}
+
+class LaggingSubscribersThatShareBodies : public LaggingSubscribers {
+ protected:
+  LaggingSubscribersThatShareBodies() { text_bytes = 3'000; }
+};
+
+TEST_F(LaggingSubscribersThatShareBodies, KeepTheirMessagesInADrain) {
+  world.leave("n2");
+  expect_moves_without_loss();
+}
+
+TEST_F(LaggingSubscribersThatShareBodies, KeepTheirMessagesWhenANodeJoins) {
   world.start("n4");
   expect_moves_without_loss();
 }

@@ -85,6 +85,12 @@ Outcome Inflow::deliver(actors::Envelope&& message, std::string_view name) {
   if (message->reply() && !message->wants_receipt && !name.empty() && count_as_brief(name, places)) {
     return give_by_name(name, message);
   }
+  // The mailboxes of subscribers that have moved here come as tells to their names, with the
+  // fields by name. Nodes of one version send other tells by position, which spares them the hash.
+  if (message->by_name && !name.empty() && !message->reply() &&
+      message->body().size() > actors::unshared_bytes_max) [[unlikely]] {
+    bodies_.share(message);
+  }
   Flow& flow = flow_to(message->target, name);
   if (flow.name != name) {
     // Another name with the same number.

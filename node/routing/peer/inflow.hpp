@@ -11,6 +11,7 @@
 #include "actors/cell/system_core.hpp"
 #include "actors/message/chain.hpp"
 #include "actors/message/envelope.hpp"
+#include "actors/message/equal_bodies.hpp"
 #include "base/clock.hpp"
 #include "base/ids.hpp"
 #include "base/mutex.hpp"
@@ -94,6 +95,7 @@ class Inflow final : public std::enable_shared_from_this<Inflow> {
   const Tell tell_;
   /// The flow of the last message.
   Flow* last_ = nullptr;
+  actors::EqualBodies bodies_;
   mutable base::Mutex mutex_;
   base::NumberMap<std::shared_ptr<Flow>> flows_ TROUPE_GUARDED_BY(mutex_);
   /// The flows in the order in which they are looked at, to find the idle ones.

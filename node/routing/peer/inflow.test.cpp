@@ -357,6 +357,41 @@ class InflowToAName : public InflowTest, public NameStarter {
       });
 };
 
+/// Keeps the messages that it gets.
+class Collector : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Hold>;
+  explicit Collector(std::vector<Envelope>* all) : all_(all) {}
+  void on(const Hold&) {}
+  void on_unhandled(Envelope&& message) { all_->push_back(std::move(message)); }
+
+ private:
+  std::vector<Envelope>* all_;
+};
+
+TEST_F(InflowToAName, LetsTheMailboxesOfMovedSubscribersShareTheirBodies) {
+  std::vector<Envelope> collected;
+  const base::Bytes body = base::to_wire_by_name(Note{1, 2, std::string(10'000, 'x')});
+  const auto to_many = std::make_shared<Inflow>(system.system().core(), names, [](const Credit&) {});
+  const auto pass_on_to = [&](const char* name) {
+    Envelope message =
+        Envelope::encoded(actors::BlockKind::message, actors::message_type<Note>.id, 0, body);
+    message->by_name = message->is_accepted = true;
+    EXPECT_EQ(to_many->deliver(std::move(message), name), Outcome::accepted);
+  };
+  names.set_ready();
+  pass_on_to("early");  // it waits for its actor
+  for (const char* name : {"early", "late"}) {
+    names.bind(name, system.spawn<Collector>({}, &collected));
+  }
+  pass_on_to("late");
+  system.advance(10ms);
+  to_many->lose();
+  ASSERT_EQ(collected.size(), 2U);
+  EXPECT_EQ(collected[0]->body().data(), collected[1]->body().data());
+  EXPECT_EQ(base::as_text(collected[0]->body()), base::as_text(body));
+}
+
 TEST_F(InflowToAName, EndsTheFlowOfAFewAsksWhenItIsIdle) {
   names.set_ready();
   start();
