@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +20,9 @@ namespace troupe::node {
 /// Keeps the process below its bound of memory: from 90 % of it on, the longest idle actors sleep
 /// until 80 % are left. If such an actor waits for a pool, the last sender in that pool's queue
 /// sleeps in its place. So the oldest jobs stay on offer.
+///
+/// If the bound is reached and no actor has slept for a while, a *search* asks all actors, and
+/// takes any that can sleep. Only a search that has found none makes the node stuck.
 ///
 /// The memory that is in use while no actor of a pattern runs is the program's own. A default bound
 /// rises so far that actors have half of what the program leaves of its limit.
@@ -46,7 +50,7 @@ class Evictor {
   [[nodiscard]] std::uint64_t used() const { return used_; }
   /// Whether so much is free that actors may wake which nobody needs yet.
   [[nodiscard]] bool has_room() const { return meter_ == nullptr || used_ < mark(7); }
-  /// Whether the bound is reached, and no actor could sleep for a while.
+  /// Whether the bound has been reached for a second, and each actor was asked in vain to sleep.
   [[nodiscard]] bool is_stuck() const;
   [[nodiscard]] std::uint64_t evictions() const { return evictions_; }
 
@@ -58,11 +62,14 @@ class Evictor {
   void measure();
   [[nodiscard]] std::uint64_t mark(std::uint64_t tenths) const;
   void begin_round();
-  [[nodiscard]] std::shared_ptr<Round> make_round(void (Evictor::*end)(const Round&));
-  void end_round(const Round& round);
+  [[nodiscard]] std::shared_ptr<Round> make_round(void (Evictor::*end)(Round&));
+  /// Takes the answers that have come since its last call for this round.
+  void end_round(Round& round);
+  void note_relief();
+  void end_search_if_all_were_asked();
   void ask_for_places();
-  void evict_last_senders(const Round& survey);
-  void end_senders_round(const Round& round);
+  void evict_last_senders(Round& survey);
+  void end_senders_round(Round& round);
   void await_ends(std::vector<base::ActorId> ending);
   void look_again();
   void tidy();
@@ -83,6 +90,9 @@ class Evictor {
   base::TimePoint next_round_at_{};
   base::TimePoint rest_until_{};   ///< so that giving memory back takes little of the time
   base::TimePoint relieved_at_{};  ///< when the memory was last below the bound, or an actor slept
+  std::weak_ptr<Round> last_round_;              ///< until all its actors have answered
+  std::optional<base::TimePoint> search_began_;  ///< empty since the last relief
+  bool has_found_nobody_ = false;                ///< the search has asked all actors
   bool is_stopped_ = false;
 };
 
