@@ -123,6 +123,11 @@ class Fleet(Application):
         self.assertEqual(list(json.loads(state.stdout)["history"].values()), [21.5])
         self.assertRegex(state.stderr, "reminder: Silence at 20")
         self.assertRegex(self.command("why", "device/far0").stdout, "(?s)asleep.*Silence at 20")
+        (day,) = self.command("state", "ls", "day/far0/", "-o", "name").stdout.split()
+        (reading,) = json.loads(self.command("ask", day, "History").stdout)
+        self.assertEqual(day, "day/far0/" + reading["at"][:10].replace("-", ""))
+        self.assertEqual(reading["value"], 21.5)
+        self.assertRegex(self.command("state", "get", day).stderr, "reminder: Expire at 20")
 
 
 class Jobs(Application):
