@@ -22,6 +22,7 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
     {"saturation", "app/saturation.py", "[--help]", "what goes on while all threads are busy"},
     {"backlog", "app/backlog.py", "[--help]", "waiting work, large pools and values, slow links"},
     {"peers", "peers/durable/main.py", "[--help]", "beside durable runtimes and job queues"},
+    {"records", "app/records.py", "[--help]", "YCSB's A, B and C, against PostgreSQL and Redis"},
     {"cores", "app/cores.py", "[--help]", "handlers that take time, and one remote ask"},
     {"door", "app/door.py", "[ASKS [WINDOW]] [--skip-later]",
      "stored asks by HTTP, asyncio and --each-line"},

@@ -90,6 +90,25 @@ def stored_ask(counter: Counter, count: int) -> Counts:
     return counter.count_nodes(partial(load, node, "deposit account"), count)
 
 
+def large_state(counter: Counter, count: int) -> Counts:
+    """One number changes in 900 KB of fields."""
+    node = counter.start("")
+    return counter.count_nodes(partial(load, node, "deposit document"), count)
+
+
+def waking(counter: Counter, count: int) -> Counts:
+    """An ask reads a stored actor that sleeps. It sleeps again afterwards."""
+    counter.stop()  # no other actor may be awake
+    node = counter.start("")
+
+    def visit(work: str, actors: int) -> None:
+        load(node, work, actors, keys=0)
+        wait_for(lambda: node.ask("")["awake"] == 0, "their sleep", 1)
+
+    visit("deposit session", count)
+    return counter.count_nodes(partial(visit, "read session"), count)
+
+
 def http_ask(counter: Counter, count: int) -> Counts:
     node = counter.start("")
     return counter.count_nodes(lambda n: node.post("/v1/ask/plain/0/Next", *[{}] * n), count)
@@ -174,6 +193,8 @@ BENCHMARKS: dict[str, tuple[Callable[[Counter, int], Counts], int]] = {
     "stored-ask": (stored_ask, 300),
     "http-ask": (http_ask, 500),
     "delivery": (delivery, 300),
+    "large-state": (large_state, 12),
+    "waking": (waking, 300),
     "remote-flood": (remote_flood, 8000),
     "batch-job-2-nodes": (partial(batch_job, TWO_POOLS), 400),
     "batch-job": (partial(batch_job, (POOL,)), 600),
