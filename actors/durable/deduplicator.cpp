@@ -71,8 +71,9 @@ base::Result<void> Deduplicator::on_loaded(const base::StateStore::State& opened
 
 // Verdicts.
 
-/// A delivery that was sent before the store went back may follow from a lost commit. And a receiver
-/// from before may remember an answer that is lost. A true sender repeats it in both cases (G15).
+/// A delivery that was sent before the store went back may follow from a lost commit. And a
+/// receiver from before may remember an answer that is lost. A true sender repeats it in both cases
+/// (G15).
 bool Deduplicator::is_of_other_history(const StoredDelivery& delivery) const {
   const WorkOwner& owner = context_.owner;
   if (delivery.key.epoch == 0 || owner.epoch() == 0) {
@@ -82,7 +83,8 @@ bool Deduplicator::is_of_other_history(const StoredDelivery& delivery) const {
     return delivery.first.number != std::min(owner.store_boot(), owner.epoch());
   }
   // A sender of 0.5.0 does not tell that it has found the delivery again.
-  return delivery.key.epoch < owner.store_boot() && owner.release().is_at_least(base::Release::v0_6);
+  return delivery.key.epoch < owner.store_boot() &&
+         owner.release().is_at_least(base::Release::v0_6);
 }
 
 Deduplicator::Verdict Deduplicator::admit(const StoredDelivery& delivery, ReplyRight& asker) {

@@ -11,8 +11,8 @@ namespace troupe::registry {
 struct LogEntry {
   base::NodeId life;
   StoreRequest request;
-  /// The database has lost commits. Of `request`, only `boot` and `epoch_min` count. With an earlier
-  /// `boot` than the store's, it only raises the epochs.
+  /// The database has lost commits. Of `request`, only `boot` and `epoch_min` count. With an
+  /// earlier `boot` than the store's, it only raises the epochs.
   bool reports_loss = false;
   std::optional<LostCommits> span{};  ///< of that loss; none from a node of 0.5.0
   TROUPE_MESSAGE(LogEntry, life, request, reports_loss, span)

@@ -66,11 +66,11 @@ std::chrono::nanoseconds dial_time_of(std::string_view text) {
 
 /// Only a hint: a pooler repeats what an earlier server has told it.
 bool seems_to_take_writes(const PGconn* connection) {
-  return std::ranges::none_of(
-      std::array{"in_hot_standby", "default_transaction_read_only"}, [&](const char* setting) {
-        const char* const value = PQparameterStatus(connection, setting);
-        return value != nullptr && std::string_view{value} == "on";
-      });
+  return std::ranges::none_of(std::array{"in_hot_standby", "default_transaction_read_only"},
+                              [&](const char* setting) {
+                                const char* const value = PQparameterStatus(connection, setting);
+                                return value != nullptr && std::string_view{value} == "on";
+                              });
 }
 
 /// A connection that is being made.
@@ -231,8 +231,8 @@ std::vector<PostgresHosts::Dialled> PostgresHosts::dial(
     return each.status == PGRES_POLLING_OK && seems_to_take_writes(each.connection.get());
   };
   std::chrono::nanoseconds silence_max = dial_time_of(option("connect_timeout"));
-  for (std::chrono::nanoseconds silence{0};
-       silence < silence_max && !is_abandoned && std::ranges::any_of(attempts, &Attempt::is_open);) {
+  for (std::chrono::nanoseconds silence{0}; silence < silence_max && !is_abandoned &&
+                                            std::ranges::any_of(attempts, &Attempt::is_open);) {
     silence += advance(attempts) ? std::chrono::nanoseconds{0} : dial_slice;
     // A long `connect_timeout` must not let a dead standby hold up the way to the primary.
     if (std::ranges::any_of(attempts, may_serve)) {

@@ -19,8 +19,8 @@ const ServerHistory* newer_of(const ServerHistory& first, const ServerHistory& s
   if (first.last == second.last && first.requests == second.requests) {
     return second.timeline.follows(first.timeline) ? &second : &first;
   }
-  const bool is_second_longer = std::tie(second.last.number, second.requests) >
-                                std::tie(first.last.number, first.requests);
+  const bool is_second_longer =
+      std::tie(second.last.number, second.requests) > std::tie(first.last.number, first.requests);
   const ServerHistory& longer = is_second_longer ? second : first;
   const ServerHistory& shorter = is_second_longer ? first : second;
   // The timeline alone does not decide. A standby that was promoted by mistake has the higher one,
@@ -80,14 +80,14 @@ base::Result<void> check_loss(const ServerHistory& best, const Servers& servers,
     if ((each->has_own_commits && !best.has_own_commits) ||
         (!each->takes_writes && is_ahead(*each, best))) {
       return no_server(best.name + " lacks commits that " + each->name + " has; " +
-                       (each->takes_writes ? "stop the one whose commits you give up"
-                                           : "promote " + each->name +
-                                                 " instead, or stop it to give them up"));
+                       (each->takes_writes
+                            ? "stop the one whose commits you give up"
+                            : "promote " + each->name + " instead, or stop it to give them up"));
     }
   }
   // An old primary that has started again must not get the cluster back while the new one restarts.
-  const bool is_outdated = wish.timeline.follows(best.timeline) ||
-                           std::ranges::count(wish.left, best.timeline) != 0;
+  const bool is_outdated =
+      wish.timeline.follows(best.timeline) || std::ranges::count(wish.left, best.timeline) != 0;
   if (!best.has_own_commits && is_outdated && !wish.silent_server.empty()) {
     return no_server(best.name + " has an earlier history than " + wish.silent_server +
                      ", which does not answer; start that one, or restart all nodes to give up "

@@ -142,10 +142,10 @@ ServerChoice::Chosen ServerSearch::survey(std::vector<PostgresHost> hosts) {
     }
   }
   // A pooler or a proxy answers under the old address, but may lead to another server.
-  const bool is_silent = before_.number != 0 && std::ranges::none_of(answering_, [&](auto& each) {
-                           return each.host == before_.host ||
-                                  each.run.started == before_.run.started;
-                         });
+  const bool is_silent =
+      before_.number != 0 && std::ranges::none_of(answering_, [&](auto& each) {
+        return each.host == before_.host || each.run.started == before_.run.started;
+      });
   const auto chosen =
       choose_server(histories_, {.store = place_.identity,
                                  .only_reads = place_.use == PostgresPlace::Use::reading,
@@ -172,7 +172,9 @@ ServerChoice::Chosen ServerSearch::survey(std::vector<PostgresHost> hosts) {
 void ServerSearch::ask(const PostgresHost& host, std::shared_ptr<pg_conn> session) {
   auto connection = std::make_unique<PostgresConnection>(place_, [] {});
   const PostgresServerFacts server = connection->adopt(session);
-  const auto is_same = [&](const Answering& each) { return each.run.started == server.run.started; };
+  const auto is_same = [&](const Answering& each) {
+    return each.run.started == server.run.started;
+  };
   if (std::ranges::any_of(answering_, is_same)) {
     return;
   }

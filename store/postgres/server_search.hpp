@@ -50,8 +50,8 @@ class ServerSearch {
   const PostgresPlace& place_;
   const PostgresHosts hosts_;
   const ServerChoice::Chosen before_;
-  std::string failures_;              ///< of the hosts that do not answer
-  std::vector<Answering> answering_;  ///< one for each server
+  std::string failures_;                  ///< of the hosts that do not answer
+  std::vector<Answering> answering_;      ///< one for each server
   std::vector<ServerHistory> histories_;  ///< in the same order
 };
 
