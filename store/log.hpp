@@ -25,8 +25,9 @@ class StateMachine {
   /// follows. Other processes may not notice it, so this must not change the state.
   virtual void on_commits_lost() {}
   /// All entries of another server are applied, which may lack commits of any process. States wait
-  /// until Log::settle(). This must not change the state either.
-  virtual void on_other_history() {}
+  /// until Log::settle(). All processes get the same number for that server. This must not change
+  /// the state either.
+  virtual void on_other_history(std::uint64_t /*server*/, bool /*is_loss_unlikely*/) {}
 };
 
 /// Puts the entries of several processes into one order and keeps them. Not thread-safe. Its

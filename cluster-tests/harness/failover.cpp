@@ -38,6 +38,7 @@ bool Failover::promote() {
   TROUPE_CHECK(std::exchange(is_lagging_, false), "only a standby is promoted");
   const std::set<std::string> writers = writers_of_lost_states();
   bool has_lost = !writers.empty();
+  ++promotions_;
   for (auto& [name, process] : processes_) {
     const base::Bytes read = std::exchange(process.read, {});
     process.has_lost = writers.contains(name) || (!read.empty() && read != standby_names_);
@@ -87,7 +88,7 @@ void Failover::on_access(const base::NodeId& life, registry::StoreState& names) 
     process.watch->on_commits_lost();
   }
   if (std::exchange(process.has_moved, false)) {
-    process.watch->on_other_history();
+    process.watch->on_other_history(promotions_, false);
   }
   while (const auto report = process.watch->on_read(names, life, world_.wall_now())) {
     registry::apply_log_entry(names, base::to_wire(*report));

@@ -51,6 +51,7 @@ class Failover {
   std::map<std::string, Process> processes_;
   base::Bytes standby_names_;
   store::testing::SimulatedDatabase standby_states_;
+  std::uint64_t promotions_ = 0;
   bool is_lagging_ = false;
 };
 

@@ -130,8 +130,9 @@ class Server(Endpoint):
     def promote(self) -> None:
         self.sql(from_manual("pg_promote"))
 
-    def dump(self) -> str:
-        return subprocess.check_output([TOOLS / "pg_dump", "-ntroupe", self.url()], text=True)
+    def dump(self, *flags: str) -> str:
+        line = [str(TOOLS / "pg_dump"), "-ntroupe", *flags, self.url()]
+        return subprocess.check_output(line, text=True)
 
 
 class Pooler(Endpoint):

@@ -70,6 +70,38 @@ class Failovers(StoreTest):
             primary, standby = standby, primary
         print(f"{FAILOVERS} failovers, {len(bank.confirmed)} transfers, the sum is right")
 
+    def test_the_sum_holds_if_another_standby_than_the_synchronous_one_takes_over(self):
+        primary = Server(self)
+        lagging = Server(self, primary)
+        lagging.crash()
+        complete = Server(self, primary)
+        primary.make_synchronous()
+        lagging.start()
+        bank = Bank(self, url_of_all(primary, lagging))
+        with bank.trading():
+            lagging.crash()
+            bank.await_answers()
+            primary.crash()
+            complete.crash()
+            lagging.start()
+            lagging.promote()
+            bank.await_answers()
+        bank.audit(has_all=False)
+        self.assertEqual(bank.losses(), 1)
+
+    def test_a_node_that_leaves_during_a_switchover_is_no_loss(self):
+        old = Server(self)
+        new = Server(self, old)
+        bank = Bank(self, url_of_all(old, new))
+        with bank.trading():
+            old.stop()
+            bank.nodes[2].process.terminate()
+            new.promote()
+            bank.await_answers()
+            bank.restart_in_turn()
+        bank.audit(has_all=True)
+        self.assertEqual(bank.losses(), 0)
+
 
 class TwoServers(StoreTest):
     def start(self, url, name="n1"):
@@ -128,6 +160,70 @@ class TwoServers(StoreTest):
         stray.promote()
         first.add("a", 1)
         self.assertEqual(self.start(url_of_all(stray, primary), "n2").add("a", 1), 2)
+
+    def test_a_full_server_keeps_its_nodes_and_is_not_passed_over(self):
+        primary = Server(self)
+        primary.sql("CREATE ROLE shop LOGIN; GRANT CREATE ON DATABASE postgres TO shop")
+        stray = Server(self, primary)
+        url = url_of_all(stray, primary).replace("postgres@", "shop@")
+        node = self.start(url)
+        node.add("a", 1)
+        stray.await_replay(primary)
+        stray.promote()
+        node.add("a", 10)
+        primary.sql("ALTER ROLE shop CONNECTION LIMIT 0")
+        refused = export(url)
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn(f"{primary.folder}:5432 may have a newer history", refused.stderr)
+        primary.sql(f"SELECT pg_terminate_backend(pid) {SESSIONS}")
+        node.says(f"{stray.folder}:5432 lacks commits that {primary.folder}:5432 may have")
+        primary.sql("ALTER ROLE shop CONNECTION LIMIT -1")
+        self.assertEqual(node.add("a", 100), 111)
+
+    def test_nodes_leave_a_server_that_is_closed_to_them_if_another_has_their_commits(self):
+        old = Server(self)
+        old.sql("CREATE ROLE shop LOGIN; GRANT CREATE ON DATABASE postgres TO shop")
+        new = Server(self, old)
+        url = url_of_all(new, old).replace("postgres@", "shop@")
+        node = self.start(url)
+        node.add("a", 1)
+        old.sql(f"ALTER ROLE shop NOLOGIN; SELECT pg_terminate_backend(pid) {SESSIONS}")
+        new.await_replay(old)
+        new.promote()
+        new.sql("ALTER ROLE shop LOGIN")
+        self.assertEqual(node.add("a", 10), 11)
+        exported = export(url)
+        self.assertEqual(exported.returncode, 0)
+        self.assertIn("could not be asked", exported.stderr)
+
+    def test_a_logical_subscriber_gets_no_node_while_its_publisher_takes_writes(self):
+        old, new = Server(self), Server(self)
+        old.stop()
+        old.start("--wal_level=logical")
+        first = self.start(old.url())
+        new.sql(old.dump("--schema-only"))
+        old.sql("CREATE PUBLICATION everything FOR ALL TABLES")
+        new.sql(f"CREATE SUBSCRIPTION copy CONNECTION '{old.url()}' PUBLICATION everything")
+        is_copied = "SELECT 1 FROM pg_subscription_rel HAVING bool_and(srsubstate='r')"
+        eventually(lambda: new.sql(is_copied), "the copy")
+        for number, url in enumerate([url_of_all(old, new), url_of_all(new, old)] * 2):
+            self.start(url, f"m{number}")
+            self.assertEqual(first.add("a", 1), number + 1)
+        self.assertEqual(new.sql(f"SELECT count(*) {SESSIONS}"), "0")
+
+    def test_a_role_that_may_ask_nothing_about_the_server_fails_over(self):
+        old = Server(self)
+        old.sql(
+            "CREATE ROLE shop LOGIN; GRANT CREATE ON DATABASE postgres TO shop;"
+            "REVOKE ALL ON FUNCTION pg_postmaster_start_time, pg_control_system FROM public;"
+            "REVOKE ALL ON pg_subscription_rel FROM public"
+        )
+        new = Server(self, old)
+        node = self.start(url_of_all(old, new).replace("postgres@", "shop@"))
+        node.add("a", 1)
+        old.stop()
+        new.promote()
+        self.assertEqual(node.add("a", 10), 11)
 
     def test_two_histories_are_refused_by_their_names(self):
         one, two = Server(self), Server(self)

@@ -22,9 +22,16 @@ void LossWatch::on_commits_lost() {
   has_loss_ = true;
 }
 
-void LossWatch::on_other_history() {
+void LossWatch::on_other_history(std::uint64_t server, bool is_loss_unlikely) {
   const base::MutexLock lock{mutex_};
   is_history_new_ = true;
+  is_loss_possible_ = is_loss_possible_ || !is_loss_unlikely;
+  server_ = server;
+}
+
+void LossWatch::on_check(const base::NodeId& life, std::uint64_t server) {
+  const base::MutexLock lock{mutex_};
+  checks_[life] = server;
 }
 
 std::optional<registry::LogEntry> LossWatch::on_read(const registry::StoreState& names,
@@ -46,10 +53,17 @@ std::optional<registry::LogEntry> LossWatch::on_read(const registry::StoreState&
       awaited_.clear();
     }
     std::erase_if(awaited_, [&](const auto& awaited) {
+      // A node that leaves may have made its last renewal before this one first saw the server.
+      if (const auto check = checks_.find(awaited.first);
+          check != checks_.end() && check->second == server_) {
+        return true;
+      }
       const auto life = lives.find(awaited.first);
-      silent = life == lives.end() ? awaited.first.name : silent;
+      silent = life == lives.end() && is_loss_possible_ ? awaited.first.name : silent;
       return life == lives.end() || life->second != awaited.second;
     });
+    std::erase_if(checks_, [&](const auto& check) { return !lives.contains(check.first); });
+    is_loss_possible_ = is_loss_possible_ && !awaited_.empty();
     has_loss_ = has_loss_ || !silent.empty();
     if (has_loss_) {
       const auto time = static_cast<std::uint64_t>(now.time_since_epoch() /  //
@@ -112,6 +126,11 @@ void LossWatch::on_reported() {
 bool LossWatch::has_news() const {
   const base::MutexLock lock{mutex_};
   return has_loss_ || is_history_new_;
+}
+
+std::optional<std::uint64_t> LossWatch::new_server() const {
+  const base::MutexLock lock{mutex_};
+  return server_;
 }
 
 bool LossWatch::is_settled() const {

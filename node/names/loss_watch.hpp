@@ -18,14 +18,16 @@ namespace troupe::node {
 /// A node can check only its own commits. But its next save may follow from a message that another
 /// node has sent after a lost commit. So its states wait until every life has renewed on the new
 /// server, which a node does only after its own check. If a life ends before that, nobody can vouch
-/// for its commits, and they count as lost.
+/// for its commits. They count as lost, unless the server should have all.
 ///
 /// Thread-safe. It outlives the lives of its node.
 class LossWatch {
  public:
   /// These two are the calls of store::StateMachine.
   void on_commits_lost();
-  void on_other_history();
+  void on_other_history(std::uint64_t server, bool is_loss_unlikely);
+  /// An entry of the log says that this life has checked its commits on that server.
+  void on_check(const base::NodeId& life, std::uint64_t server);
 
   /// Call it after each complete read of the log. A result has to be added to the log before any
   /// request is answered; then call on_reported(), and read again.
@@ -35,6 +37,8 @@ class LossWatch {
   void on_reported();
   /// Whether on_read() has to come before this node's next entry.
   [[nodiscard]] bool has_news() const;
+  /// For LogEntry::checked. Nothing before the first change of the server.
+  [[nodiscard]] std::optional<std::uint64_t> new_server() const;
   /// Whether the table of states may go on.
   [[nodiscard]] bool is_settled() const;
 
@@ -56,6 +60,10 @@ class LossWatch {
   mutable base::Mutex mutex_;
   bool has_loss_ TROUPE_GUARDED_BY(mutex_) = false;  ///< that is not in the log yet
   bool is_history_new_ TROUPE_GUARDED_BY(mutex_) = false;
+  bool is_loss_possible_ TROUPE_GUARDED_BY(mutex_) = false;  ///< since the last settled read
+  std::optional<std::uint64_t> server_ TROUPE_GUARDED_BY(mutex_);
+  /// The server of each life's last check.
+  std::map<base::NodeId, std::uint64_t> checks_ TROUPE_GUARDED_BY(mutex_);
   Renewals awaited_ TROUPE_GUARDED_BY(mutex_);  ///< as the new server had them at first
   std::optional<registry::LostCommits> span_ TROUPE_GUARDED_BY(mutex_);  ///< while in doubt
   /// Of the last read that has found no loss.

@@ -43,7 +43,7 @@ class LossWatchTest : public ::testing::Test {
 };
 
 TEST_F(LossWatchTest, WaitsUntilEachOtherLifeHasRenewedOnTheNewServer) {
-  watch_.on_other_history();
+  watch_.on_other_history(7, false);
   renew(own_);
   EXPECT_FALSE(watch_.is_settled());
   renew(other_);
@@ -52,15 +52,37 @@ TEST_F(LossWatchTest, WaitsUntilEachOtherLifeHasRenewedOnTheNewServer) {
 }
 
 TEST_F(LossWatchTest, CountsTheCommitsOfALifeAsLostThatEndsBeforeItsCheck) {
-  watch_.on_other_history();
+  watch_.on_other_history(7, false);
   read();
   renew(own_, {{.life = other_}});
   EXPECT_TRUE(watch_.is_settled());
   EXPECT_EQ(lost().losses, 1U);
 }
 
+TEST_F(LossWatchTest, WaitsAlsoIfALossIsUnlikelyButThenADeathIsNone) {
+  watch_.on_other_history(7, true);
+  renew(own_);
+  EXPECT_FALSE(watch_.is_settled());
+  renew(own_, {{.life = other_}});
+  EXPECT_TRUE(watch_.is_settled());
+  EXPECT_EQ(lost().losses, 0U);
+}
+
+TEST_F(LossWatchTest, BelievesACheckOfThisServerThatCameBeforeItsFirstRead) {
+  watch_.on_check(other_, 6);
+  watch_.on_other_history(6, false);
+  read();
+  EXPECT_TRUE(watch_.is_settled());
+  watch_.on_other_history(7, false);
+  read();
+  EXPECT_FALSE(watch_.is_settled());
+  watch_.on_check(other_, 7);
+  renew(own_, {{.life = other_}});
+  EXPECT_EQ(lost().losses, 0U);
+}
+
 TEST_F(LossWatchTest, WaitsForNobodyOnceAnotherNodeHasReportedTheLoss) {
-  watch_.on_other_history();
+  watch_.on_other_history(7, false);
   watch_.on_commits_lost();
   const registry::LogEntry report{other_, {.boot = names_.boot(), .epoch_min = 5}, true};
   registry::apply_log_entry(names_, base::to_wire(report));

@@ -23,12 +23,21 @@ class SharedNames::State final : public store::StateMachine {
   State(std::function<bool(const base::NodeId&)> may_act, LossWatch& losses)
       : may_act_(std::move(may_act)), losses_(losses) {}
 
-  void apply(base::ByteView bytes) override { registry::apply_log_entry(names_, bytes); }
+  void apply(base::ByteView bytes) override {
+    if (const auto entry = base::from_wire<Entry>(bytes)) {
+      registry::apply_log_entry(names_, *entry);
+      if (entry->checked) {
+        losses_.on_check(entry->life, *entry->checked);
+      }
+    }
+  }
   [[nodiscard]] base::Bytes snapshot() const override { return names_.snapshot(); }
   [[nodiscard]] bool restore(base::ByteView snapshot) override { return names_.restore(snapshot); }
   void reboot() override { names_.reboot(base::wall_clock_ms() * 1000, may_act_); }
   void on_commits_lost() override { losses_.on_commits_lost(); }
-  void on_other_history() override { losses_.on_other_history(); }
+  void on_other_history(std::uint64_t server, bool is_loss_unlikely) override {
+    losses_.on_other_history(server, is_loss_unlikely);
+  }
   [[nodiscard]] const registry::StoreState& names() const { return names_; }
 
  private:
@@ -182,15 +191,19 @@ base::Result<void> SharedNames::read_log() {
 }
 
 /// A loss goes into the log first, because the other nodes take a renewal as proof of none.
-base::Result<void> SharedNames::append(const Entry& entry) {
-  const base::Bytes bytes = base::to_wire(entry);
+base::Result<void> SharedNames::append(Entry entry) {
+  const auto add = [&] {
+    // A node that asks through this one has not seen the server.
+    entry.checked = entry.life.name == life_.name ? losses_->new_server() : std::nullopt;
+    return log_->append(base::to_wire(entry));
+  };
   if (!losses_->has_news()) {
-    if (auto added = log_->append(bytes); added || !losses_->has_news()) {
+    if (auto added = add(); added || !losses_->has_news()) {
       return added;
     }
   }
   const base::Result<void> read = read_log();
-  return read ? log_->append(bytes) : read;
+  return read ? add() : read;
 }
 
 void SharedNames::begin_sync(std::vector<Synced> waiting, const base::Result<void>& read) {

@@ -55,7 +55,7 @@ class SharedNames final : public NamesStore {
   void run();
   base::Result<void> open();
   base::Result<void> read_log();
-  base::Result<void> append(const registry::LogEntry& entry);
+  base::Result<void> append(registry::LogEntry entry);
   base::Result<void> pass_earlier_epochs();
   base::Result<void> refuse_used_life(std::vector<Request>& requests);
   base::Result<void> carry_out(std::vector<Request>& requests);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 
 #include "registry/names/store_state.hpp"
@@ -15,22 +16,30 @@ struct LogEntry {
   /// earlier `boot` than the store's, it only raises the epochs.
   bool reports_loss = false;
   std::optional<LostCommits> span{};  ///< of that loss; none from a node of 0.5.0
-  TROUPE_MESSAGE(LogEntry, life, request, reports_loss, span)
+  /// The new server of the database on which this life has checked its commits.
+  std::optional<std::uint64_t> checked{};
+  TROUPE_MESSAGE(LogEntry, life, request, reports_loss, span, checked)
 };
+
+inline void apply_log_entry(StoreState& state, const LogEntry& entry) {
+  if (!entry.reports_loss) {
+    state.apply(entry.life, entry.request);
+    return;
+  }
+  const StoreRequest& request = entry.request;
+  if (request.boot >= state.boot()) {
+    // Epochs follow the microseconds since 1970.
+    const base::WallTime reported{std::chrono::microseconds{request.epoch_min}};
+    state.note_loss(entry.span.value_or(LostCommits{.before = reported}));
+  }
+  state.raise_epochs(request.epoch_min, request.boot);
+}
 
 /// Returns false, and changes nothing, if the bytes are no LogEntry.
 inline bool apply_log_entry(StoreState& state, base::ByteView bytes) {
   const auto entry = base::from_wire<LogEntry>(bytes);
-  if (entry && entry->reports_loss) {
-    const StoreRequest& request = entry->request;
-    if (request.boot >= state.boot()) {
-      // Epochs follow the microseconds since 1970.
-      const base::WallTime reported{std::chrono::microseconds{request.epoch_min}};
-      state.note_loss(entry->span.value_or(LostCommits{.before = reported}));
-    }
-    state.raise_epochs(request.epoch_min, request.boot);
-  } else if (entry) {
-    state.apply(entry->life, entry->request);
+  if (entry) {
+    apply_log_entry(state, *entry);
   }
   return entry.ok();
 }

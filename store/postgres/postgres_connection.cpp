@@ -35,7 +35,8 @@ constexpr std::array fixed_settings{
     "'enable_seqscan', 'off'", "'enable_bitmapscan', 'off'", "'enable_indexscan', 'on'",
     "'jit', 'off'", "'enable_tidscan', 'on'", "'plan_cache_mode', 'force_generic_plan'"};
 
-constexpr const char* run_of_server = "(extract(epoch FROM pg_postmaster_start_time())*1e6)::bigint";
+constexpr const char* insufficient_privilege = "42501";
+constexpr const char* start_of_server = "(extract(epoch FROM pg_postmaster_start_time())*1e6)::bigint";
 constexpr const char* server_has_changed = "the node has just changed its server";
 
 // The default compression, pglz, takes most of the server's time for images and other values that
@@ -43,9 +44,8 @@ constexpr const char* server_has_changed = "the node has just changed its server
 //
 // Without a pooler, the server is also told to end this session if the node is gone. By default it
 // would keep it for two hours. A proxy answers keepalives itself, so idle sessions end too.
-const std::string& describe_server() {
-  static const std::string sql =
-      std::string{"SELECT pg_backend_pid(), clock_timestamp(), "} + run_of_server +
+std::string describe_server(const std::string& run) {
+  return "SELECT pg_backend_pid(), clock_timestamp(), " + run +
       ", to_regclass('troupe_store')::oid, current_setting('transaction_read_only')='off',"
       " count(*) FILTER (WHERE source='default' AND name='default_toast_compression'"
       " AND 'lz4'=ANY(enumvals)),"
@@ -55,7 +55,6 @@ const std::string& describe_server() {
       " WHEN 'tcp_keepalives_interval' THEN 2 WHEN 'tcp_keepalives_count' THEN 8"
       " WHEN 'tcp_user_timeout' THEN 20000 WHEN 'idle_session_timeout' THEN 45000 END AS most"
       " FROM pg_settings) settings";
-  return sql;
 }
 
 // No timeout ends a session that waits for the rest of a request. A later session with the same
@@ -181,7 +180,7 @@ PostgresServerFacts PostgresConnection::adopt(std::shared_ptr<PGconn> session) {
   choose_schema();
   // A pooler makes up a number of its own.
   const auto announced = static_cast<std::uint64_t>(PQbackendPID(connection_.get()));
-  const PostgresRows server = run(describe_server().c_str(), std::array{to_bigint(announced)});
+  const PostgresRows server = read_server(announced);
   session_ = {.server = {{server.number(0, 2), server.number(0, 3)}, server.number(0, 4) != 0},
               .process = server.number(0, 0),
               .seen_at = server.text(0, 1)};
@@ -190,6 +189,28 @@ PostgresServerFacts PostgresConnection::adopt(std::shared_ptr<PGconn> session) {
     add_setting("'default_toast_compression', 'lz4'");
   }
   return session_.server;
+}
+
+PostgresRows PostgresConnection::read_server(std::uint64_t announced) {
+  const std::array values{to_bigint(announced)};
+  try {
+    run_of_server_ = start_of_server;
+    return run(describe_server(run_of_server_).c_str(), values);
+  } catch (const PostgresError& error) {
+    if (error.code != insufficient_privilege) {
+      throw;
+    }
+  }
+  // The role may not ask when the server has started. Then its address stands for it, and only the
+  // log notices what it has lost.
+  skip_failed_script();
+  Checksum address;
+  for (const auto part : {PQhost, PQhostaddr, PQport}) {
+    const char* const text = part(connection_.get());
+    address.add(std::string{text == nullptr ? "" : text});
+  }
+  run_of_server_ = std::to_string(address.value() >> 2U) + "::bigint";
+  return run(describe_server(run_of_server_).c_str(), values);
 }
 
 void PostgresConnection::connect() {
@@ -237,7 +258,7 @@ void PostgresConnection::expect_same_server() {
                        "troupe_store WHERE key='identity' AND value='" + identity +
                        "' AND tableoid='" + std::to_string(run.tables) + "'";
   if (!is_direct_) {
-    expect += std::string{" AND "} + run_of_server + "=" + std::to_string(run.started);
+    expect += " AND " + run_of_server_ + "=" + std::to_string(run.started);
   }
   expect += ") THEN " + schema + "troupe_expect('" + identity + " as it was') END";
   settings_ += expect;

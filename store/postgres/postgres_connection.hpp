@@ -182,7 +182,7 @@ class PostgresConnection {
   /// may take any time. Call nothing else until has_ended_alone(), which throws if it has failed.
   void send_alone(const std::string& sql);
   [[nodiscard]] bool has_ended_alone();
-  /// Keeps the connection after the server has refused a script outside of begin(). Throws
+  /// Keeps the connection after the server has refused a request outside of begin(). Throws
   /// PostgresError if it is lost.
   void skip_failed_script();
   /// Begins a transaction of several requests, each of which may take ten minutes. The server ends
@@ -195,8 +195,9 @@ class PostgresConnection {
 
   /// Its `choice` is never null.
   [[nodiscard]] const PostgresPlace& place() const { return place_; }
-  /// These two are known once connected. The number is that of ServerChoice::Chosen.
+  /// These three are known once connected. The number is that of ServerChoice::Chosen.
   [[nodiscard]] std::uint64_t server_number() const { return server_number_; }
+  [[nodiscard]] const ServerRun& server_run() const { return session_.server.run; }
   [[nodiscard]] bool takes_writes() const { return session_.server.takes_writes; }
   /// That of the place, unless PostgreSQL does not allow its name. Known once connected.
   [[nodiscard]] const std::string& schema() const { return schema_; }
@@ -219,6 +220,7 @@ class PostgresConnection {
   std::uint64_t send(const char* sql, int size, const char* const* values, const int* lengths);
   /// Sends the statement's preparation if this connection lacks it.
   [[nodiscard]] const std::string& prepared_name(const std::string& statement);
+  [[nodiscard]] PostgresRows read_server(std::uint64_t announced);
   void connect();
   void end_given_up_session();
   void expect_same_server();
@@ -242,6 +244,7 @@ class PostgresConnection {
   Session given_up_;  ///< the last one that was closed in the middle of a request
   std::uint64_t server_number_ = 0;
   std::uint64_t epoch_min_ = 0;  ///< of the choice, when the present work began
+  std::string run_of_server_;    ///< SQL for ServerRun::started
   std::string schema_;
   std::string settings_;  ///< the statement that begins each transaction
   std::string session_settings_;  ///< sets most of that for all later transactions

@@ -73,10 +73,14 @@ bool seems_to_take_writes(const PGconn* connection) {
                               });
 }
 
+}  // namespace
+
 /// A connection that is being made.
-struct Attempt {
+struct PostgresHosts::Attempt {
   std::shared_ptr<PGconn> connection;
-  PostgresPollingStatusType status = PGRES_POLLING_WRITING;
+  PostgresPollingStatusType status =
+      PQstatus(connection.get()) == CONNECTION_BAD ? PGRES_POLLING_FAILED : PGRES_POLLING_WRITING;
+  bool was_reached = false;
 
   [[nodiscard]] bool is_open() const {
     return status == PGRES_POLLING_WRITING || status == PGRES_POLLING_READING;
@@ -84,7 +88,7 @@ struct Attempt {
 };
 
 /// Lets each attempt go on whose socket is ready. Returns false if none was for a slice of time.
-bool advance(std::vector<Attempt>& attempts) {
+bool PostgresHosts::advance(std::vector<Attempt>& attempts) {
   constexpr timespec timeout{0, dial_slice.count()};
   sigset_t all_signals;
   sigfillset(&all_signals);
@@ -99,13 +103,12 @@ bool advance(std::vector<Attempt>& attempts) {
   }
   for (std::size_t i = 0; i < attempts.size(); ++i) {
     if (sockets[i].revents != 0) {
+      attempts[i].was_reached |= attempts[i].status == PGRES_POLLING_READING;
       attempts[i].status = PQconnectPoll(attempts[i].connection.get());
     }
   }
   return true;
 }
-
-}  // namespace
 
 std::string error_of(const pg_conn* connection) {
   std::string lines;
@@ -218,15 +221,8 @@ std::shared_ptr<pg_conn> PostgresHosts::begin_dial(PostgresHost host) const {
 }
 
 /// Counts its waits and reads no clock, so that a pause of this process is not blamed on a server.
-std::vector<PostgresHosts::Dialled> PostgresHosts::dial(
-    const std::vector<PostgresHost>& hosts, const std::atomic<bool>& is_abandoned) const {
-  std::vector<Attempt> attempts;
-  for (const PostgresHost& host : hosts) {
-    Attempt& attempt = attempts.emplace_back(Attempt{begin_dial(host)});
-    if (PQstatus(attempt.connection.get()) == CONNECTION_BAD) {
-      attempt.status = PGRES_POLLING_FAILED;
-    }
-  }
+void PostgresHosts::complete(std::vector<Attempt>& attempts,
+                             const std::atomic<bool>& is_abandoned) const {
   const auto may_serve = [](const Attempt& each) {
     return each.status == PGRES_POLLING_OK && seems_to_take_writes(each.connection.get());
   };
@@ -239,6 +235,16 @@ std::vector<PostgresHosts::Dialled> PostgresHosts::dial(
       silence_max = std::min<std::chrono::nanoseconds>(silence_max, dial_time_default);
     }
   }
+}
+
+std::vector<PostgresHosts::Dialled> PostgresHosts::dial(
+    const std::vector<PostgresHost>& hosts, const std::atomic<bool>& is_abandoned) const {
+  std::vector<Attempt> attempts;
+  attempts.reserve(hosts.size());
+  for (const PostgresHost& host : hosts) {
+    attempts.push_back({begin_dial(host)});
+  }
+  complete(attempts, is_abandoned);
   std::vector<Dialled> all;
   all.reserve(attempts.size());
   for (const Attempt& each : attempts) {
@@ -246,9 +252,31 @@ std::vector<PostgresHosts::Dialled> PostgresHosts::dial(
     const std::string error = error_of(each.connection.get());
     all.push_back(each.status == PGRES_POLLING_OK
                       ? Dialled{.connection = each.connection}
-                      : Dialled{.error = error + (each.is_open() ? "timeout expired" : "")});
+                      : Dialled{.error = error + (each.is_open() ? "timeout expired" : ""),
+                                .was_reached = each.was_reached && !each.is_open()});
   }
   return all;
+}
+
+PostgresHosts::Refusal PostgresHosts::refusal_of(const PostgresHost& host,
+                                                 const std::atomic<bool>& is_abandoned) const {
+  std::vector<Attempt> attempts{{begin_dial(host)}};
+  PGconn* const connection = attempts.front().connection.get();
+  PQsetErrorVerbosity(connection, PQERRORS_SQLSTATE);
+  complete(attempts, is_abandoned);
+  const std::string error = error_of(connection);
+  const std::string code = error.substr(error.rfind(' ') + 1);
+  const auto is_of_class = [&code](const char* each) {
+    return code.size() == 5 && code.starts_with(each);
+  };
+  if (attempts.front().status == PGRES_POLLING_OK || is_of_class("53")) {
+    return Refusal::full;
+  }
+  // The login, a right, or a database that is closed. A pooler without a server has the class 08.
+  return PQconnectionNeedsPassword(connection) != 0 ||
+                 std::ranges::any_of(std::array{"28", "42", "55"}, is_of_class)
+             ? Refusal::forbidden
+             : Refusal::none;
 }
 
 }  // namespace troupe::store

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
@@ -28,7 +29,10 @@ class PostgresHosts {
   struct Dialled {
     std::shared_ptr<pg_conn> connection{};  ///< null after a failure
     std::string error{};
+    bool was_reached = false;  ///< something listens there
   };
+  /// Why a server that runs lets no connection in.
+  enum class Refusal : std::uint8_t { none, full, forbidden };
 
   explicit PostgresHosts(std::string url);
 
@@ -37,10 +41,18 @@ class PostgresHosts {
   /// Connects to all at once, so that the waits for silent ones do not add up.
   [[nodiscard]] std::vector<Dialled> dial(const std::vector<PostgresHost>& hosts,
                                           const std::atomic<bool>& is_abandoned) const;
+  /// For a host that was reached in vain. libpq tells a refusal's code only in place of its text,
+  /// so this connects once more. `none`: the server is down, or begins or ends its run.
+  [[nodiscard]] Refusal refusal_of(const PostgresHost& host,
+                                   const std::atomic<bool>& is_abandoned) const;
   /// Whether `target_session_attrs` asks for a standby.
   [[nodiscard]] bool prefers_standby() const;
 
  private:
+  struct Attempt;
+
+  static bool advance(std::vector<Attempt>& attempts);
+  void complete(std::vector<Attempt>& attempts, const std::atomic<bool>& is_abandoned) const;
   [[nodiscard]] std::string option(const std::string& key) const;
   [[nodiscard]] std::shared_ptr<pg_conn> begin_dial(PostgresHost host) const;
 

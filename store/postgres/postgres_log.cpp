@@ -149,10 +149,12 @@ void PostgresLog::read_all() {
   while (!read_page()) {
   }
   const std::uint64_t server = connection_.server_number();
-  if (std::exchange(read_server_, server) != server &&
-      choice_.doubt() == ServerChoice::Doubt::all_commits) {
+  const ServerChoice::Doubt doubt = choice_.doubt();
+  // Also if no loss is expected: somebody may have promoted another standby than the synchronous one.
+  if (std::exchange(read_server_, server) != server && doubt != ServerChoice::Doubt::none) {
     ++news_;
-    machine_.on_other_history();
+    const ServerRun& run = connection_.server_run();
+    machine_.on_other_history(run.started + run.tables, doubt == ServerChoice::Doubt::loss_unlikely);
   }
 }
 

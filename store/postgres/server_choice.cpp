@@ -16,11 +16,14 @@ std::optional<std::uint64_t> ServerChoice::choose(Chosen found) {
     return std::nullopt;
   }
   if (chosen_.number != 0) {
-    // A restart loses no commit, and neither does the promotion of a synchronous standby.
-    const bool is_complete = (found.run.tables == chosen_.run.tables || chosen_.run.tables == 0) &&
-                             (found.timeline == chosen_.timeline ||
-                              (is_synchronous_ && found.timeline.follows(chosen_.timeline)));
-    doubt_ = std::max(doubt_, is_complete ? Doubt::own_commits : Doubt::all_commits);
+    // A server that does not tell its timeline may be a promoted standby.
+    const bool is_restart = found.timeline == chosen_.timeline && found.timeline.system != 0;
+    const bool is_promotion =
+        found.timeline.follows(chosen_.timeline) || found.timeline.system == 0;
+    const bool seems_complete =
+        (found.run.tables == chosen_.run.tables || chosen_.run.tables == 0) &&
+        (is_restart || (is_synchronous_ && is_promotion));
+    doubt_ = std::max(doubt_, seems_complete ? Doubt::loss_unlikely : Doubt::loss_possible);
     if (chosen_.timeline.system != 0) {
       left_.push_back(chosen_.timeline);
     }
@@ -40,6 +43,7 @@ void ServerChoice::reconsider() {
 void ServerChoice::note_read(std::uint64_t number, LogPoint last, bool is_synchronous) {
   const base::MutexLock lock{mutex_};
   if (number == chosen_.number) {
+    ++chosen_.reads;
     last_ = last;
     is_synchronous_ = is_synchronous;
   }

@@ -39,11 +39,12 @@ class ServerChoice {
     ServerRun run{};
     Timeline timeline{};
     bool needs_survey = false;  ///< see reconsider()
+    std::uint64_t reads = 0;    ///< how often the log was read from it
   };
   enum class Doubt : std::uint8_t {
     none,
-    own_commits,  ///< no commit should be lost, and this process only checks its own
-    all_commits,  ///< those of any node may be lost
+    loss_unlikely,  ///< after a restart, or a failover that should have been synchronous
+    loss_possible,
   };
   /// The newest commits that this process has made or read.
   struct Commits {

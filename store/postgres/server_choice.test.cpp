@@ -17,13 +17,19 @@ Doubt doubt_after(bool was_synchronous, ServerRun run, Timeline timeline) {
   return choice.doubt();
 }
 
-TEST(ServerChoice, DoubtsTheCommitsOfAllNodesOnlyIfSomeMayBeLost) {
+TEST(ServerChoice, ExpectsNoLossOnlyOfARestartOrASynchronousFailover) {
   EXPECT_EQ(doubt_after(false, {10, 5}, {1, 1}), Doubt::none);
-  EXPECT_EQ(doubt_after(false, {11, 5}, {1, 1}), Doubt::own_commits) << "a restart";
-  EXPECT_EQ(doubt_after(true, {11, 5}, {1, 2}), Doubt::own_commits);
-  EXPECT_EQ(doubt_after(false, {11, 5}, {1, 2}), Doubt::all_commits);
-  EXPECT_EQ(doubt_after(true, {10, 6}, {1, 1}), Doubt::all_commits) << "a restore";
-  EXPECT_EQ(doubt_after(true, {11, 5}, {2, 2}), Doubt::all_commits) << "a subscriber";
+  EXPECT_EQ(doubt_after(false, {11, 5}, {1, 1}), Doubt::loss_unlikely) << "a restart";
+  EXPECT_EQ(doubt_after(true, {11, 5}, {1, 2}), Doubt::loss_unlikely);
+  EXPECT_EQ(doubt_after(false, {11, 5}, {1, 2}), Doubt::loss_possible);
+  EXPECT_EQ(doubt_after(true, {10, 6}, {1, 1}), Doubt::loss_possible) << "a restore";
+  EXPECT_EQ(doubt_after(true, {11, 5}, {2, 2}), Doubt::loss_possible) << "a subscriber";
+}
+
+TEST(ServerChoice, TakesAnUnknownTimelineForAPromotion) {
+  ServerChoice choice;
+  EXPECT_TRUE(choice.choose({0, {}, {10, 5}}) && choice.choose({1, {}, {11, 5}}));
+  EXPECT_EQ(choice.doubt(), Doubt::loss_possible);
 }
 
 TEST(ServerChoice, LetsNoSlowSearchUndoALaterChoice) {

@@ -17,6 +17,9 @@ base::Error no_server(std::string why) {
 /// Of two primaries. Null if each has commits that the other lacks, and nothing else decides.
 const ServerHistory* newer_of(const ServerHistory& first, const ServerHistory& second) {
   if (first.last == second.last && first.requests == second.requests) {
+    if (first.is_subscriber != second.is_subscriber) {
+      return first.is_subscriber ? &second : &first;
+    }
     return second.timeline.follows(first.timeline) ? &second : &first;
   }
   const bool is_second_longer =
@@ -61,9 +64,12 @@ base::Result<const ServerHistory*> newest_of(const Servers& servers, bool only_r
     if (each != best && each->takes_writes) {
       const ServerHistory* const newer = newer_of(*best, *each);
       if (newer == nullptr) {
-        return no_server(best->name + " and " + each->name +
-                         " both take writes, and each has commits that the other lacks; stop the "
-                         "one whose commits you give up");
+        const bool are_apart = best->holds(each->last) == Holds::too_old ||
+                               each->holds(best->last) == Holds::too_old;
+        return no_server(best->name + " and " + each->name + " both take writes, and " +
+                         (are_apart ? "their histories are too far apart to be compared"
+                                    : "each has commits that the other lacks") +
+                         "; stop the one whose commits you give up");
       }
       best = newer;
     } else if (only_reads && is_ahead(*each, *best)) {
@@ -84,6 +90,10 @@ base::Result<void> check_loss(const ServerHistory& best, const Servers& servers,
                             ? "stop the one whose commits you give up"
                             : "promote " + each->name + " instead, or stop it to give them up"));
     }
+  }
+  if (!best.has_own_commits && !wish.unasked_server.empty()) {
+    return no_server(best.name + " lacks commits that " + wish.unasked_server +
+                     " may have; let the node connect to that one, or stop it to give them up");
   }
   // An old primary that has started again must not get the cluster back while the new one restarts.
   const bool is_outdated =

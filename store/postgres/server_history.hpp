@@ -40,6 +40,7 @@ struct ServerHistory {
   LogPoint last{};             ///< the log grows each second while any node runs
   std::uint64_t requests = 0;  ///< grows with each commit of states
   Timeline timeline{};
+  bool is_subscriber = false;   ///< logical replication fills its tables
   bool has_own_commits = true;  ///< all that this process has made or read
   /// Asks the server now. `too_old`: its log has gone on so far that it lacks that number.
   std::function<Holds(LogPoint)> holds{};
@@ -53,6 +54,8 @@ struct ServerWish {
   std::string silent_server{};
   Timeline timeline{};           ///< of that server
   std::vector<Timeline> left{};  ///< of those that it has used before
+  /// A server that runs, but could not be asked. It may have commits that the others lack.
+  std::string unasked_server{};
 };
 
 /// The position of the server to use, among those that answer. It may lack commits of this process

@@ -61,6 +61,7 @@ TEST(ChooseServer, NamesBothIfNeitherIsNewer) {
     const auto refused = choose_server({server("p1", log), server("p2", "abc", 2)}, {});
     ASSERT_FALSE(refused.ok());
     EXPECT_TRUE(refused.error().context.starts_with("p1 and p2 both take writes"));
+    EXPECT_EQ(refused.error().context.find("too far apart") != std::string::npos, log[0] == '.');
   }
   EXPECT_EQ(chosen({server("p1", "abx"), server("p2", "abcd")}), "none") << "a dump";
   EXPECT_EQ(chosen({server("p1", "abxy", 1, "abc"), server("p2", "abc", 2, "abc")}), "p2");
@@ -71,6 +72,19 @@ TEST(ChooseServer, AcceptsALossOnlyIfNoHostHasTheCommits) {
   EXPECT_EQ(chosen({server("p2", "ab", 2, "abc"), server("s3", "abc", 1, "abc")}), "none");
   EXPECT_EQ(chosen({server("p2", "ab", 2), server("s3", "abc")}), "none") << "a starting node";
   EXPECT_EQ(chosen({server("p1", "abx", 1, "abx"), server("p2", "abcd", 2, "abx")}), "none");
+}
+
+TEST(ChooseServer, AcceptsNoLossWhileAServerThatRunsWasNotAsked) {
+  EXPECT_EQ(chosen({server("p2", "ab", 2, "abc")}, {.unasked_server = "p1"}), "none");
+  EXPECT_EQ(chosen({server("p2", "abc", 2, "abc")}, {.unasked_server = "p1"}), "p2");
+}
+
+TEST(ChooseServer, TakesASubscriberOnlyIfItHasMoreThanItsPublisher) {
+  for (const std::string log : {"ab", "abc"}) {
+    ServerHistory subscriber = server("p2", log);
+    subscriber.is_subscriber = true;
+    EXPECT_EQ(chosen({server("p1", "ab"), subscriber}), log == "ab" ? "p1" : "p2");
+  }
 }
 
 TEST(ChooseServer, WaitsForItsServerRatherThanGoBackToAnEarlierOne) {

@@ -21,6 +21,24 @@ constexpr const char* read_next_mark =
     "SELECT number, mark FROM troupe_log_entry WHERE log='names' AND number>=$1::bigint"
     " ORDER BY number LIMIT 1";
 
+constexpr const char* find_subscription =
+    "SELECT FROM pg_subscription_rel WHERE srrelid=to_regclass('troupe_log_entry') AND EXISTS"
+    " (SELECT FROM pg_subscription WHERE subenabled"
+    " AND subdbid=(SELECT oid FROM pg_database WHERE datname=current_database()))";
+
+/// A managed service may hide these tables.
+bool is_subscriber(PostgresConnection& connection) {
+  try {
+    return connection.run_script(find_subscription).size() != 0;
+  } catch (const PostgresError& error) {
+    if (error.code.empty()) {
+      throw;  // the connection is lost
+    }
+    connection.skip_failed_script();
+    return false;
+  }
+}
+
 /// Of a primary. A managed service may refuse these functions.
 Timeline read_timeline(PostgresConnection& connection) {
   try {
@@ -68,9 +86,12 @@ ServerSearch::ServerSearch(PostgresConnection& connection, const std::atomic<boo
       hosts_(place_.url),
       before_(place_.choice->chosen()) {}
 
-std::shared_ptr<pg_conn> ServerSearch::dial(const PostgresHost& host) const {
+std::shared_ptr<pg_conn> ServerSearch::dial(const PostgresHost& host) {
   PostgresHosts::Dialled dialled = hosts_.dial({host}, is_abandoned_).front();
   if (!dialled.connection) {
+    if (dialled.was_reached) {
+      reached_.push_back(host);
+    }
     throw PostgresError{dialled.error};
   }
   return std::move(dialled.connection);
@@ -97,13 +118,14 @@ ServerChoice::Chosen ServerSearch::run(std::shared_ptr<pg_conn> spare) {
     }
     place_.choice->reconsider();
   }
-  std::vector<PostgresHost> hosts = hosts_.list();
+  listed_ = hosts_.list();
+  std::vector<PostgresHost> hosts = listed_;
   if (hosts.size() > 1) {
     connection_.close();
     if (has_failed) {
       std::erase(hosts, before_.host);  // the wait for a silent one is not repeated
     }
-    return survey(std::move(hosts));
+    return survey(hosts);
   }
   // With one address there is nothing to choose. The log notices what the server has lost.
   if (has_failed && before_.host == hosts.front()) {
@@ -129,10 +151,13 @@ ServerChoice::Chosen ServerSearch::take(const PostgresHost& host, const ServerRu
   return {before_.number, host, run, *timeline};
 }
 
-ServerChoice::Chosen ServerSearch::survey(std::vector<PostgresHost> hosts) {
+void ServerSearch::ask_all(const std::vector<PostgresHost>& hosts) {
   std::vector<PostgresHosts::Dialled> dialled = hosts_.dial(hosts, is_abandoned_);
   for (std::size_t i = 0; i < hosts.size(); ++i) {
     add_sentence(failures_, dialled[i].error);
+    if (dialled[i].was_reached) {
+      reached_.push_back(hosts[i]);
+    }
     try {
       if (dialled[i].connection && !is_abandoned_) {
         ask(hosts[i], std::move(dialled[i].connection));
@@ -141,21 +166,74 @@ ServerChoice::Chosen ServerSearch::survey(std::vector<PostgresHost> hosts) {
       add_sentence(failures_, hosts[i].text() + ": " + error.what());
     }
   }
+  for (const PostgresHost& host : reached_) {
+    using Refusal = PostgresHosts::Refusal;
+    if (const Refusal refusal = hosts_.refusal_of(host, is_abandoned_); refusal != Refusal::none) {
+      refusing_.push_back({host, refusal == Refusal::full});
+    }
+  }
+  ask_publishers_again();
+}
+
+/// A subscriber that was asked after its publisher would seem to have the newer history.
+void ServerSearch::ask_publishers_again() {
+  if (std::ranges::none_of(histories_, &ServerHistory::is_subscriber)) {
+    return;
+  }
+  for (std::size_t i = 0; i < histories_.size(); ++i) {
+    if (!histories_[i].is_subscriber && histories_[i].store != 0) {
+      read_history(*answering_[i].connection, histories_[i]);
+    }
+  }
+}
+
+ServerWish ServerSearch::wish() const {
   // A pooler or a proxy answers under the old address, but may lead to another server.
   const bool is_silent =
       before_.number != 0 && std::ranges::none_of(answering_, [&](auto& each) {
         return each.host == before_.host || each.run.started == before_.run.started;
       });
-  const auto chosen =
-      choose_server(histories_, {.store = place_.identity,
-                                 .only_reads = place_.use == PostgresPlace::Use::reading,
-                                 .prefers_standby = hosts_.prefers_standby(),
-                                 .silent_server = is_silent ? before_.host.text() : "",
-                                 .timeline = before_.timeline,
-                                 .left = place_.choice->left()});
+  ServerWish wish{.store = place_.identity,
+                  .only_reads = place_.use == PostgresPlace::Use::reading,
+                  .prefers_standby = hosts_.prefers_standby(),
+                  .silent_server = is_silent ? before_.host.text() : "",
+                  .timeline = before_.timeline,
+                  .left = place_.choice->left()};
+  // A busy server may take no new connection in time, and yet serve the old ones.
+  if (const auto now = place_.choice->chosen();
+      is_silent && now.number == before_.number && now.reads > before_.reads) {
+    wish.unasked_server = wish.silent_server;
+  } else if (!refusing_.empty()) {
+    wish.unasked_server = refusing_.front().host.text();
+  }
+  return wish;
+}
+
+/// A process without commits cannot tell whether a server that refuses has the newer history. But
+/// a standby need not let Troupe in, and libpq never comes to the hosts behind the primary.
+void ServerSearch::check_first_choice(const PostgresHost& chosen) const {
+  for (const Refusing& each : refusing_) {
+    if (each.is_full || std::ranges::find(listed_, each.host) < std::ranges::find(listed_, chosen)) {
+      throw PostgresError{failures_ + "; " + each.host.text() + " may have a newer history than " +
+                          chosen.text() + "; let Troupe connect to it, or take it out of --store"};
+    }
+  }
+  if (!failures_.empty()) {
+    base::log(base::LogLevel::warn, "store",
+              "using {}, although a host that could not be asked may have a newer history: {}",
+              chosen.text(), failures_);
+  }
+}
+
+ServerChoice::Chosen ServerSearch::survey(const std::vector<PostgresHost>& hosts) {
+  ask_all(hosts);
+  const auto chosen = choose_server(histories_, wish());
   if (!chosen) {
     add_sentence(failures_, chosen.error().context);
     throw PostgresError{failures_};
+  }
+  if (before_.number == 0) {
+    check_first_choice(answering_[*chosen].host);
   }
   warn_of_other_primaries(*chosen);
   Answering winner = std::move(answering_[*chosen]);
@@ -181,6 +259,7 @@ void ServerSearch::ask(const PostgresHost& host, std::shared_ptr<pg_conn> sessio
   ServerHistory history{.name = host.text(), .takes_writes = server.takes_writes};
   if (server.takes_writes) {
     history.timeline = read_timeline(*connection);
+    history.is_subscriber = is_subscriber(*connection);
   }
   try {
     if (server.run.tables != 0) {

@@ -36,13 +36,23 @@ class ServerSearch {
     ServerRun run;
   };
 
-  [[nodiscard]] std::shared_ptr<pg_conn> dial(const PostgresHost& host) const;
+  /// A host whose server runs, but lets no connection in.
+  struct Refusing {
+    PostgresHost host;
+    bool is_full = false;
+  };
+
+  [[nodiscard]] std::shared_ptr<pg_conn> dial(const PostgresHost& host);
+  void ask_all(const std::vector<PostgresHost>& hosts);
   [[nodiscard]] bool is_usable(const PostgresServerFacts& server) const;
   [[nodiscard]] ServerChoice::Chosen take(const PostgresHost& host, const ServerRun& run,
                                           std::optional<Timeline> timeline);
-  [[nodiscard]] ServerChoice::Chosen survey(std::vector<PostgresHost> hosts);
+  [[nodiscard]] ServerChoice::Chosen survey(const std::vector<PostgresHost>& hosts);
   void ask(const PostgresHost& host, std::shared_ptr<pg_conn> session);
   void read_history(PostgresConnection& connection, ServerHistory& history) const;
+  void ask_publishers_again();
+  [[nodiscard]] ServerWish wish() const;
+  void check_first_choice(const PostgresHost& chosen) const;
   void warn_of_other_primaries(std::size_t chosen) const;
 
   PostgresConnection& connection_;
@@ -50,6 +60,9 @@ class ServerSearch {
   const PostgresPlace& place_;
   const PostgresHosts hosts_;
   const ServerChoice::Chosen before_;
+  std::vector<PostgresHost> listed_;
+  std::vector<PostgresHost> reached_;  ///< in vain
+  std::vector<Refusing> refusing_;
   std::string failures_;                  ///< of the hosts that do not answer
   std::vector<Answering> answering_;      ///< one for each server
   std::vector<ServerHistory> histories_;  ///< in the same order
