@@ -64,8 +64,8 @@ base::Result<const ServerHistory*> newest_of(const Servers& servers, bool only_r
     if (each != best && each->takes_writes) {
       const ServerHistory* const newer = newer_of(*best, *each);
       if (newer == nullptr) {
-        const bool are_apart = best->holds(each->last) == Holds::too_old ||
-                               each->holds(best->last) == Holds::too_old;
+        const bool are_apart =
+            best->holds(each->last) == Holds::too_old || each->holds(best->last) == Holds::too_old;
         return no_server(best->name + " and " + each->name + " both take writes, and " +
                          (are_apart ? "their histories are too far apart to be compared"
                                     : "each has commits that the other lacks") +

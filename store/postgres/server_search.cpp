@@ -213,7 +213,8 @@ ServerWish ServerSearch::wish() const {
 /// a standby need not let Troupe in, and libpq never comes to the hosts behind the primary.
 void ServerSearch::check_first_choice(const PostgresHost& chosen) const {
   for (const Refusing& each : refusing_) {
-    if (each.is_full || std::ranges::find(listed_, each.host) < std::ranges::find(listed_, chosen)) {
+    if (each.is_full ||
+        std::ranges::find(listed_, each.host) < std::ranges::find(listed_, chosen)) {
       throw PostgresError{failures_ + "; " + each.host.text() + " may have a newer history than " +
                           chosen.text() + "; let Troupe connect to it, or take it out of --store"};
     }
