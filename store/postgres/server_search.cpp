@@ -59,18 +59,18 @@ Timeline read_timeline(PostgresConnection& connection) {
 }
 
 ServerHistory::Holds holds(PostgresConnection& connection, LogPoint point) {
-  using Holds = ServerHistory::Holds;
+  using enum ServerHistory::Holds;
   if (point.mark == 0) {
-    return Holds::yes;  // of a log that has no entry yet
+    return yes;  // of a log that has no entry yet
   }
   const PostgresRows next = connection.run(read_next_mark, std::array{to_bigint(point.number)});
   if (next.size() == 0) {
-    return Holds::no;
+    return no;
   }
   if (next.number(0, 0) != point.number) {
-    return Holds::too_old;
+    return too_old;
   }
-  return next.number(0, 1) == point.mark ? Holds::yes : Holds::no;
+  return next.number(0, 1) == point.mark ? yes : no;
 }
 
 void add_sentence(std::string& text, const std::string& sentence) {
