@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -52,18 +53,7 @@ std::optional<registry::LogEntry> LossWatch::on_read(const registry::StoreState&
     if (names.boot() > boot_) {
       awaited_.clear();
     }
-    std::erase_if(awaited_, [&](const auto& awaited) {
-      // A node that leaves may have made its last renewal before this one first saw the server.
-      if (const auto check = checks_.find(awaited.first);
-          check != checks_.end() && check->second == server_) {
-        return true;
-      }
-      const auto life = lives.find(awaited.first);
-      silent = life == lives.end() && is_loss_possible_ ? awaited.first.name : silent;
-      return life == lives.end() || life->second != awaited.second;
-    });
-    std::erase_if(checks_, [&](const auto& check) { return !lives.contains(check.first); });
-    is_loss_possible_ = is_loss_possible_ && !awaited_.empty();
+    silent = note_checks(lives);
     has_loss_ = has_loss_ || !silent.empty();
     if (has_loss_) {
       const auto time = static_cast<std::uint64_t>(now.time_since_epoch() /  //
@@ -92,6 +82,25 @@ void LossWatch::await_lives(const Renewals& lives, const base::NodeId& own) {
       awaited_[life] = count;
     }
   }
+}
+
+std::string LossWatch::note_checks(const Renewals& lives) {
+  std::string silent;
+  for (auto next = awaited_.begin(); next != awaited_.end();) {
+    const auto [id, renewals] = *next;
+    const auto life = lives.find(id);
+    const auto check = checks_.find(id);
+    // A node that leaves may have made its last renewal before this one first saw the server.
+    const bool has_checked = (check != checks_.end() && check->second == server_) ||
+                             (life != lives.end() && life->second != renewals);
+    if (!has_checked && life == lives.end() && is_loss_possible_) {
+      silent = id.name;
+    }
+    next = has_checked || life == lives.end() ? awaited_.erase(next) : std::next(next);
+  }
+  std::erase_if(checks_, [&](const auto& check) { return !lives.contains(check.first); });
+  is_loss_possible_ = is_loss_possible_ && !awaited_.empty();
+  return silent;
 }
 
 registry::LostCommits LossWatch::span_of_loss(const Renewals& lives, base::WallTime now) const {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/clock.hpp"
@@ -52,6 +53,8 @@ class LossWatch {
   };
 
   void await_lives(const Renewals& lives, const base::NodeId& own) TROUPE_REQUIRES(mutex_);
+  /// Returns the name of a life whose commits count as lost, or an empty one.
+  [[nodiscard]] std::string note_checks(const Renewals& lives) TROUPE_REQUIRES(mutex_);
   [[nodiscard]] registry::LostCommits span_of_loss(const Renewals& lives, base::WallTime now) const
       TROUPE_REQUIRES(mutex_);
   void note_renewal(const Renewals& lives, const base::NodeId& own, base::WallTime now)
