@@ -174,8 +174,10 @@ base::TimePoint Cluster::next_tick() const {
 // ---- Links -------------------------------------------------------------------------------------
 
 Effects Cluster::on_link_up(const NodeId& peer, const std::string& address, Now now) {
-  return parts_->step(now,
-                      [&](Outbox& out) { parts_->membership.on_link_up(peer, address, now, out); });
+  return parts_->step(now, [&](Outbox& out) {
+    parts_->membership.on_link_up(peer, address, now, out);
+    parts_->names.on_link_up(peer, out);
+  });
 }
 
 Effects Cluster::on_link_lost(const NodeId& peer, bool refused, Now now) {

@@ -57,6 +57,13 @@ void Names::on(const Nudge& nudge, Now now) {
   }
 }
 
+/// A nudge is dropped while there is no link, and a start would then wait for the next renewal.
+void Names::on_link_up(const base::NodeId& peer, Outbox& out) const {
+  if (nudged_revision_ != 0 && lives_.members().contains(peer)) {
+    out.send(peer, Nudge{nudged_revision_});
+  }
+}
+
 base::TimePoint Names::next_tick() const {
   const Now next = request_ ? repeat_at_ : std::min(renew_at_, read_at_);
   return pauses_.empty() ? next : std::min(next, pauses_.begin()->first);
@@ -192,6 +199,7 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
     read_at_ = std::min(read_at_, now + second_look_delay);
   }
   if (wrote || request.number == 1 || (has_one_ended && !request.endings.empty())) {
+    nudged_revision_ = wrote ? revision_ : nudged_revision_;
     const base::Bytes nudge = encode_message(Nudge{revision_, parties.has_value()});
     for (const auto& [id, member] : lives_.members()) {
       if (id != self_ && (!parties || parties->contains(id))) {

@@ -45,6 +45,7 @@ class Names {
   void flush(Now now, Outbox& out);
   [[nodiscard]] base::TimePoint next_tick() const;
   void on(const Nudge& nudge, Now now);
+  void on_link_up(const base::NodeId& peer, Outbox& out) const;
   /// Sends a request soon. Returns its number.
   std::uint64_t ask_anew() {
     is_due_ = true;
@@ -229,6 +230,7 @@ class Names {
   Now read_at_ = base::time_never;
   Now lease_ends_;
   std::uint64_t revision_ = 0;
+  std::uint64_t nudged_revision_ = 0;  ///< after this node's last change
   std::uint64_t boot_ = 0;      ///< of the store
   std::uint64_t unmarked_at_ = 0;
   std::uint64_t number_ = 0;    ///< of the last request

@@ -72,6 +72,15 @@ TEST_F(NamesOfThree, StartANameWhereItsPlacementSays) {
   EXPECT_EQ(simulation_.holders("hits"), std::vector<std::string>{"n2"});
 }
 
+TEST_F(NamesOfThree, TellANewLinkOfTheirLastChange) {
+  simulation_.claim("n3", counter("hits", "node:n2"));
+  simulation_.run_for(milliseconds{200});
+  Cluster& holder = simulation_.cluster("n2");
+  const Record row = *holder.find("hits");
+  const Effects effects = holder.on_link_up(row.claim.requester, "tcp://n3", simulation_.now());
+  EXPECT_EQ(std::ranges::count(effects.sends, encode_message(Nudge{row.revision}), &Send::body), 1);
+}
+
 TEST_F(NamesOfThree, AnswerABadClaimWithItsReason) {
   simulation_.claim("n2", counter("", "any"));
   EXPECT_EQ(last_result(), "invalid_argument");
