@@ -519,6 +519,7 @@ base::Result<void> Node::start_real() {
                       [&real] { return real.watchdog->turns(); },
                       [&real] { return real.workers.load(); }});
   link_to_witness(*core_, real.keys, *real.death_watch);
+  core_->set_ignored_keys([&keys = real.keys] { return keys.ignored(); });
   core_->set_build(build_id(core_->config().plugins));
   export_spans(system(),
                {.url = core_->config().otlp,

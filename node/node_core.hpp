@@ -116,6 +116,8 @@ class NodeCore final : public RouterListener {
   /// Called on the cluster thread, at least each second, with cluster, life and members. Set it before
   /// the first step().
   void set_witness(std::function<void(control::WitnessNote)> tell) { tell_witness_ = std::move(tell); }
+  /// See NodeKeys::ignored(). Set it before the first step().
+  void set_ignored_keys(std::function<std::string()> text) { ignored_keys_ = std::move(text); }
   /// See control::MemberRow. Set it before the first step().
   void set_build(std::string build) { build_ = std::move(build); }
   /// The current addresses of the seeds.
@@ -272,6 +274,7 @@ class NodeCore final : public RouterListener {
   std::unique_ptr<MarkRepair> mark_repair_;  ///< the same
   Overload overload_;
   std::function<void(control::WitnessNote)> tell_witness_;
+  std::function<std::string()> ignored_keys_;
   std::deque<registry::Effects> effects_;
   bool applying_ = false;
   base::Duration told_lease_ = config_.lease;  ///< the last that the log has named

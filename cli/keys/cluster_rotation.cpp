@@ -111,6 +111,9 @@ Done rotate_cluster_key(const KeysCommand& command, const KeyFolder& folder,
                    "the next step of replacing the cluster's key is '" + due + "'",
                    "in another order, nodes would refuse each other", "run: " + command_for(due)};
   }
+  if (step == "finish") {
+    output.warn_once({"this cuts off each node that has not restarted since the step 'switch'"});
+  }
   const base::Result<void> taken =
       step == "prepare" || !rotation
           ? prepare_rotation(folder, allowed, present->public_key, rotation)

@@ -3,9 +3,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <fstream>
 #include <functional>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "cli/keys/cluster_rotation.hpp"
@@ -25,6 +25,22 @@ using transport::Role;
 /// The name in the allow-list. All nodes share the key of the cluster.
 std::string listed_name(const std::string& name) {
   return name == KeyFolder::cluster ? std::string{transport::any_name} : name;
+}
+
+std::string shown_name(const AllowedKey& key) {
+  return key.name == transport::any_name ? std::string{KeyFolder::cluster} : key.name;
+}
+
+using Write = std::function<base::Result<void>()>;
+
+/// In order, up to the first failure.
+base::Result<void> write_all(const std::vector<Write>& writes) {
+  for (const Write& write : writes) {
+    if (auto written = write(); !written.ok()) {
+      return written;
+    }
+  }
+  return {};
 }
 
 std::optional<Problem> problem_of_patterns(Role role, const std::vector<std::string>& patterns) {
@@ -100,25 +116,32 @@ class KeyEditor {
 
   Done rotate(const std::string& name) {
     const auto old = find(name);
-    if (old == keys_.end()) {
+    // No node would read a file "*.key".
+    if (old == keys_.end() || name == transport::any_name) {
       return unknown(name);
     }
     const AllowedKey before = *old;
-    keys_.erase(old);
-    const Done done = give_new_key(name, before.role, before.patterns, "replaced");
-    if (done.ok() && name == KeyFolder::cluster) {
-      output_.note("stop all nodes and start them again: old and new ones refuse each other");
+    if (name == KeyFolder::cluster) {
+      warn("this cuts off all running nodes, so stop all nodes and start them again: old and new "
+           "ones refuse each other. With --step, the cluster goes on");
     }
-    return done;
+    for (const AllowedKey& key : remove(name)) {
+      if (key.role == Role::member && (before.role != Role::member || key.name != before.name)) {
+        warn_of_cut(key);
+      }
+    }
+    return give_new_key(name, before.role, before.patterns, "replaced");
   }
 
   Done revoke(const std::string& name) {
-    const auto old = find(name);
-    if (old == keys_.end()) {
+    if (find(name) == keys_.end()) {
       return unknown(name);
     }
-    // During a rotation, the cluster has two.
-    std::erase_if(keys_, [listed = old->name](const auto& key) { return key.name == listed; });
+    for (const AllowedKey& key : remove(name)) {
+      if (key.role == Role::member) {
+        warn_of_cut(key);
+      }
+    }
     if (const auto written = folder_.write_allowed(AllowList{keys_}); !written.ok()) {
       return problem_of_keys(written.error());
     }
@@ -130,10 +153,59 @@ class KeyEditor {
   }
 
  private:
+  /// If the name has several lines, the first one for the key in its file.
   [[nodiscard]] std::vector<AllowedKey>::iterator find(const std::string& name) {
-    return std::find_if(keys_.begin(), keys_.end(), [listed = listed_name(name)](const auto& key) {
-      return key.name == listed;
-    });
+    const std::string listed = listed_name(name);
+    const std::string in_file = folder_.read_key(name).value_or({}).public_key;
+    const auto own = std::ranges::find_if(
+        keys_, [&](const AllowedKey& key) { return key.name == listed && key.key == in_file; });
+    return own != keys_.end() ? own : std::ranges::find(keys_, listed, &AllowedKey::name);
+  }
+
+  /// Takes out all lines of the name, and all other lines of their keys, which would keep those
+  /// valid. The cluster has two keys during a rotation.
+  std::vector<AllowedKey> remove(const std::string& name) {
+    const std::string listed = listed_name(name);
+    std::set<std::string> ending;
+    for (const AllowedKey& key : keys_) {
+      if (key.name == listed) {
+        ending.insert(key.key);
+      }
+    }
+    std::vector<AllowedKey> removed;
+    for (AllowedKey& key : std::exchange(keys_, {})) {
+      const bool ends = ending.contains(key.key);
+      if (ends && key.name != listed) {
+        warn("'" + shown_name(key) + "' has the same key, and loses it too");
+      }
+      (ends ? removed : keys_).push_back(std::move(key));
+    }
+    return removed;
+  }
+
+  /// Also with -q, and before the change.
+  void warn(const std::string& text) { output_.warn_once({text}); }
+
+  /// The command sees no node, so it cannot tell whether one runs with the key.
+  void warn_of_cut(const AllowedKey& removed) {
+    std::set<std::string> nodes;
+    for (const AllowedKey& key : keys_) {
+      if (key.role == Role::member) {
+        nodes.insert(key.name);
+      }
+    }
+    const std::string cure = "'troupe keys add NODE member' lets a node in again";
+    if (removed.name != transport::any_name) {
+      warn(nodes.contains(std::string{transport::any_name})
+               ? fmt::format("this cuts off the node {0} if it runs, until its folder has no "
+                             "{0}.key; it then uses the cluster's key",
+                             removed.name)
+               : fmt::format("this cuts off the node {} if it runs; {}", removed.name, cure));
+    } else if (nodes.empty()) {
+      warn("this cuts off all running nodes, because none has a key of its own; " + cure);
+    } else {
+      warn(fmt::format("this cuts off each running node but {}; {}", fmt::join(nodes, ", "), cure));
+    }
   }
 
   static Problem unknown(const std::string& name) {
@@ -145,12 +217,18 @@ class KeyEditor {
                     const std::string& how) {
     const KeyPair key = transport::make_key_pair();
     keys_.push_back({key.public_key, role, listed_name(name), patterns});
-    // The key first: a node must not miss it when it reads the list.
-    for (const auto& written :
-         {folder_.write_key(name, key), folder_.write_allowed(AllowList{keys_})}) {
-      if (!written.ok()) {
-        return problem_of_keys(written.error());
-      }
+    if (role == Role::member && folder_.has_other_owner()) {
+      warn("this cuts off the node unless it can read " + name + ".key, and the other keys belong "
+           "to another user; give that file to the same user with chown");
+    }
+    const Write write_key = [&] { return folder_.write_key(name, key); };
+    const Write write_list = [&] { return folder_.write_allowed(AllowList{keys_}); };
+    // A node must not miss its key when it reads the list. But only the list tells it that a file
+    // with its name is a client's.
+    const auto written = role == Role::member ? write_all({write_key, write_list})
+                                              : write_all({write_list, write_key});
+    if (!written.ok()) {
+      return problem_of_keys(written.error());
     }
     const std::string path = folder_.path() + "/" + name + ".key";
     output_.done(
@@ -164,40 +242,26 @@ class KeyEditor {
   Output& output_;
 };
 
-/// Names only the secrets, because the folder may be a project's own. Adds to a file that is there.
-base::Result<void> hide_secrets_from_git(const KeyFolder& folder) {
-  const std::string path = folder.path() + "/.gitignore";
-  const std::string title = "# Secret keys of Troupe";
-  std::ifstream before{path};
-  for (std::string line; std::getline(before, line);) {
-    if (line.starts_with(title)) {
-      return {};
-    }
-  }
-  std::ofstream file{path, std::ios::app};
-  file << (before.is_open() ? "\n" : "") << title << "\n/*.key\n/*.key.new\n/rotation.secret*\n";
-  return file.flush() ? base::Result<void>{}
-                      : base::Error{base::Errc::internal, "cannot write " + path};
-}
-
 Done init(const KeyFolder& folder, Output& output) {
   if (!folder.has_key(KeyFolder::cluster)) {
+    if (!folder.read_allowed().value_or({}).keys().empty()) {
+      output.warn_once({folder.path() + " has a list of keys, but no cluster.key. New keys replace "
+                                        "that list, which cuts off all nodes and clients that use it"});
+    }
     const KeyPair cluster = transport::make_key_pair();
     const KeyPair admin = transport::make_key_pair();
     const AllowList allowed{{{cluster.public_key, Role::member, std::string{transport::any_name}},
                              {admin.public_key, Role::admin, std::string{KeyFolder::admin}}}};
     // The key of the cluster last: it says that the others are there.
-    for (const auto& write : std::vector<std::function<base::Result<void>()>>{
-             [&] { return folder.write_key(KeyFolder::admin, admin); },
-             [&] { return hide_secrets_from_git(folder); },
-             [&] { return folder.write_allowed(allowed); },
-             [&] { return folder.write_key(KeyFolder::cluster, cluster); }}) {
-      if (const auto written = write(); !written.ok()) {
-        return problem_of_keys(written.error());
-      }
+    const auto written = write_all({[&] { return folder.write_key(KeyFolder::admin, admin); },
+                                    [&] { return folder.hide_secrets_from_git(); },
+                                    [&] { return folder.write_allowed(allowed); },
+                                    [&] { return folder.write_key(KeyFolder::cluster, cluster); }});
+    if (!written.ok()) {
+      return problem_of_keys(written.error());
     }
   } else {
-    (void)hide_secrets_from_git(folder);  // an older folder, which may be mounted read-only
+    (void)folder.hide_secrets_from_git();  // an older folder, which may be mounted read-only
   }
   output.done(
       "the keys are in " + folder.path() + "; start nodes with: trouped --keys " + folder.path(),
@@ -212,9 +276,12 @@ Done list(const std::vector<AllowedKey>& keys, Output& output) {
   report.columns = {
       {"NAME"}, {"ROLE"}, {"PUBLIC KEY"}, {.title = "PATTERNS", .is_wide = are_unlimited}};
   Value::List values;
+  std::set<std::string> seen;
   for (const AllowedKey& key : keys) {
-    const std::string name =
-        key.name == transport::any_name ? std::string{KeyFolder::cluster} : key.name;
+    const std::string name = shown_name(key);
+    if (!seen.insert(key.key).second) {
+      output.warn_once({"the key of '" + name + "' has several lines, and only the first counts"});
+    }
     const std::string role{to_string(key.role)};
     report.rows.push_back({name, role, key.key, fmt::format("{}", fmt::join(key.patterns, ","))});
     report.names.push_back(name);
@@ -240,6 +307,16 @@ Done run_keys(const KeysCommand& command, const Settings& settings, Output& outp
                    "name it with --keys DIR or TROUPE_KEYS"};
   }
   const KeyFolder folder{settings.keys};
+  if (const auto made = command.what == What::init ? folder.create() : base::Result<void>{};
+      !made.ok()) {
+    return problem_of_keys(made.error());
+  }
+  // Without it, one of two commands would write back a key that the other has revoked.
+  const bool edits = command.what != What::list && command.what != What::token;
+  const auto lock = edits ? folder.lock() : KeyFolder::Lock{};
+  if (!lock.ok()) {
+    return problem_of_keys(lock.error());
+  }
   if (command.what == What::init) {
     return init(folder, output);
   }

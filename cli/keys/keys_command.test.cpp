@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include <filesystem>
+#include <fstream>
+#include <thread>
 
 #include "cli/testing/session.hpp"
 #include "transport/keys/key_folder.hpp"
@@ -117,6 +119,74 @@ TEST_F(KeysCommandTest, LetsNoRevokedKeyOfTheClusterInByARotation) {
     ASSERT_EQ(run({"rotate", "cluster", "--step", name}), ExitCode::done) << session.err;
     EXPECT_EQ(folder.read_allowed()->keys().size(), 1U) << "only admin";
   }
+}
+
+TEST_F(KeysCommandTest, LosesNoChangeOfCommandsThatRunTogether) {
+  constexpr int editors = 8;
+  std::vector<std::jthread> threads;
+  threads.reserve(editors);
+  for (int editor = 0; editor < editors; ++editor) {
+    threads.emplace_back([this, name = std::to_string(editor)] {
+      testing::Session own;
+      for (std::vector<std::string> words : {std::vector<std::string>{"init"},
+                                             {"add", "gone" + name, "admin"},
+                                             {"add", "kept" + name, "admin"},
+                                             {"revoke", "gone" + name},
+                                             {"rotate", "kept" + name}}) {
+        words.insert(words.begin(), {"--keys", folder.path(), "keys"});
+        EXPECT_EQ(own.run(words), ExitCode::done) << own.err;
+      }
+    });
+  }
+  threads.clear();
+  EXPECT_EQ(folder.read_allowed()->keys().size(), editors + 2U);
+  for (int editor = 0; editor < editors; ++editor) {
+    EXPECT_EQ(allowed("kept" + std::to_string(editor)), "admin kept" + std::to_string(editor));
+  }
+}
+
+TEST_F(KeysCommandTest, EndsAKeyInAllOfItsLines) {
+  ASSERT_EQ(run({"init"}), ExitCode::done);
+  for (const char* verb : {"revoke", "rotate"}) {
+    ASSERT_EQ(run({"add", "ada", "observe"}), ExitCode::done) << session.err;
+    const std::string old = folder.read_key("ada")->public_key;
+    const std::string second(40, '0');
+    std::ofstream{folder.path() + "/allow", std::ios::app}
+        << old << " admin ada\n" + old + " admin alias\n" + second + " admin ada\n";
+    ASSERT_EQ(run({verb, "ada", "-q"}), ExitCode::done) << session.err;
+    EXPECT_THAT(session.err, HasSubstr("'alias' has the same key"));
+    EXPECT_EQ(folder.read_allowed()->find(old), nullptr) << verb;
+    EXPECT_EQ(folder.read_allowed()->find(second), nullptr) << verb;
+  }
+  EXPECT_EQ(allowed("ada"), "observe ada") << "the line that counted";
+}
+
+TEST_F(KeysCommandTest, WarnsOfEachCutAlsoIfQuiet) {
+  const auto says = [&](std::vector<std::string> words) {
+    words.emplace_back("-q");
+    EXPECT_EQ(run(words), ExitCode::done) << session.err;
+    return session.err;
+  };
+  EXPECT_EQ(says({"init"}), "");
+  EXPECT_THAT(says({"rotate", "cluster"}), HasSubstr("cuts off all running nodes"));
+  EXPECT_EQ(says({"rotate", "cluster", "--step", "prepare"}), "");
+  EXPECT_EQ(says({"rotate", "cluster", "--step", "switch"}), "");
+  EXPECT_THAT(says({"rotate", "cluster", "--step", "finish"}), HasSubstr("cuts off each node"));
+  EXPECT_THAT(says({"revoke", "cluster"}), HasSubstr("cuts off all running nodes"));
+  EXPECT_EQ(says({"add", "n2", "member"}), "");
+  EXPECT_EQ(says({"rotate", "n2"}), "");
+  EXPECT_THAT(says({"revoke", "n2"}), HasSubstr("cuts off the node n2"));
+  folder.remove_key("cluster");
+  EXPECT_THAT(says({"init"}), HasSubstr("cuts off all nodes"));
+  EXPECT_EQ(says({"revoke", "admin"}), "");
+}
+
+TEST_F(KeysCommandTest, KeepsANodesKeyListedIfItCannotWriteTheNewOne) {
+  ASSERT_EQ(run({"init"}), ExitCode::done);
+  ASSERT_EQ(run({"add", "n2", "member"}), ExitCode::done);
+  std::filesystem::create_directory(folder.path() + "/n2.key.new");
+  EXPECT_EQ(run({"rotate", "n2"}), ExitCode::configuration);
+  EXPECT_EQ(allowed("n2"), "member n2");
 }
 
 TEST_F(KeysCommandTest, ExplainsMistakes) {

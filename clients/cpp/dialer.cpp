@@ -26,8 +26,8 @@ base::Result<transport::ConnectionKeys> read_keys_of_node(const std::filesystem:
   if (!cluster.ok()) {
     return cluster.error();
   }
-  const std::string node = file.stem();
-  const auto own = folder.has_key(node) ? folder.read_key(node) : cluster;
+  // As the node does, it goes on while the list is faulty.
+  const auto own = folder.key_of_node(file.stem(), folder.read_allowed().value_or({}));
   if (!own.ok()) {
     return own.error();
   }

@@ -76,6 +76,16 @@ tests:
         eval_time: 1m
         exp_samples:
           - { labels: '{alertname="TroupeCommitsLost",severity="critical"}', value: 1 }
+  - name: a file of keys that stays faulty raises an alert
+    interval: 1m
+    input_series:
+      - { series: 'troupe_condition{code="keys_ignored",instance="a"}', values: 0 1 1 }
+      - { series: 'troupe_condition{code="keys_ignored",instance="b"}', values: 0 1 0 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="TroupeKeysIgnored",instance="a"}', value: 1 }
   - name: healthy work raises no alert
     interval: 1m
     input_series:

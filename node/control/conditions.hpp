@@ -44,6 +44,7 @@ struct Symptoms {
   std::string unsteady{};       ///< see Steadiness
   std::string crashes{};        ///< see CrashWatch
   std::string lost_commits{};   ///< see lost_commits_text()
+  std::string ignored_keys{};   ///< see NodeKeys::ignored()
 };
 
 /// Empty once the loss is a day old, which is long enough for every shift to see it.
@@ -77,6 +78,7 @@ class Conditions {
     store_distant,
     unsteady,
     commits_lost,
+    keys_ignored,
   };
   struct Condition {
     base::TimePoint since{};

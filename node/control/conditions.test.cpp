@@ -25,6 +25,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{.failing_starts = "actors fail to start"}, "live ready starts_failing"},
       {{.crashes = "actors keep crashing"}, "live ready crashing"},
       {{.lost_commits = "went back"}, "live ready commits_lost"},
+      {{.ignored_keys = "the old keys stay"}, "live ready keys_ignored"},
       {{.left_threads = 31}, "live ready jobs_stuck"},
       {{.quarantined = {{"renderers", {"n2"}}}}, "live ready quarantine"},
       {{.left_threads = 32}, " hanging jobs_stuck"},

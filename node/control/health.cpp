@@ -213,6 +213,7 @@ void NodeCore::note_conditions() {
   // Slots whose starts fail may have moved on already, and then a drain is the wrong advice.
   symptoms.crashes = crashes_.text(id().name, !symptoms.failing_starts.empty());
   symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());
+  symptoms.ignored_keys = ignored_keys_ ? ignored_keys_() : "";
   if (system_.core().release().is_before(base::Release::v0_4)) {
     for (const registry::Member& member : cluster_->members()) {
       const base::Release release = registry::release_of(member).value_or(base::Release::v0_4);

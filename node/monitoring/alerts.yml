@@ -52,6 +52,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready"
           description: "'troupe health' shows the reason."
+      - alert: TroupeKeysIgnored
+        expr: troupe_condition{code="keys_ignored"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} ignores a file of its keys"
+          description: "A revoked key may still work. 'troupe status' names the file."
       - alert: TroupeStoreDistant
         expr: troupe_condition{code="store_distant"} == 1
         for: 2m

@@ -85,6 +85,47 @@ TEST_F(NodeKeysTest, AreReadAgainWhenTheFilesChange) {
   EXPECT_EQ(transport.all.size(), 3U);
 }
 
+TEST_F(NodeKeysTest, LoseARemovedKeyWhicheverFileIsIgnored) {
+  const AllowList with_ada{{allowed.keys().front(), {std::string(40, 'a'), Role::admin, "ada"}}};
+  const AllowList with_eve{{allowed.keys().front(), {std::string(40, 'e'), Role::admin, "eve"}}};
+  ASSERT_TRUE(folder.write_key("cluster", cluster).ok());
+  ASSERT_TRUE(folder.write_allowed(with_ada).ok());
+  NodeKeys keys{folder.path(), "n1"};
+  keys.watch(transport, timers, clock);
+  for (const std::string file : {"/allow", "/n1.key", "/rotation.pub"}) {
+    ASSERT_TRUE(folder.write_allowed(with_eve).ok());
+    std::ofstream{folder.path() + file, std::ios::app}.close();
+    std::filesystem::permissions(folder.path() + file, std::filesystem::perms{0664});
+    pass_interval();
+    EXPECT_EQ(transport.all.back(), (Keys{cluster, file == "/allow" ? allowed : with_eve})) << file;
+    EXPECT_THAT(keys.ignored(), HasSubstr(file));
+
+    std::filesystem::remove(folder.path() + file);
+    ASSERT_TRUE(folder.write_allowed(with_ada).ok());
+    pass_interval();
+    EXPECT_EQ(transport.all.back().allowed, with_ada);
+    EXPECT_EQ(keys.ignored(), "");
+  }
+  ASSERT_TRUE(folder.write_key("cluster", transport::make_key_pair()).ok());
+  pass_interval();
+  EXPECT_THAT(keys.ignored(), HasSubstr("cluster.key has changed"));
+}
+
+TEST_F(NodeKeysTest, NeverBecomeThoseOfAClientWithTheNodesName) {
+  const KeyPair worker = transport::make_key_pair();
+  ASSERT_TRUE(folder.write_key("cluster", cluster).ok());
+  ASSERT_TRUE(folder.write_key("n1", worker).ok());
+  const AllowList both{{allowed.keys().front(), {worker.public_key, Role::work, "n1", {"pool"}}}};
+  ASSERT_TRUE(folder.write_allowed(both).ok());
+  NodeKeys keys{folder.path(), "n1"};
+  keys.watch(transport, timers, clock);
+  ASSERT_TRUE(folder.write_allowed(allowed).ok());  // by hand, so the file stays
+  pass_interval();
+  pass_interval();
+  EXPECT_EQ(transport.all, (std::vector<Keys>{{cluster, both}, {cluster, allowed}}));
+  EXPECT_THAT(keys.own_file(), ::testing::EndsWith("/cluster.key"));
+}
+
 TEST_F(NodeKeysTest, AreNotNeeded) {
   NodeKeys keys{"", "n1"};
   EXPECT_TRUE(keys.usable().ok());

@@ -1,6 +1,7 @@
 #include "transport/keys/key_folder.hpp"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <sstream>
 #include <utility>
 
@@ -24,21 +26,22 @@ using base::Error;
 constexpr const char* secret_suffix = ".key";
 constexpr const char* rotation_public = "/rotation.pub";
 constexpr const char* rotation_secret = "/rotation.secret";
-constexpr std::size_t key_letters_in_file = 40;
 constexpr std::size_t file_bytes_max = 16U << 20U;
 constexpr mode_t secret_mode = 0600;
 constexpr mode_t public_mode = 0644;
 
-enum class Content { secret, open };
+constexpr mode_t group_may_read = 0040;
+
+/// Nobody has to trust a list that can only take rights away.
+enum class Content { secret, open, removals };
 
 /// Whether the file's content can be trusted. A secret of root may be readable by its group, as in
 /// the volumes of container systems.
 base::Result<void> check_mode(const std::string& path, const struct stat& file, Content content) {
-  constexpr mode_t group_may_read = 0040;
   const mode_t forbidden = content == Content::open ? 0022
                            : file.st_uid == 0       ? 0077 & ~group_may_read
                                                     : 0077;
-  if ((file.st_mode & forbidden) == 0) {
+  if (content == Content::removals || (file.st_mode & forbidden) == 0) {
     return {};
   }
   return Error{Errc::refused, content == Content::secret
@@ -79,12 +82,53 @@ base::Result<std::string> read_file(const std::string& path, Content content) {
   return text;
 }
 
+struct Owner {
+  uid_t user = 0;
+  gid_t group = 0;
+  bool shares_secrets = false;  ///< with the group
+};
+
+/// The owner for a new version of this file, so that its readers can still read it: the first who
+/// is not root among those of the file, of cluster.key and of the folder.
+Owner owner_for(const std::filesystem::path& path) {
+  const std::filesystem::path folder = path.parent_path();
+  std::optional<Owner> root;
+  for (const std::filesystem::path& model : {path, folder / "cluster.key", folder}) {
+    struct stat status {};
+    if (::stat(model.c_str(), &status) != 0) {
+      continue;
+    }
+    // The nodes may read the secrets of root through their group; see check_mode().
+    const bool is_shared = S_ISREG(status.st_mode) && (status.st_mode & 0077) == group_may_read;
+    if (status.st_uid != 0 || is_shared) {
+      return {status.st_uid, status.st_gid, status.st_uid == 0};
+    }
+    root = root.value_or(Owner{0, status.st_gid});
+  }
+  return root.value_or(Owner{});
+}
+
+/// Only root can give a file away. Returns false, with errno, if a user would lose access by that
+/// failure.
+bool hand_over(int file, const std::string& path, mode_t mode) {
+  if (::geteuid() != 0) {
+    return ::fchmod(file, mode) == 0;
+  }
+  const Owner owner = owner_for(path);
+  struct stat own {};
+  // Some file systems refuse every chown, and there all files have the same owner.
+  const bool is_owned = ::fstat(file, &own) == 0 && own.st_uid == owner.user &&
+                        (own.st_gid == owner.group || !owner.shares_secrets);
+  return ::fchmod(file, owner.shares_secrets ? mode | group_may_read : mode) == 0 &&
+         (::fchown(file, owner.user, owner.group) == 0 || is_owned || mode == public_mode);
+}
+
 base::Result<void> write_file(const std::string& path, const std::string& text, mode_t mode) {
   const std::string fresh = path + ".new";
   (void)::unlink(fresh.c_str());
   const int file = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
   const bool is_written =
-      file >= 0 && ::fchmod(file, mode) == 0 &&
+      file >= 0 && hand_over(file, path, mode) &&
       TEMP_FAILURE_RETRY(::write(file, text.data(), text.size())) ==
           static_cast<ssize_t>(text.size()) &&
       TEMP_FAILURE_RETRY(::fsync(file)) == 0;
@@ -114,6 +158,11 @@ base::Result<KeyPair> read_secret(const std::string& path) {
   return pair.ok() ? pair : Error{Errc::malformed, path + ": " + pair.error().context};
 }
 
+/// Both halves of a pair have the same encoding.
+bool is_public_key(const std::string& text) {
+  return pair_of_secret(text).ok();
+}
+
 base::Result<void> remove_file(const std::string& path) {
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
     return Error{Errc::internal, "cannot remove " + path + ": " + std::strerror(errno)};
@@ -127,6 +176,36 @@ std::string KeyFolder::path_of(std::string_view name) const {
   return path_ + "/" + std::string{name} + secret_suffix;
 }
 
+base::Result<KeyFolder::Lock> KeyFolder::lock() const {
+  // The folder itself, because a file for the lock would be copied along with the keys.
+  const int folder = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0 || TEMP_FAILURE_RETRY(::flock(folder, LOCK_EX)) != 0) {
+    const int reason = errno;
+    if (folder >= 0) {
+      ::close(folder);
+    }
+    return Error{reason == ENOENT ? Errc::not_found : Errc::refused,
+                 (folder < 0 ? "cannot read " : "cannot lock ") + path_ + ": " +
+                     std::strerror(reason)};
+  }
+  return Lock{nullptr, [folder](void*) { ::close(folder); }};
+}
+
+base::Result<void> KeyFolder::create() const {
+  std::error_code failure;
+  if (std::filesystem::create_directories(path_, failure)) {
+    (void)::chmod(path_.c_str(), 0700);
+  }
+  return failure ? Error{Errc::internal, "cannot write " + path_ + ": " + failure.message()}
+                 : base::Result<void>{};
+}
+
+bool KeyFolder::has_other_owner() const {
+  struct stat status {};
+  return ::geteuid() != 0 && ::stat(path_of(cluster).c_str(), &status) == 0 &&
+         status.st_uid != ::geteuid();
+}
+
 bool KeyFolder::has_key(std::string_view name) const {
   return ::access(path_of(name).c_str(), F_OK) == 0;
 }
@@ -136,8 +215,17 @@ base::Result<KeyPair> KeyFolder::read_key(std::string_view name) const {
 }
 
 base::Result<std::string> KeyFolder::read_cluster_public() const {
-  auto text = read_file(path_ + "/cluster.pub", Content::open);
-  return text.ok() ? trimmed(std::move(*text)) : text;
+  const std::string path = path_ + "/cluster.pub";
+  auto text = read_file(path, Content::open);
+  if (!text.ok()) {
+    return text;
+  }
+  std::string key = trimmed(std::move(*text));
+  if (!is_public_key(key)) {
+    return Error{Errc::malformed,
+                 path + ": it must have one key of 40 letters; copy it again from a node"};
+  }
+  return key;
 }
 
 base::Result<AllowList> KeyFolder::read_allowed() const {
@@ -151,16 +239,15 @@ base::Result<AllowList> KeyFolder::read_allowed() const {
 }
 
 AllowList KeyFolder::still_allowed(const AllowList& before) const {
-  const auto text = read_file(path_ + "/allow", Content::open);
+  const auto text = read_file(path_ + "/allow", Content::removals);
   return text.ok() ? before.confirmed_by(*text) : before;
 }
 
 base::Result<void> KeyFolder::write_key(std::string_view name, const KeyPair& key) const {
-  std::error_code ignored;
-  if (std::filesystem::create_directories(path_, ignored)) {
-    (void)::chmod(path_.c_str(), 0700);
+  auto written = create();
+  if (written.ok()) {
+    written = write_file(path_of(name), key.secret_key + "\n", secret_mode);
   }
-  auto written = write_file(path_of(name), key.secret_key + "\n", secret_mode);
   if (written.ok() && name == cluster) {
     written = write_file(path_ + "/cluster.pub", key.public_key + "\n", public_mode);
   }
@@ -188,6 +275,24 @@ void KeyFolder::remove_key(std::string_view name) const {
   (void)::unlink(path_of(name).c_str());
 }
 
+base::Result<void> KeyFolder::hide_secrets_from_git() const {
+  const std::string path = path_ + "/.gitignore";
+  const std::string title = "# Secret keys of Troupe";
+  const std::string rules = title + "\n/*.key\n/*.key.new\n/rotation.secret*\n";
+  if (::access(path.c_str(), F_OK) != 0) {
+    return write_file(path, rules, public_mode);
+  }
+  std::ifstream before{path};
+  for (std::string line; std::getline(before, line);) {
+    if (line.starts_with(title)) {
+      return {};
+    }
+  }
+  std::ofstream file{path, std::ios::app};
+  file << "\n" << rules;
+  return file.flush() ? base::Result<void>{} : Error{Errc::internal, "cannot write " + path};
+}
+
 base::Result<std::optional<Rotation>> KeyFolder::read_rotation() const {
   const std::string path = path_ + rotation_public;
   auto text = read_file(path, Content::open);
@@ -200,8 +305,7 @@ base::Result<std::optional<Rotation>> KeyFolder::read_rotation() const {
   Rotation rotation;
   std::string more;
   std::istringstream{trimmed(std::move(*text))} >> rotation.old_key >> rotation.new_key >> more;
-  if (rotation.old_key.size() != key_letters_in_file ||
-      rotation.new_key.size() != key_letters_in_file || !more.empty()) {
+  if (!is_public_key(rotation.old_key) || !is_public_key(rotation.new_key) || !more.empty()) {
     return Error{Errc::malformed, path + ": it must have two keys of 40 letters; copy it again"};
   }
   return std::optional{std::move(rotation)};
@@ -246,14 +350,27 @@ base::Result<void> KeyFolder::end_rotation() const {
   return removed.ok() ? remove_file(path_ + rotation_public) : removed;
 }
 
-base::Result<Keys> KeyFolder::keys_of_node(const std::string& name) const {
-  auto own = read_key(has_key(name) ? std::string_view{name} : cluster);
-  if (!own.ok()) {
-    return own.error();
+base::Result<KeyPair> KeyFolder::key_of_node(const std::string& name,
+                                             const AllowList& allowed) const {
+  // By its name first, because the node need not be able to read a client's file.
+  const bool is_client_name =
+      !allowed.binds(name) && std::ranges::count(allowed.keys(), name, &AllowedKey::name) > 0;
+  if (is_client_name || !has_key(name)) {
+    return read_key(cluster);
   }
+  auto own = read_key(name);
+  const AllowedKey* const listed = own.ok() ? allowed.find(own->public_key) : nullptr;
+  return listed != nullptr && listed->role != Role::member ? read_key(cluster) : own;
+}
+
+base::Result<Keys> KeyFolder::keys_of_node(const std::string& name) const {
   auto allowed = read_allowed();
   if (!allowed.ok()) {
     return allowed.error();
+  }
+  auto own = key_of_node(name, *allowed);
+  if (!own.ok()) {
+    return own.error();
   }
   return Keys{std::move(*own), std::move(*allowed)};
 }

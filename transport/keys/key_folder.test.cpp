@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -85,6 +86,49 @@ TEST_F(KeyFolderTest, NamesTheFileThatIsWrong) {
   EXPECT_THAT(folder.read_key("cluster").error().context, HasSubstr("/cluster.key: a secret key"));
   std::ofstream{folder.path() + "/allow"} << "no list\n";
   EXPECT_THAT(folder.read_allowed().error().context, HasSubstr("/allow: line 1: "));
+}
+
+TEST_F(KeyFolderTest, NamesAPublicKeyThatIsNone) {
+  for (const std::string& text : {std::string{}, std::string{"short"}, std::string(40, '~')}) {
+    std::ofstream{folder.path() + "/cluster.pub"} << text;
+    const auto read = folder.read_cluster_public();
+    ASSERT_FALSE(read.ok()) << text;
+    EXPECT_THAT(read.error().context, HasSubstr("/cluster.pub: it must have one key"));
+  }
+}
+
+TEST_F(KeyFolderTest, GivesNoNodeTheKeyOfAClient) {
+  const KeyPair client = make_key_pair();
+  ASSERT_TRUE(folder.write_key("n2", client).ok());
+  for (const char* listed_as : {"n2", "gpu"}) {
+    const AllowList list{{allowed.keys().front(), {client.public_key, Role::admin, listed_as}}};
+    ASSERT_TRUE(folder.write_allowed(list).ok());
+    EXPECT_EQ(folder.keys_of_node("n2").value().own, cluster) << listed_as;
+  }
+}
+
+// A process that is not root owns all that it writes, and passes without a change of the owner.
+TEST_F(KeyFolderTest, KeepsTheOwnerOfTheKeys) {
+  const auto status_of = [&](const std::string& name) {
+    struct stat status {};
+    EXPECT_EQ(::stat((folder.path() + name).c_str(), &status), 0) << name;
+    return std::pair{status.st_uid, status.st_gid};
+  };
+  constexpr uid_t nodes = 65534;
+  const bool is_root = ::chown(folder.path().c_str(), nodes, nodes) == 0 && ::geteuid() == 0;
+  ASSERT_TRUE(folder.write_key("n2", make_key_pair()).ok());
+  ASSERT_TRUE(folder.write_allowed(allowed).ok());
+  ASSERT_TRUE(folder.begin_rotation(cluster.public_key, make_key_pair()).ok());
+  for (const char* name : {"/n2.key", "/allow", "/rotation.secret"}) {
+    EXPECT_EQ(status_of(name).first, status_of("").first) << name;
+  }
+  if (is_root) {  // and the nodes read through their group
+    ASSERT_EQ(::chown((folder.path() + "/cluster.key").c_str(), 0, nodes), 0);
+    set_mode("/cluster.key", 0640);
+    ASSERT_TRUE(folder.write_key("n3", make_key_pair()).ok());
+    EXPECT_EQ(status_of("/n3.key"), (std::pair<uid_t, gid_t>{0, nodes}));
+    EXPECT_EQ(mode_of("/n3.key"), 0640U);
+  }
 }
 
 }  // namespace

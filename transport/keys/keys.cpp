@@ -64,6 +64,32 @@ std::string_view next_line(std::string_view& text) {
   return is_marked && parse_role(next_word(words)) == Role::work ? rest : base::without_bom(line);
 }
 
+/// The rights that both lines of a key give. Empty if there are none.
+std::optional<AllowedKey> common_rights(AllowedKey old, const AllowedKey& edited) {
+  if ((old.role == Role::work) != (edited.role == Role::work)) {
+    return std::nullopt;
+  }
+  old.role = std::min(old.role, edited.role);
+  if (old.patterns.empty()) {
+    old.patterns = edited.patterns;
+  } else if (!edited.patterns.empty()) {
+    std::erase_if(old.patterns, [&](const std::string& pattern) {
+      return std::ranges::count(edited.patterns, pattern) == 0;
+    });
+    // Without patterns, the key would have all rights of its role.
+    if (old.patterns.empty()) {
+      if (old.role == Role::work) {
+        return std::nullopt;
+      }
+      old.role = Role::observe;
+    }
+  }
+  if (old.role == Role::observe) {
+    old.patterns.clear();
+  }
+  return old;
+}
+
 }  // namespace
 
 std::string_view to_string(Role role) {
@@ -124,15 +150,30 @@ base::Result<AllowList> AllowList::parse(std::string_view text) {
 
 AllowList AllowList::confirmed_by(std::string_view text) const {
   std::set<std::string_view> standing;
+  std::vector<AllowedKey> readable;
+  bool has_mistake = false;
   for (std::string_view rest = text; !rest.empty();) {
     std::string_view line = next_line(rest);
+    const auto parsed = parse(line);
+    has_mistake = has_mistake || !parsed.ok();
+    if (parsed.ok() && !parsed->keys().empty()) {
+      readable.push_back(parsed->keys().front());
+    }
     standing.insert(next_word(line));
   }
-  std::vector<AllowedKey> keys = keys_;
-  std::erase_if(keys, [&](const AllowedKey& one) {
-    return !standing.contains(one.key) &&
-           (one.role != Role::member || text.find(one.key) != std::string_view::npos);
-  });
+  const bool may_be_half_written = has_mistake || readable.empty();
+  const AllowList edited{std::move(readable)};
+  std::vector<AllowedKey> keys;
+  for (const AllowedKey& one : keys_) {
+    if (const AllowedKey* const line = edited.find(one.key)) {
+      if (auto common = common_rights(one, *line)) {
+        keys.push_back(*std::move(common));
+      }
+    } else if (standing.contains(one.key) || (one.role == Role::member && may_be_half_written &&
+                                              text.find(one.key) == std::string_view::npos)) {
+      keys.push_back(one);
+    }
+  }
   return AllowList{std::move(keys)};
 }
 

@@ -71,9 +71,9 @@ class AllowList {
   /// is the work_line_mark before a key. Fails with malformed, and the context names the line.
   [[nodiscard]] static base::Result<AllowList> parse(std::string_view text);
 
-  /// What stays of this list when its file has a mistake: no key is added, but those that were
-  /// commented out or removed are gone. A node's key must be commented out, because the file may
-  /// be half written.
+  /// What stays of this list when its file cannot be used: no key or right is added, but those that
+  /// were commented out or removed are gone. If the text has a mistake or no key, a node's key must
+  /// be commented out, because the file may be half written.
   [[nodiscard]] AllowList confirmed_by(std::string_view text) const;
 
   /// Null for an unknown key.

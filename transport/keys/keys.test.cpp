@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+
 namespace troupe::transport {
 namespace {
 
@@ -93,6 +95,33 @@ TEST(AllowList, LetsOnlyItsOwnKeySayTheNameOfANode) {
   EXPECT_FALSE(may('a', "n4")) << "an administrator is not a node";
   EXPECT_FALSE(may('x', "n5")) << "an unknown key";
   EXPECT_FALSE(list.check_node("", "n5") == std::nullopt) << "no key";
+}
+
+TEST(AllowList, LosesRightsButGainsNoneByAFileThatIsNotUsed) {
+  const auto line = [](const std::string& rights) { return key('a') + " " + rights + "\n"; };
+  for (const auto& [before, edited, left] : std::vector<std::array<std::string, 3>>{
+           {"admin ada", "observe ada", "observe ada"},
+           {"observe ada", "admin ada a:*", "observe ada"},
+           {"admin ada", "operate ada a:*", "operate ada a:*"},
+           {"operate ada a:* b:*", "operate ada b:* c:*", "operate ada b:*"},
+           {"operate ada a:*", "operate ada", "operate ada a:*"},
+           {"operate ada a:*", "operate ada c:*", "observe ada"},
+           {"work gpu a b", "work gpu b c", "work gpu b"},
+           {"work gpu a", "work gpu c", ""},
+           {"work gpu a", "admin gpu", ""},
+           {"admin ada", "admim ada", "admin ada"}}) {
+    EXPECT_EQ(AllowList::parse(line(before))->confirmed_by(line(edited) + key('b') + " admin new"),
+              AllowList::parse(left.empty() ? "" : line(left)).value())
+        << before << " to " << edited;
+  }
+}
+
+TEST(AllowList, LosesANodeOnlyByAFileThatLooksWhole) {
+  const std::string ada = key('a') + " admin ada\n";
+  const AllowList list = AllowList::parse(ada + key('b') + " member n2\n").value();
+  EXPECT_EQ(list.confirmed_by(ada).find(key('b')), nullptr);
+  EXPECT_NE(list.confirmed_by(ada + "bbb").find(key('b')), nullptr);
+  EXPECT_NE(list.confirmed_by("").find(key('b')), nullptr);
 }
 
 }  // namespace

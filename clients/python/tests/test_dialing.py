@@ -4,6 +4,7 @@ import errno
 import socket
 import tempfile
 import threading
+from pathlib import Path
 from unittest.mock import patch
 
 import troupe
@@ -55,6 +56,17 @@ class Dialing:
             self.assert_reason("not known", "nobody.invalid")
         with patch.object(zmq.Context, "socket", side_effect=zmq.ZMQError(errno.EMFILE)):
             self.assert_reason("Too many open files", self.address)
+
+    def test_names_a_file_that_has_no_key(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "cluster.pub").touch()
+        (folder / "admin.key").touch(0o600)
+        (folder / "admin.key").write_bytes(zmq.curve_keypair()[1])
+        with (
+            patch.object(servers, "CONNECT_S", 0.05),
+            self.assertRaisesRegex(troupe.NotConnected, "cluster.pub .* has no key"),
+        ):
+            self.connect(self.address, keys=folder)
 
     def test_does_not_wait_for_what_cannot_get_better(self):
         with self.assertRaisesRegex(troupe.NotConnected, "cluster"):

@@ -85,7 +85,11 @@ class Connection:
         self.socket.ipv6 = endpoint.count(":") > 2
         self.socket.sndhwm = 0  # so only a broken connection refuses a frame
         if keys:
-            self.socket.curve_serverkey, self.socket.curve_secretkey = keys
+            try:
+                self.socket.curve_serverkey, self.socket.curve_secretkey = keys
+            except zmq.ZMQError as error:
+                why = "cluster.pub or your key file has no key of 40 letters; copy it again"
+                raise zmq.ZMQError(error.errno, why) from None
             self.socket.curve_publickey = zmq.curve_public(keys[1])
         self._monitor = self.socket.get_monitor_socket(
             FAILED_HANDSHAKES | zmq.EVENT_CLOSED, f"inproc://handshake-{secrets.token_hex(8)}"
