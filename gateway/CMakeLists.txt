@@ -7,7 +7,8 @@ troupe_module(gateway PART_OF node
     api/event_text.cpp api/feed.cpp api/gateway.cpp api/http_port.cpp api/identifiers.cpp
     api/job_json.cpp api/job_routes.cpp api/json_schemas.cpp api/json_thread.cpp
     api/message_body.cpp api/openapi.cpp api/pages.cpp api/pool_json.cpp api/problem.cpp
-    api/route.cpp api/schedule_json.cpp api/schedule_routes.cpp api/schemas.cpp
+    api/route.cpp api/route_operation.cpp api/schedule_json.cpp api/schedule_routes.cpp
+    api/schemas.cpp
     http/connection_table.cpp
   TESTS
     api/access.test.cpp api/answer_room.test.cpp api/converter.test.cpp api/event_text.test.cpp

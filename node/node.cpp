@@ -163,6 +163,7 @@ std::unique_ptr<gateway::HttpPort> make_gateway(NodeCore& core, const NodeKeys& 
       .names = {.deliver = deliver, .relay = [&names] { return names.relay(); }},
       .kind_of = [&core](const std::string& name) { return core.hosting().host_of(name); },
       .allowed = [&keys] { return keys.allowed(); },
+      .audit = core.router().audit(),
       .is_member = [&core] { return core.is_member(); },
       .probes = {[&core] { return core.health(); },
                  [&core] { return metrics_text(core.metrics_snapshot()); }}});

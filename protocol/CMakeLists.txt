@@ -2,11 +2,12 @@ troupe_module(protocol PART_OF node
   HEADERS
     batch_protocol.hpp control_protocol.hpp count_frames.hpp failed_request.hpp lost_ask.hpp
     permissions.hpp stream_protocol.hpp turned_away.hpp watch_protocol.hpp witness_protocol.hpp
-    work_protocol.hpp batch_messages.hpp
+    work_protocol.hpp batch_messages.hpp audit_log.hpp limited_request.hpp operation.hpp
   SOURCES
-    permissions.cpp
+    audit_log.cpp operation.cpp permissions.cpp
   TESTS
-    failed_request.test.cpp lost_ask.test.cpp permissions.test.cpp
+    audit_log.test.cpp failed_request.test.cpp lost_ask.test.cpp operation.test.cpp
+    permissions.test.cpp
   LINKS troupe::actors troupe::transport)
 
 if(TARGET protocol-tests)

@@ -65,8 +65,9 @@ bool matches(std::string_view names, std::string_view name) {
   return names.ends_with('*') ? name.starts_with(names.substr(0, names.size() - 1)) : name == names;
 }
 
-bool has_pattern_for(const transport::PeerInfo& client, std::string_view name, std::uint32_t type) {
-  return std::any_of(client.patterns.begin(), client.patterns.end(), [&](std::string_view pattern) {
+bool has_pattern_for(const std::vector<std::string>& patterns, std::string_view name,
+                     std::uint32_t type) {
+  return std::any_of(patterns.begin(), patterns.end(), [&](std::string_view pattern) {
     const std::string_view names = pattern.substr(0, pattern.rfind(':'));
     const std::string_view message = pattern.substr(names.size() + 1);
     return matches(names, name) && (message == "*" || base::fnv1a(message) == type);
@@ -80,7 +81,7 @@ bool has_pattern_for_topic(const transport::PeerInfo& client, std::uint32_t type
     return false;
   }
   const auto message = base::from_wire<Message>(body);
-  return message.ok() && has_pattern_for(client, message->topic, type);
+  return message.ok() && has_pattern_for(client.patterns, message->topic, type);
 }
 
 /// The batch or schedule refuses a message that names another receiver than its own.
@@ -88,7 +89,7 @@ bool has_pattern_for_batch(const transport::PeerInfo& client, std::uint32_t type
                            base::ByteView body) {
   const BatchReceiver receiver = base::from_wire<BatchReceiver>(body).value_or({});
   return is_one_of<control::ShowBatch, control::ShowSchedule>(type) ||
-         (!receiver.to.empty() && has_pattern_for(client, receiver.to, base::fnv1a(receiver.message)));
+         (!receiver.to.empty() && has_pattern_for(client.patterns, receiver.to, base::fnv1a(receiver.message)));
 }
 
 std::optional<std::string> refusal_by_patterns(const transport::PeerInfo& client,
@@ -99,18 +100,39 @@ std::optional<std::string> refusal_by_patterns(const transport::PeerInfo& client
       name.starts_with(control::batch_prefix) || name.starts_with(control::schedule_prefix);
   if (client.patterns.empty() ||
       (names_pool ? has_pattern_for_batch(client, type, body)
-                                               : has_pattern_for(client, name, type)) ||
+                                               : has_pattern_for(client.patterns, name, type)) ||
       (name == control::actor_name &&
        (has_pattern_for_topic<control::Listen>(client, type, body) ||
         (is_one_of<control::ReadOutput>(type) && has_pattern_for_batch(client, type, body)) ||
         has_pattern_for_topic<control::Publish>(client, type, body)))) {
     return std::nullopt;
   }
-  std::string why = "your key is limited to";
-  for (const std::string& pattern : client.patterns) {
-    why += " " + pattern;
+  return refusal_of_patterns(client.patterns);
+}
+
+/// Whether it names all that it uses by ids, so that the control service can look their pools up.
+/// A filter without ids reaches all pools, and only reminders run before their time.
+bool is_for_own_work(const LimitedRequest& request) {
+  using namespace control;
+  if (const auto read = request.as<ReadOutput>()) {
+    return read->to.empty() && read->message.empty();
   }
-  return why;
+  if (const auto retry = request.as<RetryWork>()) {
+    return !retry->filter.ids.empty() && !retry->runs_now;
+  }
+  if (const auto cancel = request.as<CancelWork>()) {
+    return !cancel->filter.ids.empty();
+  }
+  if (const auto matching = request.as<CancelMatchingWork>()) {
+    return !matching->cancel.filter.ids.empty();
+  }
+  return request.as<ShowWork>() || request.as<ReadStream>();
+}
+
+bool may_be_for_own_work(std::string_view name, std::uint32_t type) {
+  using namespace control;
+  return name == actor_name &&
+         is_one_of<ShowWork, ReadOutput, RetryWork, CancelWork, CancelMatchingWork, ReadStream>(type);
 }
 
 std::optional<std::string> refusal_for_worker(const transport::PeerInfo& client,
@@ -173,6 +195,44 @@ std::optional<std::string> refusal_for(const transport::PeerInfo& client, std::s
   return "this needs a key with the role " + std::string{transport::to_string(least)} +
          (is_work ? " or work" : "") +
          "; yours has the role " + std::string{transport::to_string(client.role)};
+}
+
+std::optional<std::string> refusal_before_body(const transport::PeerInfo& client,
+                                               std::string_view name, std::uint32_t type) {
+  const bool body_decides =
+      name.starts_with(control::batch_prefix) || name.starts_with(control::schedule_prefix) ||
+      may_be_for_own_work(name, type) ||
+      (name == control::actor_name && is_one_of<control::Listen, control::Publish>(type));
+  return body_decides && client.role != Role::work
+             ? refusal_for({.is_client = true, .role = client.role}, name, type)
+             : refusal_for(client, name, type);
+}
+
+Verdict verdict_for(const transport::PeerInfo& client, std::string_view name, std::uint32_t type,
+                    base::ByteView body, bool is_ask) {
+  Verdict verdict{.refusal = refusal_for(client, name, type, body)};
+  // All these messages need the role operate, so only the patterns have refused them.
+  if (verdict.refusal && is_ask && client.role >= Role::operate && may_be_for_own_work(name, type)) {
+    LimitedRequest request{client.key_name, client.id.name, client.patterns, type,
+                           base::Bytes{body.begin(), body.end()}};
+    if (is_for_own_work(request)) {
+      return {.limited = std::move(request)};
+    }
+  }
+  return verdict;
+}
+
+bool may_use_batches(const LimitedRequest& request, std::string_view pool,
+                     std::string_view message) {
+  return !pool.empty() && has_pattern_for(request.patterns, pool, base::fnv1a(message));
+}
+
+std::string refusal_of_patterns(const std::vector<std::string>& patterns) {
+  std::string why = "your key is limited to";
+  for (const std::string& pattern : patterns) {
+    why += " " + pattern;
+  }
+  return why;
 }
 
 }  // namespace troupe::node

@@ -41,7 +41,7 @@ TEST(Permissions, CoverEveryMessageOfTheControlService) {
         message == "NameMessage" || message == "SyncNames" || message == "ScanWork" ||
         message == "CountJobs" || message == "AwaitRules" || message == "FenceBatches" ||
         message == "CountStashed" || message == "SumMarks" || message == "MarksChanged" ||
-        message == "ReadRunOutputs";
+        message == "ReadRunOutputs" || message == "LimitedRequest" || message == "HasStreamGrant";
     EXPECT_EQ(table.contains(message), !is_between_nodes) << message;
   }
 }
@@ -117,6 +117,29 @@ TEST(Permissions, OfAScheduleAreThoseOfItsSubmit) {
   EXPECT_FALSE(may(control::SetSchedule{"mailers", "Render"}));
   EXPECT_FALSE(may(control::ReadSchedule{}));
   EXPECT_FALSE(may(control::RemoveSchedule{}));
+}
+
+TEST(Permissions, LeaveToALookupOnlyWhatAnAskNamesByIds) {
+  PeerInfo client{.is_client = true, .role = Role::operate, .patterns = {"renderers:Render"}};
+  const auto verdict = [&]<class M>(const M& message, bool is_ask = true) -> std::string {
+    const Verdict found = verdict_for(client, control::actor_name,
+                                      base::fnv1a(M::troupe_message_name()),
+                                      base::to_wire_by_name(message), is_ask);
+    return found.refusal ? "refused" : found.limited ? "lookup" : "allowed";
+  };
+  const control::CancelWork by_id{{.ids = {"night/7"}}};
+  EXPECT_EQ(verdict(by_id), "lookup");
+  EXPECT_EQ(verdict(by_id, false), "refused");
+  EXPECT_EQ(verdict(control::CancelWork{{.receiver = "renderers"}}), "refused");
+  EXPECT_EQ(verdict(control::ReadOutput{.id = "night/7"}), "lookup");
+  EXPECT_EQ(verdict(control::ReadOutput{"renderers", "Render", "night/7"}), "allowed");
+  EXPECT_EQ(verdict(control::ReadOutput{"mailers", "Render", "night/7"}), "refused");
+  client.patterns = {"system/control:CancelWork"};
+  EXPECT_EQ(verdict(by_id), "allowed");
+  for (const Role role : {Role::work, Role::observe}) {
+    client.role = role;
+    EXPECT_EQ(verdict(by_id), "refused");
+  }
 }
 
 TEST(Permissions, LetTheRoleWorkOnlyWorkForItsNames) {

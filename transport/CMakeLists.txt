@@ -3,7 +3,7 @@ troupe_module(transport
     address.hpp lane/chunks.hpp client.hpp lane/clock_offset.hpp engine.hpp lane/flow_table.hpp
     frame.hpp lane/frame_memory.hpp
     hello_rules.hpp lane/outbox.hpp peer_link.hpp own_address.hpp resolve.hpp lane/session.hpp transport.hpp
-    keys/key_folder.hpp keys/keys.hpp
+    keys/key_folder.hpp keys/keys.hpp keys/refusal_budget.hpp
     memory/memory_network.hpp memory/memory_transport.hpp
     zmq/zmq_transport.hpp
   SOURCES
@@ -20,7 +20,7 @@ troupe_module(transport
     frame.test.cpp lane/frame_memory.test.cpp
     hello_rules.test.cpp
     lane/outbox.test.cpp lane/session.test.cpp
-    keys/key_folder.test.cpp keys/keys.test.cpp
+    keys/key_folder.test.cpp keys/keys.test.cpp keys/refusal_budget.test.cpp
     memory/memory_keys.test.cpp memory/memory_network.test.cpp
     testing/tcp_relay.cpp
     zmq/zmq_calls.test.cpp zmq/zmq_client.test.cpp zmq/zmq_dealer.test.cpp zmq/zmq_keys.test.cpp

@@ -93,6 +93,7 @@ Engine::Peer& Engine::create_peer(const Hello& hello, const AllowedKey& key, bas
   PeerInfo info = to_peer_info(hello);
   info.role = key.role;
   info.patterns = key.patterns;
+  info.key_name = key.name;
   const base::NodeId id = info.id;
   if (!info.is_client) {
     limit_newcomers();
@@ -331,6 +332,9 @@ void Engine::set_connection(Peer& peer, Connection state, const std::string& rea
 }
 
 void Engine::tick(base::TimePoint now) {
+  if (const std::uint64_t unlogged = refusal_lines_.renew(now)) {
+    base::log(base::LogLevel::warn, "transport", "refused {} more connections", unlogged);
+  }
   if (now < next_deadline_ || ending_) {
     return;
   }

@@ -15,6 +15,7 @@
 #include "transport/frame.hpp"
 #include "transport/hello_rules.hpp"
 #include "transport/lane/chunks.hpp"
+#include "transport/keys/refusal_budget.hpp"
 #include "transport/lane/clock_offset.hpp"
 #include "transport/lane/session.hpp"
 #include "transport/peer_link.hpp"
@@ -296,6 +297,7 @@ class Engine {
   KnownNodes known_;
   std::optional<AllowList> allowed_;  // none: everybody may connect and do all
   std::string last_refusal_;
+  RefusalBudget refusal_lines_;
   Channel last_channel_ = 0;
   std::vector<Command> commands_;
   std::vector<FlushCommand> again_;

@@ -289,8 +289,8 @@ void Engine::refuse(const ConnectionId& connection, Inbound& inbound, const base
   const std::string who = inbound.peer == nullptr ? "a connection" : inbound.peer->id().text();
   // A refused node tries again and again. Log the same refusal only once.
   const std::string text = who + ": " + error.text();
-  const bool is_news =
-      std::exchange(last_refusal_, text) != text && error.code != base::Errc::unavailable;
+  const bool is_news = std::exchange(last_refusal_, text) != text &&
+                       error.code != base::Errc::unavailable && refusal_lines_.take();
   base::log(is_news ? base::LogLevel::warn : base::LogLevel::debug, "transport", "refused {}",
             text);
   (void)carrier_.answer(connection, refusal(error, name));

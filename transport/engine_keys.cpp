@@ -21,7 +21,8 @@ void Engine::use_keys(Keys keys, base::TimePoint now) {
     auto error = check_key(inbound.key, peer.is_client, peer.id.name);
     if (!error && peer.is_client &&
         (peer.role != rights_of(inbound.key).role ||
-         peer.patterns != rights_of(inbound.key).patterns)) {
+         peer.patterns != rights_of(inbound.key).patterns ||
+         peer.key_name != rights_of(inbound.key).name)) {
       error = base::Error{base::Errc::unavailable, "the role of the key has changed"};
     }
     if (error) {

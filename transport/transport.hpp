@@ -35,6 +35,7 @@ struct PeerInfo {
   std::vector<std::uint64_t> types;  ///< message types it knows: type << 32 | shape
   std::map<std::string, std::string> labels;
   std::vector<std::string> patterns{};  ///< of its key; see AllowedKey
+  std::string key_name{};               ///< the same; empty without keys
 };
 
 /// A message for Link::put().

@@ -1,5 +1,7 @@
 #include "cli/commands/batch_jobs.hpp"
 
+#include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 #include <vector>
@@ -58,6 +60,17 @@ Checked<control::WorkPage> list_named_jobs(control::WorkFilter filter, const Con
 }
 
 }  // namespace
+
+bool may_have_node_without_lookup(const Context& context) {
+  const auto status = ask_control(context.asking(), control::Status{}).value_or({});
+  const auto is_old = [](const control::MemberRow& member) {
+    const std::string& version = member.version;
+    return version.empty() ||
+           std::ranges::any_of(std::array{"0.1.", "0.2.", "0.3.", "0.4.", "0.5."},
+                               [&](auto old) { return version.starts_with(old); });
+  };
+  return status.members.empty() || std::ranges::any_of(status.members, is_old);
+}
 
 bool is_batch_job_id(const std::string& id) {
   return actors::BatchJobId::parse(id).has_value();

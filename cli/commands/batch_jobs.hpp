@@ -4,11 +4,13 @@
 
 #include "cli/commands/commands.hpp"
 
-// Single jobs, asked of their batches. The control service refuses a key that is limited to some
-// pools, but a batch serves each key that may submit its message. The gateway takes the same way.
+// Single jobs, asked of their batches. Up to 0.5.0, the control service refuses a key that is
+// limited to some pools, but a batch serves each key that may submit its message.
 
 namespace troupe::cli {
 
+/// False if all nodes look the pool of a job up themselves, so that their refusal is final.
+[[nodiscard]] bool may_have_node_without_lookup(const Context& context);
 /// Whether the id has the form BATCH/INDEX.
 [[nodiscard]] bool is_batch_job_id(const std::string& id);
 /// Adds the message, the reply and the output to the outline of a batch's job.

@@ -201,7 +201,13 @@ Done print_stream(const base::Bytes& stream, const std::string& actor, Context& 
                           .type = base::fnv1a(next.troupe_message_name()),
                           .body = base::to_wire_by_name(next),
                           .timeout = settings.timeout + std::chrono::seconds{2}};
-    const auto body = body_of(context.cluster.request(request), actor, context);
+    auto answer = context.cluster.request(request);
+    // The stream's handler has begun, whatever became of this request (G7).
+    if (auto* const failure = answer.ok() ? std::get_if<Failure>(&*answer) : nullptr;
+        failure != nullptr && failure->kind == FailureKind::not_run) {
+      failure->kind = FailureKind::may_have_run;
+    }
+    const auto body = body_of(answer, actor, context);
     if (!body.ok()) {
       return body.error();
     }

@@ -222,7 +222,7 @@ Done change_work(const WorkCommand& command, const control::WorkFilter& filter, 
   auto result = send_change(command, filter, context);
   if (!result.ok() && result.error().code == ExitCode::not_allowed &&
       command.what != WorkVerb::run && !filter.ids.empty() &&
-      std::ranges::all_of(filter.ids, is_batch_job_id)) {
+      std::ranges::all_of(filter.ids, is_batch_job_id) && may_have_node_without_lookup(context)) {
     result = steer_batch_jobs(command, filter, context);
   }
   if (!result.ok()) {

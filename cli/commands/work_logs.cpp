@@ -17,11 +17,12 @@ namespace {
 constexpr base::Duration output_pause_min = std::chrono::milliseconds{100};
 constexpr base::Duration output_pause_max = std::chrono::seconds{1};
 
-/// A key with patterns must name the job's pool and message, which any key may look up.
-Checked<control::JobOutput> ask_for_first_output(control::ReadOutput& request,
-                                                 const Asking& asking) {
+/// For a node of 0.5.0, a key with patterns must name the job's pool and message.
+Checked<control::JobOutput> ask_for_first_output(control::ReadOutput& request, const Asking& asking,
+                                                 const Context& context) {
   auto read = ask_control(asking, request);
-  if (read.ok() || read.error().code != ExitCode::not_allowed || !is_batch_job_id(request.id)) {
+  if (read.ok() || read.error().code != ExitCode::not_allowed || !is_batch_job_id(request.id) ||
+      !may_have_node_without_lookup(context)) {
     return read;
   }
   const auto outline = ask_control(asking, control::OutlineWork{request.id});
@@ -86,7 +87,7 @@ class JobOutputPrinter {
 Done print_job_output(const WorkCommand& command, Context& context) {
   const Asking asking = WorkAsking{context}.asking;
   control::ReadOutput request{.id = command.ids.front()};
-  auto read = ask_for_first_output(request, asking);
+  auto read = ask_for_first_output(request, asking, context);
   if (!read.ok()) {
     Problem problem = read.error();
     if (problem.code == ExitCode::unknown) {

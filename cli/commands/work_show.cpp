@@ -115,13 +115,17 @@ Done show_work(const std::string& id, Context& context) {
   const Asking asking = WorkAsking{context}.asking;
   auto details = ask_control(asking, control::ShowWork{id});
   const bool is_outline = !details.ok() && details.error().code == ExitCode::not_allowed;
+  Checked<void> contents;
   if (is_outline) {
+    contents = details.error();
     details = ask_control(asking, control::OutlineWork{id});
   }
   if (!details.ok()) {
     return with_advice_for_show(details.error());
   }
-  const auto contents = is_outline ? add_job_contents(*details, context) : Checked<void>{};
+  if (is_outline && may_have_node_without_lookup(context)) {
+    contents = add_job_contents(*details, context);
+  }
   add_present_run(details->row, asking);
   Output& output = context.output;
   Report report = work_details_report(*details, context.clock.wall_now());

@@ -15,14 +15,15 @@ from way import PATIENT_SECONDS, Failed, Fields, Way, as_json
 class CommandWay(Way):
     name = "command line"
 
-    def __init__(self, servers: str) -> None:
+    def __init__(self, servers: str, key: str = "") -> None:
         super().__init__()
+        self._keys = ["--keys", key] if key else []
         self._servers = servers
 
     def _start(
         self, *words: str, seconds: float | None = PATIENT_SECONDS
     ) -> subprocess.Popen[bytes]:
-        line = [str(PROGRAMS / "troupe"), "-s", self._servers]
+        line = [str(PROGRAMS / "troupe"), "-s", self._servers, *self._keys]
         line += [f"--timeout={seconds}s"] if seconds else []
         line += words if "-ojson" in words else ["-ojsonl", *words]
         return subprocess.Popen(line, stdin=PIPE, stdout=PIPE, stderr=PIPE, bufsize=0)
@@ -101,6 +102,23 @@ class CommandWay(Way):
 
     def accept_failed(self, pool: str) -> Any:
         return self._run("work", "accept", "--failed", "--receiver", pool)["changed"]
+
+    def order(self, verb: str, name: str) -> None:
+        words = {
+            "show_job": ["work", "show", f"{name}/0"],
+            "retry_job": ["work", "retry", f"{name}/0"],
+            "cancel_job": ["work", "cancel", f"{name}/0"],
+            "cancel_batch": ["work", "cancel", "--batch", name],
+            "cancel_batches": ["work", "cancel", "--prefix", name],
+            "set_schedule": ["schedule", "set", name, "@yearly", "say", "Run", "{}"],
+            "remove_schedule": ["schedule", "rm", name],
+            "pause_pool": ["work", "pause", name],
+        }[verb]
+        process = self._start(*words)
+        output, errors = process.communicate()
+        # `work show` falls back to what an observer may see.
+        if process.returncode or b"are hidden" in errors:
+            raise Failed(f"exit {process.returncode or 77}", (output + errors).decode())
 
     def _list(self, *flags: str) -> Any:
         return json.loads(self._finish(self._start("work", "ls", "-ojson", *flags)))

@@ -16,14 +16,15 @@ from way import PATIENT_SECONDS, Failed, Fields, Way, as_json
 class CppWay(Way):
     name = "C++"
 
-    def __init__(self, test: StoreTest, servers: str, has_defaults: bool) -> None:
+    def __init__(self, test: StoreTest, servers: str, has_defaults: bool, key: str = "") -> None:
         super().__init__()
         patience = {} if has_defaults else {"TROUPE_TIMEOUT": f"{PATIENT_SECONDS}s"}
+        keys = {"TROUPE_KEYS": key} if key else {}
         self._process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", PROGRAMS / "till-client"],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
-            env={**os.environ, "TROUPE_SERVER": servers, **patience},
+            env={**os.environ, "TROUPE_SERVER": servers, **patience, **keys},
         )
         self._tickets = itertools.count()
         self._open: dict[int, Future[Fields]] = {}
@@ -100,3 +101,6 @@ class CppWay(Way):
 
     def accept_failed(self, pool: str) -> Any:
         return self._call("accept_failed", pool)
+
+    def order(self, verb: str, name: str) -> None:
+        self._call("order", name, id=verb)

@@ -15,8 +15,9 @@ from way import PATIENT_SECONDS, Failed, Fields, Way, as_json
 class HttpWay(Way):
     name = "HTTP"
 
-    def __init__(self, port: int) -> None:
+    def __init__(self, port: int, token: str = "") -> None:
         super().__init__()
+        self._authorization = {"Authorization": f"Bearer {token}"} if token else {}
         self._port = port
         self._tls = ssl.create_default_context(cafile="shop.pem")
 
@@ -25,12 +26,13 @@ class HttpWay(Way):
         self, path: str, body: Fields | None = None, key: str = ""
     ) -> Iterator[http.client.HTTPResponse]:
         headers = {"Content-Type": "application/json"} | ({"Idempotency-Key": key} if key else {})
+        headers |= self._authorization
         connection = http.client.HTTPSConnection(
             "localhost", self._port, timeout=2 * PATIENT_SECONDS, context=self._tls
         )
         with contextlib.closing(connection):
             if body is None:
-                connection.request("GET", f"/v1/{path}")
+                connection.request("GET", f"/v1/{path}", headers=self._authorization)
             else:
                 connection.request("POST", f"/v1/{path}", as_json(body), headers)
             with connection.getresponse() as response:
@@ -111,8 +113,42 @@ class HttpWay(Way):
     def accept_failed(self, pool: str) -> Any:
         return self._steer(f"pools/{pool}/accept")
 
+    def order(self, verb: str, name: str) -> None:
+        schedule = {"name": name, "cron": "@yearly", "pool": "say", "message": "Run"}
+        routes: dict[str, tuple[str, Fields | None]] = {
+            "show_job": (f"batches/{name}/jobs/0", None),
+            "retry_job": (f"batches/{name}/jobs/0/retry", {}),
+            "cancel_job": (f"batches/{name}/jobs/0/cancel", {}),
+            "cancel_batch": (f"batches/{name}/cancel", {}),
+            "cancel_batches": ("batches/cancel", {"prefix": name}),
+            "set_schedule": ("schedules", schedule | {"messages": [{}]}),
+            "remove_schedule": (f"schedules/{name}/remove", {}),
+            "pause_pool": (f"pools/{name}/pause", {}),
+        }
+        self._fetch(*routes[verb])
+
     def _steer(self, path: str) -> Any:
         step = self._fetch(path, {})
         while step["next"]:
             step = self._fetch(path, {"after": step["next"]})
         return step["changed"]
+
+
+class DashboardWay(HttpWay):
+    """For one job, the dashboard asks the control service instead of the routes of its batch."""
+
+    name = "dashboard"
+
+    def logs(self, batch: str) -> Any:
+        parts = self._fetch("ask/system/control/ReadOutput", {"id": f"{batch}/0"})["parts"]
+        return "".join(part["text"] for part in parts)
+
+    def order(self, verb: str, name: str) -> None:
+        job = f"{name}/0"
+        if verb == "show_job":
+            self._fetch("ask/system/control/ShowWork", {"id": job})
+        elif verb in ("retry_job", "cancel_job"):
+            message = "RetryWork" if verb == "retry_job" else "CancelWork"
+            self._fetch(f"ask/system/control/{message}", {"filter": {"ids": [job]}})
+        else:
+            super().order(verb, name)

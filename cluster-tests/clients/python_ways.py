@@ -24,12 +24,12 @@ def failure_of(error: Exception) -> Failed:
 class PythonWay(Way):
     name = "Python"
 
-    def __init__(self, test: StoreTest, servers: str) -> None:
+    def __init__(self, test: StoreTest, servers: str, key: str = "") -> None:
         super().__init__()
-        self._client = self._call(self._connect, test, servers)
+        self._client = self._call(self._connect, test, servers, key or None)
 
-    def _connect(self, test: StoreTest, servers: str) -> Any:
-        return test.enterContext(troupe.Client(servers, patience=PATIENT_SECONDS))
+    def _connect(self, test: StoreTest, servers: str, key: str | None) -> Any:
+        return test.enterContext(troupe.Client(servers, keys=key, patience=PATIENT_SECONDS))
 
     def _run(self, call: Callable[[], Any]) -> Any:
         return call()
@@ -90,23 +90,34 @@ class PythonWay(Way):
     def accept_failed(self, pool: str) -> Any:
         return self._call(self._client.accept_failed, pool)
 
+    def order(self, verb: str, name: str) -> None:
+        if verb == "set_schedule":
+            self._call(self._client.set_schedule, name, "@yearly", "say", "Run", {})
+        elif verb == "cancel_batch":
+            self._call(self._call(self._client.batch, name).cancel)
+        elif verb.endswith("_job"):
+            batch = self._call(self._client.batch, name)
+            self._call(getattr(batch, verb.removeprefix("show_")), 0)
+        else:
+            self._call(getattr(self._client, verb), name)
+
 
 class AsyncioWay(PythonWay):
     """Each call is a task of one event loop."""
 
     name = "asyncio"
 
-    def __init__(self, test: StoreTest, servers: str) -> None:
+    def __init__(self, test: StoreTest, servers: str, key: str = "") -> None:
         self._loop = asyncio.new_event_loop()
         thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         thread.start()
         test.addCleanup(self._loop.close)
         test.addCleanup(thread.join, PATIENT_SECONDS)
         test.addCleanup(self._loop.call_soon_threadsafe, self._loop.stop)
-        super().__init__(test, servers)
+        super().__init__(test, servers, key)
 
-    async def _connect(self, test: StoreTest, servers: str) -> Any:
-        client = troupe.AsyncClient(servers, patience=PATIENT_SECONDS)
+    async def _connect(self, test: StoreTest, servers: str, key: str | None) -> Any:
+        client = troupe.AsyncClient(servers, keys=key, patience=PATIENT_SECONDS)
         test.addCleanup(self._call, client.__aexit__, None, None, None)
         return await client.__aenter__()
 

@@ -1,11 +1,13 @@
 """Three places for nodes behind nginx, and the five ways to them."""
 
 import signal
+from collections.abc import Callable
 from pathlib import Path
 
 from command_way import CommandWay
 from cpp_way import CppWay
-from http_way import HttpWay
+from doors import keys
+from http_way import DashboardWay, HttpWay
 from nginx import reserve_port, start_balancer
 from nodes import WAIT_SECONDS, Node, StoreTest
 from python_ways import AsyncioWay, PythonWay
@@ -76,6 +78,22 @@ class Shop:
             PythonWay(self._test, servers),
             AsyncioWay(self._test, servers),
             CppWay(self._test, servers, self._has_defaults),
+        ]
+
+    def ways_with_keys(self, key_of: Callable[[str], str]) -> list[Way]:
+        """The five ways and the dashboard to place 0. `key_of` names the key in "keys" for a way."""
+        server = self.addresses[0]
+
+        def file(way: type[Way]) -> str:
+            return f"keys/{key_of(way.name)}.key"
+
+        return [
+            CommandWay(server, file(CommandWay)),
+            HttpWay(self._proxy_port, keys("token", key_of(HttpWay.name))),
+            DashboardWay(self._proxy_port, keys("token", key_of(DashboardWay.name))),
+            PythonWay(self._test, server, file(PythonWay)),
+            AsyncioWay(self._test, server, file(AsyncioWay)),
+            CppWay(self._test, server, self._has_defaults, file(CppWay)),
         ]
 
     def logs(self) -> str:

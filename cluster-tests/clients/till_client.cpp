@@ -1,5 +1,6 @@
 // Drives one troupe::Client for cpp_way.py. Each line of the input is an Order in JSON, and runs on
 // one of eight threads. Its answer is the line "TICKET JSON", with a `value` or an `error`.
+#include <functional>
 #include <future>
 #include <iostream>
 #include <mutex>
@@ -173,6 +174,23 @@ Value accept_failed(const troupe::Client& client, const Order& order) {
   return shown(client.accept_failed(order.name));
 }
 
+/// `id` is the verb of Way.order().
+Value steer(const troupe::Client& client, const Order& order) {
+  const std::string& name = order.name;
+  const std::map<std::string, std::function<void()>> verbs{
+      {"show_job", [&] { (void)client.batch<Run>(name).job(0); }},
+      {"retry_job", [&] { client.batch<Run>(name).retry_job(0); }},
+      {"cancel_job", [&] { client.batch<Run>(name).cancel_job(0); }},
+      {"cancel_batch", [&] { client.batch<Run>(name).cancel(); }},
+      {"cancel_batches", [&] { client.cancel_batches(name); }},
+      {"set_schedule", [&] { client.set_schedule<Anybody>(name, "@yearly", "say", Run{}); }},
+      {"remove_schedule", [&] { client.remove_schedule(name); }},
+      {"pause_pool", [&] { client.pause_pool(name); }},
+  };
+  verbs.at(order.id)();
+  return {};
+}
+
 Value answer(const troupe::Client& client, const Order& order) {
   static const std::map<std::string, Value (*)(const troupe::Client&, const Order&)> calls{
       {"ask Add", ask<Add>},
@@ -199,6 +217,7 @@ Value answer(const troupe::Client& client, const Order& order) {
       {"count_failed", count_failed},
       {"retry_failed", retry_failed},
       {"accept_failed", accept_failed},
+      {"order", steer},
   };
   const auto failure = [](std::string kind, std::string why, bool threw = false) {
     return Value::Object{{"error", std::move(kind)}, {"why", std::move(why)}, {"threw", threw}};

@@ -104,3 +104,11 @@ class Way(ABC):
     @abstractmethod
     def accept_failed(self, pool: str) -> Any:
         """Returns the number of jobs."""
+
+    @abstractmethod
+    def order(self, verb: str, name: str) -> None:
+        """One of the calls on a batch of Run, on its first job, on a schedule or on a pool.
+
+        They are show_job, retry_job, cancel_job, cancel_batch, cancel_batches, set_schedule,
+        remove_schedule and pause_pool. A schedule gives Run to the pool "say".
+        """

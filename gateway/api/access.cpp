@@ -45,7 +45,7 @@ bool is_own_origin(std::string_view origin, const HttpExchange& request) {
 
 }  // namespace
 
-Checked<const transport::PeerInfo*> Access::identify(std::string_view authorization) {
+Checked<const transport::PeerInfo*> Access::find(std::string_view authorization) {
   if (auto list = allowed_(); list != list_) {
     list_ = std::move(list);
     clients_.clear();
@@ -66,10 +66,24 @@ Checked<const transport::PeerInfo*> Access::identify(std::string_view authorizat
   if (key == nullptr) {
     return unauthorized(pair.ok() ? "this key is not allowed here" : pair.error().context);
   }
-  if (key->role == transport::Role::member) {
+  return &(clients_[token] = {.id = {std::string{http_client}},
+                              .is_client = true,
+                              .role = key->role,
+                              .patterns = key->patterns,
+                              .key_name = key->name});
+}
+
+Checked<const transport::PeerInfo*> Access::identify(std::string_view authorization) {
+  auto client = find(authorization);
+  if (client.ok() && (*client)->role == transport::Role::member) {
     return Problem{403, "refused", "the gateway refuses the keys of nodes; make one for a client"};
   }
-  return &(clients_[token] = {.is_client = true, .role = key->role, .patterns = key->patterns});
+  return client;
+}
+
+std::string Access::key_name(std::string_view authorization) {
+  const auto client = find(authorization);
+  return client.ok() ? (*client)->key_name : "";
 }
 
 Checked<void> check_browser_rules(const HttpExchange& request) {

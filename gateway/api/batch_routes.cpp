@@ -32,7 +32,8 @@ Call BatchRoutes::call_to(const Request& request, const std::string& id, bool ma
           .deadline = calls_.now() + request.route.timeout,
           .may_repeat = may_repeat,
           .traceparent = std::string{request.http->header("traceparent")},
-          .client = request.http};
+          .client = request.http,
+          .key = request.key};
 }
 
 template <class Message>
@@ -107,7 +108,9 @@ void BatchRoutes::cancel_prefix(const Request& request) {
         const base::Duration timeout = request.route.timeout;
         order->wait_ms = static_cast<std::uint32_t>(
             std::max<std::int64_t>(timeout * 2 / 3 / std::chrono::milliseconds{1}, 1));
-        relay(request, {.name = control::actor_name, .deadline = calls_.now() + timeout}, *order);
+        relay(request,
+              {.name = control::actor_name, .deadline = calls_.now() + timeout, .key = request.key},
+              *order);
       });
 }
 

@@ -25,6 +25,7 @@ class BatchRoutes {
     std::function<Checked<void>(const std::string& pool, const std::string& message)> check;
     /// Called with the status of the answer.
     std::function<void(int)> answered;
+    std::string key{};  ///< its name
   };
 
   struct Parts {

@@ -108,6 +108,7 @@ base::ClusterRelease Calls::release() const {
 }
 
 void Calls::start(Call call, Answered answered) {
+  AuditLog::note_admitted({call.key, http_client}, call.name, call.type, call.body);
   begin({.call = std::move(call), .take = [answered = std::move(answered)](Checked<Content> got) {
            if (got.ok()) {
              answered(std::move(got->body));
@@ -203,6 +204,11 @@ void Calls::finish(std::uint64_t number, Answer answer) {
     error.kind = AskError::Kind::may_have_run;
   }
   const std::string& name = open.call.name;
+  if (open.call.type == actors::message_type<LimitedRequest>.id &&
+      error.kind == AskError::Kind::not_run && error.outcome == Outcome::refused) {
+    open_.extract(number).mapped().take(Problem{403, "refused", std::move(error.reason)});
+    return;
+  }
   const Problem problem =
       problem_of(error, name == control::actor_name || is_batch_or_schedule(name));
   open_.extract(number).mapped().take(problem);

@@ -14,8 +14,10 @@
 #include "base/bytes.hpp"
 #include "base/cluster_release.hpp"
 #include "base/ids.hpp"
+#include "gateway/api/access.hpp"
 #include "gateway/api/problem.hpp"
 #include "gateway/http/http_exchange.hpp"
+#include "protocol/audit_log.hpp"
 #include "protocol/control_protocol.hpp"
 
 namespace troupe::actors {
@@ -36,6 +38,7 @@ struct Call {
   std::shared_ptr<HttpExchange> client{};  ///< if the server drops it, the call ends
   /// Set as soon as an answer is there, before the HTTP thread comes to it. May be null.
   std::shared_ptr<std::atomic<bool>> is_answered{};
+  std::string key{};  ///< the name of the client's key, for the log of an administrative message
 };
 
 /// Whether a batch or a schedule has this name. The body of a message to it names its pool.
@@ -69,6 +72,10 @@ class Calls {
   void ask(Call call, Message message,
            actors::BlockFunction<void(Checked<typename Message::Reply>)> answered) {
     using Reply = typename Message::Reply;
+    if (const auto type = base::fnv1a(Message::troupe_message_name());
+        is_administrative(call.name, type)) {
+      AuditLog::note_admitted({call.key, http_client}, call.name, type, base::to_wire(message));
+    }
     Open open{.call = std::move(call)};
     open.reply_type = &actors::message_type<Reply>;
     open.make = [message = std::move(message)] {

@@ -87,7 +87,10 @@ class StreamSource final : public EventSource {
       if (reply.ok()) {
         take(*reply, got);
       } else {
-        got(EventBatch{.text = error_event(reply.error()), .is_last = true});
+        Problem problem = reply.error();
+        // The stream's handler has begun, whatever became of this request (G7).
+        problem.outcome = problem.outcome == "not_run" ? "may_have_run" : problem.outcome;
+        got(EventBatch{.text = error_event(problem), .is_last = true});
       }
     });
   }

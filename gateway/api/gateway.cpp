@@ -9,6 +9,7 @@
 #include "gateway/api/event_text.hpp"
 #include "gateway/api/openapi.hpp"
 #include "gateway/api/pages.hpp"
+#include "gateway/api/route_operation.hpp"
 #include "protocol/permissions.hpp"
 #include "protocol/watch_protocol.hpp"
 
@@ -175,7 +176,7 @@ Checked<void> Gateway::admit(Request& request) {
   for (const auto& checked : {check_key(request.http->header("Authorization"), route),
                               check_browser_rules(*request.http)}) {
     if (!checked.ok()) {
-      return checked;
+      return logged(checked, *request.http, route);
     }
   }
   if (route.name != control::actor_name || route.is_for_batches() || route.is_for_schedules()) {
@@ -224,23 +225,47 @@ Checked<void> Gateway::check_key(std::string_view authorization, const Route& ro
       return refusal_for(**client, control::schedule_prefix,
                          base::fnv1a(control::ShowSchedule::troupe_message_name()));
     }
-    if (is_batch_or_schedule(route.name)) {
-      return refusal_for({.is_client = true, .role = (*client)->role}, route.name,
-                         base::fnv1a(route.message));
-    }
-    return refusal_for(**client, route.name, base::fnv1a(route.message));
+    // check_message() follows once the body is known.
+    return refusal_before_body(**client, route.name, base::fnv1a(route.message));
   }();
   return refusal ? Problem{403, "refused", *refusal} : Checked<void>{};
 }
 
-Checked<void> Gateway::check_batch_key(std::string_view authorization, std::string_view name,
-                                       std::uint32_t type, base::ByteView body) {
+Checked<void> Gateway::check_batch_key(std::string_view authorization, const std::string& pool,
+                                       const std::string& message) {
   const auto client = access_.identify(authorization);
   if (!client.ok()) {
     return client.error();
   }
-  const auto refusal = refusal_for(**client, name, type, body);
+  const auto refusal = refusal_for(**client, control::batch_prefix,
+                                   base::fnv1a(control::ReadBatch::troupe_message_name()),
+                                   base::to_wire(control::ReadBatch{pool, message}));
   return refusal ? Problem{403, "refused", *refusal} : Checked<void>{};
+}
+
+Checked<void> Gateway::check_message(const Request& request, Call& message) {
+  const auto client = access_.identify(request.http->header("Authorization"));
+  if (!client.ok()) {
+    return client.error();
+  }
+  message.key = (*client)->key_name;
+  const Verdict verdict =
+      verdict_for(**client, message.name, message.type, message.body, !message.wants_receipt);
+  if (verdict.limited) {
+    message.type = actors::message_type<LimitedRequest>.id;
+    message.body = base::to_wire_by_name(*verdict.limited);
+  }
+  return verdict.refusal ? Problem{403, "refused", *verdict.refusal} : Checked<void>{};
+}
+
+Checked<void> Gateway::logged(Checked<void> checked, const HttpExchange& http, const Route& route) {
+  if (!checked.ok() && (checked.error().status == 401 || checked.error().status == 403)) {
+    const std::string key = access_.key_name(http.header("Authorization"));
+    parts_.audit->note_refused(
+        {key, http_client}, [&] { return operation_of_route(route, http); },
+        checked.error().detail);
+  }
+  return checked;
 }
 
 /// A stranger cannot make the node hold a large body.
@@ -300,14 +325,6 @@ void Gateway::encode(Request&& request, bool is_schema_fresh) {
 }
 
 void Gateway::call(Request&& request, MessageBody body) {
-  if (is_batch_or_schedule(request.route.name)) {
-    const auto allowed = check_batch_key(request.http->header("Authorization"), request.route.name,
-                                         base::fnv1a(request.route.message), body.bytes);
-    if (!allowed.ok()) {
-      answer(request, allowed.error());
-      return;
-    }
-  }
   const bool is_ask = request.route.what == What::ask;
   if (is_ask && request.route.name == control::actor_name && request.route.message == "States" &&
       request.booking == nullptr) {
@@ -327,6 +344,13 @@ void Gateway::call(Request&& request, MessageBody body) {
                .may_repeat = body.may_repeat,
                .traceparent = std::string{request.http->header("traceparent")},
                .client = request.http};
+  if (message.name == control::actor_name || is_batch_or_schedule(message.name)) {
+    const auto allowed = logged(check_message(request, message), *request.http, request.route);
+    if (!allowed.ok()) {
+      answer(request, allowed.error());
+      return;
+    }
+  }
   const bool asks_batch = is_ask && message.name.starts_with(control::batch_prefix);
   if (asks_batch && request.route.message == control::ReadBatch::troupe_message_name()) {
     read_batch<control::ReadBatch>(request, std::move(message));
@@ -453,24 +477,34 @@ void Gateway::follow(const Request& request) {
 Feed::Reader Gateway::reader_of(const Request& request) {
   auto check = [this, route = request.route,
                 authorization = std::string{request.http->header("Authorization")}] {
-    const Checked<void> allowed = check_key(authorization, route);
-    return allowed.ok() && route.what != What::ask ? check_member() : allowed;
+    Checked<void> allowed = check_key(authorization, route);
+    if (route.what != What::ask) {
+      return allowed.ok() ? check_member() : allowed;
+    }
+    if (allowed.ok()) {
+      return allowed;
+    }
+    Problem ended = allowed.error();
+    ended.outcome = "may_have_run";  // the stream's handler has begun (G7)
+    return Checked<void>{ended};
   };
   return {request.http, std::move(check),
           [this, schema = request.schema](int status) { count(schema, status); }};
 }
 
 BatchRoutes::Request Gateway::batch_request(const Request& request) {
-  auto check = [this, authorization = std::string{request.http->header("Authorization")}](
-                   const std::string& pool, const std::string& message) {
-    const Checked<void> allowed =
-        check_batch_key(authorization, control::batch_prefix,
-                        base::fnv1a(control::ReadBatch::troupe_message_name()),
-                        base::to_wire(control::ReadBatch{pool, message}));
-    return allowed.ok() ? check_member() : allowed;
+  const std::string_view header = request.http->header("Authorization");
+  auto check = [this, authorization = std::string{header}, http = request.http,
+                route = request.route](const std::string& pool, const std::string& message) {
+    const Checked<void> allowed = check_batch_key(authorization, pool, message);
+    if (allowed.ok()) {
+      return check_member();
+    }
+    // That route refuses nothing: it leaves the messages out.
+    return route.what == What::show_schedule ? allowed : logged(allowed, *http, route);
   };
   return {request.http, request.route, std::move(check),
-          [this](int status) { count(nullptr, status); }};
+          [this](int status) { count(nullptr, status); }, access_.key_name(header)};
 }
 
 void Gateway::describe_routes(const Request& request, const control::TypesReply& types) {

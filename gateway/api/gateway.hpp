@@ -41,6 +41,7 @@ class Gateway {
     Calls::Names names;
     Schemas::KindOf kind_of;
     Access::Allowed allowed;
+    std::shared_ptr<AuditLog> audit;
     /// Whether the node has joined and does not leave.
     std::function<bool()> is_member;
     HttpServer::Callbacks probes;
@@ -73,9 +74,14 @@ class Gateway {
   void handle(const std::shared_ptr<HttpExchange>& http);
   [[nodiscard]] Checked<void> admit(Request& request);
   [[nodiscard]] Checked<void> check_key(std::string_view authorization, const Route& route);
-  /// For a message to a batch or a schedule, whose body names the pool.
-  [[nodiscard]] Checked<void> check_batch_key(std::string_view authorization, std::string_view name,
-                                              std::uint32_t type, base::ByteView body);
+  /// For a route of the batches that give this message to this pool.
+  [[nodiscard]] Checked<void> check_batch_key(std::string_view authorization,
+                                              const std::string& pool, const std::string& message);
+  /// For a message to a service, whose body may decide. It may replace the message.
+  [[nodiscard]] Checked<void> check_message(const Request& request, Call& message);
+  /// Logs the result of a check if it is a refusal, and returns it.
+  [[nodiscard]] Checked<void> logged(Checked<void> checked, const HttpExchange& http,
+                                     const Route& route);
   [[nodiscard]] std::size_t body_limit(const HttpExchange& http);
   [[nodiscard]] Checked<void> check_member() const;
 

@@ -205,7 +205,8 @@ Call JobRoutes::call_for(const Request& request, bool may_repeat) const {
           .deadline = calls_.now() + request.route.timeout,
           .may_repeat = may_repeat,
           .traceparent = std::string{request.http->header("traceparent")},
-          .client = request.http};
+          .client = request.http,
+          .key = request.key};
 }
 
 }  // namespace troupe::node::gateway

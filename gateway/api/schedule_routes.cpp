@@ -182,7 +182,8 @@ Call ScheduleRoutes::call_to(const Request& request, const std::string& name,
           .deadline = calls_.now() + request.route.timeout,
           .may_repeat = may_repeat,
           .traceparent = std::string{request.http->header("traceparent")},
-          .client = request.http};
+          .client = request.http,
+          .key = request.key};
 }
 
 }  // namespace troupe::node::gateway

@@ -15,7 +15,7 @@ const TIMEOUT_S = 30;
 const PAUSE_MIN_MS = 1500;
 const OUTPUT_LINES_MAX = 20;
 const OUTPUT_LENGTH_MAX = 4000;
-const HIDDEN = "Messages, replies and output are hidden: they need a key with the role operate and without patterns.";
+const HIDDEN = "Messages, replies and output are hidden: they need a key with the role operate. If it has patterns, they must allow the job's batch.";
 
 /** @param {JobStatus | null} job */
 const hasEnded = (job) => ["succeeded", "failed", "cancelled"].includes(job?.state ?? "");

@@ -10,6 +10,7 @@
 #include "jobs/admin/job_views.hpp"
 #include "jobs/batch/job_lookup.hpp"
 #include "jobs/batch/job_status.hpp"
+#include "protocol/permissions.hpp"
 
 namespace troupe::node {
 
@@ -125,6 +126,10 @@ actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const
         !selection.wants_sender(found->row.sender)) {
       continue;
     }
+    // Another client may have submitted a batch with this id since the key was checked (G13).
+    if (limits_ != nullptr && !may_use_batches(*limits_, found->status.to, found->status.message)) {
+      continue;
+    }
     auto testing = matches(selection, *id, found->row);
     const base::Result<bool> is_match = co_await std::move(testing);
     if (!is_match.ok()) {
@@ -148,7 +153,9 @@ actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const
 actors::Task<> NamedJobs::change(const ScanWork& request, Job job, ScanResult& result) const {
   const actors::BatchJobId id =
       actors::BatchJobId::parse(job.status.id).value_or(actors::BatchJobId{});
-  const control::SteerJob order{.index = id.index,
+  const control::SteerJob order{.to = job.status.to,
+                                .message = job.status.message,
+                                .index = id.index,
                                 .cancels = request.verb == WorkVerb::cancel,
                                 .is_dry_run = request.is_dry_run};
   auto asking = ask(id.batch, order);

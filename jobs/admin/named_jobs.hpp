@@ -7,6 +7,7 @@
 #include "actors/state/job_id.hpp"
 #include "jobs/admin/stored_values.hpp"
 #include "jobs/admin/work_selection.hpp"
+#include "protocol/limited_request.hpp"
 
 namespace troupe::node {
 
@@ -19,9 +20,11 @@ class NamedJobs {
     control::WorkRow row;
   };
 
-  /// `store` outlives it.
-  NamedJobs(actors::ActorSystem& system, const StoredValues& store, base::TimePoint deadline)
-      : system_(system), store_(store), deadline_(deadline) {}
+  /// With `limits`, serve() passes over the jobs that its key may not use. `store` and `limits`
+  /// outlive it.
+  NamedJobs(actors::ActorSystem& system, const StoredValues& store, base::TimePoint deadline,
+            const LimitedRequest* limits = nullptr)
+      : system_(system), store_(store), deadline_(deadline), limits_(limits) {}
 
   /// Fails with not_found if there is no such batch or job.
   [[nodiscard]] actors::Task<base::Result<Job>> find(actors::BatchJobId id) const;
@@ -40,6 +43,7 @@ class NamedJobs {
   actors::ActorSystem& system_;
   const StoredValues& store_;
   const base::TimePoint deadline_;
+  const LimitedRequest* const limits_;
 };
 
 }  // namespace troupe::node

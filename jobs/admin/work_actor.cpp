@@ -18,9 +18,12 @@
 #include "jobs/admin/job_output.hpp"
 #include "jobs/admin/job_views.hpp"
 #include "jobs/admin/named_jobs.hpp"
+#include "jobs/admin/own_jobs.hpp"
 #include "jobs/admin/stored_schedules.hpp"
 #include "jobs/batch/job_orders.hpp"
 #include "jobs/batch/job_status.hpp"
+#include "protocol/audit_log.hpp"
+#include "protocol/permissions.hpp"
 
 namespace troupe::node {
 
@@ -72,6 +75,29 @@ ScanWork change_of(const Request& request, WorkVerb verb) {
           .is_dry_run = request.is_dry_run,
           .limit = work_examples_max,
           .wait_ms = bounded_wait_ms(request.wait_ms, scan_wait_default_ms)};
+}
+
+/// Of a request that retries or cancels.
+ScanWork change_in(const LimitedRequest& request) {
+  if (const auto retry = request.as<control::RetryWork>()) {
+    return change_of(*retry, WorkVerb::retry);
+  }
+  const auto matching = request.as<control::CancelMatchingWork>();
+  ScanWork scan =
+      change_of(matching ? matching->cancel
+                         : request.as<control::CancelWork>().value_or(control::CancelWork{}),
+                WorkVerb::cancel);
+  scan.only_matching = matching.has_value();
+  return scan;
+}
+
+/// Returns whether there is a value.
+template <class Reply>
+bool send_if_any(actors::ReplyTo<void>& reply, std::optional<Reply> value) {
+  if (value) {
+    actors::ReplyTo<Reply>{actors::detail::right_of(reply)}.send(std::move(*value));
+  }
+  return value.has_value();
 }
 
 }  // namespace
@@ -278,7 +304,84 @@ actors::Task<ScanResult> WorkActor::on(ScanWork request) {
   co_return co_await std::move(scanning);
 }
 
-actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allows_all) {
+actors::Task<> WorkActor::on(LimitedRequest request, actors::ReplyTo<void> reply) {
+  bool is_allowed = false;
+  try {
+    if (const auto shown = request.as<control::ShowWork>()) {
+      auto showing = show_own(shown->id, request);
+      auto details = co_await std::move(showing);
+      is_allowed = send_if_any(reply, std::move(details));
+    } else if (const auto read = request.as<control::ReadOutput>()) {
+      auto reading = read_own(*read, request);
+      auto output = co_await std::move(reading);
+      is_allowed = send_if_any(reply, std::move(output));
+    } else {
+      auto changing = change_own(request);
+      auto changed = co_await std::move(changing);
+      is_allowed = send_if_any(reply, std::move(changed));
+    }
+  } catch (const actors::Refusal& refusal) {
+    reply.fail(refusal.error());
+    co_return;
+  }
+  if (!is_allowed) {
+    actors::detail::right_of(reply).fail(desk_->view().audit->refuse(request));
+  }
+}
+
+actors::Task<std::optional<control::WorkDetails>> WorkActor::show_own(
+    std::string id, const LimitedRequest& limits) {
+  if (!batch_of_job(id)) {
+    co_return std::nullopt;
+  }
+  auto showing = show(std::move(id));
+  control::WorkDetails details = co_await std::move(showing);
+  if (!is_own_job(details.row, limits)) {
+    co_return std::nullopt;
+  }
+  co_return details;
+}
+
+actors::Task<std::optional<control::JobOutput>> WorkActor::read_own(control::ReadOutput request,
+                                                                    const LimitedRequest& limits) {
+  auto showing = show_own(request.id, limits);
+  std::optional<control::WorkDetails> details = co_await std::move(showing);
+  if (!details || !details->job) {
+    co_return std::nullopt;
+  }
+  // With these two, it gets no output of an expired batch that had the same id (G13).
+  request.to = details->row.receiver;
+  request.message = details->row.message;
+  auto gathering =
+      gather_output(desk_->view().peers, std::move(*details->job), request, system().clock());
+  co_return co_await std::move(gathering);
+}
+
+actors::Task<std::optional<control::WorkChanged>> WorkActor::change_own(
+    const LimitedRequest& limits) {
+  ScanWork scan = change_in(limits);
+  check_scan(scan);
+  if (scan.only_matching) {
+    require_release(system().core(), base::Release::v0_4);
+  }
+  const StoredValues values = stored_values(scan.wait_ms);
+  auto checking =
+      narrow_to_own_jobs(scan.filter, limits, desk_->view().has_store ? &values : nullptr);
+  const base::Result<bool> is_allowed = co_await std::move(checking);
+  if (!is_allowed.ok()) {
+    refuse_work(base::Errc::unavailable, untold_batches(is_allowed.error()));
+  }
+  if (!*is_allowed) {
+    co_return std::nullopt;
+  }
+  AuditLog::note_admitted({limits.key, limits.client}, control::actor_name, limits.type,
+                          limits.body);
+  auto changing = change(std::move(scan), false, &limits);
+  co_return co_await std::move(changing);
+}
+
+actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allows_all,
+                                                     const LimitedRequest* limits) {
   if (request.filter == control::WorkFilter{} && !allows_all) {
     refuse_work(base::Errc::invalid_argument,
                 "the filter is empty; to change all work of the cluster, set 'all'");
@@ -305,7 +408,7 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
     resumed = co_await std::move(selecting);
     of_outboxes.wait_ms -= resumed.batches.empty() && !resumed.failure ? 0 : request.wait_ms / 4;
   }
-  auto surveying = survey_with_named_jobs(std::move(of_outboxes));
+  auto surveying = survey_with_named_jobs(std::move(of_outboxes), limits);
   ScanResult result = co_await std::move(surveying);
   auto ordering = batches.order(resumed, request, changed);
   co_await std::move(ordering);
@@ -411,11 +514,12 @@ actors::Task<std::optional<control::WorkDetails>> WorkActor::show_open(
   co_return details;
 }
 
-actors::Task<ScanResult> WorkActor::survey_with_named_jobs(ScanWork request) {
+actors::Task<ScanResult> WorkActor::survey_with_named_jobs(ScanWork request,
+                                                           const LimitedRequest* limits) {
   check_scan(request);
   ScanResult named;
   const StoredValues values = stored_values(request.wait_ms);
-  const NamedJobs jobs{system(), values, now() + milliseconds{request.wait_ms}};
+  const NamedJobs jobs{system(), values, now() + milliseconds{request.wait_ms}, limits};
   bool selects_more = true;
   if (desk_->view().has_store) {
     auto serving = jobs.serve(request, named);

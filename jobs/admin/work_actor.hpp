@@ -16,6 +16,7 @@
 #include "jobs/admin/work_desk.hpp"
 #include "jobs/admin/work_scan.hpp"
 #include "jobs/batch/batch_fences.hpp"
+#include "protocol/limited_request.hpp"
 
 namespace troupe::node {
 
@@ -30,7 +31,7 @@ class WorkActor final : public actors::Actor {
                        control::RetryWork, control::CancelWork, control::ListBatches, ScanWork,
                        control::ListEndedJobs, control::OutlineWork, control::ListSchedules,
                        control::CancelMatchingWork, control::SteerFailedJobs,
-                       control::ListBlockedBatches>;
+                       control::ListBlockedBatches, LimitedRequest>;
   static constexpr bool reentrant = true;
 
   explicit WorkActor(std::shared_ptr<const WorkDesk> desk) : desk_(std::move(desk)) {}
@@ -49,6 +50,8 @@ class WorkActor final : public actors::Actor {
   actors::Task<control::BatchList> on(control::ListBatches request);
   actors::Task<control::ScheduleList> on(control::ListSchedules request);
   actors::Task<ScanResult> on(ScanWork request);
+  /// The reply has the type of the request inside.
+  actors::Task<> on(LimitedRequest request, actors::ReplyTo<void> reply);
 
  private:
   /// Throws Refusal unless marks can lead to the batches.
@@ -58,8 +61,17 @@ class WorkActor final : public actors::Actor {
   actors::Task<std::optional<control::WorkDetails>> show_open(std::string id,
                                                               std::vector<std::string>& unknown);
   /// A Survey, and the jobs that the filter names as "BATCH/INDEX".
-  actors::Task<ScanResult> survey_with_named_jobs(ScanWork request);
-  actors::Task<control::WorkChanged> change(ScanWork request, bool allows_all);
+  actors::Task<ScanResult> survey_with_named_jobs(ScanWork request,
+                                                  const LimitedRequest* limits = nullptr);
+  actors::Task<control::WorkChanged> change(ScanWork request, bool allows_all,
+                                            const LimitedRequest* limits = nullptr);
+  // For a key with patterns. They return nothing if it may not use one of the jobs. `limits`
+  // outlives them.
+  actors::Task<std::optional<control::WorkDetails>> show_own(std::string id,
+                                                             const LimitedRequest& limits);
+  actors::Task<std::optional<control::JobOutput>> read_own(control::ReadOutput request,
+                                                           const LimitedRequest& limits);
+  actors::Task<std::optional<control::WorkChanged>> change_own(const LimitedRequest& limits);
 
   const std::shared_ptr<const WorkDesk> desk_;
   AwakeSenders awake_;

@@ -13,6 +13,8 @@
 
 namespace troupe::node {
 
+class AuditLog;
+
 inline constexpr std::uint32_t scan_wait_default_ms = 20'000;
 /// Beyond the time that a node may wait itself.
 inline constexpr base::Duration scan_answer_time = std::chrono::seconds{2};
@@ -30,6 +32,7 @@ class WorkDesk {
     bool has_store = false;
     std::weak_ptr<base::StateStore> store{};
     std::string store_failure{};  ///< why it cannot be opened
+    std::shared_ptr<AuditLog> audit{};
   };
 
   void set(View view) {

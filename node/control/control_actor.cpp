@@ -16,6 +16,7 @@
 #include "node/node_core.hpp"
 #include "node/routing/client_gate.hpp"
 #include "registry/messages.hpp"
+#include "protocol/audit_log.hpp"
 
 namespace troupe::node {
 
@@ -638,6 +639,35 @@ void ControlActor::on(const control::ReadStream& message,
               core_->router().clients().stream());
 }
 
+actors::Task<> ControlActor::on(LimitedRequest request, actors::ReplyTo<void> reply) {
+  const auto read = request.as<control::ReadStream>();
+  if (!read) {
+    try {
+      check_joined();
+      actors::detail::relay(reply, work_service(), std::move(request));
+    } catch (const actors::Refusal& refusal) {
+      reply.fail(refusal.error());
+    }
+    co_return;
+  }
+  bool is_own = core_->router().clients().stream_grants().allows(request.key, *read);
+  if (!is_own && read->reader == 0) {
+    const HasStreamGrant question{request.key, read->stream};
+    auto asking = ask_all(question, scan_answer_time);
+    const auto answers = co_await std::move(asking);
+    is_own = std::ranges::any_of(answers, [](const auto& has) { return has.value_or(false); });
+  }
+  if (is_own) {
+    on(*read, actors::ReplyTo<control::StreamItems>{actors::detail::right_of(reply)});
+  } else {
+    actors::detail::right_of(reply).fail(core_->router().audit()->refuse(request));
+  }
+}
+
+bool ControlActor::on(const HasStreamGrant& message) {
+  return core_->router().clients().stream_grants().allows(message.key, {.stream = message.stream});
+}
+
 actors::ActorRef<WatchActor> ControlActor::watch_service() const {
   return actors::ActorRef<WatchActor>{core_->watch().service()};
 }
@@ -647,7 +677,8 @@ actors::ActorRef<WorkActor> ControlActor::work_service() {
   WorkDesk::View view{.own_control = self(),
                       .has_store = store.value_or(nullptr) != nullptr,
                       .store = core_->open_states(),
-                      .store_failure = store.ok() ? "" : store.error().context};
+                      .store_failure = store.ok() ? "" : store.error().context,
+                      .audit = core_->router().audit()};
   for (const auto& member : live_members(*core_)) {
     view.peers.push_back({member.id.name, core_->control_of(member.id)});
   }

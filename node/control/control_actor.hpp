@@ -18,6 +18,8 @@
 #include "node/hosting/crews.hpp"
 #include "node/hosting.hpp"
 #include "node/names/names_access.hpp"
+#include "node/routing/peer/stream_grants.hpp"
+#include "protocol/limited_request.hpp"
 #include "protocol/stream_protocol.hpp"
 #include "node/monitoring/watch_actor.hpp"
 #include "protocol/witness_protocol.hpp"
@@ -55,7 +57,8 @@ class ControlActor final : public actors::Actor {
                        CountJobs, CountStashed, control::ReadOutput, ReadRunOutputs,
                        control::ListBatches, control::ReportDeath, control::ListEndedJobs,
                        control::OutlineWork, control::SteerPool, AwaitRules, control::ListSchedules, FenceBatches,
-                       AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames>;
+                       AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames,
+                       LimitedRequest, HasStreamGrant>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;
 
@@ -83,6 +86,9 @@ class ControlActor final : public actors::Actor {
   void on(const control::SetState& message, actors::ReplyTo<control::StateSet> reply);
   void on(const control::Recall& message, actors::ReplyTo<control::DeliveryRow> reply);
   void on(const control::ReadStream& message, actors::ReplyTo<control::StreamItems> reply);
+  /// The reply has the type of the request inside.
+  actors::Task<> on(LimitedRequest request, actors::ReplyTo<void> reply);
+  bool on(const HasStreamGrant& message);
   void on(const control::Work& message, actors::ReplyTo<control::Job> reply);
   void on(const WorkElsewhere& message, actors::ReplyTo<control::Job> reply);
   void on(const PassMessages& message, actors::ReplyTo<bool> reply);
@@ -108,7 +114,7 @@ class ControlActor final : public actors::Actor {
     actors::detail::relay(reply, watch_service(), message);
   }
   template <class M>
-  requires(WorkActor::Protocol::contains<M>)
+  requires(WorkActor::Protocol::contains<M> && !std::is_same_v<M, LimitedRequest>)
   void on(const M& message, actors::ReplyTo<typename M::Reply> reply) {
     try {
       check_joined();

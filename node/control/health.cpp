@@ -11,6 +11,7 @@
 #include "actors/jobs/run_book.hpp"
 #include "base/transit_budget.hpp"
 #include "base/version.hpp"
+#include "protocol/audit_log.hpp"
 #include "node/node_core.hpp"
 #include "jobs/schedule/schedule_watch.hpp"
 #include "node/monitoring/node_watch.hpp"
@@ -198,6 +199,7 @@ void NodeCore::note_why_not_ready() {
 }
 
 void NodeCore::note_conditions() {
+  router_.audit()->sum_up();
   CapacityFigures capacity = note_capacity();
   Symptoms symptoms{.pause = pause(),
                     .paused_since = std::max(cluster_->acts_until(), started_at_),

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "node/routing/peer/stream_grants.hpp"
 #include "node/routing/peer_sink.hpp"
 #include "node/routing/remote_sink.hpp"
 #include "protocol/control_protocol.hpp"
@@ -18,8 +19,12 @@ std::string process_of_client(const std::string& name) {
 
 }  // namespace
 
+ClientGate::ClientGate(actors::SystemCore& system, NameDirectory& names)
+    : system_(system), names_(names), grants_(std::make_shared<StreamGrants>(system.clock())) {}
+
 void ClientGate::add(const std::shared_ptr<transport::Link>& link) {
-  auto asks = std::make_shared<ClientAsks>(system_, link);
+  auto asks = std::make_shared<ClientAsks>(system_, link,
+                                           link->peer().patterns.empty() ? nullptr : grants_);
   const base::MutexLock lock{mutex_};
   asks->set_intake(intake_for(*asks));
   clients_[link->peer().id] = std::move(asks);

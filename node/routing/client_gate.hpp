@@ -19,7 +19,7 @@ namespace troupe::node {
 /// The transport calls add(), find() and remove(). The drain calls the others, on one thread.
 class ClientGate {
  public:
-  ClientGate(actors::SystemCore& system, NameDirectory& names) : system_(system), names_(names) {}
+  ClientGate(actors::SystemCore& system, NameDirectory& names);
 
   void add(const std::shared_ptr<transport::Link>& link);
   /// Null if there is no such client.
@@ -39,6 +39,8 @@ class ClientGate {
   /// Whoever reads a stream for a client, also by HTTP, holds this until its end.
   [[nodiscard]] std::shared_ptr<void> stream() const { return streams_; }
   [[nodiscard]] bool has_streams() const { return streams_.use_count() > 1; }
+  /// Thread-safe.
+  [[nodiscard]] StreamGrants& stream_grants() const { return *grants_; }
 
  private:
   /// A place in the link to another node.
@@ -56,6 +58,7 @@ class ClientGate {
   std::atomic<ClientIntake> intake_{ClientIntake::all};
   std::map<std::pair<std::shared_ptr<ClientAsks>, std::string>, Mark> marks_;
   const std::shared_ptr<void> streams_ = std::make_shared<char>();
+  const std::shared_ptr<StreamGrants> grants_;  ///< shared with the clients
   bool is_closed_ = false;
   mutable base::Mutex mutex_;
   std::set<std::string> working_ TROUPE_GUARDED_BY(mutex_);  ///< processes

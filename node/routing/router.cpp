@@ -9,6 +9,7 @@
 #include "actors/rules/name_rule.hpp"
 #include "base/log.hpp"
 #include "base/wire/message.hpp"
+#include "protocol/audit_log.hpp"
 #include "protocol/control_protocol.hpp"
 #include "node/routing/client_gate.hpp"
 #include "node/routing/envelope_codec.hpp"
@@ -64,7 +65,8 @@ Router::Router(actors::SystemCore& system, NameDirectory& names, RouterListener&
       lost_(std::make_unique<LostSink>(system)),
       successors_(std::make_unique<SuccessorSink>(*this)),
       peers_(std::make_unique<PeerTable>(system, names)),
-      clients_(std::make_unique<ClientGate>(system, names)) {}
+      clients_(std::make_unique<ClientGate>(system, names)),
+      audit_(std::make_shared<AuditLog>(system.clock())) {}
 
 Router::~Router() = default;
 
@@ -395,10 +397,8 @@ bool Router::on_message(const Source& from, const Recipient& recipient, const ba
       from.asks->turn_away(envelope->reply().request, envelope->deadline)) {
     return true;
   }
-  const auto refusal = from.sink == nullptr
-                           ? refusal_for(from.link->peer(), recipient.name, recipient.to.type,
-                                         envelope->body())
-                           : std::nullopt;
+  const auto refusal =
+      from.sink == nullptr ? admit(from.link->peer(), recipient, envelope) : std::nullopt;
   const Outcome outcome = refusal ? Outcome::refused : deliver(from, envelope, recipient.name);
   if (outcome == Outcome::accepted) {
     return true;
@@ -424,6 +424,30 @@ bool Router::on_message(const Source& from, const Recipient& recipient, const ba
                     : "the message for '" + std::string{recipient.name} + "' was not accepted"});
   }
   return true;
+}
+
+std::optional<std::string> Router::admit(const transport::PeerInfo& client,
+                                         const Recipient& recipient, Envelope& envelope) {
+  const Requester by{client.key_name, client.id.name};
+  const std::uint32_t type = recipient.to.type;
+  Verdict verdict = verdict_for(client, recipient.name, type, envelope->body(),
+ envelope->reply() && !envelope->wants_receipt);
+  if (verdict.refusal) {
+    audit_->note_refused(
+        by, [&] { return operation_of(recipient.name, type, envelope->body()); }, *verdict.refusal);
+  } else if (verdict.limited) {
+    Envelope limited = Envelope::of(BlockKind::message, actors::message_type<LimitedRequest>,
+                                    std::move(*verdict.limited), actors::Answerable::yes);
+    actors::copy_trace(*envelope, limited);
+    limited->by_name = envelope->by_name;
+    limited->wants_receipt = envelope->wants_receipt;
+    limited->deadline = envelope->deadline;
+    limited->set_reply(envelope->reply());
+    envelope = std::move(limited);
+  } else {
+    AuditLog::note_admitted(by, recipient.name, type, envelope->body());
+  }
+  return std::move(verdict.refusal);
 }
 
 Outcome Router::deliver(const Source& from, Envelope& envelope, std::string_view to_name) {

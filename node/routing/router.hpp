@@ -19,6 +19,7 @@
 
 namespace troupe::node {
 
+class AuditLog;
 class ClientAsks;
 class ClientGate;
 class PeerTable;
@@ -103,6 +104,8 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   [[nodiscard]] bool has_unacknowledged() const;
 
   [[nodiscard]] ClientGate& clients() { return *clients_; }
+  /// Shared with the gateway and the services that decide requests too.
+  [[nodiscard]] const std::shared_ptr<AuditLog>& audit() const { return audit_; }
 
   struct Counters {
     std::atomic<std::uint64_t> malformed_records{0};
@@ -137,6 +140,10 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   [[nodiscard]] actors::ReplyAddress reply_address(const Source& from, const Recipient& recipient,
                                                    std::uint64_t request,
                                                    const actors::MessageBlock& message);
+  /// Returns why the client may not send this. Logs the verdict, and may replace the message.
+  [[nodiscard]] std::optional<std::string> admit(const transport::PeerInfo& client,
+                                                 const Recipient& recipient,
+                                                 actors::Envelope& envelope);
   /// Tells the sender of a request that it was not accepted.
   void refuse(const Source& from, std::uint64_t request, base::Outcome outcome, std::string why);
   base::Outcome deliver(const Source& from, actors::Envelope& envelope, std::string_view name);
@@ -149,6 +156,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   std::unique_ptr<SuccessorSink> successors_;
   std::unique_ptr<PeerTable> peers_;
   std::unique_ptr<ClientGate> clients_;
+  const std::shared_ptr<AuditLog> audit_;
   // For the functions of FrameSink.
   Source last_;
   std::set<base::NodeId> once_connected_;

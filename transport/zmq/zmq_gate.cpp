@@ -30,7 +30,14 @@ ZmqGate::ZmqGate(zmq::context_t& context) : socket_(context, zmq::socket_type::r
   uninterrupted([&] { socket_.bind("inproc://zeromq.zap.01"); });
 }
 
-void ZmqGate::answer(const std::function<bool(std::string_view key)>& allows) {
+void ZmqGate::answer(const std::function<bool(std::string_view key)>& allows, base::TimePoint now) {
+  if (const std::uint64_t unlogged = lines_.renew(now)) {
+    base::log(base::LogLevel::warn, "transport",
+              "refused {} more connections whose keys are not allowed", unlogged);
+  }
+  if (lines_.is_unused()) {
+    told_keys_.clear();
+  }
   while ((events_of(socket_) & ZMQ_POLLIN) != 0) {
     std::vector<zmq::message_t> question;
     do {
@@ -42,8 +49,9 @@ void ZmqGate::answer(const std::function<bool(std::string_view key)>& allows) {
         question.size() == question_parts && question[5].to_string_view() == "CURVE";
     const std::string key = is_asked_by_key ? key_text(question[6]) : "";
     const bool is_allowed = !key.empty() && allows(key);
-    if (!is_allowed && last_refused_ != key) {
-      last_refused_ = key;  // it tries again and again
+    // It tries again and again. And a stranger can make any number of keys.
+    if (!is_allowed && !told_keys_.contains(key) && lines_.take()) {
+      told_keys_.insert(key);
       base::log(base::LogLevel::warn, "transport",
                 "refused a connection from {}: its key {} is not allowed",
                 question.size() > 3 ? question[3].to_string_view() : "?", key);

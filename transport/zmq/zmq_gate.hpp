@@ -1,9 +1,12 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <zmq.hpp>
+
+#include "transport/keys/refusal_budget.hpp"
 
 namespace troupe::transport {
 
@@ -18,11 +21,12 @@ class ZmqGate {
 
   [[nodiscard]] zmq::socket_t& socket() { return socket_; }
   /// Answers all that wait. `allows` gets the public key in Z85.
-  void answer(const std::function<bool(std::string_view key)>& allows);
+  void answer(const std::function<bool(std::string_view key)>& allows, base::TimePoint now);
 
  private:
   zmq::socket_t socket_;
-  std::string last_refused_;
+  std::set<std::string> told_keys_;  ///< those that have a line in this period
+  RefusalBudget lines_;
 };
 
 /// The public key that the sender of a received message has proved to own, in Z85; or empty.

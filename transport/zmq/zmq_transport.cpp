@@ -403,7 +403,7 @@ void ZmqTransport::note(std::uint64_t number) {
   } else if (number == strangers_number) {
     strangers_at_ = {};
   } else if (number == gate_number) {
-    gate_->answer([this](std::string_view key) { return engine_.allows(key); });
+    gate_->answer([this](std::string_view key) { return engine_.allows(key); }, clock_.now());
   } else {
     outbounds_.note(number);
   }

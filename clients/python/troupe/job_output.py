@@ -10,7 +10,7 @@ from troupe.steps import Ask, Steps, log
 
 
 def read_output(job_id: str, pool: str = "", message: str = "") -> Steps[str]:
-    """A key with patterns needs the pool and the message. The log tells what is missing."""
+    """For a node of 0.5.0, a key with patterns needs the pool and the message. Gaps are logged."""
     if not isinstance(job_id, str):
         raise TypeError(f"the id of a job is a text such as 'night/7', not {reprlib.repr(job_id)}")
     ask = Ask(protocol.CONTROL, "ReadOutput", {"to": pool, "message": message, "id": job_id})

@@ -9,6 +9,7 @@
 #include "protocol/control_protocol.hpp"
 #include "protocol/count_frames.hpp"
 #include "node/routing/peer/peer_replies.hpp"
+#include "node/routing/peer/stream_grants.hpp"
 #include "protocol/turned_away.hpp"
 #include "protocol/stream_protocol.hpp"
 
@@ -149,7 +150,12 @@ void ClientAsks::answer(base::ActorId own, const actors::MessageBlock& reply, Re
     }
     if (const std::uint64_t reader = reader_named_by(reply)) {
       streams_.insert(reader);
+      if (grants_ != nullptr) {
+        grants_->note_reader(link_->peer().key_name, reader);
+      }
     }
+  } else if (use == RequestUse::message && grants_ != nullptr) {
+    grants_->note_reply(link_->peer().key_name, reply);
   }
   // It stays open until its answer is in the link, or last_records() would say that it has not run.
   const bool is_sent = PeerReplies::send_to_client(reply, *link_);

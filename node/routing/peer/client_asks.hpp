@@ -22,6 +22,8 @@
 
 namespace troupe::node {
 
+class StreamGrants;
+
 /// Which requests of clients a node takes. A drain goes through these in order.
 enum class ClientIntake : std::uint8_t {
   all,
@@ -45,8 +47,10 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
   /// Less than this leaves while the transport ends.
   static constexpr std::uint64_t lingering_bytes_max = 65'536;
 
-  ClientAsks(actors::SystemCore& system, std::shared_ptr<transport::Link> link)
-      : system_(system), link_(std::move(link)) {}
+  /// `grants` is null unless the client's key has patterns.
+  ClientAsks(actors::SystemCore& system, std::shared_ptr<transport::Link> link,
+             std::shared_ptr<StreamGrants> grants = nullptr)
+      : system_(system), link_(std::move(link)), grants_(std::move(grants)) {}
 
   /// Returns the request of this node whose answer goes to the client. 0 if too many are open. With
   /// `has_actor` an actor asks for the client, and ends with it. So others can watch the client;
@@ -106,6 +110,7 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
 
   actors::SystemCore& system_;
   const std::shared_ptr<transport::Link> link_;
+  const std::shared_ptr<StreamGrants> grants_;
   actors::AnyRef actor_;
   bool is_last_late_ = false;
   std::uint64_t highest_number_ = 0;
