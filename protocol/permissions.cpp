@@ -89,7 +89,8 @@ bool has_pattern_for_batch(const transport::PeerInfo& client, std::uint32_t type
                            base::ByteView body) {
   const BatchReceiver receiver = base::from_wire<BatchReceiver>(body).value_or({});
   return is_one_of<control::ShowBatch, control::ShowSchedule>(type) ||
-         (!receiver.to.empty() && has_pattern_for(client.patterns, receiver.to, base::fnv1a(receiver.message)));
+         (!receiver.to.empty() &&
+          has_pattern_for(client.patterns, receiver.to, base::fnv1a(receiver.message)));
 }
 
 std::optional<std::string> refusal_by_patterns(const transport::PeerInfo& client,
@@ -131,8 +132,8 @@ bool is_for_own_work(const LimitedRequest& request) {
 
 bool may_be_for_own_work(std::string_view name, std::uint32_t type) {
   using namespace control;
-  return name == actor_name &&
-         is_one_of<ShowWork, ReadOutput, RetryWork, CancelWork, CancelMatchingWork, ReadStream>(type);
+  return name == actor_name && is_one_of<ShowWork, ReadOutput, RetryWork, CancelWork,
+                                         CancelMatchingWork, ReadStream>(type);
 }
 
 std::optional<std::string> refusal_for_worker(const transport::PeerInfo& client,
@@ -212,7 +213,8 @@ Verdict verdict_for(const transport::PeerInfo& client, std::string_view name, st
                     base::ByteView body, bool is_ask) {
   Verdict verdict{.refusal = refusal_for(client, name, type, body)};
   // All these messages need the role operate, so only the patterns have refused them.
-  if (verdict.refusal && is_ask && client.role >= Role::operate && may_be_for_own_work(name, type)) {
+  if (verdict.refusal && is_ask && client.role >= Role::operate &&
+      may_be_for_own_work(name, type)) {
     LimitedRequest request{client.key_name, client.id.name, client.patterns, type,
                            base::Bytes{body.begin(), body.end()}};
     if (is_for_own_work(request)) {

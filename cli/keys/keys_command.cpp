@@ -245,8 +245,9 @@ class KeyEditor {
 Done init(const KeyFolder& folder, Output& output) {
   if (!folder.has_key(KeyFolder::cluster)) {
     if (!folder.read_allowed().value_or({}).keys().empty()) {
-      output.warn_once({folder.path() + " has a list of keys, but no cluster.key. New keys replace "
-                                        "that list, which cuts off all nodes and clients that use it"});
+      output.warn_once({folder.path() +
+                        " has a list of keys, but no cluster.key. New keys replace that list, "
+                        "which cuts off all nodes and clients that use it"});
     }
     const KeyPair cluster = transport::make_key_pair();
     const KeyPair admin = transport::make_key_pair();

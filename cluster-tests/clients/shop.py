@@ -81,7 +81,7 @@ class Shop:
         ]
 
     def ways_with_keys(self, key_of: Callable[[str], str]) -> list[Way]:
-        """The five ways and the dashboard to place 0. `key_of` names the key in "keys" for a way."""
+        """The five ways and the dashboard, to place 0. `key_of` names a way's key in "keys"."""
         server = self.addresses[0]
 
         def file(way: type[Way]) -> str:

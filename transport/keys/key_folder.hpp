@@ -60,8 +60,8 @@ class KeyFolder {
   base::Result<void> write_key(std::string_view name, const KeyPair& key) const;
   base::Result<void> write_allowed(const AllowList& allowed) const;
   void remove_key(std::string_view name) const;
-  /// Names only the secrets, because the folder may be a project's own. Adds to a .gitignore that is
-  /// there.
+  /// Names only the secrets, because the folder may be a project's own. Adds to a .gitignore
+  /// that is there.
   base::Result<void> hide_secrets_from_git() const;
 
   /// Empty unless the cluster's key is being replaced.

@@ -38,8 +38,10 @@ std::string text_of_reader(std::uint64_t reader) {
 }  // namespace
 
 void StreamGrants::note_reply(const std::string& key, const actors::MessageBlock& reply) {
-  if (reply.kind != actors::BlockKind::reply ||
-      (reply.shape() != 0 && reply.shape() != base::fingerprint_of<actors::detail::AnyStream>())) {
+  // A reply that another node has encoded by name has no shape, so only its bytes can tell.
+  const bool may_be_stream = reply.shape() == base::fingerprint_of<actors::detail::AnyStream>() ||
+                             (reply.type == nullptr && reply.shape() == 0);
+  if (reply.kind != actors::BlockKind::reply || !may_be_stream) {
     return;
   }
   base::Bytes encoded;
