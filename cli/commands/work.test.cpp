@@ -231,6 +231,30 @@ TEST(WorkShow, TellsTheAttemptsAsTextAndOutlinesThemForAnObserver) {
   EXPECT_FALSE(shows(session.out, "\033"));
 }
 
+TEST(WorkCancel, AsksTheBatchAfterARefusalOnlyBesideANodeWithoutTheLookup) {
+  for (const std::string version : {"0.5.0", "0.6.0"}) {
+    HistorySession session;
+    for (control::MemberRow& member : session.cluster.status.members) {
+      member.version = member.name == "n2" ? version : "0.6.0";
+    }
+    session.answer<control::ListWork>({{night_row()}});
+    session.answer<control::SteerJob>({.is_changed = true});
+    EXPECT_EQ(session.type("work cancel night/7"),
+              version == "0.5.0" ? ExitCode::done : ExitCode::not_allowed)
+        << session.err;
+  }
+}
+
+TEST(AskForAStream, NeverSaysThatTheHandlerHasNotRun) {
+  HistorySession session;
+  control::KindRow& kind = session.cluster.types.kinds.front();
+  kind.messages.push_back({"Watch", "Stream"});
+  kind.structs.insert(kind.structs.end(), {{"Watch", {}}, {"Stream", {{"source", "ref"}}}});
+  session.cluster.on_message = [](const Request&) { return testing::reply_with(0); };
+  EXPECT_EQ(session.type("ask hits Watch"), ExitCode::try_again) << session.err;
+  EXPECT_TRUE(shows(session.err, "may have run"));
+}
+
 TEST(WorkShow, AsksTheWorkersHowLongAJobHasBeenQuiet) {
   HistorySession session;
   control::WorkRow row = night_row();
