@@ -163,6 +163,7 @@ std::unique_ptr<gateway::HttpPort> make_gateway(NodeCore& core, const NodeKeys& 
       .names = {.deliver = deliver, .relay = [&names] { return names.relay(); }},
       .kind_of = [&core](const std::string& name) { return core.hosting().host_of(name); },
       .allowed = [&keys] { return keys.allowed(); },
+      .audit = core.router().audit(),
       .is_member = [&core] { return core.is_member(); },
       .probes = {[&core] { return core.health(); },
                  [&core] { return metrics_text(core.metrics_snapshot()); }}});
@@ -519,6 +520,7 @@ base::Result<void> Node::start_real() {
                       [&real] { return real.watchdog->turns(); },
                       [&real] { return real.workers.load(); }});
   link_to_witness(*core_, real.keys, *real.death_watch);
+  core_->set_ignored_keys([&keys = real.keys] { return keys.ignored(); });
   core_->set_build(build_id(core_->config().plugins));
   export_spans(system(),
                {.url = core_->config().otlp,

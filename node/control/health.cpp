@@ -11,6 +11,7 @@
 #include "actors/jobs/run_book.hpp"
 #include "base/transit_budget.hpp"
 #include "base/version.hpp"
+#include "protocol/audit_log.hpp"
 #include "node/node_core.hpp"
 #include "jobs/schedule/schedule_watch.hpp"
 #include "node/monitoring/node_watch.hpp"
@@ -198,6 +199,7 @@ void NodeCore::note_why_not_ready() {
 }
 
 void NodeCore::note_conditions() {
+  router_.audit()->sum_up();
   CapacityFigures capacity = note_capacity();
   Symptoms symptoms{.pause = pause(),
                     .paused_since = std::max(cluster_->acts_until(), started_at_),
@@ -213,6 +215,7 @@ void NodeCore::note_conditions() {
   // Slots whose starts fail may have moved on already, and then a drain is the wrong advice.
   symptoms.crashes = crashes_.text(id().name, !symptoms.failing_starts.empty());
   symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());
+  symptoms.ignored_keys = ignored_keys_ ? ignored_keys_() : "";
   if (system_.core().release().is_before(base::Release::v0_4)) {
     for (const registry::Member& member : cluster_->members()) {
       const base::Release release = registry::release_of(member).value_or(base::Release::v0_4);
