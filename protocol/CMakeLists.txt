@@ -2,7 +2,7 @@ troupe_module(protocol PART_OF node
   HEADERS
     batch_protocol.hpp control_protocol.hpp count_frames.hpp failed_request.hpp lost_ask.hpp
     permissions.hpp stream_protocol.hpp turned_away.hpp watch_protocol.hpp witness_protocol.hpp
-    work_protocol.hpp batch_messages.hpp
+    work_protocol.hpp batch_messages.hpp job_doubt.hpp
   SOURCES
     permissions.cpp
   TESTS

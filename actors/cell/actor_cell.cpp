@@ -27,6 +27,26 @@ namespace {
 
 // What runs for each message is inlined by force: the calls cost more than the work.
 
+/// While it lives, the ledger finds a message that has left its mailbox (G5). Null counts nothing.
+class CountedInHand {
+ public:
+  [[gnu::always_inline]] explicit CountedInHand(Observer* observer) : observer_(observer) {
+    if (observer_ != nullptr) [[unlikely]] {
+      observer_->count_in_hand(1);
+    }
+  }
+  [[gnu::always_inline]] ~CountedInHand() {
+    if (observer_ != nullptr) [[unlikely]] {
+      observer_->count_in_hand(-1);
+    }
+  }
+  CountedInHand(const CountedInHand&) = delete;
+  CountedInHand& operator=(const CountedInHand&) = delete;
+
+ private:
+  Observer* const observer_;
+};
+
 [[gnu::always_inline]] inline bool has_next_aside(const ActorCell::Parts& parts) {
   return (parts.notices && parts.notices->has_next()) ||
          (parts.stash && parts.stash->has_next()) ||
@@ -277,6 +297,8 @@ Runnable::After ActorCell::run(Turn turn) {
     }
     // The next message is probably still in the cache of the sender's core.
     __builtin_prefetch(message->next.load(std::memory_order_relaxed), 1);
+    // Only the plain mailbox keeps a message until its handler has returned.
+    const CountedInHand counted{peek_message() == &*message ? nullptr : &system().observer()};
     handle_message(message);
   }
 }
@@ -595,6 +617,7 @@ void ActorCell::handle_put_aside() {
     return;
   }
   system().count_sent();  // a stashed one was counted as delivered
+  const CountedInHand counted{&system().observer()};
   handle_message(message);
 }
 

@@ -62,6 +62,12 @@ class Observer {
                      const std::string& message, const std::string& text,
                      const std::string& job = {});
 
+  /// A message from the stash, the store or a mailbox with a policy lies in no mailbox while its
+  /// handler runs. `change` is 1 before such a handler, and -1 after it. This takes no lock.
+  void count_in_hand(std::int64_t change);
+  /// The sum of these changes.
+  [[nodiscard]] std::uint64_t in_hand() const;
+
   /// Only the kinds that have done anything.
   [[nodiscard]] FiguresByKind figures() const;
   [[nodiscard]] EventRing& events() { return events_; }
@@ -86,6 +92,10 @@ class Observer {
   [[nodiscard]] bool is_new_mistake(std::string_view of_class, std::string_view mistake);
 
  private:
+  struct alignas(64) InHand {
+    std::atomic<std::int64_t> messages{0};
+  };
+
   [[nodiscard]] const ActorCell* cell_of(base::ActorId actor) const;
   /// Without a number, so that short-lived actors of a class share their events.
   [[nodiscard]] std::string label_of(base::ActorId actor) const;
@@ -95,6 +105,7 @@ class Observer {
   SpanBook spans_;
   OwnMetrics own_metrics_;
   WorkBook work_;
+  PerThread<InHand> in_hand_;
   std::array<std::atomic<bool>, kinds_max> is_worker_kind_{};
   mutable base::Mutex crews_mutex_;
   std::map<base::ActorId, std::string> crews_ TROUPE_GUARDED_BY(crews_mutex_);

@@ -16,6 +16,7 @@
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
 #include "node/child/environment.hpp"
+#include "protocol/job_doubt.hpp"
 
 namespace troupe::node {
 
@@ -162,7 +163,8 @@ base::Result<void> CommandWorker::host(
 }
 
 std::vector<std::string> CommandWorker::environment_for(const actors::JobContext& job,
-                                                        std::size_t worker) const {
+                                                        std::size_t worker,
+                                                        const DoubtSocket& doubts) const {
   std::vector<std::string> all = setup_->environment;
   // The pool's own `env` wins, so a command can be led to another cluster.
   const auto add = [&](const std::string& start, const std::string& value) {
@@ -174,6 +176,7 @@ std::vector<std::string> CommandWorker::environment_for(const actors::JobContext
   add("TROUPE_JOB_ID=", job.id());
   add("TROUPE_JOB_ATTEMPT=", std::to_string(job.attempt()));
   add("TROUPE_WORKER_NUMBER=", std::to_string(worker));
+  add(std::string{doubt_variable} + "=", doubts.value());
   if (setup_->access) {
     add("TROUPE_SERVER=", setup_->access->server);
     add("TROUPE_CLUSTER=", setup_->access->cluster);
@@ -223,12 +226,17 @@ void CommandWorker::run(const actors::MessageBlock& message) {
       message.deadline == base::time_never
           ? base::time_never
           : base::later(clock.now(), (message.deadline - now()) / 10 * 9);
+  auto doubts = job.id().empty() ? DoubtSocket{} : DoubtSocket::open(random().next());
+  if (!doubts.ok()) {
+    give_back(doubts.error().context);
+    return;
+  }
   // It outlives the child, so a command that is being stopped keeps its device.
   const WorkerNumbers::Lease worker{*setup_->numbers};
   const auto child =
       ChildProcess::start({.launch = {.program = std::move(program).value(),
                                       .arguments = std::move(arguments).value(),
-                                      .environment = environment_for(job, worker.number()),
+                                      .environment = environment_for(job, worker.number(), *doubts),
                                       .folder = pool.folder},
                            .input = input,
                            .grace = pool.grace,
@@ -251,10 +259,10 @@ void CommandWorker::run(const actors::MessageBlock& message) {
   }
   (void)running->wait();
   hold.reset();
-  answer(*running, std::move(printed));
+  answer(*running, std::move(printed), *doubts);
 }
 
-void CommandWorker::answer(const ChildProcess& child, Printed printed) {
+void CommandWorker::answer(const ChildProcess& child, Printed printed, DoubtSocket& doubts) {
   const Config::CommandPool& pool = setup_->pool;
   const ChildProcess::End& end = child.end();
   const std::string& program = pool.command.front();
@@ -292,6 +300,11 @@ void CommandWorker::answer(const ChildProcess& child, Printed printed) {
     throw actors::Refusal{why};
   }
   if (has_chosen && std::ranges::count(pool.later_codes, end.exit_code) > 0) {
+    // A run without an attempt would send that message again, without any limit.
+    if (doubts.take_report()) {
+      fail("a message of the command may have run, and is not safe to repeat: " + why);
+      return;
+    }
     throw actors::RetryAfter{pool.later_delay, why};
   }
   fail(why);

@@ -10,6 +10,7 @@
 #include "actors/actor.hpp"
 #include "node/child/child_process.hpp"
 #include "node/child/command_template.hpp"
+#include "node/child/doubt_socket.hpp"
 #include "node/child/worker_numbers.hpp"
 #include "node/config/config.hpp"
 #include "node/hosting/kinds.hpp"
@@ -60,9 +61,10 @@ class CommandWorker final : public actors::Actor {
 
   [[nodiscard]] static const actors::ActorType& type();
   [[nodiscard]] std::vector<std::string> environment_for(const actors::JobContext& job,
-                                                         std::size_t worker) const;
+                                                         std::size_t worker,
+                                                         const DoubtSocket& doubts) const;
   void run(const actors::MessageBlock& message);
-  void answer(const ChildProcess& child, Printed printed);
+  void answer(const ChildProcess& child, Printed printed, DoubtSocket& doubts);
   void fail(const std::string& why);
   void give_back(const std::string& shortage);
 

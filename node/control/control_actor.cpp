@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/observe/work_book.hpp"
 #include "base/text/suggest.hpp"
+#include "node/control/ledger_audit.hpp"
 #include "node/control/outbox_control.hpp"
 #include "node/control/pool_why.hpp"
 #include "node/control/state_control.hpp"
@@ -28,6 +30,36 @@ namespace {
 /// Actors for patterns that a node lists.
 constexpr std::uint32_t listed_max = 1'000;
 constexpr std::size_t awaited_max = 8;
+/// An interrupted thread runs again within this pause, unless the machine is overloaded.
+constexpr base::Duration audit_pause = std::chrono::milliseconds{5};
+
+/// Reads the ledger until it adds up, or `time_max` is over.
+Task<control::LedgerRow> audited_ledger(const NodeCore* core, actors::ActorSystem* system,
+                                        base::Duration time_max) {
+  const base::TimePoint end = system->clock().now() + time_max;
+  for (LedgerAudit audit;;) {
+    LedgerAudit::Reading reading{.before = system->quick_ledger()};
+    control::LedgerRow row = core->ledger();
+    reading.queued = row.in_flight;
+    reading.in_hand = system->core().observer().in_hand();
+    reading.after = system->quick_ledger();
+    audit.add(reading);
+    if (audit.has_proof() ||
+        (audit.readings() >= LedgerAudit::readings_min && system->clock().now() >= end)) {
+      row.balanced = !audit.has_lasting_difference();
+      std::uint64_t ended = row.delivered;
+      for (const control::ReasonCount& dead : row.dead) {
+        ended += dead.count;
+      }
+      // The figures of a balanced row add up, although the search has missed messages that moved.
+      row.in_flight =
+          row.balanced ? row.sent - std::min(row.sent, ended) : reading.queued + reading.in_hand;
+      co_return row;
+    }
+    actors::detail::Pause pause{audit_pause};
+    co_await pause;
+  }
+}
 /// A node asks each actor that should move.
 constexpr base::Duration plan_timeout = std::chrono::seconds{3};
 
@@ -393,7 +425,10 @@ Task<control::RebalanceReply> ControlActor::on(control::Rebalance message) {
 Task<control::LedgerReply> ControlActor::on(control::Ledger message) {
   control::LedgerReply reply;
   if (!message.cluster_wide) {
-    reply.nodes.push_back(core_->ledger());
+    // The node that has asked waits for figures_timeout.
+    auto auditing = audited_ledger(core_, &system(), figures_timeout / 4);
+    control::LedgerRow row = co_await std::move(auditing);
+    reply.nodes.push_back(std::move(row));
     co_return reply;
   }
   check_joined();

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "actors/message/ledger.hpp"
+
+namespace troupe::node {
+
+/// Tells a lost message from one that moves while a node counts (G5). A thread counts a message and
+/// moves it in two steps, so one reading proves no loss. Only a difference that lasts does.
+///
+/// Not thread-safe.
+class LedgerAudit {
+ public:
+  /// The parts are read in this order.
+  struct Reading {
+    actors::LedgerSnapshot before{};
+    std::uint64_t queued = 0;   ///< in mailboxes, or waiting for a name
+    std::uint64_t in_hand = 0;  ///< see Observer::count_in_hand()
+    actors::LedgerSnapshot after{};
+  };
+  /// Fewer readings show no difference that lasts.
+  static constexpr std::size_t readings_min = 4;
+
+  void add(const Reading& reading);
+
+  /// Whether a reading has added up exactly, so that no further one is needed.
+  [[nodiscard]] bool has_proof() const { return has_proof_; }
+  [[nodiscard]] std::size_t readings() const { return differences_.size(); }
+  [[nodiscard]] bool has_lasting_difference() const;
+
+ private:
+  /// What each reading shows at least. Positive: messages are missing. Negative: too many are
+  /// found.
+  std::vector<std::int64_t> differences_;
+  std::vector<std::int64_t> exact_differences_;  ///< of the readings during which no count changed
+  bool has_proof_ = false;
+};
+
+}  // namespace troupe::node
