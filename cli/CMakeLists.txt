@@ -4,7 +4,7 @@ endif()
 troupe_module(cli INTERNAL
   HEADERS
     arguments.hpp completion.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp
-    servers.hpp new/new_command.hpp new/project_files.hpp
+    secrets.hpp servers.hpp new/new_command.hpp new/project_files.hpp
     cluster/client_channel.hpp cluster/cluster.hpp
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp commands/work_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
@@ -40,6 +40,7 @@ troupe_module(cli INTERNAL
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
     payload/text_encoding.cpp payload/utf8_buffer.cpp commands/batch_jobs.cpp
     payload/table_header.cpp store/node_settings.cpp commands/command_ids.cpp
+    argument_values.cpp secrets.cpp commands/ledger_command.cpp commands/line_tally.cpp
   TESTS
     arguments.test.cpp completion.test.cpp help.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp
@@ -52,6 +53,7 @@ troupe_module(cli INTERNAL
     payload/cell_parser.test.cpp payload/json_splitter.test.cpp payload/payload_reader.test.cpp
     payload/row_splitter.test.cpp payload/table_columns.test.cpp payload/text_encoding.test.cpp
     payload/utf8_buffer.test.cpp store/release_check.test.cpp store/batch_check.test.cpp
+    argument_values.test.cpp secrets.test.cpp commands/line_tally.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe::client troupe::registry troupe::store troupe::transport
     nlohmann_json::nlohmann_json CLI11::CLI11 troupe_asio troupe_toml)

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/text/suggest.hpp"
+#include "cli/argument_values.hpp"
 #include "cli/help.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/servers.hpp"
@@ -173,9 +174,13 @@ class Parser {
     const bool starts_nodes = first_word(words) == "dev" || first_word(words) == "run";
     const auto end = starts_nodes ? std::ranges::find(words, "--") : words.end();
     dev_.arguments.assign(end == words.end() ? end : end + 1, words.end());
+    const auto own = with_values_apart(app_, {words.begin(), end});
+    if (!own.ok()) {
+      return own.error();
+    }
     try {
       // The last word comes first.
-      app_.parse(std::vector<std::string>{std::make_reverse_iterator(end), words.rend()});
+      app_.parse(std::vector<std::string>{own->rbegin(), own->rend()});
     } catch (const CLI::CallForHelp&) {
       return help_of(parsed_path());
     } catch (const CLI::CallForVersion&) {
@@ -184,7 +189,13 @@ class Parser {
       if (first_word(words) == "run" && end == words.end()) {
         return Arguments{{}, RunCommand{}};  // which says that it needs "--"
       }
-      return usage_problem(error, words);
+      // An empty value is the cause of what the library reports.
+      const auto values = check_values(app_, empty_rule());
+      return values.ok() ? usage_problem(error, words) : values.error();
+    }
+    auto warnings = check_values(app_, empty_rule());
+    if (!warnings.ok()) {
+      return warnings.error();
     }
     if (app_.got_subcommand("help")) {
       return help_of(help_path_);
@@ -193,11 +204,34 @@ class Parser {
     if (!settings.ok()) {
       return settings.error();
     }
-    submit_.has_timeout_flag = schedule_.jobs.has_timeout_flag = !given_.timeout.empty();
-    return Arguments{std::move(*settings), chosen_()};
+    submit_.has_timeout_flag = schedule_.jobs.has_timeout_flag = sub_.has_timeout_flag =
+        !given_.timeout.empty();
+    return Arguments{std::move(*settings), chosen_(), std::move(*warnings)};
   }
 
  private:
+  /// An empty value, as of a variable that is not set, must not choose a node, a store or all work.
+  /// These are the arguments for which it cannot.
+  [[nodiscard]] EmptyRule empty_rule() const {
+    return [this](const std::string& command, const std::string& name) {
+      const bool is_prefix = (name == "NAME" && (command == "ls" || command == "state ls")) ||
+                             (name == "SCHEDULE" && command == "schedule ls");
+      if (is_prefix) {
+        return WhenEmpty::lists_all;
+      }
+      if (name == "--keys" || name == "--timeout" || name == "--output" || name == "--by" ||
+          (name == "--data" && !store_.store.empty())) {
+        return WhenEmpty::is_ignored;
+      }
+      const bool is_whole_name = name == "NAME" && !(send_.name_from + ask_.name_from).empty();
+      const bool is_first_page = name == "--after" && command == "work ls";
+      // The commands say what is wrong with an empty payload.
+      return is_whole_name || is_first_page || name == "JSON" || name == "--args"
+                 ? WhenEmpty::is_a_value
+                 : WhenEmpty::is_refused;
+    };
+  }
+
   void global_options() {
     app_.add_option("-s,--server", given_.server,
                     "Nodes to try in order, separated by commas (127.0.0.1:7400)")
@@ -213,7 +247,7 @@ class Parser {
         ->type_name("TIME");
     app_.add_option("-o,--output", given_.format, "table, wide, json, jsonl, yaml or name")
         ->type_name("FORMAT");
-    app_.add_flag("-q,--quiet", given_.quiet, "Print only the result and errors");
+    app_.add_flag("-q,--quiet", given_.quiet, "Print only the result, errors and warnings");
   }
 
   using Make = std::function<Command()>;
@@ -255,8 +289,8 @@ class Parser {
         ->needs(lines)
         ->check(CLI::IsMember({"json", "csv", "tsv", "lines", "nul"}).description(""))
         ->type_name("FORM");
-    text_option(sub, "--input-field", input.field,
-                "For lines and nul: the field that each entry fills, such as file or n:int")
+    sub.add_option("--input-field", input.field,
+                   "For lines and nul: the field that each entry fills, such as file or n:int")
         ->needs(lines)
         ->option_text("FIELD");
   }
@@ -296,7 +330,8 @@ class Parser {
   void topic_commands() {
     auto& sub = add("sub", "Subscribe to a topic, and print its messages", [this] { return sub_; });
     place(sub, "TOPIC", sub_.topic, "The topic's name")->required();
-    sub.add_option("--count", sub_.count, "Exit after this number of messages")
+    sub.add_option("--count", sub_.count,
+                   "Exit after this number of messages. --timeout then limits the wait for each")
         ->check(CLI::Range(1, 1'000'000'000))
         ->option_text("COUNT");
 
@@ -408,14 +443,6 @@ class Parser {
     add_state("rm", "Delete the state, deliveries and reminders of a stopped actor", What::remove);
   }
 
-  /// An empty value, as of a variable that is not set, must not count as a missing option.
-  template <class Text>
-  static CLI::Option* text_option(CLI::App& sub, const char* name, Text& value, const char* about) {
-    return sub.add_option(name, value, about)->check([](const std::string& given) {
-      return given.empty() ? "it is empty" : "";
-    });
-  }
-
   /// What a batch and a schedule share.
   static void job_options(CLI::App& sub, SubmitCommand& jobs, const char* about_retention) {
     place(sub, "POOL", jobs.pool, "The pool's name")->required();
@@ -430,14 +457,14 @@ class Parser {
         ->option_text("COUNT");
     sub.add_flag("--free-stops", jobs.free_stops,
                  "A run that a drain or a worker's shutdown stops uses no attempt");
-    text_option(sub, "--backoff", jobs.backoff,
-                "The wait before the first retry (1s). It doubles, up to ten times this value")
+    sub.add_option("--backoff", jobs.backoff,
+                   "The wait before the first retry (1s). It doubles, up to ten times this value")
         ->type_name("TIME");
-    text_option(sub, "--attempt-timeout", jobs.attempt_timeout,
-                "The time limit of each attempt (none). --timeout does not limit jobs")
+    sub.add_option("--attempt-timeout", jobs.attempt_timeout,
+                   "The time limit of each attempt (none). --timeout does not limit jobs")
         ->type_name("TIME");
-    text_option(sub, "--start-within", jobs.start_within,
-                "Fail jobs that have not begun within this time of the batch's start (no limit)")
+    sub.add_option("--start-within", jobs.start_within,
+                   "Fail jobs that have not begun within this time of the batch's start (no limit)")
         ->type_name("TIME");
     sub.add_option("--running-max", jobs.running_max,
                    "Concurrency limit: maximum running jobs of the batch (0: no limit)")
@@ -446,10 +473,10 @@ class Parser {
     sub.add_option("--priority", jobs.priority, "From -128 to 127. Higher ones begin first (0)")
         ->check(CLI::Range(-128, 127))
         ->option_text("NUMBER");
-    text_option(sub, "--key", jobs.key,
-                "A label for filters. It prevents no duplicates (the batch's id)")
+    sub.add_option("--key", jobs.key,
+                   "A label for filters. It prevents no duplicates (the batch's id)")
         ->type_name("TEXT");
-    text_option(sub, "--retention", jobs.retention, about_retention)->type_name("TIME");
+    sub.add_option("--retention", jobs.retention, about_retention)->type_name("TIME");
     sub.add_flag("--allow-unhosted", jobs.allows_unhosted,
                  "Accept a pool that has never had a worker. The jobs wait, unchecked");
   }
@@ -469,7 +496,7 @@ class Parser {
     place(set, "CRON", schedule_.cron,
           "A cron expression in quotes: minute, hour, day of the month (L: last), month, weekday")
         ->required();
-    text_option(set, "--zone", schedule_.zone, "The time zone of CRON: Europe/Berlin (UTC)")
+    set.add_option("--zone", schedule_.zone, "The time zone of CRON: Europe/Berlin (UTC)")
         ->type_name("ZONE");
     set.add_flag("--overlap", schedule_.overlaps,
                  "Start a run even if the previous one has not finished");
@@ -490,18 +517,20 @@ class Parser {
         [this] { return submit_; }, work);
     job_options(submit, submit_, "How long results are kept after the last job ends (24h)");
     submit.add_flag("--wait", submit_.waits, "Then print the results, as 'troupe work wait' does");
-    text_option(submit, "--id", submit_.id,
-                "The batch's id (random). Repeating a submit with it adds no duplicates")
+    submit
+        .add_option("--id", submit_.id,
+                    "The batch's id (random). Repeating a submit with it adds no duplicates")
         ->type_name("TEXT");
     CLI::Option* delay =
-        text_option(submit, "--delay", submit_.delay, "Start after this delay: 30s, 1h, 7d")
+        submit.add_option("--delay", submit_.delay, "Start after this delay: 30s, 1h, 7d")
             ->type_name("TIME");
-    text_option(submit, "--start-at", submit_.start_at,
-                "Start at this time: '2027-01-04 03:00' (UTC)")
+    submit
+        .add_option("--start-at", submit_.start_at, "Start at this time: '2027-01-04 03:00' (UTC)")
         ->excludes(delay)
         ->type_name("TIME");
-    text_option(submit, "--after", submit_.after,
-                "Start when all jobs of this batch have succeeded; may be repeated")
+    submit
+        .add_option("--after", submit_.after,
+                    "Start when all jobs of this batch have succeeded; may be repeated")
         ->allow_extra_args(false)
         ->type_name("BATCH");
 
@@ -530,7 +559,7 @@ class Parser {
   void work_filters(CLI::App& sub) {
     const auto text = [&](const char* name, std::string& value, const char* type,
                           const char* about) {
-      text_option(sub, name, value, about)->type_name(type);
+      sub.add_option(name, value, about)->type_name(type);
     };
     place(sub, "ID", work_.ids, "Only the work with these ids");
     text("--kind", work_.kind, "WORK", "Only job, delivery or reminder");
@@ -562,7 +591,7 @@ class Parser {
     list.add_option("--after", work_.after,
                     "The next page: an id, or the cursor that the last page printed")
         ->type_name("ID");
-    text_option(list, "--batch", work_.batch, "Only this batch and its jobs, also the failed ones")
+    list.add_option("--batch", work_.batch, "Only this batch and its jobs, also the failed ones")
         ->excludes("--sender")
         ->type_name("BATCH");
     list.add_flag("--ended", work_.is_ended,
@@ -581,18 +610,18 @@ class Parser {
                   "In the totals, omit the pools that have only failed jobs");
     list.add_flag("--behind-failure", work_.is_behind_failure,
                   "List the batches that are blocked behind a failure, with the batch at fault");
-    text_option(list, "--node", work_.node, "Only jobs that run, have run or have failed there")
+    list.add_option("--node", work_.node, "Only jobs that run, have run or have failed there")
         ->type_name("NODE");
-    text_option(
-        list, "--since", work_.since,
-        "Only work added since 12h or '2026-12-28 22:00' (UTC). For finished jobs: ended since")
+    list.add_option(
+            "--since", work_.since,
+            "Only work added since 12h or '2026-12-28 22:00' (UTC). For finished jobs: ended since")
         ->type_name("TIME");
-    text_option(list, "--until", work_.until, "As --since, but up to this time")->type_name("TIME");
+    list.add_option("--until", work_.until, "As --since, but up to this time")->type_name("TIME");
   }
 
   void work_change_options(CLI::App& sub, const char* about_batch) {
     work_filters(sub);
-    text_option(sub, "--batch", work_.batch, about_batch)->type_name("BATCH");
+    sub.add_option("--batch", work_.batch, about_batch)->type_name("BATCH");
     sub.add_flag("--all", work_.all, "Without an id or a filter: all work of the cluster");
     sub.add_flag("--dry-run", work_.is_dry_run, "Only show what would change");
   }
@@ -620,7 +649,7 @@ class Parser {
     place(show, "ID", work_.ids, "An id that 'troupe work ls' shows, such as BATCH/INDEX")
         ->expected(1)
         ->allow_extra_args(false);
-    text_option(show, "--batch", work_.batch, "Show this batch instead")->type_name("BATCH");
+    show.add_option("--batch", work_.batch, "Show this batch instead")->type_name("BATCH");
 
     auto& retry = add_to(work, "retry", "Retry failing work now, or run failed jobs again", work_,
                          What::retry);
@@ -628,10 +657,10 @@ class Parser {
     const auto select_failed = [this] { work_.end_state = "failed"; };
     CLI::Option* failed = retry.add_flag_callback(
         "--failed", select_failed, "Run all permanently failed jobs of --pool again");
-    text_option(retry, "--since", work_.since, "Only jobs that have failed since: 12h, 2026-12-28")
+    retry.add_option("--since", work_.since, "Only jobs that have failed since: 12h, 2026-12-28")
         ->needs(failed)
         ->type_name("TIME");
-    text_option(retry, "--until", work_.until, "As --since, but up to this time")
+    retry.add_option("--until", work_.until, "As --since, but up to this time")
         ->needs(failed)
         ->type_name("TIME");
 
@@ -644,8 +673,9 @@ class Parser {
         ->description(
             "Select waiting work. Also cancels the running jobs of its batches, unless you add "
             "--only-matching");
-    text_option(cancel, "--prefix", work_.prefix,
-                "Cancel all batches whose ids have this prefix, such as a whole workflow")
+    cancel
+        .add_option("--prefix", work_.prefix,
+                    "Cancel all batches whose ids have this prefix, such as a whole workflow")
         ->excludes("--batch")
         ->type_name("BATCH");
     cancel
@@ -656,11 +686,11 @@ class Parser {
     auto& accept =
         add_to(work, "accept", "Dismiss failed jobs, and let later stages begin without them",
                work_, What::accept);
-    text_option(accept, "--batch", work_.batch, "The batch in which jobs have failed")
+    accept.add_option("--batch", work_.batch, "The batch in which jobs have failed")
         ->type_name("BATCH");
     failed =
         accept.add_flag_callback("--failed", select_failed, "Dismiss all failed jobs of --pool");
-    text_option(accept, "--receiver,--pool,--to", work_.receiver, "The pool, or a pattern")
+    accept.add_option("--receiver,--pool,--to", work_.receiver, "The pool, or a pattern")
         ->needs(failed)
         ->type_name("RECEIVER");
     accept.add_flag("--dry-run", work_.is_dry_run, "Only show what would change")->needs(failed);
@@ -682,7 +712,7 @@ class Parser {
                   What::pause),
           &add_to(work, "resume", "Resume a paused pool or batch", pool_, What::resume)}) {
       CLI::Option* pool = place(*sub, "POOL", pool_.pool, about_pool);
-      text_option(*sub, "--batch", pool_.batch, "This batch instead")
+      sub->add_option("--batch", pool_.batch, "This batch instead")
           ->excludes(pool)
           ->type_name("BATCH");
     }
@@ -690,11 +720,13 @@ class Parser {
                          "Override a pool's concurrency and rate limits, or show the overrides",
                          pool_, What::limit);
     place(limit, "POOL", pool_.pool, about_pool)->required();
-    text_option(limit, "--running", pool_.running,
-                "Maximum running jobs in the whole cluster. 0: no limit")
+    limit
+        .add_option("--running", pool_.running,
+                    "Maximum running jobs in the whole cluster. 0: no limit")
         ->type_name("COUNT");
-    text_option(limit, "--per-second", pool_.per_second,
-                "Maximum jobs that begin per second in the whole cluster. 0: no limit")
+    limit
+        .add_option("--per-second", pool_.per_second,
+                    "Maximum jobs that begin per second in the whole cluster. 0: no limit")
         ->type_name("RATE");
     limit.add_flag("--reset", pool_.resets, "Go back to the limits of the program");
   }
@@ -718,8 +750,9 @@ class Parser {
     out.add_flag("--skip-damaged", store_.skips_damaged, "Export what is left of a damaged store");
     place(add_store("import", "Restore an export into a new store", What::import_lines), "FILE",
           store_.file, "The export (standard input)");
-    text_option(add_store("check", "Read all of a store, and list its damage", What::check),
-                "--release", store_.release, "Also list what prevents a downgrade to this release")
+    add_store("check", "Read all of a store, and list its damage", What::check)
+        .add_option("--release", store_.release,
+                    "Also list what prevents a downgrade to this release")
         ->type_name("VERSION");
   }
 
@@ -968,6 +1001,19 @@ class Parser {
     return {};
   }
 
+  /// Other programs have a flag for each format.
+  static std::string advice_for_format(const std::vector<std::string>& words) {
+    for (const std::string& word : words) {
+      if (word == "--format" || word.starts_with("--format=")) {
+        return "-o chooses the format, as in -o json; ";
+      }
+      if (word.starts_with("--") && parse_format(word.substr(2)) && word != "--name") {
+        return "write -o " + word.substr(2) + "; ";
+      }
+    }
+    return {};
+  }
+
   [[nodiscard]] Problem usage_problem(const CLI::ParseError& error,
                                       const std::vector<std::string>& words) const {
     const auto chosen = app_.get_subcommands();
@@ -991,7 +1037,7 @@ class Parser {
       return {ExitCode::usage,
               path + ": " + (inner.empty() ? error.what() : inner + " must follow"),
               {},
-              "'" + command + " --help' shows how to call it"};
+              advice_for_format(words) + "'" + command + " --help' shows how to call it"};
     }
     const std::string word = first_word(words);
     if (word.empty()) {

@@ -200,6 +200,7 @@ struct EventsCommand {
 struct SubCommand {
   std::string topic;
   std::uint64_t count = 0;  ///< 0: without end
+  bool has_timeout_flag = false;  ///< TROUPE_TIMEOUT does not limit the wait for a message
 };
 struct PubCommand {
   std::string topic;
@@ -288,6 +289,7 @@ using Command =
 struct Arguments {
   Settings settings;
   Command command;
+  std::vector<std::string> warnings{};  ///< about values that were probably not meant
 };
 
 /// Returns the value of a variable, or nothing if it is not set.

@@ -162,9 +162,12 @@ void Output::done(std::string_view sentence, std::string_view name, const Value&
 
 void Output::note(std::string_view text) {
   if (!options_.quiet) {
-    notes_ << printable(text) << '\n';
-    notes_.flush();
+    alert(text);
   }
+}
+
+void Output::alert(std::string_view text) {
+  notes_ << printable(text) << '\n' << std::flush;
 }
 
 void Output::warn_once(const std::vector<std::string>& warnings) {
@@ -177,17 +180,20 @@ void Output::warn_once(const std::vector<std::string>& warnings) {
 
 void Output::problem(const Problem& problem, std::string_view place) {
   data_.flush();
+  const auto shown = [this](const std::string& text) {
+    return printable(without_secrets(text, options_.secrets));
+  };
   const bool colored = options_.has_colored_notes;
   notes_ << options_.error_prefix << (colored ? red : "") << "error: " << (colored ? plain : "");
   if (!place.empty()) {
     notes_ << place << ": ";
   }
-  notes_ << printable(problem.what) << '\n';
+  notes_ << shown(problem.what) << '\n';
   if (!problem.why.empty()) {
-    notes_ << options_.error_prefix << "  why: " << printable(problem.why) << '\n';
+    notes_ << options_.error_prefix << "  why: " << shown(problem.why) << '\n';
   }
   if (!problem.todo.empty()) {
-    notes_ << options_.error_prefix << "  try: " << printable(problem.todo) << '\n';
+    notes_ << options_.error_prefix << "  try: " << shown(problem.todo) << '\n';
   }
   notes_.flush();
 }

@@ -8,6 +8,7 @@
 
 #include "cli/payload/json.hpp"
 #include "cli/problem.hpp"
+#include "cli/secrets.hpp"
 
 namespace troupe::cli {
 
@@ -45,6 +46,7 @@ struct OutputOptions {
 
   [[nodiscard]] bool has_tables() const { return format == Format::table || format == Format::wide; }
   std::string_view error_prefix{};  ///< before each line of a problem, for systemd's journal
+  std::vector<Secret> secrets{};    ///< no problem shows them
 };
 
 /// Writes results to one stream and all else to the other. Not thread-safe. The streams outlive it.
@@ -61,6 +63,8 @@ class Output {
   void done(std::string_view sentence, std::string_view name, const Value& value);
   /// Prints progress for the user, unless -q is set.
   void note(std::string_view text);
+  /// As note(), but also with -q: something is lost or left out, or was probably not meant.
+  void alert(std::string_view text);
   /// Prints each warning that it has not printed before, also with -q.
   void warn_once(const std::vector<std::string>& warnings);
   /// Prints three lines: what is wrong, why, and what to do. They begin with `place`, such as "line
@@ -76,6 +80,10 @@ class Output {
   [[nodiscard]] Output for_notes() const;
   /// Where a progress bar goes. Null with -q, and without a terminal.
   [[nodiscard]] std::ostream* terminal() const;
+  /// Whether done() prints its sentence or its value, and not just a name or nothing.
+  [[nodiscard]] bool shows_details() const {
+    return options_.has_tables() ? !options_.quiet : options_.format != Format::name;
+  }
   /// False once a result could not be written.
   [[nodiscard]] bool is_open() const;
 

@@ -16,6 +16,7 @@ struct Problem {
   std::string what;
   std::string why;   ///< may be empty
   std::string todo;  ///< may be empty
+  bool may_have_run = false;  ///< no reply came to a request that was sent
 };
 
 template <class T>

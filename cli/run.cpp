@@ -49,16 +49,43 @@ struct Runner {
   template <class Other>
   Done operator()(const Other& command) const {
     const auto cluster = world.connect(settings);
-    Context context{*cluster, world.clock, output, world.input, settings};
+    Context context{*cluster,          world.clock, output,
+                    world.input,       settings,    world.input_is_terminal,
+                    world.report_doubt};
     return run_command(command, context);
   }
 };
 
-OutputOptions output_options(const World& world, const Settings& settings) {
+std::vector<Secret> secrets_of(std::vector<std::string> words, const Checked<Arguments>& arguments,
+                               const World& world) {
+  for (const char* variable : {"TROUPE_SERVER", "TROUPE_KEYS", "TROUPE_STORE", "TROUPE_DATA"}) {
+    words.push_back(world.environment(variable).value_or(""));
+  }
+  std::vector<Secret> secrets = passwords_in(words);
+  // The other commands take ids, which their errors must show.
+  if (arguments.ok() && !std::holds_alternative<KeysCommand>(arguments->command)) {
+    words = {arguments->settings.keys, arguments->settings.cluster};
+    for (const std::string& server : arguments->settings.servers) {
+      const std::string address = servers_text({server});
+      words.push_back(address.substr(0, address.rfind(':')));
+    }
+  }
+  const std::vector<Secret> keys = key_texts_in(words);
+  secrets.insert(secrets.end(), keys.begin(), keys.end());
+  return secrets;
+}
+
+OutputOptions output_options(const World& world, const Settings& settings,
+                             std::vector<Secret> secrets) {
   const bool no_color = !world.environment("NO_COLOR").value_or("").empty();
-  return {settings.format, settings.quiet, world.data_is_terminal && !no_color,
-          world.notes_are_terminal && !no_color, world.data_is_terminal, world.notes_are_terminal,
-          world.error_prefix};
+  return {settings.format,
+          settings.quiet,
+          world.data_is_terminal && !no_color,
+          world.notes_are_terminal && !no_color,
+          world.data_is_terminal,
+          world.notes_are_terminal,
+          world.error_prefix,
+          std::move(secrets)};
 }
 
 }  // namespace
@@ -66,7 +93,11 @@ OutputOptions output_options(const World& world, const Settings& settings) {
 ExitCode run(const std::vector<std::string>& words, const World& world) {
   const auto arguments = parse_arguments(words, world.environment);
   const Settings settings = arguments.ok() ? arguments->settings : Settings{};
-  Output output{world.data, world.notes, output_options(world, settings)};
+  Output output{world.data, world.notes,
+                output_options(world, settings, secrets_of(words, arguments, world))};
+  if (arguments.ok()) {
+    output.warn_once(arguments->warnings);
+  }
   const Done done = arguments.ok() ? std::visit(Runner{world, settings, output}, arguments->command)
                                    : Done{arguments.error()};
   if (!done.ok()) {

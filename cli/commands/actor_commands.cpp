@@ -209,6 +209,9 @@ Done run_command(const SpawnCommand& command, Context& context) {
                                                                 .node = command.node,
                                                                 .args = std::move(*args),
                                                                 .respawn = command.respawn});
+  if (!command.args && (kind == nullptr || !kind->args.empty())) {
+    context.warn_of_unread_input("add --args - to use the input");
+  }
   if (!row.ok()) {
     Problem problem = row.error();
     const bool has_hint = problem.todo.starts_with("did you mean");

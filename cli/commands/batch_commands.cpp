@@ -151,7 +151,7 @@ void note_failed_jobs(const control::BatchStatus& status, const std::vector<std:
 
 void note_missing_jobs(const control::BatchStatus& status, Output& output) {
   if (status.is_cut_short) {
-    output.note(
+    output.alert(
         fmt::format("the batch was cancelled before all its jobs were submitted, so no batch "
                     "behind it begins: {}repeat its submit with --id={}",
                     status.is_cancelled ? "retry it, and " : "", shell_word(status.id)));

@@ -178,12 +178,14 @@ Done run_command(const DrainCommand& command, Context& context) {
   if (!drained.ok()) {
     return drained.error();
   }
-  context.output.done(
-      fmt::format("drained {} in {}: {} moved, {} lost{}{}", drained->node,
-                  duration_text(std::chrono::milliseconds{drained->duration_ms}), drained->moved,
-                  drained->lost, drained->names_left.empty() ? "" : ": ",
-                  fmt::join(drained->names_left, ", ")),
-      drained->node, to_value(*drained));
+  const std::string sentence = fmt::format(
+      "drained {} in {}: {} moved, {} lost{}{}", drained->node,
+      duration_text(std::chrono::milliseconds{drained->duration_ms}), drained->moved, drained->lost,
+      drained->names_left.empty() ? "" : ": ", fmt::join(drained->names_left, ", "));
+  context.output.done(sentence, drained->node, to_value(*drained));
+  if (drained->lost > 0 && !context.output.shows_details()) {
+    context.output.alert(sentence);
+  }
   return drained->lost == 0 ? ExitCode::done : ExitCode::partly_done;
 }
 
@@ -255,42 +257,6 @@ Done run_command(const RebalanceCommand& command, Context& context) {
   report.value = to_value(*plan);
   context.output.report(report);
   return report_unanswered(plan->unanswered, context.output);
-}
-
-Done run_command(const LedgerCommand&, Context& context) {
-  const auto ledger = ask_control(context.asking(), control::Ledger{.cluster_wide = true});
-  if (!ledger.ok()) {
-    return ledger.error();
-  }
-  bool balanced = true;
-  Report report;
-  report.columns = {{"NODE"},       {"SENT", true}, {"DELIVERED", true}, {"IN-FLIGHT", true},
-                    {"DEAD", true}, {"BALANCED"},   {"REASONS"}};
-  for (const auto& node : ledger->nodes) {
-    std::uint64_t dead = 0;
-    std::string reasons;
-    for (const auto& one : node.dead) {
-      dead += one.count;
-      if (one.count > 0) {
-        reasons += fmt::format("{}{} {}", reasons.empty() ? "" : ", ", one.count, one.reason);
-      }
-    }
-    balanced = balanced && node.balanced;
-    report.names.push_back(node.node);
-    report.rows.push_back({node.node, std::to_string(node.sent), std::to_string(node.delivered),
-                           std::to_string(node.in_flight), std::to_string(dead),
-                           node.balanced ? "yes" : "NO", reasons.empty() ? "-" : reasons});
-  }
-  report.headline = balanced ? "every message is accounted for" : "the ledger does NOT balance";
-  report.value = Value::Object{{"nodes", *to_value(*ledger).find("nodes")}, {"balanced", balanced}};
-  context.output.report(report);
-  report_unanswered(ledger->unanswered, context.output);
-  if (!balanced) {
-    context.output.note(
-        "the counts are exact only while no message moves and no job runs: repeat this when the "
-        "node is idle");
-  }
-  return balanced ? ExitCode::done : ExitCode::negative;
 }
 
 }  // namespace troupe::cli

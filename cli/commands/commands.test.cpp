@@ -629,5 +629,57 @@ TEST(Version, NamesTheProtocolToo) {
             Value{std::int64_t{transport::protocol_version}});
 }
 
+TEST(Ledger, TakesNeitherAPassingDifferenceNorASilentNodeForALoss) {
+  Session session;
+  session.cluster.ledger.nodes = {{"n1", 10, 7, 1, {}, false}};
+  session.cluster.on_pause = [&] { session.cluster.ledger.nodes.at(0).balanced = true; };
+  EXPECT_EQ(session.run({"ledger"}), ExitCode::done);
+  session.cluster.ledger.nodes.push_back({.node = "n2"});
+  session.cluster.ledger.unanswered = {"n2"};
+  EXPECT_EQ(session.run({"ledger"}), ExitCode::partly_done);
+  EXPECT_FALSE(contains(session.out, "NOT") || contains(session.out, "every")) << session.out;
+  EXPECT_TRUE(contains(session.err, "n2 did not answer")) << session.err;
+  session.cluster.ledger.nodes.push_back({"n3", 10, 7, 1, {}, false});
+  session.cluster.status.members.at(2).version = "0.5.0";
+  EXPECT_EQ(session.run({"ledger"}), ExitCode::negative);
+  EXPECT_TRUE(contains(session.err, "n3 runs 0.5.0")) << session.err;
+}
+
+TEST(Sub, NamesMissedMessagesWhenQuietAndWaitsForItsCountOnlyUntilTheTimeoutFlag) {
+  Session session;
+  const base::TimePoint start = session.cluster.clock.now();
+  session.cluster.on_control = [&](const Request& request) {
+    const auto listen = base::from_wire<control::Listen>(request.body).value();
+    session.cluster.clock.advance(std::chrono::milliseconds{listen.wait_ms});
+    control::ListenReply reply{.next = "n"};
+    if (session.cluster.clock.now() - start > std::chrono::minutes{1}) {
+      reply = {{{"n", "Said", {}}}, 78, "n"};
+    }
+    return testing::reply_with(reply);
+  };
+  EXPECT_EQ(session.run({"sub", "news", "--count", "1", "--timeout", "3s"}), ExitCode::try_again);
+  EXPECT_EQ(session.cluster.clock.now() - start, std::chrono::seconds{3});
+  session.environment["TROUPE_TIMEOUT"] = "3s";
+  EXPECT_EQ(session.run({"sub", "news", "--count", "1", "-q"}), ExitCode::done);
+  EXPECT_EQ(session.err, "messages missed: 78\n");
+}
+
+TEST(Drain, NamesItsLossesAlsoWhenQuiet) {
+  Session session;
+  session.cluster.drained = {"n3", 398, 2, 12800};
+  EXPECT_EQ(session.run({"node", "drain", "n3", "-q"}), ExitCode::partly_done);
+  EXPECT_EQ(session.out, "");
+  EXPECT_TRUE(contains(session.err, "2 lost")) << session.err;
+}
+
+TEST(Work, NamesEachIdThatMatchesNothing) {
+  WorkSession session;
+  for (const char* verb : {"cancel", "retry", "ls"}) {
+    EXPECT_EQ(session.run({"work", verb, "a@1.1", "typo/3", "a@1.2", "b@1.1", "-q"}),
+              ExitCode::done);
+    EXPECT_EQ(session.err, "warning: no work matches the id typo/3\n") << verb;
+  }
+}
+
 }  // namespace
 }  // namespace troupe::cli

@@ -144,7 +144,7 @@ Done list_ended_jobs(const WorkCommand& command, Context& context) {
   }
   output.flush();
   for (const std::string& sentence : ended->omitted) {
-    output.note(sentence);
+    output.alert(sentence);
   }
   if (!ended->next.empty()) {
     output.note("for the next page, add --after " + shell_word(ended->next));

@@ -1,15 +1,22 @@
 #pragma once
 
+#include <algorithm>
+
 #include "cli/commands/commands.hpp"
 
 namespace troupe::cli {
 
 /// Asks for what comes after `request.after`, and moves that on. Once a node has answered, it tries
-/// again while none can be reached.
+/// again while none can be reached, but not after `until`.
 template <class Request>
-[[nodiscard]] Checked<typename Request::Reply> ask_for_more(Request& request, Context& context) {
+[[nodiscard]] Checked<typename Request::Reply> ask_for_more(
+    Request& request, Context& context, base::TimePoint until = base::time_never) {
   constexpr std::chrono::milliseconds wait{2'000};
   request.wait_ms = request.after.empty() ? 0 : wait.count();
+  if (until != base::time_never) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - context.clock.now());
+    request.wait_ms = std::clamp<std::int64_t>(left.count(), 0, request.wait_ms);
+  }
   Asking asking = context.asking();
   asking.timeout += std::chrono::milliseconds{request.wait_ms};
   for (bool is_first = true;; is_first = false) {
@@ -19,7 +26,8 @@ template <class Request>
       return reply;
     }
     const ExitCode code = reply.error().code;
-    if (request.after.empty() || (code != ExitCode::unreachable && code != ExitCode::try_again)) {
+    if (request.after.empty() || context.clock.now() >= until ||
+        (code != ExitCode::unreachable && code != ExitCode::try_again)) {
       return reply;
     }
     if (is_first) {

@@ -114,6 +114,10 @@ Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
     bar.clear();
     context.output.note(text);
   };
+  terms.note_loss = [&](const std::string& text) {
+    bar.clear();
+    context.output.alert(text);
+  };
   std::uint64_t count = 0;
   const std::istream::pos_type start = input.tellg();
   const bool is_file = start != std::istream::pos_type{-1};
@@ -127,7 +131,7 @@ Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
       return checked;
     }
     bar.expect(std::exchange(count, 0));
-    terms.note = {};
+    terms.note = terms.note_loss = {};
     input.clear();
     input.seekg(start);
   }

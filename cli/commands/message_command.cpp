@@ -1,3 +1,6 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <chrono>
 #include <cstring>
@@ -8,7 +11,9 @@
 #include "base/wire/message.hpp"
 #include "base/wire/record.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/commands/line_tally.hpp"
 #include "cli/commands/ordered_sender.hpp"
+#include "cli/commands/parting_note.hpp"
 #include "cli/commands/receiver.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
@@ -242,18 +247,62 @@ Done print_answer(const Letter& letter, Context& context) {
   return ExitCode::done;
 }
 
-using PlacedLetters = std::vector<std::pair<std::string, Checked<Letter>>>;
+using LineFate = LineTally::Fate;
+
+LineFate fate_of(const Checked<Letter>& letter) {
+  if (!letter.ok()) {
+    return letter.error().code == ExitCode::unreachable ? LineFate::not_sent : LineFate::failed;
+  }
+  const base::Result<Answer>& answer = letter->posting.answer;
+  if (!answer.ok()) {
+    return LineFate::not_sent;
+  }
+  if (const auto* failure = std::get_if<Failure>(&*answer)) {
+    if (failure->kind == FailureKind::may_have_run) {
+      return LineFate::in_doubt;
+    }
+    const bool is_unsent =
+        failure->kind == FailureKind::not_run && failure->outcome == base::Outcome::node_lost;
+    return is_unsent ? LineFate::not_sent : LineFate::failed;
+  }
+  const auto* receipt = std::get_if<base::Outcome>(&*answer);
+  return receipt == nullptr || *receipt == base::Outcome::accepted ? LineFate::done
+                                                                   : LineFate::failed;
+}
+
+/// Prints the answer. If this program runs for a job, the job must not send an unsafe message again
+/// without using an attempt.
+Done finish_letter(const Checked<Letter>& letter, Context& context) {
+  if (!letter.ok()) {
+    return letter.error();
+  }
+  Done done = print_answer(*letter, context);
+  const LineFate fate = fate_of(letter);
+  // The handler of a stream has run, also if the stream breaks.
+  if (!done.ok() && !letter->posting.may_repeat &&
+      (fate == LineFate::in_doubt || fate == LineFate::done)) {
+    context.note_doubt();
+  }
+  return done;
+}
+
+struct PlacedLetter {
+  std::string place;
+  std::size_t number = 0;  ///< see PayloadReader::number()
+  Checked<Letter> letter;
+};
 
 /// Waits for one line, and adds those that have arrived behind it.
-PlacedLetters read_batch(PayloadReader& lines, LetterWriter& writer, std::size_t count_max) {
-  PlacedLetters batch;
+std::vector<PlacedLetter> read_batch(PayloadReader& lines, LetterWriter& writer,
+                                     std::size_t count_max) {
+  std::vector<PlacedLetter> batch;
   for (std::size_t bytes = 0; batch.size() < count_max && bytes < batch_bytes_max;) {
     auto line = lines.next(batch.empty() ? PayloadReader::Wait::yes : PayloadReader::Wait::no);
     if (!line) {
       break;
     }
-    const Checked<Letter>& letter =
-        batch.emplace_back(lines.place(), writer.write(std::move(*line))).second;
+    batch.push_back({lines.place(), lines.number(), writer.write(std::move(*line))});
+    const Checked<Letter>& letter = batch.back().letter;
     bytes += letter.ok() ? letter->posting.request.body.size() : 0;
     if (letter.ok() ? letter->is_stream || letter->holds_next_line
                     : letter.error().code == ExitCode::unreachable) {
@@ -263,49 +312,78 @@ PlacedLetters read_batch(PayloadReader& lines, LetterWriter& writer, std::size_t
   return batch;
 }
 
+/// Returns how many lines the next batch may have.
+std::size_t send_batch(std::vector<PlacedLetter>& batch, OrderedSender& sender, std::size_t window,
+                       const Context& context) {
+  std::vector<Posting*> postings;
+  for (PlacedLetter& line : batch) {
+    if (line.letter.ok()) {
+      postings.push_back(&line.letter->posting);
+    }
+  }
+  const base::TimePoint start = context.clock.now();
+  sender.send(postings);
+  // No line may use up its time behind the others.
+  const bool is_quick = context.clock.now() - start < context.settings.timeout / 16;
+  return is_quick ? std::max(window, 2 * postings.size()) : window / 2;
+}
+
 /// Sends one message for each line. Continues after a line that failed, unless the connection is
-/// lost.
+/// lost. After any early end, it says what has become of each line.
 Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::istream& input,
                    Context& context) {
   PayloadReader lines{input, writer.terms_of_lines()};
   OrderedSender sender{context, OrderedSender::WhenFull::wait};
+  LineTally tally;
+  const auto account = [&](std::size_t first_open, std::size_t last_open) {
+    return tally.account(
+        {lines.is_by_line() ? "line" : "element", command.wants_reply ? "handled" : "accepted"},
+        first_open, last_open);
+  };
+  const PartingNote parting{PartingNote::ClosedPipe::parts};
+  const auto prepare_parting = [&](std::size_t first_open, std::size_t last_open) {
+    parting.renew(
+        [&] { return fmt::format("\n{}\n", fmt::join(account(first_open, last_open), "\n")); });
+  };
+  prepare_parting(0, 0);
   const std::size_t window_max = command.in_flight > 0 ? command.in_flight : lines_in_flight_default;
   std::size_t delivered = 0;
   ExitCode failed = ExitCode::done;
   for (std::size_t window = 1; failed != ExitCode::unreachable;) {
-    PlacedLetters batch = read_batch(lines, writer, window);
+    std::vector<PlacedLetter> batch = read_batch(lines, writer, window);
     if (batch.empty()) {
       break;
     }
-    std::vector<Posting*> postings;
-    for (auto& [place, letter] : batch) {
-      if (letter.ok()) {
-        postings.push_back(&letter->posting);
-      }
+    prepare_parting(batch.front().number, batch.back().number);
+    window = std::clamp<std::size_t>(send_batch(batch, sender, window, context), 1, window_max);
+    // Before the answers are printed, which may block, or end the program.
+    for (const PlacedLetter& line : batch) {
+      tally.add(line.number, fate_of(line.letter));
     }
-    const base::TimePoint start = context.clock.now();
-    sender.send(postings);
-    // No line may use up its time behind the others.
-    const bool is_quick = context.clock.now() - start < context.settings.timeout / 16;
-    window = std::clamp<std::size_t>(is_quick ? std::max(window, 2 * postings.size()) : window / 2, 1,
-                                     window_max);
-    for (const auto& [place, letter] : batch) {
-      const Done done = letter.ok() ? print_answer(*letter, context) : letter.error();
-      if (done.ok()) {
+    prepare_parting(0, 0);
+    for (const PlacedLetter& line : batch) {
+      if (const Done done = finish_letter(line.letter, context); done.ok()) {
         ++delivered;
       } else {
-        context.output.problem(done.error(), place);
+        context.output.problem(done.error(), line.place);
         failed = done.error().code;
       }
     }
     context.output.flush();
   }
+  const int input_error = errno;
+  if (failed == ExitCode::unreachable || input.bad() || lines.has_stopped()) {
+    for (const std::string& line : account(0, 0)) {
+      context.output.alert(line);
+    }
+  }
   if (input.bad()) {
-    return Problem{ExitCode::input_file, "cannot read line " + std::to_string(lines.lines_read() + 1),
-                   std::strerror(errno), "give a file or a pipe with one JSON object on each line"};
+    return Problem{
+        ExitCode::input_file, "cannot read line " + std::to_string(lines.lines_read() + 1),
+        std::strerror(input_error), "give a file or a pipe with one JSON object on each line"};
   }
   if (lines.is_empty()) {
-    context.output.note("warning: the input is empty, so nothing was sent");
+    context.output.alert("warning: the input is empty, so nothing was sent");
   }
   return failed == ExitCode::done || delivered == 0 ? failed : ExitCode::partly_done;
 }
@@ -346,7 +424,11 @@ Done run_command(const MessageCommand& command, Context& context) {
     return letter.error();
   }
   OrderedSender{context, OrderedSender::WhenFull::fail}.send({&letter->posting});
-  return print_answer(*letter, context);
+  // Only now, so that the writer of a pipe has had time.
+  if (!command.payload && may_have_fields(writer.known_receiver().structs, command.message)) {
+    context.warn_of_unread_input("add - to send the input, or '{}' for the defaults");
+  }
+  return finish_letter(letter, context);
 }
 
 }  // namespace troupe::cli

@@ -311,5 +311,90 @@ TEST(Send, WithoutAClusterIsUnreachable) {
             "  try: start one with 'trouped' or 'troupe dev', or name another with -s HOST:PORT\n");
 }
 
+TEST(Ask, SaysWhatHasBecomeOfEachLineAfterAnEarlyEnd) {
+  Session session;
+  session.cluster.on_message = [&](const Request& /*unused*/) -> Answer {
+    if (session.cluster.messages.size() < 3) {
+      return base::Bytes{};
+    }
+    session.cluster.connection_errors.assign(9, {base::Errc::unavailable, "gone"});
+    return Failure{FailureKind::may_have_run, base::Outcome::node_lost, "gone"};
+  };
+  const std::vector<std::string> words{"ask",         "hits", "Increment", "--each-line",
+                                       "--in-flight", "1",    "-q"};
+  EXPECT_EQ(session.run(words, "{}\n{}\n{x\n{}\n{}\n{}\n"), ExitCode::partly_done);
+  EXPECT_TRUE(
+      session.err.ends_with("  handled: lines 1-2\n  failed: line 3\n  in doubt: line 4\n"
+                            "  not sent: line 5, and the rest after line 5\n"))
+      << session.err;
+}
+
+TEST(Send, CountsTheElementsOfAnArrayThatBreaksOff) {
+  Session session;
+  EXPECT_EQ(session.run({"send", "hits", "Increment", "--each-line"}, "[{}, {}, }, {}]\n"),
+            ExitCode::partly_done);
+  EXPECT_TRUE(contains(session.err, "accepted: elements 1-2\n")) << session.err;
+  EXPECT_TRUE(session.err.ends_with("not sent: the rest after element 3\n")) << session.err;
+  session.run({"send", "hits", "Increment", "--each-line"}, "{}\n{x\n{}\n");
+  EXPECT_FALSE(contains(session.err, "has stopped")) << session.err;
+}
+
+TEST(Ask, WarnsOfInputThatItDoesNotReadIfFieldsAreMissing) {
+  Session session;
+  session.cluster.on_control = [](const Request& /*unused*/) {
+    return reply_with(control::Published{});
+  };
+  session.cluster.on_message = [](const Request& /*unused*/) {
+    return reply_with(std::int64_t{12});
+  };
+  const auto warns = [&](std::vector<std::string> words, const std::string& input = "{}\n") {
+    words.emplace_back("-q");
+    EXPECT_EQ(session.run(words, input), ExitCode::done) << session.err;
+    return contains(session.err, "standard input is not read");
+  };
+  EXPECT_TRUE(warns({"ask", "hits", "Increment"}));
+  EXPECT_TRUE(warns({"send", "hits", "Increment"}));
+  EXPECT_TRUE(warns({"pub", "news", "Said"}));
+  EXPECT_TRUE(warns({"spawn", "counter", "--name", "new"}));
+  EXPECT_FALSE(warns({"ask", "hits", "Increment"}, ""));
+  EXPECT_FALSE(warns({"ask", "hits", "Increment", "{}"}));
+  EXPECT_FALSE(warns({"ask", "hits", "Get"}));
+  EXPECT_FALSE(warns({"pub", "news", "Get"}));
+  session.is_terminal = true;
+  EXPECT_FALSE(warns({"ask", "hits", "Increment"}));
+}
+
+TEST(Ask, TellsItsJobOnlyOfAnUnsafeMessageThatMayHaveRun) {
+  const auto doubts = [](FailureKind kind, const std::vector<std::string>& words) {
+    Session session;
+    session.cluster.on_control = [kind](const Request& /*unused*/) -> Answer {
+      return Failure{kind, base::Outcome::expired, "late"};
+    };
+    session.cluster.on_message = session.cluster.on_control;
+    EXPECT_EQ(session.run(words, "{}\n"), ExitCode::try_again) << session.err;
+    return session.doubts;
+  };
+  for (const std::vector<std::string>& words :
+       std::vector<std::vector<std::string>>{{"ask", "hits", "Increment"},
+                                             {"ask", "hits", "Increment", "--each-line"},
+                                             {"ask", "hits", "Increment", "--trace"},
+                                             {"ask", "people", "Create"},
+                                             {"send", "hits", "Increment"},
+                                             {"pub", "news", "Said"}}) {
+    EXPECT_EQ(doubts(FailureKind::may_have_run, words), 1) << words.back();
+    EXPECT_EQ(doubts(FailureKind::not_run, words), 0) << words.back();
+  }
+  EXPECT_EQ(doubts(FailureKind::may_have_run, {"ask", "hits", "Get"}), 0);
+  EXPECT_EQ(doubts(FailureKind::may_have_run, {"ask", "people", "Create", R"({"email": "a"})"}), 0);
+}
+
+TEST(Send, NamesWhatItLeavesOutAlsoWhenQuiet) {
+  Session session;
+  session.run({"send", "hits", "Increment", "--each-line", "-q"}, "by,remark\n1,a\n");
+  EXPECT_TRUE(contains(session.err, "left out: remark")) << session.err;
+  session.run({"send", "hits", "Increment", "--each-line", "-q"});
+  EXPECT_TRUE(contains(session.err, "the input is empty")) << session.err;
+}
+
 }  // namespace
 }  // namespace troupe::cli

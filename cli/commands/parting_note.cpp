@@ -8,7 +8,7 @@ namespace troupe::cli {
 
 namespace {
 
-constexpr std::array<int, 2> parting_signals{SIGINT, SIGTERM};
+constexpr std::array<int, 4> parting_signals{SIGINT, SIGTERM, SIGHUP, SIGPIPE};
 
 /// A handler of signals has no arguments of ours, and may run on any thread.
 struct Parting {
@@ -45,14 +45,15 @@ void on_parting_signal(int signal) {
 
 }  // namespace
 
-PartingNote::PartingNote() {
+PartingNote::PartingNote(ClosedPipe closed_pipe) {
   parting_state.size = 0;
   struct sigaction action{};
   action.sa_handler = on_parting_signal;
   action.sa_flags = SA_RESTART;
   for (std::size_t at = 0; at < parting_signals.size(); ++at) {
     sigaction(parting_signals.at(at), nullptr, &former_.at(at));
-    if (former_.at(at).sa_handler != SIG_IGN) {  // as for a job in the background
+    const bool parts = parting_signals.at(at) != SIGPIPE || closed_pipe == ClosedPipe::parts;
+    if (parts && former_.at(at).sa_handler != SIG_IGN) {  // as for a job in the background
       sigaction(parting_signals.at(at), &action, nullptr);
     }
   }

@@ -7,12 +7,16 @@
 
 namespace troupe::cli {
 
-/// While it lives, SIGINT and SIGTERM write a text to standard error before they end the program.
+/// While it lives, SIGINT, SIGTERM and SIGHUP write a text to standard error before they end the
+/// program.
 ///
 /// Not thread-safe. A process has at most one at a time.
 class PartingNote {
  public:
-  PartingNote();
+  /// What SIGPIPE does, as after `| head`. A command that only reads has nothing to say then.
+  enum class ClosedPipe : bool { is_silent, parts };
+
+  explicit PartingNote(ClosedPipe closed_pipe = ClosedPipe::is_silent);
   ~PartingNote();
   PartingNote(const PartingNote&) = delete;
   PartingNote& operator=(const PartingNote&) = delete;
@@ -22,7 +26,7 @@ class PartingNote {
   void renew(const std::function<std::string()>& step) const;
 
  private:
-  std::array<struct sigaction, 2> former_{};
+  std::array<struct sigaction, 4> former_{};
 };
 
 }  // namespace troupe::cli

@@ -99,7 +99,7 @@ std::string steering_sentence(const PoolCommand& command, const control::PoolSte
 void warn_of_unknown_pool(const PoolCommand& command, const control::PoolRule& rule,
                           const Context& context) {
   const std::string advice = advice_for_receiver(command.pool, context);
-  context.output.note(
+  context.output.alert(
       fmt::format("warning: no node hosts '{}', and no job or worker waits for it{}{}",
                   command.pool, advice.empty() ? "" : "; ", advice));
   if (rule != control::PoolRule{rule.pool} && command.what != PoolVerb::resume) {

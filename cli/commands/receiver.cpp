@@ -76,6 +76,11 @@ Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& a
                   is_pool(kind)};
 }
 
+bool may_have_fields(const Structs& structs, const std::string& message) {
+  const auto schema = std::ranges::find(structs, message, &base::StructSchema::name);
+  return schema == structs.end() || !schema->fields.empty();
+}
+
 Checked<void> check_input_options(const InputOptions& options) {
   if (!options.field.empty() && !options.is_list()) {
     return Problem{ExitCode::usage, "--input-field needs --input-format lines or nul",
@@ -87,7 +92,8 @@ Checked<void> check_input_options(const InputOptions& options) {
 InputTerms input_terms(const Receiver& receiver, const std::string& source, Output& output) {
   InputTerms terms{.file = source.starts_with('@') ? source.substr(1) : "",
                    .fits = receiver.fits,
-                   .note = [&output](const std::string& text) { output.note(text); }};
+                   .note = [&output](const std::string& text) { output.note(text); },
+                   .note_loss = [&output](const std::string& text) { output.alert(text); }};
   for (const base::StructSchema& schema : receiver.structs) {
     if (schema.name == receiver.message.name) {
       terms.fields = schema.fields;

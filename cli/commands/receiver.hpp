@@ -31,4 +31,7 @@ struct Receiver {
 [[nodiscard]] InputTerms input_terms(const Receiver& receiver, const std::string& source,
                                      Output& output);
 
+/// False only if the structs describe this message, and it has no field.
+[[nodiscard]] bool may_have_fields(const Structs& structs, const std::string& message);
+
 }  // namespace troupe::cli

@@ -30,7 +30,7 @@ Checked<void> print_raw_reply(const std::string& batch, const control::BatchResu
                    reply.error().context, "leave --raw out, to get it as MessagePack"};
   }
   if (!result.why.empty()) {
-    output.note("the job " + id + " has a warning: " + result.why);
+    output.alert("the job " + id + " has a warning: " + result.why);
   }
   const std::string* const text = reply->text();
   std::string line = text != nullptr ? *text : to_json(*reply);
@@ -74,8 +74,8 @@ class OrderedResults {
   [[nodiscard]] ExitCode finish(const control::BatchStatus& status) const {
     note_missing_jobs(status, output_);
     if (accepted_ > 0) {
-      output_.note(fmt::format("batch {}: an operator has accepted {} without a reply", command_.id,
-                               jobs_text(accepted_)));
+      output_.alert(fmt::format("batch {}: an operator has accepted {} without a reply",
+                                command_.id, jobs_text(accepted_)));
     }
     if (!has_failed_) {
       return status.is_cut_short && command_.limit == 0 ? ExitCode::partly_done : ExitCode::done;

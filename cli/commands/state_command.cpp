@@ -56,9 +56,9 @@ Done get_state(const StateCommand& command, Context& context) {
   }
   context.output.flush();
   for (const std::string& field : state->cut_fields) {
-    context.output.note((command.is_exact ? "the large map '" + field + "' is left out"
-                                          : "'" + field + "' has more items than these") +
-                        "; 'troupe store export' shows all");
+    context.output.alert((command.is_exact ? "the large map '" + field + "' is left out"
+                                           : "'" + field + "' has more items than these") +
+                         "; 'troupe store export' shows all");
   }
   for (const control::DeliveryRow& row : state->pending.deliveries) {
     context.output.note("delivery: " + name_text(delivery_text(row)));
@@ -139,9 +139,9 @@ Done set_state(const StateCommand& command, Context& context) {
   context.output.done("set the state of " + command.name, command.name, to_value(*set));
   context.output.flush();
   for (const std::string& field : set->unknown_fields) {
-    context.output.note("warning: the class of " + command.name + " has no field '" + field +
-                        "', so its value is stored but not used. If that is a typo, the intended "
-                        "field has its initial value now: set the state again");
+    context.output.alert("warning: the class of " + command.name + " has no field '" + field +
+                         "', so its value is stored but not used. If that is a typo, the intended "
+                         "field has its initial value now: set the state again");
   }
   return ExitCode::done;
 }
@@ -162,6 +162,10 @@ Done run_command(const StateCommand& command, Context& context) {
           "deleted the state of " + command.name +
               (erased->had_work ? ", and its unfinished work: waiting deliveries and reminders are dropped" : ""),
           command.name, to_value(*erased));
+      if (erased->had_work && !context.output.shows_details()) {
+        context.output.alert("the waiting deliveries and reminders of " + command.name +
+                             " are dropped");
+      }
       return ExitCode::done;
     }
   }

@@ -174,14 +174,14 @@ class StateListing {
     }
     for (const FieldFilter& filter : filters_) {
       if (scanned_ > 0 && !filter.has_met_field()) {
-        output_.note(fmt::format("none of {} states has a field '{}'; a StoredMap is not searched",
-                                 scanned_, filter.path()));
+        output_.alert(fmt::format("none of {} states has a field '{}'; a StoredMap is not searched",
+                                  scanned_, filter.path()));
       }
     }
     for (const std::string& path : command_.shown) {
       if (shown_ > 0 && !met_paths_.contains(path)) {
-        output_.note(fmt::format("none of {} states has a field '{}'; a StoredMap is not shown",
-                                 shown_, name_text(path)));
+        output_.alert(fmt::format("none of {} states has a field '{}'; a StoredMap is not shown",
+                                  shown_, name_text(path)));
       }
     }
   }

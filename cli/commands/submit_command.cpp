@@ -181,7 +181,7 @@ void note_past_start(const control::BatchPlan& plan, const Context& context) {
   } else if (plan.start_within > base::Duration{} && *plan.start_at <= now - plan.start_within) {
     effect = "and so has --start-within: the jobs that have not begun end as not_started";
   }
-  context.output.note(
+  context.output.alert(
       fmt::format("--start-at {} has passed, {}", moment_text(plan.start_at), effect));
 }
 
@@ -226,7 +226,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
     note_past_start(plan, context);
   }
   if (status.size == 0 && !status.is_cancelled) {
-    context.output.note(
+    context.output.alert(
         "warning: the input is empty. A batch without jobs succeeds, and those behind it begin; "
         "check the program that wrote the input");
   }

@@ -1,6 +1,10 @@
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "cli/commands/following.hpp"
+#include "cli/commands/receiver.hpp"
+#include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
 #include "cli/payload/payload_source.hpp"
 
@@ -47,9 +51,20 @@ Done run_command(const SubCommand& command, Context& context) {
   if (command.topic.find('*') != std::string::npos) {
     output.note("* is no wildcard: only the topic with exactly this name is heard");
   }
+  const bool is_limited = command.has_timeout_flag && command.count > 0;
+  if (command.has_timeout_flag && !is_limited) {
+    output.note("without --count, --timeout limits only the wait for a node");
+  }
   std::uint64_t printed = 0;
+  base::TimePoint until = base::time_never;
   for (bool is_first = true; output.is_open(); is_first = false) {
-    const auto reply = ask_for_more(request, context);
+    if (context.clock.now() >= until) {
+      return Problem{ExitCode::try_again,
+                     "no message came in " + duration_text(context.settings.timeout),
+                     fmt::format("{} of {} have come", printed, command.count),
+                     "wait longer with --timeout, or leave it out"};
+    }
+    const auto reply = ask_for_more(request, context, until);
     if (!reply.ok()) {
       return reply.error();
     }
@@ -57,8 +72,8 @@ Done run_command(const SubCommand& command, Context& context) {
       output.note("listening to " + command.topic);
     }
     if (reply->missed != 0) {
-      output.note(reply->missed < 0 ? "messages may have been missed"
-                                    : "messages missed: " + std::to_string(reply->missed));
+      output.alert(reply->missed < 0 ? "messages may have been missed"
+                                     : "messages missed: " + std::to_string(reply->missed));
     }
     for (const control::HeardMessage& heard : reply->messages) {
       print_heard(heard, output);
@@ -67,6 +82,9 @@ Done run_command(const SubCommand& command, Context& context) {
       }
     }
     output.flush();
+    if (is_limited && (is_first || !reply->messages.empty())) {
+      until = context.clock.now() + context.settings.timeout;
+    }
   }
   return ExitCode::done;
 }
@@ -88,7 +106,16 @@ Done run_command(const PubCommand& command, Context& context) {
   }
   const auto published = ask_control(
       context.asking(), control::Publish{command.topic, command.message, std::move(*body)});
+  const auto has_no_fields = [&](const control::KindRow& kind) {
+    return !may_have_fields(kind.structs, command.message);
+  };
+  if (!command.payload && std::ranges::none_of(types->kinds, has_no_fields)) {
+    context.warn_of_unread_input("add - to publish the input, or '{}' for the defaults");
+  }
   if (!published.ok()) {
+    if (published.error().may_have_run) {
+      context.note_doubt();
+    }
     return published.error();
   }
   context.output.done("published " + command.message + " to " + command.topic, command.topic,

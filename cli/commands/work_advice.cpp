@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "actors/state/job_id.hpp"
 #include "base/text/suggest.hpp"
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/schedule_text.hpp"
@@ -157,6 +159,38 @@ std::string advice_for_receiver(const std::string& name, const Context& context)
   }
   const std::string as_batch = advice_for_batch_as_name(name, context);
   return as_batch.empty() ? base::did_you_mean(name, names) : as_batch;
+}
+
+std::vector<std::string> ids_without_match(const control::WorkFilter& filter,
+                                           const Context& context) {
+  const WorkAsking work{context};
+  control::ListWork request{
+      .filter = filter, .limit = control::work_rows_max, .wait_ms = work.wait_ms};
+  std::set<std::string> found;
+  for (bool has_more = true; has_more; has_more = !request.after.empty()) {
+    const auto page = ask_control(work.asking, request);
+    if (!page.ok() || !page->unanswered.empty() || !page->unknown.empty()) {
+      return {};
+    }
+    for (const control::WorkRow& row : page->rows) {
+      found.insert({row.id, row.job});
+    }
+    request.after = page->next;
+  }
+  std::vector<std::string> missing;
+  for (const std::string& id : filter.ids) {
+    const auto of_batch = actors::BatchJobId::parse(id);
+    if (!(of_batch && found.contains(of_batch->text())) && found.insert(id).second) {
+      missing.push_back(id);
+    }
+  }
+  return missing;
+}
+
+void warn_of_ids(const std::vector<std::string>& without_match, Output& output) {
+  for (const std::string& id : without_match) {
+    output.alert("warning: no work matches the id " + shell_word(id));
+  }
 }
 
 void note_similar_names(const WorkCommand& command, const Context& context) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "cli/commands/commands.hpp"
 
@@ -17,6 +18,12 @@ namespace troupe::cli {
                                             const Context& context);
 /// For a name that may be no pool or receiver. Empty if it is one, or resembles none.
 [[nodiscard]] std::string advice_for_receiver(const std::string& name, const Context& context);
+
+/// The ids of the filter that select no work. Empty if that is not certain.
+[[nodiscard]] std::vector<std::string> ids_without_match(const control::WorkFilter& filter,
+                                                         const Context& context);
+/// Names such ids, also with -q.
+void warn_of_ids(const std::vector<std::string>& without_match, Output& output);
 
 /// For a filter that matches nothing: notes the names in it that look mistyped.
 void note_similar_names(const WorkCommand& command, const Context& context);

@@ -83,10 +83,10 @@ void note_removed_schedules(const control::WorkChanged& planned, const char* ver
     }
   }
   for (const std::string& id : ids) {
-    output.note(fmt::format("{} the schedule {}", verb, id));
+    output.alert(fmt::format("{} the schedule {}", verb, id));
   }
   if (planned.schedules > ids.size()) {
-    output.note(fmt::format("{} {} more schedules", verb, planned.schedules - ids.size()));
+    output.alert(fmt::format("{} {} more schedules", verb, planned.schedules - ids.size()));
   }
   if (!ids.empty()) {
     output.note("with --kind job or --kind delivery, a cancel leaves schedules alone");
@@ -96,7 +96,7 @@ void note_removed_schedules(const control::WorkChanged& planned, const char* ver
 /// Who empties a queue does not think of schedules, and nothing lists them once they are gone.
 Checked<void> announce_schedules(control::CancelWork request, const Context& context) {
   control::WorkFilter& filter = request.filter;
-  if (context.settings.quiet || !filter.ids.empty() || !filter.batch.empty() ||
+  if (!filter.ids.empty() || !filter.batch.empty() ||
       (!filter.kind.empty() && filter.kind != "reminder")) {
     return {};
   }
@@ -219,6 +219,9 @@ Done change_work(const WorkCommand& command, const control::WorkFilter& filter, 
       return std::move(*problem);
     }
   }
+  // The reply has only counts, and cancelled work is in no list afterwards.
+  const std::vector<std::string> without_match =
+      filter.ids.size() > 1 ? ids_without_match(filter, context) : std::vector<std::string>{};
   auto result = send_change(command, filter, context);
   if (!result.ok() && result.error().code == ExitCode::not_allowed &&
       command.what != WorkVerb::run && !filter.ids.empty() &&
@@ -230,11 +233,15 @@ Done change_work(const WorkCommand& command, const control::WorkFilter& filter, 
   }
   if (!command.ids.empty() && result->matched == 0 && result->unanswered.empty() &&
       result->unknown.empty()) {
-    return Problem{ExitCode::unknown, "no work with such an id matches",
+    return Problem{ExitCode::unknown,
+                   fmt::format("no work with such an id matches: {}", fmt::join(command.ids, ", ")),
                    "it may have ended; then only the job of a batch can run again",
                    "'troupe work ls' shows the work that is left"};
   }
   print_change(command, *result, context.output);
+  if (result->matched < filter.ids.size()) {
+    warn_of_ids(without_match, context.output);
+  }
   advise_after_change(command, filter, *result, context);
   return report_gaps(result->unanswered, result->unknown, context.output);
 }

@@ -416,17 +416,21 @@ Done list_open_work(const WorkCommand& command, control::WorkFilter filter, Cont
     output.report({.value = page_value(*page, around)});
   }
   output.flush();
+  // For a single id, the empty list says it.
+  if (command.ids.size() > 1) {
+    warn_of_ids(ids_without_match(request->filter, context), output);
+  }
   for (const std::string& remark :
        counts_remarks(page->age_ms, page->partial, page->missing_index)) {
     output.note(remark);
   }
   // A next page would pass over the senders that a partial one has not read.
   if (page->is_partial) {
-    output.note(fmt::format("{} come from a sample of the senders. For all of them, add --limit {}",
-                            page->has_true_totals
-                                ? "the sums count all jobs; rows, last failures and other sums"
-                                : "the rows and sums are partial: they",
-                            work_rows_in_table));
+    output.alert(fmt::format(
+        "{} come from a sample of the senders. For all of them, add --limit {}",
+        page->has_true_totals ? "the sums count all jobs; rows, last failures and other sums"
+                              : "the rows and sums are partial: they",
+        work_rows_in_table));
   } else if (!page->next.empty()) {
     output.note("for the next page, add --after " + page->next);
   }

@@ -32,6 +32,8 @@ struct InputTerms {
   std::function<void(const std::string&)> note{};
   InputOptions options{};
   Lookahead lookahead = Lookahead::none;
+  /// Gets the notes about data that is left out. If it is empty, `note` gets them.
+  std::function<void(const std::string&)> note_loss{};
 
   /// Null unless the message has exactly one field.
   [[nodiscard]] const base::FieldSchema* only_field() const {

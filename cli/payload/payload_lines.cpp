@@ -20,6 +20,7 @@ std::optional<Checked<std::string>> PayloadLines::next(Wait wait) {
   }
   ++number_;
   if (read->is_endless) {
+    has_stopped_ = true;
     return Problem{ExitCode::payload, "the line has no end, so the rest is not read",
                    "a message has at most 16 MiB", "write one JSON object on each line"};
   }

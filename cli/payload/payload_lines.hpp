@@ -26,6 +26,8 @@ class PayloadLines {
   [[nodiscard]] std::size_t number() const { return number_; }
   /// Whether the end of the input has ended the last line.
   [[nodiscard]] bool is_at_end() const { return source_.eof(); }
+  /// Whether a line without an end has kept it from reading the rest.
+  [[nodiscard]] bool has_stopped() const { return has_stopped_; }
   [[nodiscard]] bool has_guessed_utf16() const { return buffer_.has_guessed_utf16(); }
 
  private:
@@ -35,6 +37,7 @@ class PayloadLines {
   std::istream& source_;  ///< one of the two streams above
   LineReader lines_;
   std::size_t number_ = 0;
+  bool has_stopped_ = false;
 };
 
 }  // namespace troupe::cli

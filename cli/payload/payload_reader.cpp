@@ -178,7 +178,7 @@ void PayloadReader::begin_form() {
     return;
   }
   if (form_.has_title) {
-    note("this is the header; the lines above it are left out as a title");
+    note_loss("this is the header; the lines above it are left out as a title");
   } else if (terms_.only_field() != nullptr && form_.header.size() == 1 &&
              !ColumnTitle{form_.header.front()}.type && !is_declared_table(head_texts_, terms_)) {
     note("this is read as a header. If it is a value, add --input-format lines");
@@ -331,8 +331,8 @@ Checked<void> PayloadReader::bind_columns(const Cells& row) {
          base::abridged(columns->untyped_names()) + ". For a number, write NAME:int or NAME:float");
   }
   if (!columns->unused_names().empty()) {
-    note("these columns are no fields, and are left out: " +
-         base::abridged(columns->unused_names()));
+    note_loss("these columns are no fields, and are left out: " +
+              base::abridged(columns->unused_names()));
   }
   columns_ = std::move(*columns);
   return {};
@@ -350,7 +350,7 @@ Checked<Value> PayloadReader::payload_of_row(const Cells& row) {
   }
   if (payload.ok() && !terms_.fields) {  // otherwise the check against the fields warns
     for (const std::string& warning : columns_->take_warnings(*payload)) {
-      note("warning: " + warning);
+      note_loss("warning: " + warning);
     }
   }
   return payload;
@@ -383,8 +383,16 @@ PayloadReader::Next PayloadReader::end() {
 }
 
 Problem PayloadReader::stop(Problem problem) {
-  is_over_ = true;
+  is_over_ = has_stopped_ = true;
   return problem;
+}
+
+void PayloadReader::note_loss(const std::string& text) const {
+  if (terms_.note_loss) {
+    terms_.note_loss(place() + ": " + text);
+  } else {
+    note(text);
+  }
 }
 
 void PayloadReader::note(const std::string& text) const {

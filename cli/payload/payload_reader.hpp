@@ -33,6 +33,12 @@ class PayloadReader {
   /// Where the last payload or problem began, such as "a.csv, line 7".
   [[nodiscard]] std::string place() const;
   [[nodiscard]] std::size_t lines_read() const { return lines_.number(); }
+  /// What tells the last payload or problem from the others: its line, or else its count from 1.
+  [[nodiscard]] std::size_t number() const { return is_by_line() ? number_ : count_; }
+  /// False if a line may hold several payloads.
+  [[nodiscard]] bool is_by_line() const { return kind_ != InputForm::Kind::json_values; }
+  /// Whether a problem has kept it from reading the rest.
+  [[nodiscard]] bool has_stopped() const { return has_stopped_ || lines_.has_stopped(); }
   /// Whether next() has given nothing so far.
   [[nodiscard]] bool is_empty() const { return count_ == 0; }
 
@@ -60,6 +66,7 @@ class PayloadReader {
   Next end();
   Problem stop(Problem problem);
   void note(const std::string& text) const;
+  void note_loss(const std::string& text) const;
 
   InputTerms terms_;
   PayloadLines lines_;
@@ -78,6 +85,7 @@ class PayloadReader {
   bool has_row_numbers_ = false;  ///< the header has no cell for them
   bool has_noted_doubt_ = false;  ///< about the form of the rows
   bool is_over_ = false;
+  bool has_stopped_ = false;
 };
 
 }  // namespace troupe::cli

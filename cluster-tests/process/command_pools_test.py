@@ -153,6 +153,46 @@ class CommandPools(ChildrenTest):
         self.assertEqual(self.run_one(node, "exit", code=65, file="other")["reason"], "refused")
         self.assertEqual(self.run_one(node, "exit", code=75, file="seen")["reply"], "")
 
+    def test_a_job_uses_its_attempt_if_its_unsafe_ask_may_have_run(self):
+        # A pool without fields does not say that its message is idempotent.
+        Path("pay").write_text(
+            'test -e "$1" && exit 0; touch "$1"\n'
+            f'exec {PROGRAMS}/troupe ask "$1" Run "$2" --timeout 1s 2>/dev/null\n'
+        )
+        node = self.start(
+            "pay=sh pay {to} {json}",
+            "unsafe=sleep 600",
+            "safe=sleep {seconds}",
+            flags=["--pool-option", "pay.later-delay=1ms"],
+        )
+        unsafe = self.run_one(node, "pay", to="unsafe", json="{}")
+        self.assertEqual(unsafe["reason"], "attempts_used")
+        self.assertIn("may have run, and is not safe to repeat: sh exited with 75", unsafe["why"])
+        safe = self.run_one(node, "pay", to="safe", json='{"seconds": "600"}')
+        self.assertEqual(safe["reply"], "")
+
+    def test_the_ledger_balances_while_a_job_runs(self):
+        node = self.start("naps=sleep 600")
+        node.command("work", "submit", "naps", "Run", "{}").check_returncode()
+        self.await_count("sleep", 1)
+        ledger = node.command("ledger")
+        self.assertEqual(ledger.returncode, 0, ledger.stdout)
+
+    def test_an_interrupted_import_says_which_lines_were_handled(self):
+        Path("step").write_text('touch "$1"; case $1 in slow*) exec sleep 600;; esac')
+        node = self.start("steps=sh step {name}", flags=["--pool-option", "steps.workers=5"])
+        ask = [PROGRAMS / "troupe", "-s", node.address(), "--timeout", "10m", "ask", "steps", "Run"]
+        for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGPIPE:
+            Path("lines").write_text(f"a\nb\nslow{number}\nc\n")
+            line = ["env", "--default-signal", *ask, "--each-line", "@lines", "-q"]
+            with subprocess.Popen(line, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as asker:
+                self.await_file(f"slow{number}")
+                asker.send_signal(number)
+                account = asker.communicate()[1].decode()
+            self.assertEqual(asker.returncode, -number)
+            for part in "handled: lines 1-2", "in doubt: line 3", "not sent: the rest after line 3":
+                self.assertIn(part, account)
+
     def test_a_command_that_prints_without_end_is_cut_off(self):
         node = self.start("output=yes", "errors=sh -c 'yes >&2'")
         for pool, limit in (
