@@ -298,7 +298,7 @@ Runnable::After ActorCell::run(Turn turn) {
     // The next message is probably still in the cache of the sender's core.
     __builtin_prefetch(message->next.load(std::memory_order_relaxed), 1);
     // Only the plain mailbox keeps a message until its handler has returned.
-    const CountedInHand counted{peek_message() == &*message ? nullptr : &system().observer()};
+    const CountedInHand counted{message.is_in_mailbox() ? nullptr : &system().observer()};
     handle_message(message);
   }
 }

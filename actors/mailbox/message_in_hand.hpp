@@ -26,6 +26,7 @@ class MessageInHand {
   MessageInHand& operator=(const MessageInHand&) = delete;
 
   explicit operator bool() const { return block_ != nullptr; }
+  [[nodiscard]] bool is_in_mailbox() const { return mailbox_ != nullptr; }
   MessageBlock& operator*() const { return *block_; }
   MessageBlock* operator->() const { return block_; }
 
