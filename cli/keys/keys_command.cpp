@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <functional>
 #include <optional>
 #include <set>
@@ -242,6 +243,18 @@ class KeyEditor {
   Output& output_;
 };
 
+/// Writing through the link would let whoever owns the folder direct root to any file.
+void warn_of_linked_list(const KeyFolder& folder, Output& output) {
+  const std::string path = folder.path() + "/allow";
+  std::error_code failure;
+  const std::filesystem::path target = std::filesystem::read_symlink(path, failure);
+  if (!failure) {
+    output.warn_once({fmt::format("{0} is a link to {1}, and a change replaces that link. A node "
+                                  "that reads {1} keeps the old keys until you copy {0} there",
+                                  path, target.string())});
+  }
+}
+
 Done init(const KeyFolder& folder, Output& output) {
   if (!folder.has_key(KeyFolder::cluster)) {
     if (!folder.read_allowed().value_or({}).keys().empty()) {
@@ -324,6 +337,9 @@ Done run_keys(const KeysCommand& command, const Settings& settings, Output& outp
   const auto allowed = folder.read_allowed();
   if (!allowed.ok()) {
     return problem_of_keys(allowed.error());
+  }
+  if (edits) {
+    warn_of_linked_list(folder, output);
   }
   if (command.what == What::rotate && is_step_of_rotation(command, folder)) {
     return rotate_cluster_key(command, folder, *allowed, output);

@@ -2,7 +2,10 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -143,6 +146,29 @@ TEST_F(KeysCommandTest, LosesNoChangeOfCommandsThatRunTogether) {
   for (int editor = 0; editor < editors; ++editor) {
     EXPECT_EQ(allowed("kept" + std::to_string(editor)), "admin kept" + std::to_string(editor));
   }
+}
+
+TEST_F(KeysCommandTest, DoesNotWaitForAScriptThatLocksTheFolder) {
+  ASSERT_EQ(run({"init"}), ExitCode::done);
+  const auto files = [this] {
+    return std::distance(std::filesystem::directory_iterator{folder.path()}, {});
+  };
+  const auto before = files();
+  const int held = ::open(folder.path().c_str(), O_RDONLY | O_CLOEXEC);
+  ASSERT_EQ(::flock(held, LOCK_EX), 0);
+  EXPECT_EQ(run({"rotate", "admin"}), ExitCode::done) << session.err;
+  ::close(held);
+  EXPECT_EQ(files(), before) << "no lock remains";
+}
+
+TEST_F(KeysCommandTest, WarnsThatTheTargetOfALinkKeepsARevokedKey) {
+  ASSERT_EQ(run({"init"}), ExitCode::done);
+  std::filesystem::rename(folder.path() + "/allow", folder.path() + "/shared");
+  std::filesystem::create_symlink("shared", folder.path() + "/allow");
+  ASSERT_EQ(run({"ls"}), ExitCode::done);
+  EXPECT_EQ(session.err, "");
+  ASSERT_EQ(run({"revoke", "admin", "-q"}), ExitCode::done);
+  EXPECT_THAT(session.err, HasSubstr("A node that reads shared keeps the old keys"));
 }
 
 TEST_F(KeysCommandTest, EndsAKeyInAllOfItsLines) {

@@ -26,6 +26,7 @@ using base::Error;
 constexpr const char* secret_suffix = ".key";
 constexpr const char* rotation_public = "/rotation.pub";
 constexpr const char* rotation_secret = "/rotation.secret";
+constexpr const char* edit_lock = "/.troupe-keys-lock";
 constexpr std::size_t file_bytes_max = 16U << 20U;
 constexpr mode_t secret_mode = 0600;
 constexpr mode_t public_mode = 0644;
@@ -86,6 +87,7 @@ struct Owner {
   uid_t user = 0;
   gid_t group = 0;
   bool shares_secrets = false;  ///< with the group
+  bool has_only_folder = false;  ///< so no key shows that a node runs as this user
 };
 
 /// The owner for a new version of this file, so that its readers can still read it: the first who
@@ -101,7 +103,7 @@ Owner owner_for(const std::filesystem::path& path) {
     // The nodes may read the secrets of root through their group; see check_mode().
     const bool is_shared = S_ISREG(status.st_mode) && (status.st_mode & 0077) == group_may_read;
     if (status.st_uid != 0 || is_shared) {
-      return {status.st_uid, status.st_gid, status.st_uid == 0};
+      return {status.st_uid, status.st_gid, status.st_uid == 0, S_ISDIR(status.st_mode)};
     }
     root = root.value_or(Owner{0, status.st_gid});
   }
@@ -120,7 +122,8 @@ bool hand_over(int file, const std::string& path, mode_t mode) {
   const bool is_owned = ::fstat(file, &own) == 0 && own.st_uid == owner.user &&
                         (own.st_gid == owner.group || !owner.shares_secrets);
   return ::fchmod(file, owner.shares_secrets ? mode | group_may_read : mode) == 0 &&
-         (::fchown(file, owner.user, owner.group) == 0 || is_owned || mode == public_mode);
+         (::fchown(file, owner.user, owner.group) == 0 || is_owned || mode == public_mode ||
+          owner.has_only_folder);
 }
 
 base::Result<void> write_file(const std::string& path, const std::string& text, mode_t mode) {
@@ -141,6 +144,27 @@ base::Result<void> write_file(const std::string& path, const std::string& text, 
                  "cannot write " + path + ": " + std::strerror(is_written ? errno : reason)};
   }
   return {};
+}
+
+/// Creates it if need be. Returns -1 with errno on a failure.
+int open_lock_file(const std::string& path) {
+  for (;;) {
+    int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, public_mode);
+    if (file >= 0) {
+      (void)::fchmod(file, public_mode);  // the owner of the keys may have to wait for root
+    }
+    if (file >= 0 || errno != EEXIST) {
+      return file;
+    }
+    // NFS locks only a file that is open for writing.
+    file = ::open(path.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+    if (file < 0 && errno != ENOENT) {
+      file = ::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    }
+    if (file >= 0 || errno != ENOENT) {
+      return file;
+    }
+  }
 }
 
 /// The text without blanks at its end.
@@ -177,18 +201,35 @@ std::string KeyFolder::path_of(std::string_view name) const {
 }
 
 base::Result<KeyFolder::Lock> KeyFolder::lock() const {
-  // The folder itself, because a file for the lock would be copied along with the keys.
-  const int folder = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0 || TEMP_FAILURE_RETRY(::flock(folder, LOCK_EX)) != 0) {
-    const int reason = errno;
-    if (folder >= 0) {
-      ::close(folder);
-    }
-    return Error{reason == ENOENT ? Errc::not_found : Errc::refused,
-                 (folder < 0 ? "cannot read " : "cannot lock ") + path_ + ": " +
-                     std::strerror(reason)};
+  // Not the folder itself, which a script may hold with flock(1) while it waits for this command.
+  // The file exists only during an edit, so that it is not copied along with the keys.
+  const std::string path = path_ + edit_lock;
+  if (::faccessat(AT_FDCWD, path_.c_str(), W_OK, AT_EACCESS) != 0 &&
+      (errno == EACCES || errno == EROFS)) {
+    return Lock{};  // this process can change nothing there
   }
-  return Lock{nullptr, [folder](void*) { ::close(folder); }};
+  for (;;) {
+    const int file = open_lock_file(path);
+    struct stat held {};
+    if (file < 0 || TEMP_FAILURE_RETRY(::flock(file, LOCK_EX)) != 0 || ::fstat(file, &held) != 0) {
+      const int reason = errno;
+      if (file >= 0) {
+        ::close(file);
+      }
+      const bool is_no_folder = reason == ENOENT || reason == ENOTDIR;
+      return Error{reason == ENOENT ? Errc::not_found : Errc::refused,
+                   (is_no_folder ? "cannot read " + path_ : "cannot lock " + path) + ": " +
+                       std::strerror(reason)};
+    }
+    if (struct stat present {}; ::lstat(path.c_str(), &present) == 0 &&
+                                present.st_dev == held.st_dev && present.st_ino == held.st_ino) {
+      return Lock{nullptr, [file, path](void*) {
+                    (void)::unlink(path.c_str());
+                    ::close(file);
+                  }};
+    }
+    ::close(file);  // the editor before this one has removed it
+  }
 }
 
 base::Result<void> KeyFolder::create() const {

@@ -2,12 +2,16 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <linux/capability.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
 #include <filesystem>
 #include <fstream>
+#include <thread>
 
 namespace troupe::transport {
 namespace {
@@ -129,6 +133,19 @@ TEST_F(KeyFolderTest, KeepsTheOwnerOfTheKeys) {
     EXPECT_EQ(status_of("/n3.key"), (std::pair<uid_t, gid_t>{0, nodes}));
     EXPECT_EQ(mode_of("/n3.key"), 0640U);
   }
+}
+
+// As in a container without capabilities, whose volume belongs to a user of the host.
+TEST_F(KeyFolderTest, WritesIntoAnotherUsersFolderIfRootCannotGiveFilesAway) {
+  (void)(::chown(folder.path().c_str(), 65534, 65534) == 0);
+  std::jthread{[this] {  // each thread has capabilities of its own
+    __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+    std::array<__user_cap_data_struct, 2> rights{};
+    ASSERT_EQ(::syscall(SYS_capget, &header, rights.data()), 0);
+    rights[0].effective &= ~(1U << CAP_CHOWN);
+    ASSERT_EQ(::syscall(SYS_capset, &header, rights.data()), 0);
+    EXPECT_TRUE(folder.write_key("admin", make_key_pair()).ok());
+  }}.join();
 }
 
 }  // namespace
