@@ -3,6 +3,8 @@
 import itertools
 import json
 import re
+import subprocess
+import sys
 import unittest
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -192,6 +194,26 @@ class Limits(StoreTest):
             page = self.control(shop, "ReadStream", reader=page["reader"])
             items += len(page["items"])
         self.assertEqual(items, 600)
+
+    def test_a_reply_that_repeats_a_foreign_handle_opens_no_stream(self) -> None:
+        keys("add", "parrot", "operate", "mirror:Echo")
+        other = self.start("n2", *self.flags, "--seeds", self.node.address())
+        self.node.command("--keys=keys", "wait", "--for", "nodes=2").check_returncode()
+        code = "import sys, troupe\n"
+        code += "troupe.Client(sys.argv[1], keys='keys', patience=60).work('mirror', Echo=dict)"
+        worker = self.enterContext(subprocess.Popen([sys.executable, "-c", code, other.address()]))
+        self.addCleanup(worker.kill)
+        eventually(
+            lambda: self.node.command("--keys=keys", "ask", "mirror", "Echo", "{}").returncode == 0,
+            "the worker",
+        )
+        shop = self.client("shop")
+        handle = shop.ask("till/mine", "Draw", {"count": 3}, timeout=60)
+        stream = protocol.PACKERS.pack(handle)
+        self.assertEqual(self.client("parrot").ask("mirror", "Echo", handle, timeout=60), handle)
+        for node in (self.node, other):
+            self.assert_refused(self.client("parrot", node), "ReadStream", stream=stream)
+        self.assertTrue(self.control(shop, "ReadStream", stream=stream)["items"])
 
     def test_ids_reach_only_the_jobs_of_allowed_batches(self) -> None:
         admin, shop = self.client("admin"), self.client("shop")

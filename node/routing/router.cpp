@@ -361,8 +361,8 @@ actors::ReplyAddress Router::reply_address(const Source& from, const Recipient& 
                                        : system_.clock().now() + client_timeout_default;
   const RequestUse use = use_of_request(recipient.name, recipient.to.type);
   const bool is_watched = use == RequestUse::work || use == RequestUse::stream;
-  return {&system_.requests(),
-          from.asks->open({number}, deadline, is_watched, {use, recipient.name, message.body()})};
+  const ClientRequest request{use, recipient.name, message.body(), recipient.to.type};
+  return {&system_.requests(), from.asks->open({number}, deadline, is_watched, request)};
 }
 
 bool Router::on_message(const Source& from, const Recipient& recipient, const base::Record& record,

@@ -9,6 +9,7 @@
 #include "protocol/control_protocol.hpp"
 #include "protocol/count_frames.hpp"
 #include "node/routing/peer/peer_replies.hpp"
+#include "node/routing/peer/stream_check.hpp"
 #include "node/routing/peer/stream_grants.hpp"
 #include "protocol/turned_away.hpp"
 #include "protocol/stream_protocol.hpp"
@@ -112,14 +113,46 @@ base::ActorId ClientAsks::open(base::ActorId request, base::TimePoint deadline, 
     }
     ++count(use);
   }
-  requests.call_when_ready(own, [self = shared_from_this(), own, request, use](auto&& reply) {
+  const std::uint32_t type = what.type;
+  requests.call_when_ready(own, [self = shared_from_this(), own, request, use, type](auto&& reply) {
     if (reply->kind == actors::BlockKind::failure && self->goes_elsewhere(reply, use)) {
       reply = actors::failure_envelope(self->leaving_error());
     }
     reply->target = request;
-    self->answer(own, *reply, use);
+    if (use == RequestUse::message && self->grants_ != nullptr) {
+      self->grant_and_answer(own, std::forward<decltype(reply)>(reply), type);
+    } else {
+      self->answer(own, *reply, use);
+    }
   });
   return own;
+}
+
+void ClientAsks::grant_and_answer(base::ActorId own, actors::Envelope reply, std::uint32_t type) {
+  const bool is_in_doubt = reply->kind == actors::BlockKind::reply && reply->type == nullptr &&
+                           reply->shape() == 0 && !text_of_stream(reply->body()).empty();
+  if (!is_in_doubt) {
+    grants_->note_reply(link_->peer().key_name, *reply);
+    answer(own, *reply, RequestUse::message);
+    return;
+  }
+  std::string name;
+  {
+    const base::MutexLock lock{mutex_};
+    const Open* const open = open_.find(own.value);
+    if (open == nullptr) {
+      return;  // the client is gone
+    }
+    name = open->name;
+  }
+  const auto held = std::make_shared<actors::Envelope>(std::move(reply));
+  check_reply_is_stream(system_.handle(), std::move(name), type,
+                        [self = shared_from_this(), own, held](bool is_stream) {
+                          if (is_stream) {
+                            self->grants_->note_reply(self->link_->peer().key_name, **held);
+                          }
+                          self->answer(own, **held, RequestUse::message);
+                        });
 }
 
 /// A node that leaves gives up the messages for which it finds no next holder. The node that
@@ -154,8 +187,6 @@ void ClientAsks::answer(base::ActorId own, const actors::MessageBlock& reply, Re
         grants_->note_reader(link_->peer().key_name, reader);
       }
     }
-  } else if (use == RequestUse::message && grants_ != nullptr) {
-    grants_->note_reply(link_->peer().key_name, reply);
   }
   // It stays open until its answer is in the link, or last_records() would say that it has not run.
   const bool is_sent = PeerReplies::send_to_client(reply, *link_);

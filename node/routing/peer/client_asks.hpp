@@ -35,6 +35,7 @@ struct ClientRequest {
   RequestUse use = RequestUse::message;
   std::string_view name{};
   base::ByteView body{};
+  std::uint32_t type = 0;
 };
 
 /// The open requests of one client. Each opens a request of this node, so that nothing remains when
@@ -97,6 +98,9 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
   [[nodiscard]] bool goes_elsewhere(const actors::Envelope& failure, RequestUse use)
       TROUPE_EXCLUDES(mutex_);
   void answer(base::ActorId own, const actors::MessageBlock& reply, RequestUse use)
+      TROUPE_EXCLUDES(mutex_);
+  /// Answers a key with patterns, after the grant for a stream that the reply names.
+  void grant_and_answer(base::ActorId own, actors::Envelope reply, std::uint32_t type)
       TROUPE_EXCLUDES(mutex_);
   void fail(std::uint64_t number, actors::AskError error);
   [[nodiscard]] actors::AskError leaving_error() const;

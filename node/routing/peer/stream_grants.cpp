@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <tuple>
-
 #include "actors/patterns/reply_stream.hpp"
+#include "node/routing/peer/stream_check.hpp"
 
 namespace troupe::node {
 
@@ -12,24 +11,6 @@ namespace {
 
 /// The reply that names a stream may wait for a slow client for as long again.
 constexpr base::Duration grant_kept = 2 * actors::stream_open_max;
-/// A reference has the names of a node and of an actor, and two numbers.
-constexpr std::size_t stream_bytes_max = 512;
-
-/// An actors::Stream as it travels. A client may encode it anew, so its bytes do not identify it.
-struct EncodedSource {
-  std::tuple<std::string, std::uint64_t, std::uint64_t, std::string> source;
-  TROUPE_MESSAGE(EncodedSource, source)
-};
-
-/// Empty if these bytes are no stream.
-std::string text_of_stream(base::ByteView body) {
-  if (body.size() > stream_bytes_max) {
-    return {};
-  }
-  const EncodedSource stream = base::from_wire<EncodedSource>(body).value_or({});
-  const auto& [node, incarnation, actor, name] = stream.source;
-  return actor == 0 ? "" : fmt::format("stream {} {} {} {}", node, incarnation, actor, name);
-}
 
 std::string text_of_reader(std::uint64_t reader) {
   return fmt::format("reader {}", reader);
@@ -38,7 +19,7 @@ std::string text_of_reader(std::uint64_t reader) {
 }  // namespace
 
 void StreamGrants::note_reply(const std::string& key, const actors::MessageBlock& reply) {
-  // A reply that another node has encoded by name has no shape, so only its bytes can tell.
+  // A reply that was encoded by name has no shape. ClientAsks has checked its declared type.
   const bool may_be_stream = reply.shape() == base::fingerprint_of<actors::detail::AnyStream>() ||
                              (reply.type == nullptr && reply.shape() == 0);
   if (reply.kind != actors::BlockKind::reply || !may_be_stream) {
