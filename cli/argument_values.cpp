@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "cli/output.hpp"
+
 namespace troupe::cli {
 
 namespace {
@@ -28,6 +30,14 @@ const CLI::Option* flag_in_word(const CLI::App& command, const std::string& word
     }
   }
   return nullptr;
+}
+
+/// Also finds "-ojson" and "-shost:7400", but not a value that only begins with these letters.
+const CLI::Option* flag_in_value(const CLI::App& command, const std::string& word) {
+  const bool is_joined = (word.starts_with("-o") && parse_format(word.substr(2))) ||
+                         (word.starts_with("-s") && word.find(':') != std::string::npos &&
+                          word.find(' ') == std::string::npos);
+  return flag_in_word(command, is_joined ? word.substr(0, 2) : word);
 }
 
 Problem problem_of_value(const CLI::App& command, const std::string& what, std::string todo) {
@@ -78,7 +88,7 @@ Checked<std::vector<std::string>> with_values_apart(const CLI::App& program,
       apart.emplace_back();
     } else if (takes_value && equals == std::string::npos && word + 1 != words.end()) {
       apart.push_back(*++word);
-      if (const CLI::Option* const next = flag_in_word(*command, *word)) {
+      if (const CLI::Option* const next = flag_in_value(*command, *word)) {
         return problem_of_value(
             *command,
             fmt::format("{} has no value, because {} is a flag", flag->get_name(),

@@ -130,7 +130,7 @@ TEST(ArgumentValues, AreRefusedWhenEmptyInEachCommandExceptThese) {
 TEST(ArgumentValues, AreNeverTheNextFlag) {
   for (const Described& command : describe_all_commands()) {
     for (const std::string& option : command.options) {
-      for (const std::string& next : {std::string{"-q"}, std::string{"--timeout=1s"}, option}) {
+      for (const std::string& next : Words{"-q", "--timeout=1s", "-ojson", "-shost:7400", option}) {
         const auto arguments = parse_words(command.path + Words{option, next});
         ASSERT_FALSE(arguments.ok()) << command.name << " " << option << " " << next;
         EXPECT_NE(arguments.error().what.find(option + " has no value"), std::string::npos)
@@ -148,6 +148,7 @@ TEST(ArgumentValues, MayBeginWithADash) {
   EXPECT_EQ(submit.key, "--x=");
   EXPECT_EQ(submit.priority, -3);
   EXPECT_FALSE(submit.waits);
+  EXPECT_TRUE(parse_words(split_at_blanks("work submit p Go --id -old --key -sale")).ok());
   EXPECT_EQ(std::get<StopCommand>(parse_words({"stop", "--", "--keys="})->command).name, "--keys=");
   EXPECT_EQ(std::get<RunCommand>(parse_words({"run", "--", "a", "--keys=", ""})->command).words,
             (Words{"a", "--keys=", ""}));

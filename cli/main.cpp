@@ -19,10 +19,12 @@ std::optional<std::string> variable(const std::string& name) {
   return value ? std::optional<std::string>{value} : std::nullopt;
 }
 
+/// A handler of signals calls this too, so it must not allocate.
 void report_doubt_to_pool() {
   // It fails only if the run is over, and then there is no attempt to count.
-  if (const auto socket = variable(node::doubt_variable)) {
-    (void)node::report_doubt(*socket);
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets a variable
+  if (const char* const socket = std::getenv(node::doubt_variable)) {
+    (void)node::report_doubt(socket);
   }
 }
 

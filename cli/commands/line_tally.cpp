@@ -6,16 +6,17 @@
 
 namespace troupe::cli {
 
-void LineTally::add(std::size_t number, Fate fate) {
+void LineTally::add(std::size_t number, Fate fate, std::size_t more_lines) {
+  const std::size_t last = number + more_lines;
   Lines& lines = lines_.at(static_cast<std::size_t>(fate));
   if (fate == last_fate_ && !lines.ranges.empty() && lines.further == 0) {
-    lines.ranges.back().last = number;
+    lines.ranges.back().last = last;
   } else if (lines.ranges.size() < ranges_max) {
-    lines.ranges.push_back({number, number});
+    lines.ranges.push_back({number, last});
   } else {
     ++lines.further;
   }
-  last_ = std::max(last_, number);
+  last_ = std::max(last_, last);
   last_fate_ = fate;
 }
 

@@ -23,8 +23,9 @@ class LineTally {
     std::string done = "handled";
   };
 
-  /// A range takes in the numbers that are skipped, such as those of blank lines.
-  void add(std::size_t number, Fate fate);
+  /// A range takes in the numbers that are skipped, such as those of blank lines. A row of a table
+  /// may go on for `more_lines` behind its first one.
+  void add(std::size_t number, Fate fate, std::size_t more_lines = 0);
   /// A line of text for each fate, without line ends. The lines from `first_open` to `last_open`
   /// are on their way, unless these are 0.
   [[nodiscard]] std::vector<std::string> account(const Words& words, std::size_t first_open = 0,

@@ -289,7 +289,15 @@ Done finish_letter(const Checked<Letter>& letter, Context& context) {
 struct PlacedLetter {
   std::string place;
   std::size_t number = 0;  ///< see PayloadReader::number()
+  std::size_t more_lines = 0;
   Checked<Letter> letter;
+
+  [[nodiscard]] bool is_unsafe() const { return letter.ok() && !letter->posting.may_repeat; }
+  /// After it was sent. Such a line is handled only once its last item has come.
+  [[nodiscard]] bool has_open_stream() const {
+    return fate_of(letter) == LineFate::done && letter->is_stream &&
+           !letter->posting.request.wants_receipt;
+  }
 };
 
 /// Waits for one line, and adds those that have arrived behind it.
@@ -301,7 +309,8 @@ std::vector<PlacedLetter> read_batch(PayloadReader& lines, LetterWriter& writer,
     if (!line) {
       break;
     }
-    batch.push_back({lines.place(), lines.number(), writer.write(std::move(*line))});
+    batch.push_back(
+        {lines.place(), lines.number(), lines.more_lines(), writer.write(std::move(*line))});
     const Checked<Letter>& letter = batch.back().letter;
     bytes += letter.ok() ? letter->posting.request.body.size() : 0;
     if (letter.ok() ? letter->is_stream || letter->holds_next_line
@@ -354,15 +363,28 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
     if (batch.empty()) {
       break;
     }
-    prepare_parting(batch.front().number, batch.back().number);
+    const PlacedLetter& last = batch.back();
+    prepare_parting(batch.front().number, last.number + last.more_lines);
+    if (std::ranges::any_of(batch, &PlacedLetter::is_unsafe)) {
+      parting.part_with(context.report_doubt);
+    }
     window = std::clamp<std::size_t>(send_batch(batch, sender, window, context), 1, window_max);
     // Before the answers are printed, which may block, or end the program.
     for (const PlacedLetter& line : batch) {
-      tally.add(line.number, fate_of(line.letter));
+      if (!line.has_open_stream()) {
+        tally.add(line.number, fate_of(line.letter), line.more_lines);
+      }
     }
-    prepare_parting(0, 0);
+    // Only the last line of a batch can have a stream.
+    const bool is_open = last.has_open_stream();
+    prepare_parting(is_open ? last.number : 0, is_open ? last.number + last.more_lines : 0);
     for (const PlacedLetter& line : batch) {
-      if (const Done done = finish_letter(line.letter, context); done.ok()) {
+      const Done done = finish_letter(line.letter, context);
+      if (line.has_open_stream()) {
+        tally.add(line.number, done.ok() ? LineFate::done : LineFate::in_doubt, line.more_lines);
+        prepare_parting(0, 0);
+      }
+      if (done.ok()) {
         ++delivered;
       } else {
         context.output.problem(done.error(), line.place);
@@ -422,6 +444,11 @@ Done run_command(const MessageCommand& command, Context& context) {
   auto letter = writer.write(parse_payload(*text, "the payload", writer.known_receiver().fits));
   if (!letter.ok()) {
     return letter.error();
+  }
+  // A script may end this program, as with `timeout`, and then exit with 75.
+  const PartingNote parting;
+  if (!letter->posting.may_repeat) {
+    parting.part_with(context.report_doubt);
   }
   OrderedSender{context, OrderedSender::WhenFull::fail}.send({&letter->posting});
   // Only now, so that the writer of a pipe has had time.

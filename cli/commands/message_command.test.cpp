@@ -339,6 +339,44 @@ TEST(Send, CountsTheElementsOfAnArrayThatBreaksOff) {
   EXPECT_FALSE(contains(session.err, "has stopped")) << session.err;
 }
 
+TEST(Ask, DoubtsALineWhoseStreamBreaksOff) {
+  Session session;
+  control::KindRow& counter = session.cluster.types.kinds.front();
+  counter.messages.front().reply = "Stream";
+  base::StructSchema& stream = counter.structs.emplace_back();
+  stream.name = "Stream";
+  stream.fields.emplace_back().name = "source";
+  stream.fields.back().type = "ref";
+  session.cluster.on_message = [&](const Request& /*unused*/) -> Answer {
+    session.cluster.connection_errors.assign(9, {base::Errc::unavailable, "gone"});
+    return base::Bytes{};
+  };
+  session.run({"ask", "hits", "Increment", "--each-line"}, "{}\n{}\n");
+  EXPECT_TRUE(contains(session.err, "handled: none\n  failed: none\n  in doubt: line 1\n"))
+      << session.err;
+}
+
+TEST(Send, CountsAllLinesOfARowThatHasSeveral) {
+  Session session;
+  session.cluster.on_message = [&](const Request& /*unused*/) -> Answer {
+    session.cluster.connection_errors.assign(9, {base::Errc::unavailable, "gone"});
+    return base::Outcome::accepted;
+  };
+  session.run({"send", "people", "Create", "--each-line", "--in-flight", "1"},
+              "name,email\n\"a\nb\",c\n\"d\ne\nf\",g\nh,i\n");
+  EXPECT_TRUE(contains(session.err, "accepted: lines 2-3\n")) << session.err;
+  EXPECT_TRUE(session.err.ends_with("not sent: lines 4-6, and the rest after line 6\n"))
+      << session.err;
+}
+
+TEST(Send, NamesTheRestThatAnOpenQuoteOrBraceHasTaken) {
+  Session session;
+  session.run({"send", "hits", "Increment", "--each-line"}, "by\n1\n\"2\n3\n4\n");
+  EXPECT_TRUE(session.err.ends_with("not sent: the rest after line 3\n")) << session.err;
+  session.run({"send", "hits", "Increment", "--each-line"}, "{\n}\n{\n{\n}\n{\n}\n");
+  EXPECT_TRUE(session.err.ends_with("not sent: the rest after element 2\n")) << session.err;
+}
+
 TEST(Ask, WarnsOfInputThatItDoesNotReadIfFieldsAreMissing) {
   Session session;
   session.cluster.on_control = [](const Request& /*unused*/) {
@@ -392,6 +430,8 @@ TEST(Send, NamesWhatItLeavesOutAlsoWhenQuiet) {
   Session session;
   session.run({"send", "hits", "Increment", "--each-line", "-q"}, "by,remark\n1,a\n");
   EXPECT_TRUE(contains(session.err, "left out: remark")) << session.err;
+  session.run({"send", "hits", "Increment", "--each-line", "-q"}, ",by\na,1\n");
+  EXPECT_TRUE(contains(session.err, "left out as an index")) << session.err;
   session.run({"send", "hits", "Increment", "--each-line", "-q"});
   EXPECT_TRUE(contains(session.err, "the input is empty")) << session.err;
 }

@@ -208,9 +208,16 @@ Done run_command(const SubmitCommand& command, Context& context) {
   PartSender parts{batch, std::move(*terms), context.clock};
   const PartingNote parting;
   parting.renew([&] { return "\nthe batch may be incomplete: " + how_to_complete(id) + "\n"; });
+  // Without --id, a job that runs again would submit another batch.
+  if (!command.id) {
+    parting.part_with(context.report_doubt);
+  }
   auto submitted = read_job_input(command, *pool, parts, context);
   submitted = submitted.ok() ? parts.close() : submitted;
   if (!submitted.ok()) {
+    if (!command.id && submitted.error().may_have_run) {
+      context.note_doubt();
+    }
     const bool is_plan_refused = plan != control::BatchPlan{} && !parts.status();
     return with_rest_of_batch(
         is_plan_refused
@@ -238,7 +245,9 @@ Done run_command(const SubmitCommand& command, Context& context) {
   fields.push_back({"was_over", parts.was_over()});
   context.output.done(sentence, id, fields);
   context.output.flush();
-  if (runs_nothing && context.output.options().format == Format::name) {
+  if (status.is_cancelled && !context.output.shows_details()) {
+    context.output.alert(sentence);
+  } else if (runs_nothing && context.output.options().format == Format::name) {
     context.output.note(sentence);
   }
   if (const std::string advice = advice_for_blocked_batch(shown); !advice.empty()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/commands/following.hpp"
+#include "cli/commands/parting_note.hpp"
 #include "cli/commands/receiver.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
@@ -104,6 +105,8 @@ Done run_command(const PubCommand& command, Context& context) {
   if (!body.ok()) {
     return body.error();
   }
+  const PartingNote parting;
+  parting.part_with(context.report_doubt);
   const auto published = ask_control(
       context.asking(), control::Publish{command.topic, command.message, std::move(*body)});
   const auto has_no_fields = [&](const control::KindRow& kind) {

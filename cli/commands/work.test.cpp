@@ -453,6 +453,8 @@ TEST(WorkSubmit, SaysThatItsBatchIsCancelled) {
   session.answer<control::SubmitBatch>({.status = batch, .was_over = true});
   session.type(submit);
   EXPECT_TRUE(shows(session.out, "join was cancelled, so nothing runs"));
+  session.type(submit + " -q");
+  EXPECT_TRUE(shows(session.err, "join was cancelled, so nothing runs"));
 }
 
 TEST(WorkSubmit, TakesATimeWithoutSecondsAndNotesThatItHasPassed) {

@@ -194,6 +194,7 @@ void PayloadReader::begin_form() {
 
 PayloadReader::Next PayloadReader::take(Line line) {
   number_ = rows_.is_in_quotes() ? number_ : line.number;
+  more_lines_ = line.number - number_;
   if (terms_.options.format == InputFormat::nul && line.text.ok()) {
     return take_name(*line.text);
   }
@@ -300,7 +301,7 @@ PayloadReader::Next PayloadReader::take_row(const std::string& line) {
   const bool has_index = has_row_numbers_ || (without_blanks(form_.header.front()).empty() &&
                                               !without_blanks(cells.front()).empty());
   if (has_index && !std::exchange(has_noted_doubt_, true)) {
-    note("the first column has no name, and is left out as an index");
+    note_loss("the first column has no name, and is left out as an index");
   }
   if (has_row_numbers_) {
     cells.erase(cells.begin());
@@ -371,12 +372,14 @@ Checked<Value> PayloadReader::payload_of_element(const std::string& text) const 
 PayloadReader::Next PayloadReader::end() {
   is_over_ = true;
   if (rows_.is_in_quotes()) {
+    has_stopped_ = more_lines_ > 0;  // the cell has taken the rows behind it
     return Problem{ExitCode::payload, "a quote in this row is never closed",
                    "the cell would take the rest of the input",
                    R"(close it, and write each quote within a cell as "")"};
   }
   if (auto problem = values_.problem_of_end()) {
     number_ = values_.number();
+    has_stopped_ = lines_.number() > number_;  // the value has taken those behind it
     return std::move(*problem);
   }
   return std::nullopt;

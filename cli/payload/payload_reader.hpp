@@ -35,6 +35,8 @@ class PayloadReader {
   [[nodiscard]] std::size_t lines_read() const { return lines_.number(); }
   /// What tells the last payload or problem from the others: its line, or else its count from 1.
   [[nodiscard]] std::size_t number() const { return is_by_line() ? number_ : count_; }
+  /// How many lines the last row of a table has behind its first, because a cell has line ends.
+  [[nodiscard]] std::size_t more_lines() const { return has_stopped_ ? 0 : more_lines_; }
   /// False if a line may hold several payloads.
   [[nodiscard]] bool is_by_line() const { return kind_ != InputForm::Kind::json_values; }
   /// Whether a problem has kept it from reading the rest.
@@ -81,6 +83,7 @@ class PayloadReader {
   std::optional<TableColumns> columns_;
   std::size_t header_number_ = 0;
   std::size_t number_ = 0;
+  std::size_t more_lines_ = 0;
   std::size_t count_ = 0;         ///< of the payloads and problems so far
   bool has_row_numbers_ = false;  ///< the header has no cell for them
   bool has_noted_doubt_ = false;  ///< about the form of the rows

@@ -171,6 +171,30 @@ class CommandPools(ChildrenTest):
         safe = self.run_one(node, "pay", to="safe", json='{"seconds": "600"}')
         self.assertEqual(safe["reply"], "")
 
+    def test_a_job_uses_its_attempt_if_it_ends_its_own_unsafe_ask(self):
+        Path("pay").write_text(
+            'test -e "$1" && exit 0\n'
+            f"echo {{}} | {PROGRAMS}/troupe $2 --timeout 10m &\n"
+            'until test -e "$1"; do sleep 0.01; done; kill $!; wait; exit 75\n'
+        )
+        Path("step").write_text('touch "$1"; exec sleep 600')
+        unsafe = {
+            "one": "ask one Run",
+            "lines": "ask lines Run --each-line",
+            "batch": "work submit batch Run --each-line --wait",
+        }
+        node = self.start(
+            "pay=sh pay {name} {words}",
+            "safe=sh step {name}",
+            *(f"{name}=sh step {name}" for name in unsafe),
+            flags=["--pool-option", "pay.later-delay=1ms"],
+        )
+        for name, words in unsafe.items():
+            ended = self.run_one(node, "pay", name=name, words=words)
+            self.assertEqual(ended.get("reason"), "attempts_used", words)
+        safe = self.run_one(node, "pay", name="safe", words='ask safe Run {"name":"safe"}')
+        self.assertEqual(safe["reply"], "")
+
     def test_the_ledger_balances_while_a_job_runs(self):
         node = self.start("naps=sleep 600")
         node.command("work", "submit", "naps", "Run", "{}").check_returncode()
@@ -192,6 +216,23 @@ class CommandPools(ChildrenTest):
             self.assertEqual(asker.returncode, -number)
             for part in "handled: lines 1-2", "in doubt: line 3", "not sent: the rest after line 3":
                 self.assertIn(part, account)
+
+    def test_an_interrupted_import_ends_as_the_first_process_of_a_container(self):
+        container = ["unshare", "--map-root-user", "--pid", "--kill-child"]
+        if subprocess.run([*container, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("this system allows no namespace of processes")
+        Path("step").write_text('touch "$1"; exec sleep 600')
+        Path("lines").write_text("slow\n")
+        node = self.start("steps=sh step {name}")
+        ask = [PROGRAMS / "troupe", "-s", node.address(), "--timeout", "10m", "ask", "steps", "Run"]
+        line = [*container, *ask, "--each-line", "@lines"]
+        with subprocess.Popen(line, stderr=subprocess.DEVNULL, start_new_session=True) as asker:
+            try:
+                self.await_file("slow")
+                os.killpg(asker.pid, signal.SIGTERM)
+                self.assertEqual(asker.wait(WAIT_SECONDS), 128 + signal.SIGTERM)
+            finally:
+                asker.kill()
 
     def test_a_command_that_prints_without_end_is_cut_off(self):
         node = self.start("output=yes", "errors=sh -c 'yes >&2'")
