@@ -1,5 +1,6 @@
 // Walks over all commands and their arguments, as the help shows them.
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <iterator>
@@ -93,7 +94,7 @@ TEST(ArgumentValues, AreRefusedWhenEmptyInEachCommandExceptThese) {
       const std::string fate = fate_of_empty(words, name);
       refused += fate == "refused" ? 1 : 0;
       if (fate != "refused") {
-        others.insert(command.name + " " + name + ": " + fate);
+        others.insert(fmt::format("{} {}: {}", command.name, name, fate));
       }
     };
     const Words path = command.name.empty() ? Words{"status"} : command.path;

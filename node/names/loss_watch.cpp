@@ -121,7 +121,8 @@ void LossWatch::note_renewal(const Renewals& lives, const base::NodeId& own, bas
   if (renewals_.size() == renewals_kept) {
     std::size_t position = 0;
     std::erase_if(renewals_, [&position](const Renewal& /*renewal*/) {
-      return ++position < renewals_kept / 2 && position % 2 == 0;
+      ++position;
+      return position < renewals_kept / 2 && position % 2 == 0;
     });
   }
   renewals_.push_back({own, life->second, sent_after});

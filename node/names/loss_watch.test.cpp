@@ -101,11 +101,11 @@ TEST_F(LossWatchTest, TellsASpanThatHasAllLostCommitsAlsoAfterHours) {
     }
     ASSERT_TRUE(names_.restore(backup));
     watch_.on_commits_lost();
-    const auto report = watch_.on_read(names_, own_, now_);
-    ASSERT_TRUE(report && report->span);
-    EXPECT_LE(report->span->after, backup_at);
-    EXPECT_GE(report->span->after, backup_at - (seconds == 3 ? 1s : 10s));
-    EXPECT_EQ(report->span->before, now_);
+    const auto report = watch_.on_read(names_, own_, now_).value_or(registry::LogEntry{});
+    const auto span = report.span.value_or(registry::LostCommits{});
+    EXPECT_LE(span.after, backup_at);
+    EXPECT_GE(span.after, backup_at - (seconds == 3 ? 1s : 10s));
+    EXPECT_EQ(span.before, now_);
     watch_.on_reported();  // the life goes on here, for the next round
   }
 }
