@@ -656,7 +656,7 @@ Value json_content(Value schema) {
 }
 
 /// One route of a kind.
-struct Operation {
+struct PathItem {
   std::string verb;
   const control::KindRow* kind;
   const control::MessageRow* message;
@@ -671,8 +671,8 @@ struct Operation {
   }
 };
 
-std::vector<Operation> operations_of(const std::vector<control::KindRow>& kinds) {
-  std::vector<Operation> all;
+std::vector<PathItem> operations_of(const std::vector<control::KindRow>& kinds) {
+  std::vector<PathItem> all;
   for (const control::KindRow& kind : kinds) {
     for (const control::MessageRow& message : kind.messages) {
       all.push_back({"ask", &kind, &message});
@@ -685,13 +685,13 @@ std::vector<Operation> operations_of(const std::vector<control::KindRow>& kinds)
   // after all plain ones are given out. `counter` goes before `counter/*`.
   Identifiers ids;
   for (const bool is_pattern : {false, true}) {
-    for (Operation& one : all) {
+    for (PathItem& one : all) {
       if (one.is_pattern() == is_pattern && ids.take(one.identifier("/"))) {
         one.id = one.identifier("/");
       }
     }
   }
-  for (Operation& one : all) {
+  for (PathItem& one : all) {
     if (one.id.empty()) {
       one.id = ids.take_fresh(one.identifier(one.is_pattern() ? "/by_key/" : "/"));
     }
@@ -699,7 +699,7 @@ std::vector<Operation> operations_of(const std::vector<control::KindRow>& kinds)
   return all;
 }
 
-Value::Field success_of(const Operation& operation, const JsonSchemas& schemas) {
+Value::Field success_of(const PathItem& operation, const JsonSchemas& schemas) {
   const std::string& reply = operation.message->reply;
   if (operation.verb == "send") {
     return {"202", component("responses/Accepted")};
@@ -714,7 +714,7 @@ Value::Field success_of(const Operation& operation, const JsonSchemas& schemas) 
                         {"content", json_content(schemas.of(*operation.kind, reply, Way::reply))}}};
 }
 
-Value::Field path_of(const Operation& operation, const JsonSchemas& schemas) {
+Value::Field path_of(const PathItem& operation, const JsonSchemas& schemas) {
   const control::KindRow& kind = *operation.kind;
   const control::MessageRow& message = *operation.message;
   List parameters{component("parameters/timeout")};
@@ -815,7 +815,7 @@ std::string openapi_document(const std::string& cluster, const std::vector<contr
   Object paths = *fixed.find("paths")->object();
   Object components = *fixed.find("components")->object();
   const JsonSchemas schemas{kinds};
-  for (const Operation& operation : operations_of(kinds)) {
+  for (const PathItem& operation : operations_of(kinds)) {
     paths.push_back(path_of(operation, schemas));
   }
   add_batches(kinds, schemas, paths, components);
