@@ -36,10 +36,10 @@ bool has_form_of_key(std::string_view text) {
 /// Finds it in USER:PASSWORD@HOST, also if the scheme is missing or mistyped.
 void add_password_of_url(std::string_view word, std::vector<Secret>& secrets) {
   const std::size_t at = word.rfind('@');
-  const std::size_t scheme = word.find(":/");
+  const std::size_t scheme_end = word.find(":/");
   const bool has_scheme =
-      scheme < at && scheme == word.find(':') && word.find(':', scheme + 1) < at;
-  const std::size_t colon = word.find(':', has_scheme ? scheme + 1 : 0);
+      scheme_end < at && scheme_end == word.find(':') && word.find(':', scheme_end + 1) < at;
+  const std::size_t colon = word.find(':', has_scheme ? scheme_end + 1 : 0);
   // JSON with an e-mail address, and the ids of jobs, are no URLs.
   if (at == std::string_view::npos || colon >= at - std::min<std::size_t>(at, 1) ||
       word.substr(0, colon).find_first_of("\"{") != std::string_view::npos ||
