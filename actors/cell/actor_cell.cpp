@@ -3,6 +3,7 @@
 #include <cxxabi.h>
 
 #include <algorithm>
+#include <memory>
 #include <stdexcept>
 
 #include "actors/cell/cell_parts.hpp"
@@ -25,27 +26,16 @@ namespace troupe::actors {
 
 namespace {
 
+/// While `handle` runs, the ledger finds a message that has left its mailbox (G5).
+template <class Handle>
+[[gnu::noinline]] void count_in_hand(Observer& observer, Handle handle) {
+  observer.count_in_hand(1);
+  const auto uncount = [](Observer* counting) { counting->count_in_hand(-1); };
+  const std::unique_ptr<Observer, decltype(uncount)> counted{&observer};
+  handle();
+}
+
 // What runs for each message is inlined by force: the calls cost more than the work.
-
-/// While it lives, the ledger finds a message that has left its mailbox (G5). Null counts nothing.
-class CountedInHand {
- public:
-  [[gnu::always_inline]] explicit CountedInHand(Observer* observer) : observer_(observer) {
-    if (observer_ != nullptr) [[unlikely]] {
-      observer_->count_in_hand(1);
-    }
-  }
-  [[gnu::always_inline]] ~CountedInHand() {
-    if (observer_ != nullptr) [[unlikely]] {
-      observer_->count_in_hand(-1);
-    }
-  }
-  CountedInHand(const CountedInHand&) = delete;
-  CountedInHand& operator=(const CountedInHand&) = delete;
-
- private:
-  Observer* const observer_;
-};
 
 [[gnu::always_inline]] inline bool has_next_aside(const ActorCell::Parts& parts) {
   return (parts.notices && parts.notices->has_next()) ||
@@ -298,8 +288,11 @@ Runnable::After ActorCell::run(Turn turn) {
     // The next message is probably still in the cache of the sender's core.
     __builtin_prefetch(message->next.load(std::memory_order_relaxed), 1);
     // Only the plain mailbox keeps a message until its handler has returned.
-    const CountedInHand counted{message.is_in_mailbox() ? nullptr : &system().observer()};
-    handle_message(message);
+    if (message.is_in_mailbox()) [[likely]] {
+      handle_message(message);
+    } else {
+      count_in_hand(system().observer(), [&] { handle_message(message); });
+    }
   }
 }
 
@@ -617,8 +610,7 @@ void ActorCell::handle_put_aside() {
     return;
   }
   system().count_sent();  // a stashed one was counted as delivered
-  const CountedInHand counted{&system().observer()};
-  handle_message(message);
+  count_in_hand(system().observer(), [&] { handle_message(message); });
 }
 
 void ActorCell::make_dead_letter(MessageInHand& message, base::Outcome outcome, std::string why) {
