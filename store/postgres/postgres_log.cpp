@@ -79,7 +79,7 @@ class PostgresLog final : public Log {
   PostgresConnection connection_;
   ServerChoice& choice_ = *connection_.place().choice;
   std::uint64_t read_server_ = 0;  ///< the number of the one from which all entries were last read
-  std::uint64_t news_ = 0;  ///< how often the machine was told of a loss, or of another history
+  std::uint64_t news_ = 0;  ///< how often the machine was told of a loss, or of a possible one
   std::uint64_t applied_ = 0;  ///< the number of the last entry
   std::uint64_t mark_ = 0;     ///< its mark; 0: not known
   std::uint64_t reads_ = 0;
@@ -152,7 +152,7 @@ void PostgresLog::read_all() {
   const ServerChoice::Doubt doubt = choice_.doubt();
   // Also if no loss is expected: somebody may have promoted another standby than the synchronous one.
   if (std::exchange(read_server_, server) != server && doubt != ServerChoice::Doubt::none) {
-    ++news_;
+    news_ += doubt == ServerChoice::Doubt::loss_possible ? 1 : 0;
     const ServerRun& run = connection_.server_run();
     machine_.on_other_history(run.started + run.tables, doubt == ServerChoice::Doubt::loss_unlikely);
   }
