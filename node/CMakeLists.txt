@@ -140,9 +140,9 @@ troupe_module(cluster_test_kit
   HEADERS testing/cluster.hpp
   SOURCES
     testing/cluster.cpp
-    ${PROJECT_SOURCE_DIR}/cluster-tests/harness/journal.cpp
-    ${PROJECT_SOURCE_DIR}/cluster-tests/harness/simulated_names.cpp
-    ${PROJECT_SOURCE_DIR}/cluster-tests/harness/world.cpp
+    testing/journal.cpp
+    testing/simulated_names.cpp
+    testing/world.cpp
     ${PROJECT_SOURCE_DIR}/store/testing/simulated_store.cpp
     ${PROJECT_SOURCE_DIR}/store/testing/simulated_table.cpp
   LINKS troupe::node troupe::test_kit)

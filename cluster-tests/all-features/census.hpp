@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 #include "protocol/work_protocol.hpp"
 
 namespace troupe::all_features {

@@ -9,7 +9,7 @@
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/scenario.hpp"
 #include "cluster-tests/harness/seeds.hpp"
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 #include "node/monitoring/metrics.hpp"
 #include "node/node_core.hpp"
 #include "protocol/work_protocol.hpp"

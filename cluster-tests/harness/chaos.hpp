@@ -8,7 +8,7 @@
 
 #include "base/random.hpp"
 #include "cluster-tests/harness/tally.hpp"
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 
 namespace troupe::harness {
 

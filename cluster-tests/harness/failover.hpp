@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/bytes.hpp"
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 #include "node/names/loss_watch.hpp"
 #include "store/testing/simulated_table.hpp"
 

@@ -7,7 +7,7 @@
 #include "cluster-tests/harness/moody.hpp"
 #include "cluster-tests/harness/seeds.hpp"
 #include "cluster-tests/harness/tally.hpp"
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 #include "node/demo_actors.hpp"
 #include "node/node_core.hpp"
 

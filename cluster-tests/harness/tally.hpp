@@ -6,7 +6,7 @@
 
 #include "actors/actor.hpp"
 #include "base/wire/message.hpp"
-#include "cluster-tests/harness/journal.hpp"
+#include "node/testing/journal.hpp"
 #include "node/hosting/name_options.hpp"
 #include "node/node.hpp"
 

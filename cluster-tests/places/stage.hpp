@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 #include "cluster-tests/places/differences.hpp"
 #include "cluster-tests/places/puppet.hpp"
 

@@ -11,7 +11,7 @@
 #include "actors/patterns/pipeline.hpp"
 #include "actors/patterns/reply_stream.hpp"
 #include "cluster-tests/harness/seeds.hpp"
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 
 namespace troupe::places::streams {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/seeds.hpp"
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 #include "protocol/batch_protocol.hpp"
 
 namespace troupe::harness::long_jobs {

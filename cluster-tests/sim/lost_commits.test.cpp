@@ -16,7 +16,7 @@
 #include "actors/state/replied.hpp"
 #include "cluster-tests/harness/failover.hpp"
 #include "cluster-tests/harness/seeds.hpp"
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 #include "node/node.hpp"
 #include "node/node_core.hpp"
 #include "registry/member.hpp"

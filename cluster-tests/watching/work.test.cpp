@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <set>
 
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 #include "cluster-tests/watching/studio.hpp"
 #include "jobs/admin/work_findings.hpp"
 #include "protocol/batch_protocol.hpp"

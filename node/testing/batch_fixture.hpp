@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <string>
 
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 #include "protocol/work_protocol.hpp"
 
 namespace troupe::node::testing {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "actors/testing/failure.hpp"
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 
 namespace troupe::testing {
 

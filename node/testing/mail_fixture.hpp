@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 #include "protocol/work_protocol.hpp"
 
 namespace troupe::node::testing {

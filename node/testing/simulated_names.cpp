@@ -1,4 +1,4 @@
-#include "cluster-tests/harness/simulated_names.hpp"
+#include "node/testing/simulated_names.hpp"
 
 #include <deque>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "cluster-tests/harness/journal.hpp"
+#include "node/testing/journal.hpp"
 
 namespace troupe::harness {
 

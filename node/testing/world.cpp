@@ -1,4 +1,4 @@
-#include "cluster-tests/harness/world.hpp"
+#include "node/testing/world.hpp"
 
 #include <algorithm>
 #include <cstdlib>
