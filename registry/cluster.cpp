@@ -126,7 +126,13 @@ struct Cluster::Parts {
       return;
     }
     switch (static_cast<MessageKind>(kind)) {
-      case MessageKind::state: return to_membership<State>(in, from, now, out);
+      case MessageKind::state:
+        return decode<State>(in, [&](const State& state) {
+          membership.on(from, state, now, out);
+          if (state.wants_renewal && membership.is_ready() && state.store == membership.store()) {
+            names.renew_for(from);
+          }
+        });
       case MessageKind::ping: return to_membership<Ping>(in, from, now, out);
       case MessageKind::ack: return to_membership<Ack>(in, from, now, out);
       case MessageKind::ping_request: return to_membership<PingRequest>(in, from, now, out);
@@ -136,6 +142,7 @@ struct Cluster::Parts {
         return decode<Nudge>(in, [&](const Nudge& nudge) {
           names.on(nudge, now);
           copies.on(from, nudge);
+          membership.look_again(now, out);
         });
       case MessageKind::unseen:
         return decode<Unseen>(in, [&](const Unseen& unseen) {

@@ -45,8 +45,10 @@ struct State {
   bool outranks_lone_receiver = false;
   /// The store does not answer the sender. So it may use the receiver's, although it does not renew.
   bool lacks_store = false;
+  /// The sender joins once it sees the receiver renew. A Nudge tells it when to look.
+  bool wants_renewal = false;
   TROUPE_MESSAGE(State, sender, ready, members, store, wants_state, prefers_kept_store,
-                 outranks_lone_receiver, lacks_store)
+                 outranks_lone_receiver, lacks_store, wants_renewal)
 };
 
 struct Ping {

@@ -48,7 +48,7 @@ TEST(AsksAnywhere, EndWithADroppedReplyTo) {
 TEST(AsksAnywhere, CanBeForwarded) {
   check({"forwarded ok", anywhere | crowd}, [](Stage& s) {
     s.world.start("n5");
-    EXPECT_TRUE(s.world.run_until([&s] { return s.world.has_converged(); }, 10s));
+    s.run(500ms);
     s.note_end(s.other.ask(s.late([](Puppet& p) {
       (void)p.asker.forward(p.find<PuppetProtocol>("n5/x"), Say{"forwarded"});
     })));

@@ -129,8 +129,6 @@ TEST(LivesAnywhere, AParentKnowsThatItsRestartHasEndedANamedChild) {
       p.note(end.is_by_own_restart ? "restart" : "own");
     };
     plant_tree(s);
-    // The notice from another node races with the parent's end, and loses in a few schedules.
-    s.run(100ms);
     for (int i = 0; i < 2; ++i) {
       s.tell(s.find("top/first"), s.step(crash));
       s.run(1s);

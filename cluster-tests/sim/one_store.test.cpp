@@ -360,6 +360,15 @@ TEST_F(OneStore, NodesFindEachOtherWithoutSeeds) {
   EXPECT_EQ(world.node("d").members().size(), 4U);
 }
 
+TEST_F(OneStore, AJoinThroughASeedDoesNotWaitForItsNextRenewal) {
+  deploy({"a", "b"});
+  for (const std::string node : {"c", "d", "e", "f"}) {
+    world.run_for(milliseconds{1270});
+    start(node, {.seeds = {"a"}});
+    EXPECT_TRUE(world.run_until([&] { return world.has_converged(); }, milliseconds{50})) << node;
+  }
+}
+
 TEST_F(OneStore, WithoutDiscoveryEachNodeFormsItsOwnCluster) {
   discovers_by_store = false;
   deploy({"a"});

@@ -50,6 +50,10 @@ bool Activator::is_stored(const std::string& kind) const {
   return found != nullptr && found->type->state != nullptr;
 }
 
+bool Activator::lacks_store(const std::string& kind) const {
+  return is_stored(kind) && !states_().ok();
+}
+
 const actors::ActorType* Activator::type_of(const std::string& kind) const {
   const auto found = kinds_.find(kind);
   return found != nullptr ? found->counted_type : nullptr;

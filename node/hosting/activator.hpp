@@ -61,6 +61,8 @@ class Activator {
 
   /// Whether the actors of this kind have TROUPE_STATE.
   [[nodiscard]] bool is_stored(const std::string& kind) const;
+  /// Whether actors of the kind need a store that cannot be opened now.
+  [[nodiscard]] bool lacks_store(const std::string& kind) const;
   /// Null unless this node hosts the kind. The type lives forever.
   [[nodiscard]] const actors::ActorType* type_of(const std::string& kind) const;
   /// Whether this node hosts the kind with SpawnOptions::fails_over.

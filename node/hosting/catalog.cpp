@@ -457,7 +457,9 @@ bool Catalog::is_woken_since(const std::string& name, base::TimePoint time) cons
 
 bool Catalog::can_stop_in(const std::string& slot) const {
   const Slot* held = find_slot(slot);
-  return held != nullptr && !(held->is_arriving && fails_over(held->kind));
+  // Only an activation can clear the mark that would start the name again.
+  return held != nullptr &&
+         !(fails_over(held->kind) && (held->is_arriving || activator_.lacks_store(held->kind)));
 }
 
 void Catalog::stop_actor(const std::string& name) {

@@ -27,6 +27,9 @@ namespace {
 constexpr base::Duration begin_again_after = std::chrono::milliseconds{300};
 /// Less than the timeout of an ask, with which an on_start() may wait for a later sibling.
 constexpr base::Duration blocking_start_max = std::chrono::seconds{3};
+/// A notice takes a round trip. This ends the wait for that of a child that hangs.
+constexpr base::Duration notice_wait_max = std::chrono::seconds{1};
+constexpr base::Duration notice_poll = std::chrono::milliseconds{2};
 constexpr actors::RestartPolicy restart_by_tree{.restart = actors::Restart::temporary};
 
 /// The actor hands its mail over as in a move. But its timers end, and its parent learns why.
@@ -521,8 +524,10 @@ void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
       }
       break;
     case TreeStep::end:
-      note_end_by_tree(system_, now.actor, tree, name);
-      catalog_.hand_over(name.name);
+      if (has_heard_of_children(tree, name.name, now.actor)) {
+        note_end_by_tree(system_, now.actor, tree, name);
+        catalog_.hand_over(name.name);
+      }
       if (name.want == Want::halt && tree.restarts_subtree(name)) {
         halt_in_time(name, now);
       }
@@ -609,6 +614,52 @@ void TreeSupervisor::note_when_started(const std::string& name, const TreeEvent&
     };
     when_blocked(system_, actor, is_awaited, [this, event] { claims_.note(event); });
   }
+}
+
+/// The tree's record can overtake the notice that a child has ended for its parent's restart. The
+/// parent stays until it has those that it watches.
+bool TreeSupervisor::has_heard_of_children(const Tree& tree, const std::string& name,
+                                           base::ActorId actor) {
+  Own& own = own_[name];
+  if (std::exchange(own.listener, actor) != actor) {
+    std::vector<actors::AnyRef> children;
+    for (const TreeName& each : tree.names) {
+      if (each.want == Want::halt && each.halts_with_parent &&
+          registry::is_below(each.name, name)) {
+        children.push_back(names_.ref(each.name));
+      }
+    }
+    own.listens_until = {};
+    if (!children.empty()) {
+      own.listens_until = system_.clock().now() + notice_wait_max;
+      run_after(system_, notice_wait_max, [this, name] { reconcile_soon(name); });
+      listen(name, actor, children);
+    }
+  }
+  return own.listens_until <= system_.clock().now();
+}
+
+void TreeSupervisor::listen(const std::string& name, base::ActorId actor,
+                            const std::vector<actors::AnyRef>& children) {
+  const auto go_on = [=, this](bool awaits_one) {
+    const auto own = own_.find(name);
+    if (own == own_.end() || own->second.listener != actor ||
+        own->second.listens_until <= system_.clock().now()) {
+      return;
+    }
+    if (awaits_one) {
+      run_after(system_, notice_poll, [=, this] { listen(name, actor, children); });
+    } else {
+      own->second.listens_until = {};
+      reconcile_soon(name);
+    }
+  };
+  system_.run_in_turn(actor, [&loop = loop_, children, go_on] {
+    const actors::Watchers& watchers = actors::ActorCell::current()->parts().rare().watchers;
+    const bool awaits_one = std::ranges::any_of(
+        children, [&watchers](const actors::AnyRef& child) { return watchers.awaits_end_of(child); });
+    loop.post([go_on, awaits_one] { go_on(awaits_one); });
+  });
 }
 
 /// A handler cannot be interrupted, so the subtree restarts without an actor that hangs. Its name

@@ -94,6 +94,8 @@ class TreeSupervisor final : public Supervision {
     std::uint64_t awaited_order = 0;
     base::ActorId halting{};  ///< it was told to end
     base::TimePoint halts_until{};
+    base::ActorId listener{};  ///< see has_heard_of_children()
+    base::TimePoint listens_until{};
   };
   /// The actor of a name on this node.
   struct Here {
@@ -114,6 +116,10 @@ class TreeSupervisor final : public Supervision {
                          base::ActorId actor);
   void reconcile_anywhere(const registry::Tree& tree, const registry::TreeName& name);
   void tell(const registry::TreeName& name, registry::TreeEvent event);
+  [[nodiscard]] bool has_heard_of_children(const registry::Tree& tree, const std::string& name,
+                                           base::ActorId actor);
+  void listen(const std::string& name, base::ActorId actor,
+              const std::vector<actors::AnyRef>& children);
   void halt_in_time(const registry::TreeName& name, const Here& here);
   [[nodiscard]] bool take_over_restarts(const registry::TreeName& name,
                                         const actors::SpawnOptions& options);

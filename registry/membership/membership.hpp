@@ -70,6 +70,8 @@ class Membership {
   }
   /// The answers of the store, before and after this node has become a member.
   void on_look(const StoreAnswer& answer, Now now, Outbox& out);
+  /// A member has written to its store. A node that waits to see that need not wait for its next look.
+  void look_again(Now now, Outbox& out);
   void on_renewal(const StoreAnswer& answer, Now now);
   /// Joins those that the last answer has shown to run on this store.
   void take_offers(Now now, Outbox& out);
@@ -144,6 +146,7 @@ class Membership {
     std::optional<Now> answered_at;  ///< a ping
     bool awaits_cure = false;        ///< as in that answer
     std::optional<Now> offered_at{};  ///< its first `cluster` on the store of this node
+    bool was_asked_to_renew = false;
   };
   /// The looks at the store, until this node is a member.
   struct Looks {
@@ -151,6 +154,7 @@ class Membership {
     bool is_open = false;     ///< the last one has no answer yet
     bool is_current = false;  ///< there is an answer, and the store has not stalled since
     bool has_stalled = false;
+    bool is_outdated = false;  ///< the open one may have missed a renewal
     bool was_used = false;  ///< see StoreAnswer
     base::TimePoint next_report = base::time_never;  ///< that this node waits
     std::size_t company = 1;  ///< this node, and those that it reaches and that have waited for long

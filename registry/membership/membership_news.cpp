@@ -174,6 +174,11 @@ bool Membership::awaits_contact(Now now) const {
 /// Joins the cluster of a node on the same store, unless this node would then be ready without
 /// reaching all names (G18).
 void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
+  // A renewal shows only after a first look. Without this, a join would wait for the next one.
+  if (!ready_ && looks_.is_current && entry.linked && entry.cluster && entry.cluster->store == store_ &&
+      may_use_copy(entry.member.id) && !std::exchange(entry.was_asked_to_renew, true)) {
+    out.send(entry.member.id, State{.sender = self_, .store = store_, .wants_renewal = true});
+  }
   if (!entry.cluster || entry.cluster->store != store_ || !is_vouched_for(entry) || !entry.linked ||
       may_use_copy(entry.member.id)) {
     return;

@@ -394,12 +394,21 @@ void Membership::tick_looks(Now now, Outbox& out) {
   out.store(look);
 }
 
+void Membership::look_again(Now now, Outbox& out) {
+  if (looks() && looks_.is_open) {
+    looks_.is_outdated = true;
+  } else if (looks()) {
+    looks_.next = now;
+    tick_looks(now, out);
+  }
+}
+
 void Membership::on_look(const StoreAnswer& answer, Now now, Outbox& out) {
   if (!looks()) {
     return;
   }
   on_renewal(answer, now);
-  looks_ = {.next = now + options_.dial_interval_joining,
+  looks_ = {.next = looks_.is_outdated ? now : now + options_.dial_interval_joining,
             .is_current = true,
             .was_used = answer.was_used,
             .next_report = looks_.next_report,

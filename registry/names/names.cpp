@@ -64,6 +64,12 @@ void Names::on_link_up(const base::NodeId& peer, Outbox& out) const {
   }
 }
 
+void Names::renew_for(const base::NodeId& joiner) {
+  // The joiner may have seen the request that is under way, before it asked.
+  joiners_.insert_or_assign(joiner, number_ + 1);
+  is_due_ = true;
+}
+
 base::TimePoint Names::next_tick() const {
   const Now next = request_ ? repeat_at_ : std::min(renew_at_, read_at_);
   return pauses_.empty() ? next : std::min(next, pauses_.begin()->first);
@@ -139,7 +145,7 @@ void Names::send(Now now, Outbox& out) {
 /// Otherwise each change of a name would cost a commit for each member.
 bool Names::only_reads(const StoreRequest& request, Now now) const {
   const bool delays_renewal = now + round_trip_ >= renew_at_;
-  return request.number != 1 && !delays_renewal && request.puts.empty() &&
+  return request.number != 1 && !delays_renewal && joiners_.empty() && request.puts.empty() &&
          request.endings.empty() && request.epoch_min == 0 && request.lease == told_lease_ &&
          request.silent == told_silent_;
 }
@@ -160,6 +166,13 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
     told_lease_ = request.lease;
     told_silent_ = request.silent;
   }
+  std::erase_if(joiners_, [&](const auto& joiner) {
+    const bool has_renewed = joiner.second <= request.number;
+    if (has_renewed) {
+      out.send(joiner.first, Nudge{revision_});
+    }
+    return has_renewed;
+  });
   // The others wait for the lease that the store has last heard of. So a longer lease holds only
   // when its request is answered, and a shorter one before its request is sent.
   const NamesOptions times = options_.with_lease(std::min(told_lease_, lives_.lease()));

@@ -46,6 +46,8 @@ class Names {
   [[nodiscard]] base::TimePoint next_tick() const;
   void on(const Nudge& nudge, Now now);
   void on_link_up(const base::NodeId& peer, Outbox& out) const;
+  /// Renews now, and then nudges a node that waits to see that.
+  void renew_for(const base::NodeId& joiner);
   /// Sends a request soon. Returns its number.
   std::uint64_t ask_anew() {
     is_due_ = true;
@@ -231,6 +233,8 @@ class Names {
   Now lease_ends_;
   std::uint64_t revision_ = 0;
   std::uint64_t nudged_revision_ = 0;  ///< after this node's last change
+  /// Nodes that wait for a renewal, with the number of the request that they wait for.
+  std::map<base::NodeId, std::uint64_t> joiners_;
   std::uint64_t boot_ = 0;      ///< of the store
   std::uint64_t unmarked_at_ = 0;
   std::uint64_t number_ = 0;    ///< of the last request

@@ -43,6 +43,8 @@ class Watchers {
   [[nodiscard]] std::vector<Ending> take_kept() { return std::exchange(kept_, {}); }
 
   [[nodiscard]] bool is_empty() const { return watchers_.is_empty() && !is_watching(); }
+  /// Whether it watches an actor of this name, and its handler has not heard of the end.
+  [[nodiscard]] bool awaits_end_of(const AnyRef& name) const { return !actors_of(name).empty(); }
   /// Whether there is no watch but that of the relay of its topics.
   [[nodiscard]] bool is_only_subscribed() const;
 
