@@ -1,7 +1,7 @@
 troupe_module(base
   HEADERS
     backoff.hpp bytes.hpp check.hpp clock.hpp driver.hpp either.hpp errors.hpp ids.hpp
-    blocked_signals.hpp line_writer.hpp log.hpp log_hook.hpp log_to_spdlog.hpp
+    blocked_signals.hpp line_writer.hpp log.hpp log_hook.hpp log_tap.hpp log_to_spdlog.hpp
     log_level.hpp mutex.hpp name_hash.hpp outcome.hpp process_death.hpp random.hpp state_store.hpp
     json/base64.hpp json/json.hpp json/json_payload.hpp json/type_text.hpp json/value.hpp
     text/characters.hpp text/percent_encoding.hpp text/suggest.hpp text/time_text.hpp

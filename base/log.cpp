@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <ctime>
 #include <memory>
+#include <utility>
 
 // This copy of spdlog has a namespace of its own (cmake/sealed_libraries.cmake), so its code comes
 // from the headers.
@@ -18,6 +19,7 @@
 #include "base/line_writer.hpp"
 #include "base/log_hook.hpp"
 #include "base/log_journal.hpp"
+#include "base/log_tap.hpp"
 #include "base/log_to_spdlog.hpp"
 #include "base/mutex.hpp"
 #include "base/text/characters.hpp"
@@ -84,6 +86,7 @@ class JsonFormatter final : public spdlog::formatter {
 
 std::atomic<LogLevel> current_level{LogLevel::info};
 std::atomic<bool> is_read_by_node{false};
+constinit thread_local LogTap* log_tap = nullptr;
 
 /// The text of an event, which may come from another node. It cannot look like a further event.
 class EventText final : public spdlog::custom_flag_formatter {
@@ -196,7 +199,12 @@ void Log::wait_for_reader() {
 }
 
 bool Log::enabled(LogLevel level) {
-  return level >= current_level.load(std::memory_order_relaxed) && level != LogLevel::off;
+  return level != LogLevel::off && (level >= current_level.load(std::memory_order_relaxed) ||
+                                    (level >= LogLevel::info && log_tap != nullptr));
+}
+
+LogTap* LogTap::set(LogTap* tap) {
+  return std::exchange(log_tap, tap);
 }
 
 void Log::write(LogLevel level, std::string_view part, std::string_view message) {
@@ -208,12 +216,19 @@ void Log::write(LogLevel level, std::string_view part, std::string_view message,
   const spdlog::details::log_msg msg{
       spdlog::string_view_t{part.data(), part.size()}, detail::spdlog_level(level),
       spdlog::string_view_t{message.data(), message.size()}};
-  const bool is_taken = LogHook::offer([&] {
+  const auto make_line = [&] {
     spdlog::memory_buf_t text;
     EventText{}.format(msg, {}, text);
     append_log_fields(text, fields, false);
     return LogLine{msg.time, level, std::string{part}, {text.data(), text.size()}};
-  });
+  };
+  if (log_tap != nullptr && level >= LogLevel::info) {
+    log_tap->on_log(level, part, make_line().text);
+    if (level < current_level.load(std::memory_order_relaxed)) {
+      return;
+    }
+  }
+  const bool is_taken = LogHook::offer(make_line);
   // The standard error of a worker's process is also the output of its job.
   if (!is_taken || is_read_by_node) {
     output().write(msg, fields);

@@ -140,6 +140,8 @@ troupe_module(cluster_test_kit
   HEADERS testing/cluster.hpp
   SOURCES
     testing/cluster.cpp
+    testing/fault_injector.cpp
+    testing/recorder.cpp
     testing/journal.cpp
     testing/simulated_names.cpp
     testing/world.cpp

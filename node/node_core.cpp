@@ -19,6 +19,7 @@
 #include "node/control/pool_workers.hpp"
 #include "jobs/external/job_queue.hpp"
 #include "jobs/history/history_actor.hpp"
+#include "node/hosting/run_after.hpp"
 #include "node/names/death_note.hpp"
 #include "node/names/store_identity.hpp"
 #include "jobs/schedule/schedule_actor.hpp"
@@ -903,7 +904,7 @@ void NodeCore::sample_rate() {
     }
   }
   if (!ending_) {
-    (void)system_.timers().add(clock_.now() + rate_interval, [this] { sample_rate(); });
+    poll_after(system_, rate_interval, [this] { sample_rate(); });
   }
 }
 

@@ -835,6 +835,7 @@ void ActorCell::note_exception() {
     parts_->use_rare().thrown = abi::__cxa_current_exception_type();
   }
   crashed_ = true;
+  HandlerScope::note_exception(*this, parts_->rare().crash_text);
   parts_->use_rare().has_job_crashed = job_in_hand() != nullptr;
   const AskError error = AskError::of_exception(AskError::Kind::may_have_run,
                                                 "the actor crashed: " + parts_->rare().crash_text);

@@ -7,6 +7,15 @@
 
 namespace troupe::actors {
 
+namespace {
+
+constinit thread_local HandlerScope::Tap* handler_tap = nullptr;
+
+/// So a handler pays for one check, with or without a tap.
+void keep_tapping() {}
+
+}  // namespace
+
 constinit thread_local HandledMessage HandlerScope::current_{};
 constinit thread_local HandlerScope::Callback HandlerScope::on_end_ = nullptr;
 std::atomic<std::uint64_t> HandlerScope::suspect_types_{0};
@@ -29,8 +38,24 @@ bool HandlerScope::examine(ActorCell& cell, const void* value) {
   return true;
 }
 
-void HandlerScope::call_on_end() {
-  std::exchange(on_end_, nullptr)();
+void HandlerScope::call_on_end(const MessageType* type) {
+  std::exchange(on_end_, handler_tap != nullptr ? &keep_tapping : nullptr)();
+  if (const ActorCell* const cell = ActorCell::current(); handler_tap != nullptr && cell != nullptr) {
+    handler_tap->on_handled(*cell, type);
+  }
+}
+
+HandlerScope::Tap* HandlerScope::set_tap(Tap* tap) {
+  if (tap != nullptr && on_end_ == nullptr) {
+    on_end_ = &keep_tapping;
+  }
+  return std::exchange(handler_tap, tap);
+}
+
+void HandlerScope::note_exception(const ActorCell& cell, std::string_view text) {
+  if (handler_tap != nullptr) {
+    handler_tap->on_exception(cell, text);
+  }
 }
 
 }  // namespace troupe::actors

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string_view>
 
 #include "actors/message/message_type.hpp"
 
@@ -21,9 +22,20 @@ struct HandledMessage {
 class HandlerScope {
  public:
   using Callback = void (*)();
+  /// Hears of the handlers that one thread runs. For the test kit.
+  class Tap {
+   public:
+    /// A handler has returned, thrown or paused. `message` is null for on_start() and callbacks.
+    virtual void on_handled(const ActorCell& cell, const MessageType* message) = 0;
+    /// This exception crashes the actor.
+    virtual void on_exception(const ActorCell& cell, std::string_view text) = 0;
+
+   protected:
+    ~Tap() = default;
+  };
 
   /// Begins a handler, or goes on with one whose current() was kept.
-  explicit HandlerScope(const HandledMessage& message = {}) {
+  explicit HandlerScope(const HandledMessage& message = {}) : type_(message.type) {
     current_ = message;
     std::atomic_signal_fence(std::memory_order_seq_cst);
   }
@@ -31,7 +43,7 @@ class HandlerScope {
     std::atomic_signal_fence(std::memory_order_seq_cst);
     current_.type = nullptr;
     if (on_end_ != nullptr) [[unlikely]] {
-      call_on_end();
+      call_on_end(type_);
     }
   }
   HandlerScope(const HandlerScope&) = delete;
@@ -52,12 +64,18 @@ class HandlerScope {
   /// Calls the function once, when this thread next leaves a scope.
   static void on_next_end(Callback function) { on_end_ = function; }
 
+  /// Sets the tap of this thread, or none. Returns the one before.
+  static Tap* set_tap(Tap* tap);
+  static void note_exception(const ActorCell& cell, std::string_view text);
+
  private:
   static constexpr std::uint64_t bit_of(std::uint32_t type_id) {
     return std::uint64_t{1} << (type_id % 64);
   }
   [[gnu::cold]] static bool examine(ActorCell& cell, const void* value);
-  [[gnu::cold]] static void call_on_end();
+  [[gnu::cold]] static void call_on_end(const MessageType* type);
+
+  const MessageType* const type_;
 
   static constinit thread_local HandledMessage current_;
   static constinit thread_local Callback on_end_;

@@ -54,6 +54,23 @@ bool Timers::cancel(Id id) {
   return true;
 }
 
+void Timers::mark_as_poll(Id id) {
+  base::MutexLock lock(mutex_);
+  const auto slot = static_cast<std::uint32_t>(id);
+  if (slot < timers_.size() && timers_[slot].generation == id >> 32U) {
+    heap_[timers_[slot].place].is_poll = true;
+  }
+}
+
+base::TimePoint Timers::next_due_without_polls() const {
+  base::MutexLock lock(mutex_);
+  base::TimePoint next = base::time_never;
+  for (const Entry& entry : heap_) {
+    next = entry.is_poll ? next : std::min(next, entry.due);
+  }
+  return next;
+}
+
 std::size_t Timers::run_due(base::TimePoint now) {
   const std::size_t count_max = size();
   std::size_t count = 0;

@@ -31,6 +31,12 @@ class Timers {
   /// cancelled.
   bool cancel(Id id);
 
+  /// Says that this timer only looks for work, again and again, and finds none while nothing
+  /// happens. A simulation may jump over it.
+  void mark_as_poll(Id id);
+  /// As next_due(), without the polls. Costs O(n).
+  [[nodiscard]] base::TimePoint next_due_without_polls() const;
+
   /// Runs the actions that are due, in the order of their times, and returns how many. No lock is
   /// held. It never runs more actions than there were timers at the call. So a timer that always
   /// adds another one cannot occupy the driver forever.
@@ -57,6 +63,7 @@ class Timers {
     base::TimePoint due;
     std::uint64_t order = 0;
     std::uint32_t slot = 0;
+    bool is_poll = false;
 
     [[nodiscard]] bool is_before(const Entry& other) const {
       return due != other.due ? due < other.due : order < other.order;

@@ -7,6 +7,8 @@
 #include <optional>
 #include <stdexcept>
 
+#include "actors/testing/post_mortem.hpp"
+
 namespace troupe::testing {
 
 namespace {
@@ -68,6 +70,7 @@ void for_each_seed(std::uint64_t count, const std::function<void(std::uint64_t s
   const bool failed_before = detail::test_has_failed();
   for (std::uint64_t seed = only.value_or(1); seed <= last; ++seed) {
     try {
+      const detail::PostMortem post_mortem{seed};
       test(seed);
     } catch (...) {
       print_failed(seed);

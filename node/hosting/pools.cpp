@@ -190,11 +190,11 @@ void PoolOfCrews::look() {
     count_earlier_jobs();
   }
   go_on();  // a link may have room again
-  (void)cell().call_later(look_interval, [desk = desk()] {
+  system().timers().mark_as_poll(cell().call_later(look_interval, [desk = desk()] {
     if (desk->actor != nullptr) {
       static_cast<PoolOfCrews*>(desk->actor)->look();
     }
-  });
+  }));
 }
 
 void PoolOfCrews::ask(const base::NodeId& node, Place& place) {

@@ -79,7 +79,7 @@ void Rebalancer::start() {
   describe_pins();
   if (!is_stopped_) {
     move_next();
-    run_after(system_, rebalance_interval, [this] { start(); });
+    poll_after(system_, rebalance_interval, [this] { start(); });
   }
 }
 

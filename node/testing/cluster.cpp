@@ -1,21 +1,33 @@
 #include "node/testing/cluster.hpp"
 
 #include <algorithm>
+#include <cstdio>
 #include <utility>
 
 #include "actors/testing/failure.hpp"
+#include "actors/testing/post_mortem.hpp"
+#include "node/node_core.hpp"
+#include "node/testing/fault_injector.hpp"
+#include "node/testing/recorder.hpp"
 #include "node/testing/world.hpp"
 
 namespace troupe::testing {
 
 namespace {
 
-using std::chrono::milliseconds;
+using harness::Recorder;
 using std::chrono::seconds;
 
-/// How long the seed lets a fault last.
-constexpr base::Duration fault_time_max = seconds{5};
+constexpr const char* own_node_name = "test";
 constexpr base::Duration drain_time_max = seconds{60};
+constexpr base::Duration join_time_max = seconds{120};
+/// Longer than a failover and the first retries after it.
+constexpr base::Duration settling_time = seconds{30};
+/// Leases end and nodes suspect each other only while time passes in steps.
+constexpr base::Duration steps_after_fault = seconds{10};
+constexpr std::size_t exceptions_kept_max = 100;
+
+void warn(const std::string& text) { std::fprintf(stderr, "%s\n", text.c_str()); }
 
 std::vector<std::string> names_of(std::size_t nodes) {
   std::vector<std::string> names;
@@ -28,10 +40,30 @@ std::vector<std::string> names_of(std::size_t nodes) {
 }  // namespace
 
 Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, std::size_t nodes)
+    : Cluster(seed, std::move(prepare), Options{.nodes = nodes}) {}
+
+Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare,
+                 const Options& options)
     : seed_(seed),
       world_(std::make_unique<harness::World>(
-          seed, harness::WorldOptions{.seeds = names_of(nodes), .demo = false})) {
-  world_->prepare = std::move(prepare);
+          seed, harness::WorldOptions{
+                    .seeds = names_of(options.nodes), .demo = false, .calendar = options.calendar})),
+      recorder_(std::make_unique<Recorder>(*world_)),
+      faults_(std::make_unique<harness::FaultInjector>(*world_, *recorder_)),
+      prepare_(std::move(prepare)),
+      post_mortem_(
+          std::make_unique<detail::PostMortem>(seed, [this] { return recorder_->report(); })) {
+  recorder_->on_handler = std::bind_front(&harness::FaultInjector::on_handler, faults_.get());
+  recorder_->on_crash = std::bind_front(&Cluster::note_crash, this);
+  world_->prepare = [this](node::Node& node) {
+    const std::string& name = world_->acting_node();
+    const auto earlier = unrolled_.find(name);
+    const auto& chosen = earlier != unrolled_.end() ? earlier->second : prepare_;
+    if (chosen && !(has_own_node_ && name == own_node_name)) {
+      chosen(node);
+    }
+  };
+  const Recorder::Listening listening{*recorder_};
   if (!world_->start_all()) {
     fail("the nodes do not form one cluster: " + world_->differences());
   }
@@ -41,6 +73,10 @@ Cluster::~Cluster() {
   world_->check_ledgers();
   for (const std::string& problem : world_->problems()) {
     detail::report(problem);
+  }
+  if (const std::string exception = take_unexpected_exception();
+      !exception.empty() && std::uncaught_exceptions() == 0) {
+    detail::report(exception);
   }
 }
 
@@ -60,7 +96,127 @@ bool Cluster::is_running(const std::string& name) const {
 }
 
 std::vector<std::string> Cluster::nodes() const {
-  return world_->running();
+  std::vector<std::string> names = world_->running();
+  if (has_own_node_) {
+    std::erase(names, own_node_name);
+  }
+  return names;
+}
+
+node::Node& Cluster::own_node() {
+  if (!has_own_node_) {
+    if (is_running(own_node_name)) {
+      fail("find() and begin_faults() need the name 'test' for their node; give yours another one");
+    }
+    has_own_node_ = true;
+    node::Node& own = world_->start(own_node_name);
+    // Or batches and topics would live here, where no fault reaches them.
+    own.core().cordon(true);
+    const auto knows_the_others = [&] { return own.is_ready() || nodes().empty(); };
+    if (!run_until(knows_the_others, join_time_max)) {
+      fail("the test's node cannot join: " + own.health().reason + ". Call find() before a fault");
+    }
+  }
+  return node(own_node_name);
+}
+
+void Cluster::check_reference(const actors::AnyRef& actor) {
+  if (faults_->is_aiming() && actor &&
+      (!actor.sink()->exists() || &actor.sink()->system() != &own_node().system().core())) {
+    fail("this reference ends with its node, which the faults may kill: get it by cluster.find()");
+  }
+}
+
+void Cluster::allow_exception(std::string text) {
+  allowed_exceptions_.push_back(std::move(text));
+}
+
+bool Cluster::is_allowed(std::string_view exception) const {
+  return std::ranges::any_of(allowed_exceptions_, [exception](const std::string& part) {
+    return exception.find(part) != std::string_view::npos;
+  });
+}
+
+void Cluster::note_crash(const harness::HandlerRun& run, std::string_view text) {
+  if (!is_allowed(text) && exceptions_.size() < exceptions_kept_max &&
+      exceptions_.try_emplace(std::string{text}, run.text()).second && !has_own_node_) {
+    warn(run.text() + " threw: " + std::string{text});
+  }
+}
+
+std::string Cluster::take_unexpected_exception() {
+  if (!has_own_node_) {
+    return {};
+  }
+  for (const auto& [text, handler] : std::exchange(exceptions_, {})) {
+    if (!is_allowed(text)) {
+      return handler + " threw: " + text +
+             "\nIf that is meant, throw troupe::Refusal instead, or call cluster.allow_exception() "
+             "with a part of its text.";
+    }
+  }
+  return {};
+}
+
+void Cluster::note_fault(const std::string& node, std::string_view text) {
+  disturbed_at_ = world_->now();
+  recorder_->note_fault(node, text);
+}
+
+void Cluster::await_one_cluster(const std::string& after) {
+  if (!run_until([this] { return world_->has_converged(); }, join_time_max)) {
+    fail("the nodes are not one cluster after " + after + ": " + world_->differences() +
+         ". End your own faults first, with heal() and thaw()");
+  }
+}
+
+void Cluster::begin_faults() {
+  (void)own_node();
+  faults_->begin_aiming(own_node_name);
+}
+
+void Cluster::end_faults() {
+  faults_->end_aiming();
+  faults_->hurry_repair();
+  if (!run_until([this] { return faults_->is_calm(); }, drain_time_max)) {
+    fail("a drained node does not end");
+  }
+  for (const std::string& name : nodes()) {
+    await_one_cluster("the faults");
+    kill(name);
+    start(name);
+  }
+  await_one_cluster("the faults");
+  run_for(settling_time);
+}
+
+void Cluster::roll(std::function<void(node::Node&)> prepare, const std::function<void()>& between) {
+  const bool has_faults = faults_->is_aiming();
+  // As an operator does, who replaces a node only while the others are well.
+  const auto calm_down = [this] {
+    faults_->end_aiming();
+    faults_->hurry_repair();
+    (void)run_until([this] { return faults_->is_calm(); }, drain_time_max);
+    await_one_cluster("a step of roll()");
+  };
+  calm_down();
+  for (const std::string& name : nodes()) {
+    unrolled_.try_emplace(name, prepare_);
+  }
+  prepare_ = std::move(prepare);
+  for (const std::string& name : nodes()) {
+    calm_down();
+    drain(name);
+    unrolled_.erase(name);
+    start(name);
+    await_one_cluster("a step of roll()");
+    if (has_faults) {
+      begin_faults();
+    }
+    if (between) {
+      between();
+    }
+  }
 }
 
 void Cluster::start(const std::string& name) {
@@ -70,16 +226,20 @@ void Cluster::start(const std::string& name) {
   if (is_running(name)) {
     fail("the node " + name + " runs already");
   }
+  note_fault(name, "starts");
+  const Recorder::Listening listening{*recorder_};
   world_->start(name);
 }
 
 void Cluster::kill(const std::string& name) {
   (void)node(name);
+  note_fault(name, "is killed");
   world_->crash(name);
 }
 
 void Cluster::drain(const std::string& name) {
   (void)node(name);
+  note_fault(name, "is drained");
   world_->leave(name);
   if (!run_until([&] { return !is_running(name); }, drain_time_max)) {
     fail("the node " + name + " does not end");
@@ -88,71 +248,44 @@ void Cluster::drain(const std::string& name) {
 
 void Cluster::freeze(const std::string& name) {
   (void)node(name);
+  note_fault(name, "is frozen");
   world_->freeze(name);
 }
 
 void Cluster::thaw(const std::string& name) {
   (void)node(name);
+  note_fault(name, "thaws");
   world_->thaw(name);
 }
 
 void Cluster::cut(const std::vector<std::string>& some) {
-  partition(some, true);
+  for (const std::string& name : some) {
+    if (!is_running(name)) {
+      warn("cut() names " + name + ", but no such node runs");
+    }
+    note_fault(name, "is cut off");
+  }
+  faults_->partition(some, true);
+}
+
+void Cluster::cut_store() {
+  note_fault("", "the store is cut off");
+  world_->names().down_until = base::time_never;
+  world_->states().is_away = true;
 }
 
 void Cluster::heal() {
+  note_fault("", "all cuts end");
   world_->network().heal();
-}
-
-void Cluster::partition(const std::vector<std::string>& some, bool is_cut) {
-  for (const std::string& inside : some) {
-    for (const std::string& other : nodes()) {
-      if (std::ranges::find(some, other) != some.end()) {
-        continue;
-      }
-      const std::string here = world_->address(inside);
-      const std::string there = world_->address(other);
-      if (is_cut) {
-        world_->network().partition(here, there, transport::Direction::both);
-      } else {
-        world_->network().heal(here, there);
-      }
-    }
-  }
+  world_->names().down_until = {};
+  world_->states().is_away = false;
 }
 
 void Cluster::disturb() {
-  std::vector<std::string> victims;
-  for (const std::string& name : nodes()) {
-    if (name != "n1" && world_->is_staying(name)) {
-      victims.push_back(name);
-    }
-  }
-  if (victims.empty() || !victim_.empty()) {
-    return;
-  }
-  victim_ = victims[random().below(victims.size())];
-  switch (random().below(4)) {
-    case 0: kill(victim_); break;
-    case 1: freeze(victim_); break;
-    case 2: partition({victim_}, true); break;
-    default: world_->leave(victim_); break;
-  }
-  repair_time_ = world_->now() + milliseconds{random().below(fault_time_max / milliseconds{1})};
-}
-
-void Cluster::repair() {
-  if (world_->now() < repair_time_ || (is_running(victim_) && !world_->is_staying(victim_))) {
-    return;  // a node that leaves needs its time
-  }
-  if (is_running(victim_)) {
-    world_->thaw(victim_);
-    partition({victim_}, false);
-  } else {
-    world_->start(victim_);
-  }
-  victim_.clear();
-  repair_time_ = base::time_never;
+  std::vector<std::string> victims = nodes();
+  std::erase_if(victims,
+                [this](const std::string& name) { return name == "n1" || !world_->is_staying(name); });
+  faults_->disturb(victims);
 }
 
 void Cluster::run_for(base::Duration time) {
@@ -165,12 +298,32 @@ bool Cluster::run_until(const std::function<bool()>& condition, base::WaitTime l
     if (world_->now() >= end) {
       return false;
     }
-    if (!victim_.empty()) {
-      repair();
-    }
-    world_->step(std::min(end, std::max(repair_time_, world_->now() + milliseconds{1})));
+    step(end, false);
   }
   return true;
+}
+
+void Cluster::advance(base::Duration time) {
+  const base::TimePoint end = base::later(world_->now(), time);
+  while (world_->now() < end) {
+    disturbed_at_ = faults_->is_calm() ? disturbed_at_ : world_->now();
+    step(end, world_->now() >= disturbed_at_ + steps_after_fault);
+  }
+}
+
+void Cluster::step(base::TimePoint end, bool may_jump) {
+  {
+    const Recorder::Listening listening{*recorder_};
+    faults_->act();
+    world_->step(std::min(end, faults_->next_due()), may_jump);
+  }
+  if (const std::string exception = take_unexpected_exception(); !exception.empty()) {
+    fail(exception);
+  }
+}
+
+base::WallTime Cluster::wall_now() const {
+  return world_->wall_now();
 }
 
 base::Random& Cluster::random() {

@@ -3,8 +3,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "actors/actor_ref.hpp"
@@ -15,7 +17,14 @@
 #include "node/node.hpp"
 
 namespace troupe::harness {
+class FaultInjector;
+class Recorder;
 class World;
+struct HandlerRun;
+}  // namespace troupe::harness
+
+namespace troupe::testing::detail {
+class PostMortem;
 }
 
 namespace troupe::testing {
@@ -27,29 +36,57 @@ namespace troupe::testing {
 ///   troupe::testing::for_each_seed(100, [](std::uint64_t seed) {
 ///     troupe::testing::Cluster cluster{
 ///         seed, [](troupe::Node& node) { node.host<Account>("account/*"); }};
-///     const auto account = cluster.node("n1").find<Account>("account", 7);
-///     EXPECT_EQ(cluster.ask(account, Deposit{5}).value(), 5);
-///     cluster.kill("n2");
-///     EXPECT_EQ(cluster.ask(account, Deposit{5}).value(), 10);
+///     const auto account = cluster.find<Account>("account", 7);
+///     cluster.begin_faults();
+///     for (int i = 0; i < 20; ++i) {
+///       ASSERT_TRUE(cluster.ask(account, Deposit{std::to_string(i), 5}, 1min).ok());
+///     }
+///     cluster.end_faults();
+///     EXPECT_EQ(cluster.ask(account, GetBalance{}).value(), 100);
 ///   });
 ///
-/// Not thread-safe. A failed expectation throws Failure. The method of testing with whole simulated
-/// systems is from FoundationDB (W. Wilson, "Testing Distributed Systems w/ Deterministic
-/// Simulation", 2014).
+/// Not thread-safe. A failed expectation throws Failure. A failed test prints the last faults,
+/// handlers, exceptions and lines of the log. The method of testing with whole simulated systems is
+/// from FoundationDB (W. Wilson, "Testing Distributed Systems w/ Deterministic Simulation", 2014).
 class Cluster {
  public:
+  struct Options {
+    std::size_t nodes = 3;
+    /// What wall_now() gives at the start, such as `std::chrono::sys_days{2027y / 3 / 1}`.
+    base::WallTime calendar{};
+  };
+
   /// Starts the nodes n1, n2, … and runs until they form one cluster. `prepare` is called for each
   /// node before it starts, also after kill(): host your actors there.
   Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, std::size_t nodes = 3);
+  Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, const Options& options);
   /// Reports what the nodes themselves found wrong, such as a message that got lost.
   ~Cluster();
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
 
+  /// Finds an actor from the node `test`, which hosts nothing and meets no fault. So each request
+  /// and each reply is serialised, and the reference outlives the other nodes.
+  ///
+  /// The first call of find() or begin_faults() starts that node. From then on, the test fails if
+  /// any handler has thrown an exception that allow_exception() does not cover.
+  template <class A, class... Key>
+  [[nodiscard]] actors::ActorRef<A> find(const std::string& name, const Key&... key) {
+    return own_node().find<A>(name, key...);
+  }
+  /// From now on the seed kills, freezes, drains and cuts off nodes just when they have run a handler.
+  void begin_faults();
+  /// Ends those faults, and kills and restarts each node once more, so that each actor has to come
+  /// back from its stored state. Then runs for 30 s, in which the remaining work ends.
+  void end_faults();
+  /// Handlers may throw exceptions whose what() contains this text. A Refusal or RetryAfter needs no
+  /// such call.
+  void allow_exception(std::string text);
+
   /// A running node.
   [[nodiscard]] node::Node& node(const std::string& name);
   [[nodiscard]] bool is_running(const std::string& name) const;
-  /// The names of the running nodes.
+  /// The names of the running nodes, without the one of find().
   [[nodiscard]] std::vector<std::string> nodes() const;
 
   /// Starts a new node, or one that has ended.
@@ -63,19 +100,30 @@ class Cluster {
   void thaw(const std::string& name);
   /// From now on these nodes do not reach the others.
   void cut(const std::vector<std::string>& some);
+  /// From now on no node reaches the store.
+  void cut_store();
   /// Ends all cuts.
   void heal();
   /// Lets the seed choose: kills, freezes, drains or cuts off a node for up to 5 s. No effect while
   /// the last such fault lasts. The first node is spared, so that the test can ask from there.
+  /// begin_faults() finds far more bugs.
   void disturb();
+  /// A rolling upgrade: drains each node in turn, and starts it with the new `prepare`. Calls
+  /// `between` after each node, so that the test can use both versions together.
+  void roll(std::function<void(node::Node&)> prepare, const std::function<void()>& between = {});
 
   void run_for(base::Duration time);
+  /// As run_for(), but jumps over the time in which no actor has anything to do. Each timer and
+  /// reminder still fires at its time.
+  void advance(base::Duration time);
+  [[nodiscard]] base::WallTime wall_now() const;
   /// Runs until the condition is true. Returns false after `limit`.
   bool run_until(const std::function<bool()>& condition, base::WaitTime limit);
   /// Asks, and runs until the result is there.
   template <class T, base::Message M>
   actors::AskResult<actors::ReplyOf<M>> ask(const actors::ActorRef<T>& actor, M message,
                                             base::WaitTime timeout = std::chrono::seconds{5}) {
+    check_reference(actor);
     auto asked = actor.ask(std::move(message), timeout);
     const auto is_ready = [&] { return asked.is_ready(); };
     if (!run_until(is_ready, timeout) && !run_until(is_ready, std::chrono::seconds{1})) {
@@ -88,15 +136,30 @@ class Cluster {
   [[nodiscard]] base::Random& random();
 
  private:
-  void partition(const std::vector<std::string>& some, bool is_cut);
-  void repair();
+  [[nodiscard]] node::Node& own_node();
+  void check_reference(const actors::AnyRef& actor);
+  [[nodiscard]] bool is_allowed(std::string_view exception) const;
+  void note_crash(const harness::HandlerRun& run, std::string_view text);
+  /// Empty unless an exception fails the test.
+  [[nodiscard]] std::string take_unexpected_exception();
+  void note_fault(const std::string& node, std::string_view text);
+  void await_one_cluster(const std::string& after);
+  void step(base::TimePoint end, bool may_jump);
   [[noreturn]] void fail(const std::string& what) const;
 
   const std::uint64_t seed_;
   std::unique_ptr<harness::World> world_;
-  /// The node with the fault of disturb(), and when that ends.
-  std::string victim_;
-  base::TimePoint repair_time_ = base::time_never;
+  std::unique_ptr<harness::Recorder> recorder_;
+  std::unique_ptr<harness::FaultInjector> faults_;
+  std::function<void(node::Node&)> prepare_;
+  /// During roll(): the nodes that still have the earlier version, and their `prepare`.
+  std::map<std::string, std::function<void(node::Node&)>> unrolled_;
+  bool has_own_node_ = false;
+  std::vector<std::string> allowed_exceptions_;
+  /// By their what(), with the handler that has first thrown it.
+  std::map<std::string, std::string> exceptions_;
+  base::TimePoint disturbed_at_{};
+  std::unique_ptr<detail::PostMortem> post_mortem_;  ///< ends first, because it reads the recorder
 };
 
 }  // namespace troupe::testing

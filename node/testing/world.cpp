@@ -22,6 +22,12 @@ constexpr std::size_t rounds_an_instant_max = 100'000;
 constexpr base::Duration end_time_max = std::chrono::seconds{10};
 constexpr std::uint32_t simulated_workers = 2;
 constexpr std::uint32_t linger_ms = 1000;
+/// No frame travels for so long.
+constexpr base::Duration quiet_time = std::chrono::milliseconds{2};
+/// After a jump, the nodes renew their leases and look for what is due. Then the work is on time.
+constexpr base::Duration jump_lead = std::chrono::milliseconds{200};
+/// That costs about as much as an idle second.
+constexpr base::Duration jump_min = std::chrono::seconds{2};
 
 bool is_logging() {
   static const bool logging = std::getenv("TROUPE_LOG") != nullptr;
@@ -149,6 +155,7 @@ node::Node& World::start(const std::string& name, StartOptions options) {
   life.node->core().set_workers({simulated_workers, turns, [this, &life] {
                                    return static_cast<double>(hot_turns(life).size()) / simulated_workers;
                                  }});
+  acting_node_ = name;
   if (prepare) {
     prepare(*life.node);
   }
@@ -156,7 +163,13 @@ node::Node& World::start(const std::string& name, StartOptions options) {
   if (auto started = life.node->start(); !started.ok()) {
     problem(name + " cannot start: " + started.error().text());
   }
+  acting_node_.clear();
   return *life.node;
+}
+
+std::uint64_t World::commits_of(const std::string& name) {
+  const auto states = life(name).states.lock();
+  return states ? states->commits() : 0;
 }
 
 std::vector<actors::CurrentTurn> World::hot_turns(Life& life) {
@@ -347,8 +360,10 @@ void World::settle() {
     names_.run_until(now());
     busy = false;
     for (Life* life : order) {
+      acting_node_ = life->name;
       busy = run_life(*life) || busy;
     }
+    acting_node_.clear();
     busy = busy || std::min(network_.next_event(), names_.next_event()) <= now();
     if (++rounds > rounds_an_instant_max) {
       problem("the nodes keep each other busy for ever at one instant");
@@ -369,7 +384,7 @@ void World::settle() {
   }
 }
 
-void World::step(base::TimePoint latest) {
+void World::step(base::TimePoint latest, bool may_jump) {
   settle();
   base::TimePoint next = std::min({latest, network_.next_event(), names_.next_event()});
   for (const auto& [name, life] : lives_) {
@@ -378,6 +393,9 @@ void World::step(base::TimePoint latest) {
       const auto states = life->states.lock();
       next = states && !held_stores.contains(name) ? std::min(next, states->next_event()) : next;
     }
+  }
+  if (const base::TimePoint work = may_jump ? idle_until(latest) : now(); work >= now() + jump_min) {
+    next = std::max(next, work - jump_lead);
   }
   ++instants_;
   note(static_cast<std::uint64_t>(now().time_since_epoch().count()));
@@ -401,6 +419,27 @@ void World::skip(base::Duration time) {
     step(now() + std::chrono::milliseconds{1});
   }
   clock_.set(std::max(now(), end));
+}
+
+/// Returns now() if a frame or a request to the store is under way.
+base::TimePoint World::idle_until(base::TimePoint latest) const {
+  if (names_.next_event() != base::time_never || network_.next_event() < now() + quiet_time) {
+    return now();
+  }
+  // A sleeping actor has no timer until its node has read its due time.
+  const base::Duration wait = states_.due_after(wall_now() - jump_lead) - wall_now();
+  base::TimePoint next = wait < latest - now() ? now() + wait : latest;
+  for (const auto& [name, life] : lives_) {
+    if (life->is_frozen) {
+      continue;
+    }
+    const auto states = life->states.lock();
+    if (life->is_woken || (states && states->next_event() != base::time_never)) {
+      return now();
+    }
+    next = std::min(next, life->node->system().timers().next_due_without_polls());
+  }
+  return next;
 }
 
 bool World::run_until(const std::function<bool()>& condition, base::Duration limit) {

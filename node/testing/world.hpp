@@ -123,11 +123,17 @@ class World {
   [[nodiscard]] node::Node& node(const std::string& name);
   [[nodiscard]] std::vector<std::string> running() const;
   [[nodiscard]] std::string address(const std::string& name) const;
+  /// The node whose code runs at this moment. Empty between the steps.
+  [[nodiscard]] const std::string& acting_node() const { return acting_node_; }
+  /// See SimulatedStore::commits().
+  [[nodiscard]] std::uint64_t commits_of(const std::string& name);
   /// Nodes that have ended by themselves, with the reason.
   [[nodiscard]] const std::map<base::NodeId, std::string>& ended() const { return ended_; }
 
   /// Runs everything that is due, then moves the clock to the next event, at most to `latest`.
-  void step(base::TimePoint latest);
+  /// `may_jump`: if nothing is under way, it passes over polls and heartbeats, to just before the
+  /// next work. To the nodes, that is a pause of all machines.
+  void step(base::TimePoint latest, bool may_jump = false);
   void run_for(base::Duration time);
   /// Moves the clock by up to 30 minutes. Each timer of that time then rings once, and late. Requires
   /// WorldOptions::skips_time.
@@ -212,6 +218,7 @@ class World {
 
   [[nodiscard]] std::vector<actors::CurrentTurn> hot_turns(Life& life);
   void settle();
+  [[nodiscard]] base::TimePoint idle_until(base::TimePoint latest) const;
   bool run_life(Life& life);
   void end_in_order(Life& life);
   void destroy(const std::string& name);
@@ -231,6 +238,7 @@ class World {
   /// The store that each node remembers.
   std::map<std::string, registry::StoreId> last_stores_;
   std::vector<std::string> hot_actors_;
+  std::string acting_node_;
   Journal journal_;
   std::uint64_t last_incarnation_ = 0;
   std::uint64_t trace_ = 0xCBF29CE484222325U;

@@ -37,6 +37,7 @@ void SimulatedStore::run_until(base::TimePoint now) {
       next_ = is_idle ? base::time_never : due + pause_ + some_time();
     } else {
       has_work_ = false;
+      ++commit_count_;
       commits_.tidy();
       pause_ = commits_.commit();
       if (reader_) {

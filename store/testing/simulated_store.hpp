@@ -20,6 +20,8 @@ class SimulatedStore {
   [[nodiscard]] StateStore& store() { return commits_; }
   /// The time of the next event, or time_never.
   [[nodiscard]] base::TimePoint next_event() const { return next_; }
+  /// So far. Right after this number has grown, the commit is not answered yet.
+  [[nodiscard]] std::uint64_t commits() const { return commit_count_; }
   /// Does what is due, and calls back. Move the clock to `now` first.
   void run_until(base::TimePoint now);
 
@@ -45,6 +47,7 @@ class SimulatedStore {
   base::TimePoint next_ = base::time_never;
   bool has_committed_ = false;  ///< the next event calls back
   bool has_work_ = false;
+  std::uint64_t commit_count_ = 0;
   base::Duration pause_{};
   std::unique_ptr<GroupCommit> reader_;  ///< only for a distant database
   GroupCommit commits_;

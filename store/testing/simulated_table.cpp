@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "base/expiry_list.hpp"
 #include "base/name_hash.hpp"
 #include "base/waiting_list.hpp"
 #include "store/format/entry_merger.hpp"
@@ -381,6 +382,17 @@ class SimulatedTable final : public StateTable {
   std::set<std::pair<std::string, std::uint64_t>> removed_;  ///< without an answer; name and epoch
   std::map<std::weak_ptr<const base::Bytes>, base::Bytes, std::owner_less<>> ahead_;  ///< by receipt
 };
+
+base::WallTime SimulatedDatabase::due_after(base::WallTime time) const {
+  base::WallTime next = StateStore::never_due;
+  for (const auto& [name, row] : rows_) {
+    if (const base::WallTime due = base::ExpiryList::time_of(row.state.due);
+        due > time && !base::WaitingList::holds(due)) {
+      next = std::min(next, due);
+    }
+  }
+  return next;
+}
 
 std::unique_ptr<StateTable> SimulatedDatabase::connect() {
   return std::make_unique<SimulatedTable>(*this);

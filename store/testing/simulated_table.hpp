@@ -19,6 +19,8 @@ class SimulatedDatabase {
   [[nodiscard]] std::unique_ptr<StateTable> connect();
   /// Whether anything of the name is left.
   [[nodiscard]] bool has_row(const std::string& name) const { return rows_.contains(name); }
+  /// The earliest State::due that is later than `time`.
+  [[nodiscard]] base::WallTime due_after(base::WallTime time) const;
 
   bool is_away = false;         ///< every request fails
   double failing = 0;           ///< the part of the requests that fail and change nothing

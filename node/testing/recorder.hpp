@@ -1,0 +1,95 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/cell/handler_scope.hpp"
+#include "base/clock.hpp"
+#include "base/log_tap.hpp"
+#include "node/testing/world.hpp"
+
+namespace troupe::harness {
+
+/// A handler of the user's that has just run.
+struct HandlerRun {
+  std::string node;
+  std::string actor;
+  std::string_view kind;
+  std::string_view message;  ///< empty for on_start() and callbacks
+
+  [[nodiscard]] std::string text() const;
+};
+
+/// Keeps the last faults, handlers, exceptions and log lines of a World, to explain a failed test.
+/// It changes no run. Not thread-safe.
+class Recorder final : private actors::HandlerScope::Tap, private base::LogTap {
+ public:
+  /// While it exists, the recorder hears what this thread does.
+  class Listening {
+   public:
+    explicit Listening(Recorder& recorder);
+    ~Listening();
+    Listening(const Listening&) = delete;
+    Listening& operator=(const Listening&) = delete;
+
+   private:
+    actors::HandlerScope::Tap* const handlers_before_;
+    base::LogTap* const log_before_;
+  };
+
+  explicit Recorder(const World& world) : world_(world) {}
+
+  std::function<void(const HandlerRun&)> on_handler;
+  /// `text` is what() of the exception.
+  std::function<void(const HandlerRun&, std::string_view text)> on_crash;
+
+  void note_fault(const std::string& node, std::string_view text);
+  /// About one screen.
+  [[nodiscard]] std::string report() const;
+
+ private:
+  /// The last lines of one sort. A line that repeats takes one place.
+  class Section {
+   public:
+    Section(std::string_view title, std::size_t lines_max) : title_(title), lines_max_(lines_max) {}
+    /// Replaces an earlier line with the same `pattern`, unless that is empty.
+    void add(base::TimePoint time, const std::string& node, std::string_view text,
+             std::string pattern = {});
+    [[nodiscard]] std::string text() const;
+
+   private:
+    struct Line {
+      base::TimePoint time;
+      std::string node;
+      std::string text;
+      std::string pattern;
+      std::uint64_t times = 1;
+    };
+
+    std::string_view title_;
+    std::size_t lines_max_;
+    std::uint64_t count_ = 0;
+    std::deque<Line> lines_;
+  };
+
+  void on_handled(const actors::ActorCell& cell, const actors::MessageType* message) override;
+  void on_exception(const actors::ActorCell& cell, std::string_view text) override;
+  void on_log(base::LogLevel level, std::string_view part, std::string_view text) override;
+
+  const World& world_;
+  const actors::ActorCell* last_cell_ = nullptr;
+  const actors::MessageType* last_message_ = nullptr;
+  Section faults_{"faults", 7};
+  Section handlers_{"handlers", 10};
+  Section exceptions_{"exceptions", 3};
+  Section own_log_{"the program's log", 5};
+  Section warnings_{"warnings about actors", 4};
+  Section node_log_{"warnings of the nodes", 3};
+};
+
+}  // namespace troupe::harness
