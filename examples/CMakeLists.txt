@@ -57,7 +57,7 @@ endif()
 add_subdirectory(twins)
 
 # Tests as a user writes them.
-foreach(name counter.test account.test manual.test encoder.test)
+foreach(name counter.test account.test faults.test manual.test encoder.test)
   example(${name})
   target_link_libraries(example-${name} PRIVATE troupe::testing GTest::gtest_main)
   example_test(${name} $<TARGET_FILE:example-${name}>)

@@ -18,10 +18,16 @@ struct Deposit {
   static constexpr auto once = &Deposit::id;
   TROUPE_MESSAGE(Deposit, id, cents)
 };
+struct GetBalance {
+  using Reply = std::int64_t;
+  static constexpr bool idempotent = true;
+  TROUPE_MESSAGE(GetBalance)
+};
 
 class Account : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Deposit>;
+  using Protocol = troupe::Protocol<Deposit, GetBalance>;
+  std::int64_t on(const GetBalance&) const { return cents_; }
   std::int64_t on(const Deposit& m) { return cents_ += m.cents; }
 
  private:
@@ -33,7 +39,8 @@ class Account : public troupe::Actor {
 /// deposit is wrong once the account has moved.
 class Forgetful : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Deposit>;
+  using Protocol = troupe::Protocol<Deposit, GetBalance>;
+  std::int64_t on(const GetBalance&) const { return cents_; }
   std::int64_t on(const Deposit& m) {
     cents_ += m.cents - (++deposits_ % 3 == 0 ? 1 : 0);
     return cents_;
@@ -49,14 +56,13 @@ class Forgetful : public troupe::Actor {
 template <class A>
 std::int64_t balance_after_faults(std::uint64_t seed) {
   Cluster cluster{seed, [](troupe::Node& node) { node.host<A>("account/*"); }};
-  const auto account = cluster.node("n1").find<A>("account", 7);
-  std::int64_t balance = 0;
+  const auto account = cluster.find<A>("account", 7);
+  cluster.begin_faults();
   for (int i = 1; i <= 30; ++i) {
-    cluster.disturb();
-    balance = cluster.ask(account, Deposit{std::to_string(i), 10}, 1min).value();
-    cluster.run_for(500ms);
+    EXPECT_TRUE(cluster.ask(account, Deposit{std::to_string(i), 10}, 1min).ok());
   }
-  return balance;
+  cluster.end_faults();
+  return cluster.ask(account, GetBalance{}).value();
 }
 
 TEST(Account, KeepsEveryCentWhateverFails) {

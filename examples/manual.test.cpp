@@ -77,7 +77,7 @@ void host_accounts(troupe::Node& node) {
 
 TEST(Manual, AnAccountOutlivesEachFault) {
   Cluster cluster{1, host_accounts};  // the seed, and a function that prepares each node
-  const auto ada = cluster.node("n1").find<Account>("account", "ada");
+  const auto ada = cluster.find<Account>("account", "ada");
   ASSERT_TRUE(cluster.ask(ada, Refund{"r-1", 500}).ok());
 
   cluster.kill("n2");

@@ -23,20 +23,19 @@ TEST(Bank, PaysAScheduledTransferOnItsDay) {
 }
 
 TEST(Bank, LosesNoCentWhileNodesFail) {
-  troupe::testing::for_each_seed(5, [](std::uint64_t seed) {
+  troupe::testing::for_each_seed(20, [](std::uint64_t seed) {
     const auto prepare = [](troupe::Node& node) { node.host<Account>("account/*"); };
     troupe::testing::Cluster cluster{seed, prepare};
-    const auto ada = cluster.node("n1").find<Account>("account", "ada");
-    const auto bob = cluster.node("n1").find<Account>("account", "bob");
+    const auto ada = cluster.find<Account>("account", "ada");
+    const auto bob = cluster.find<Account>("account", "bob");
     ASSERT_TRUE(cluster.ask(ada, Deposit{500}).ok());
 
+    cluster.begin_faults();
     for (int i = 0; i < 20; ++i) {
-      cluster.disturb();
       ASSERT_TRUE(cluster.ask(ada, Transfer{std::to_string(i), "bob", 10}, 1min).ok());
-      cluster.run_for(500ms);
     }
-    cluster.run_for(30s);
-    EXPECT_EQ(cluster.ask(ada, GetBalance{}, 1min).value(), 300);
-    EXPECT_EQ(cluster.ask(bob, GetBalance{}, 1min).value(), 200);
+    cluster.end_faults();
+    EXPECT_EQ(cluster.ask(ada, GetBalance{}).value(), 300);
+    EXPECT_EQ(cluster.ask(bob, GetBalance{}).value(), 200);
   });
 }

@@ -14,6 +14,7 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/message/kind_table.hpp"
 #include "actors/observe/event_ring.hpp"

@@ -18,26 +18,22 @@ void expect(const troupe::AskResult<Reply>& got, const Wanted& wanted,
   }
 }
 
-void cart_outlives_every_node(std::uint64_t seed) {
+void cart_keeps_each_item_once(std::uint64_t seed) {
   troupe::testing::Cluster cluster{seed, host_actors};
-  const auto cart_from = [&](const char* node) {
-    return cluster.node(node).find<Cart>("cart", "ada");
-  };
-  const Add tea{.id = "1", .item = "tea", .cents = 500};
-  expect(cluster.ask(cart_from("n1"), tea), 1);
+  const auto cart = cluster.find<Cart>("cart", "ada");
 
-  for (const char* node : {"n1", "n2", "n3"}) {
-    cluster.kill(node);
-    cluster.run_for(10s);  // simulated time passes at once
-    cluster.start(node);
-    cluster.run_for(10s);
-    expect(cluster.ask(cart_from(node), tea), 1);  // a repeated request adds nothing
-    expect(cluster.ask(cart_from(node), GetTotal{}), 600);
+  cluster.begin_faults();  // nodes fail just when they have run a handler
+  for (int items = 1; items <= 10; ++items) {
+    const Add tea{.id = std::to_string(items), .item = "tea", .cents = 500};
+    expect(cluster.ask(cart, tea, 1min), items);  // simulated time passes at once
+    expect(cluster.ask(cart, tea, 1min), items);  // a repeated request adds nothing
   }
+  cluster.end_faults();
+  expect(cluster.ask(cart, GetTotal{}), 6000);
 }
 
 int main() try {
-  troupe::testing::for_each_seed(5, cart_outlives_every_node);
+  troupe::testing::for_each_seed(20, cart_keeps_each_item_once);
 } catch (const std::exception& failure) {
   std::cerr << failure.what() << '\n';
   return 1;
