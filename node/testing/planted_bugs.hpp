@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "actors/reporting.hpp"
 #include "node/node.hpp"
 
 namespace troupe::planted {
@@ -70,7 +71,7 @@ class Shop : public actors::Actor {
     if (outside_->bug == Bug::early_effect) {
       outside_->mailed_codes.push_back(code);
     }
-    log_info("sold " + m.id);
+    actors::log_info("sold " + m.id);
     if (outside_->bug == Bug::timer) {
       after(std::chrono::milliseconds{100}, Book{});
     } else {
