@@ -904,7 +904,7 @@ void NodeCore::sample_rate() {
     }
   }
   if (!ending_) {
-    poll_after(system_, rate_interval, [this] { sample_rate(); });
+    run_lazily(system_, rate_interval, [this] { sample_rate(); });
   }
 }
 

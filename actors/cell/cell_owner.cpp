@@ -114,6 +114,10 @@ std::uint64_t CellOwner::set_timer(base::Duration delay, InTurn when,
                                      });
 }
 
+void CellOwner::set_slack(std::uint64_t timer, base::Duration slack) {
+  cell_.system().timers().set_slack(timer, slack);
+}
+
 void CellOwner::cancel_timer(std::uint64_t timer) {
   (void)cell_.system().timers().cancel(timer);
 }

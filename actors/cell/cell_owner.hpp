@@ -28,6 +28,7 @@ class CellOwner final : public WorkOwner {
   std::uint64_t set_timer(base::Duration delay, InTurn when,
                           std::function<void()> function) override;
   void cancel_timer(std::uint64_t timer) override;
+  void set_slack(std::uint64_t timer, base::Duration slack) override;
   void call_outside(const std::function<void()>& function) override;
 
   [[nodiscard]] const void* decode_context() const override;

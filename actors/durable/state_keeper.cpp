@@ -220,6 +220,9 @@ void StateKeeper::plan() {
     const base::Duration delay_max = may_be_late ? lazy_alarm_delay_max : alarm_delay_max;
     work_->alarm = owner_.set_timer(std::min(std::max(next, now) - now, delay_max), InTurn::always,
                                     [this] { on_alarm(); });
+    if (next > now + delay_max) {
+      owner_.set_slack(work_->alarm, next - now - delay_max);  // it only checks the calendar
+    }
   }
 }
 

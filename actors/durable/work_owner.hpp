@@ -88,6 +88,8 @@ class WorkOwner {
   virtual std::uint64_t set_timer(base::Duration delay, InTurn when,
                                   std::function<void()> function) = 0;
   virtual void cancel_timer(std::uint64_t timer) = 0;
+  /// See Timers::set_slack().
+  virtual void set_slack(std::uint64_t /*timer*/, base::Duration /*slack*/) {}
   /// What the function sends does not wait for the actor's state. Its exceptions are logged.
   virtual void call_outside(const std::function<void()>& function) = 0;
 

@@ -54,19 +54,20 @@ bool Timers::cancel(Id id) {
   return true;
 }
 
-void Timers::mark_as_poll(Id id) {
+void Timers::set_slack(Id id, base::Duration slack) {
   base::MutexLock lock(mutex_);
   const auto slot = static_cast<std::uint32_t>(id);
   if (slot < timers_.size() && timers_[slot].generation == id >> 32U) {
-    heap_[timers_[slot].place].is_poll = true;
+    heap_[timers_[slot].place].slack_seconds = static_cast<std::uint32_t>(
+        std::clamp<std::int64_t>(slack / std::chrono::seconds{1}, 0, UINT32_MAX));
   }
 }
 
-base::TimePoint Timers::next_due_without_polls() const {
+base::TimePoint Timers::next_deadline() const {
   base::MutexLock lock(mutex_);
   base::TimePoint next = base::time_never;
   for (const Entry& entry : heap_) {
-    next = entry.is_poll ? next : std::min(next, entry.due);
+    next = std::min(next, base::later(entry.due, std::chrono::seconds{entry.slack_seconds}));
   }
   return next;
 }

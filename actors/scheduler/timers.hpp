@@ -31,11 +31,11 @@ class Timers {
   /// cancelled.
   bool cancel(Id id);
 
-  /// Says that this timer only looks for work, again and again, and finds none while nothing
-  /// happens. A simulation may jump over it.
-  void mark_as_poll(Id id);
-  /// As next_due(), without the polls. Costs O(n).
-  [[nodiscard]] base::TimePoint next_due_without_polls() const;
+  /// Says that no program would notice if this timer ran so much later. One that only tidies up, or
+  /// looks for work again and again, has any slack. Only a simulation uses that, to jump.
+  void set_slack(Id id, base::Duration slack = base::Duration::max());
+  /// As next_due(), but with each timer's slack. Costs O(n).
+  [[nodiscard]] base::TimePoint next_deadline() const;
 
   /// Runs the actions that are due, in the order of their times, and returns how many. No lock is
   /// held. It never runs more actions than there were timers at the call. So a timer that always
@@ -63,7 +63,7 @@ class Timers {
     base::TimePoint due;
     std::uint64_t order = 0;
     std::uint32_t slot = 0;
-    bool is_poll = false;
+    std::uint32_t slack_seconds = 0;
 
     [[nodiscard]] bool is_before(const Entry& other) const {
       return due != other.due ? due < other.due : order < other.order;

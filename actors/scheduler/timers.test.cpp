@@ -24,15 +24,15 @@ TimePoint at(std::int64_t time) {
   return TimePoint{Duration{time}};
 }
 
-TEST(Timers, KnowsItsPollsFromItsWork) {
+TEST(Timers, KnowsHowLateItsTimersMayRun) {
   Timers timers;
   const Timers::Id gone = timers.add(at(5), [] {});
   timers.cancel(gone);
   (void)timers.add(at(30), [] {});
-  timers.mark_as_poll(gone);  // its slot has another timer by now
-  timers.mark_as_poll(timers.add(at(10), [] {}));
+  timers.set_slack(gone);  // its slot has another timer by now
+  timers.set_slack(timers.add(at(10), [] {}));
   EXPECT_EQ(timers.next_due(), at(10));
-  EXPECT_EQ(timers.next_due_without_polls(), at(30));
+  EXPECT_EQ(timers.next_deadline(), at(30));
 }
 
 TEST(Timers, RunsDueActionsInOrder) {

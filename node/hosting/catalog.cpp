@@ -728,7 +728,7 @@ void Catalog::forget_later(base::ActorId actor, const std::string& single) {
   ended_.push_back(
       {system_.clock().now() + Router::moved_kept, actor, is_recorded ? single : std::string{}});
   if (ended_.size() == 1) {
-    run_after(system_, Router::moved_kept, [this] { forget_old_actors(); });
+    run_lazily(system_, Router::moved_kept, [this] { forget_old_actors(); });
   }
 }
 
@@ -743,8 +743,8 @@ void Catalog::forget_old_actors() {
     }
   }
   if (!ended_.empty()) {
-    run_after(system_, std::max(ended_.front().kept_until - now, forget_interval),
-              [this] { forget_old_actors(); });
+    run_lazily(system_, std::max(ended_.front().kept_until - now, forget_interval),
+               [this] { forget_old_actors(); });
   }
 }
 

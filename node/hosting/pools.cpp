@@ -190,7 +190,7 @@ void PoolOfCrews::look() {
     count_earlier_jobs();
   }
   go_on();  // a link may have room again
-  system().timers().mark_as_poll(cell().call_later(look_interval, [desk = desk()] {
+  system().timers().set_slack(cell().call_later(look_interval, [desk = desk()] {
     if (desk->actor != nullptr) {
       static_cast<PoolOfCrews*>(desk->actor)->look();
     }

@@ -13,10 +13,10 @@ inline void run_after(actors::ActorSystem& system, base::Duration delay,
   (void)system.timers().add(base::later(system.clock().now(), delay), std::move(work));
 }
 
-/// The same for a look that repeats for ever; see Timers::mark_as_poll().
-inline void poll_after(actors::ActorSystem& system, base::Duration delay,
-                       std::function<void()> look) {
-  system.timers().mark_as_poll(system.timers().add(system.clock().now() + delay, std::move(look)));
+/// The same for work that only tidies up, or repeats for ever; see Timers::set_slack().
+inline void run_lazily(actors::ActorSystem& system, base::Duration delay,
+                       std::function<void()> work) {
+  system.timers().set_slack(system.timers().add(system.clock().now() + delay, std::move(work)));
 }
 
 }  // namespace troupe::node

@@ -61,7 +61,7 @@ void LoadBalancer::start() {
     next_round_at_ = now + relief_pause;
     begin_round(false, [this](const auto&) { move_planned(); });
   }
-  poll_after(system_, load_look_interval, [this] { start(); });
+  run_lazily(system_, load_look_interval, [this] { start(); });
 }
 
 void LoadBalancer::plan(std::function<void(std::vector<control::MoveRow>)> done) {

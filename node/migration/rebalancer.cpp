@@ -79,7 +79,7 @@ void Rebalancer::start() {
   describe_pins();
   if (!is_stopped_) {
     move_next();
-    poll_after(system_, rebalance_interval, [this] { start(); });
+    run_lazily(system_, rebalance_interval, [this] { start(); });
   }
 }
 

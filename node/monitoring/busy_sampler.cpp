@@ -53,7 +53,7 @@ void BusySampler::look_later() {
       looked_at_ < busy_at_ + rare_looks_after ? look_interval : rare_look_interval;
   const std::chrono::microseconds more{random_.below(interval.count())};
   timer_ = system_.timers().add(looked_at_ + interval / 2 + more, [this] { look(); });
-  system_.timers().mark_as_poll(timer_);
+  system_.timers().set_slack(timer_);
 }
 
 void BusySampler::look() {

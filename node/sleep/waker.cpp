@@ -66,7 +66,7 @@ void Waker::tick() {
     if (ticks_ % ticks_a_clearing == 0 && wanted_.any()) {
       ask({.slots = wanted_, .until = unsaved_due, .after = {unsaved_due}, .count_max = page_size});
     }
-    poll_after(system_, interval, [this] { tick(); });
+    run_lazily(system_, interval, [this] { tick(); });
   }
 }
 

@@ -185,7 +185,7 @@ TEST(ClusterKit, CountsTheStepsOfAMonthInMinutes) {
     }
     return world.instants();
   };
-  // A new poll that is not marked as one would make this a thousand times as many.
+  // A new poll without Timers::set_slack() would make this a thousand times as many.
   EXPECT_LT(steps_of(hours{24 * 30}, true), steps_of(minutes{10}, false));
   EXPECT_EQ(chimes["night"].size(), 30U);
 }

@@ -437,7 +437,7 @@ base::TimePoint World::idle_until(base::TimePoint latest) const {
     if (life->is_woken || (states && states->next_event() != base::time_never)) {
       return now();
     }
-    next = std::min(next, life->node->system().timers().next_due_without_polls());
+    next = std::min(next, life->node->system().timers().next_deadline());
   }
   return next;
 }

@@ -351,11 +351,12 @@ void Inflow::look_later() {
   }
   is_armed_ = true;
   const base::Duration pause = idle_time / static_cast<base::Duration::rep>(rounds());
-  (void)system_.timers().add(system_.clock().now() + pause, [owner = weak_from_this()] {
+  const auto timer = system_.timers().add(system_.clock().now() + pause, [owner = weak_from_this()] {
     if (const std::shared_ptr<Inflow> self = owner.lock()) {
       self->look();
     }
   });
+  system_.timers().set_slack(timer);
 }
 
 void Inflow::look() {
