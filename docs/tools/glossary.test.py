@@ -1,23 +1,33 @@
-"""The glossary has the columns, states and causes that the sources of the commands spell out."""
+"""The glossary, or a page that it links to, explains each column, state and cause of a command."""
 
 import re
 import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-GLOSSARY = (ROOT / "docs/glossary.md").read_text("utf-8")
-TERMS = {term for row in re.findall(r"(?m)^\| (.*?) \|", GLOSSARY) for term in row.split(", ")}
-EXPLAINED = TERMS | set(re.findall(r"`(.*?)`", GLOSSARY))
-# For each source, the passages whose strings a command prints.
+# Columns whose title says all.
+OBVIOUS = set(
+    "ABOUT,ACTOR,ADDRESS,AGO,BEGAN,COUNT,CRON,DEAD,DELIVERED,EXPIRES,FAILURE,FIELDS,HANDLER,ID,"
+    "IN-FLIGHT,KNOWN,LABELS,LAST FAILURE,LAST RUN,MAILBOX,MESSAGE,NAME,NOTE,PATTERNS,PRIORITY,"
+    "PROGRESS,PUBLIC KEY,REPLY,ROLE,SCHEDULE,SENT,STATE,TEXT,WHAT,WHAT MOVES,WHY,ZONE".split(",")
+)
+# For each source, the passages whose strings a command prints, and the page that explains them.
 PASSAGES = {
-    "actors/state/attempt_log.cpp": r'\{"succeeded".*?\}',
-    "actors/state/delivery.hpp": r'\{"refused".*?\}',
-    "base/outcome.hpp": r"case Outcome::.*?;",
-    "cli/commands/work_text.cpp": r"std::string batch_state\(.*?\n\}",
-    "node/control/conditions.cpp": r'\{\s*"hanging".*?\}',
-    "node/control/why.cpp": r'\bis\(".*?"',
-    "node/monitoring/pool_health.cpp": r"health_worst_first\{.*?\}",
+    "actors/state/attempt_log.cpp": (r'\{"succeeded".*?\}', "history.md"),
+    "actors/state/delivery.hpp": (r'\{"refused".*?\}', "workers.md"),
+    "base/outcome.hpp": (r"case Outcome::.*?;", "guarantees.md"),
+    "cli/commands/work_text.cpp": (r"std::string batch_state\(.*?\n\}", "glossary.md"),
+    "node/control/conditions.cpp": (r'\{\s*"hanging".*?\}', "metrics.md"),
+    "node/control/why.cpp": (r'\bis\(".*?"', "metrics.md"),
+    "node/monitoring/pool_health.cpp": (r"health_worst_first\{.*?\}", "metrics.md"),
 }
+
+
+def explained_in(page: str) -> set[str]:
+    """The first cells of its tables, and its words in backticks."""
+    text = (ROOT / "docs" / page).read_text("utf-8")
+    terms = {term for row in re.findall(r"(?m)^\| (.*?) \|", text) for term in row.split(", ")}
+    return terms | set(re.findall(r"`(.*?)`", text))
 
 
 def strings_in(source: Path, passage: str) -> set[str]:
@@ -34,15 +44,16 @@ class Glossary(unittest.TestCase):
             if title.isupper()
         }
         self.assertIn("SUCH AS", titles)
-        missing = {title for title in titles if not {title, title.lower()} & EXPLAINED}
+        known = OBVIOUS | explained_in("glossary.md") | explained_in("watching.md")
+        missing = {title for title in titles if not {title, title.lower()} & known}
         self.assertEqual(missing, set())
 
     def test_has_each_state_and_cause(self) -> None:
-        for source, passage in PASSAGES.items():
+        for source, (passage, page) in PASSAGES.items():
             with self.subTest(source):
                 words = strings_in(ROOT / source, passage)
                 self.assertTrue(words, "the words have moved: correct PASSAGES")
-                self.assertEqual(words - EXPLAINED, set())
+                self.assertEqual(words - explained_in(page) - explained_in("glossary.md"), set())
 
 
 if __name__ == "__main__":
