@@ -98,16 +98,18 @@ nav:
       - job-options.md
       - settings.md
       - metrics.md
-      - Wire protocol: wire-protocol.md
-      - Store format: store-format.md
       - Benchmarks: benchmarks.md
       - Scaling: scaling.md
       - Scheduling: scheduling.md
       - glossary.md
-  - Project:
       - Changelog: source/CHANGELOG.md
       - Compatibility: compatibility.md
+  - For contributors:
       - Contributing: source/CONTRIBUTING.md
       - architecture.md
       - concurrency.md
       - style.md
+      - internals.md
+      - Wire protocol: wire-protocol.md
+      - Store format: store-format.md
+      - decisions/README.md
