@@ -10,15 +10,25 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/former_subscribers.hpp"
 #include "actors/cell/observer.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/durable/name_orders.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
 #include "actors/rules/name_rule.hpp"
+#include "actors/rules/process_rule.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {
 
 namespace {
+
+Names& names_of_system(const ActorCell& cell) {
+  Names* const names = cell.system().names();
+  if (names == nullptr) {
+    throw std::logic_error{"only actors of a node or a TestSystem find others by name"};
+  }
+  return *names;
+}
 
 StateKeeper& state_for(ActorCell& cell, const char* function) {
   if (cell.type().state == nullptr) {
@@ -97,17 +107,20 @@ base::WallTime Actor::wall_now() const {
   return system().clock().wall_now();
 }
 Names& Actor::names() const {
-  Names* const names = cell_->system().names();
-  if (names == nullptr) {
-    throw std::logic_error{"only actors of a node or a TestSystem find others by name"};
+  if (Simulation* const simulation = Simulation::current();
+      simulation != nullptr && ActorCell::current() == cell_ &&
+      cell_->parts().rare().lacks_own_process) [[unlikely]] {
+    simulation->warn(std::string{cell_->type().name} +
+                     ": a call of find(), start(), stop() of a name, publish(), subscribe() or "
+                     "members()" + std::string{process_rule::no_names});
   }
-  return *names;
+  return names_of_system(*cell_);
 }
 std::string Actor::name() const {
   return std::string{cell_->label()};
 }
 std::string Actor::key() const {
-  return names().key_of(name());
+  return names_of_system(*cell_).key_of(name());
 }
 std::uint64_t Actor::epoch() const {
   return cell_->epoch();

@@ -4,8 +4,10 @@
 
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/observer.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/cell/turn_clock.hpp"
 #include "actors/pool/pool.hpp"
+#include "actors/rules/process_rule.hpp"
 #include "actors/scheduler/own_thread.hpp"
 #include "base/log.hpp"
 
@@ -22,6 +24,16 @@ class Root final : public Actor {
 void end_unused(Scheduler* scheduler) {
   if (auto* own_thread = dynamic_cast<OwnThread*>(scheduler)) {
     own_thread->end();
+  }
+}
+
+void note_simulated(ActorCell& child, bool lacks_thread, ActorCell* parent) {
+  if (lacks_thread) {
+    child.parts().use_rare().lacks_own_thread = true;
+  }
+  // On a node, the child of such a worker would run in the worker's process.
+  if (parent != nullptr && parent->parts().rare().lacks_own_process) {
+    child.parts().use_rare().lacks_own_process = true;
   }
 }
 
@@ -65,10 +77,13 @@ base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr make
   if (is_stopping_.load(std::memory_order_acquire)) {
     return base::Error{base::Errc::closed, "the actor system is stopping"};
   }
-  if (options.own_process && has_own_threads_) {
-    return base::Error{base::Errc::invalid_argument,
-                       "spawn() cannot give an actor a process of its own: use host() with "
-                       ".workers and .own_process, or spawn it with .own_thread"};
+  if (options.own_process) {
+    if (has_own_threads_) {
+      return base::Error{base::Errc::invalid_argument, std::string{process_rule::no_spawn}};
+    }
+    if (Simulation* const simulation = Simulation::of(core_)) {
+      simulation->warn(std::string{process_rule::no_spawn});
+    }
   }
   if (options.workers > 0) {
     maker = detail::pool_maker(type, std::move(maker), options);
@@ -98,9 +113,13 @@ base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr make
     return base::Error{base::Errc::limit_exceeded,
                        std::to_string(actors_max) + " actors live in this process"};
   }
+  const bool lacks_thread = options.own_thread && scheduler == &core_.scheduler();
   ActorCell& supervisor = parent != nullptr ? *parent : core_.root();
   const base::ActorId id =
       child->begin_life(type, std::move(maker), options, &supervisor, *scheduler);
+  if (!has_own_threads_) {
+    note_simulated(*child, lacks_thread, parent);
+  }
   if (parent != nullptr) {
     parent->family().add(*child);
   } else if (!supervisor.family().adopt(*child)) {

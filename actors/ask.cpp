@@ -7,6 +7,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/parts/ask_rings.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/scheduler/no_waiting.hpp"
 
 namespace troupe::actors {
@@ -81,17 +82,53 @@ bool OpenAsk::is_receiver_running() const {
                              : requests_->system().scheduler().runs_by_itself();
 }
 
+OpenAsk::SimulatedWait OpenAsk::simulated_wait() const {
+  if (is_ready() || Simulation::of(requests_->system()) == nullptr || is_receiver_running()) {
+    return {};
+  }
+  // The sweep that ends an ask may come a little after its deadline.
+  const base::TimePoint end = base::later(requests_->deadline_of(request_), std::chrono::seconds{1});
+  return [&requests = *requests_, end](std::string_view what, const std::function<bool()>& is_over)
+             -> std::optional<AskError> {
+    Simulation* const simulation = requests.exists() ? Simulation::of(requests.system()) : nullptr;
+    if (simulation == nullptr) {
+      return std::nullopt;
+    }
+    if (const ActorCell* const cell = ActorCell::current()) {
+      return AskError{AskError::Kind::may_have_run, base::Outcome::refused, cell->would_block(what)};
+    }
+    const base::Result<void> waited = simulation->wait(
+        requests.system(), what, is_over,
+        end == base::time_never ? base::Duration::max() : end - requests.system().clock().now());
+    if (waited.ok()) {
+      return std::nullopt;
+    }
+    return waited.error().code == base::Errc::closed
+               ? detail::end_of_system()
+               : AskError{AskError::Kind::may_have_run,
+                          waited.error().code == base::Errc::timed_out ? base::Outcome::expired
+                                                                       : base::Outcome::refused,
+                          waited.error().context};
+  };
+}
+
 void OpenAsk::wait() {
   if (is_ready()) {
     return;
   }
   const ActorCell* cell = ActorCell::current();
   if (cell == nullptr && !is_receiver_running()) {
-    give_up();
-    failure_ = std::make_unique<AskError>(
+    std::optional<AskError> error =
         AskError{AskError::Kind::may_have_run, base::Outcome::refused,
                  "get() would wait for ever, because nothing runs the actors: start() the node "
-                 "first; in a test, use TestSystem::ask()"});
+                 "first; in the test kit, call it on the test's thread"};
+    if (const SimulatedWait drive = simulated_wait()) {
+      error = drive("get()", [this] { return is_ready(); });
+    }
+    if (error) {
+      give_up();
+      failure_ = std::make_unique<AskError>(std::move(*error));
+    }
     return;
   }
   if (NoWaiting::is_active()) {

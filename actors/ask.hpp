@@ -3,6 +3,8 @@
 #include <coroutine>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -113,6 +115,12 @@ class OpenAsk {
   /// Calls back where user code may run; see cell/errands.hpp.
   void call_outside_when_ready(std::function<void(Envelope&&)> callback);
   void wait();
+  /// Runs the simulation of the calling thread, if it has the ask's system, until `is_over`.
+  /// Returns the ask's error if that wait cannot work.
+  using SimulatedWait = std::function<std::optional<AskError>(
+      std::string_view what, const std::function<bool()>& is_over)>;
+  /// Empty unless the ask is open, and a Simulation of this thread runs its receiver.
+  [[nodiscard]] SimulatedWait simulated_wait() const;
 
  private:
   friend struct detail::OneReady;
@@ -159,7 +167,8 @@ class [[nodiscard]] Ask : public OpenAsk {
   ///
   /// - in an actor, unless the reply is there or the actor has a thread or scheduler of its own
   /// - before Node::start()
-  /// - in a TestSystem, which has its own ask()
+  ///
+  /// In the test kit, a call on the test's thread runs the simulation until the ask ends.
   [[nodiscard]] Result get() {
     wait();
     return take();

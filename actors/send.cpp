@@ -8,6 +8,7 @@
 #include "actors/ask.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/mailbox/mailbox_policy.hpp"
@@ -65,6 +66,23 @@ void WaitingSend::block() {
     thread.ended.wait(mutex_);
   }
   thread_ = nullptr;
+}
+
+void WaitingSend::block_in(Simulation& simulation) {
+  SystemCore& system = to_->system();
+  const auto has_ended = [this] {
+    const base::MutexLock lock{mutex_};
+    return is_over_;
+  };
+  // The request for a receipt may end a little after the deadline.
+  const base::TimePoint end = base::later(deadline_, std::chrono::seconds{1});
+  const base::Result<void> waited =
+      simulation.wait(system, "send().get()", has_ended,
+                      end == base::time_never ? base::Duration::max() : end - system.clock().now());
+  // The end of a system has ended its blocked sends.
+  if (!waited.ok() && waited.error().code != base::Errc::closed) {
+    throw std::logic_error{waited.error().context};
+  }
 }
 
 void WaitingSend::wait_for_room() {
@@ -419,13 +437,22 @@ base::Outcome Send::get() {
   const bool can_get_room = receiver != nullptr
                                 ? receiver != ActorCell::current() && receiver->runs_by_itself()
                                 : system.scheduler().runs_by_itself();
+  Simulation* const simulation = can_get_room ? nullptr : Simulation::of(system);
+  const std::string no_wait = simulation != nullptr ? simulation->why_no_wait("send().get()") : "";
   if (!system.blocked_sends().add(waiting_)) {
     waiting_->finish(base::Outcome::stopped);
   } else if (can_get_room) {
     waiting_->begin({});
     waiting_->wait_for_room();
     waiting_->block();
+  } else if (simulation != nullptr && no_wait.empty()) {
+    waiting_->begin({});
+    waiting_->wait_for_room();
+    waiting_->block_in(*simulation);
   } else if (!waiting_->attempt_as_tell()) {
+    if (simulation != nullptr) {
+      simulation->warn(no_wait);
+    }
     waiting_->finish(base::Outcome::mailbox_full);
   }
   return await_resume();

@@ -17,6 +17,8 @@
 
 namespace troupe::actors {
 
+class Simulation;
+
 /// A message whose sender waits for room in the receiver's mailbox. The sender's coroutine, the
 /// receiver's queue, timers and requests share it. Thread-safe. Only the first end counts.
 class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
@@ -50,6 +52,7 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   void begin(Suspension sender);
   void wait_for_room();
   void block();
+  void block_in(Simulation& simulation);
   void leave();
   void leave_node();
   void await_room_elsewhere(base::Duration pause);
@@ -116,7 +119,7 @@ class [[nodiscard]] Send {
   /// Like `co_await`, but blocks this thread. Returns `stopped` if the node ends meanwhile, and
   /// `mailbox_full` if nothing runs the actors, so that no room can come. Throws std::logic_error
   /// in a callback on a thread of the node, and in a handler, unless its actor has its own thread
-  /// and no stored state.
+  /// and no stored state. In the test kit, a call on the test's thread runs the simulation.
   [[nodiscard]] base::Outcome get();
 
  private:

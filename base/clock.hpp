@@ -68,7 +68,7 @@ class Clock {
   [[nodiscard]] virtual TimePoint now() const = 0;
   /// A cheaper clock that may be 10 ms behind. Use it for times of seconds.
   [[nodiscard]] virtual TimePoint coarse_now() const { return now(); }
-  /// The calendar of a simulated clock begins in 1970.
+  /// The calendar of a simulated clock begins in 1970, unless it was given another date.
   [[nodiscard]] virtual WallTime wall_now() const { return WallTime{now().time_since_epoch()}; }
 };
 
@@ -87,9 +87,14 @@ class SteadyClock final : public Clock {
 /// A clock for tests and simulations. It moves only when told to.
 class ManualClock final : public Clock {
  public:
+  ManualClock() = default;
+  /// Its wall_now() begins at `calendar`.
+  explicit ManualClock(WallTime calendar) : calendar_(calendar) {}
+
   [[nodiscard]] TimePoint now() const override {
     return TimePoint{Duration{now_.load(std::memory_order_acquire)}};
   }
+  [[nodiscard]] WallTime wall_now() const override { return calendar_ + now().time_since_epoch(); }
   void advance(Duration by) { now_.fetch_add(by.count(), std::memory_order_acq_rel); }
   void set(TimePoint now) {
     now_.store(now.time_since_epoch().count(), std::memory_order_release);
@@ -97,6 +102,7 @@ class ManualClock final : public Clock {
 
  private:
   std::atomic<Duration::rep> now_{1};
+  WallTime calendar_{};
 };
 
 }  // namespace troupe::base

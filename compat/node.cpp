@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "actors/cell/simulation.hpp"
 #include "node/node_core.hpp"
 
 namespace troupe::node {
@@ -32,6 +33,15 @@ base::Result<control::NameRow> Node::start_actor(const std::string& kind, NameOp
   auto started = promise->get_future();
   core_->hosting().start_kind(kind, std::move(options),
                               [promise](auto result) { promise->set_value(std::move(result)); });
+  if (actors::Simulation* const simulation = actors::Simulation::of(system().core())) {
+    const auto is_over = [&started] {
+      return started.wait_for(base::Duration{0}) == std::future_status::ready;
+    };
+    if (auto waited = simulation->wait(system().core(), "start_actor()", is_over, timeout);
+        !waited.ok()) {
+      return waited.error();
+    }
+  }
   if (started.wait_for(timeout) != std::future_status::ready) {
     return base::Error{base::Errc::timed_out, "the cluster did not start '" + name + "' in time"};
   }

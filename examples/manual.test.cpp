@@ -163,6 +163,40 @@ TEST(Manual, AProbeStandsInForANamedActor) {
   EXPECT_EQ(balance.get().value(), 500);
 }
 
+struct Night {
+  TROUPE_MESSAGE(Night)
+};
+
+/// Pays ada each night at three.
+class Shop : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Night>;
+  explicit Shop(int* refused) : refused_(refused) {}
+
+  void on_start() override { remind(troupe::CronSchedule{"0 3 * * *", "UTC"}, Night{}); }
+  void on(const Night&) { deliver(find<Account>("account", "ada"), Deposit{500}); }
+  void on(const troupe::Undelivered&) { ++*refused_; }
+
+ private:
+  int* refused_;
+  TROUPE_STATE()
+};
+
+TEST(Manual, AProbeTakesADeliveryOnTheChosenDate) {
+  using namespace std::chrono;
+  TestSystem system{{.calendar = sys_days{2030y / March / 1} + 2h}};
+  int refused = 0;
+  system.host<Shop>("shop", {}, &refused);
+  Probe ada = system.probe("account/ada");
+  (void)system.find<Shop>("shop");
+  ada.expect_none(59min);
+  EXPECT_EQ(floor<days>(system.clock().wall_now()), sys_days{2030y / March / 1});
+
+  EXPECT_EQ(ada.expect<Deposit>(2min).cents, 500);  // the shop has called deliver()
+  ada.refuse("the account is closed");              // the shop gets Undelivered
+  EXPECT_EQ(refused, 1);
+}
+
 TEST(Manual, ASeriesArrivesBeforeItsEnd) {
   TestSystem system;
   Probe journal = system.probe("journal");

@@ -140,6 +140,7 @@ troupe_module(cluster_test_kit
   HEADERS testing/cluster.hpp
   SOURCES
     testing/cluster.cpp
+    testing/cluster_simulation.cpp
     testing/journal.cpp
     testing/simulated_names.cpp
     testing/world.cpp

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/host_rules.hpp"
 #include "actors/state/unknown_fields.hpp"
 #include "actors/state/work_entries.hpp"
 #include "base/log.hpp"
@@ -144,18 +145,17 @@ void Hosting::stop(const std::string& name, Done done) {
 
 void Hosting::check_class(const std::string& name, const actors::Names::Expected& as) const {
   const auto kind = parts_.kinds.host_of(name);
-  if (kind == nullptr || kind->type->protocol == as.protocol) {
+  if (kind == nullptr) {
     return;
   }
-  const auto& has = kind->description.messages;
-  for (const actors::MessageInfo& wanted : as.protocol().messages) {
-    // A pool of commands that takes any fields does not describe its message.
-    if (!kind->type->understands(base::fnv1a(wanted.name)) &&
-        std::ranges::none_of(has, [&](const auto& each) { return each.name == wanted.name; })) {
-      throw std::logic_error{"'" + name + "' is of the class " + std::string{kind->type->name} +
-                             ", which has no message '" + std::string{wanted.name} + "' of " +
-                             std::string{as.name}};
-    }
+  // A pool of commands that takes any fields does not describe its message.
+  const auto is_described = [&kind](std::string_view message) {
+    return std::ranges::any_of(kind->description.messages,
+                               [&](const auto& each) { return each.name == message; });
+  };
+  if (const std::string why = actors::why_wrong_class(name, *kind->type, as, is_described);
+      !why.empty()) {
+    throw std::logic_error{why};
   }
 }
 

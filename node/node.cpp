@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/patterns/watchdog.hpp"
 #include "actors/scheduler/own_thread.hpp"
@@ -76,6 +77,10 @@ class Arrival {
   void wait() {
     base::MutexLock lock{mutex_};
     arrived_.wait(mutex_, [this]() TROUPE_REQUIRES(mutex_) { return value_.has_value(); });
+  }
+  [[nodiscard]] bool is_set() {
+    const base::MutexLock lock{mutex_};
+    return value_.has_value();
   }
   std::optional<T> wait_for(base::Duration timeout) {
     base::MutexLock lock{mutex_};
@@ -639,6 +644,14 @@ base::Result<void> Node::wait_until_ready(base::WaitTime timeout) {
   if (auto started = start(); !started.ok()) {
     return started;
   }
+  if (actors::Simulation* const simulation = actors::Simulation::of(system().core())) {
+    const auto is_over = [this] { return core_->wait_ready({}); };
+    auto waited = simulation->wait(system().core(), "wait_until_ready()", is_over, timeout);
+    if (waited.ok() || waited.error().code != Errc::timed_out) {
+      return waited;  // this node may be gone
+    }
+    return Error{Errc::timed_out, health().reason};
+  }
   if (!core_->wait_ready(timeout)) {
     return Error{Errc::timed_out, health().reason};
   }
@@ -646,7 +659,19 @@ base::Result<void> Node::wait_until_ready(base::WaitTime timeout) {
 }
 
 bool Node::wait_for_nodes(std::size_t count, base::WaitTime timeout) {
-  return start().ok() && core_->wait_for_nodes(count, timeout);
+  if (!start().ok()) {
+    return false;
+  }
+  actors::Simulation* const simulation = actors::Simulation::of(system().core());
+  if (simulation == nullptr) {
+    return core_->wait_for_nodes(count, timeout);
+  }
+  const auto is_over = [this, count] { return core_->wait_for_nodes(count, {}); };
+  const auto waited = simulation->wait(system().core(), "wait_for_nodes()", is_over, timeout);
+  if (!waited.ok() && waited.error().code == Errc::refused) {
+    simulation->warn(waited.error().context);  // the result has no room for a cause
+  }
+  return waited.ok();
 }
 
 std::vector<actors::Member> Node::members() const {
@@ -668,6 +693,12 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
     }
     return system().spawn_any(type, std::move(factory), std::move(options), nullptr);
   }
+  actors::Simulation* const simulation = actors::Simulation::of(system().core());
+  constexpr std::string_view what = "spawn() with a name";
+  // Before the claim, which would start the actor although this call has failed.
+  if (std::string why = simulation != nullptr ? simulation->why_no_wait(what) : ""; !why.empty()) {
+    return Error{Errc::refused, std::move(why)};
+  }
   if (auto ready = wait_until_ready(start_timeout); !ready.ok()) {
     return ready.error();
   }
@@ -675,7 +706,14 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
   auto done = std::make_shared<Arrival<base::Result<control::NameRow>>>();
   core_->hosting().spawn({&type, std::move(factory), std::move(options)}, may_respawn,
                          [done](auto result) { done->set(std::move(result)); });
-  const auto result = done->wait_for(Claims::grant_wait_max + std::chrono::seconds{5});
+  const base::Duration limit = Claims::grant_wait_max + std::chrono::seconds{5};
+  if (simulation != nullptr) {
+    const auto is_over = [&done] { return done->is_set(); };
+    if (auto waited = simulation->wait(system().core(), what, is_over, limit); !waited.ok()) {
+      return waited.error();  // this node may be gone
+    }
+  }
+  const auto result = done->wait_for(limit);
   if (!result) {
     return Error{Errc::timed_out, "the node did not start '" + name + "' in time"};
   }
@@ -692,6 +730,10 @@ void Node::start_or_log() {
     return;
   }
   const bool starts_by_itself = real_ || (idle_ && core_->config().check_states > 0);
+  // A real node would start now. So each later host() would come too late there.
+  if (actors::Simulation::of(system().core()) != nullptr) {
+    kinds().note_announced();
+  }
   if (const auto started = starts_by_itself ? start() : base::Result<void>{}; !started.ok()) {
     base::log(LogLevel::error, "node", "cannot start: {}", started.error().text());
   }

@@ -107,6 +107,11 @@ bool ActorCell::has_own_scheduler() const {
 }
 
 std::string ActorCell::would_block(std::string_view what) const {
+  if (type().state == nullptr && parts_ && parts_->rare().lacks_own_thread) {
+    return std::string{what} + " in a handler of '" + std::string{label()} +
+           "' works on a node, but cannot wait in the test kit, whose simulation has only one thread "
+           "for all actors: co_await instead, or test this actor on a real node";
+  }
   return std::string{what} + " in a handler of '" + std::string{label()} +
          (type().state != nullptr
               ? "' would wait for ever, because its messages leave when its state is stored: "
@@ -780,6 +785,8 @@ void ActorCell::take_urgent(Envelope message) {
     take_offer(std::move(message));
   } else if (type().state != nullptr) {
     parts_->stored->add_urgent(std::move(message));
+  } else if (type().understands(message->type_id)) {
+    parts().use_stash().put_next(std::move(message));  // a test's probe unpacks deliveries itself
   } else if (const auto urgent = value_in<UrgentDelivery>(*message);
              !urgent.ok() || !ask_for_job(urgent->delivery, *message)) {
     system().count_sent();

@@ -117,6 +117,9 @@ struct ActorCell::Parts {
     base::TimePoint hears_of_gap_until = base::TimePoint::min();
     bool has_subscribed = false;
     bool leaves_no_gap = false;
+    // In a simulation: on a real node, it would have a thread or a process of its own.
+    bool lacks_own_thread = false;
+    bool lacks_own_process = false;
   };
   [[nodiscard]] Rare& use_rare();
   [[nodiscard]] const Rare& rare() const { return rare_part ? *rare_part : unused_rare(); }

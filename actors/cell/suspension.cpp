@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/cell/turn_clock.hpp"
 #include "actors/coroutine/pause.hpp"
 
@@ -39,6 +40,16 @@ void Suspension::check_may_block(std::string_view what) {
   const ActorCell* cell = ActorCell::current();
   if (cell != nullptr && !cell->may_block()) {
     throw std::logic_error{cell->would_block(what)};
+  }
+}
+
+void Suspension::block_thread(std::string_view what,
+                              const std::function<bool(base::Duration)>& block,
+                              base::Duration timeout) {
+  if (Simulation* const simulation = timeout > base::Duration{0} ? Simulation::current() : nullptr) {
+    simulation->wait_for_anybody(what, block, timeout);
+  } else {
+    (void)block(timeout);
   }
 }
 

@@ -105,7 +105,7 @@ class Channel {
   [[nodiscard]] std::optional<T> receive_blocking() const {
     return receive_blocking(base::Duration::max()).value;
   }
-  /// These timeouts are of real time, also in a simulation.
+  /// These timeouts are of real time. The thread of a test runs its simulation for so long.
   [[nodiscard]] Attempt send_blocking(T value, base::WaitTime timeout) const;
   [[nodiscard]] Attempt receive_blocking(base::WaitTime timeout) const;
 
@@ -134,9 +134,26 @@ class Channel {
     }
   }
 
-  static void block(base::MutexLock& lock, const Waiter& waiter, base::Duration timeout) {
-    constexpr base::Duration no_overflow = std::chrono::years{100};
-    waiter.thread->wait_for(lock, std::clamp(timeout, {}, no_overflow), [&waiter] { return waiter.is_done; });
+  /// For a waiter that is queued. If it throws, the waiter has left its queue.
+  static void block(State& state, Waiter& waiter, bool is_sender, base::Duration timeout) {
+    const auto wait = [&state, &waiter](base::Duration time) {
+      constexpr base::Duration no_overflow = std::chrono::years{100};
+      base::MutexLock lock(state.mutex);
+      return waiter.is_done || (time > base::Duration{0} &&
+                                waiter.thread->wait_for(lock, std::min(time, no_overflow),
+                                                        [&waiter] { return waiter.is_done; }));
+    };
+    if constexpr (requires { Wake::block_thread("", wait, timeout); }) {
+      try {
+        Wake::block_thread(is_sender ? "send_blocking()" : "receive_blocking()", wait, timeout);
+      } catch (...) {
+        base::MutexLock lock(state.mutex);
+        (void)(is_sender ? state.end_send(waiter) : state.end_receive(waiter));
+        throw;
+      }
+    } else {
+      (void)wait(timeout);
+    }
   }
 
   std::shared_ptr<State> state_;
@@ -471,13 +488,17 @@ auto Channel<T, Wake>::send_blocking(T value, base::WaitTime timeout) const -> A
   waiter.value.emplace(std::move(value));
   waiter.thread = &done;
   Wake wake;
+  bool waits = false;
   {
     base::MutexLock lock(state->mutex);
-    if (!state->send_now(waiter, wake)) {
+    waits = !state->send_now(waiter, wake);
+    if (waits) {
       check_may_block("send_blocking()");
       state->senders.push(waiter);
-      block(lock, waiter, timeout);
     }
+  }
+  if (waits) {
+    block(*state, waiter, true, timeout);
   }
   if (wake) {
     wake.resume();
@@ -493,13 +514,17 @@ auto Channel<T, Wake>::receive_blocking(base::WaitTime timeout) const -> Attempt
   Waiter waiter;
   waiter.thread = &done;
   Wake wake;
+  bool waits = false;
   {
     base::MutexLock lock(state->mutex);
-    if (!state->receive_now(waiter.value, wake)) {
+    waits = !state->receive_now(waiter.value, wake);
+    if (waits) {
       check_may_block("receive_blocking()");
       state->receivers.push(waiter);
-      block(lock, waiter, timeout);
     }
+  }
+  if (waits) {
+    block(*state, waiter, false, timeout);
   }
   if (wake) {
     wake.resume();

@@ -2,8 +2,10 @@
 
 #include <coroutine>
 #include <cstdint>
+#include <functional>
 #include <string_view>
 
+#include "base/clock.hpp"
 #include "base/ids.hpp"
 
 namespace troupe::actors {
@@ -27,6 +29,10 @@ class Suspension {
   /// Call it before this thread blocks in the function `what`. Throws std::logic_error in an actor
   /// that shares the system's workers.
   static void check_may_block(std::string_view what);
+  /// Blocks this thread for at most `timeout`, by `block`, which returns whether the wait is over.
+  /// The thread of a test runs its simulation instead; see Simulation::wait_for_anybody().
+  static void block_thread(std::string_view what, const std::function<bool(base::Duration)>& block,
+                           base::Duration timeout);
 
   /// The coroutine only waits for input, so a drain need not wait for it. In the actor's turn.
   void mark_idle() const;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/ask.hpp"
+#include "actors/patterns/driving_promise.hpp"
 
 namespace troupe::actors {
 
@@ -41,6 +42,21 @@ class AskPromise {
 
 template <class T>
 auto Ask<T>::to_future() {
+#ifdef __GLIBCXX__
+  if (SimulatedWait drive = simulated_wait()) [[unlikely]] {
+    using Promise = detail::DrivingPromise<Result>;
+    const auto driving = std::make_shared<Promise>([drive = std::move(drive)](Promise& own) {
+      if (auto error = drive("to_future().get()", [&own] { return own.is_kept(); })) {
+        own.keep(std::move(*error));
+      }
+    });
+    // The end of the actor system destroys the callback without a call.
+    const std::shared_ptr<Promise> held{
+        driving.get(), [driving](Promise*) { driving->keep(detail::end_of_system()); }};
+    then([held](Result result) { held->keep(std::move(result)); });
+    return driving->future();
+  }
+#endif
   const auto promise = std::make_shared<detail::AskPromise<Result>>();
   std::future<Result> future = promise->future();
   then([promise](Result result) { promise->keep(std::move(result)); });

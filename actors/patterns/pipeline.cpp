@@ -1,7 +1,9 @@
 #include "actors/patterns/pipeline.hpp"
 
 #include <exception>
+#include <stdexcept>
 
+#include "actors/cell/simulation.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {
@@ -93,6 +95,7 @@ base::Result<void> PipelinePlan::start() {
 PipelinePlan plan_in(ActorSystem& system) {
   PipelinePlan plan;
   plan.system = &system;
+  plan.state->requests = &system.requests();
   return plan;
 }
 
@@ -106,6 +109,19 @@ PipelinePlan plan_in(Actor& parent) {
 }  // namespace detail
 
 PipelineEnd PipelineRun::wait() const {
+  const PendingRequests* const requests = state_->requests;
+  Simulation* const simulation = Simulation::current() != nullptr && requests != nullptr && requests->exists()
+                                     ? Simulation::of(requests->system())
+                                     : nullptr;
+  if (simulation != nullptr && !state_->has_own_schedulers && ActorCell::current() == nullptr) {
+    const auto has_ended = [this] { return end_.is_closed(); };
+    const base::Result<void> waited = simulation->wait(requests->system(), "wait() of a pipeline",
+                                                       has_ended, base::Duration::max());
+    // The end of a system has ended its stages.
+    if (!waited.ok() && waited.error().code != base::Errc::closed) {
+      throw std::logic_error{waited.error().context};
+    }
+  }
   std::optional<PipelineEnd> end = end_.receive_blocking();
   return end ? std::move(*end) : PipelineEnd{0, "its end was taken already"};
 }

@@ -56,6 +56,10 @@ class PipelineState {
   [[nodiscard]] bool is_failed() const { return is_failed_.load(std::memory_order_acquire); }
   [[nodiscard]] std::string error() const;
 
+  /// Leads to the system of the stages while that exists. Set before any of them starts.
+  const PendingRequests* requests = nullptr;
+  bool has_own_schedulers = false;  ///< of some stage, which no simulation runs
+
  private:
   std::atomic<bool> is_failed_{false};
   mutable base::Mutex mutex_;
@@ -417,6 +421,7 @@ struct PipelinePlan {
   /// the actor ends too early or never starts.
   template <class A, class MakeGuard, class... Args>
   void add(const StageOptions& options, MakeGuard make_guard, Args... args) {
+    state->has_own_schedulers |= options.scheduler != nullptr;
     starters.push_back([this_system = system, this_parent = parent, this_state = state, options,
                         make_guard, args...]() -> base::Result<void> {
       // Keep the guard until the spawn has ended: if the spawn fails, that is the error to report.

@@ -243,6 +243,10 @@ CallLink* PendingRequests::link_of(base::ActorId request) const {
   return slot != nullptr ? &slot->link : nullptr;
 }
 
+base::TimePoint PendingRequests::deadline_of(base::ActorId request) const {
+  return find(request)->deadline.load(std::memory_order_relaxed);
+}
+
 base::TimePoint PendingRequests::deadline_of_caller(base::ActorId request) const {
   const Slot* const slot = find_open(request);
   const std::int64_t units = slot != nullptr ? slot->caller_time.load(std::memory_order_relaxed) : 0;

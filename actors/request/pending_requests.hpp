@@ -71,6 +71,8 @@ class PendingRequests final : public MessageSink {
   [[nodiscard]] bool is_open(base::ActorId request) const;
   /// Null if the request is not open.
   [[nodiscard]] CallLink* link_of(base::ActorId request) const;
+  /// Precondition: the request is open.
+  [[nodiscard]] base::TimePoint deadline_of(base::ActorId request) const;
   /// Caller::deadline, to about a millisecond. time_never if the request is not open.
   [[nodiscard]] base::TimePoint deadline_of_caller(base::ActorId request) const;
   /// Whether an actor is, or seems to be, in the chain of askers that wait for this request.

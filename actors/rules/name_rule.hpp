@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::actors {
 
@@ -13,5 +14,8 @@ inline constexpr const char* topic_prefix = "system/topic/";
 [[nodiscard]] std::string broken_key_rule(std::string_view name);
 /// Why no topic can have this name, as a sentence. Empty if one can.
 [[nodiscard]] std::string broken_topic_rule(std::string_view topic);
+/// The likely cause that no actor has a name, with its cure. `hosted` has all names and patterns.
+[[nodiscard]] std::string explain_unknown_name(const std::string& name,
+                                               const std::vector<std::string>& hosted);
 
 }  // namespace troupe::actors

@@ -4,6 +4,23 @@
 
 namespace troupe::actors {
 
+namespace {
+
+thread_local int open_steps = 0;
+
+struct OpenStep {
+  OpenStep() { ++open_steps; }
+  ~OpenStep() { --open_steps; }
+  OpenStep(const OpenStep&) = delete;
+  OpenStep& operator=(const OpenStep&) = delete;
+};
+
+}  // namespace
+
+bool StepScheduler::is_stepping() {
+  return open_steps > 0;
+}
+
 void StepScheduler::schedule(Runnable& runnable) {
   base::MutexLock lock(mutex_);
   runnables_.push_back(&runnable);
@@ -21,6 +38,7 @@ bool StepScheduler::step() {
     runnables_.pop_back();
   }
   const auto messages = static_cast<std::uint32_t>(1 + random_.below(turn_messages_max));
+  const OpenStep open;
   if (runnable->run(Turn{messages}) == Runnable::After::again) {
     schedule(*runnable);
   }

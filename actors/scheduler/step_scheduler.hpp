@@ -33,6 +33,8 @@ class StepScheduler final : public Scheduler {
   std::size_t run_until_idle(std::size_t steps_max);
 
   [[nodiscard]] std::size_t runnables() const;
+  /// Whether this thread is inside step(), of any such scheduler.
+  [[nodiscard]] static bool is_stepping();
 
  private:
   mutable base::Mutex mutex_;

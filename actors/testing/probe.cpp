@@ -3,33 +3,40 @@
 #include <deque>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
+#include "actors/testing/probe_inbox.hpp"
 
 namespace troupe::testing {
 
-namespace {
-
-std::string name_of(const actors::Envelope& message) {
-  return message->type != nullptr ? std::string{message->type->name}
-                                  : "#" + std::to_string(message->type_id);
-}
-
-}  // namespace
-
-/// The messages that the test has not taken yet.
+/// What the test has not taken yet.
 struct Probe::Record {
-  std::deque<actors::Envelope> messages;
+  ProbeInbox messages;
   std::deque<actors::Terminated> endings;
-  /// The asker and the sender of the last message that the test took.
-  actors::ReplyRight asker;
+  /// Of the last message that the test took.
   base::ActorId sender;
 };
 
 class Probe::Recorder final : public actors::Actor {
  public:
-  using Protocol = actors::Protocol<>;
+  using Protocol = actors::Protocol<actors::StoredDelivery, actors::UrgentDelivery>;
   explicit Recorder(std::shared_ptr<Record> record) : record_(std::move(record)) {}
-  void on_unhandled(actors::Envelope&& message) { record_->messages.push_back(std::move(message)); }
+
+  void on_unhandled(actors::Envelope&& message) { record_->messages.add(std::move(message)); }
+  void on(const actors::StoredDelivery& delivery, actors::ReplyTo<void> reply) {
+    actors::ReplyRight asker = actors::detail::right_of(reply);
+    // Its sender then offers it as a job, with its time limit, its priority and its attempts.
+    if (delivery.is_idempotent && !delivery.is_expected) {
+      asker.fail({actors::AskError::Kind::not_run, base::Outcome::refused,
+                  "the receiver has no state", actors::takes_jobs_code});
+      return;
+    }
+    record_->messages.add(delivery, actors::ActorCell::current()->sender(), std::move(asker));
+  }
+  void on(const actors::UrgentDelivery& urgent, actors::ReplyTo<void> reply) {
+    on(urgent.delivery, std::move(reply));
+  }
   void on(const actors::Terminated& ending) { record_->endings.push_back(ending); }
+  void on_stop(actors::ExitReason /*reason*/) override { record_->messages.close(); }
   using actors::Actor::watch;
 
  private:
@@ -37,29 +44,35 @@ class Probe::Recorder final : public actors::Actor {
 };
 
 Probe::Probe(TestSystem& system, std::string name)
-    : system_(&system),
-      name_(std::move(name)),
-      record_(std::make_shared<Record>()),
-      ref_(system.spawn<Recorder>({.name = name_}, record_)) {
+    : system_(&system), name_(std::move(name)), record_(std::make_shared<Record>()) {
+  // Unlike other actors, a probe may have a name that a pattern hosts, or that of another probe.
+  const auto spawned = system.system().spawn<Recorder>({.name = name_}, record_);
+  if (!spawned.ok()) {
+    system.fail("spawn: " + spawned.error().text());
+  }
+  ref_ = spawned.value();
+  named_ = system.names_.set_probe(name_, ref_);
   system.run_until_idle();
 }
 
-actors::Envelope Probe::next(std::string_view type, base::Duration within) {
+actors::Envelope Probe::next(std::string_view type, bool has_reply, base::Duration within) {
+  ProbeInbox& messages = record_->messages;
   const base::TimePoint end = base::later(system_->now(), within);
+  messages.pass_over();
   system_->run_until_idle();
-  while (record_->messages.empty() && system_->advance_to_next_timer(end)) {
+  while (messages.size() == 0 && system_->advance_to_next_timer(end)) {
   }
   const std::string expected = name_ + " expected " + std::string{type};
-  if (record_->messages.empty()) {
-    system_->fail(expected + ", and no message came");
+  if (messages.size() == 0) {
+    system_->fail(expected + ", and no message came" +
+                  (messages.unanswered() == 0
+                       ? ""
+                       : "; its sender may wait for the reply() or refuse() of an earlier one"));
   }
-  actors::Envelope message = std::move(record_->messages.front());
-  record_->messages.pop_front();
+  actors::Envelope message = messages.take(has_reply);
   if (message->type_id != base::fnv1a(type)) {
-    system_->fail(expected + ", and " + name_of(message) + " came");
+    system_->fail(expected + ", and " + actors::content_name(*message) + " came");
   }
-  record_->asker = {message->reply(), message->by_name, message->deadline};
-  message->set_reply({});
   record_->sender = message->sender;
   return message;
 }
@@ -69,23 +82,22 @@ void Probe::expect_none(base::Duration within) {
   if (within > base::Duration{0}) {
     system_->advance(within);
   }
-  if (!record_->messages.empty()) {
-    system_->fail(name_ + " expected no message, and " + name_of(record_->messages.front()) +
-                  " came");
+  if (record_->messages.size() > 0) {
+    system_->fail(name_ + " expected no message, and " +
+                  actors::content_name(record_->messages.front()) + " came");
   }
 }
 
-actors::ReplyRight Probe::take_reply_right() {
-  if (!record_->asker) {
+void Probe::answer(actors::Envelope reply) {
+  if (!record_->messages.answer(std::move(reply))) {
     system_->fail(name_ + " has nobody to answer: the last message was no ask, or is answered");
   }
-  return std::move(record_->asker);
+  system_->run_until_idle();
 }
 
 void Probe::refuse(std::string reason) {
-  take_reply_right().fail(
-      {actors::AskError::Kind::refusal, base::Outcome::accepted, std::move(reason)});
-  system_->run_until_idle();
+  answer(actors::failure_envelope(
+      {actors::AskError::Kind::refusal, base::Outcome::accepted, std::move(reason)}));
 }
 
 base::ActorId Probe::sender() const {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "actors/actor.hpp"
@@ -13,6 +14,11 @@ namespace troupe::testing {
 /// An actor that keeps every message for the test. The test takes the messages one by one, in the
 /// order of their arrival.
 ///
+/// It also takes the messages of Actor::deliver(). reply() causes Replied at their sender, and
+/// refuse() Undelivered. Until then the sender waits. The next expect() counts the last message as
+/// handled, unless its sender may need a value. An idempotent message comes as a job, unless the
+/// sender knows the probe as a class with state.
+///
 /// Not thread-safe: used by the test's thread, and only while the TestSystem lives. Copies are the
 /// same probe. A failed expectation throws Failure.
 class Probe {
@@ -22,7 +28,7 @@ class Probe {
   /// A reference that looks like one to an A. Give it to the actors under test.
   template <class A>
   [[nodiscard]] actors::ActorRef<A> as() const {
-    return actors::ActorRef<A>{ref_};
+    return actors::ActorRef<A>{named_};
   }
   [[nodiscard]] const actors::AnyRef& ref() const { return ref_; }
 
@@ -30,13 +36,14 @@ class Probe {
   /// advances the clock from timer to timer, by `within` at most.
   template <base::Message M>
   M expect(base::WaitTime within = std::chrono::seconds{3}) {
-    actors::Envelope envelope = next(M::troupe_message_name(), within);
+    actors::Envelope envelope =
+        next(M::troupe_message_name(), !std::is_void_v<actors::ReplyOf<M>>, within);
     if (envelope->type == &actors::message_type<M>) {
       return std::move(envelope->as<M>());
     }
     base::Bytes encoded;
     actors::encode_body(*envelope, encoded, true);
-    auto decoded = base::from_wire<M>(encoded);
+    auto decoded = base::from_wire<M>(encoded, system_->system().core().resolver());
     if (!decoded.ok()) {
       system_->fail("the message cannot be decoded: " + decoded.error().text());
     }
@@ -45,17 +52,15 @@ class Probe {
   /// Expects that no message comes, even if the clock advances by `within`.
   void expect_none(base::Duration within = base::Duration{0});
 
-  /// Answers the last expected message, which must be an ask.
+  /// Answers the last expected message, which must be an ask, a delivery or a job.
   template <class R>
   void reply(R value) {
-    take_reply_right().send(
-        actors::Envelope::of(actors::BlockKind::reply, actors::message_type<R>, std::move(value)));
-    system_->run_until_idle();
+    answer(actors::Envelope::of(actors::BlockKind::reply, actors::message_type<R>, std::move(value)));
   }
   /// The same for a message without Reply.
   void reply() { reply(actors::Done{}); }
   void refuse(std::string reason);
-  /// The sender of the last expected message; 0 if it was not an actor.
+  /// The sender of the last expected message; 0 if it was not an actor, or the message was a job.
   [[nodiscard]] base::ActorId sender() const;
 
   /// Gets the messages M of a topic from now on.
@@ -76,14 +81,15 @@ class Probe {
   class Recorder;
   struct Record;
   void subscribe_any(const std::string& topic, std::uint32_t type);
-  [[nodiscard]] actors::Envelope next(std::string_view type, base::Duration within);
-  [[nodiscard]] actors::ReplyRight take_reply_right();
+  [[nodiscard]] actors::Envelope next(std::string_view type, bool has_reply, base::Duration within);
+  void answer(actors::Envelope reply);
 
   TestSystem* system_;
   std::string name_;
   /// Shared with the probe's actor.
   std::shared_ptr<Record> record_;
   actors::AnyRef ref_;
+  actors::AnyRef named_;  ///< the same, as find() returns it
 };
 
 }  // namespace troupe::testing

@@ -1,7 +1,10 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +14,7 @@
 #include "actors/patterns/topic.hpp"
 #include "actors/testing/hosted_name.hpp"
 #include "actors/testing/memory_store.hpp"
+#include "actors/testing/spawned_name.hpp"
 
 namespace troupe::testing {
 
@@ -22,11 +26,19 @@ class TestNames final : public actors::Names, public actors::RefResolver {
 
   explicit TestNames(actors::ActorSystem& system) : system_(system) {}
 
-  /// `names` is a name or a pattern such as "account/*".
-  void host(const std::string& names, Host host) { hosts_[names] = std::move(host); }
+  /// `names` is a name or a pattern such as "account/*". Warns of what a node would refuse.
+  void host(const std::string& names, Host host);
+  /// Warns if a node would not spawn an actor under this name.
+  void check_spawn(const std::string& name, const actors::ActorType& type) const;
   void set(const std::string& name, const actors::AnyRef& actor) { actors_[name] = actor; }
+  /// Returns the probe as find() does.
+  actors::AnyRef set_probe(const std::string& name, const actors::AnyRef& probe);
 
   [[nodiscard]] actors::AnyRef find_any(const std::string& name) override;
+  /// Warns of a wrong class, and of a name that nothing has or hosts.
+  [[nodiscard]] actors::AnyRef find_as(const std::string& name, const Expected& as) override;
+  [[nodiscard]] std::optional<bool> hosts_message(const std::string& name,
+                                                  std::uint32_t type_id) const override;
   void start_any(const std::string& name) override;
   void stop(const std::string& name) override;
   /// One node.
@@ -54,6 +66,8 @@ class TestNames final : public actors::Names, public actors::RefResolver {
  private:
   /// Null if nothing hosts the name.
   [[nodiscard]] HostedName* hosted(const std::string& name);
+  [[nodiscard]] actors::AnyRef with_name(const std::string& name, const actors::AnyRef& actor);
+  void check_find(const std::string& name, const Expected& as);
   [[nodiscard]] std::string host_of(const std::string& name) const;
 
   actors::ActorSystem& system_;
@@ -61,6 +75,10 @@ class TestNames final : public actors::Names, public actors::RefResolver {
   std::map<std::string, Host> hosts_;
   std::map<std::string, actors::AnyRef> actors_;  ///< spawned ones, and probes
   std::map<std::string, std::unique_ptr<HostedName>> hosted_;
+  std::map<std::string, std::unique_ptr<SpawnedName>> spawned_;
+  std::map<std::uint64_t, actors::AnyRef> named_refs_;  ///< by the number of their actor
+  std::set<std::string> probes_;                        ///< keys of `spawned_`
+  std::set<std::pair<std::string, std::uintptr_t>> checked_finds_;  ///< the host and the class
   std::unique_ptr<HostedName> nobody_;
   MemoryStore states_;
 };

@@ -5,7 +5,10 @@
 #include <exception>
 #include <memory>
 
+#include "actors/cell/simulation.hpp"
 #include "actors/testing/probe.hpp"
+#include "actors/testing/warning.hpp"
+#include "base/log.hpp"
 
 namespace troupe::testing {
 
@@ -15,10 +18,41 @@ constexpr std::size_t losses_shown_max = 5;
 
 }  // namespace
 
+/// Lets the waits of the test run the system.
+class TestSystem::Waits final : public actors::Simulation {
+ public:
+  explicit Waits(TestSystem& owner) : owner_(owner) { add(owner.system_.core()); }
+
+  void warn(const std::string& text) override { detail::warn(text); }
+  [[nodiscard]] bool shows_log() const override { return base::Log::enabled(base::LogLevel::warn); }
+
+ private:
+  bool run_until(const std::function<bool()>& is_over, base::Duration limit) override {
+    const base::TimePoint end = base::later(owner_.now(), limit);
+    owner_.run_until_idle();
+    for (std::size_t timers = 0; !is_over(); ++timers) {
+      // A timer that repeats must not keep a wait without a timeout going for ever.
+      if (end == base::time_never &&
+          (timers == owner_.options_.turns_max || owner_.system_.timers().next_due() == end)) {
+        return false;
+      }
+      if (!owner_.advance_to_next_timer(end)) {
+        owner_.advance(std::max(end - owner_.now(), base::Duration{0}));
+        return is_over();
+      }
+    }
+    return true;
+  }
+
+  TestSystem& owner_;
+};
+
 TestSystem::TestSystem(TestSystemOptions options)
     : options_(options),
+      clock_(options.calendar),
       scheduler_(base::Random{options.seed}),
       system_({.seed = options.seed, .own_threads = false}, clock_, scheduler_),
+      waits_(std::make_unique<Waits>(*this)),
       exceptions_(std::uncaught_exceptions()) {
   system_.set_names(&names_);
   system_.set_resolver(&names_);
@@ -49,9 +83,7 @@ void TestSystem::print_seed() const {
 }
 
 Probe TestSystem::probe(std::string name) {
-  Probe probe{*this, name};
-  names_.set(name, probe.ref());
-  return probe;
+  return Probe{*this, std::move(name)};
 }
 
 void TestSystem::stop(const actors::AnyRef& actor, actors::ExitReason reason) {

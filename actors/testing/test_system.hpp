@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,11 +25,13 @@ struct TestSystemOptions {
   std::size_t turns_max = 1'000'000;
   /// How long the actors may take to stop at the end of the test.
   base::Duration stop_timeout = std::chrono::minutes{10};
+  /// The date at which wall_now() begins. By default, 1970.
+  base::WallTime calendar{};
 };
 
 /// An actor system for tests. It has one thread, a clock that the test advances, and a scheduler
 /// whose choices follow from the seed. So the same seed repeats a failure. Actors run only during
-/// its calls, and waiting takes no real time.
+/// its calls and while the test waits for them, as in get(). Waiting takes no real time.
 ///
 /// Not thread-safe. It must outlive all use of its references and probes. A failed expectation
 /// throws Failure.
@@ -48,6 +51,7 @@ class TestSystem {
   template <class A, class... Args>
   actors::ActorRef<A> spawn(actors::SpawnOptions options = {}, Args... args) {
     const std::string name = options.name;
+    names_.check_spawn(name, actors::actor_type<A>());
     auto spawned = system_.spawn<A>(std::move(options), std::move(args)...);
     if (!spawned.ok()) {
       fail("spawn: " + spawned.error().text());
@@ -115,6 +119,9 @@ class TestSystem {
   [[noreturn]] void fail(std::string_view text) const;
 
  private:
+  friend class Probe;
+  class Waits;
+
   [[nodiscard]] std::string explain(std::string_view text) const;
   void print_seed() const;
   void check_books() const;
@@ -124,6 +131,7 @@ class TestSystem {
   actors::StepScheduler scheduler_;
   TestNames names_{system_};
   actors::ActorSystem system_;
+  std::unique_ptr<Waits> waits_;
   int exceptions_;
   mutable bool has_thrown_ = false;
   bool is_finished_ = false;

@@ -163,10 +163,10 @@ class Blocking : public actors::Actor {
   std::thread::id tests_;
 };
 
-TEST(TestSystem, ReportsAGetThatWouldNeverReturn) {
+TEST(TestSystem, RunsWhileTheTestWaitsInGet) {
   TestSystem system;
   auto pending = system.spawn<Relay>({}, system.probe().as<Listener>()).ask(Question{});
-  EXPECT_NE(pending.get().error().reason.find("use TestSystem::ask()"), std::string::npos);
+  EXPECT_NE(pending.get().error().reason.find("no reply within the deadline"), std::string::npos);
 }
 
 TEST(TestSystem, RunsOwnThreadActorsOnTheThreadOfTheTest) {

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "base/log.hpp"
+#include "base/wire/loss_listener.hpp"
 #include "base/wire/read_notes.hpp"
 #include "base/wire/wire.hpp"
 
@@ -262,8 +263,11 @@ bool read_tuple(WireReader& in, std::initializer_list<TupleElement> elements) {
 }
 
 void warn_of_loss(const std::type_info& type, Loss loss, std::string_view field) {
-  log(LogLevel::warn, "wire", "{} {}{}{}", qualified_name(type), explanation(loss),
-      field.empty() ? "" : ": ", field);
+  const std::string text = fmt::format("{} {}{}{}", qualified_name(type), explanation(loss),
+                                       field.empty() ? "" : ": ", field);
+  if (const auto listener = loss_listener.load(); listener == nullptr || !listener(text)) {
+    log(LogLevel::warn, "wire", "{}", text);
+  }
 }
 
 }  // namespace troupe::base::detail

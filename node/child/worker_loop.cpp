@@ -20,6 +20,7 @@
 #include "actors/cell/dispatch.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/rules/process_rule.hpp"
 #include "base/json/json_payload.hpp"
 #include "base/thread_name.hpp"
 #include "base/traceparent.hpp"
@@ -45,18 +46,13 @@ class NoCluster final : public actors::Names, public actors::RefResolver {
   void subscribe_any(const std::string&, actors::Subscription) override { refuse("subscribe()"); }
   [[nodiscard]] std::string key_of(const std::string&) const override { return {}; }
   [[nodiscard]] actors::MessageSink* sink_for(const actors::ActorAddress&) override {
-    throw actors::Refusal{
-        "a worker with .own_process cannot take a message that contains a reference to an actor: "
-        "pass the actor's name and use a troupe::Client, or give the pool .own_thread instead",
-        base::Errc::invalid_argument};
+    throw actors::Refusal{std::string{actors::process_rule::no_reference},
+                          base::Errc::invalid_argument};
   }
 
  private:
   [[noreturn]] static void refuse(const std::string& what) {
-    throw std::logic_error{what +
-                           " does not work in a worker with .own_process, whose process is no "
-                           "node: use a troupe::Client, such as job.client(), or give the pool "
-                           ".own_thread instead"};
+    throw std::logic_error{what + std::string{actors::process_rule::no_names}};
   }
 };
 
@@ -272,9 +268,7 @@ void WorkerLoop::begin(const WorkerRequest& request) {
   });
   if (replies_with_stream(kind_.description, request.type_id)) {
     actors::ReplyRight{{&requests, number}, true, base::time_never}.fail(
-        actors::Refusal{"a worker with .own_process cannot reply with a Stream: reply with one "
-                        "value, or give the pool .own_thread instead",
-                        base::Errc::invalid_argument}
+        actors::Refusal{std::string{actors::process_rule::no_stream}, base::Errc::invalid_argument}
             .error());
     report();
     return;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/host_rules.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
@@ -38,7 +39,7 @@ bool is_single(const std::string& record) {
 Place Claims::place_of(const std::string& name) const {
   std::string kind = hosted_.host_of(name);
   if (!registry::is_pattern(kind)) {
-    return is_actor_name(name) ? Place{std::move(kind), name} : Place{};
+    return actors::is_actor_name(name) ? Place{std::move(kind), name} : Place{};
   }
   if (is_single(name) && cluster().find(name) != nullptr) {
     return {{}, name};  // it was spawned before any node hosted the pattern
@@ -75,10 +76,8 @@ std::uint64_t Claims::open(Done done, Lasts lasts, Grant grant) {
 }
 
 void Claims::claim(registry::Claim claim, Done done, Grant grant) {
-  if (!is_actor_name(claim.name)) {
-    done(Error{
-        Errc::invalid_argument,
-        "a name has 1 to 255 bytes without blanks and '*', and does not begin with 'system/'"});
+  if (!actors::is_actor_name(claim.name)) {
+    done(Error{Errc::invalid_argument, std::string{actors::actor_name_rule}});
     return;
   }
   if (const Place place = place_of(claim.name); !place.is_single && hosted_.contains(place.kind)) {

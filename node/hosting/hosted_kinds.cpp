@@ -13,12 +13,6 @@ namespace troupe::node {
 
 namespace {
 
-bool is_name(const std::string& text) {
-  return !text.empty() && text.size() <= base::record_name_bytes_max &&
-         std::none_of(text.begin(), text.end(),
-                      [](unsigned char c) { return c <= ' ' || c == 0x7F || c == '*'; });
-}
-
 /// Whether the member will never get a name again.
 bool is_going(const registry::Member& member) {
   return registry::is_dead(member) || member.leaving;
@@ -50,10 +44,6 @@ std::string pattern_around(std::string_view kind, const std::set<std::string, st
 }
 
 }  // namespace
-
-bool is_actor_name(const std::string& name) {
-  return is_name(name) && !name.starts_with("system/");
-}
 
 void HostedKinds::add(const std::vector<registry::Member>& members) {
   base::MutexLock lock{mutex_};

@@ -17,9 +17,6 @@ namespace troupe::node {
 using actors::topic_prefix;
 inline constexpr const char* topic_pattern = "system/topic/*";
 
-/// Whether an actor can have this name with a record of its own. Keys may have any bytes.
-[[nodiscard]] bool is_actor_name(const std::string& name);
-
 /// The kinds that the nodes of the cluster host, or have hosted. Thread-safe.
 class HostedKinds {
  public:

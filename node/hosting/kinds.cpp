@@ -1,41 +1,12 @@
 #include "node/hosting/kinds.hpp"
 
+#include "actors/host_rules.hpp"
 #include "base/log.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::node {
 
 namespace {
-
-/// Empty if the kind's options for processes fit.
-std::string why_no_own_process(const Kind& kind) {
-  const actors::SpawnOptions& options = kind.options;
-  if (!options.own_process) {
-    return options.process_bytes_max != 0 || options.process_jobs_max != 0
-               ? "its limits for a process have no effect: add .own_process = true"
-               : "";
-  }
-  if (options.workers == 0) {
-    return "only the workers of a pool can have .own_process: add .workers = 1";
-  }
-  return kind.type->state != nullptr
-             ? "a worker with .own_process cannot store anything: remove TROUPE_STATE"
-             : "";
-}
-
-/// Empty if the kind can do what `fails_over` asks for.
-std::string why_no_failover(const Kind& kind) {
-  if (!kind.options.fails_over) {
-    return "";
-  }
-  if (!registry::is_pattern(kind.name) || kind.options.workers > 0) {
-    return "only the actors of a pattern such as room/* need .fails_over, and no pool or singleton: "
-           "remove it";
-  }
-  return kind.type->state == nullptr
-             ? ".fails_over notes in the store which actors are awake: add TROUPE_STATE() to the class"
-             : "";
-}
 
 /// A program may host its names in a loop.
 constexpr int late_warnings_max = 8;
@@ -92,17 +63,8 @@ base::Result<void> Kinds::host_any(const std::string& names, Class of,
 }
 
 base::Result<void> Kinds::add(Kind kind) {
-  const std::size_t star = kind.name.find('*');
-  if (kind.name.empty() ||
-      (star != std::string::npos && (star < 2 || kind.name.find("/*") != kind.name.size() - 2))) {
-    return base::Error{base::Errc::invalid_argument,
-                       "'" + kind.name + "' is neither a name nor a pattern such as account/*"};
-  }
-  for (const std::string& why : {why_no_own_process(kind), why_no_failover(kind)}) {
-    if (!why.empty()) {
-      return base::Error{base::Errc::invalid_argument,
-                         "'" + kind.name + "' cannot be hosted: " + why};
-    }
+  if (auto checked = actors::check_host(kind.name, *kind.type, kind.options); !checked.ok()) {
+    return checked;
   }
   warn_if_late(kind.name);
   if (std::exchange(kind.options.own_process, false)) {
@@ -116,7 +78,7 @@ base::Result<void> Kinds::add(Kind kind) {
   base::MutexLock lock{mutex_};
   const std::string name = kind.name;
   if (kinds_.contains(name) && giving_way_.erase(name) == 0) {
-    return base::Error{base::Errc::already_exists, "'" + name + "' is already hosted"};
+    return actors::already_hosted(name);
   }
   if (!name.starts_with("system/")) {
     names_.insert(name);
@@ -133,16 +95,20 @@ void Kinds::note_announced() {
 void Kinds::warn_if_late(const std::string& kind) {
   {
     const base::MutexLock lock{mutex_};
-    if (late_warnings_left_ == 0 || kinds_.contains(kind)) {
+    if (late_warnings_left_ == 0 || kinds_.contains(kind) || kind.starts_with("system/")) {
       return;
     }
     --late_warnings_left_;
   }
-  base::log(base::LogLevel::warn, "node",
-            "'{}' is hosted too late, so no message starts its actors here: the node has told the "
-            "cluster what it hosts. Call host() before the first find(), spawn(), publish() or "
-            "start()",
-            kind);
+  const std::string text =
+      "'" + kind +
+      "' is hosted too late, so no message starts its actors here: the node has told the cluster "
+      "what it hosts. Call host() before the first find(), spawn(), publish() or start()";
+  if (late_warning_) {
+    late_warning_(text);
+  } else {
+    base::log(base::LogLevel::warn, "node", "{}", text);
+  }
 }
 
 void Kinds::let_all_give_way() {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/testing/failure.hpp"
+#include "node/testing/cluster_simulation.hpp"
 #include "node/testing/world.hpp"
 
 namespace troupe::testing {
@@ -29,9 +30,12 @@ std::vector<std::string> names_of(std::size_t nodes) {
 
 Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, std::size_t nodes)
     : seed_(seed),
+      simulation_(std::make_unique<ClusterSimulation>(*this)),
       world_(std::make_unique<harness::World>(
           seed, harness::WorldOptions{.seeds = names_of(nodes), .demo = false})) {
-  world_->prepare = std::move(prepare);
+  world_->prepare = [this, users = std::move(prepare)](node::Node& fresh) {
+    simulation_->prepare(fresh, users);
+  };
   if (!world_->start_all()) {
     fail("the nodes do not form one cluster: " + world_->differences());
   }

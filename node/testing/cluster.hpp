@@ -20,6 +20,8 @@ class World;
 
 namespace troupe::testing {
 
+class ClusterSimulation;
+
 /// Whole nodes for one test, with a simulated network, disk and clock. They have one thread, and run
 /// only during the calls of this class. The seed decides everything, so the same seed repeats a
 /// failure. Use it with for_each_seed():
@@ -93,6 +95,7 @@ class Cluster {
   [[noreturn]] void fail(const std::string& what) const;
 
   const std::uint64_t seed_;
+  std::unique_ptr<ClusterSimulation> simulation_;
   std::unique_ptr<harness::World> world_;
   /// The node with the fault of disturb(), and when that ends.
   std::string victim_;

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+#include "base/clock.hpp"
+#include "base/errors.hpp"
+
+namespace troupe::actors {
+
+class PendingRequests;
+class SystemCore;
+
+/// What the runtime knows of a test kit. The kit's actors run only on the test's thread, so a call
+/// that would block that thread runs the simulation instead.
+///
+/// Belongs to the thread that made it; no other thread finds it. The static functions are
+/// thread-safe, and cost one load in a process without a simulation.
+class Simulation {
+ public:
+  Simulation();
+  virtual ~Simulation();
+  Simulation(const Simulation&) = delete;
+  Simulation& operator=(const Simulation&) = delete;
+
+  /// The newest one of this thread, or null.
+  [[nodiscard]] static Simulation* current();
+  /// The one of this thread that runs the system, or null.
+  [[nodiscard]] static Simulation* of(const SystemCore& system);
+
+  /// Tells the test's author of something that would go wrong on a real node.
+  virtual void warn(const std::string& text) = 0;
+  /// Whether the warnings of the log reach the test's author as they happen.
+  [[nodiscard]] virtual bool shows_log() const { return false; }
+
+  /// Why the call `what` cannot wait now. Empty if it can.
+  [[nodiscard]] std::string why_no_wait(std::string_view what) const;
+  /// Runs until `is_over`, for the call `what`. `limit` is simulated time. Fails with:
+  ///
+  /// - refused: see why_no_wait()
+  /// - timed_out: after `limit`. For Duration::max(), the kit decides when to give up
+  /// - closed: the system has ended meanwhile. `is_over` was not called after that
+  [[nodiscard]] base::Result<void> wait(SystemCore& system, std::string_view what,
+                                        const std::function<bool()>& is_over, base::Duration limit);
+  /// For a wait that an actor or any other thread may end. `block` waits for at most so much real
+  /// time, and returns whether the wait is over. Throws std::logic_error if it could never end.
+  void wait_for_anybody(std::string_view what, const std::function<bool(base::Duration)>& block,
+                        base::Duration limit);
+
+ protected:
+  /// The simulation runs this system, until either ends.
+  void add(SystemCore& system);
+  /// Returns false after `limit`.
+  virtual bool run_until(const std::function<bool()>& is_over, base::Duration limit) = 0;
+  /// Whether the kit calls the test's function that prepares a node.
+  [[nodiscard]] virtual bool is_preparing() const { return false; }
+
+ private:
+  [[nodiscard]] base::Result<void> drive(std::string_view what,
+                                         const std::function<bool()>& is_over,
+                                         base::Duration limit);
+
+  const std::thread::id thread_ = std::this_thread::get_id();
+  /// They stand for their systems, because a sink can tell that it has ended.
+  std::vector<const PendingRequests*> systems_;
+};
+
+}  // namespace troupe::actors

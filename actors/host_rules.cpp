@@ -1,0 +1,86 @@
+#include "actors/host_rules.hpp"
+
+#include <algorithm>
+
+#include "actors/actor.hpp"
+#include "base/wire/record.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// Empty if the options for processes fit.
+std::string why_no_own_process(const ActorType& type, const SpawnOptions& options) {
+  if (!options.own_process) {
+    return options.process_bytes_max != 0 || options.process_jobs_max != 0
+               ? "its limits for a process have no effect: add .own_process = true"
+               : "";
+  }
+  if (options.workers == 0) {
+    return "only the workers of a pool can have .own_process: add .workers = 1";
+  }
+  return type.state != nullptr
+             ? "a worker with .own_process cannot store anything: remove TROUPE_STATE"
+             : "";
+}
+
+/// Empty if the class can do what `fails_over` asks for.
+std::string why_no_failover(const std::string& names, const ActorType& type,
+                            const SpawnOptions& options) {
+  if (!options.fails_over) {
+    return "";
+  }
+  if (!names.ends_with("/*") || options.workers > 0) {
+    return "only the actors of a pattern such as room/* need .fails_over, and no pool or singleton: "
+           "remove it";
+  }
+  return type.state == nullptr
+             ? ".fails_over notes in the store which actors are awake: add TROUPE_STATE() to the class"
+             : "";
+}
+
+}  // namespace
+
+bool is_actor_name(const std::string& name) {
+  return !name.empty() && name.size() <= base::record_name_bytes_max && !name.starts_with("system/") &&
+         std::ranges::none_of(name, [](unsigned char c) { return c <= ' ' || c == 0x7F || c == '*'; });
+}
+
+base::Result<void> check_host(const std::string& names, const ActorType& type,
+                              const SpawnOptions& options) {
+  const std::size_t star = names.find('*');
+  if (names.empty() ||
+      (star != std::string::npos && (star < 2 || names.find("/*") != names.size() - 2))) {
+    return base::Error{base::Errc::invalid_argument,
+                       "'" + names + "' is neither a name nor a pattern such as account/*"};
+  }
+  std::string why = why_no_own_process(type, options);
+  if (why.empty()) {
+    why = why_no_failover(names, type, options);
+  }
+  if (!why.empty()) {
+    return base::Error{base::Errc::invalid_argument, "'" + names + "' cannot be hosted: " + why};
+  }
+  return {};
+}
+
+base::Error already_hosted(const std::string& names) {
+  return {base::Errc::already_exists, "'" + names + "' is already hosted"};
+}
+
+std::string why_wrong_class(const std::string& name, const ActorType& type,
+                            const Names::Expected& as,
+                            const std::function<bool(std::string_view)>& has_besides) {
+  if (type.protocol == as.protocol) {
+    return {};
+  }
+  for (const MessageInfo& wanted : as.protocol().messages) {
+    if (!type.understands(base::fnv1a(wanted.name)) && !has_besides(wanted.name)) {
+      return "'" + name + "' is of the class " + std::string{type.name} +
+             ", which has no message '" + wanted.name + "' of " + std::string{as.name};
+    }
+  }
+  return {};
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,59 @@
+#include "actors/testing/own_process.hpp"
+
+#include <algorithm>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "actors/cell/cell_parts.hpp"
+#include "actors/rules/process_rule.hpp"
+#include "actors/testing/warning.hpp"
+#include "base/json/json_payload.hpp"
+
+namespace troupe::testing::detail {
+
+namespace {
+
+/// `type` is as in base::FieldSchema. `seen` ends the search in a struct that contains itself.
+bool has_reference(const base::json::Structs& structs, std::string_view type,
+                   std::set<std::string_view>& seen) {
+  if (type == "ref") {
+    return true;
+  }
+  if (!seen.insert(type).second) {
+    return false;
+  }
+  if (const auto found = std::ranges::find(structs, type, &base::StructSchema::name);
+      found != structs.end()) {
+    return std::ranges::any_of(found->fields, [&](const base::FieldSchema& field) {
+      return has_reference(structs, field.type, seen);
+    });
+  }
+  const std::size_t open = type.find('<');
+  return open != std::string_view::npos &&
+         has_reference(structs, type.substr(open + 1, type.size() - open - 2), seen);
+}
+
+}  // namespace
+
+void check_process_messages(const std::string& names, const actors::ActorType& type) {
+  const actors::ProtocolInfo protocol = type.protocol();
+  for (const actors::MessageInfo& message : protocol.messages) {
+    const std::string where = message.name + " to '" + names + "': ";
+    if (std::set<std::string_view> seen; has_reference(protocol.structs, message.name, seen)) {
+      warn(where + std::string{actors::process_rule::no_reference});
+    }
+    if (base::json::is_stream(protocol.structs, message.reply)) {
+      warn(where + std::string{actors::process_rule::no_stream});
+    }
+  }
+}
+
+actors::ActorFactory as_process_worker(actors::ActorFactory factory) {
+  return [factory = std::move(factory)] {
+    actors::ActorCell::current()->parts().use_rare().lacks_own_process = true;
+    return factory();
+  };
+}
+
+}  // namespace troupe::testing::detail

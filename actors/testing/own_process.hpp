@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+
+#include "actors/actor_system.hpp"
+
+// The kit runs a worker with SpawnOptions::own_process inside the test, where it can do more than
+// on a node.
+
+namespace troupe::testing::detail {
+
+/// Warns of each message of the class that such a worker cannot take or answer.
+void check_process_messages(const std::string& names, const actors::ActorType& type);
+/// The actors of the returned factory warn when they use names, and so do their children.
+[[nodiscard]] actors::ActorFactory as_process_worker(actors::ActorFactory factory);
+
+}  // namespace troupe::testing::detail

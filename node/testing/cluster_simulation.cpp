@@ -1,0 +1,56 @@
+#include "node/testing/cluster_simulation.hpp"
+
+#include <utility>
+
+#include "actors/testing/own_process.hpp"
+#include "actors/testing/warning.hpp"
+#include "node/testing/cluster.hpp"
+
+namespace troupe::testing {
+
+namespace {
+
+/// Nodes are never idle, so only time can end a wait without a timeout that nothing else ends.
+constexpr base::Duration endless_wait_max = std::chrono::minutes{10};
+
+void simulate_own_process(node::Kind& kind) {
+  detail::check_process_messages(kind.name, *kind.type);
+  kind.shared_maker = nullptr;
+  kind.prepare = [prepare = std::move(kind.prepare)](
+                     base::ByteView args) -> base::Result<actors::ActorFactory> {
+    auto factory = prepare(args);
+    if (!factory.ok()) {
+      return factory;
+    }
+    return detail::as_process_worker(std::move(factory).value());
+  };
+}
+
+}  // namespace
+
+void ClusterSimulation::prepare(node::Node& node, const std::function<void(node::Node&)>& function) {
+  add(node.system().core());
+  node.kinds().set_isolation(&simulate_own_process);
+  node.kinds().set_late_warning(&detail::warn);
+  if (!function) {
+    return;
+  }
+  is_preparing_ = true;
+  try {
+    function(node);
+  } catch (...) {
+    is_preparing_ = false;
+    throw;
+  }
+  is_preparing_ = false;
+}
+
+void ClusterSimulation::warn(const std::string& text) {
+  detail::warn(text);
+}
+
+bool ClusterSimulation::run_until(const std::function<bool()>& is_over, base::Duration limit) {
+  return cluster_.run_until(is_over, limit == base::Duration::max() ? endless_wait_max : limit);
+}
+
+}  // namespace troupe::testing

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "actors/cell/simulation.hpp"
+#include "node/node.hpp"
+
+namespace troupe::testing {
+
+class Cluster;
+
+/// Lets the waits of a test run its Cluster, and warns of what a real node would refuse. Not
+/// thread-safe. Owned by the Cluster.
+class ClusterSimulation final : public actors::Simulation {
+ public:
+  explicit ClusterSimulation(Cluster& cluster) : cluster_(cluster) {}
+
+  /// For each node before it starts. Calls the test's function, which may be empty.
+  void prepare(node::Node& node, const std::function<void(node::Node&)>& function);
+  void warn(const std::string& text) override;
+
+ private:
+  bool run_until(const std::function<bool()>& is_over, base::Duration limit) override;
+  [[nodiscard]] bool is_preparing() const override { return is_preparing_; }
+
+  Cluster& cluster_;
+  bool is_preparing_ = false;
+};
+
+}  // namespace troupe::testing
