@@ -31,19 +31,22 @@ std::string why_no_failover(const std::string& names, const ActorType& type,
     return "";
   }
   if (!names.ends_with("/*") || options.workers > 0) {
-    return "only the actors of a pattern such as room/* need .fails_over, and no pool or singleton: "
+    return "only the actors of a pattern such as room/* need .fails_over, and no pool or "
+           "singleton: "
            "remove it";
   }
-  return type.state == nullptr
-             ? ".fails_over notes in the store which actors are awake: add TROUPE_STATE() to the class"
-             : "";
+  return type.state == nullptr ? ".fails_over notes in the store which actors are awake: add "
+                                 "TROUPE_STATE() to the class"
+                               : "";
 }
 
 }  // namespace
 
 bool is_actor_name(const std::string& name) {
-  return !name.empty() && name.size() <= base::record_name_bytes_max && !name.starts_with("system/") &&
-         std::ranges::none_of(name, [](unsigned char c) { return c <= ' ' || c == 0x7F || c == '*'; });
+  return !name.empty() && name.size() <= base::record_name_bytes_max &&
+         !name.starts_with("system/") && std::ranges::none_of(name, [](unsigned char c) {
+           return c <= ' ' || c == 0x7F || c == '*';
+         });
 }
 
 base::Result<void> check_host(const std::string& names, const ActorType& type,

@@ -143,7 +143,8 @@ void Simulation::wait_for_anybody(std::string_view what,
                                   base::Duration limit) {
   const bool is_alone = is_only_thread();
   // A test that waits for a thread of its own must not find its simulated clock moved.
-  if (!is_alone && (block(std::min(limit, head_start_of_threads)) || limit <= head_start_of_threads)) {
+  if (!is_alone &&
+      (block(std::min(limit, head_start_of_threads)) || limit <= head_start_of_threads)) {
     return;
   }
   const auto is_over = [&] { return block(base::Duration{0}); };

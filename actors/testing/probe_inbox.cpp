@@ -73,7 +73,8 @@ void ProbeInbox::pass_over() {
     return;
   }
   if (!taken_.needs_value) {
-    answer(Envelope::of(actors::BlockKind::reply, actors::message_type<actors::Done>, actors::Done{}));
+    answer(
+        Envelope::of(actors::BlockKind::reply, actors::message_type<actors::Done>, actors::Done{}));
     return;
   }
   // A dropped right would count as a failed attempt, and the job would come again.

@@ -2,11 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <functional>
 #include <optional>
 #include <ostream>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "actors/coroutine/channel.hpp"
@@ -29,7 +29,6 @@ enum class Place : std::uint8_t { system, cluster, node };
 
 /// What a scenario sees of its place. It waits by get(), as a program does.
 struct Stage {
-  Place place;
   TestSystem* system = nullptr;
   node::Node* node = nullptr;
   Notes notes;
@@ -88,6 +87,19 @@ struct Greet {
 struct Count {
   using Reply = actors::Stream<int>;
   TROUPE_MESSAGE(Count)
+};
+struct Header {
+  int forgotten = 0;
+};
+struct Forgetful : Header {
+  int sent = 0;
+  TROUPE_MESSAGE(Forgetful, sent)
+};
+
+class Reader : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Forgetful>;
+  void on(const Forgetful&) {}
 };
 
 class Echo : public actors::Actor {
@@ -192,9 +204,11 @@ class Parent : public actors::Actor {
 };
 
 enum class Expect : std::uint8_t {
-  result,   ///< each place gives the text, and the kit does not warn
-  refusal,  ///< a node says the text in an error or in its log, and the kit in an error or a warning
-  kit_limit,  ///< a node gives the text, and the kit fails with an error that names it
+  result,         ///< each place gives the text, and the kit does not warn
+  refusal,        ///< a node says the text in an error or in its log, and the kit in an error or a
+                  ///< warning
+  first_warning,  ///< the same, but only once in a process
+  kit_limit,      ///< a node gives the text, and the kit fails with an error that names it
 };
 
 struct Scenario {
@@ -310,21 +324,6 @@ std::vector<Scenario> waits() {
   };
 }
 
-struct Base {
-  int forgotten = 0;
-};
-template <Place place>
-struct Forgetful : Base {
-  int sent = 0;
-  TROUPE_MESSAGE(Forgetful, sent)
-};
-template <Place place>
-class Reader : public actors::Actor {
- public:
-  using Protocol = actors::Protocol<Forgetful<place>>;
-  void on(const Forgetful<place>&) {}
-};
-
 std::vector<Scenario> refusals() {
   using enum Expect;
   const auto hosts = [](std::string names, SpawnOptions options) {
@@ -345,7 +344,8 @@ std::vector<Scenario> refusals() {
          host_echo(stage);
          host_echo(stage);
        }},
-      {"OwnProcessWithoutWorkers", refusal, "add .workers = 1", hosts("echo", {.own_process = true})},
+      {"OwnProcessWithoutWorkers", refusal, "add .workers = 1",
+       hosts("echo", {.own_process = true})},
       {"LimitWithoutProcess", refusal, "add .own_process", hosts("echo", {.process_jobs_max = 1})},
       {"FailoverWithoutState", refusal, "add TROUPE_STATE", hosts("echo/*", {.fails_over = true})},
       {"StateInOwnProcess", refusal, "remove TROUPE_STATE",
@@ -365,23 +365,19 @@ std::vector<Scenario> refusals() {
          stage.host<Echo>("late");
        },
        nothing, Place::system},
-      {"UnlistedField", refusal, "neither sent to other nodes nor stored",
-       [](const Stage& stage) {
-         switch (stage.place) {  // a process warns of each type once
-           case Place::system: stage.host<Reader<Place::system>>("reader"); break;
-           case Place::cluster: stage.host<Reader<Place::cluster>>("reader"); break;
-           case Place::node: stage.host<Reader<Place::node>>("reader"); break;
-         }
-       }},
+      {"UnlistedField", first_warning, "Forgetful has a field that is neither sent",
+       [](const Stage& stage) { stage.host<Reader>("reader"); }},
       {"FindInOwnProcess", refusal, "does not work in a worker with .own_process", host_processes,
        says("pool", "find"), Place::node},
-      {"PublishInOwnProcess", refusal, "does not work in a worker with .own_process", host_processes,
-       says("pool", "publish"), Place::node},
+      {"PublishInOwnProcess", refusal, "does not work in a worker with .own_process",
+       host_processes, says("pool", "publish"), Place::node},
       {"ReferenceToOwnProcess", refusal, "contains a reference",
        [](const Stage& stage) { stage.host<Greeter>("pool", {.workers = 1, .own_process = true}); },
        nothing, Place::node},
       {"StreamFromOwnProcess", refusal, "cannot reply with a Stream",
-       [](const Stage& stage) { stage.host<Streamer>("pool", {.workers = 1, .own_process = true}); },
+       [](const Stage& stage) {
+         stage.host<Streamer>("pool", {.workers = 1, .own_process = true});
+       },
        nothing, Place::node},
   };
 }
@@ -414,11 +410,11 @@ std::string play(const Scenario& scenario, Place place) {
   const Notes notes{100};
   if (place == Place::system) {
     TestSystem system;
-    const Stage stage{place, &system, nullptr, notes};
+    const Stage stage{&system, nullptr, notes};
     scenario.prepare(stage);
     return scenario.act(stage);
   }
-  const auto stage_of = [&](node::Node& node) { return Stage{place, nullptr, &node, notes}; };
+  const auto stage_of = [&](node::Node& node) { return Stage{nullptr, &node, notes}; };
   if (place == Place::cluster) {
     Cluster cluster{seed_or(1), [&](node::Node& node) { scenario.prepare(stage_of(node)); }};
     return scenario.act(stage_of(cluster.node("n1")));
@@ -432,10 +428,21 @@ std::string play(const Scenario& scenario, Place place) {
   return scenario.act(stage_of(node));
 }
 
+[[noreturn]] void play_and_exit(const Row& row) {
+  (void)play(row.scenario, row.place);
+  base::LogHook::flush_all();
+  std::_Exit(0);
+}
+
 class Agreement : public ::testing::TestWithParam<Row> {};
 
 TEST_P(Agreement, Holds) {
   const auto& [scenario, place] = GetParam();
+  if (scenario.expect == Expect::first_warning) {
+    GTEST_FLAG_SET(death_test_style, "threadsafe");  // a new process, not a fork
+    EXPECT_EXIT(play_and_exit(GetParam()), ::testing::ExitedWithCode(0), scenario.text);
+    return;
+  }
   detail::forget_warnings();
   ::testing::internal::CaptureStderr();
   std::string result;
@@ -447,7 +454,8 @@ TEST_P(Agreement, Holds) {
   base::LogHook::flush_all();
   const std::string printed = ::testing::internal::GetCapturedStderr();
   if (scenario.expect == Expect::refusal) {
-    EXPECT_NE((result + printed).find(scenario.text), std::string::npos) << result << "\n" << printed;
+    EXPECT_NE((result + printed).find(scenario.text), std::string::npos) << result << "\n"
+                                                                         << printed;
   } else if (scenario.expect == Expect::kit_limit && place != Place::node) {
     EXPECT_NE(result.find("cannot wait in the test kit"), std::string::npos) << result;
   } else {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <future>
 #include <stdexcept>
 #include <string>
@@ -25,7 +26,7 @@ struct Nap {
 class Napper : public actors::Actor {
  public:
   using Protocol = actors::Protocol<Nap>;
-  actors::Task<> on(Nap m) { co_await sleep(m.time); }
+  actors::Task<> on(Nap m) { co_await delay(m.time); }
 };
 
 void host_napper(node::Node& node) {

@@ -28,7 +28,8 @@ void simulate_own_process(node::Kind& kind) {
 
 }  // namespace
 
-void ClusterSimulation::prepare(node::Node& node, const std::function<void(node::Node&)>& function) {
+void ClusterSimulation::prepare(node::Node& node,
+                                const std::function<void(node::Node&)>& function) {
   add(node.system().core());
   node.kinds().set_isolation(&simulate_own_process);
   node.kinds().set_late_warning(&detail::warn);
