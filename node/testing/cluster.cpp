@@ -1,12 +1,14 @@
 #include "node/testing/cluster.hpp"
 
 #include <algorithm>
-#include <cstdio>
+#include <exception>
 #include <utility>
 
 #include "actors/testing/failure.hpp"
 #include "actors/testing/post_mortem.hpp"
+#include "actors/testing/warning.hpp"
 #include "node/node_core.hpp"
+#include "node/testing/cluster_simulation.hpp"
 #include "node/testing/fault_injector.hpp"
 #include "node/testing/recorder.hpp"
 #include "node/testing/world.hpp"
@@ -27,8 +29,6 @@ constexpr base::Duration settling_time = seconds{30};
 constexpr base::Duration steps_after_fault = seconds{10};
 constexpr std::size_t exceptions_kept_max = 100;
 
-void warn(const std::string& text) { std::fprintf(stderr, "%s\n", text.c_str()); }
-
 std::vector<std::string> names_of(std::size_t nodes) {
   std::vector<std::string> names;
   for (std::size_t i = 1; i <= nodes; ++i) {
@@ -45,6 +45,7 @@ Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, s
 Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare,
                  const Options& options)
     : seed_(seed),
+      simulation_(std::make_unique<ClusterSimulation>(*this)),
       world_(std::make_unique<harness::World>(
           seed, harness::WorldOptions{
                     .seeds = names_of(options.nodes), .demo = false, .calendar = options.calendar})),
@@ -56,12 +57,12 @@ Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare,
   recorder_->on_handler = std::bind_front(&harness::FaultInjector::on_handler, faults_.get());
   recorder_->on_crash = std::bind_front(&Cluster::note_crash, this);
   world_->prepare = [this](node::Node& node) {
+    const std::function<void(node::Node&)> nothing;
     const std::string& name = world_->acting_node();
     const auto earlier = unrolled_.find(name);
     const auto& chosen = earlier != unrolled_.end() ? earlier->second : prepare_;
-    if (chosen && !(has_own_node_ && name == own_node_name)) {
-      chosen(node);
-    }
+    const bool hosts_nothing = has_own_node_ && name == own_node_name;
+    simulation_->prepare(node, hosts_nothing ? nothing : chosen);
   };
   const Recorder::Listening listening{*recorder_};
   if (!world_->start_all()) {
@@ -140,7 +141,7 @@ bool Cluster::is_allowed(std::string_view exception) const {
 void Cluster::note_crash(const harness::HandlerRun& run, std::string_view text) {
   if (!is_allowed(text) && exceptions_.size() < exceptions_kept_max &&
       exceptions_.try_emplace(std::string{text}, run.text()).second && !has_own_node_) {
-    warn(run.text() + " threw: " + std::string{text});
+    detail::warn(run.text() + " threw: " + std::string{text});
   }
 }
 
@@ -261,7 +262,7 @@ void Cluster::thaw(const std::string& name) {
 void Cluster::cut(const std::vector<std::string>& some) {
   for (const std::string& name : some) {
     if (!is_running(name)) {
-      warn("cut() names " + name + ", but no such node runs");
+      detail::warn("cut() names " + name + ", but no such node runs");
     }
     note_fault(name, "is cut off");
   }
