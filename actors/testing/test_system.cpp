@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "actors/cell/simulation.hpp"
+#include "actors/testing/post_mortem.hpp"
 #include "actors/testing/probe.hpp"
 #include "actors/testing/warning.hpp"
 #include "base/log.hpp"
@@ -49,6 +50,7 @@ class TestSystem::Waits final : public actors::Simulation {
 
 TestSystem::TestSystem(TestSystemOptions options)
     : options_(options),
+      post_mortem_(std::make_unique<detail::PostMortem>(options.seed)),
       clock_(options.calendar),
       scheduler_(base::Random{options.seed}),
       system_({.seed = options.seed, .own_threads = false}, clock_, scheduler_),

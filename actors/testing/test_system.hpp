@@ -16,6 +16,9 @@
 namespace troupe::testing {
 
 class Probe;
+namespace detail {
+class PostMortem;
+}
 
 struct TestSystemOptions {
   /// Decides the order and length of all turns, and seeds the actors' random numbers.
@@ -127,6 +130,7 @@ class TestSystem {
   void check_books() const;
 
   TestSystemOptions options_;
+  std::unique_ptr<detail::PostMortem> post_mortem_;
   base::ManualClock clock_;
   actors::StepScheduler scheduler_;
   TestNames names_{system_};

@@ -39,6 +39,10 @@ struct Pass {
   std::int64_t cents = 0;
   TROUPE_MESSAGE(Pass, to, cents)
 };
+struct Audit {
+  static constexpr bool idempotent = true;
+  TROUPE_MESSAGE(Audit)
+};
 struct EndItself {
   TROUPE_MESSAGE(EndItself)
 };
@@ -46,7 +50,7 @@ struct EndItself {
 /// The reply to a Deposit is the balance.
 class Account : public actors::Actor {
  public:
-  using Protocol = actors::Protocol<Deposit, Who, Pass, EndItself>;
+  using Protocol = actors::Protocol<Deposit, Who, Pass, EndItself, Audit>;
   explicit Account(std::map<std::string, int>& lives) : lives_(lives) {}
   void on_start() override { ++lives_[name()]; }
   std::int64_t on(const Deposit& m) { return cents_ += m.cents; }
@@ -56,6 +60,7 @@ class Account : public actors::Actor {
     co_return passed.value();
   }
   void on(const EndItself&) { stop(); }
+  void on(const Audit&) { ++lives_["audit on " + system().node().name]; }
 
  private:
   std::map<std::string, int>& lives_;
@@ -117,6 +122,28 @@ TEST_F(HostedNames, GetFromTheNextHolderWhatNeverLeftForADeadOne) {
   EXPECT_EQ(asked.front()->result->error().kind, actors::AskError::Kind::may_have_run);
   EXPECT_TRUE(asked.back()->result->ok()) << asked.back()->result->error().text();
   EXPECT_NE(who("n1", number)[2], "n2");
+}
+
+TEST_F(HostedNames, RepeatAnAskThatNeverLeftForOneDeadHolderAndDiedWithTheNext) {
+  world.start("client");
+  ASSERT_TRUE(world.run_until([&] { return world.has_converged(); }, seconds{5}));
+  int number = 1;
+  while (who("client", number)[2] != "n2") {
+    ++number;
+  }
+  world.freeze("n2");
+  std::vector<std::shared_ptr<Asked<actors::ReplyOf<Audit>>>> asked;
+  for (int i = 0; i < 30; ++i) {  // more than the network takes
+    asked.push_back(world.follow(account("client", number).ask(Audit{}, seconds{30})));
+    world.run_for(milliseconds{2});
+  }
+  ASSERT_TRUE(world.run_until([&] { return lives_["audit on n1"] + lives_["audit on n3"] > 0; },
+                              seconds{10}));
+  world.crash(lives_["audit on n1"] > 0 ? "n1" : "n3");
+  for (const auto& ask : asked) {
+    ASSERT_TRUE(world.run_until([&] { return ask->is_over(); }, seconds{31}));
+    EXPECT_TRUE(ask->result->ok()) << ask->result->error().text();
+  }
 }
 
 TEST_F(HostedNames, StartWithTheirFirstMessage) {

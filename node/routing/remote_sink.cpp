@@ -495,6 +495,11 @@ bool RemoteSink::send_to_successor(Undelivered& undelivered) {
     return false;
   }
   if (undelivered.request != 0) {
+    // Its bytes do not show that it may be repeated if the next holder is lost, too (G7).
+    if (Envelope kept = asks_.take_kept({undelivered.request})) {
+      kept->target = undelivered.message->target;
+      undelivered.message = std::move(kept);
+    }
     undelivered.message->set_reply({&system().requests(), {undelivered.request}});
   }
   if (names_.deliver(std::string{undelivered.name}, std::move(undelivered.message),

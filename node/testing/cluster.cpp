@@ -182,10 +182,12 @@ void Cluster::end_faults() {
   if (!run_until([this] { return faults_->is_calm(); }, drain_time_max)) {
     fail("a drained node does not end");
   }
+  note_fault("", "end_faults() kills and restarts each node");
+  const Recorder::Listening listening{*recorder_};
   for (const std::string& name : nodes()) {
     await_one_cluster("the faults");
-    kill(name);
-    start(name);
+    world_->crash(name);
+    world_->start(name);
   }
   await_one_cluster("the faults");
   run_for(settling_time);
@@ -207,9 +209,13 @@ void Cluster::roll(std::function<void(node::Node&)> prepare, const std::function
   prepare_ = std::move(prepare);
   for (const std::string& name : nodes()) {
     calm_down();
-    drain(name);
+    note_fault(name, "is drained, and starts with the next version");
+    await_drain(name);
     unrolled_.erase(name);
-    start(name);
+    {
+      const Recorder::Listening listening{*recorder_};
+      world_->start(name);
+    }
     await_one_cluster("a step of roll()");
     if (has_faults) {
       begin_faults();
@@ -241,6 +247,10 @@ void Cluster::kill(const std::string& name) {
 void Cluster::drain(const std::string& name) {
   (void)node(name);
   note_fault(name, "is drained");
+  await_drain(name);
+}
+
+void Cluster::await_drain(const std::string& name) {
   world_->leave(name);
   if (!run_until([&] { return !is_running(name); }, drain_time_max)) {
     fail("the node " + name + " does not end");

@@ -145,6 +145,7 @@ class Cluster {
   /// Empty unless an exception fails the test.
   [[nodiscard]] std::string take_unexpected_exception();
   void note_fault(const std::string& node, std::string_view text);
+  void await_drain(const std::string& name);
   void await_one_cluster(const std::string& after);
   void step(base::TimePoint end, bool may_jump);
   [[noreturn]] void fail(const std::string& what) const;

@@ -19,6 +19,9 @@ namespace {
 constexpr std::uint64_t fault_ms_max = 5'000;
 /// A simulated commit and its answer take up to about 10 ms, and then the messages travel.
 constexpr std::uint64_t aim_us_max = 12'000;
+/// One of so many runs is hit at first. Each strike makes the next one at that handler rarer.
+constexpr std::uint64_t handler_odds = 2;
+constexpr std::uint64_t start_odds = 16;
 
 }  // namespace
 
@@ -39,13 +42,14 @@ void FaultInjector::end_aiming() {
 }
 
 void FaultInjector::on_handler(const HandlerRun& run) {
-  if (!spared_ || run.node == *spared_ || run.node == victim_ || aim_) {
+  if (!spared_ || run.node == *spared_ || run.node == victim_ || aim_ || has_joining_node()) {
     return;
   }
   // A rare handler is hit as soon as a frequent one. The repeat after a strike passes, or a correct
-  // job would use up its attempts.
+  // job would use up its attempts. Most starts follow from a fault, and must not cause the next one.
   Site& site = sites_[{run.kind, run.message}];
-  if (std::exchange(site.is_spared_once, false) || world_.random().below(2 + site.strikes) != 0) {
+  const std::uint64_t odds = (run.message.empty() ? start_odds : handler_odds) * (1 + site.strikes);
+  if (std::exchange(site.is_spared_once, false) || world_.random().below(odds) != 0) {
     return;
   }
   ++site.strikes;
@@ -60,6 +64,12 @@ void FaultInjector::on_handler(const HandlerRun& run) {
     aim.due += std::chrono::microseconds{world_.random().below(aim_us_max)};
   }
   aim_ = std::move(aim);
+}
+
+bool FaultInjector::has_joining_node() {
+  return std::ranges::any_of(world_.running(), [this](const std::string& name) {
+    return name != victim_ && !world_.node(name).is_ready();
+  });
 }
 
 base::TimePoint FaultInjector::next_due() const {

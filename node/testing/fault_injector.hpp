@@ -57,6 +57,7 @@ class FaultInjector {
     bool is_spared_once = false;
   };
 
+  [[nodiscard]] bool has_joining_node();
   void strike(const Aim& aim, bool has_committed);
   void begin(Kind kind, const std::string& node, std::string_view when);
   void repair();

@@ -54,7 +54,7 @@ std::string as_line(std::string_view text) {
 }  // namespace
 
 std::string HandlerRun::text() const {
-  return fmt::format("{} on {}", actor, message.empty() ? "its start, or a callback" : message);
+  return fmt::format("{} on {}", actor, message.empty() ? "start" : message);
 }
 
 Recorder::Listening::Listening(Recorder& recorder)

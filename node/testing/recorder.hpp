@@ -20,7 +20,7 @@ struct HandlerRun {
   std::string node;
   std::string actor;
   std::string_view kind;
-  std::string_view message;  ///< empty for on_start() and callbacks
+  std::string_view message;  ///< empty for on_start(), and for what that has begun
 
   [[nodiscard]] std::string text() const;
 };
@@ -84,8 +84,8 @@ class Recorder final : private actors::HandlerScope::Tap, private base::LogTap {
   const World& world_;
   const actors::ActorCell* last_cell_ = nullptr;
   const actors::MessageType* last_message_ = nullptr;
-  Section faults_{"faults", 7};
-  Section handlers_{"handlers", 10};
+  Section faults_{"faults", 9};
+  Section handlers_{"handlers", 8};
   Section exceptions_{"exceptions", 3};
   Section own_log_{"the program's log", 5};
   Section warnings_{"warnings about actors", 4};

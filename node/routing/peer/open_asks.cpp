@@ -53,6 +53,16 @@ void OpenAsks::keep(Ask sent) {
   found->message = std::move(sent.message);
 }
 
+actors::Envelope OpenAsks::take_kept(base::ActorId request) {
+  base::MutexLock lock{mutex_};
+  Open* const found = table_of(request).find(request.value);
+  if (found == nullptr) {
+    return {};
+  }
+  bytes_ -= std::exchange(found->bytes, 0);
+  return std::move(found->message);
+}
+
 void OpenAsks::note_never_sent(base::ActorId request) {
   base::MutexLock lock{mutex_};
   if (Open* const found = table_of(request).find(request.value)) {

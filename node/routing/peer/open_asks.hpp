@@ -34,6 +34,8 @@ class OpenAsks {
   /// Keeps the message of an ask that was sent. No effect if its answer is here already, or if the
   /// message must not be handled twice.
   void keep(Ask sent) TROUPE_EXCLUDES(mutex_);
+  /// Takes that message back, if there is one. The ask stays open.
+  [[nodiscard]] actors::Envelope take_kept(base::ActorId request) TROUPE_EXCLUDES(mutex_);
   void note_never_sent(base::ActorId request) TROUPE_EXCLUDES(mutex_);
   /// The ask has an answer. Returns it with its message, if that was kept.
   Ask end(base::ActorId request) TROUPE_EXCLUDES(mutex_);
