@@ -375,10 +375,21 @@ void PendingRequests::arm(base::TimePoint deadline) {
   base::TimePoint armed = armed_for_.load(std::memory_order_seq_cst);
   while (deadline < armed) {
     if (armed_for_.compare_exchange_weak(armed, deadline, std::memory_order_seq_cst)) {
-      (void)timers_.add(deadline, [this] { expire_due(); });
+      // Its request is mostly answered by then; see next_deadline().
+      timers_.set_slack(timers_.add(deadline, [this] { expire_due(); }));
       return;
     }
   }
+}
+
+base::TimePoint PendingRequests::next_deadline() const {
+  base::TimePoint next = base::time_never;
+  for (std::uint32_t index = slots_used_.load(); index-- > 0;) {
+    if (const Slot& slot = slot_at(index); slot.look().is_open()) {
+      next = std::min(next, slot.deadline.load(std::memory_order_relaxed));
+    }
+  }
+  return next;
 }
 
 void PendingRequests::expire_due() {

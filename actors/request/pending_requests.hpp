@@ -100,6 +100,8 @@ class PendingRequests final : public MessageSink {
   }
   /// How many requests are open. Looks at every place of the table.
   [[nodiscard]] std::uint32_t open_count() const;
+  /// The earliest deadline of those. Costs as much.
+  [[nodiscard]] base::TimePoint next_deadline() const;
 
  private:
   struct BlockedThread;

@@ -140,7 +140,7 @@ void Crews::end_unasked() {
   }
   is_timer_set_ = !crews_.empty();
   if (is_timer_set_) {
-    (void)system_.timers().add(now + unasked_max, [this, due = now + unasked_max] {
+    run_lazily(system_, unasked_max, [this, due = now + unasked_max] {
       // No pool could ask while this node stood still.
       for (auto& [name, entry] : crews_) {
         entry.asked += system_.clock().now() - due;

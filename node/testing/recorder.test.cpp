@@ -37,7 +37,7 @@ TEST(Recorder, ReportsTheEndOfALongRunOnOneScreenAndChangesNothing) {
   recorder.note_fault("n2", "is killed");
   const std::string report = recorder.report();
   for (const char* part : {"n2   is killed", "till/ada on Book\n", "sold 99",
-                           "till/ada on Book threw: no such\\nseat"}) {
+                           "till/ada on Book threw: no such\\x0aseat"}) {
     EXPECT_NE(report.find(part), std::string::npos) << part << " is not in:\n" << report;
   }
   EXPECT_EQ(report.find("sold 1 "), std::string::npos);

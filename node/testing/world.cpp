@@ -437,7 +437,8 @@ base::TimePoint World::idle_until(base::TimePoint latest) const {
     if (life->is_woken || (states && states->next_event() != base::time_never)) {
       return now();
     }
-    next = std::min(next, life->node->system().timers().next_deadline());
+    actors::ActorSystem& system = life->node->system();
+    next = std::min({next, system.timers().next_deadline(), system.requests().next_deadline()});
   }
   return next;
 }
