@@ -182,20 +182,19 @@ TEST_F(ProbeInboxTest, TakesLargeBodiesAndReferences) {
 
 TEST_F(ProbeInboxTest, ATestMayEndWithOpenWork) {
   work([](Sender& sender) {
-    for (int i = 0; i < 3; ++i) {
+    for (int i = 0; i < 2; ++i) {
       sender.give(Render{}, {.attempts = 1});
     }
   });
-  partner.expect<Render>();
-  partner.expect<Render>();
   work([](Sender& sender) {
-    for (int i = 0; i < 3; ++i) {
-      sender.give(Charge{std::to_string(i)});
-    }
+    sender.give(Charge{"taken"});
+    sender.give(Charge{"queued"});
   });
-  for (int i = 0; i < 3; ++i) {
-    partner.expect<Charge>();
-  }
+  work([](Sender& sender) { sender.give(Render{}, {.attempts = 1}); });
+  partner.expect<Render>();
+  partner.expect<Render>();
+  partner.expect<Charge>();
+  EXPECT_EQ(partner.queued(), 2U);
   system.finish();
   EXPECT_EQ(ends, Texts{});
 }
