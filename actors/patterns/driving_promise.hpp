@@ -18,7 +18,8 @@ struct FutureOfState;
 
 /// Each packaged_task is a friend of std::future, and so may make one from a state.
 template <class T>
-class std::packaged_task<troupe::actors::detail::FutureOfState<T>> {  // NOLINT(cert-dcl58-cpp)
+// NOLINTNEXTLINE(bugprone-std-namespace-modification): it is for a type of this library
+class std::packaged_task<troupe::actors::detail::FutureOfState<T>> {
  public:
   static std::future<T> make(const std::shared_ptr<std::__future_base::_State_base>& state) {
     return std::future<T>{state};

@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <ostream>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -34,7 +35,7 @@ struct Stage {
   Notes notes;
 
   template <class A, class... Given>
-  void host(const std::string& names, SpawnOptions options = {}, Given... given) const {
+  void host(const std::string& names, SpawnOptions options = {}, const Given&... given) const {
     if (system != nullptr) {
       system->host<A>(names, std::move(options), given...);
     } else {
@@ -154,7 +155,7 @@ class Purse : public actors::Actor {
 class Boss : public actors::Actor {
  public:
   using Protocol = actors::Protocol<Say, News>;
-  explicit Boss(Notes notes) : notes_(notes) {}
+  explicit Boss(const Notes& notes) : notes_(notes) {}
   void on_start() override { subscribe<News>("news"); }
   std::string on(const Say& m) {
     if (m.text == "deliver") {
@@ -185,7 +186,7 @@ class Boss : public actors::Actor {
 class Child : public actors::Actor {
  public:
   using Protocol = actors::Protocol<News>;
-  explicit Child(Notes notes) : notes_(notes) {}
+  explicit Child(const Notes& notes) : notes_(notes) {}
   void on_start() override { (void)notes_.try_send(key()); }
   void on(const News&) { throw std::runtime_error{"it fails"}; }
 
@@ -237,10 +238,10 @@ void host_work(const Stage& stage) {
   stage.host<Purse>("purse/*");
   stage.host<Echo>("pool", {.workers = 2});
 }
-auto says(std::string name, std::string text) {
+auto says(const std::string& name, const std::string& text) {
   return [=](const Stage& stage) { return stage.ask<Echo>(name, Say{text}); };
 }
-auto orders(std::string text, int notes) {
+auto orders(const std::string& text, int notes) {
   return [=](const Stage& stage) {
     const std::string error = stage.ask<Boss>("boss", Say{text});
     return error + stage.next_notes(notes);
@@ -326,10 +327,10 @@ std::vector<Scenario> waits() {
 
 std::vector<Scenario> refusals() {
   using enum Expect;
-  const auto hosts = [](std::string names, SpawnOptions options) {
+  const auto hosts = [](const std::string& names, const SpawnOptions& options) {
     return [=](const Stage& stage) { stage.host<Echo>(names, options); };
   };
-  const auto spawns = [](SpawnOptions options) {
+  const auto spawns = [](const SpawnOptions& options) {
     return [=](const Stage& stage) {
       (void)stage.spawn<Echo>(options);
       (void)stage.spawn<Echo>(options);
@@ -460,7 +461,13 @@ TEST_P(Agreement, Holds) {
     EXPECT_NE(result.find("cannot wait in the test kit"), std::string::npos) << result;
   } else {
     EXPECT_EQ(result, scenario.text) << printed;
-    EXPECT_EQ(printed.find("warning of the test kit"), std::string::npos) << printed;
+    // The first node of a process warns of all its types, whatever it hosts.
+    std::istringstream lines{printed};
+    for (std::string line; std::getline(lines, line);) {
+      EXPECT_TRUE(!line.starts_with("warning of the test kit") ||
+                  line.find("Forgetful") != std::string::npos)
+          << line;
+    }
   }
 }
 
