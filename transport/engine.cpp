@@ -12,6 +12,8 @@ namespace {
 // The number of frames that one flush() writes before other peers get their turn.
 constexpr int frames_per_turn = 32;
 constexpr base::Duration full_client_retry = std::chrono::milliseconds{5};
+/// A tick that comes so late shows that the process has stood still.
+constexpr base::Duration standstill_min = std::chrono::seconds{2};
 constexpr std::array lanes{Lane::control, Lane::data};
 
 std::size_t index_of(Lane lane) {
@@ -338,6 +340,9 @@ void Engine::tick(base::TimePoint now) {
   if (now < next_deadline_ || ending_) {
     return;
   }
+  if (now - next_deadline_ > standstill_min) {
+    excuse_clients(now - next_deadline_, now);
+  }
   next_deadline_ = base::time_never;
   tick_dials(now);
   tick_peers(now);
@@ -347,6 +352,19 @@ void Engine::tick(base::TimePoint now) {
     sweep_at_ = inbounds_.empty() ? base::time_never : now + sweep_interval;
   }
   wake_at(sweep_at_);
+}
+
+/// This process has stood still, as at a breakpoint. What its clients have sent meanwhile lies unread
+/// in its sockets, so that time is no silence of theirs.
+void Engine::excuse_clients(base::Duration standstill, base::TimePoint now) {
+  for (auto& [id, peer] : peers_) {
+    if (peer->is_client()) {
+      peer->heard_at = std::min(peer->heard_at + standstill, now);
+      if (peer->full_since != base::time_never) {
+        peer->full_since = std::min(peer->full_since + standstill, now);
+      }
+    }
+  }
 }
 
 void Engine::tick_peers(base::TimePoint now) {

@@ -223,6 +223,7 @@ class Engine {
   bool can_write(Peer& peer, Lane lane);
   bool write(Peer& peer, Lane lane, const Frame& frame, base::TimePoint now);
   void set_connection(Peer& peer, Connection state, const std::string& reason);
+  void excuse_clients(base::Duration standstill, base::TimePoint now);
   void tick_peers(base::TimePoint now);
   [[nodiscard]] bool is_newcomer(const Peer& peer) const;
   void limit_newcomers();

@@ -470,6 +470,20 @@ TEST(Engine, ForgetsAClientWhenItsLatestConnectionHasEnded) {
   EXPECT_EQ(bench.sink.state().downs.size(), 1U);
 }
 
+TEST(Engine, DoesNotTakeItsOwnStandstillForAClientsSilence) {
+  Bench bench;
+  bench.say_hello("c", {.node = "c", .incarnation = 1, .role = "client", .lane = lane_both,
+                        .session = 7});
+  bench.now += 3min;
+  const base::TimePoint end = bench.now + EngineOptions{}.client_timeout;
+  bench.engine.tick(bench.now);
+  EXPECT_TRUE(bench.sink.state().downs.empty());
+  for (; bench.now <= end; bench.now += 1s) {
+    bench.engine.tick(bench.now);
+  }
+  EXPECT_EQ(bench.sink.state().downs.size(), 1U) << "it has stayed silent";
+}
+
 TEST(Engine, CutsAClientThatDoesNotReadItsAnswers) {
   Bench bench;
   bench.say_hello("c", {.node = "c", .incarnation = 1, .role = "client", .lane = lane_both,
