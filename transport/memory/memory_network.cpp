@@ -132,7 +132,7 @@ void MemoryNetwork::thaw(const std::string& address) {
 }
 
 base::Result<MemoryNetwork::ProcessId> MemoryNetwork::add_process(const std::string& address,
-                                                                  MemoryTransport* transport) {
+                                                                  MemoryProcess* transport) {
   if (by_address_.contains(address)) {
     return base::Error{base::Errc::address_in_use, address + " is in use; choose another port"};
   }
@@ -165,18 +165,18 @@ void MemoryNetwork::remove_process(ProcessId process) {
   }
 }
 
-void MemoryNetwork::open(ProcessId from, Channel channel, const std::string& address,
-                         base::TimePoint now) {
+std::uint64_t MemoryNetwork::open(ProcessId from, Channel channel, const std::string& address,
+                                  const std::string& key, base::TimePoint now) {
   now_ = std::max(now_, now);
   const std::uint64_t id = ++last_connection_;
   Connection& connection = connections_[id];
   connection.from = from;
   const auto alias = aliases_.find(address);
   connection.to_address = alias == aliases_.end() ? address : alias->second;
-  connection.key = processes_[from].transport->own_key_;
+  connection.key = key;
   connection.channel = channel;
-  processes_[from].transport->connections_[channel] = id;
   push(EventKind::connect, id, now_ + delay());
+  return id;
 }
 
 void MemoryNetwork::close(std::uint64_t id) {
@@ -361,7 +361,7 @@ void MemoryNetwork::deliver_to_process(const Event& event, ProcessId id) {
     process.parked.push_back(event);
     return;
   }
-  MemoryTransport* transport = process.alive ? process.transport : nullptr;
+  MemoryProcess* transport = process.alive ? process.transport : nullptr;
   if (event.kind == EventKind::attend || event.kind == EventKind::tick) {
     if (event.kind == EventKind::tick) {
       if (event.order != process.tick_order) {
@@ -466,9 +466,8 @@ void MemoryNetwork::forget_if_empty(std::uint64_t id) {
     return;
   }
   const Connection& connection = found->second;
-  const MemoryTransport* from = processes_[connection.from].transport;
-  if (from != nullptr && processes_[connection.from].alive &&
-      from->connections_.contains(connection.channel)) {
+  const MemoryProcess* from = processes_[connection.from].transport;
+  if (from != nullptr && processes_[connection.from].alive && from->has_channel(connection.channel)) {
     return;  // its end has not been told yet
   }
   connections_.erase(found);

@@ -16,7 +16,21 @@
 
 namespace troupe::transport {
 
-class MemoryTransport;
+/// What a MemoryNetwork reports to a process.
+class MemoryProcess {
+ public:
+  virtual ~MemoryProcess() = default;
+  virtual void opened(std::uint64_t connection, Channel channel) = 0;
+  virtual void broken(Channel channel, const std::string& reason) = 0;
+  virtual void writable(Channel channel) = 0;
+  virtual void channel_frame(Channel channel, const Frame& frame) = 0;
+  virtual void connection_frame(std::uint64_t connection, const std::string& key,
+                                const Frame& frame) = 0;
+  virtual void attend() = 0;
+  virtual void tick() = 0;
+  /// Whether it has opened this channel, and still uses it.
+  [[nodiscard]] virtual bool has_channel(Channel channel) const = 0;
+};
 
 struct MemoryNetworkOptions {
   base::Duration delay_min = std::chrono::microseconds{50};
@@ -77,6 +91,7 @@ class MemoryNetwork {
   [[nodiscard]] std::uint64_t bytes_sent(const std::string& a, const std::string& b) const;
 
  private:
+  friend class MemoryClient;
   friend class MemoryTransport;
   using ProcessId = std::size_t;
 
@@ -123,7 +138,7 @@ class MemoryNetwork {
   };
   struct Process {
     std::string address;
-    MemoryTransport* transport = nullptr;
+    MemoryProcess* transport = nullptr;
     bool alive = true;
     bool frozen = false;
     base::TimePoint tick_at = base::time_never;
@@ -131,12 +146,14 @@ class MemoryNetwork {
     std::vector<Event> parked;
   };
 
-  // for MemoryTransport
+  // for MemoryTransport and MemoryClient
   [[nodiscard]] base::Result<ProcessId> add_process(const std::string& address,
-                                                    MemoryTransport* transport);
+                                                    MemoryProcess* transport);
   void remove_process(ProcessId process);
   [[nodiscard]] bool is_alive(ProcessId process) const { return processes_[process].alive; }
-  void open(ProcessId from, Channel channel, const std::string& address, base::TimePoint now);
+  /// Returns the number of the connection, which shows `key`.
+  std::uint64_t open(ProcessId from, Channel channel, const std::string& address,
+                     const std::string& key, base::TimePoint now);
   void close(std::uint64_t connection);
   Carrier::Write write(std::uint64_t connection, const Frame& frame, base::TimePoint now);
   Carrier::Write answer(std::uint64_t connection, const Frame& frame, base::TimePoint now);

@@ -75,7 +75,7 @@ void MemoryTransport::stop(std::uint32_t linger_ms) {
 
 void MemoryTransport::open(Channel channel, const std::string& address) {
   if (network_.is_alive(*process_)) {
-    network_.open(*process_, channel, address, clock_.now());
+    connections_[channel] = network_.open(*process_, channel, address, own_key_, clock_.now());
   }
 }
 

@@ -15,7 +15,7 @@ namespace troupe::transport {
 ///
 /// Used on the network's thread only. The network calls the sink in run_until(). start() fails with
 /// address_in_use. After MemoryNetwork::crash() no call has an effect.
-class MemoryTransport final : public Transport, private Carrier {
+class MemoryTransport final : public Transport, private Carrier, private MemoryProcess {
  public:
   MemoryTransport(MemoryNetwork& network, std::string address, const base::Clock& clock,
                   base::Random random, EngineOptions options);
@@ -33,8 +33,6 @@ class MemoryTransport final : public Transport, private Carrier {
   void stop(std::uint32_t linger_ms) override;
 
  private:
-  friend class MemoryNetwork;
-
   void open(Channel channel, const std::string& address) override;
   void close(Channel channel) override;
   Write write(Channel channel, const Frame& frame) override;
@@ -44,14 +42,18 @@ class MemoryTransport final : public Transport, private Carrier {
   void set_own_key(const KeyPair& key) override { own_key_ = key.public_key; }
 
   // Reports of the network. Each one lets the engine finish its work.
-  void opened(std::uint64_t connection, Channel channel);
-  void broken(Channel channel, const std::string& reason);
-  void writable(Channel channel);
-  void channel_frame(Channel channel, const Frame& frame);
-  void connection_frame(std::uint64_t connection, const std::string& key, const Frame& frame);
-  void attend();
-  void tick();
+  void opened(std::uint64_t connection, Channel channel) override;
+  void broken(Channel channel, const std::string& reason) override;
+  void writable(Channel channel) override;
+  void channel_frame(Channel channel, const Frame& frame) override;
+  void connection_frame(std::uint64_t connection, const std::string& key,
+                        const Frame& frame) override;
+  void attend() override;
+  void tick() override;
   void settle();
+  [[nodiscard]] bool has_channel(Channel channel) const override {
+    return connections_.contains(channel);
+  }
 
   MemoryNetwork& network_;
   const std::string address_;

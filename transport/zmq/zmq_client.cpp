@@ -1,16 +1,13 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <deque>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "transport/address.hpp"
-#include "transport/client.hpp"
+#include "transport/client_session.hpp"
 #include "transport/hello_rules.hpp"
-#include "transport/lane/chunks.hpp"
-#include "transport/lane/session.hpp"
 #include "transport/resolve.hpp"
 #include "transport/zmq/zmq_dealer.hpp"
 
@@ -19,25 +16,13 @@ namespace troupe::transport {
 namespace {
 
 constexpr base::Duration attempt_timeout = std::chrono::seconds{3};
-constexpr base::Duration heartbeat_interval = std::chrono::seconds{5};
 constexpr base::Duration give_up_interval = std::chrono::milliseconds{100};
 constexpr int goodbye_linger_ms = 200;
 
-class ZmqClient final : public Client {
+class ZmqClient final : public ClientSession {
  public:
   ZmqClient(const ClientOptions& options, const base::Clock& clock)
-      : clock_(clock), gives_up_(options.gives_up) {
-    base::Random random{options.seed};
-    hello_ = {.cluster = options.cluster,
-              .node = options.name,
-              .incarnation = random.next() >> 1U,
-              .role = "client",
-              .lane = lane_both,
-              .session = random.next() | 1U,
-              .types = {exact_values_type}};
-    keys_ = options.keys;
-    id_ = {hello_.node, hello_.incarnation};
-  }
+      : ClientSession(options, clock), gives_up_(options.gives_up), keys_(options.keys) {}
   ~ZmqClient() override;
 
   /// Tries one numeric endpoint.
@@ -51,50 +36,23 @@ class ZmqClient final : public Client {
     }
   }
 
-  [[nodiscard]] const PeerInfo& node() const override { return node_; }
-  [[nodiscard]] const base::NodeId& id() const override { return id_; }
-  [[nodiscard]] const std::string& cluster() const override { return cluster_; }
   base::Result<void> send(base::ByteView records, base::TimePoint deadline) override;
   base::Result<base::Bytes> receive(base::TimePoint deadline) override;
-  [[nodiscard]] bool has_room() const override { return data_lane().unwritten() == nullptr; }
-  [[nodiscard]] bool has_news() const override { return !received_.empty() || failure_; }
   void wait(base::TimePoint deadline, int descriptor) override;
   void probe() override;
-  [[nodiscard]] base::TimePoint heard_at() const override { return heard_at_; }
 
  private:
-  [[nodiscard]] const Session& data_lane() const {
-    return sessions_[static_cast<std::size_t>(Lane::data)];
-  }
-  void queue_frame(base::Bytes frame);
-  void write_queued();
   void poll(base::TimePoint until, bool for_room, int descriptor = -1);
   void look();
-  void on_frame(base::ByteView frame);
-  void on_batch(base::ByteView frame);
-  void keep_alive();
-  [[nodiscard]] bool write(const Frame& frame);
-  void fail(base::Errc code, std::string reason);
+  [[nodiscard]] bool write(const Frame& frame) override;
 
-  const base::Clock& clock_;
   std::function<bool()> gives_up_;
-  Hello hello_;
   std::optional<ConnectionKeys> keys_;
-  base::NodeId id_;
-  PeerInfo node_;
-  std::string cluster_;
   zmq::context_t context_{1};
   std::optional<ZmqDealer> dealer_;
   std::uint64_t attempts_ = 0;
   bool is_opened_ = false;
-  bool is_welcomed_ = false;
   bool was_cut_short_ = false;
-  std::optional<base::Error> failure_;
-  std::array<Session, lane_count> sessions_;
-  std::array<Chunks, lane_count> chunks_;
-  std::deque<base::Bytes> received_;
-  base::TimePoint heartbeat_at_ = base::time_never;
-  base::TimePoint heard_at_{};
 };
 
 ZmqClient::~ZmqClient() {
@@ -102,7 +60,7 @@ ZmqClient::~ZmqClient() {
     return;
   }
   try {
-    if (is_welcomed_ && !failure_) {
+    if (is_open()) {
       dealer_->set_linger(goodbye_linger_ms);
       (void)write(goodbye_frame("done"));
     }
@@ -112,86 +70,60 @@ ZmqClient::~ZmqClient() {
 }
 
 base::Result<void> ZmqClient::open(const std::string& endpoint, base::TimePoint deadline) {
-  is_opened_ = is_welcomed_ = was_cut_short_ = false;
-  failure_.reset();
+  is_opened_ = was_cut_short_ = false;
+  begin_attempt();
   dealer_.reset();
   dealer_.emplace(context_, endpoint, ++attempts_, keys_, /*keeps_unread=*/true);
   bool is_greeted = false;
-  while (!failure_ && !is_welcomed_) {
+  while (!failure() && !is_welcomed()) {
     look();
     if (is_opened_ && !is_greeted) {
-      is_greeted = write(hello_frame(FrameKind::hello, hello_));
+      is_greeted = say_hello();
     }
-    if (failure_ || is_welcomed_) {
+    if (failure() || is_welcomed()) {
       break;
     }
-    if (clock_.now() >= deadline || (gives_up_ && gives_up_())) {
+    if (clock().now() >= deadline || (gives_up_ && gives_up_())) {
       fail(base::Errc::unavailable,
            is_opened_ ? "connected, but no welcome came" : "no connection within the time limit");
       break;
     }
-    poll(std::min(deadline, clock_.now() + give_up_interval), is_opened_ && !is_greeted);
+    poll(std::min(deadline, clock().now() + give_up_interval), is_opened_ && !is_greeted);
   }
-  if (failure_) {
-    return *failure_;
+  if (failure()) {
+    return *failure();
   }
-  heartbeat_at_ = clock_.now() + heartbeat_interval;
   return {};
 }
 
 base::Result<void> ZmqClient::send(base::ByteView records, base::TimePoint deadline) {
-  if (records.size() > records_bytes_max) {
-    return base::Error{base::Errc::limit_exceeded,
-                       "a message has at most " + std::to_string(body_bytes_max) +
-                           " bytes, this one " + std::to_string(records.size())};
+  if (auto checked = check_size(records); !checked.ok()) {
+    return checked;
   }
   try {
-    for (look(); !failure_ && !has_room(); look()) {
-      if (clock_.now() >= deadline) {
-        return base::Error{base::Errc::timed_out, node_.address + " takes no more records"};
+    for (look(); !failure() && !has_room(); look()) {
+      if (clock().now() >= deadline) {
+        return base::Error{base::Errc::timed_out, node().address + " takes no more records"};
       }
       poll(deadline, true);
     }
   } catch (const zmq::error_t& error) {
     fail(base::Errc::unavailable, error.what());
   }
-  if (failure_) {
-    return *failure_;
+  if (failure()) {
+    return *failure();
   }
-  if (records.size() > frame_bytes_max - batch_header_bytes) {
-    split_records(records, [&](base::Bytes frame) { queue_frame(std::move(frame)); });
-  } else {
-    base::Bytes frame(batch_header_bytes);
-    base::append(frame, records);
-    queue_frame(std::move(frame));
-  }
-  write_queued();
-  return {};
-}
-
-void ZmqClient::queue_frame(base::Bytes frame) {
-  Session& session = sessions_[static_cast<std::size_t>(Lane::data)];
-  write_batch_header(frame, {.lane = static_cast<std::uint8_t>(Lane::data),
-                             .sequence = session.next_sequence(),
-                             .acknowledgement = session.acknowledgement(),
-                             .sent = clock_.now()});
-  session.keep(std::make_shared<const base::Bytes>(std::move(frame)));
-}
-
-void ZmqClient::write_queued() {
-  Session& session = sessions_[static_cast<std::size_t>(Lane::data)];
   try {
-    while (session.unwritten() != nullptr && write(*session.unwritten())) {
-      (void)session.mark_written(clock_.now());
-    }
+    queue(records);
   } catch (const zmq::error_t& error) {
     fail(base::Errc::unavailable, error.what());
   }
+  return {};
 }
 
 void ZmqClient::wait(base::TimePoint deadline, int descriptor) {
   try {
-    if (!has_news() && deadline > clock_.now()) {
+    if (!has_news() && deadline > clock().now()) {
       poll(deadline, !has_room(), descriptor);
     }
     look();
@@ -203,7 +135,7 @@ void ZmqClient::wait(base::TimePoint deadline, int descriptor) {
 void ZmqClient::probe() {
   try {
     // If the socket is full, the node's acknowledgements are its signs of life.
-    (void)write(hello_frame(FrameKind::hello, hello_));
+    (void)say_hello();
   } catch (const zmq::error_t& error) {
     fail(base::Errc::unavailable, error.what());
   }
@@ -212,35 +144,27 @@ void ZmqClient::probe() {
 base::Result<base::Bytes> ZmqClient::receive(base::TimePoint deadline) {
   try {
     for (;;) {
-      if (received_.empty() || clock_.now() >= heartbeat_at_) {
+      if (!has_record() || is_heartbeat_due()) {
         look();
       }
-      if (!received_.empty()) {
-        base::Bytes record = std::move(received_.front());
-        received_.pop_front();
-        return record;
+      if (has_news()) {
+        return take_news();
       }
-      if (failure_) {
-        return *failure_;
-      }
-      if (clock_.now() >= deadline) {
-        return base::Error{base::Errc::timed_out, "no record from " + node_.address};
+      if (clock().now() >= deadline) {
+        return base::Error{base::Errc::timed_out, "no record from " + node().address};
       }
       poll(deadline, !has_room());
     }
   } catch (const zmq::error_t& error) {
     fail(base::Errc::unavailable, error.what());
-    return *failure_;
+    return *failure();
   }
 }
 
 void ZmqClient::poll(base::TimePoint until, bool for_room, int descriptor) {
-  until = std::min(until, heartbeat_at_);
-  for (const Session& session : sessions_) {
-    until = std::min(until, session.acknowledgement_due());
-  }
+  until = std::min(until, next_duty());
   const base::Duration time =
-      std::clamp<base::Duration>(until - clock_.now(), base::Duration{0}, heartbeat_interval);
+      std::clamp<base::Duration>(until - clock().now(), base::Duration{0}, heartbeat_interval);
   const auto events = static_cast<short>(for_room ? ZMQ_POLLIN | ZMQ_POLLOUT : ZMQ_POLLIN);
   std::array<zmq::pollitem_t, 3> items{{{dealer_->socket().handle(), 0, events, 0},
                                         {dealer_->monitor().handle(), 0, ZMQ_POLLIN, 0},
@@ -259,7 +183,7 @@ void ZmqClient::look() {
   zmq::message_t frame;
   bool is_single = false;
   const auto read_frames = [&] {
-    while (!failure_ && receive_frame(dealer_->socket(), frame, is_single)) {
+    while (!failure() && receive_frame(dealer_->socket(), frame, is_single)) {
       on_frame({static_cast<const std::byte*>(frame.data()), frame.size()});
     }
   };
@@ -267,100 +191,17 @@ void ZmqClient::look() {
   while (const auto event = dealer_->next_event()) {
     if (event->change == ZmqDealer::Change::opened) {
       is_opened_ = true;
-    } else if (!failure_) {
+    } else if (!failure()) {
       read_frames();  // the last answers may have come just before the break
       was_cut_short_ = event->was_cut_short;
       fail(event->code, event->reason);
     }
   }
-  if (is_welcomed_ && !failure_) {
-    write_queued();
-    keep_alive();
-  }
-}
-
-void ZmqClient::on_frame(base::ByteView frame) {
-  heard_at_ = clock_.now();
-  const auto kind = parse_kind(frame);
-  if (kind && *kind == FrameKind::welcome && is_welcomed_) {
-    return;  // the answer to probe()
-  }
-  if (kind && *kind == FrameKind::batch && is_welcomed_) {
-    on_batch(frame);
-    return;
-  }
-  if (kind && *kind == FrameKind::welcome) {
-    const auto welcome = parse_hello(frame);
-    if (!welcome) {
-      fail(base::Errc::malformed, "welcome: " + welcome.error().context);
-      return;
-    }
-    is_welcomed_ = true;
-    node_ = to_peer_info(*welcome);
-    cluster_ = welcome->cluster;
-    return;
-  }
-  if (kind && *kind == FrameKind::refuse) {
-    const auto refuse = parse_refuse(frame);
-    const base::Error error = refuse ? to_error(*refuse) : refuse.error();
-    fail(error.code, error.context);
-    return;
-  }
-  if (kind && *kind == FrameKind::goodbye) {
-    fail(base::Errc::unavailable, "the node " + node_.id.name + " has left");
-    return;
-  }
-  fail(base::Errc::malformed, kind ? "an unexpected frame" : kind.error().context);
-}
-
-void ZmqClient::on_batch(base::ByteView frame) {
-  const auto batch = parse_batch(frame);
-  if (!batch) {
-    fail(base::Errc::malformed, batch.error().context);
-    return;
-  }
-  Session& session = sessions_[batch->header.lane];
-  const auto received = session.receive(batch->header, frame.size(), clock_.now());
-  if (received.arrival == Session::Arrival::gap) {
-    fail(base::Errc::unavailable, "a frame was lost on the way");
-  } else if (received.arrival == Session::Arrival::deliver) {
-    const auto records = chunks_[batch->header.lane].take(batch->records);
-    if (!records) {
-      fail(base::Errc::malformed, records.error().context);
-      return;
-    }
-    const base::Bytes behind_records = chunks_[batch->header.lane].release();
-    base::RecordReader reader{*records};
-    for (base::Record record; reader.next(record);) {
-      base::append_record(received_.emplace_back(), record.kind, record.content);
-    }
-  }
-}
-
-void ZmqClient::keep_alive() {
-  const base::TimePoint now = clock_.now();
-  for (std::size_t lane = 0; lane < lane_count; ++lane) {
-    Session& session = sessions_[lane];
-    if (session.acknowledgement_due() > now && (lane != 0 || heartbeat_at_ > now)) {
-      continue;
-    }
-    if (write(acknowledgement_frame({.lane = static_cast<std::uint8_t>(lane),
-                                     .acknowledgement = session.acknowledgement(),
-                                     .sent = now}))) {
-      session.mark_acknowledged();
-    }
-    heartbeat_at_ = std::max(heartbeat_at_, now + heartbeat_interval);
-  }
+  do_duties();
 }
 
 bool ZmqClient::write(const Frame& frame) {
   return send_frame(dealer_->socket(), frame);
-}
-
-void ZmqClient::fail(base::Errc code, std::string reason) {
-  if (!failure_) {
-    failure_ = base::Error{code, std::move(reason)};
-  }
 }
 
 /// If one side has keys and the other has none, both hang up. Often the node is first, and nothing
