@@ -29,7 +29,8 @@ void TaggedOutbox::add(const AnyRef& to, Job job, const DeliveryOptions& options
                 .lacks_state = true,
                 .tag = job.tag,
                 .saves_memory = job.saves_memory,
-                .start_by = job.start_by},
+                .start_by = job.start_by,
+                .trace = job.trace},
                job.ended_backoff);
 }
 

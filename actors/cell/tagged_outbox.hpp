@@ -38,6 +38,7 @@ class TaggedOutbox {
     bool saves_memory = false;                ///< see DeliveryTraits
     const JobPause* ended_backoff = nullptr;  ///< what TaggingSender::on_paused() has got
     base::WallTime start_by{};                ///< see OutboxEntry
+    base::TraceContext trace{};               ///< that of the running handler does not count
   };
   /// Why jobs do not end.
   struct Obstacle {

@@ -70,6 +70,11 @@ void TimedHandler::open_span(const MessageBlock& message, const base::TraceConte
       request && request == cell_.parts().rare().job_request) {
     open_->span.job = cell_.parts().rare().job.id();
     open_->span.attempt = cell_.parts().rare().job.attempt();
+    // A worker's process has set it already, to the span of its node. Its own is never exported.
+    if (detail::JobState* const job = detail::state_of_job(cell_.parts().rare().job);
+        job != nullptr && !job->trace) {
+      job->trace = context();
+    }
   }
 }
 

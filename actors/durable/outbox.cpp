@@ -196,7 +196,7 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
        .is_job = traits.lacks_state || plans_start(options) ||
                  (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver)),
        .terms = std::move(terms),
-       .trace = TraceScope::current(),
+       .trace = traits.tag != 0 ? traits.trace : TraceScope::current(),
        .start_by = traits.start_by,
        .free_stops = options.free_stops},
       traits.saves_memory ? small_body_bytes_max : LargeBody::inline_bytes_max);

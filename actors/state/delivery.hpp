@@ -11,6 +11,7 @@
 #include "actors/message/message_type.hpp"
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
+#include "base/trace_context.hpp"
 #include "base/wire/message.hpp"
 
 namespace troupe::actors {
@@ -119,6 +120,7 @@ struct DeliveryTraits {
   std::uint64_t tag = 0;     ///< see TaggingSender
   bool saves_memory = false;  ///< also a body of a few KiB stays in the store
   base::WallTime start_by{};  ///< instead of DeliveryOptions::start_within
+  base::TraceContext trace{};  ///< with a tag: instead of that of the running handler
 };
 
 /// With not_run: the receiver has no state, and takes the delivery as a job.

@@ -14,6 +14,7 @@
 #include "actors/state/stored_value.hpp"
 #include "base/clock.hpp"
 #include "base/mutex.hpp"
+#include "base/trace_context.hpp"
 #include "base/wire/message.hpp"
 
 namespace troupe::clients {
@@ -71,6 +72,9 @@ struct JobState {
   std::uint64_t run = 0;  ///< for `host`
   /// After a stop: its node cannot wait for the rest of the grace of its child processes.
   std::atomic<bool> is_grace_over{false};
+  /// The span of its handler, for JobContext::client() on any thread. Set before the handler
+  /// begins.
+  base::TraceContext trace{};
 
   /// Tells `host`. Throws std::length_error above `checkpoint_bytes_max`.
   void set_checkpoint(base::Bytes value);

@@ -10,6 +10,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/durable/queue_marks.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/message/trace_scope.hpp"
 #include "actors/state/failure_note.hpp"
 #include "base/check.hpp"
 #include "base/text/characters.hpp"
@@ -151,6 +152,9 @@ void BatchActor::on_start() {
 
 void BatchActor::create(const control::SubmitBatch& part, const control::BatchPlan& plan) {
   status_ = {.id = key(), .to = part.to, .message = part.message, .created = wall_now()};
+  if (const base::TraceContext& trace = actors::TraceScope::current()) {
+    status_.trace = {trace.trace_high, trace.trace_low, trace.span, trace.depth};
+  }
   terms_ = {{.attempts = part.attempts,
              .backoff = part.backoff,
              .timeout = part.timeout,

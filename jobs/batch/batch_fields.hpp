@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/trace_context.hpp"
 #include "jobs/batch/arrival_times.hpp"
 #include "jobs/batch/backoff_jobs.hpp"
 #include "jobs/batch/batch_gate.hpp"
@@ -53,6 +54,17 @@ struct BatchTrouble {
   TROUPE_MESSAGE(BatchTrouble, is_paused, tally, retried, cancelled)
 };
 
+/// The span of the request that has created a batch. All its jobs lie below it.
+struct BatchTrace {
+  std::uint64_t high = 0;
+  std::uint64_t low = 0;
+  std::uint64_t span = 0;
+  std::uint64_t depth = 0;
+  TROUPE_MESSAGE(BatchTrace, high, low, span, depth)
+
+  [[nodiscard]] base::TraceContext context() const { return {high, low, span, depth}; }
+};
+
 /// The stored fields of a BatchActor. Views read them from the store, without the actor.
 struct BatchFields {
   /// It begins with the fields that control::BatchStatus had in 0.2.0. For its flags, see
@@ -89,10 +101,11 @@ struct BatchFields {
     /// That position, for the jobs in BatchTrouble::cancelled that await a retry. By index.
     std::map<std::uint64_t, std::uint64_t> marked_retries{};
     bool tells_schedule = false;  ///< see schedule_to_tell()
+    BatchTrace trace{};           ///< a node of 0.5.0 drops it
     TROUPE_MESSAGE(Status, id, to, message, size, replied, failed, running, is_closed, is_cancelled,
                    failure, created, expires, is_cut_short, is_accepted, depth, cancelled_inputs,
                    cancelled_retries, first_failed, last_failed, retried, stuck_stages, paged,
-                   input_times, retry_times, marked_retries, tells_schedule)
+                   input_times, retry_times, marked_retries, tells_schedule, trace)
 
     /// A node before 0.6.0 may have given one job two results.
     [[nodiscard]] std::uint64_t open() const { return size - std::min(size, replied + failed); }
