@@ -62,6 +62,7 @@ Checked<Settings> understand(Given given, const Environment& environment) {
   Settings settings;
   settings.quiet = given.quiet;
   settings.job_id = environment("TROUPE_JOB_ID").value_or("");
+  settings.traceparent = environment("TRACEPARENT").value_or("");
   const auto take = [&](std::string& flag, const char* variable) {
     const bool from_flag = !flag.empty();
     if (!from_flag) {

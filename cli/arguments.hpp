@@ -26,6 +26,7 @@ struct Settings {
   Format format = Format::table;
   bool quiet = false;
   std::string job_id{};  ///< of the job whose process this is; empty: none
+  std::string traceparent{};  ///< which that job has passed on
 };
 
 /// For `troupe send` and `troupe ask`.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/payload/duration.hpp"
+#include "clients/cpp/carried_trace.hpp"
 #include "clients/cpp/connection.hpp"
 #include "protocol/control_protocol.hpp"
 #include "protocol/stream_protocol.hpp"
@@ -19,16 +20,18 @@ namespace {
 /// The node reports at the deadline how a request ended. This allows that report to arrive.
 constexpr base::Duration report_grace = std::chrono::milliseconds{500};
 
-clients::Request client_request_of(const Request& request) {
+clients::Request client_request_of(const Request& request, const base::TraceContext& job_trace) {
   // The commands know from the actor's description what they may repeat.
-  return {.target = request.target,
-          .type = request.type,
-          .body = request.body,
-          .wants_receipt = request.wants_receipt,
-          .timeout = request.timeout,
-          .trace = request.trace,
-          .repeat = clients::Repeat::never,
-          .is_repeated_by_asker = request.is_repeated};
+  clients::Request own{.target = request.target,
+                       .type = request.type,
+                       .body = request.body,
+                       .wants_receipt = request.wants_receipt,
+                       .timeout = request.timeout,
+                       .trace = request.trace,
+                       .repeat = clients::Repeat::never,
+                       .is_repeated_by_asker = request.is_repeated};
+  clients::carry_trace(job_trace, own);
+  return own;
 }
 
 base::Result<Answer> answer_for(const Request& request, clients::Answer&& answer) {
@@ -67,11 +70,12 @@ class ClientCluster final : public Cluster {
  public:
   ClientCluster(const Settings& settings, const base::Clock& clock)
       : connection_({settings.servers, settings.cluster, settings.keys, "cli"}, report_grace, clock),
-        servers_(settings.servers.size()) {}
+        servers_(settings.servers.size()),
+        trace_(clients::trace_of_command(settings.job_id, settings.traceparent)) {}
 
   base::Result<Answer> request(const Request& request) override {
     using node::control::ReadStream;
-    clients::Request own = client_request_of(request);
+    clients::Request own = client_request_of(request, trace_);
     const bool reads_stream = is_control_request<ReadStream>(request);
     // Only that node knows the reader, also if the client has moved on.
     if (reads_stream && base::from_wire<ReadStream>(request.body).value_or({}).reader != 0) {
@@ -79,7 +83,7 @@ class ClientCluster final : public Cluster {
     }
     clients::Answer answer = connection_.ask(std::move(own));
     for (std::size_t asked = 1; asked < servers_ && is_lost_question(request, answer); ++asked) {
-      answer = connection_.ask(client_request_of(request));
+      answer = connection_.ask(client_request_of(request, trace_));
     }
     if (reads_stream && !answer.error) {
       stream_connection_ = answer.connection;
@@ -96,7 +100,9 @@ class ClientCluster final : public Cluster {
       return Cluster::request_all(requests);
     }
     std::vector<clients::Request> all;
-    std::ranges::transform(requests, std::back_inserter(all), client_request_of);
+    for (const Request& request : requests) {
+      all.push_back(client_request_of(request, trace_));
+    }
     std::vector<Answer> answers;
     std::optional<base::Error> unsent;
     bool was_any_sent = requests.empty();
@@ -123,6 +129,7 @@ class ClientCluster final : public Cluster {
  private:
   clients::Connection connection_;
   const std::size_t servers_;
+  const base::TraceContext trace_;
   std::uint64_t stream_connection_ = 0;
 };
 

@@ -11,9 +11,9 @@
 #include "clients/cpp/batch_keep_alive.hpp"
 #include "clients/cpp/batch_parts.hpp"
 #include "clients/cpp/connection.hpp"
-#include "clients/cpp/dialer.hpp"
 #include "clients/cpp/old_nodes.hpp"
 #include "clients/cpp/pool_link.hpp"
+#include "clients/cpp/simulation.hpp"
 
 namespace troupe::clients {
 
@@ -59,6 +59,20 @@ void throw_with_note(const std::exception& error, const std::string& note) {
     }
   };
   (throw_if_same.template operator()<Standard>(), ...);
+}
+
+/// A wait without a timeout must not hang a test, which has no operator to mend its cause.
+void limit_simulated_wait(const Session& session, base::TimePoint since,
+                          const BatchStatus& status) {
+  const Connection& connection = *session.connection;
+  if (connection.is_simulated() && connection.clock().now() - since >= std::chrono::hours{1}) {
+    connection.simulation().fail(
+        fmt::format("the test has waited for the batch '{}' for an hour of simulated time, and {} "
+                    "of its {} jobs "
+                    "have ended{}{}. If it needs longer, let that time pass before you wait",
+                    status.id, status.ended(), status.size, status.failure.empty() ? "" : ": ",
+                    status.failure));
+  }
 }
 
 }  // namespace
@@ -111,7 +125,8 @@ std::optional<control::BatchResult> BatchLink::next(base::Duration timeout,
                                                     const std::stop_token& stop) {
   is_over_ = false;
   if (taken_ == page_.results.size()) {
-    const base::TimePoint until = base::later(session_.connection->clock().now(), timeout);
+    const base::TimePoint since = session_.connection->clock().now();
+    const base::TimePoint until = base::later(since, timeout);
     do {
       position_ = page_.next;
       // A retry makes a last page an ordinary one.
@@ -136,6 +151,9 @@ std::optional<control::BatchResult> BatchLink::next(base::Duration timeout,
       page_ = std::move(*page);
       taken_ = 0;
       warning_.note(session_, page_.status, !page_.results.empty() || page_.is_over);
+      if (until == base::time_never && page_.results.empty() && !page_.is_over) {
+        limit_simulated_wait(session_, since, page_.status);
+      }
     } while (page_.results.empty());
   }
   position_ = page_.results[taken_].position + 1;
@@ -156,17 +174,20 @@ control::BatchResults BatchLink::read_in_order(std::uint64_t index, std::uint32_
 }
 
 std::vector<control::BatchResult> BatchLink::page_in_order(std::uint64_t index) const {
+  const base::TimePoint since = session_.connection->clock().now();
   for (StuckWarning warning{session_};;) {
     control::BatchResults page = read_in_order(index, 0, true);
     if (!page.results.empty() || (page.status.is_over() && index >= page.status.size)) {
       return std::move(page.results);
     }
     warning.note(session_, page.status, false);
+    limit_simulated_wait(session_, since, page.status);
   }
 }
 
 control::BatchResult BatchLink::result(std::uint64_t index) const {
   StuckWarning warning{session_};
+  const base::TimePoint since = session_.connection->clock().now();
   // A read that waits gives nothing before the end of the whole batch, so the two take turns.
   for (bool waits = false;; waits = !waits) {
     control::BatchResults page = read_in_order(index, 1, waits);
@@ -178,6 +199,7 @@ control::BatchResult BatchLink::result(std::uint64_t index) const {
                         fmt::format("the batch has {} jobs", page.status.size)};
     }
     warning.note(session_, page.status, false);
+    limit_simulated_wait(session_, since, page.status);
   }
 }
 
@@ -244,6 +266,10 @@ bool BatchLink::retry_job(std::uint64_t index) {
   return steered.is_changed;
 }
 
+void BatchLink::check_follow() const {
+  session_.connection->require_threads("follow()", "loop over the batch, or call next()");
+}
+
 std::string BatchLink::job_id(std::uint64_t index) const {
   return fmt::format("{}/{}", id_, index);
 }
@@ -255,9 +281,9 @@ BatchWriter::BatchWriter(Session session, control::SubmitBatch first, const Batc
             options.after},
       parts_(std::make_unique<BatchParts>(
           with_batch_options(std::move(first), options),
-          fmt::format("{:016x}", unique_number(session_.connection->clock())))) {
+          fmt::format("{:016x}", session_.connection->unique_number()))) {
   if (id_.empty()) {
-    id_ = fmt::format("{:016x}", unique_number(session_.connection->clock()));
+    id_ = fmt::format("{:016x}", session_.connection->unique_number());
   }
 }
 
@@ -282,7 +308,8 @@ void BatchWriter::add(const std::function<void(base::WireWriter&)>& encode) {
   }
   if (!parts_->has_room_for(message)) {
     send_part(false);
-    if (!keep_alive_ && parts_->count_stored() > 0) {
+    // In a simulation, no time passes while the submitter makes its messages.
+    if (!keep_alive_ && parts_->count_stored() > 0 && !session_.connection->is_simulated()) {
       keep_alive_ = std::make_unique<BatchKeepAlive>(parts_->terms(), [this](const auto& part) {
         Request request = batch_request(id_, part);
         request.timeout = part_time;
@@ -325,7 +352,7 @@ void BatchWriter::send_part(bool is_last) {
   if (parts_->may_send_ahead()) {
     Request request = batch_request(id_, part);
     request.timeout = static_cast<int>(BatchParts::open_parts_max) * part_time;
-    request.stop = session_.stop;
+    session_.mark(request);
     calls_.push_back(session_.connection->start(std::move(request)));
   }
   // After a failure, each later part names one that the batch may not know. So all are sent again.

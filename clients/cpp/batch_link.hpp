@@ -100,6 +100,8 @@ class BatchLink {
   /// These two return whether they have changed the job.
   bool cancel_job(std::uint64_t index) const;
   bool retry_job(std::uint64_t index);
+  /// Throws std::logic_error if no thread may read the results, as in a test kit.
+  void check_follow() const;
 
   [[nodiscard]] const std::string& id() const { return id_; }
   [[nodiscard]] std::string job_id(std::uint64_t index) const;

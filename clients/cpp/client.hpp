@@ -49,6 +49,8 @@ struct FailedJobFilter {
   std::optional<base::WallTime> until{};
 };
 
+class KitClient;
+
 }  // namespace clients
 
 /// Calls the actors of a cluster, without being one of its nodes. See docs/client.md.
@@ -317,12 +319,20 @@ class Client {
 ///
 /// It is cheap to make, because all jobs of a process share one connection. Its destructor leaves
 /// that open. Once the job is asked to stop, its blocking calls end as cancelled, and it sends
-/// nothing more.
+/// nothing more. What it sends continues the job's trace.
 class clients::JobClient : public Client {
  public:
   /// Throws std::logic_error if the message is no job, if the pool has neither `own_thread` nor
   /// `own_process`, and in a test kit.
   explicit JobClient(const actors::JobContext& job);
+};
+
+/// What testing::Cluster::client() returns: a Client whose blocking calls run the simulation.
+class clients::KitClient : public Client {
+ public:
+  using Options = ClientOptions;
+  KitClient(std::shared_ptr<Connection> connection, const Options& options)
+      : Client(simulated_session(std::move(connection), options)) {}
 };
 
 }  // namespace troupe

@@ -101,6 +101,9 @@ class [[nodiscard]] ClientAsk {
           }
         },
         /*runs_user_code=*/false);
+    if (connection_->is_simulated()) {
+      connection_->wait(*call);  // the future's own wait would not run the simulation
+    }
     return future;
   }
 

@@ -165,6 +165,7 @@ class ClientBatch {
   /// subscription's wait() throws. Exceptions of the callbacks are logged.
   ClientSubscription follow(std::function<void(Result)> callback,
                             std::function<void(const ClientError&)> on_failure = {}) {
+    link_->check_follow();
     return ClientSubscription{[link = link_, mask = clients::SignalMask::of_this_thread(),
                                callback = std::move(callback),
                                on_failure = std::move(on_failure)](const std::stop_token& stop) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text/time_text.hpp"
+#include "clients/cpp/carried_trace.hpp"
 #include "clients/cpp/client_error.hpp"
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/dialer.hpp"
@@ -63,10 +64,24 @@ Session open_session(std::string_view servers, const ClientOptions& options) {
 
 Session open_session(const DialerOptions& servers, const ClientOptions& options) {
   const auto both = std::make_shared<ClockedConnection>(servers);
-  return {{both, &both->connection},
-          timeout_of(options),
-          options.patience,
-          given_or_variable({}, "TROUPE_JOB_ID")};
+  const std::string job = given_or_variable({}, "TROUPE_JOB_ID");
+  return {.connection = {both, &both->connection},
+          .timeout = timeout_of(options),
+          .patience = options.patience,
+          .job = job,
+          .trace = trace_of_command(job, given_or_variable({}, "TRACEPARENT"))};
+}
+
+Session simulated_session(std::shared_ptr<Connection> connection, ClientOptions options) {
+  if (options.timeout == base::Duration{}) {
+    options.timeout = std::chrono::seconds{5};
+  }
+  return {std::move(connection), timeout_of(options), options.patience};
+}
+
+void Session::mark(Request& request) const {
+  request.stop = stop;
+  carry_trace(trace, request);
 }
 
 }  // namespace troupe::clients

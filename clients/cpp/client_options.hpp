@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/clock.hpp"
+#include "base/trace_context.hpp"
 
 namespace troupe {
 
@@ -26,21 +27,29 @@ namespace clients {
 
 class Connection;
 struct DialerOptions;
+struct Request;
 
 /// What a Client shares with the references, asks and batches that it has made.
 struct Session {
   std::shared_ptr<Connection> connection;
   base::Duration timeout{};
   base::Duration patience{};
-  std::string job{};       ///< the id of the job for which it acts, if there is one
-  std::stop_token stop{};  ///< of that job
-  bool is_lent = false;    ///< others use the connection too, so the Client does not close it
+  std::string job{};           ///< the id of the job for which it acts, if there is one
+  std::stop_token stop{};      ///< of that job
+  bool is_lent = false;        ///< others use the connection too, so the Client does not close it
+  base::TraceContext trace{};  ///< of that job
+
+  /// Gives a request the stop and the trace of the job.
+  void mark(Request& request) const;
 };
 
 /// Reads the environment. Throws ClientError for a wrong value. Does not connect.
 [[nodiscard]] Session open_session(std::string_view servers, const ClientOptions& options);
 /// The same, but takes only the times from `options`.
 [[nodiscard]] Session open_session(const DialerOptions& servers, const ClientOptions& options);
+/// The same for a test kit, so it reads no variable.
+[[nodiscard]] Session simulated_session(std::shared_ptr<Connection> connection,
+                                        ClientOptions options);
 
 }  // namespace clients
 }  // namespace troupe

@@ -64,7 +64,7 @@ class ClientRef {
     clients::Request request = clients::request_of(
         name_, message, timeout.value_or(session_.timeout),
         actors::may_repeat(message) ? clients::Repeat::always : clients::Repeat::if_not_run);
-    request.stop = session_.stop;
+    session_.mark(request);
     if constexpr (actors::detail::find_former_fields(nullptr, base::detail::TypeList<M>{})) {
       request.body_with_former_names =
           actors::encode_with_former_names(actors::message_type<M>, &message);

@@ -7,11 +7,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <stdexcept>
+#include <string>
 #include <system_error>
 #include <utility>
 
 #include "base/thread_name.hpp"
 #include "clients/cpp/signal_mask.hpp"
+#include "clients/cpp/simulation.hpp"
 #include "transport/client.hpp"
 
 namespace troupe::clients {
@@ -22,6 +25,8 @@ namespace {
 constexpr base::Duration turn_time = std::chrono::milliseconds{1};
 /// Between two looks at an idle link, which needs heartbeats.
 constexpr base::Duration idle_time = std::chrono::seconds{1};
+/// In a simulation, between two looks at the deadlines while it connects.
+constexpr base::Duration dial_look_interval = std::chrono::milliseconds{50};
 /// So many requests leave without waiting for more, and the node works while the asker makes
 /// others.
 constexpr std::size_t calls_a_frame = 96;
@@ -50,9 +55,29 @@ Connection::Connection(DialerOptions servers, base::Duration grace, const base::
       exchange_({servers.servers.size(), grace, servers.servers.size() > 1}),
       dialer_(std::move(servers), clock) {}
 
+Connection::Connection(std::size_t servers, Simulation& simulation, const base::Clock& clock)
+    : clock_(clock),
+      simulation_(&simulation),
+      exchange_({.servers = servers, .checks_nodes = servers > 1}),
+      dialer_({}, clock) {}
+
 Connection::~Connection() {
   close();
-  ::close(wake_descriptor_);
+  if (wake_descriptor_ >= 0) {
+    ::close(wake_descriptor_);
+  }
+}
+
+std::uint64_t Connection::unique_number() const {
+  return is_simulated() ? simulation_->unique_number() : clients::unique_number(clock_);
+}
+
+void Connection::require_threads(std::string_view function, std::string_view advice) const {
+  if (is_simulated()) {
+    throw std::logic_error{
+        std::string{function} +
+        " needs a thread, and a client of the test kit has none: " + std::string{advice}};
+  }
 }
 
 SharedCall Connection::call_of(Request&& request) const {
@@ -100,7 +125,7 @@ void Connection::admit(const SharedCall& call) {
                             "too many asks are open in this client: wait for some of them");
     call->is_done = true;
   } else {
-    if (!thread_) {
+    if (!thread_ && !is_simulated()) {
       thread_ = std::make_unique<ClientThread>([this] { run(); });
     }
     ++open_calls_;
@@ -112,6 +137,10 @@ void Connection::admit(const SharedCall& call) {
 /// A lone request leaves at once. Further ones gather until their asker waits.
 void Connection::send_soon(bool was_idle) {
   if (incoming_.empty()) {
+    return;
+  }
+  if (is_simulated()) {
+    simulation_->wake();
     return;
   }
   if (is_driven_) {
@@ -151,6 +180,10 @@ bool Connection::wait(Call& call, base::TimePoint until) {
   }
   // It is destroyed after the lock is released, because that waits for the callback.
   const std::stop_callback on_stop{call.request.stop, [&] { cancel(call, job_stop_text); }};
+  if (is_simulated()) {
+    simulation_->run_until([&] { return call.is_done.load(); }, until);
+    return call.is_done;
+  }
   const base::MutexLock lock{mutex_};
   ++turns_;
   while (!call.is_done) {
@@ -223,7 +256,7 @@ void Connection::then(const SharedCall& call, std::function<void(Answer&&)> take
     }
   }
   if (runs_user_code) {
-    callbacks_->post({[call, take = std::move(take)] { take(std::move(call->answer)); }});
+    post({[call, take = std::move(take)] { take(std::move(call->answer)); }});
   } else {
     take(std::move(call->answer));
   }
@@ -321,9 +354,51 @@ void Connection::finish_ended() {
     }
   }
   if (!callbacks.empty()) {
-    callbacks_->post(std::move(callbacks));
+    post(std::move(callbacks));
   }
   mutex_.lock();
+}
+
+void Connection::post(std::vector<std::function<void()>> callbacks) {
+  if (!is_simulated()) {
+    callbacks_->post(std::move(callbacks));
+    return;
+  }
+  for (std::function<void()>& callback : callbacks) {
+    if (is_closed_) {
+      call_back(callback);  // close() returns only after them
+    } else {
+      simulation_->post(std::move(callback));
+    }
+  }
+}
+
+base::TimePoint Connection::advance() {
+  const base::MutexLock lock{mutex_};
+  const base::TimePoint now = clock_.now();
+  for (SharedCall& call : std::exchange(incoming_, {})) {
+    exchange_.add(std::move(call));
+  }
+  exchange_.receive(now);
+  bool is_dialing = false;
+  if (const auto deadline = exchange_.dial_deadline(now)) {
+    std::optional<Simulation::Dialed> link = simulation_->dial(*deadline);
+    is_dialing = !link;
+    if (link) {
+      has_been_connected_ = has_been_connected_ || link->ok();
+      exchange_.take_link(std::move(*link), now);
+    }
+  }
+  exchange_.send(now);
+  const std::size_t open_before = open_calls_;
+  finish_ended();
+  if (open_calls_ < open_before) {
+    return now;  // or the clock would jump to the next event before their askers go on
+  }
+  if (open_calls_ == 0) {
+    return base::time_never;
+  }
+  return is_dialing ? now + dial_look_interval : exchange_.next_time(now);
 }
 
 void Connection::run() {
@@ -352,6 +427,10 @@ void Connection::run() {
       }
     }
   }
+  end_all();
+}
+
+void Connection::end_all() {
   for (SharedCall& call : std::exchange(incoming_, {})) {
     exchange_.add(std::move(call));
   }
@@ -364,13 +443,18 @@ void Connection::close() {
   std::unique_ptr<ClientThread> thread;
   {
     const base::MutexLock lock{mutex_};
-    is_closed_ = true;
+    if (!is_closed_.exchange(true) && is_simulated()) {
+      end_all();
+    }
     interrupt_driver();
     thread_needed_.notify_one();
     thread = std::move(thread_);
   }
   thread.reset();
   // 2. Let their callbacks run.
+  if (is_simulated()) {
+    simulation_->run_callbacks();
+  }
   callbacks_->close();
 }
 

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <stop_token>
+#include <string_view>
 #include <vector>
 
 #include "base/mutex.hpp"
@@ -18,12 +19,16 @@
 
 namespace troupe::clients {
 
+class Simulation;
+
 /// Carries the requests of many threads over one link to a node.
 ///
 /// Thread-safe. One thread at a time drives the Exchange. A thread that waits for an answer does so
 /// itself, so that an ask wakes no further thread. The connection's own thread connects, and drives
 /// when nobody else has for a millisecond. Beyond its limits, a call ends as not_run
 /// (mailbox_full).
+///
+/// In a Simulation it has no thread. That calls advance(), and a wait runs it.
 class Connection {
  public:
   static constexpr std::size_t calls_max = 1'000'000;
@@ -31,6 +36,8 @@ class Connection {
 
   /// Connects with the first request. ExchangeOptions explains `grace`. `clock` outlives it.
   Connection(DialerOptions servers, base::Duration grace, const base::Clock& clock);
+  /// Both outlive it.
+  Connection(std::size_t servers, Simulation& simulation, const base::Clock& clock);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -53,6 +60,15 @@ class Connection {
   [[nodiscard]] const base::Clock& clock() const { return clock_; }
   [[nodiscard]] bool has_been_connected() const { return has_been_connected_; }
   [[nodiscard]] bool is_closed() const { return is_closed_; }
+  /// Differs between clients and calls. In a simulation it follows from the seed.
+  [[nodiscard]] std::uint64_t unique_number() const;
+
+  [[nodiscard]] bool is_simulated() const { return simulation_ != nullptr; }
+  [[nodiscard]] Simulation& simulation() const { return *simulation_; }
+  /// For the simulation: does all that is due. Returns when that is next, unless a link has news.
+  [[nodiscard]] base::TimePoint advance();
+  /// Throws std::logic_error in a simulation.
+  void require_threads(std::string_view function, std::string_view advice) const;
 
  private:
   [[nodiscard]] SharedCall call_of(Request&& request) const;
@@ -60,6 +76,8 @@ class Connection {
   void send_soon(bool was_idle) TROUPE_REQUIRES(mutex_);
   void cancel(Call& call, const char* why);
   void run();
+  void end_all() TROUPE_REQUIRES(mutex_);
+  void post(std::vector<std::function<void()>> callbacks);
   /// These three release the mutex meanwhile.
   void drive(base::TimePoint until, bool may_dial) TROUPE_REQUIRES(mutex_);
   void follow(Call& call, base::TimePoint until) TROUPE_REQUIRES(mutex_);
@@ -70,7 +88,8 @@ class Connection {
   void hand_over() TROUPE_REQUIRES(mutex_);
 
   const base::Clock& clock_;
-  const int wake_descriptor_;
+  Simulation* const simulation_ = nullptr;
+  const int wake_descriptor_ = -1;
   const std::shared_ptr<CallbackThreads> callbacks_ = std::make_shared<CallbackThreads>();
   Exchange exchange_;  ///< of the thread that has set `is_driven_`
   Dialer dialer_;      ///< the same

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <filesystem>
 
 #include "transport/address.hpp"
@@ -14,9 +13,6 @@
 namespace troupe::clients {
 
 namespace {
-
-/// For a server with others behind it.
-constexpr base::Duration greeting_max = std::chrono::seconds{2};
 
 /// A node's folder need not have cluster.pub, and the node may get a key of its own at any time.
 base::Result<transport::ConnectionKeys> read_keys_of_node(const std::filesystem::path& file) {

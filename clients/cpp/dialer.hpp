@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -39,6 +40,9 @@ struct DialerOptions {
 /// Not thread-safe. It reads the keys each time, so a client outlives their rotation.
 class Dialer {
  public:
+  /// For a server with others behind it.
+  static constexpr base::Duration greeting_max = std::chrono::seconds{2};
+
   Dialer(DialerOptions options, const base::Clock& clock)
       : options_(std::move(options)), clock_(&clock) {}
 

@@ -66,6 +66,7 @@ Session session_of_job(const actors::JobContext& job) {
   Session session = static_cast<const ConnectionOfJobs*>(access.connection.get())->session();
   session.job = job.id();
   session.stop = job.stop_token();
+  session.trace = actors::detail::state_of_job(job)->trace;
   return session;
 }
 

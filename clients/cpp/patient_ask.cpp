@@ -32,7 +32,7 @@ void PatientAsk::attempt(base::Duration delay) {
   const base::Duration left = session_.patience - (connection.clock().now() - since_);
   Request request = request_;
   request.delay = delay;
-  request.stop = session_.stop;
+  session_.mark(request);
   request.timeout = connection.has_been_connected()
                         ? std::max(std::min(attempt_time, left), session_.timeout)
                         : session_.timeout;

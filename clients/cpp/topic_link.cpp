@@ -44,7 +44,7 @@ void publish_to(const Session& session, const TopicAddress& to, base::Bytes body
   Request request = request_of(node::control::actor_name,
                                node::control::Publish{to.topic, to.message, std::move(body)},
                                session.timeout, Repeat::if_not_run);
-  request.stop = session.stop;
+  session.mark(request);
   const Answer answer = session.connection->ask(std::move(request));
   if (answer.error) {
     throw ClientError{"cannot publish to '" + to.topic + "'", *answer.error};
@@ -53,6 +53,7 @@ void publish_to(const Session& session, const TopicAddress& to, base::Bytes body
 
 ClientSubscription listen_to(Session session, const TopicAddress& to, TopicCallbacks callbacks) {
   using node::control::ListenReply;
+  session.connection->require_threads("subscribe()", "let an actor subscribe, and ask it");
   const auto listen = [to](const Session& with, const std::string& after) {
     const node::control::Listen request{to.topic, after, listen_wait_ms};
     return PatientAsk{with, request_of(node::control::actor_name, request, {}, Repeat::always),

@@ -57,6 +57,7 @@ class Held(NamedTuple):
     message: str
     fields: Any
     expiry: asyncio.Handle
+    trace: bytes
 
     def converted(self, convert: Conversion) -> Request:
         """Raises ValueError if the message has become too long."""
@@ -70,7 +71,7 @@ class Held(NamedTuple):
         deadline = int(request.deadline * 1e6)
         return request._replace(
             records=protocol.request(
-                request.number, self.actor, self.message, fields, deadline, self.kind
+                request.number, self.actor, self.message, fields, deadline, self.kind, self.trace
             )
         )
 
@@ -404,10 +405,12 @@ class AsyncClient:
             self._bulk_exchange = self._open.add(self._servers.copy())
         return self._bulk_exchange
 
-    def _take_step(self, ask: Ask, timeout: float) -> asyncio.Future[Any]:
+    def _take_step(self, ask: Ask, timeout: float, trace: bytes = b"") -> asyncio.Future[Any]:
+        """A `trace` stands in for that of this client's own caller."""
         exchange = self._bulk_exchange_of_loop()
         number, deadline = next(self._numbers), deadline_after(timeout)
-        records = protocol.request(number, *ask, int(deadline * 1e6))
+        trace = trace or self._caller.trace
+        records = protocol.request(number, *ask, int(deadline * 1e6), trace=trace)
         request = Request(number, records, deadline, exchange.loop.create_future())
         exchange.submit(request)
         return request.answer
@@ -428,7 +431,9 @@ class AsyncClient:
         timeout: float,
         check: bool,
         keeps_dialing: bool,
+        trace: bytes = b"",
     ) -> asyncio.Future[Any]:
+        trace = trace or self._caller.trace
         exchange = self._exchange_of_loop()
         check_message(actor, message, fields)
         number, deadline = next(self._numbers), deadline_after(timeout)
@@ -441,7 +446,9 @@ class AsyncClient:
             known = self._with_stream(known, kind)
         fields = known.fields(fields)
         try:
-            records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind)
+            records = protocol.request(
+                number, actor, message, fields, int(deadline * 1e6), kind, trace
+            )
         except OverflowError as error:
             if convert is None:  # it is packed before its check
                 raise IntegerTooLarge(f"{message} does not fit: {error}") from error
@@ -457,7 +464,7 @@ class AsyncClient:
             keeps_dialing,
         )
         if convert is None:
-            self._hold(request, kind, actor, message, fields)
+            self._hold(request, kind, actor, message, fields, trace)
         else:
             exchange.submit(request)
         return request.answer
@@ -468,7 +475,9 @@ class AsyncClient:
         reader_of = partial(AsyncStreamReader, self._open, self._exchange_of_loop(), self._numbers)
         return convert._replace(reply=lambda handle: AsyncStream(reader_of(handle)))
 
-    def _hold(self, request: Request, kind: int, actor: str, message: str, fields: Any) -> None:
+    def _hold(
+        self, request: Request, kind: int, actor: str, message: str, fields: Any, trace: bytes
+    ) -> None:
         exchange = self._exchange_of_loop()
         expiry = exchange.loop.call_later(
             request.deadline - time.monotonic(),
@@ -478,7 +487,7 @@ class AsyncClient:
         )
         group = actor.partition("/")[0]
         held = self._held.setdefault(group, deque())
-        held.append(Held(request, kind, actor, message, fields, expiry))
+        held.append(Held(request, kind, actor, message, fields, expiry, trace))
         if len(held) == 1:  # after the append, because an eager task begins inside create_task
             task = asyncio.create_task(self._check_held(group))
             self._checks.add(task)

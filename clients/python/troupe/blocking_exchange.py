@@ -92,6 +92,7 @@ class BlockingExchange:
         gives_up: Callable[[], bool] = never,
         may_run_twice: bool = False,
         keeps_dialing: bool = False,
+        trace: bytes = b"",
     ) -> Any:
         """The wait for the answer also ends, with MayHaveRun, once `gives_up` says so."""
         self._notice_fork()
@@ -101,7 +102,7 @@ class BlockingExchange:
             may_move = may_run_twice or actor.startswith("system/")
             ask, pause = (actor, message, fields), 0.0
             while True:
-                number = self._write(kind, ask, deadline, deadline, stops_dialing)
+                number = self._write(kind, ask, deadline, deadline, stops_dialing, trace)
                 try:
                     return self._await(number, deadline, gives_up, may_move)
                 except NotRun as error:
@@ -111,12 +112,19 @@ class BlockingExchange:
                 time.sleep(pause)  # there may be no other node
                 pause = PAUSE_S
 
-    def start(self, ask: tuple[str, str, Any], timeout: float, patience: float = START_S) -> int:
+    def start(
+        self,
+        ask: tuple[str, str, Any],
+        timeout: float,
+        patience: float = START_S,
+        trace: bytes = b"",
+    ) -> int:
         """Writes a request, and returns its number for `finish`. Others may follow meanwhile."""
         self._notice_fork()
         with self._in_use:
             connected_by = deadline_after(min(timeout, patience, START_S))
-            return self._write(protocol.REQUEST, ask, connected_by, deadline_after(timeout))
+            deadline = deadline_after(timeout)
+            return self._write(protocol.REQUEST, ask, connected_by, deadline, always, trace)
 
     def finish(self, number: int, timeout: float, gives_up: Callable[[], bool] = never) -> Any:
         self._notice_fork()
@@ -130,10 +138,11 @@ class BlockingExchange:
         connected_by: float,
         deadline: float,
         stops_dialing: Callable[[], bool] = always,
+        trace: bytes = b"",
     ) -> int:
         self._last_request += 1
         number = self._last_request
-        records = protocol.request(number, *ask, int(deadline * 1e6), kind)
+        records = protocol.request(number, *ask, int(deadline * 1e6), kind, trace)
         try:
             self._find_living_node(connected_by, stops_dialing).write([records])
         except TroupeError:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from troupe.blocking_exchange import never
 from troupe.errors import NotRun, TroupeError
+from troupe.protocol import trace_record
 
 
 class JobStopped(NotRun):
@@ -27,6 +28,7 @@ class Caller(NamedTuple):
     is_stopped: Callable[[], bool] = never
     key_advice: str = ""  # for a request that the client's key may not make
     is_lent: bool = False  # by a worker. Otherwise only close() stops it
+    trace: bytes = b""  # the `trace_record` of the job
 
     @property
     def is_command(self) -> bool:
@@ -54,5 +56,7 @@ class Caller(NamedTuple):
 
 
 def caller_of_process() -> Caller:
-    """A pool of commands gives the id of the job to the program that it runs."""
-    return Caller(os.environ.get("TROUPE_JOB_ID", ""))
+    """A pool of commands gives the id and the trace of the job to the program that it runs."""
+    job_id = os.environ.get("TROUPE_JOB_ID", "")
+    # Outside of a job, TRACEPARENT is that of another tool.
+    return Caller(job_id, trace=trace_record(os.environ.get("TRACEPARENT", "") if job_id else ""))

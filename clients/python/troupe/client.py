@@ -388,7 +388,8 @@ class Client:
 
     def _request(self, message: str, fields: Any, deadline: float, keeps_dialing: bool) -> Any:
         ask = (protocol.REQUEST, protocol.CONTROL, message, fields)
-        request = partial(BlockingExchange.request, keeps_dialing=keeps_dialing)
+        trace = self._caller.trace
+        request = partial(BlockingExchange.request, keeps_dialing=keeps_dialing, trace=trace)
         return self._exchanges.call(request, *ask, deadline, self._caller.gives_up())
 
     def _checked_request(self, kind, actor, message, fields, timeout):
@@ -416,12 +417,11 @@ class Client:
     ) -> Any:
         repeats_until = time.monotonic() + repeats.REPEAT_S_MAX
         gives_up = self._caller.gives_up()
+        terms = (gives_up, may_run_twice, keeps_dialing, self._caller.trace)
         may_have_run = False
         while True:
             try:
-                return self._exchanges.call(
-                    BlockingExchange.request, *ask, deadline, gives_up, may_run_twice, keeps_dialing
-                )
+                return self._exchanges.call(BlockingExchange.request, *ask, deadline, *terms)
             except (NotRun, MayHaveRun) as error:
                 deadline = min(deadline, repeats_until)
                 goes_on = repeats.should_repeat(error, may_run_twice, may_have_run, deadline)

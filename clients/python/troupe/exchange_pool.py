@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import threading
 from collections.abc import Callable, Iterator
+from functools import partial
 from typing import Any
 
 from troupe import protocol
@@ -73,13 +74,15 @@ class ExchangePool:
     def runner(self, caller: Caller, patience: float | None = None) -> Runner:
         def ask(step: Ask, timeout: float = REQUEST_S) -> Any:
             limits = (deadline_after(timeout), caller.gives_up())
-            return self.call(BlockingExchange.request, protocol.REQUEST, *step, *limits)
+            request = partial(BlockingExchange.request, trace=caller.trace)
+            return self.call(request, protocol.REQUEST, *step, *limits)
 
         def next_server() -> int:
             return self.call(BlockingExchange.next_server)
 
         def start(step: Ask, timeout: float) -> int:
-            return self.call(BlockingExchange.start, step, timeout, at_most(timeout, patience))
+            limits = (timeout, at_most(timeout, patience))
+            return self.call(BlockingExchange.start, step, *limits, caller.trace)
 
         def finish(number: int, timeout: float) -> Any:
             return self.call(BlockingExchange.finish, number, timeout, caller.gives_up())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from functools import partial
 from typing import Any
 
 from troupe.async_client import AsyncClient
@@ -11,6 +12,7 @@ from troupe.caller import Caller
 from troupe.client import Client
 from troupe.exchange_pool import ExchangePool
 from troupe.jobs import JobContext
+from troupe.protocol import trace_record
 from troupe.schemas import Schemas
 from troupe.servers import Servers
 from troupe.steps import AsyncRunner
@@ -35,7 +37,8 @@ class AsyncJobClient(AsyncClient):
 
     @property
     def _runner(self) -> AsyncRunner:
-        return self._shared._runner._replace(caller=self._caller)
+        ask = partial(self._shared._take_step, trace=self._caller.trace)
+        return self._shared._runner._replace(ask=ask, caller=self._caller)
 
     async def close(self) -> None:
         """Does nothing, because other jobs use the same connections."""
@@ -52,8 +55,11 @@ class AsyncJobClient(AsyncClient):
         timeout: float,
         check: bool,
         keeps_dialing: bool,
+        trace: bytes = b"",
     ) -> asyncio.Future[Any]:
-        return self._shared._begin(kind, actor, message, fields, timeout, check, keeps_dialing)
+        return self._shared._begin(
+            kind, actor, message, fields, timeout, check, keeps_dialing, trace or self._caller.trace
+        )
 
 
 class JobClients:
@@ -72,7 +78,8 @@ class JobClients:
         self._async._attach(self._servers.copy(), check, Caller())
 
     def lend(self, job: JobContext) -> Client | AsyncClient:
-        caller = Caller(job.id, lambda: job.stop_requested, self._key_advice, is_lent=True)
+        trace = trace_record(job.traceparent)
+        caller = Caller(job.id, lambda: job.stop_requested, self._key_advice, True, trace)
         # A blocking call in the worker's event loop would stop the signs of life of all its jobs.
         with contextlib.suppress(RuntimeError):  # this thread runs no loop
             if asyncio.get_running_loop() is self._loop:

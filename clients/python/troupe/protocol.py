@@ -3,6 +3,7 @@
 Nothing here does input or output. Frames and bodies are `bytes`, times are microseconds.
 """
 import functools
+import re
 import struct
 import threading
 from collections.abc import Iterable
@@ -23,9 +24,14 @@ DATA_LANE = 1
 BOTH_LANES = 2
 EXACT_VALUES = 1  # among the types of a hello: read() understands them
 CONTROL = "system/control"
+# The requests to Troupe's own actors that give work. A wait for results would add a span each second.
+TRACED_REQUESTS = ("SubmitBatch", "PlanBatch", "Publish", "SetSchedule", "RunSchedule")
+TRACEPARENT = re.compile(r"00-([0-9a-f]{16})([0-9a-f]{16})-([0-9a-f]{16})-([0-9a-f]{2})")
+DEPTH_OF_UNSAMPLED = 2**32
 
 HELLO, WELCOME, REFUSE, BATCH, GOODBYE = 1, 2, 3, 4, 5
 REQUEST, REPLY, FAILURE, CHUNK, TO_NAME, OFFER, RECEIPT = 3, 4, 5, 8, 9, 14, 15
+TRACE = 18
 
 HELLO_FIELDS = ("version_min", "version_max", "cluster", "node", "incarnation", "address", "role",
                 "lane", "session", "types", "labels")
@@ -87,10 +93,21 @@ def record(kind, content):
     return struct.pack("<I", len(content) << 8 | kind) + content
 
 
-def request(number, actor, message, fields, deadline, kind=REQUEST):
+def trace_record(traceparent: str) -> bytes:
+    """The record that puts a request into this trace. Empty if the header is malformed."""
+    if not (found := TRACEPARENT.fullmatch(traceparent)):
+        return b""
+    high, low, span, flags = (int(part, 16) for part in found.groups())
+    if not span or not high | low:
+        return b""
+    depth = 0 if flags & 1 else DEPTH_OF_UNSAMPLED
+    return record(TRACE, struct.pack("<4Q", high, low, span, depth))
+
+
+def request(number, actor, message, fields, deadline, kind=REQUEST, trace=b""):
     """The records that send a message to a named actor. With OFFER, the answer is a receipt.
 
-    Raises ValueError if the name or the message is too long.
+    `trace` is a `trace_record`. Raises ValueError if the name or the message is too long.
     """
     name = actor.encode()
     if not 1 <= len(name) <= 255:
@@ -98,7 +115,9 @@ def request(number, actor, message, fields, deadline, kind=REQUEST):
     body = PACKERS.pack(fields or {})
     if len(body) > BODY_BYTES_MAX:
         raise ValueError(f"a message has at most {BODY_BYTES_MAX} bytes, this one {len(body)}")
-    return (TO_NAME_START.pack(16 + len(name) << 8 | TO_NAME, type_number(message)) + name +
+    if trace and actor.startswith("system/") and message not in TRACED_REQUESTS:
+        trace = b""
+    return (TO_NAME_START.pack(16 + len(name) << 8 | TO_NAME, type_number(message)) + name + trace +
             REQUEST_START.pack(16 + len(body) << 8 | kind, number, deadline) + body)
 
 
