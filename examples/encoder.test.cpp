@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <set>
+#include <troupe/client.hpp>
 #include <troupe/cluster_testing.hpp>
 #include <troupe/testing.hpp>
 #include <troupe/troupe.hpp>
@@ -87,14 +88,14 @@ TEST(Encoder, ResumesAtTheFrameThatFailed) {
       throw std::runtime_error{"the disk is full"};
     }
   };
-  troupe::testing::TestSystem system;
-  system.host<Encoder>("encoders", {.workers = 2}, write);
-  system.host<Studio>("studio");
-  const auto studio = system.find<Studio>("studio");
+  troupe::testing::Cluster cluster{
+      1, [&](troupe::Node& node) { node.host<Encoder>("encoders", {.workers = 2}, write); }};
+  const troupe::Client client = cluster.client();
 
-  ASSERT_TRUE(system.ask(studio, Submit{{"cats", 3}}).ok());
-  system.advance(1min);  // past the backoff
-  EXPECT_EQ(system.ask(studio, GetResult{}).value(), "cats.mkv");
+  const std::vector<Encode> films{{"cats", 3}, {"void", 0}};
+  auto batch = client.submit<Encoder>("encoders", films, {.attempts = 3, .backoff = 10s});
+  EXPECT_EQ(batch.reply(0), "cats.mkv");
+  EXPECT_THROW((void)batch.reply(1), troupe::ClientError);
   EXPECT_EQ(written, (std::vector{0, 1, 1, 2}));
 }
 

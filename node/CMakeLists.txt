@@ -34,6 +34,7 @@ troupe_module(node
     process/build_id.hpp process/incarnation.hpp process/job_access.hpp process/node_keys.hpp
     process/plugin.hpp process/process_memory.hpp process/seed_watcher.hpp process/signals.hpp
     process/start_failure.hpp process/stop_signals.hpp process/witness_link.hpp
+    process/crash_stack.hpp process/symbol_table.hpp process/worker_stack.hpp
     routing/client_gate.hpp routing/envelope_codec.hpp routing/fresh_starts.hpp
     routing/name_directory.hpp routing/name_index.hpp routing/name_sink.hpp
     routing/options_codec.hpp routing/peer_sink.hpp routing/peer_table.hpp routing/remote_sink.hpp
@@ -82,7 +83,8 @@ troupe_module(node
     process/build_id.cpp process/death_watch.cpp process/fatal_signals.cpp process/heap.cpp
     process/incarnation.cpp process/job_access.cpp process/node_keys.cpp process/plugin.cpp
     process/process_memory.cpp process/seed_watcher.cpp process/signals.cpp process/stop_signals.cpp
-    process/witness_link.cpp
+    process/witness_link.cpp process/crash_stack.cpp process/symbol_table.cpp
+    process/worker_stack.cpp
     routing/client_gate.cpp routing/envelope_codec.cpp routing/fresh_starts.cpp
     routing/name_directory.cpp routing/name_sink.cpp routing/options_codec.cpp routing/peer_sink.cpp
     routing/peer_table.cpp routing/remote_sink.cpp routing/router.cpp routing/unknown_names.cpp
@@ -111,7 +113,7 @@ troupe_module(node
     process/heap.test.cpp process/incarnation.test.cpp process/job_access.test.cpp
     process/node_keys.test.cpp process/plugin.test.cpp process/process_memory.test.cpp
     process/seed_watcher.test.cpp process/signals.test.cpp process/stop_signals.test.cpp
-    process/witness_link.test.cpp
+    process/witness_link.test.cpp process/crash_stack.test.cpp
     routing/client_gate.test.cpp routing/fresh_starts.test.cpp routing/name_index.test.cpp
     routing/name_sink.test.cpp routing/options_codec.test.cpp routing/peer_table.test.cpp
     routing/remote_sink.test.cpp routing/unknown_names.test.cpp
@@ -141,11 +143,12 @@ troupe_module(cluster_test_kit
   SOURCES
     testing/cluster.cpp
     testing/journal.cpp
+    testing/simulated_clients.cpp
     testing/simulated_names.cpp
     testing/world.cpp
     ${PROJECT_SOURCE_DIR}/store/testing/simulated_store.cpp
     ${PROJECT_SOURCE_DIR}/store/testing/simulated_table.cpp
-  LINKS troupe::node troupe::test_kit)
+  LINKS troupe::node troupe::client troupe::test_kit)
 # The user's test chooses its framework.
 target_compile_definitions(troupe_cluster_test_kit PRIVATE TROUPE_NO_GOOGLETEST)
 
@@ -170,6 +173,7 @@ if(TARGET node-tests)
       sleep/evictor.test.cpp sleep/expirer.test.cpp sleep/queued_senders.test.cpp
       sleep/sleeper_queues.test.cpp sleep/waiting_lists.test.cpp sleep/wake_pacer.test.cpp
       sleep/waker.test.cpp sleep/page_pacer.test.cpp
+      testing/simulated_clients.test.cpp
     LINKS troupe::cluster_test_kit)
   target_link_libraries(node-tests PRIVATE troupe::test_kit)
   add_library(greeter MODULE ${PROJECT_SOURCE_DIR}/examples/plugin.cpp)

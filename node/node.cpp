@@ -47,6 +47,7 @@
 #include "node/process/signals.hpp"
 #include "node/process/start_failure.hpp"
 #include "node/process/witness_link.hpp"
+#include "node/process/worker_stack.hpp"
 #include "node/monitoring/span_exporter.hpp"
 #include "registry/slots.hpp"
 #include "transport/zmq/zmq_transport.hpp"
@@ -380,9 +381,13 @@ void Node::become_worker_later(Config config) {
   base::Log::configure(config.log_level, order.log_format, order.node);
   base::Log::wait_for_reader();
   incomplete_.reset();  // a folder that only the node needs may have gone since
+  const bool records_crashes = config.record_crashes;
   make_idle_core(std::move(config));
-  kinds().set_isolation([&order](Kind& kind) {
+  kinds().set_isolation([&order, records_crashes](Kind& kind) {
     if (kind.name == order.pool) {
+      if (records_crashes) {
+        WorkerStack::record_in(Descriptor{order.stack_file});
+      }
       WorkerLoop::serve(kind, order.node);
     }
   });

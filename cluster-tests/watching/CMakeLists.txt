@@ -17,7 +17,10 @@ endif()
 add_executable(incidents-node shop_main.cpp)
 target_link_libraries(incidents-node PRIVATE watched_shop)
 troupe_warnings(incidents-node)
-foreach(name incidents alerts traces batches work_alerts)
+add_executable(stages-node stages_node.cpp)
+target_link_libraries(stages-node PRIVATE troupe::troupe)
+troupe_warnings(stages-node)
+foreach(name incidents alerts traces job_traces stacks batches work_alerts)
   add_test(NAME watching.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
   set_tests_properties(watching.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600 ENVIRONMENT

@@ -10,11 +10,13 @@
 
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/message/trace_scope.hpp"
 #include "actors/scheduler/usable_cores.hpp"
 #include "base/json/json.hpp"
 #include "base/json/json_payload.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
+#include "base/traceparent.hpp"
 #include "node/child/environment.hpp"
 #include "protocol/job_doubt.hpp"
 
@@ -177,6 +179,9 @@ std::vector<std::string> CommandWorker::environment_for(const actors::JobContext
   add("TROUPE_JOB_ATTEMPT=", std::to_string(job.attempt()));
   add("TROUPE_WORKER_NUMBER=", std::to_string(worker));
   add(std::string{doubt_variable} + "=", doubts.value());
+  if (const base::TraceContext& trace = actors::TraceScope::current()) {
+    add("TRACEPARENT=", base::traceparent_text(trace));
+  }
   if (setup_->access) {
     add("TROUPE_SERVER=", setup_->access->server);
     add("TROUPE_CLUSTER=", setup_->access->cluster);

@@ -126,7 +126,7 @@ std::string OwnProgram::pin_file(const std::string& file) {
   return file;
 }
 
-Launch OwnProgram::launch_of_worker(WorkerOrder& order, int its_channel) {
+Launch OwnProgram::launch_of_worker(WorkerOrder& order, int its_channel, int stack_file) {
   Launch worker{.program = path,
                 .arguments = arguments_,
                 .environment = environment_,
@@ -139,6 +139,10 @@ Launch OwnProgram::launch_of_worker(WorkerOrder& order, int its_channel) {
   for (const auto& [file, open] : files_) {
     order.files[file] = number++;
     worker.descriptors.push_back(open.number());
+  }
+  if (stack_file >= 0) {
+    order.stack_file = number++;
+    worker.descriptors.push_back(stack_file);
   }
   worker.environment.push_back(std::string{worker_variable} + "=" + std::to_string(number));
   return worker;

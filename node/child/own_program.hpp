@@ -20,7 +20,8 @@ struct WorkerOrder {
   base::LogFormat log_format{};
   std::map<std::string, std::string> texts{};  ///< by path; see OwnProgram::keep_text()
   std::map<std::string, int> files{};          ///< descriptors by path; see OwnProgram::pin_file()
-  TROUPE_MESSAGE(WorkerOrder, pool, node, log_format, texts, files)
+  int stack_file = -1;                         ///< the descriptor of its WorkerStack
+  TROUPE_MESSAGE(WorkerOrder, pool, node, log_format, texts, files, stack_file)
 };
 
 /// How this program was started, so that a worker can start in the same way. It is noted before
@@ -53,7 +54,7 @@ class OwnProgram {
   [[nodiscard]] std::string pin_file(const std::string& file);
 
   /// For a worker's process. Completes the order. The descriptors are those from `channel` on.
-  [[nodiscard]] Launch launch_of_worker(WorkerOrder& order, int its_channel);
+  [[nodiscard]] Launch launch_of_worker(WorkerOrder& order, int its_channel, int stack_file = -1);
 
   /// Only the first call counts.
   void note_start(int count, char** arguments);

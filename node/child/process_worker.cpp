@@ -97,6 +97,7 @@ WorkerRequest request_for(const actors::MessageBlock& message, const actors::Job
   }
   if (const base::TraceContext& trace = actors::TraceScope::current()) {
     request.traceparent = base::traceparent_text(trace);
+    request.trace_depth = trace.depth;
   }
   return request;
 }
@@ -167,7 +168,9 @@ void ProcessWorker::begin_process() {
   WorkerChannel channel{Descriptor{ends[0]}};
   Descriptor other_end{ends[1]};
   WorkerOrder order = setup_->order;
-  Launch what = OwnProgram::get().launch_of_worker(order, other_end.number());
+  auto stack = std::make_unique<WorkerStack>();
+  const Descriptor stack_file = stack->open();
+  Launch what = OwnProgram::get().launch_of_worker(order, other_end.number(), stack_file.number());
   const base::Bytes input = base::to_wire(order);
   auto child = ChildProcess::start(
       {.launch = std::move(what),
@@ -187,6 +190,7 @@ void ProcessWorker::begin_process() {
   other_end.close();
   process_ =
       std::make_unique<Process>(Process{std::move(child).value(), std::move(channel), now()});
+  process_->stack = std::move(stack);
   await_ready();
 }
 
@@ -405,6 +409,15 @@ std::string ProcessWorker::await_end() {
   if (is_garbled || child.wait(now() + exit_wait) != ChildProcess::Event::ended) {
     child.stop();
     (void)child.wait();
+  }
+  if (const std::optional<CrashStack> stack = process_->stack->take()) {
+    const actors::detail::JobState* const job = cell().job_in_hand();
+    const base::TraceContext& trace = actors::TraceScope::current();
+    base::Log::write(base::LogLevel::error, "node",
+                     "a worker of '" + setup_->order.pool + "' has crashed",
+                     {{"trace", trace ? trace.trace_id() : ""},
+                      {"job", job != nullptr ? std::string_view{job->id} : ""}});
+    stack->log();
   }
   const std::string what =
       is_garbled ? "wrote to the descriptor 3, which leads to its node, and " : "";

@@ -14,6 +14,7 @@
 #include "node/child/own_program.hpp"
 #include "node/child/worker_channel.hpp"
 #include "node/hosting/kinds.hpp"
+#include "node/process/worker_stack.hpp"
 
 namespace troupe::node {
 
@@ -50,6 +51,7 @@ class ProcessWorker final : public actors::Actor {
     std::uint64_t jobs = 0;
     bool is_ready = false;
     bool has_missed_request = false;  ///< it had ended before it read the last one
+    std::unique_ptr<WorkerStack> stack{};
   };
 
   void begin_process();

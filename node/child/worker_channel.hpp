@@ -34,8 +34,9 @@ struct WorkerRequest {
   std::string cluster{};
   std::string keys{};
   std::optional<base::Duration> time_left{};  ///< see ProcessHost
+  std::uint64_t trace_depth = 0;              ///< which `traceparent` lacks
   TROUPE_MESSAGE(WorkerRequest, type_id, shape, is_stored, body, attempt, key, traceparent, job,
-                 checkpoint, server, cluster, keys, time_left)
+                 checkpoint, server, cluster, keys, time_left, trace_depth)
 };
 
 /// What count_metric() has added since the last answer.

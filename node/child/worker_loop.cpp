@@ -301,6 +301,9 @@ void WorkerLoop::begin_job(const WorkerRequest& request, base::ActorId number) {
   job->attempt = request.attempt;
   job->key = request.key;
   job->id = request.job;
+  if (const auto trace = base::trace_of_caller(request.traceparent)) {
+    job->trace = {trace->trace_high, trace->trace_low, trace->span, request.trace_depth};
+  }
   job->inherit_checkpoint(request.checkpoint);
   if (!host_) {
     host_ = std::make_shared<Host>(*this, request);

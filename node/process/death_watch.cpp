@@ -7,13 +7,14 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <memory>
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/message/trace_scope.hpp"
 #include "base/log.hpp"
 #include "base/log_hook.hpp"
 #include "base/thread_name.hpp"
-#include "node/process/fatal_signals.hpp"
 #include "protocol/control_protocol.hpp"
 
 namespace troupe::node {
@@ -21,6 +22,7 @@ namespace troupe::node {
 namespace {
 
 constexpr base::Duration report_wait_max = std::chrono::seconds{2};
+constexpr const char* code_outside_of_actors = "code outside of any actor";
 
 /// One for each node of this process. Further nodes are not watched.
 struct WatchPlace {
@@ -76,46 +78,67 @@ void DeathWatch::set_folder(const std::string& folder) {
 
 // On the dying thread, only what is safe in a signal handler.
 
-void DeathWatch::on_end(int signal, const char* cause) {
-  actors::ActorCell* const cell = actors::ActorCell::current();
-  if (cell == nullptr || cell->type_name().empty() || reported_to != nullptr) {
+void DeathWatch::on_end(const ProcessEnd& end) {
+  actors::ActorCell* cell = actors::ActorCell::current();
+  cell = cell != nullptr && !cell->type_name().empty() ? cell : nullptr;
+  if (reported_to != nullptr) {
     return;
   }
   for (WatchPlace& place : watch_places) {
-    if (place.system == &cell->system()) {
-      place.watch.load()->report(*cell, signal, cause);
+    if (cell != nullptr && place.system == &cell->system()) {
+      place.watch.load()->report(cell, end);
+      return;
+    }
+  }
+  // Elsewhere no handler's end would tell that the program has recovered, as a JVM does all the
+  // time.
+  for (WatchPlace& place : watch_places) {
+    if (DeathWatch* const watch = place.watch; watch != nullptr && end.is_certain) {
+      watch->report(nullptr, end);
+      return;
     }
   }
 }
 
-void DeathWatch::report(actors::ActorCell& cell, int signal, const char* cause) {
-  if (Stage alive = Stage::alive; !stage_.compare_exchange_strong(alive, Stage::dying)) {
-    wait_until_done();  // another thread was first
-    return;
-  }
-  reported_to = this;
-  actors::HandlerScope::on_next_end(&on_recovery);
+void DeathWatch::describe(actors::ActorCell& cell) {
   const actors::Lineage lineage = actors::lineage_of(cell);
   const actors::HandledMessage message = actors::HandlerScope::current();
-  note_.process.set(process_);
-  note_.cause.set(cause);
   note_.actor.set(lineage.actor);
   note_.child.set(lineage.child);
   note_.message.set(message.type != nullptr ? message.type->name : "");
   note_.fingerprint = message.fingerprint;
   note_.is_own = message.is_own ? 1 : 0;
-  signal_ = signal;
   // Only the program starts an actor without a name, and may let it call exit() on each run.
   counts_ = lineage.is_named ? lineage.actor != control::actor_name
-                             : message.type != nullptr && signal != 0;
+                             : message.type != nullptr && signal_ != 0;
+}
+
+void DeathWatch::report(actors::ActorCell* cell, const ProcessEnd& end) {
+  if (Stage alive = Stage::alive; !stage_.compare_exchange_strong(alive, Stage::dying)) {
+    wait_until_done();  // another thread was first
+    return;
+  }
+  reported_to = this;
+  note_.process.set(process_);
+  note_.cause.set(end.cause);
+  signal_ = end.signal;
+  trace_ = actors::TraceScope::current();
+  is_in_actor_ = cell != nullptr;
+  counts_ = false;
+  if (cell != nullptr) {
+    actors::HandlerScope::on_next_end(&on_recovery);
+    describe(*cell);
+  }
   if (counts_) {
     write_note();
   }
+  stack_.capture(end.context);  // after the note, which matters more
   stage_ = Stage::noted;
   ::sem_post(&wake_);
   wait_until_done();
   if (stage_.exchange(Stage::done) == Stage::noted) {
     write_plain_line();
+    stack_.write_plain(STDERR_FILENO);
   }
 }
 
@@ -129,9 +152,12 @@ void DeathWatch::write_note() const {
 
 /// For when the log does not work any more.
 void DeathWatch::write_plain_line() const {
-  const std::array<std::string_view, 7> parts{
-      "the message '",         note_.message.view(), "' to '", note_.actor.view(),
-      "' ends this process: ", note_.cause.view(),   "\n"};
+  using Words = std::array<std::string_view, 7>;
+  const Words parts =
+      is_in_actor_
+          ? Words{"the message '",         note_.message.view(), "' to '", note_.actor.view(),
+                  "' ends this process: ", note_.cause.view(),   "\n"}
+          : Words{code_outside_of_actors, " ends this process: ", note_.cause.view(), "\n"};
   std::array<char, sizeof note_> line{};
   std::size_t size = 0;
   for (const std::string_view part : parts) {
@@ -163,17 +189,28 @@ void DeathWatch::run() {
   while (TEMP_FAILURE_RETRY(::sem_wait(&wake_)) == 0 && !is_stopping_) {
     base::ProcessDeath death = note_.death();
     const bool counts = counts_;
-    base::log(base::LogLevel::error, "node", "{} ends this process: {}", actors::culprit_of(death),
-              death.cause);
-    base::LogHook::flush_all(report_wait_max / 4);  // the rest of the time is for the store
-    Stage noted = Stage::noted;
-    if (stage_.compare_exchange_strong(noted, counts ? Stage::logged : Stage::done) && counts) {
-      parts_.record(std::move(death), [this] {
-        ::unlinkat(folder_, file_.c_str(), 0);
-        Stage logged = Stage::logged;
+    const CrashStack stack = stack_;
+    base::Log::write(base::LogLevel::error, "node",
+                     (is_in_actor_ ? actors::culprit_of(death) : code_outside_of_actors) +
+                         " ends this process: " + death.cause,
+                     {{"trace", trace_ ? trace_.trace_id() : ""}});
+    // The store works meanwhile, because the names of a large program take their time.
+    const auto finish = [this, open = std::make_shared<std::atomic<int>>(counts ? 2 : 1)] {
+      if (Stage logged = Stage::logged; --*open == 0) {
         stage_.compare_exchange_strong(logged, Stage::done);
+      }
+    };
+    if (counts && stage_ == Stage::noted) {
+      parts_.record(std::move(death), [this, finish] {
+        ::unlinkat(folder_, file_.c_str(), 0);
+        finish();
       });
     }
+    stack.log();
+    base::LogHook::flush_all(report_wait_max / 4);
+    Stage noted = Stage::noted;
+    stage_.compare_exchange_strong(noted, Stage::logged);
+    finish();
   }
 }
 

@@ -9,11 +9,15 @@
 #include <thread>
 
 #include "actors/cell/system_core.hpp"
+#include "base/trace_context.hpp"
 #include "node/names/death_note.hpp"
+#include "node/process/crash_stack.hpp"
+#include "node/process/fatal_signals.hpp"
 
 namespace troupe::node {
 
-/// When the code of an actor ends the process, logs that and tells the cluster before it ends.
+/// When the code of an actor ends the process, logs that with its stack, and tells the cluster
+/// before it ends. The crash of any other code is only logged.
 ///
 /// The dying thread may hold any lock. So it only writes a DeathNote, wakes the thread of this
 /// object, and waits for it for two seconds at most. Thread-safe. Destroy it after the workers.
@@ -40,9 +44,11 @@ class DeathWatch {
  private:
   enum class Stage : std::uint8_t { alive, dying, noted, logged, done };
 
-  static void on_end(int signal, const char* cause);
+  static void on_end(const ProcessEnd& end);
   static void on_recovery();
-  void report(actors::ActorCell& cell, int signal, const char* cause);
+  /// `cell` is null for a crash outside of any actor.
+  void report(actors::ActorCell* cell, const ProcessEnd& end);
+  void describe(actors::ActorCell& cell);
   void write_note() const;
   void write_plain_line() const;
   void wait_until_done() const;
@@ -58,6 +64,9 @@ class DeathWatch {
   DeathNote note_;
   int signal_ = 0;
   bool counts_ = false;
+  bool is_in_actor_ = false;
+  base::TraceContext trace_;
+  CrashStack stack_;
 
   std::atomic<bool> is_stopping_{false};
   sem_t wake_{};

@@ -14,6 +14,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/scheduler/thread_guard.hpp"
+#include "node/process/crash_stack.hpp"
 
 namespace troupe::node {
 
@@ -60,9 +61,9 @@ bool is_raised_by_this_thread(const siginfo_t* info, const void* context) {
           !is_in_foreign_handler(static_cast<const ucontext_t*>(context)->uc_sigmask));
 }
 
-void report_end(int signal, const char* cause) {
+void report_end(const ProcessEnd& end) {
   if (::getpid() == catching_process && !is_passing_foreign_signal) {
-    on_process_end.load()(signal, cause);
+    on_process_end.load()(end);
   }
 }
 
@@ -70,7 +71,7 @@ void report_exit() {
   sigset_t blocked{};
   ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
   if (!is_in_foreign_handler(blocked)) {
-    report_end(0, "exit()");
+    report_end({.cause = "exit()"});
   }
 }
 
@@ -113,6 +114,9 @@ bool has_default_action(int signal) {
 }
 
 void on_fatal_signal(int number, siginfo_t* info, void* context) {
+  if (number == SIGSEGV || number == SIGBUS) {
+    CrashStack::leave_broken_walk();
+  }
   const int error_before = errno;
   const bool is_of_this_thread = is_raised_by_this_thread(info, context);
   for (const FatalSignal& fatal : fatal_signals) {
@@ -121,7 +125,7 @@ void on_fatal_signal(int number, siginfo_t* info, void* context) {
     }
     // The program's handler may never return.
     if (is_of_this_thread && !fatal.may_recover) {
-      report_end(number, fatal.name);
+      report_end({number, fatal.name, context, fatal.earlier.sa_handler == SIG_DFL});
     }
     errno = error_before;
     const bool was_foreign = is_passing_foreign_signal;
@@ -129,7 +133,7 @@ void on_fatal_signal(int number, siginfo_t* info, void* context) {
     pass_signal_on(fatal, info, context);
     is_passing_foreign_signal = was_foreign;
     if (is_of_this_thread && has_default_action(number)) {
-      report_end(number, fatal.name);
+      report_end({number, fatal.name, context, true});
     }
   }
   errno = error_before;
@@ -159,9 +163,7 @@ void release_fatal_signals_in_child() {
   }
 }
 
-}  // namespace
-
-void catch_fatal_signals(OnProcessEnd report) {
+void begin_reports(OnProcessEnd report) {
   catching_process = ::getpid();
   sigset_t blocked{};
   ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
@@ -173,7 +175,26 @@ void catch_fatal_signals(OnProcessEnd report) {
   static std::once_flag once;
   std::call_once(once, [report] {
     on_process_end = report;
+    CrashStack::prepare();
     (void)::pthread_atfork(nullptr, nullptr, &release_fatal_signals_in_child);
+  });
+}
+
+}  // namespace
+
+void catch_unhandled_signals(OnProcessEnd report) {
+  begin_reports(report);
+  for (FatalSignal& fatal : fatal_signals) {
+    if (has_default_action(fatal.number)) {
+      catch_fatal_signal(fatal);
+    }
+  }
+}
+
+void catch_fatal_signals(OnProcessEnd report) {
+  begin_reports(report);
+  static std::once_flag once;
+  std::call_once(once, [] {
     actors::call_at_end_of_guarded_threads(&await_exit_status);
     (void)::on_exit(&report_failed_exit, nullptr);  // for the threads of the user's own schedulers
     (void)std::at_quick_exit(&report_exit);

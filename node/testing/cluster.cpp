@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/testing/failure.hpp"
+#include "node/testing/simulated_clients.hpp"
 #include "node/testing/world.hpp"
 
 namespace troupe::testing {
@@ -169,8 +170,19 @@ bool Cluster::run_until(const std::function<bool()>& condition, base::WaitTime l
       repair();
     }
     world_->step(std::min(end, std::max(repair_time_, world_->now() + milliseconds{1})));
+    if (clients_) {
+      clients_->call_back();
+    }
   }
   return true;
+}
+
+std::shared_ptr<clients::Connection> Cluster::connect_client() {
+  if (!clients_) {
+    clients_ = std::make_unique<harness::SimulatedClients>(
+        *world_, [this](const auto& condition, auto limit) { (void)run_until(condition, limit); });
+  }
+  return clients_->connect();
 }
 
 base::Random& Cluster::random() {

@@ -14,9 +14,15 @@
 #include "base/random.hpp"
 #include "node/node.hpp"
 
+namespace troupe::clients {
+class Connection;
+class KitClient;
+}  // namespace troupe::clients
+
 namespace troupe::harness {
+class SimulatedClients;
 class World;
-}
+}  // namespace troupe::harness
 
 namespace troupe::testing {
 
@@ -84,16 +90,25 @@ class Cluster {
     return asked.get();
   }
 
+  /// A new troupe::Client, for batches, schedules and asks. It needs <troupe/client.hpp>. It talks to
+  /// any running node over the simulated network, and its blocking calls run the simulation.
+  template <class C = clients::KitClient>
+  [[nodiscard]] C client(const typename C::Options& options = {}) {
+    return C{connect_client(), options};
+  }
+
   /// Random numbers that follow from the seed.
   [[nodiscard]] base::Random& random();
 
  private:
   void partition(const std::vector<std::string>& some, bool is_cut);
   void repair();
+  [[nodiscard]] std::shared_ptr<clients::Connection> connect_client();
   [[noreturn]] void fail(const std::string& what) const;
 
   const std::uint64_t seed_;
   std::unique_ptr<harness::World> world_;
+  std::unique_ptr<harness::SimulatedClients> clients_;  ///< ends before the world
   /// The node with the fault of disturb(), and when that ends.
   std::string victim_;
   base::TimePoint repair_time_ = base::time_never;
