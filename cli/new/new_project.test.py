@@ -34,6 +34,7 @@ def build():
     # With -Werror, a header that the compiler cannot use has failed the build.
     for source in ("main.cpp", "actors.test.cpp"):
         assert re.search(rf"-Winvalid-pch .*cmake_pch.*/{source}", commands), commands
+        assert re.search(rf" -g .*/{source}", commands), commands
     run("ctest", "--test-dir", "build", "--output-on-failure", "--no-tests=error")
 
 

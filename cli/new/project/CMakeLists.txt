@@ -1,6 +1,12 @@
 cmake_minimum_required(VERSION 3.25)
 project(@NAME@ LANGUAGES CXX)
 
+# Debug information, for gdb and for the stack of a crash. A release keeps only the line numbers.
+if(NOT CMAKE_BUILD_TYPE)
+  set(CMAKE_BUILD_TYPE Debug)
+endif()
+add_compile_options($<$<CONFIG:Release>:-g1>)
+
 find_package(troupe @VERSION@ REQUIRED)
 
 add_executable(@NAME@ main.cpp)

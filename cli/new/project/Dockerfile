@@ -18,7 +18,8 @@ RUN apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends /packages/libtroupe-dev.deb g++ cmake make
 # Docker keeps the layers above when a source or TROUPE_BUILD changes.
 COPY . /source
-# release is optimised. demo compiles faster, and runs slower.
+# release is optimised, and keeps line numbers. demo has none, compiles faster, and runs slower.
+# Neither is stripped, so the stack of a crash names its functions.
 ARG TROUPE_BUILD=release
 # A precompiled header does not pay for a single source that is compiled once.
 RUN case "$TROUPE_BUILD" in \
