@@ -8,6 +8,7 @@
 #include "actors/jobs/run_book.hpp"
 #include "actors/observe/work_book.hpp"
 #include "actors/pool/pool_actor.hpp"
+#include "node/hosting/run_after.hpp"
 
 namespace troupe::node {
 

@@ -11,6 +11,7 @@
 #include "node/testing/cluster_simulation.hpp"
 #include "node/testing/fault_injector.hpp"
 #include "node/testing/recorder.hpp"
+#include "node/testing/simulated_clients.hpp"
 #include "node/testing/world.hpp"
 
 namespace troupe::testing {
@@ -328,6 +329,9 @@ void Cluster::step(base::TimePoint end, bool may_jump) {
     faults_->act();
     world_->step(std::min(end, faults_->next_due()), may_jump);
   }
+  if (clients_) {
+    clients_->call_back();
+  }
   if (const std::string exception = take_unexpected_exception(); !exception.empty()) {
     fail(exception);
   }
@@ -335,6 +339,14 @@ void Cluster::step(base::TimePoint end, bool may_jump) {
 
 base::WallTime Cluster::wall_now() const {
   return world_->wall_now();
+}
+
+std::shared_ptr<clients::Connection> Cluster::connect_client() {
+  if (!clients_) {
+    clients_ = std::make_unique<harness::SimulatedClients>(
+        *world_, [this](const auto& condition, auto limit) { (void)run_until(condition, limit); });
+  }
+  return clients_->connect();
 }
 
 base::Random& Cluster::random() {

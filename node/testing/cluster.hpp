@@ -16,9 +16,15 @@
 #include "base/random.hpp"
 #include "node/node.hpp"
 
+namespace troupe::clients {
+class Connection;
+class KitClient;
+}  // namespace troupe::clients
+
 namespace troupe::harness {
 class FaultInjector;
 class Recorder;
+class SimulatedClients;
 class World;
 struct HandlerRun;
 }  // namespace troupe::harness
@@ -134,6 +140,13 @@ class Cluster {
     return asked.get();
   }
 
+  /// A new troupe::Client, for batches, schedules and asks. It needs <troupe/client.hpp>. It talks to
+  /// any running node over the simulated network, and its blocking calls run the simulation.
+  template <class C = clients::KitClient>
+  [[nodiscard]] C client(const typename C::Options& options = {}) {
+    return C{connect_client(), options};
+  }
+
   /// Random numbers that follow from the seed.
   [[nodiscard]] base::Random& random();
 
@@ -148,11 +161,13 @@ class Cluster {
   void await_drain(const std::string& name);
   void await_one_cluster(const std::string& after);
   void step(base::TimePoint end, bool may_jump);
+  [[nodiscard]] std::shared_ptr<clients::Connection> connect_client();
   [[noreturn]] void fail(const std::string& what) const;
 
   const std::uint64_t seed_;
   std::unique_ptr<ClusterSimulation> simulation_;
   std::unique_ptr<harness::World> world_;
+  std::unique_ptr<harness::SimulatedClients> clients_;  ///< ends before the world
   std::unique_ptr<harness::Recorder> recorder_;
   std::unique_ptr<harness::FaultInjector> faults_;
   std::function<void(node::Node&)> prepare_;
