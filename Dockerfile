@@ -5,7 +5,7 @@ FROM $BASE AS build
 WORKDIR /troupe
 # Packages first: this layer stays as long as the list in ./bootstrap does.
 COPY bootstrap ./
-# release is optimised. demo compiles several times faster, and runs slower.
+# release is optimised. demo compiles faster, and runs slower.
 ARG TROUPE_BUILD=release
 # cpack needs dpkg-dev and file to find the shared libraries of the programs.
 RUN case "$TROUPE_BUILD" in \

@@ -44,32 +44,6 @@ class Encoder : public troupe::Actor {
   WriteFrame write_;
 };
 
-struct Submit {
-  Encode job;
-  TROUPE_MESSAGE(Submit, job)
-};
-struct GetResult {
-  using Reply = std::string;
-  static constexpr bool idempotent = true;
-  TROUPE_MESSAGE(GetResult)
-};
-
-class Studio : public troupe::Actor {
- public:
-  using Protocol = troupe::Protocol<Submit, GetResult>;
-
-  void on(const Submit& m) {
-    deliver(find<Encoder>("encoders"), m.job, {.attempts = 3, .backoff = 10s});
-  }
-  void on(const troupe::Replied<Encode>& done) { result_ = done.reply; }
-  void on(const troupe::Undelivered& failed) { result_ = failed.why; }
-  std::string on(const GetResult& /*unused*/) { return result_; }
-
- private:
-  std::string result_;
-  TROUPE_STATE(result_)
-};
-
 TEST(Encoder, EncodesAFilmAndRefusesAnEmptyOne) {
   std::vector<int> written;
   troupe::testing::TestSystem system;
@@ -100,25 +74,17 @@ TEST(Encoder, ResumesAtTheFrameThatFailed) {
 }
 
 TEST(Encoder, FinishesAFilmWhileNodesFail) {
-  troupe::testing::for_each_seed(3, [](std::uint64_t seed) {
-    std::set<int> seen;
-    const WriteFrame write = [&](int frame) {
-      if (seen.insert(frame).second) {
-        throw troupe::RetryAfter{2s};  // so that the job outlasts a fault
-      }
-    };
-    const auto prepare = [&](troupe::Node& node) {
-      node.host<Encoder>("encoders", {.workers = 2}, write);
-      node.host<Studio>("studio");
-    };
-    troupe::testing::Cluster cluster{seed, prepare};
-    const auto studio = cluster.node("n1").find<Studio>("studio");
+  troupe::testing::for_each_seed(20, [](std::uint64_t seed) {
+    std::set<int> written;
+    const WriteFrame write = [&](int frame) { written.insert(frame); };
+    troupe::testing::Cluster cluster{
+        seed, [&](troupe::Node& node) { node.host<Encoder>("encoders", {.workers = 2}, write); }};
+    const troupe::Client client = cluster.client();
 
-    ASSERT_TRUE(cluster.ask(studio, Submit{{"cats", 3}}).ok());
-    cluster.disturb();
-    cluster.run_for(3min);
-    EXPECT_EQ(cluster.ask(studio, GetResult{}).value(), "cats.mkv");
-    EXPECT_EQ(seen, (std::set{0, 1, 2}));
+    cluster.begin_faults();
+    auto batch = client.submit<Encoder>("encoders", std::vector<Encode>{{"cats", 3}});
+    EXPECT_EQ(batch.reply(0), "cats.mkv");
+    EXPECT_EQ(written, (std::set{0, 1, 2}));
   });
 }
 

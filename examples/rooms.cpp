@@ -1,6 +1,6 @@
 // A chat server with rooms and presence, over the WebSockets of Boost.Beast. Run three nodes:
 //
-//   export TROUPE_STORE=rooms.store TROUPE_SEEDS=tcp://127.0.0.1:7401,tcp://127.0.0.1:7402
+//   export TROUPE_STORE=rooms.store
 //   rooms --name n1 --listen tcp://127.0.0.1:7401 9001
 //   rooms --name n2 --listen tcp://127.0.0.1:7402 9002
 //   rooms --name n3 --listen tcp://127.0.0.1:7403 9003

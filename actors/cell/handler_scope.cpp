@@ -40,7 +40,8 @@ bool HandlerScope::examine(ActorCell& cell, const void* value) {
 
 void HandlerScope::call_on_end(const MessageType* type) {
   std::exchange(on_end_, handler_tap != nullptr ? &keep_tapping : nullptr)();
-  if (const ActorCell* const cell = ActorCell::current(); handler_tap != nullptr && cell != nullptr) {
+  if (const ActorCell* const cell = ActorCell::current();
+      handler_tap != nullptr && cell != nullptr) {
     handler_tap->on_handled(*cell, type);
   }
 }

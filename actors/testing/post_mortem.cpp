@@ -50,7 +50,8 @@ class SignalStack {
   }
   ~SignalStack() {
     stack_t present{};
-    if (!bytes_.empty() && ::sigaltstack(nullptr, &present) == 0 && present.ss_sp == bytes_.data()) {
+    if (!bytes_.empty() && ::sigaltstack(nullptr, &present) == 0 &&
+        present.ss_sp == bytes_.data()) {
       const stack_t none{.ss_sp = nullptr, .ss_flags = SS_DISABLE, .ss_size = 0};
       (void)::sigaltstack(&none, nullptr);
     }

@@ -9,9 +9,9 @@
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/scenario.hpp"
 #include "cluster-tests/harness/seeds.hpp"
-#include "node/testing/world.hpp"
 #include "node/monitoring/metrics.hpp"
 #include "node/node_core.hpp"
+#include "node/testing/world.hpp"
 #include "protocol/work_protocol.hpp"
 
 namespace troupe::all_features {
@@ -300,7 +300,7 @@ void reach_all_dates(harness::World& world, const History& history) {
   }
 }
 
-/// A node that dies before an actor's first save leaves one; see "Empty rows" in docs/state.md.
+/// A node that dies before an actor's first save leaves one.
 bool is_empty_row_of_a_death(harness::World& world, const History& history, const Event& leaflet) {
   const auto shows_a_save = [&leaflet](const Event& event) {
     return event.id == leaflet.id && event.what.starts_with("leaflet_");

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "base/bytes.hpp"
-#include "node/testing/world.hpp"
 #include "node/names/loss_watch.hpp"
+#include "node/testing/world.hpp"
 #include "store/testing/simulated_table.hpp"
 
 namespace troupe::harness {

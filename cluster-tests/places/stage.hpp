@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "node/testing/world.hpp"
 #include "cluster-tests/places/differences.hpp"
 #include "cluster-tests/places/puppet.hpp"
+#include "node/testing/world.hpp"
 
 namespace troupe::places {
 

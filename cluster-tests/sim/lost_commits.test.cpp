@@ -16,9 +16,9 @@
 #include "actors/state/replied.hpp"
 #include "cluster-tests/harness/failover.hpp"
 #include "cluster-tests/harness/seeds.hpp"
-#include "node/testing/world.hpp"
 #include "node/node.hpp"
 #include "node/node_core.hpp"
+#include "node/testing/world.hpp"
 #include "registry/member.hpp"
 
 namespace troupe::harness {

@@ -20,8 +20,8 @@
 #include "base/ids.hpp"
 #include "base/wire/message.hpp"
 #include "cluster-tests/harness/seeds.hpp"
-#include "node/testing/world.hpp"
 #include "node/node.hpp"
+#include "node/testing/world.hpp"
 #include "protocol/control_protocol.hpp"
 #include "transport/memory/memory_network.hpp"
 

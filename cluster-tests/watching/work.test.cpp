@@ -4,9 +4,9 @@
 #include <filesystem>
 #include <set>
 
-#include "node/testing/world.hpp"
 #include "cluster-tests/watching/studio.hpp"
 #include "jobs/admin/work_findings.hpp"
+#include "node/testing/world.hpp"
 #include "protocol/batch_protocol.hpp"
 #include "protocol/watch_protocol.hpp"
 

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
-
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,7 +67,8 @@ TEST(ClusterKit, NamesTheSeedAndTheHandlerAfterAnAbort) {
     Cluster cluster{seed, host_shops(outside)};
     sell_one(cluster);
   };
-  EXPECT_DEATH(testing::for_each_seed(3, test), "TROUPE_SEED=2.*running now, on n.: till/ada on Book");
+  EXPECT_DEATH(testing::for_each_seed(3, test),
+               "TROUPE_SEED=2.*running now, on n.: till/ada on Book");
 }
 
 TEST(ClusterKit, RollsOneNodeAtATimeAlsoUnderFaults) {
@@ -87,7 +87,8 @@ TEST(ClusterKit, RollsOneNodeAtATimeAlsoUnderFaults) {
     cluster.roll(version(2), [&] {
       for (int i = 0; i < 5; ++i) {
         EXPECT_TRUE(
-            cluster.ask(cluster.find<Shop>("shop", i), Sell{std::to_string(sales)}, minutes{1}).ok());
+            cluster.ask(cluster.find<Shop>("shop", i), Sell{std::to_string(sales)}, minutes{1})
+                .ok());
       }
       ++sales;
       EXPECT_EQ(versions.at("n1") + versions.at("n2") + versions.at("n3"), 3 + sales);

@@ -28,7 +28,8 @@ constexpr std::uint64_t start_odds = 16;
 void FaultInjector::disturb(const std::vector<std::string>& nodes) {
   if (!nodes.empty() && victim_.empty()) {
     const std::string& node = nodes[world_.random().below(nodes.size())];
-    begin(static_cast<Kind>(world_.random().below(static_cast<std::uint64_t>(Kind::count))), node, "");
+    begin(static_cast<Kind>(world_.random().below(static_cast<std::uint64_t>(Kind::count))), node,
+          "");
   }
 }
 
@@ -46,7 +47,8 @@ void FaultInjector::on_handler(const HandlerRun& run) {
     return;
   }
   // A rare handler is hit as soon as a frequent one. The repeat after a strike passes, or a correct
-  // job would use up its attempts. Most starts follow from a fault, and must not cause the next one.
+  // job would use up its attempts. Most starts follow from a fault, and must not cause the next
+  // one.
   Site& site = sites_[{run.kind, run.message}];
   const std::uint64_t odds = (run.message.empty() ? start_odds : handler_odds) * (1 + site.strikes);
   if (std::exchange(site.is_spared_once, false) || world_.random().below(odds) != 0) {
@@ -74,7 +76,8 @@ bool FaultInjector::has_joining_node() {
 
 base::TimePoint FaultInjector::next_due() const {
   // A node that leaves needs its time, so a repair may be overdue.
-  const base::TimePoint repair = std::max(repair_time_, world_.now() + std::chrono::milliseconds{1});
+  const base::TimePoint repair =
+      std::max(repair_time_, world_.now() + std::chrono::milliseconds{1});
   return aim_ ? std::min(repair, aim_->due) : repair;
 }
 
@@ -99,15 +102,15 @@ void FaultInjector::strike(const Aim& aim, bool has_committed) {
   const std::string& node = aim.run.node;
   const std::chrono::duration<double, std::milli> delay = aim.due - aim.ran_at;
   const std::string when =
-      has_committed ? " between the commit and the messages of " + aim.run.text()
-      : aim.due == aim.ran_at
-          ? " right after " + aim.run.text()
-          : fmt::format(" {:.1f} ms after {}", delay.count(), aim.run.text());
+      has_committed           ? " between the commit and the messages of " + aim.run.text()
+      : aim.due == aim.ran_at ? " right after " + aim.run.text()
+                              : fmt::format(" {:.1f} ms after {}", delay.count(), aim.run.text());
   // Few other faults fit into the time of one that lasts, so most end at once. The only host must
   // stay in reach, or the test's own node would be the one that gives way.
   const bool has_other_host = world_.running().size() > 2;
   if (victim_.empty() && has_other_host && world_.random().below(3) == 0) {
-    begin(static_cast<Kind>(world_.random().below(static_cast<std::uint64_t>(Kind::count))), node, when);
+    begin(static_cast<Kind>(world_.random().below(static_cast<std::uint64_t>(Kind::count))), node,
+          when);
   } else if (node != victim_) {
     recorder_.note_fault(node, "is killed and restarted" + when);
     world_.crash(node);
@@ -126,8 +129,9 @@ void FaultInjector::begin(Kind kind, const std::string& node, std::string_view w
   const std::chrono::milliseconds time{world_.random().below(fault_ms_max)};
   repair_time_ = world_.now() + time;
   constexpr std::array verbs{"killed", "frozen", "cut off", "drained"};
-  recorder_.note_fault(node, fmt::format("is {}{}, for {} ms", verbs.at(static_cast<std::size_t>(kind)),
-                                         when, time.count()));
+  recorder_.note_fault(
+      node, fmt::format("is {}{}, for {} ms", verbs.at(static_cast<std::size_t>(kind)), when,
+                        time.count()));
 }
 
 void FaultInjector::hurry_repair() {

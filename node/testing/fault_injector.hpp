@@ -17,8 +17,8 @@ namespace troupe::harness {
 /// Kills, freezes, drains and cuts off nodes of a World, as its seed decides, and repairs them.
 ///
 /// A fault at a random time mostly finds nothing under way. So an aimed one strikes a node just
-/// after it has run a handler: before the commit, between the commit and the messages, or soon after
-/// those. Not thread-safe.
+/// after it has run a handler: before the commit, between the commit and the messages, or soon
+/// after those. Not thread-safe.
 class FaultInjector {
  public:
   FaultInjector(World& world, Recorder& recorder) : world_(world), recorder_(recorder) {}

@@ -53,7 +53,8 @@ TEST(AimedFaults, RepeatWithTheSeed) {
     testing::Cluster cluster{seed, host_shops(outside)};
     cluster.begin_faults();
     for (int i = 0; i < sales_under_faults; ++i) {
-      (void)cluster.ask(cluster.find<Shop>("shop", 1), Sell{std::to_string(i)}, std::chrono::minutes{1});
+      (void)cluster.ask(cluster.find<Shop>("shop", 1), Sell{std::to_string(i)},
+                        std::chrono::minutes{1});
     }
     return outside.mailed_codes;
   };
