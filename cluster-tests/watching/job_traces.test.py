@@ -19,8 +19,8 @@ def step(message, job):
     job.client.ask("threads", "Step", fields("asked", message["mark"]))
     job.client.send("threads", "Step", fields("sent", message["mark"]))
 async def async_step(message, job):
-    await job.client.submit("threads", "Step", [{"what": "submitted", "mark": message["mark"]}])
     await job.client.ask("threads", "Step", {"what": "asked", "mark": message["mark"]})
+    await job.client.submit("threads", "Step", [{"what": "submitted", "mark": message["mark"]}])
     await job.client.send("threads", "Step", {"what": "sent", "mark": message["mark"]})
 if sys.argv[2] == "asyncio":
     asyncio.run(troupe.AsyncClient(sys.argv[1]).work("asyncio", Step=async_step))

@@ -496,7 +496,7 @@ class AsyncClient:
     async def _check_held(self, group: str) -> None:
         held = self._held[group]
         while held:
-            request, kind, actor, message, fields, expiry = held[0]
+            request, kind, actor, message, fields, expiry, _ = held[0]
             try:
                 if not request.answer.done():
                     convert = self._schemas.known_fit(actor, message, fields)
