@@ -24,9 +24,9 @@ class SimulatedClients::Process final : private clients::Simulation, private bas
         seed_(owner.world_.seed()),
         random_(owner.world_.random().split()),
         next_server_(random_.next() >> 1U),
-        network_(std::in_place, owner.world_.network(),
-                 "client-" + std::to_string(owner.processes_.size() + 1), owner.world_.clock(),
-                 random_.split(), [this] { return connection_.advance(); }),
+        network_(std::make_unique<transport::MemoryClient>(
+            owner.world_.network(), "client-" + std::to_string(owner.processes_.size() + 1),
+            owner.world_.clock(), random_.split(), [this] { return connection_.advance(); })),
         // Nodes may come later, so it always expects another one.
         connection_(std::max<std::size_t>(owner.world_.running().size(), 2), *this, *this) {}
   ~Process() override { end(); }
@@ -115,7 +115,7 @@ class SimulatedClients::Process final : private clients::Simulation, private bas
   base::TimePoint ended_at_{};
   base::WallTime wall_ended_at_{};
   std::deque<std::function<void()>> callbacks_;
-  std::optional<transport::MemoryClient> network_;
+  std::unique_ptr<transport::MemoryClient> network_;
   clients::Connection connection_;
 };
 

@@ -120,7 +120,7 @@ TEST(SimulatedClients, SubmitLargeBatchesStagesAndSchedulesAndReadStates) {
   const auto large = [](std::size_t /*index*/) { return KitTriple{1, std::string(400'000, 'x')}; };
   (void)client.submit<KitTripler>("triplers", 12, large, {.id = "first"});
   auto second = client.submit<KitTripler>("triplers", KitTriple{-1}, {.after = {"first"}});
-  EXPECT_EQ(second.poll(1min).value().reply.error().reason, "it is negative");
+  EXPECT_EQ((*second.begin()).reply.error().reason, "it is negative");
 
   (void)client.set_schedule<KitTripler>("often", "* * * * *", "triplers", KitTriple{5});
   cluster.run_for(90s);

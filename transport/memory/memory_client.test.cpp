@@ -26,7 +26,7 @@ class ClientInMemory : public ::testing::Test {
     client.connect(address);
     EXPECT_FALSE(client.take_link(base::time_never));
     run(1s);
-    return client.take_link(clock.now()).value();
+    return client.take_link(clock.now()).value_or(base::Error{});
   }
 
   base::ManualClock clock;
