@@ -18,7 +18,9 @@ ActivationSink* Activations::hold(const Key& key) {
 AnyRef Activations::ref(MessageSink& actual, ActorAddress address, RefResolver& resolver) {
   const Key key = key_of(address.node, address.actor);
   // Before the lock, because a name may drop messages, and so references, under its own.
-  const AnyRef by_name = resolver.ref_for({{}, {}, address.name});
+  ActorAddress only_name;
+  only_name.name = address.name;
+  const AnyRef by_name = resolver.ref_for(only_name);
   ActivationSink* sink = nullptr;
   {
     const base::MutexLock lock{mutex_};
