@@ -319,7 +319,11 @@ void Cluster::advance(base::Duration time) {
   const base::TimePoint end = base::later(world_->now(), time);
   while (world_->now() < end) {
     disturbed_at_ = faults_->is_calm() ? disturbed_at_ : world_->now();
-    step(end, world_->now() >= disturbed_at_ + steps_after_fault);
+    const base::TimePoint before = world_->now();
+    step(end, before >= disturbed_at_ + steps_after_fault);
+    if (world_->now() > before + seconds{1}) {
+      recorder_->note_jump();
+    }
   }
 }
 

@@ -102,6 +102,10 @@ void Recorder::note_fault(const std::string& node, std::string_view text) {
   base::log(base::LogLevel::debug, "test", "{} {}", node, text);
 }
 
+void Recorder::note_jump() {
+  ignores_nodes_until_ = world_.now() + std::chrono::seconds{1};
+}
+
 void Recorder::on_handled(const actors::ActorCell& cell, const actors::MessageType* message) {
   last_cell_ = &cell;
   last_message_ = message;
@@ -130,12 +134,16 @@ void Recorder::on_exception(const actors::ActorCell& cell, std::string_view text
 }
 
 void Recorder::on_log(base::LogLevel level, std::string_view part, std::string_view text) {
+  if (part != "program" && (level < base::LogLevel::warn || part == "transport")) {
+    return;
+  }
   if (part == "program") {
     own_log_.add(world_.now(), world_.acting_node(), text);
-  } else if (level >= base::LogLevel::warn && part != "transport") {
-    // Each fault makes the nodes warn, which must not hide a warning about the program.
-    (part == "node" ? node_log_ : warnings_)
-        .add(world_.now(), world_.acting_node(), text, actors::failure_pattern(text));
+  } else if (part != "node") {
+    warnings_.add(world_.now(), world_.acting_node(), text, actors::failure_pattern(text));
+  } else if (world_.now() >= ignores_nodes_until_) {
+    // Apart, because each fault makes the nodes warn. That must not hide a warning about the program.
+    node_log_.add(world_.now(), world_.acting_node(), text, actors::failure_pattern(text));
   }
 }
 

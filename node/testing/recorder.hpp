@@ -49,6 +49,8 @@ class Recorder final : private actors::HandlerScope::Tap, private base::LogTap {
   std::function<void(const HandlerRun&, std::string_view text)> on_crash;
 
   void note_fault(const std::string& node, std::string_view text);
+  /// The clock has jumped. What the nodes now say about their standstill explains nothing.
+  void note_jump();
   /// About one screen.
   [[nodiscard]] std::string report() const;
 
@@ -82,6 +84,7 @@ class Recorder final : private actors::HandlerScope::Tap, private base::LogTap {
   void on_log(base::LogLevel level, std::string_view part, std::string_view text) override;
 
   const World& world_;
+  base::TimePoint ignores_nodes_until_{};
   const actors::ActorCell* last_cell_ = nullptr;
   const actors::MessageType* last_message_ = nullptr;
   Section faults_{"faults", 9};
