@@ -839,6 +839,17 @@ RunBook::OpenRuns RunBook::open_runs() const {
   return open;
 }
 
+bool RunBook::repeats_a_job() const {
+  const base::TimePoint now = clock_.now();
+  const base::MutexLock lock{mutex_};
+  for (const auto& [number, run] : runs_) {
+    if (run.attempt > 1 && (!has_ended(run.report) || now < run.noted_at + confirming_time)) {
+      return true;
+    }
+  }
+  return false;
+}
+
 void RunBook::clear() {
   host_->detach();
   host_->set_access(nullptr);

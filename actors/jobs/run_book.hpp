@@ -189,6 +189,8 @@ class RunBook {
   std::map<std::string, std::uint32_t> stop_all(const std::string& why,
                                                 StopCause cause = StopCause::fault);
   [[nodiscard]] OpenRuns open_runs() const;
+  /// Whether this node's death would cost a job an attempt other than its first. For the test kit.
+  [[nodiscard]] bool repeats_a_job() const;
   /// Whether a stopped run still has a child process, or its sender is just learning of its end.
   [[nodiscard]] bool awaits_processes() const;
   /// Has the child processes of stopped runs killed now.

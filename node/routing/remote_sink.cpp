@@ -328,11 +328,12 @@ void RemoteSink::watch_askers() {
   if (watches_askers_.load() || watches_askers_.exchange(true)) {
     return;
   }
-  (void)system().timers().add(system().clock().now() + askers_interval, [self = weak_from_this()] {
+  actors::Timers& timers = system().timers();
+  timers.set_slack(timers.add(system().clock().now() + askers_interval, [self = weak_from_this()] {
     if (const std::shared_ptr<RemoteSink> sink = self.lock()) {
       sink->tell_given_up();
     }
-  });
+  }));
 }
 
 /// So that a pool of the peer drops the requests that still wait there.

@@ -61,7 +61,12 @@ void WaitingLists::tick() {
   if (!is_ticking_) {
     return;
   }
-  host_.call_after(list_tick, [this] { tick(); });
+  // That list gets no probe, and a simulation finds its times in the store.
+  if (lists_.begin()->first == WaitingList::unstarted) {
+    host_.call_lazily(list_tick, [this] { tick(); });
+  } else {
+    host_.call_after(list_tick, [this] { tick(); });
+  }
   if (++ticks_ % list_ticks_a_second == 0) {
     const std::size_t due = (lists_.size() + probe_round_seconds - 1) / probe_round_seconds;
     for (std::size_t left = std::clamp(due, probes_min, probes_max); left > 0; --left) {

@@ -42,6 +42,10 @@ class WaitingLists {
     [[nodiscard]] virtual bool counts_asleep(const std::string& /*name*/) const { return false; }
     /// discover() has found senders that wait for a receiver.
     virtual void on_discovered(bool /*has_new_slots*/) {}
+    /// See Timers::set_slack().
+    virtual void call_lazily(base::Duration delay, std::function<void()> function) {
+      call_after(delay, std::move(function));
+    }
 
    protected:
     ~Host() = default;

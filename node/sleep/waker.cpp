@@ -385,6 +385,12 @@ void Waker::call_after(base::Duration delay, std::function<void()> function) {
   }
 }
 
+void Waker::call_lazily(base::Duration delay, std::function<void()> function) {
+  if (!is_stopped_) {
+    run_lazily(system_, delay, std::move(function));
+  }
+}
+
 bool Waker::is_stored(const std::string& kind) const {
   const auto found = kinds_.find(kind);
   return found != nullptr && found->type->state != nullptr;

@@ -77,6 +77,7 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host, pri
 
   void list(Query query, std::function<void(const WaitingLists::Page&)> done) override;
   void call_after(base::Duration delay, std::function<void()> function) override;
+  void call_lazily(base::Duration delay, std::function<void()> function) override;
   [[nodiscard]] bool is_backed_up() const override { return pacer_.is_behind_by(page_size); }
   [[nodiscard]] bool has_room() const override { return pacer_.has_much_room(); }
   [[nodiscard]] bool counts_asleep(const std::string& name) const override;

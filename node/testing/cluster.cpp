@@ -26,8 +26,8 @@ constexpr base::Duration drain_time_max = seconds{60};
 constexpr base::Duration join_time_max = seconds{120};
 /// Longer than a failover and the first retries after it.
 constexpr base::Duration settling_time = seconds{30};
-/// Leases end and nodes suspect each other only while time passes in steps.
-constexpr base::Duration steps_after_fault = seconds{10};
+/// Leases end, nodes suspect each other, and actors are rebalanced only while time passes in steps.
+constexpr base::Duration steps_after_fault = seconds{30};
 constexpr std::size_t exceptions_kept_max = 100;
 
 std::vector<std::string> names_of(std::size_t nodes) {
@@ -111,6 +111,7 @@ node::Node& Cluster::own_node() {
       fail("find() and begin_faults() need the name 'test' for their node; give yours another one");
     }
     has_own_node_ = true;
+    disturbed_at_ = world_->now();
     node::Node& own = world_->start(own_node_name);
     // Or batches and topics would live here, where no fault reaches them.
     own.core().cordon(true);
@@ -140,6 +141,11 @@ bool Cluster::is_allowed(std::string_view exception) const {
 }
 
 void Cluster::note_crash(const harness::HandlerRun& run, std::string_view text) {
+  // A node that was declared down kills its actors one by one. So the asks of the others fail, and
+  // nothing that they do counts any more.
+  if (world_->is_staying(run.node) && !world_->node(run.node).is_ready()) {
+    return;
+  }
   if (!is_allowed(text) && exceptions_.size() < exceptions_kept_max &&
       exceptions_.try_emplace(std::string{text}, run.text()).second && !has_own_node_) {
     detail::warn(run.text() + " threw: " + std::string{text});

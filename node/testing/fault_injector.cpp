@@ -12,6 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "actors/cell/system_core.hpp"
+#include "actors/jobs/run_book.hpp"
+
 namespace troupe::harness {
 
 namespace {
@@ -90,7 +93,10 @@ void FaultInjector::act() {
     if (has_committed || world_.now() >= aim_->due) {
       const Aim aim = std::move(*aim_);
       aim_.reset();
-      strike(aim, has_committed);
+      // A fault costs each job of its node an attempt, and a correct job must not use them up.
+      if (!world_.node(aim.run.node).system().core().runs().repeats_a_job()) {
+        strike(aim, has_committed);
+      }
     }
   }
   if (!victim_.empty()) {

@@ -14,6 +14,7 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/cell_parts.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/message/kind_table.hpp"
@@ -109,6 +110,12 @@ void Recorder::note_jump() {
 void Recorder::on_handled(const actors::ActorCell& cell, const actors::MessageType* message) {
   last_cell_ = &cell;
   last_message_ = message;
+  // This handler may have ended what kept its actor awake, so no jump may pass the next look.
+  if (actors::ActorCell* const running = actors::ActorCell::current(); running == &cell) {
+    if (const actors::Timers::Id look = running->parts().idle_timer; look != 0) {
+      running->system().timers().set_slack(look, {});
+    }
+  }
   if (!is_users(cell)) {
     return;
   }

@@ -386,8 +386,10 @@ class SimulatedTable final : public StateTable {
 base::WallTime SimulatedDatabase::due_after(base::WallTime time) const {
   base::WallTime next = StateStore::never_due;
   for (const auto& [name, row] : rows_) {
-    if (const base::WallTime due = base::ExpiryList::time_of(row.state.due);
-        due > time && !base::WaitingList::holds(due)) {
+    const base::WallTime due = base::WaitingList::holds(row.state.due)
+                                   ? base::WaitingList::at(row.state.due).time
+                                   : base::ExpiryList::time_of(row.state.due);
+    if (due > time) {
       next = std::min(next, due);
     }
   }
