@@ -130,7 +130,9 @@ void ActorCell::rest_if_idle() {
     look_again_after(idle_time());
   } else if (is_kept_awake() && !(mine.sleeps_while_waiting && only_waits())) {
     look_again_after(std::max(idle_time(), tied_look_min));
-    system().timers().set_slack(mine.idle_timer);  // its tie ends only by some other event
+    if (tie() != Tie::work) {
+      system().timers().set_slack(mine.idle_timer);  // only a handler ends its tie
+    }
   } else {
     fall_asleep();
   }

@@ -4,6 +4,7 @@
 #include <exception>
 #include <utility>
 
+#include "actors/cell/actor_cell.hpp"
 #include "actors/testing/failure.hpp"
 #include "actors/testing/post_mortem.hpp"
 #include "actors/testing/warning.hpp"
@@ -183,21 +184,30 @@ void Cluster::begin_faults() {
   faults_->begin_aiming(own_node_name);
 }
 
-void Cluster::end_faults() {
+void Cluster::end_faults(const std::function<void()>& check) {
   faults_->end_aiming();
   faults_->hurry_repair();
   if (!run_until([this] { return faults_->is_calm(); }, drain_time_max)) {
     fail("a drained node does not end");
   }
+  const auto settle = [&] {
+    await_one_cluster("the faults");
+    run_for(settling_time);
+    if (check) {
+      check();
+    }
+  };
+  if (check) {
+    settle();
+  }
   note_fault("", "end_faults() kills and restarts each node");
-  const Recorder::Listening listening{*recorder_};
   for (const std::string& name : nodes()) {
     await_one_cluster("the faults");
+    const Recorder::Listening listening{*recorder_};
     world_->crash(name);
     world_->start(name);
   }
-  await_one_cluster("the faults");
-  run_for(settling_time);
+  settle();
 }
 
 void Cluster::roll(std::function<void(node::Node&)> prepare, const std::function<void()>& between) {
@@ -247,6 +257,10 @@ void Cluster::start(const std::string& name) {
 
 void Cluster::kill(const std::string& name) {
   (void)node(name);
+  if (actors::ActorCell::current() != nullptr) {
+    fail("a handler cannot kill a node, because all nodes run on its thread: let it set a flag, and "
+         "call kill() after run_until() has seen that");
+  }
   note_fault(name, "is killed");
   world_->crash(name);
 }

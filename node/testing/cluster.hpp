@@ -86,7 +86,10 @@ class Cluster {
   void begin_faults();
   /// Ends those faults, and kills and restarts each node once more, so that each actor has to come
   /// back from its stored state. Then runs for 30 s, in which the remaining work ends.
-  void end_faults();
+  ///
+  /// Those restarts also refresh what is stale in memory. So `check`, if given, is called twice: 30 s
+  /// after the last fault, and again at the end.
+  void end_faults(const std::function<void()>& check = {});
   /// Handlers may throw exceptions whose what() contains this text. A Refusal or RetryAfter needs no
   /// such call.
   void allow_exception(std::string text);

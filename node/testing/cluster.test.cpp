@@ -93,8 +93,10 @@ TEST(ClusterKit, RollsOneNodeAtATimeAlsoUnderFaults) {
       ++sales;
       EXPECT_EQ(versions.at("n1") + versions.at("n2") + versions.at("n3"), 3 + sales);
     });
-    cluster.end_faults();
-    EXPECT_EQ(cluster.ask(cluster.find<Till>("till", 0), Count{}).value(), 3);
+    std::vector<int> counts;
+    cluster.end_faults(
+        [&] { counts.push_back(cluster.ask(cluster.find<Till>("till", 0), Count{}).value()); });
+    EXPECT_EQ(counts, (std::vector{3, 3}));
     EXPECT_EQ(cluster.nodes(), (std::vector<std::string>{"n1", "n2", "n3"}));
   });
 }

@@ -12,8 +12,10 @@
 #include <utility>
 #include <vector>
 
+#include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/observe/work_book.hpp"
 
 namespace troupe::harness {
 
@@ -25,6 +27,8 @@ constexpr std::uint64_t aim_us_max = 12'000;
 /// One of so many runs is hit at first. Each strike makes the next one at that handler rarer.
 constexpr std::uint64_t handler_odds = 2;
 constexpr std::uint64_t start_odds = 16;
+/// A delivery that still fails so long after a strike does so for reasons of its own.
+constexpr base::Duration repeat_time_max = std::chrono::seconds{10};
 
 }  // namespace
 
@@ -49,9 +53,8 @@ void FaultInjector::on_handler(const HandlerRun& run) {
   if (!spared_ || run.node == *spared_ || run.node == victim_ || aim_ || has_joining_node()) {
     return;
   }
-  // A rare handler is hit as soon as a frequent one. The repeat after a strike passes, or a correct
-  // job would use up its attempts. Most starts follow from a fault, and must not cause the next
-  // one.
+  // A rare handler is hit as soon as a frequent one. The repeat after a strike passes, so that work
+  // goes on. Most starts follow from a fault, and must not cause the next one.
   Site& site = sites_[{run.kind, run.message}];
   const std::uint64_t odds = (run.message.empty() ? start_odds : handler_odds) * (1 + site.strikes);
   if (std::exchange(site.is_spared_once, false) || world_.random().below(odds) != 0) {
@@ -93,8 +96,8 @@ void FaultInjector::act() {
     if (has_committed || world_.now() >= aim_->due) {
       const Aim aim = std::move(*aim_);
       aim_.reset();
-      // A fault costs each job of its node an attempt, and a correct job must not use them up.
-      if (!world_.node(aim.run.node).system().core().runs().repeats_a_job()) {
+      if (!would_cost_second_attempt(aim.run.node)) {
+        struck_at_ = world_.now();
         strike(aim, has_committed);
       }
     }
@@ -102,6 +105,22 @@ void FaultInjector::act() {
   if (!victim_.empty()) {
     repair();
   }
+}
+
+/// A fault costs an attempt of each job on its node, and of each delivery to it that has a limit. A
+/// correct program must not use its attempts up.
+bool FaultInjector::would_cost_second_attempt(const std::string& node) {
+  if (world_.node(node).system().core().runs().repeats_a_job()) {
+    return true;
+  }
+  const auto repeats_a_delivery = [this](const std::string& sender) {
+    constexpr auto failing = static_cast<std::size_t>(actors::WorkState::failing);
+    return std::ranges::any_of(
+        world_.node(sender).system().core().observer().work().all_figures(),
+        [](const actors::WorkFigures& work) { return work.by_state[failing] > work.jobs[failing]; });
+  };
+  return world_.now() < struck_at_ + repeat_time_max &&
+         std::ranges::any_of(world_.running(), repeats_a_delivery);
 }
 
 void FaultInjector::strike(const Aim& aim, bool has_committed) {

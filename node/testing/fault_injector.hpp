@@ -58,6 +58,7 @@ class FaultInjector {
   };
 
   [[nodiscard]] bool has_joining_node();
+  [[nodiscard]] bool would_cost_second_attempt(const std::string& node);
   void strike(const Aim& aim, bool has_committed);
   void begin(Kind kind, const std::string& node, std::string_view when);
   void repair();
@@ -66,6 +67,7 @@ class FaultInjector {
   Recorder& recorder_;
   std::optional<std::string> spared_;
   std::optional<Aim> aim_;
+  base::TimePoint struck_at_{};
   std::map<std::pair<std::string_view, std::string_view>, Site> sites_;
   /// The node whose fault lasts, and when that ends.
   std::string victim_;

@@ -47,6 +47,51 @@ TEST(AimedFaults, LetACorrectProgramPassOnAnyNumberOfNodes) {
   });
 }
 
+struct Chore {
+  static constexpr bool idempotent = true;
+  TROUPE_MESSAGE(Chore)
+};
+
+class Helper : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Chore>;
+  actors::Task<void> on(Chore /*unused*/) { co_await delay(std::chrono::milliseconds{100}); }
+};
+
+class Foreman : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Sell, Count>;
+  std::uint64_t on(const Sell& /*unused*/) {
+    deliver(find<Till>("till", 1), Book{}, {.attempts = 3});
+    deliver(find<Helper>("helpers"), Chore{}, {.attempts = 3});
+    return 0;
+  }
+  void on(const actors::Undelivered& /*unused*/) { ++given_up_; }
+  [[nodiscard]] int on(const Count& /*unused*/) const { return given_up_; }
+
+ private:
+  int given_up_ = 0;
+  TROUPE_STATE(given_up_)
+};
+
+TEST(AimedFaults, LeaveCorrectWorkOneOfThreeAttempts) {
+  testing::for_each_seed(20, [](std::uint64_t seed) {
+    Outside outside;
+    testing::Cluster cluster{seed, [&outside](node::Node& node) {
+                               host_shops(outside)(node);
+                               node.host<Foreman>("foreman");
+                               node.host<Helper>("helpers", {.workers = 2});
+                             }};
+    const auto foreman = cluster.find<Foreman>("foreman");
+    cluster.begin_faults();
+    for (int i = 0; i < 2 * sales_under_faults; ++i) {
+      EXPECT_TRUE(cluster.ask(foreman, Sell{std::to_string(i)}, std::chrono::minutes{1}).ok());
+    }
+    cluster.end_faults();
+    EXPECT_EQ(cluster.ask(foreman, Count{}).value(), 0);
+  });
+}
+
 TEST(AimedFaults, RepeatWithTheSeed) {
   const auto codes_of = [](std::uint64_t seed) {
     Outside outside{Bug::early_effect};
