@@ -25,6 +25,8 @@ using std::chrono::seconds;
 constexpr const char* own_node_name = "test";
 constexpr base::Duration drain_time_max = seconds{60};
 constexpr base::Duration join_time_max = seconds{120};
+/// In this time, the work that a restart has interrupted begins again.
+constexpr base::Duration restart_pause = std::chrono::milliseconds{500};
 /// Longer than a failover and the first retries after it.
 constexpr base::Duration settling_time = seconds{30};
 /// Leases end, nodes suspect each other, and actors are rebalanced only while time passes in steps.
@@ -203,6 +205,8 @@ void Cluster::end_faults(const std::function<void()>& check) {
   note_fault("", "end_faults() kills and restarts each node");
   for (const std::string& name : nodes()) {
     await_one_cluster("the faults");
+    run_for(restart_pause);
+    (void)run_until([&] { return !faults_->would_cost_second_attempt(name); }, settling_time);
     const Recorder::Listening listening{*recorder_};
     world_->crash(name);
     world_->start(name);

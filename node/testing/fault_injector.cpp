@@ -12,10 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
+#include "actors/durable/attempts.hpp"
 #include "actors/jobs/run_book.hpp"
-#include "actors/observe/work_book.hpp"
 
 namespace troupe::harness {
 
@@ -29,6 +28,13 @@ constexpr std::uint64_t handler_odds = 2;
 constexpr std::uint64_t start_odds = 16;
 /// A delivery that still fails so long after a strike does so for reasons of its own.
 constexpr base::Duration repeat_time_max = std::chrono::seconds{10};
+
+/// An entry of actors::Attempts.
+struct StoredAttempts {
+  actors::RequestKey key;
+  std::uint32_t begun = 0;
+  TROUPE_MESSAGE(StoredAttempts, key, begun)
+};
 
 }  // namespace
 
@@ -50,6 +56,9 @@ void FaultInjector::end_aiming() {
 }
 
 void FaultInjector::on_handler(const HandlerRun& run) {
+  if (spared_) {
+    actors_.insert(run.actor);
+  }
   if (!spared_ || run.node == *spared_ || run.node == victim_ || aim_ || has_joining_node()) {
     return;
   }
@@ -107,20 +116,23 @@ void FaultInjector::act() {
   }
 }
 
-/// A fault costs an attempt of each job on its node, and of each delivery to it that has a limit. A
-/// correct program must not use its attempts up.
 bool FaultInjector::would_cost_second_attempt(const std::string& node) {
   if (world_.node(node).system().core().runs().repeats_a_job()) {
     return true;
   }
-  const auto repeats_a_delivery = [this](const std::string& sender) {
-    constexpr auto failing = static_cast<std::size_t>(actors::WorkState::failing);
-    return std::ranges::any_of(
-        world_.node(sender).system().core().observer().work().all_figures(),
-        [](const actors::WorkFigures& work) { return work.by_state[failing] > work.jobs[failing]; });
-  };
-  return world_.now() < struck_at_ + repeat_time_max &&
-         std::ranges::any_of(world_.running(), repeats_a_delivery);
+  if (world_.now() >= struck_at_ + repeat_time_max) {
+    return false;
+  }
+  // The receiver of a delivery with a limit stores each attempt before its handler runs.
+  const auto table = world_.states().connect();
+  return std::ranges::any_of(actors_, [&table](const std::string& actor) {
+    const auto page =
+        table->read_entries({.name = actor, .prefix = std::string{actors::Attempts::prefix}});
+    return page.ok() && std::ranges::any_of(page->state.entries, [](const auto& entry) {
+             const auto count = base::from_wire<StoredAttempts>(entry.second);
+             return count.ok() && count->begun > 1;
+           });
+  });
 }
 
 void FaultInjector::strike(const Aim& aim, bool has_committed) {

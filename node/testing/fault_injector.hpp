@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -37,6 +38,9 @@ class FaultInjector {
   [[nodiscard]] base::TimePoint next_due() const;
   /// Whether no fault lasts, and none is about to strike.
   [[nodiscard]] bool is_calm() const { return victim_.empty() && !aim_; }
+  /// A fault costs an attempt of each job on its node, and of each delivery there that has a limit.
+  /// A correct program must not use its attempts up.
+  [[nodiscard]] bool would_cost_second_attempt(const std::string& node);
   /// The fault that lasts ends as soon as it can.
   void hurry_repair();
 
@@ -58,7 +62,6 @@ class FaultInjector {
   };
 
   [[nodiscard]] bool has_joining_node();
-  [[nodiscard]] bool would_cost_second_attempt(const std::string& node);
   void strike(const Aim& aim, bool has_committed);
   void begin(Kind kind, const std::string& node, std::string_view when);
   void repair();
@@ -68,6 +71,7 @@ class FaultInjector {
   std::optional<std::string> spared_;
   std::optional<Aim> aim_;
   base::TimePoint struck_at_{};
+  std::set<std::string> actors_;  ///< that have run since the aiming began
   std::map<std::pair<std::string_view, std::string_view>, Site> sites_;
   /// The node whose fault lasts, and when that ends.
   std::string victim_;
