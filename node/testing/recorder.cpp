@@ -149,7 +149,8 @@ void Recorder::on_log(base::LogLevel level, std::string_view part, std::string_v
   } else if (part != "node") {
     warnings_.add(world_.now(), world_.acting_node(), text, actors::failure_pattern(text));
   } else if (world_.now() >= ignores_nodes_until_) {
-    // Apart, because each fault makes the nodes warn. That must not hide a warning about the program.
+    // Apart, because each fault makes the nodes warn. That must not hide a warning about the
+    // program.
     node_log_.add(world_.now(), world_.acting_node(), text, actors::failure_pattern(text));
   }
 }
