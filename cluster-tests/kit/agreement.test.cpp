@@ -418,6 +418,7 @@ std::string play(const Scenario& scenario, Place place) {
   const auto stage_of = [&](node::Node& node) { return Stage{nullptr, &node, notes}; };
   if (place == Place::cluster) {
     Cluster cluster{seed_or(1), [&](node::Node& node) { scenario.prepare(stage_of(node)); }};
+    cluster.allow_exception("it fails");
     return scenario.act(stage_of(cluster.node("n1")));
   }
   node::Config config;

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "base/clock.hpp"
+#include "registry/names/log_entry.hpp"
 #include "store/shared_log.hpp"
 
 namespace troupe::node {
@@ -151,13 +152,14 @@ TEST_F(SharedNamesTest, SyncsBeforeAnAnswerOnlyForANewLifeOrHigherEpochs) {
   EXPECT_EQ(syncs, (std::vector{1, 3, 5}));
 }
 
-/// Carries out its entries at once, and counts them.
+/// Carries out its entries at once, and counts the requests among them. Whether a start also raises
+/// the epochs depends on the clock.
 class CountingLog final : public store::Log {
  public:
   CountingLog(store::StateMachine& machine, std::atomic<int>& entries)
       : machine_(machine), entries_(entries) {}
   base::Result<void> append(base::ByteView entry) override {
-    ++entries_;
+    entries_ += base::from_wire<registry::LogEntry>(entry).value().request.number != 0 ? 1 : 0;
     machine_.apply(entry);
     return {};
   }

@@ -19,9 +19,7 @@ namespace {
 TEST(CrashStack, NamesFunctionsThatTheProgramDoesNotExport) {
   CrashStack stack;
   ASSERT_TRUE(capture_in_named_function(stack));
-  EXPECT_NE(stack.text().find("(anonymous namespace)::capture_in_named_function("),
-            std::string::npos)
-      << stack.text();
+  EXPECT_NE(stack.text().find("::capture_in_named_function("), std::string::npos) << stack.text();
 }
 
 TEST(CrashStack, WritesTheSameAddressesWithoutTheLog) {

@@ -88,7 +88,7 @@ void Watchers::take_found(const AnyRef& self, const FoundActor& found) {
     const AnyRef& given = result->lookup.given;
     if (result->end) {
       if (note(self, given, result->actor)) {
-        tell_end(self, *result->end);
+        tell_known_end(self, *result->end);
       }
     } else if (result->actor) {
       // Once more by its number, so that this node reports the loss of the other one.
@@ -142,6 +142,13 @@ void Watchers::begin(const AnyRef& self, const AnyRef& given, const AnyRef& actu
   }
 }
 
+/// The watch by number may have come too late, and its answer that there is no such actor may
+/// overtake this notice. The watcher must still see the true end (G8).
+void Watchers::tell_known_end(const AnyRef& self, const Ending& ending) {
+  watched_.find(ending.actor)->known_end = std::make_shared<const Ending>(ending);
+  tell_end(self, ending);
+}
+
 void Watchers::forget(const AnyRef& actual) {
   if (const MessageSink* const name = watched_.find(actual)->name.sink()) {
     const auto [first, end] = named_->actors.equal_range(name);
@@ -186,12 +193,13 @@ std::optional<Terminated> Watchers::take_notice(const AnyRef& self, const Ending
   if (watch == nullptr || !std::exchange(watch->has_ended, false)) {
     return std::nullopt;
   }
-  Terminated notice{watch->given.front(), ending.reason, ending.text, {}, watch->is_by_own_restart};
+  const Ending end = watch->known_end ? *watch->known_end : ending;
+  Terminated notice{watch->given.front(), end.reason, end.text, {}, watch->is_by_own_restart};
   watch->given.erase(watch->given.begin());
   if (watch->given.empty()) {
     forget(ending.actor);
   } else {
-    tell_end(self, ending);
+    tell_known_end(self, end);
   }
   return notice;
 }

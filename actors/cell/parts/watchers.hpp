@@ -60,6 +60,7 @@ class Watchers {
     AnyRef name{};  ///< if one of them has it
     bool has_ended = false;
     bool is_by_own_restart = false;
+    std::shared_ptr<const Ending> known_end{};  ///< see tell_known_end()
   };
   /// Only for a watcher of named actors.
   struct Named {
@@ -76,6 +77,7 @@ class Watchers {
   void watch_name(const AnyRef& self, const AnyRef& given, const AnyRef& name);
   [[nodiscard]] bool note(const AnyRef& self, const AnyRef& given, const AnyRef& actual);
   void begin(const AnyRef& self, const AnyRef& given, const AnyRef& actual);
+  void tell_known_end(const AnyRef& self, const Ending& ending);
   void forget(const AnyRef& actual);
 
   detail::ByActor<Nothing> watchers_;
