@@ -154,6 +154,20 @@ bool Deliveries::describe_wait(SenderWait& wait) const {
   return true;
 }
 
+bool Deliveries::is_stalled() const {
+  // An attempt fails only after attempt_time. Even an overloaded node answers well before this.
+  constexpr base::Duration answer_time_max = std::chrono::seconds{2};
+  return std::ranges::any_of(queues_, [&, now = context_.owner.clock().now()](const auto& each) {
+    const Queue& queue = each.second;
+    if (queue.messages.empty()) {
+      return false;
+    }
+    const Message& first = queue.messages.front();
+    return first.item->entry.retry.failures > 0 ||
+           (queue.sent > 0 && !first.is_answered && now - first.sent_at > answer_time_max);
+  });
+}
+
 bool Deliveries::may_send_next(const Queue& queue) {
   return !queue.is_held && !queue.has_failed && !queue.is_in_backoff && !queue.reads_next &&
          queue.sent < std::min(queue.window, queue.messages.size()) &&

@@ -53,6 +53,8 @@ class Deliveries {
   [[nodiscard]] std::size_t size() const { return size_; }
   /// Whether nothing is on its way, not even the end of a message to the store.
   [[nodiscard]] bool is_idle() const { return queues_.empty(); }
+  /// Whether a message has failed and is tried again, or has had no answer for long.
+  [[nodiscard]] bool is_stalled() const;
   [[nodiscard]] bool is_full() const { return size_ >= messages_max; }
   /// Whether this actor takes an UrgentDelivery of a sender whose outbox has this size.
   [[nodiscard]] bool yields_to(std::uint64_t outbox) const;

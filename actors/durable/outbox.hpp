@@ -111,6 +111,8 @@ class Outbox final : public WorkTable {
   [[nodiscard]] std::size_t running_jobs() const { return jobs_ ? jobs_->running() : 0; }
   /// See Deliveries::yields_to().
   [[nodiscard]] bool yields_to(std::uint64_t outbox) const { return deliveries_.yields_to(outbox); }
+  /// See Deliveries::is_stalled().
+  [[nodiscard]] bool has_stalled_delivery() const { return deliveries_.is_stalled(); }
   /// See Jobs::has_run_here().
   [[nodiscard]] bool has_run_here() const { return jobs_ && jobs_->has_run_here(); }
 

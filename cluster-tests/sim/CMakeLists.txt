@@ -15,7 +15,7 @@ troupe_tests(sim-tests
 troupe_tests(lifecycle-tests
   SOURCES draining.test.cpp lifecycle.test.cpp operating.test.cpp waking.test.cpp capacity.test.cpp
           bad_callers.test.cpp sessions.test.cpp stops.test.cpp subscribers.test.cpp
-          failing_nodes.test.cpp shares.test.cpp last_mail.test.cpp
+          failing_nodes.test.cpp shares.test.cpp last_mail.test.cpp lasting_work.test.cpp
   LINKS cluster_harness)
 troupe_tests(durable-tests SOURCES durable_work.test.cpp steered_jobs.test.cpp batches.test.cpp
   backlog.test.cpp bad_jobs.test.cpp history.test.cpp planned_work.test.cpp

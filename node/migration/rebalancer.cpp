@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/cell_parts.hpp"
+#include "actors/durable/outbox.hpp"
 #include "base/backoff.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
@@ -49,10 +51,37 @@ std::string_view remedy_for(actors::Tie tie) {
       return "use remind() instead of a timer, or declare `static constexpr bool restores_on_start "
              "= true;` in a class whose on_start() sets its timers and subscriptions again";
     case actors::Tie::memory: return "give its class TROUPE_STATE, maybe an empty one";
+    case actors::Tie::work:
+      return "`troupe why NAME` says what it waits for; to move such actors now, use `troupe "
+             "rebalance --pinned`";
     default:
       return "such actors move only when they end, when their node is drained, or with `troupe "
              "rebalance --pinned`";
   }
+}
+
+/// What an actor says when its slot is surveyed.
+struct SurveyAnswer {
+  actors::Tie tie = actors::Tie::none;
+  bool has_stalled_delivery = false;
+};
+
+SurveyAnswer answer_of(actors::ActorCell& cell) {
+  const actors::Tie tie = cell.tie();
+  const actors::WorkTables* const tables =
+      tie == actors::Tie::work ? cell.parts().stored->keeper().used_tables() : nullptr;
+  const auto* const outbox = tables != nullptr ? tables->find<actors::Outbox>() : nullptr;
+  return {tie, outbox != nullptr && outbox->has_stalled_delivery()};
+}
+
+std::string pin_text(const std::string& name, const SurveyAnswer& answer) {
+  return fmt::format("'{}' {}", name,
+                     answer.has_stalled_delivery ? "has a delivery that waits for its receiver"
+                                                 : actors::to_string(answer.tie));
+}
+
+bool forbids_attempt(const Rebalancer::Pins& pins) {
+  return !pins.first.empty() && pins.tie != actors::Tie::work;
 }
 
 /// Topics and the like serve all others, so they move only with their whole node.
@@ -204,25 +233,33 @@ void Rebalancer::end_move(const std::string& slot, base::Duration pause) {
   }
 }
 
-/// Work pins no actor, because it comes to an end.
 void Rebalancer::survey(const std::string& slot, std::function<void(const Pins&)> done) {
+  // After the backoff, the LoadBalancer may try that slot again.
+  const auto retry = backoffs_.find(slot);
+  const bool rests = retry != backoffs_.end() && system_.clock().now() < retry->second.until;
   // An actor that does not run yet drops the call, and has no tie.
-  using Ties = std::map<std::string, std::optional<actors::Tie>>;
-  const auto ties = collected<Ties>([&loop = loop_, done = std::move(done)](const Ties& all) {
-    Pins pins{all.size(), {}};
-    for (const auto& [name, answer] : all) {
-      const actors::Tie tie = answer.value_or(actors::Tie::none);
-      pins.running += answer ? 1 : 0;
-      if (pins.first.empty() && tie != actors::Tie::none && tie != actors::Tie::work) {
-        pins.first = "'" + name + "' " + std::string{actors::to_string(tie)};
-        pins.tie = tie;
-      }
-    }
-    loop.post([done, pins] { done(pins); });
-  });
+  using Answers = std::map<std::string, std::optional<SurveyAnswer>>;
+  const auto answers = collected<Answers>(
+      [&loop = loop_, done = std::move(done),
+       lasting = rests ? retry->second.lasting : std::string{}](const Answers& all) {
+        Pins pins{all.size(), {}};
+        for (const auto& [name, given] : all) {
+          const SurveyAnswer answer = given.value_or(SurveyAnswer{});
+          pins.running += given ? 1 : 0;
+          // Most work soon ends by itself. And no work may hide a pin that forbids the attempt.
+          if (answer.tie == actors::Tie::work
+                  ? pins.first.empty() && (answer.has_stalled_delivery || name == lasting)
+                  : answer.tie != actors::Tie::none && !forbids_attempt(pins)) {
+            pins.first = pin_text(name, answer);
+            pins.tie = answer.tie;
+          }
+        }
+        loop.post([done, pins] { done(pins); });
+      });
   for (const auto& [name, actor] : catalog_.actors_in(slot)) {
-    (void)system_.call(system_.ref_of(actor),
-                       [ties, &tie = (*ties)[name]] { tie = actors::ActorCell::current()->tie(); });
+    (void)system_.call(system_.ref_of(actor), [answers, &answer = (*answers)[name]] {
+      answer = answer_of(*actors::ActorCell::current());
+    });
   }
 }
 
@@ -319,14 +356,21 @@ void Rebalancer::begin(const Move& move, const Pins& pins) {
   if (!is_current(move)) {
     return;
   }
-  pinned_.erase(move.slot);
+  // Lasting work stays on report during the attempt, or the condition would come and go.
+  if (!pins.first.empty()) {
+    pinned_[move.slot] = pins;
+  } else if (const auto retry = backoffs_.find(move.slot);
+             retry == backoffs_.end() || retry->second.lasting.empty()) {
+    pinned_.erase(move.slot);
+  }
   if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
     end_move(move.slot, after_pinned);  // it ends without us
   } else if (move.is_unpinned) {
+    pinned_.erase(move.slot);
     drain(move);  // also without a pin: an actor at work does not show its timers
   } else if (move.is_failing && pins.running > 0) {
     give_up(move);  // an actor has started since FailingSlots has looked
-  } else if (pins.first.empty()) {
+  } else if (!forbids_attempt(pins)) {
     // A start that throws uses up its restarts first, and no working actor waits meanwhile.
     if (!move.is_failing) {
       run_after(system_, move_time_max, [this, move] { give_up(move); });
@@ -334,7 +378,6 @@ void Rebalancer::begin(const Move& move, const Pins& pins) {
     catalog_.begin_move(move.slot, move.relief);
   } else {
     base::log(base::LogLevel::debug, "node", "'{}' stays here: {}", move.slot, pins.first);
-    pinned_[move.slot] = pins;
     give_up(move);
   }
 }
@@ -364,11 +407,30 @@ void Rebalancer::give_up(const Move& move) {
   end_move(move.slot, after_pinned);
   Retry& retry = backoffs_[move.slot];
   retry.until = system_.clock().now() + move_backoff.exact_delay(++retry.failures);
+  note_unfinished(move.slot, retry);
   catalog_.cancel_move(move.slot);
   if (const registry::Record* record = claims_.cluster().find(move.slot)) {
     locator_.follow(*record);
   }
   trees_.reconcile_soon();
+}
+
+/// The attempt to move this slot has failed. One such failure may be chance.
+void Rebalancer::note_unfinished(const std::string& slot, Retry& retry) {
+  std::map<std::string, base::ActorId> unfinished;
+  if (catalog_.find_slot(slot)->state == Catalog::Slot::State::moving) {
+    unfinished = catalog_.actors_in(slot);
+  }
+  const auto lasting = std::ranges::find_if(unfinished, [&](const auto& each) {
+    const auto before = retry.unfinished.find(each.first);
+    return before != retry.unfinished.end() && before->second == each.second;
+  });
+  retry.lasting = lasting != unfinished.end() ? lasting->first : std::string{};
+  retry.unfinished = std::move(unfinished);
+  if (!retry.lasting.empty()) {
+    constexpr actors::Tie work = actors::Tie::work;
+    pinned_.try_emplace(slot, Pins{.first = pin_text(retry.lasting, {work}), .tie = work});
+  }
 }
 
 void Rebalancer::on_changed(const registry::Record& record) {

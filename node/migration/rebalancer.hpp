@@ -28,6 +28,8 @@ namespace troupe::node {
 ///
 /// Balance is worth neither a loss nor a long wait. So a slot stays if an actor is pinned or takes
 /// too long, and is tried again after a backoff. Slots move in batches, which share their commits.
+/// Work that shows no end, such as a delivery whose receiver is down, is reported as a pin. But it
+/// may end at any time, so it prevents no attempt to move.
 ///
 /// The LoadBalancer also sends busy slots to a node with less load, the *relief*. Such a slot is a
 /// *guest* there. It stays while it is busy, or the steps above would send it straight back. A slot
@@ -104,6 +106,8 @@ class Rebalancer {
   struct Retry {
     base::TimePoint until{};
     std::uint32_t failures = 0;
+    std::map<std::string, base::ActorId> unfinished;  ///< the actors that the last attempt has left
+    std::string lasting;  ///< one of them that the attempt before has left too
   };
   struct Plan;
 
@@ -116,6 +120,7 @@ class Rebalancer {
   void begin(const Move& move, const Pins& pins);
   void drain(const Move& move);
   void give_up(const Move& move);
+  void note_unfinished(const std::string& slot, Retry& retry);
   [[nodiscard]] bool is_current(const Move& move) const {
     const auto found = moves_.find(move.slot);
     return found != moves_.end() && found->second.number == move.number;

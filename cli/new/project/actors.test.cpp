@@ -3,6 +3,7 @@
 #include "actors.hpp"
 
 #include <iostream>
+#include <sstream>
 #include <troupe/cluster_testing.hpp>
 
 #include "host_actors.hpp"
@@ -12,10 +13,19 @@ using namespace std::chrono_literals;
 template <class Reply, class Wanted>
 void expect(const troupe::AskResult<Reply>& got, const Wanted& wanted,
             int line = __builtin_LINE()) {
-  if (!got.ok() || got.value() != wanted) {
-    throw troupe::testing::Failure{"line " + std::to_string(line) + ": " +
-                                   (got.ok() ? "the reply is wrong" : got.error().text())};
+  if (got.ok() && got.value() == wanted) {
+    return;
   }
+  std::ostringstream text;
+  text << "line " << line << ": ";
+  if (!got.ok()) {
+    text << got.error().text();
+  } else if constexpr (requires { text << got.value() << wanted; }) {
+    text << "the reply is " << got.value() << ", not " << wanted;
+  } else {
+    text << "the reply is wrong";
+  }
+  throw troupe::testing::Failure{text.str()};
 }
 
 void cart_keeps_each_item_once(std::uint64_t seed) {
