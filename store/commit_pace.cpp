@@ -19,13 +19,17 @@ constexpr base::Duration commit_time_longest = std::chrono::seconds{1};
 
 }  // namespace
 
-void CommitPace::note(std::size_t requests, base::Duration time, base::TimePoint now) {
+void CommitPace::note(std::size_t requests, base::Duration time, base::TimePoint now,
+                      base::Duration distance) {
   commit_time_ = std::min(time, std::exchange(last_time_, time));
   // A distant database takes long for one request, and no longer for many.
   if (requests < telling_requests_min || least_time_ > base::Duration{}) {
     least_time_ = least_time_ > base::Duration{} ? std::min(least_time_, time) : time;
   }
-  const base::Duration work = requests < telling_requests_min ? time : time - least_time_;
+  // A node that starts under load may have no small commit for long, and would shed asks.
+  const base::Duration least =
+      least_time_ > base::Duration{} ? least_time_ : std::min(distance, time);
+  const base::Duration work = requests < telling_requests_min ? time : time - least;
   const base::Duration share =
       std::max(work / static_cast<std::int64_t>(requests), base::Duration{1});
   const base::Duration earlier = std::exchange(last_share_, share);

@@ -41,6 +41,15 @@ TEST_F(CommitPaceTest, TakesDistanceForNoSlowness) {
   EXPECT_EQ(pace.time_a_request(), 20ms);
 }
 
+TEST_F(CommitPaceTest, TakesAKnownDistanceForNoSlownessBeforeAnySmallCommit) {
+  pace.note(36, 102ms, now, 100ms);
+  pace.note(8, 99ms, now, 100ms);
+  EXPECT_EQ(pace.time_a_request(), 0s);
+  pace.note(10, 300ms, now, 100ms);
+  pace.note(10, 300ms, now, 100ms);
+  EXPECT_EQ(pace.time_a_request(), 20ms);
+}
+
 TEST_F(CommitPaceTest, SizesBatchesByTimeAndRecovers) {
   commit(200, 2s);
   EXPECT_EQ(pace.time_a_request(), 10ms);

@@ -44,6 +44,10 @@ class CommitPipeline {
   [[nodiscard]] base::TimePoint receive_at() const;
   /// When requests may leave that have had to wait. time_never: none have.
   [[nodiscard]] base::TimePoint send_at() const { return send_at_; }
+  /// 0 until measure() has seen one.
+  [[nodiscard]] base::Duration round_trip() const {
+    return pings_ > 0 ? round_trip_ : base::Duration{};
+  }
   /// Of the requests that are under way.
   [[nodiscard]] std::size_t size() const;
 
