@@ -77,10 +77,10 @@ def check(stack):
     feeder.feeds_on()
 
     killed.process.kill()
+    for daemon in (feeder, drained):
+        daemon.says(r"killed#\d+ is down")  # before that, `events` waits for it in vain
     until(lambda: "killed" in feeder.troupe("events"))
     feeder.feeds_on()
-    for daemon in (feeder, drained):
-        daemon.says(r"killed#\d+ is down")
     last = Daemon(stack, folder, "last", feeder)
     last.troupe("wait", "--for", "nodes=3")
     feeder.troupe("node", "drain", "drained")
