@@ -1,5 +1,6 @@
 """The five ways differ as the tables of docs/clients.md say: in no other case, and in each row."""
 
+import os
 import re
 import unittest
 
@@ -11,6 +12,8 @@ from stalls import Unanswered, run_despite_stalls
 from values import VALUES
 
 ALIKE = {way: {"works"} for way in ("command line", "HTTP", "Python", "asyncio", "C++")}
+# The manual's "an integer" is for msgpack-cxx before version 7, as on Debian 12.
+KEEPS_WHOLE_FLOATS = int(os.environ.get("TROUPE_MSGPACK_MAJOR", "4")) >= 7
 
 
 def rows_of_manual():
@@ -52,6 +55,8 @@ class Differences(StoreTest):
         cases = VALUES + SCENARIOS
         self.assertEqual({case.row for case in cases if case.row}, set(rows))
         self.assertNotIn(ALIKE, rows.values())
+        if KEEPS_WHOLE_FLOATS:
+            rows["get `2.0` in the reply of a C++ actor"] = ALIKE
         unseen = {(row, way, each) for row in rows for way in rows[row] for each in rows[row][way]}
         stage = Stage(self)
         faults, unanswered = [], []
