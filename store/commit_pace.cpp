@@ -23,8 +23,13 @@ void CommitPace::note(std::size_t requests, base::Duration time, base::TimePoint
                       base::Duration distance) {
   commit_time_ = std::min(time, std::exchange(last_time_, time));
   // A distant database takes long for one request, and no longer for many.
-  if (requests < telling_requests_min || least_time_ > base::Duration{}) {
-    least_time_ = least_time_ > base::Duration{} ? std::min(least_time_, time) : time;
+  if (least_time_ > base::Duration{}) {
+    least_time_ = std::min(least_time_, time);
+  } else if (requests < telling_requests_min &&
+             // One stall must not hide an overload, under which no commit is small any more.
+             (std::exchange(has_seen_small_commit_, true) ||
+              time <= distance + commit_time_wanted)) {
+    least_time_ = time;
   }
   // A node that starts under load may have no small commit for long, and would shed asks.
   const base::Duration least =

@@ -26,8 +26,6 @@ class CommitPace {
   [[nodiscard]] std::size_t batch_size() const { return batch_size_; }
   /// 0 unless a recent commit was slow.
   [[nodiscard]] base::Duration time_a_request() const { return time_a_request_; }
-  /// Of any commit. 0 until one was small.
-  [[nodiscard]] base::Duration least_time() const { return least_time_; }
   /// The shorter one of the last two.
   [[nodiscard]] base::Duration commit_time() const { return commit_time_; }
 
@@ -39,7 +37,8 @@ class CommitPace {
   base::TimePoint slow_at_{};
   base::Duration last_time_{};
   base::Duration commit_time_{};
-  base::Duration least_time_{};
+  base::Duration least_time_{};  ///< of any commit; 0 until one was small
+  bool has_seen_small_commit_ = false;
   std::size_t batch_size_ = batch_max;
   std::size_t successes_ = 0;  ///< since batch_size_ has changed
   base::Duration cut_from_{};  ///< the time of the last commit, if it made the batches smaller

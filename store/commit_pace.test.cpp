@@ -50,6 +50,16 @@ TEST_F(CommitPaceTest, TakesAKnownDistanceForNoSlownessBeforeAnySmallCommit) {
   EXPECT_EQ(pace.time_a_request(), 20ms);
 }
 
+TEST_F(CommitPaceTest, TakesOneSlowSmallCommitForNoDistance) {
+  commit(1, 1300ms);
+  commit(100, 700ms);
+  commit(100, 700ms);
+  EXPECT_EQ(pace.time_a_request(), 7ms);
+  commit(1, 700ms);
+  commit(100, 700ms);
+  EXPECT_EQ(pace.time_a_request(), 1ns) << "two show it";
+}
+
 TEST_F(CommitPaceTest, SizesBatchesByTimeAndRecovers) {
   commit(200, 2s);
   EXPECT_EQ(pace.time_a_request(), 10ms);

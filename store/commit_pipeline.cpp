@@ -26,8 +26,8 @@ void CommitPipeline::measure() {
 }
 
 bool CommitPipeline::fits(const CommitRequests& requests) const {
-  if (pings_ < pings_wanted || round_trip_ < round_trip_min || !requests.queries.empty() ||
-      requests.size() > requests_max) {
+  if (pings_ < pings_wanted || round_trip_ < round_trip_min || !table_.can_overlap() ||
+      !requests.queries.empty() || requests.size() > requests_max) {
     return false;
   }
   std::size_t bytes = 0;

@@ -16,10 +16,11 @@ using namespace std::chrono_literals;
 class DistantTable final : public StateTable {
  public:
   DistantTable(std::unique_ptr<StateTable> table, base::ManualClock& clock,
-               const base::Duration& round_trip)
-      : table_(std::move(table)), clock_(clock), round_trip_(round_trip) {}
+               const base::Duration& round_trip, const bool& has_pooler)
+      : table_(std::move(table)), clock_(clock), round_trip_(round_trip), has_pooler_(has_pooler) {}
 
   bool ping() override { return answer({})().ok(); }
+  [[nodiscard]] bool can_overlap() const override { return !has_pooler_; }
   Finish begin_open(std::span<Open> batch) override { return answer(table_->open(batch)); }
   Finish begin_save(std::span<Save> batch) override { return answer(table_->save(batch)); }
   base::Result<void> open(std::span<Open> batch) override { return alone(begin_open(batch)); }
@@ -35,6 +36,7 @@ class DistantTable final : public StateTable {
 
  private:
   Finish answer(const base::Result<void>& result) {
+    EXPECT_FALSE(has_pooler_ && open_ > 0);
     ++open_;
     return [this, result, at = clock_.now() + round_trip_] {
       clock_.set(std::max(clock_.now(), at));
@@ -50,6 +52,7 @@ class DistantTable final : public StateTable {
   std::unique_ptr<StateTable> table_;
   base::ManualClock& clock_;
   const base::Duration& round_trip_;
+  const bool& has_pooler_;
   int open_ = 0;
 };
 
@@ -87,14 +90,16 @@ class CommitPipelineTest : public ::testing::Test {
 
   base::ManualClock clock;
   base::Duration round_trip = 100ms;
+  bool has_pooler = false;
   testing::SimulatedDatabase database{base::Random{1}};
   bool is_woken = false;
   std::map<std::string, std::uint64_t> versions;
   std::map<std::string, std::uint64_t> answered;
   base::Duration longest{};
   GroupCommit reader{database.connect(), clock, base::Random{1}, [] {}};
-  GroupCommit store{std::make_unique<DistantTable>(database.connect(), clock, round_trip), clock,
-                    base::Random{1}, [this] { is_woken = true; }, &reader};
+  GroupCommit store{
+      std::make_unique<DistantTable>(database.connect(), clock, round_trip, has_pooler), clock,
+      base::Random{1}, [this] { is_woken = true; }, &reader};
 };
 
 TEST_F(CommitPipelineTest, AnswersWithinLittleMoreThanARoundTripBesideOthers) {
@@ -109,6 +114,18 @@ TEST_F(CommitPipelineTest, AnswersWithinLittleMoreThanARoundTripBesideOthers) {
   run_for(1s);
   EXPECT_EQ(answered.size(), 80U);
   EXPECT_LT(longest, 140ms);
+}
+
+TEST_F(CommitPipelineTest, SendsOneBatchAtATimeThroughAPooler) {
+  has_pooler = true;
+  measure();
+  for (int i = 0; i < 20; ++i) {
+    open(std::to_string(i));
+    run_for(30ms);
+    save(std::to_string(i));
+  }
+  run_for(1s);
+  EXPECT_EQ(answered.size(), 20U);
 }
 
 TEST_F(CommitPipelineTest, DelaysNoAnswerOnceTheDatabaseIsNear) {

@@ -457,13 +457,6 @@ void GroupCommit::note_commit(base::TimePoint began) {
   slow_until_ = slow_commits_ >= slow_commits_min ? now + slow_commit_kept : base::TimePoint{};
 }
 
-/// A ping shows it best. Without one, a small commit of either kind does.
-base::Duration GroupCommit::distance() const {
-  const base::Duration pinged = pipeline_.round_trip();
-  return pinged > base::Duration{} ? pinged
-                                   : std::max(opens_pace_.least_time(), saves_pace_.least_time());
-}
-
 void GroupCommit::note_pace(const Requests& left) {
   commit_time_.store(saves_pace_.commit_time(), std::memory_order_relaxed);
   base::MutexLock lock(mutex_);
@@ -635,7 +628,7 @@ Result<void> GroupCommit::receive(Requests& requests) {
   }
   if (const std::size_t saves = batch->requests.saves.size(); saves > 0) {
     note_commit(batch->sent_at);
-    saves_pace_.note(saves, clock_.now() - batch->sent_at, clock_.now(), distance());
+    saves_pace_.note(saves, clock_.now() - batch->sent_at, clock_.now(), pipeline_.round_trip());
     confirm_saves(batch->requests, saves);
   } else {
     confirm_opens(batch->requests, batch->requests.opens.size(), batch->sent_at);
@@ -708,7 +701,7 @@ Result<void> GroupCommit::save_all(Requests& requests) {
     if (result) {
       note_commit(began);
       const base::TimePoint now = clock_.now();
-      saves_pace_.note(count + bytes / bytes_like_a_request, now - began, now, distance());
+      saves_pace_.note(count + bytes / bytes_like_a_request, now - began, now, pipeline_.round_trip());
       saved += count;
     } else {
       std::ranges::for_each(left, [](StateTable::Save& each) { each.ahead.clear(); });
@@ -787,7 +780,7 @@ Result<void> GroupCommit::open_some(Requests& requests) {
 /// Takes the first opens, which have their answers.
 void GroupCommit::confirm_opens(Requests& requests, std::size_t count, base::TimePoint began) {
   const base::TimePoint now = clock_.now();
-  opens_pace_.note(count, now - began, now, distance());
+  opens_pace_.note(count, now - began, now, pipeline_.round_trip());
   for (const StateTable::Open& each : std::span{requests.opens}.first(count)) {
     damages_->note(each.name, each.damage);
     refused_.note_opened(each);

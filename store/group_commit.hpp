@@ -135,7 +135,6 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   void confirm_opens(Requests& requests, std::size_t count, base::TimePoint began);
   void note_commit(base::TimePoint began);
   void note_pace(const Requests& left);
-  [[nodiscard]] base::Duration distance() const;
   void update_backlog() TROUPE_REQUIRES(mutex_);
 
   const std::unique_ptr<StateTable> table_;

@@ -163,8 +163,10 @@ class StateTable {
     return base::MarkPage{};
   }
 
-  /// A round trip without work. False if it fails, or if the next two functions gain nothing.
+  /// A round trip without work. False if it fails, or if the table is in this process.
   virtual bool ping() { return false; }
+  /// Whether begin_open() and begin_save() may be called while a batch is under way.
+  [[nodiscard]] virtual bool can_overlap() const { return true; }
   /// Waits for the answer. Call these in the order of their batches, and before any other function
   /// that asks the database. If one fails, drop the later ones.
   using Finish = std::function<base::Result<void>()>;
