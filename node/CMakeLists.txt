@@ -18,7 +18,8 @@ troupe_module(node
     hosting/root_retries.hpp hosting/start_order.hpp hosting/stop_order.hpp
     loop/cluster_loop.hpp loop/cluster_thread.hpp
     migration/child_work.hpp migration/drain_pacer.hpp migration/drainer.hpp migration/handover.hpp
-    migration/load_balancer.hpp migration/rebalancer.hpp migration/relief_plan.hpp
+    migration/load_balancer.hpp migration/pinned_slots.hpp
+    migration/rebalancer.hpp migration/relief_plan.hpp
     migration/failing_slots.hpp migration/silent_peers.hpp
     monitoring/busy_sampler.hpp monitoring/crash_watch.hpp monitoring/job_watch.hpp
     monitoring/load_book.hpp
@@ -68,7 +69,8 @@ troupe_module(node
     hosting/root_retries.cpp hosting/start_order.cpp hosting/stop_order.cpp
     loop/cluster_loop.cpp loop/cluster_thread.cpp
     migration/child_work.cpp migration/drain_pacer.cpp migration/drainer.cpp migration/handover.cpp
-    migration/load_balancer.cpp migration/rebalancer.cpp migration/relief_plan.cpp
+    migration/load_balancer.cpp migration/pinned_slots.cpp
+    migration/rebalancer.cpp migration/relief_plan.cpp
     migration/failing_slots.cpp migration/drain_phase.cpp migration/last_mail.cpp
     migration/mail_pass.cpp migration/mail_rule.cpp migration/slot_keeper.cpp
     monitoring/busy_sampler.cpp monitoring/job_watch.cpp monitoring/load_book.cpp
@@ -104,7 +106,8 @@ troupe_module(node
     control/conditions.test.cpp control/overload.test.cpp control/why.test.cpp
     hosting/hosted_kinds.test.cpp
     loop/cluster_thread.test.cpp
-    migration/failing_slots.test.cpp migration/relief_plan.test.cpp
+    migration/failing_slots.test.cpp migration/pinned_slots.test.cpp
+    migration/rebalancer.test.cpp migration/relief_plan.test.cpp
     migration/drain_phase.test.cpp migration/mail_rule.test.cpp
     monitoring/metrics.test.cpp monitoring/otlp_settings.test.cpp monitoring/otlp_verdict.test.cpp
     monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp monitoring/crash_watch.test.cpp

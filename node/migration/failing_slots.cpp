@@ -64,7 +64,7 @@ void FailingSlots::decide(const registry::Record& record, Slot& slot) {
     slot.fate = Fate::has_no_other_host;
     return;
   }
-  const auto on_surveyed = [this, name = record.name, to = *host](const Rebalancer::Pins& pins) {
+  const auto on_surveyed = [this, name = record.name, to = *host](const Pins& pins) {
     Slot& surveyed = slots_[name];
     // Actors that work here might not start there, as in an outage of all nodes. Those that are
     // still starting do not count, because a busy slot always has some.

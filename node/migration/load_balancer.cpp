@@ -32,7 +32,7 @@ struct LoadBalancer::Round {
   std::function<void(std::vector<control::MoveRow>)> done;  ///< empty once it has ended
   NodeLoad own{};
   std::vector<NodeLoad> others{};
-  std::vector<std::pair<SlotLoad, Rebalancer::Pins>> surveyed{};
+  std::vector<std::pair<SlotLoad, Pins>> surveyed{};
   std::size_t awaited = 0;  ///< first other nodes, then slots
 };
 
@@ -145,7 +145,7 @@ void LoadBalancer::survey(const std::shared_ptr<Round>& round) {
   }
   round->awaited = slots.size();
   for (const SlotLoad& slot : slots) {
-    rebalancer_.survey(slot.slot, [this, round, slot](const Rebalancer::Pins& pins) {
+    rebalancer_.survey(slot.slot, [this, round, slot](const Pins& pins) {
       round->surveyed.emplace_back(slot, pins);
       if (--round->awaited == 0) {
         end_round(*round);
@@ -162,11 +162,11 @@ void LoadBalancer::end_round(Round& round) {
   }
   std::vector<SlotLoad> all;
   std::vector<SlotLoad> free;
-  std::map<std::string, Rebalancer::Pins> pins_of;
+  std::map<std::string, Pins> pins_of;
   for (const auto& [slot, pins] : round.surveyed) {
     pins_of[slot.slot] = pins;
     all.push_back(slot);
-    if (pins.first.empty()) {
+    if (pins.may_move()) {
       free.push_back(slot);
     }
   }
@@ -193,10 +193,10 @@ void LoadBalancer::end_round(Round& round) {
     row.actors += static_cast<std::uint32_t>(pins_of.at(relief.slot.slot).actors);
   }
   for (const Relief& relief : plan_relief(round.own, std::move(all), round.others)) {
-    if (const std::string& pin = pins_of.at(relief.slot.slot).first; !pin.empty()) {
+    if (const Pins& pins = pins_of.at(relief.slot.slot); !pins.may_move()) {
       control::MoveRow& row = row_for(relief);
       ++row.stay;
-      row.why = pin;
+      row.why = pins.first;
     }
   }
   std::vector<control::MoveRow> sorted;

@@ -37,6 +37,11 @@ constexpr std::size_t batch_notices_max = 256;
 /// A guest that was not busy in this time has come because its starts failed, or is not needed.
 constexpr base::Duration guest_trial_time = std::chrono::minutes{1};
 
+/// A plan takes the next slot beside one whose survey takes longer.
+constexpr base::Duration plan_patience = std::chrono::milliseconds{10};
+/// An actor whose handler blocks does not answer. The operator's command waits for 3 s.
+constexpr base::Duration plan_survey_time_max = std::chrono::seconds{2};
+
 /// After a batch whose last slot is pinned.
 constexpr base::Duration after_pinned = std::chrono::milliseconds{20};
 
@@ -60,28 +65,12 @@ std::string_view remedy_for(actors::Tie tie) {
   }
 }
 
-/// What an actor says when its slot is surveyed.
-struct SurveyAnswer {
-  actors::Tie tie = actors::Tie::none;
-  bool has_stalled_delivery = false;
-};
-
-SurveyAnswer answer_of(actors::ActorCell& cell) {
+PinnedSlots::Answer answer_of(actors::ActorCell& cell) {
   const actors::Tie tie = cell.tie();
   const actors::WorkTables* const tables =
       tie == actors::Tie::work ? cell.parts().stored->keeper().used_tables() : nullptr;
   const auto* const outbox = tables != nullptr ? tables->find<actors::Outbox>() : nullptr;
   return {tie, outbox != nullptr && outbox->has_stalled_delivery()};
-}
-
-std::string pin_text(const std::string& name, const SurveyAnswer& answer) {
-  return fmt::format("'{}' {}", name,
-                     answer.has_stalled_delivery ? "has a delivery that waits for its receiver"
-                                                 : actors::to_string(answer.tie));
-}
-
-bool forbids_attempt(const Rebalancer::Pins& pins) {
-  return !pins.first.empty() && pins.tie != actors::Tie::work;
 }
 
 /// Topics and the like serve all others, so they move only with their whole node.
@@ -102,10 +91,18 @@ struct Rebalancer::Plan {
   std::function<void(std::vector<control::MoveRow>)> done;
   bool moves_pinned = false;
   std::map<std::pair<std::string, std::string>, control::MoveRow> rows{};
+  std::set<std::string> awaited{};  ///< the slots whose surveys are under way
+  std::string newest{};             ///< the next survey waits for this one, for plan_patience
 };
 
 void Rebalancer::start() {
   describe_pins();
+  if (!pins_.empty()) {
+    // The next attempt may be minutes away, and the condition advises a move that loses data.
+    for (const std::string& slot : pinned_.take_outdated(batch_actors_max, system_.clock().now())) {
+      survey(slot, [](const Pins& /*unused*/) {});
+    }
+  }
   if (!is_stopped_) {
     move_next();
     run_lazily(system_, rebalance_interval, [this] { start(); });
@@ -118,7 +115,7 @@ void Rebalancer::reset() {
   failing_.clear();
   guests_.clear();
   backoffs_.clear();
-  pinned_.clear();
+  pinned_ = {};
   unpinned_.clear();
 }
 
@@ -234,27 +231,12 @@ void Rebalancer::end_move(const std::string& slot, base::Duration pause) {
 }
 
 void Rebalancer::survey(const std::string& slot, std::function<void(const Pins&)> done) {
-  // After the backoff, the LoadBalancer may try that slot again.
-  const auto retry = backoffs_.find(slot);
-  const bool rests = retry != backoffs_.end() && system_.clock().now() < retry->second.until;
   // An actor that does not run yet drops the call, and has no tie.
-  using Answers = std::map<std::string, std::optional<SurveyAnswer>>;
-  const auto answers = collected<Answers>(
-      [&loop = loop_, done = std::move(done),
-       lasting = rests ? retry->second.lasting : std::string{}](const Answers& all) {
-        Pins pins{all.size(), {}};
-        for (const auto& [name, given] : all) {
-          const SurveyAnswer answer = given.value_or(SurveyAnswer{});
-          pins.running += given ? 1 : 0;
-          // Most work soon ends by itself. And no work may hide a pin that forbids the attempt.
-          if (answer.tie == actors::Tie::work
-                  ? pins.first.empty() && (answer.has_stalled_delivery || name == lasting)
-                  : answer.tie != actors::Tie::none && !forbids_attempt(pins)) {
-            pins.first = pin_text(name, answer);
-            pins.tie = answer.tie;
-          }
-        }
-        loop.post([done, pins] { done(pins); });
+  const auto answers = collected<PinnedSlots::Answers>(
+      [this, &loop = loop_, slot, done = std::move(done)](const PinnedSlots::Answers& all) {
+        loop.post([this, slot, done, all] {
+          done(pinned_.note_survey(slot, all, system_.clock().now()));
+        });
       });
   for (const auto& [name, actor] : catalog_.actors_in(slot)) {
     (void)system_.call(system_.ref_of(actor), [answers, &answer = (*answers)[name]] {
@@ -272,26 +254,34 @@ void Rebalancer::plan_next(const std::shared_ptr<Plan>& plan) {
   while (!plan->left.empty() && catalog_.find_slot(plan->left.back().name) == nullptr) {
     plan->left.pop_back();  // it has moved meanwhile
   }
-  if (plan->left.empty()) {
+  if (!plan->left.empty()) {
+    const registry::Misplaced each = std::move(plan->left.back());
+    plan->left.pop_back();
+    plan_slot(plan, each);
+  } else if (plan->awaited.empty()) {
     std::vector<control::MoveRow> sorted;
     sorted.reserve(plan->rows.size());
     for (const auto& [key, row] : plan->rows) {
       sorted.push_back(row);
     }
     plan->done(std::move(sorted));
-    return;
   }
-  const registry::Misplaced each = std::move(plan->left.back());
-  plan->left.pop_back();
-  const bool is_alone = is_single(each.name);
-  const std::string names = is_alone ? each.name : catalog_.find_slot(each.name)->kind;
-  control::MoveRow& row = plan->rows[{names, each.wanted.name}];
+}
+
+void Rebalancer::plan_slot(const std::shared_ptr<Plan>& plan, const registry::Misplaced& slot) {
+  const bool is_alone = is_single(slot.name);
+  const std::string names = is_alone ? slot.name : catalog_.find_slot(slot.name)->kind;
+  control::MoveRow& row = plan->rows[{names, slot.wanted.name}];
   row.names = names;
   row.from = system_.node().name;
-  row.to = each.wanted.name;
+  row.to = slot.wanted.name;
   row.slots_all = is_alone ? 0 : registry::slots_of_a_pattern;
-  survey(each.name, [this, plan, &row, slot = each.name](const Pins& pins) {
-    if (pins.first.empty() || (plan->moves_pinned && may_be_unpinned(slot))) {
+  plan->awaited.insert(plan->newest = slot.name);
+  const auto count = [this, plan, &row, name = slot.name](const Pins& pins, bool is_silent) {
+    if (plan->awaited.erase(name) == 0) {
+      return;
+    }
+    if (pins.first.empty() || (plan->moves_pinned && may_be_unpinned(name) && !is_silent)) {
       row.why = pins.first.empty() ? row.why : pins.first;
       ++row.slots;
       row.actors += static_cast<std::uint32_t>(pins.actors);
@@ -299,13 +289,26 @@ void Rebalancer::plan_next(const std::shared_ptr<Plan>& plan) {
       ++row.stay;
       row.why = pins.first;
     }
+    if (plan->newest == name || plan->awaited.empty()) {
+      plan_next(plan);
+    }
+  };
+  survey(slot.name, [count](const Pins& pins) { count(pins, false); });
+  run_after(system_, plan_patience, [this, plan, count, name = slot.name] {
+    if (!plan->awaited.contains(name)) {
+      return;
+    }
+    // Or an order would fail, and be carried out whenever that handler returns.
+    run_after(system_, plan_survey_time_max, [count, name] {
+      count({.first = fmt::format("an actor of the slot '{}' does not answer", name)}, true);
+    });
     plan_next(plan);
   });
 }
 
 void Rebalancer::describe_pins() {
   pins_.clear();
-  if (pinned_.empty() || is_stopped_) {
+  if (pinned_.is_empty() || is_stopped_) {
     return;
   }
   struct Owed {
@@ -314,19 +317,20 @@ void Rebalancer::describe_pins() {
     Pins example;
   };
   std::map<std::pair<std::string, base::NodeId>, Owed> owed;  // by kind and node
-  const std::map<std::string, Pins> before = std::exchange(pinned_, {});
+  std::set<std::string> reported;
   for (const registry::Misplaced& each : misplaced(true)) {
     if (is_single(each.name) || each.name.starts_with("system/")) {
       continue;
     }
     Owed& to = owed[{claims_.cluster().find(each.name)->kind, each.wanted}];
     ++to.slots;
-    if (const auto found = before.find(each.name); found != before.end()) {
-      pinned_.insert(*found);
+    if (const Pins* const pins = pinned_.report_of(each.name)) {
+      reported.insert(each.name);
       ++to.pinned;
-      to.example = found->second;
+      to.example = *pins;
     }
   }
+  pinned_.keep_reports(reported);
   for (const auto& [key, to] : owed) {
     if (2 * to.pinned > to.slots && !has_half_its_share(key.second, key.first)) {
       pins_ += fmt::format(
@@ -356,21 +360,15 @@ void Rebalancer::begin(const Move& move, const Pins& pins) {
   if (!is_current(move)) {
     return;
   }
-  // Lasting work stays on report during the attempt, or the condition would come and go.
-  if (!pins.first.empty()) {
-    pinned_[move.slot] = pins;
-  } else if (const auto retry = backoffs_.find(move.slot);
-             retry == backoffs_.end() || retry->second.lasting.empty()) {
-    pinned_.erase(move.slot);
-  }
+  pinned_.note_attempt(move.slot, pins, system_.clock().now());
   if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
     end_move(move.slot, after_pinned);  // it ends without us
   } else if (move.is_unpinned) {
-    pinned_.erase(move.slot);
+    pinned_.forget(move.slot);
     drain(move);  // also without a pin: an actor at work does not show its timers
   } else if (move.is_failing && pins.running > 0) {
     give_up(move);  // an actor has started since FailingSlots has looked
-  } else if (!forbids_attempt(pins)) {
+  } else if (!pins.forbids_attempt()) {
     // A start that throws uses up its restarts first, and no working actor waits meanwhile.
     if (!move.is_failing) {
       run_after(system_, move_time_max, [this, move] { give_up(move); });
@@ -407,30 +405,14 @@ void Rebalancer::give_up(const Move& move) {
   end_move(move.slot, after_pinned);
   Retry& retry = backoffs_[move.slot];
   retry.until = system_.clock().now() + move_backoff.exact_delay(++retry.failures);
-  note_unfinished(move.slot, retry);
+  if (catalog_.find_slot(move.slot)->state == Catalog::Slot::State::moving) {
+    pinned_.note_unfinished(move.slot, catalog_.actors_in(move.slot), system_.clock().now());
+  }
   catalog_.cancel_move(move.slot);
   if (const registry::Record* record = claims_.cluster().find(move.slot)) {
     locator_.follow(*record);
   }
   trees_.reconcile_soon();
-}
-
-/// The attempt to move this slot has failed. One such failure may be chance.
-void Rebalancer::note_unfinished(const std::string& slot, Retry& retry) {
-  std::map<std::string, base::ActorId> unfinished;
-  if (catalog_.find_slot(slot)->state == Catalog::Slot::State::moving) {
-    unfinished = catalog_.actors_in(slot);
-  }
-  const auto lasting = std::ranges::find_if(unfinished, [&](const auto& each) {
-    const auto before = retry.unfinished.find(each.first);
-    return before != retry.unfinished.end() && before->second == each.second;
-  });
-  retry.lasting = lasting != unfinished.end() ? lasting->first : std::string{};
-  retry.unfinished = std::move(unfinished);
-  if (!retry.lasting.empty()) {
-    constexpr actors::Tie work = actors::Tie::work;
-    pinned_.try_emplace(slot, Pins{.first = pin_text(retry.lasting, {work}), .tie = work});
-  }
 }
 
 void Rebalancer::on_changed(const registry::Record& record) {
@@ -448,6 +430,9 @@ void Rebalancer::on_changed(const registry::Record& record) {
     }
   } else {
     guests_.erase(record.name);
+  }
+  if (!is_here) {
+    pinned_.forget(record.name);
   }
   if (move != moves_.end() && record.state != registry::NameState::starting &&
       (held == nullptr || held->state != Catalog::Slot::State::moving)) {

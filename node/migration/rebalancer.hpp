@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "actors/rules/tie.hpp"
 #include "node/hosting/locator.hpp"
 #include "node/hosting/tree_supervisor.hpp"
+#include "node/migration/pinned_slots.hpp"
 
 namespace troupe::node {
 
@@ -28,8 +28,7 @@ namespace troupe::node {
 ///
 /// Balance is worth neither a loss nor a long wait. So a slot stays if an actor is pinned or takes
 /// too long, and is tried again after a backoff. Slots move in batches, which share their commits.
-/// Work that shows no end, such as a delivery whose receiver is down, is reported as a pin. But it
-/// may end at any time, so it prevents no attempt to move.
+/// PinnedSlots remembers why they stay.
 ///
 /// The LoadBalancer also sends busy slots to a node with less load, the *relief*. Such a slot is a
 /// *guest* there. It stays while it is busy, or the steps above would send it straight back. A slot
@@ -38,13 +37,6 @@ namespace troupe::node {
 /// Owned by the cluster thread.
 class Rebalancer {
  public:
-  /// Of the actors of one slot.
-  struct Pins {
-    std::size_t actors = 0;
-    std::string first;  ///< why the first pinned actor stays, as a sentence; empty if none does
-    actors::Tie tie = actors::Tie::none;  ///< of that actor
-    std::size_t running = 0;              ///< the actors that are past their start
-  };
   /// A batch has at least one slot, and otherwise at most so many slots and awake actors.
   static constexpr std::size_t batch_slots_max = 64;
   static constexpr std::size_t batch_actors_max = 256;
@@ -106,8 +98,6 @@ class Rebalancer {
   struct Retry {
     base::TimePoint until{};
     std::uint32_t failures = 0;
-    std::map<std::string, base::ActorId> unfinished;  ///< the actors that the last attempt has left
-    std::string lasting;  ///< one of them that the attempt before has left too
   };
   struct Plan;
 
@@ -115,12 +105,12 @@ class Rebalancer {
   void move_next();
   void end_move(const std::string& slot, base::Duration pause);
   void plan_next(const std::shared_ptr<Plan>& plan);
+  void plan_slot(const std::shared_ptr<Plan>& plan, const registry::Misplaced& slot);
   void describe_pins();
   [[nodiscard]] bool has_half_its_share(const base::NodeId& node, const std::string& kind) const;
   void begin(const Move& move, const Pins& pins);
   void drain(const Move& move);
   void give_up(const Move& move);
-  void note_unfinished(const std::string& slot, Retry& retry);
   [[nodiscard]] bool is_current(const Move& move) const {
     const auto found = moves_.find(move.slot);
     return found != moves_.end() && found->second.number == move.number;
@@ -137,7 +127,7 @@ class Rebalancer {
   std::set<std::string> failing_;                ///< those of them whose starts fail
   std::map<std::string, Guest> guests_;
   std::map<std::string, Retry> backoffs_;
-  std::map<std::string, Pins> pinned_;  ///< by slot, as of its last attempt to move
+  PinnedSlots pinned_;
   std::string pins_;
   std::set<std::string> unpinned_;  ///< the slots whose next move an operator has forced
   EmptySlot empty_slot_;
