@@ -21,7 +21,7 @@ sys.path.append(str(Path(__file__).resolve().parents[2] / "app"))
 import store_costs
 from installation import PACKAGES, enter_own_network, install_peers, require_programs
 from results import Results, draw, print_ratios, print_table
-from systems import QUEUES, SYSTEMS, BullMq, OnFolder, OnPostgres, Troupe
+from systems import QUEUES, SYSTEMS, BullMq, OnFolder, OnPostgres, System, Troupe
 from turn import Measured, Turn, Values
 
 Choice = set[tuple[str, str]]  # works with their systems
@@ -88,6 +88,7 @@ def read_options() -> argparse.Namespace:
     for flag, least, default, meaning in (
         ("--rounds", 0, 3, "0 only shows what --include has"),
         ("--seconds", 1, 3, "of each measurement"),
+        ("--connections", 1, System.connections, "of wrk, to all nodes together"),
         ("--warm-up", 1, 3, "seconds before each measurement of a peer; Troupe gets one"),
         ("--transfer-seconds", 1, 10, "of the transfers of `later`"),
         ("--commits", 1, 100_000, "beside the snapshot of `pages`"),
@@ -144,6 +145,7 @@ def steps(options: argparse.Namespace, number: int) -> Iterator[tuple[str, Calla
 
 def main() -> int:
     options = read_options()
+    System.connections = options.connections
     try:
         if options.rounds:
             set_up(options.only)

@@ -29,7 +29,6 @@ from processes import (
     wait_for,
 )
 
-CONNECTIONS = 64
 BATCH_SIZE = 1000
 SUBMITTERS = 4
 DAY_SECONDS = 86_400
@@ -63,6 +62,7 @@ class System:
     works: tuple[str, ...] = ("counters", "transfers", "jobs", "restart")
     prefix = "/"
     keys = 10_000
+    connections = 64
     job_load = "job"
     has_compiler = True  # which works while the program runs, and needs a warm-up
     has_awake_objects = False  # then each is woken before the clock runs
@@ -173,13 +173,14 @@ class System:
         """Seconds of the servers and their database, without wrk and the proxy."""
         return float(cpu_of(self.pids()))
 
-    def wrk_line(self, load: str, seconds: int, connections: int = CONNECTIONS) -> list[str]:
+    def wrk_line(self, load: str, seconds: int, connections: int | None = None) -> list[str]:
         self.tag = random.randrange(10**8, 10**9)
+        connections = connections or self.connections
         flags = f"-t1 -c{connections} -d{seconds} --timeout 60 http://127.0.0.1:{self.port}"
         arguments = [load, self.prefix, str(self.keys), str(self.tag), str(self.retention)]
         return ["wrk", "-s", str(HERE / "load.lua"), *flags.split(), "--", *arguments]
 
-    def wrk(self, load: str, seconds: int = 120, connections: int = CONNECTIONS) -> Any:
+    def wrk(self, load: str, seconds: int = 120, connections: int | None = None) -> Any:
         """See load.lua."""
         result = json.loads(output(*self.wrk_line(load, seconds, connections)).splitlines()[-1])
         require(result["errors"] == 0, f"{result['errors']} requests of '{load}' have failed")

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from processes import Figure, require, running, timed, wait_for
-from systems import CONNECTIONS, DAY_SECONDS, System
+from systems import DAY_SECONDS, System
 
 Values = dict[str, float]
 Measured = list[tuple[str, str, Values]]  # each with its work and its system
@@ -40,7 +40,7 @@ def measure(system: System, load: str, seconds: int, tally: Tally) -> Figure:
     before = 0 if load == "add" else system.progress(load)
     cpu, began = system.cpu(), time.monotonic()
     result = system.wrk(load, seconds)
-    tally.add(result["count"], CONNECTIONS)
+    tally.add(result["count"], system.connections)
     if load == "add":
         return Figure(result["count"], result["seconds"], system.cpu() - cpu)
     counts: list[int] = []
@@ -54,7 +54,7 @@ def measure(system: System, load: str, seconds: int, tally: Tally) -> Figure:
     # wrk has left requests open, whose work must not count for the next load.
     time.sleep(0.2)
     wait_for(lambda: look() == counts[-2], "rest", 0.2)
-    require(counts[-1] <= result["count"] + CONNECTIONS, f"'{load}' has done work twice")
+    require(counts[-1] <= result["count"] + system.connections, f"'{load}' has done work twice")
     return figure
 
 
