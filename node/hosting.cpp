@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "actors/cell/absent_receivers.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/host_rules.hpp"
 #include "actors/state/unknown_fields.hpp"

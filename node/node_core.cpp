@@ -5,8 +5,10 @@
 #include <tuple>
 #include <utility>
 
+#include "actors/cell/absent_receivers.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
+#include "actors/message/peer_types.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/patterns/topic_relay.hpp"
 #include "base/log.hpp"

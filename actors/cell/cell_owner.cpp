@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/cell/absent_receivers.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/cell/absent_receivers.hpp"
 #include "actors/cell/activations.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/former_subscribers.hpp"
@@ -13,6 +14,7 @@
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/system_events.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/message/peer_types.hpp"
 #include "base/log.hpp"
 #include "base/transit_budget.hpp"
 
@@ -33,7 +35,9 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
       errands_(scheduler),
       runs_(std::make_unique<RunBook>(
           clock, timers_, run_links_of(*this, *budget_))),
+      absent_receivers_(std::make_unique<AbsentReceivers>(clock, timers_)),
       former_subscribers_(std::make_unique<FormerSubscribers>()),
+      peer_types_(std::make_unique<PeerTypes>()),
       load_sizes_(std::make_unique<LoadSizes>()) {
   set_node(options_.node);
   requests_->set_on_failure([this](base::ActorId asker, const Envelope& failure) {

@@ -9,13 +9,11 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
-#include "actors/cell/absent_receivers.hpp"
 #include "actors/cell/cell_table.hpp"
 #include "actors/cell/errands.hpp"
 #include "actors/cell/lease.hpp"
 #include "actors/cell/suspects.hpp"
 #include "actors/message/ledger.hpp"
-#include "actors/message/peer_types.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "actors/rules/exit_reason.hpp"
 #include "actors/scheduler/scheduler.hpp"
@@ -29,12 +27,14 @@ class TransitBudget;
 
 namespace troupe::actors {
 
+class AbsentReceivers;
 class Activations;
 class FormerSubscribers;
 class LoadShedder;
 class LoadSizes;
 class Names;
 class Observer;
+class PeerTypes;
 class RunBook;
 struct PageRequest;
 struct QueueNews;
@@ -89,7 +89,7 @@ class SystemCore {
   [[nodiscard]] Activations& activations() const { return *activations_; }
   [[nodiscard]] Suspects& suspects() { return suspects_; }
   [[nodiscard]] RunBook& runs() { return *runs_; }
-  [[nodiscard]] AbsentReceivers& absent_receivers() { return absent_receivers_; }
+  [[nodiscard]] AbsentReceivers& absent_receivers() { return *absent_receivers_; }
 
   static constexpr std::uint64_t delivery_numbers = 64;
   /// The first of so many new numbers. They grow, from 1.
@@ -111,7 +111,7 @@ class SystemCore {
     return release_.load(std::memory_order_relaxed);
   }
   void set_release(base::ClusterRelease oldest) { release_.store(oldest, std::memory_order_relaxed); }
-  [[nodiscard]] PeerTypes& peer_types() { return peer_types_; }
+  [[nodiscard]] PeerTypes& peer_types() { return *peer_types_; }
   /// Whether the cluster keeps the failed jobs of each pool; see FailureNote.
   [[nodiscard]] bool keeps_history() const { return keeps_history_.load(std::memory_order_relaxed); }
   void set_keeps_history() { keeps_history_.store(true, std::memory_order_relaxed); }
@@ -219,7 +219,7 @@ class SystemCore {
   BlockedSends blocked_sends_;
   Suspects suspects_;
   std::unique_ptr<RunBook> runs_;
-  AbsentReceivers absent_receivers_{clock_, timers_};
+  std::unique_ptr<AbsentReceivers> absent_receivers_;
   std::atomic<std::uint64_t> last_delivery_number_{0};
   std::atomic<std::uint32_t> loading_{0};
   std::atomic<std::uint32_t> finished_streams_{0};
@@ -229,7 +229,7 @@ class SystemCore {
   std::shared_ptr<const QueueNews> queue_news_;
   std::unique_ptr<FormerSubscribers> former_subscribers_;
   std::atomic<std::size_t> kept_topic_bytes_{0};
-  PeerTypes peer_types_;
+  std::unique_ptr<PeerTypes> peer_types_;
   std::unique_ptr<LoadSizes> load_sizes_;
   PageGate page_gate_;
 };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/message/peer_types.hpp"
 #include "actors/patterns/topic_namesakes.hpp"
 #include "actors/patterns/topic_relay.hpp"
 #include "base/log.hpp"

@@ -11,7 +11,6 @@
 #include "actors/state/old_state.hpp"
 #include "actors/state/stored_map.hpp"
 #include "base/wire/message.hpp"
-#include "base/wire/whole_floats.hpp"
 
 namespace troupe::actors {
 

@@ -8,6 +8,7 @@
 #include "actors/pool/pool.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "actors/testing/own_process.hpp"
+#include "actors/testing/spawned_name.hpp"
 #include "actors/testing/warning.hpp"
 #include "base/wire/record.hpp"
 
@@ -20,6 +21,10 @@ void warn_of_refusal(const std::string& call, const std::string& why) {
 }
 
 }  // namespace
+
+TestNames::TestNames(actors::ActorSystem& system) : system_(system) {}
+
+TestNames::~TestNames() = default;
 
 void TestNames::host(const std::string& names, Host host) {
   if (const auto checked = actors::check_host(names, *host.type, host.options); !checked.ok()) {

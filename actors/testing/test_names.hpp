@@ -14,9 +14,10 @@
 #include "actors/patterns/topic.hpp"
 #include "actors/testing/hosted_name.hpp"
 #include "actors/testing/memory_store.hpp"
-#include "actors/testing/spawned_name.hpp"
 
 namespace troupe::testing {
+
+class SpawnedName;
 
 /// The names of a TestSystem, which owns it. A hosted actor starts when it is found, and keeps
 /// its TROUPE_STATE in memory. Started names form no trees. Not thread-safe.
@@ -24,7 +25,8 @@ class TestNames final : public actors::Names, public actors::RefResolver {
  public:
   using Host = HostedName::Host;
 
-  explicit TestNames(actors::ActorSystem& system) : system_(system) {}
+  explicit TestNames(actors::ActorSystem& system);
+  ~TestNames() override;
 
   /// `names` is a name or a pattern such as "account/*". Warns of what a node would refuse.
   void host(const std::string& names, Host host);

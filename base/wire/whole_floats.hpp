@@ -55,11 +55,6 @@ void write_as_integer_if_whole(WireWriter& out, double value);
 /// The same, but leaves the integers inside the maps that lie in lists.
 [[nodiscard]] Bytes with_floats_outside_of_rows(ByteView value,
                                                 std::span<const std::uint32_t> offsets);
-/// Where the value of a field begins and ends.
-struct FieldSpan {
-  std::size_t begin = 0;
-  std::size_t end = 0;
-};
 /// The same for a map of fields, of which it reads only the `opaque` ones. Precondition: the others
 /// are at most 255 levels deep, and no offset lies in a row of theirs; see WireWriter::is_in_row.
 [[nodiscard]] Bytes with_floats_of_fields(ByteView fields, std::span<const std::uint32_t> offsets,

@@ -9,6 +9,7 @@
 #include "actors/cell/name_watch.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/work_requests.hpp"
+#include "actors/message/peer_types.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/patterns/stream_source.hpp"
 #include "actors/scheduler/handler_timer.hpp"

@@ -6,6 +6,7 @@
 
 #include "actors/cell/activations.hpp"
 #include "actors/cell/name_watch.hpp"
+#include "actors/message/peer_types.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "base/log.hpp"
 #include "base/wire/message.hpp"
