@@ -19,6 +19,18 @@ namespace {
 constexpr base::Duration never = base::Duration::max();
 constexpr base::Duration idle_min = std::chrono::milliseconds{1};
 
+/// Removes the row that the open of a state has made, if no actor of the name has saved anything.
+void remove_empty_row(const StateKeeper& keeper, std::string_view name, std::uint64_t epoch) {
+  // Until the state is loaded, the version says nothing about what the store has (G15).
+  if (keeper.store() == nullptr || !keeper.status().is_loaded || keeper.version() != 0) {
+    return;
+  }
+  // The stop does not wait for it, because the store may be away. If the name's next actor opens
+  // the state first, its higher epoch makes the store refuse this.
+  keeper.store()->save(std::string{name}, epoch, {.version = 1, .fields = {}, .is_gone = true},
+                       [](const base::Result<void>&) {});
+}
+
 }  // namespace
 
 base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, SpawnOptions& options,
@@ -476,6 +488,10 @@ void ActorCell::finish_stop() {
     const StateKeeper::Status status = keeper.status();
     if (exit_reason() != ExitReason::killed && !status.is_stored) {
       return;  // called again when the store has answered
+    }
+    // An actor that may sleep loses such a row with its next sleep, or its node finds the row.
+    if (parts_->idle_max == never && !goes_on_by_name() && exit_reason() != ExitReason::killed) {
+      remove_empty_row(keeper, label(), epoch());
     }
     parts_->due = status.due;
     own_messages = keeper.end();

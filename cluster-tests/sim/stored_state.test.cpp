@@ -215,5 +215,86 @@ TEST_F(StoredState, KeepsItsBooksThroughCrashesAndFreezes) {
   EXPECT_GT(given.size(), 100U);
 }
 
+struct EndVisit {
+  TROUPE_MESSAGE(EndVisit)
+};
+
+class Visit : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Next, EndVisit>;
+  std::int64_t on(const Next&) { return ++last_; }
+  void on(const EndVisit&) { stop(); }
+
+ private:
+  std::int64_t last_ = 0;
+  TROUPE_STATE(last_)
+};
+
+/// Spawned actors never sleep, and only a sleep or their end can remove an empty row.
+class ReleasedName : public WorldTest {
+ protected:
+  void SetUp() override {
+    world.prepare = [](node::Node& node) { node.host<Visit>("visit"); };
+    ASSERT_TRUE(world.start_all()) << world.differences();
+  }
+
+  template <class Message>
+  bool order(Message message) {
+    const actors::ActorRef<node::ControlActor> service{world.node("n1").control()};
+    return world.finish(service.ask(std::move(message), seconds{5})).ok();
+  }
+  actors::ActorRef<Visit> visit() { return world.node("n1").find<Visit>("ada"); }
+  void begin_visit(const std::string& at = "n2") {
+    ASSERT_TRUE(order(control::Spawn{.kind = "visit", .name = "ada", .node = at}));
+    world.run_for(milliseconds{200});
+    ASSERT_TRUE(world.states().has_row("ada"));
+  }
+  bool loses_its_row() {
+    return world.run_until([&] { return !world.states().has_row("ada"); }, seconds{5});
+  }
+  std::int64_t next() { return world.finish(visit().ask(Next{}, seconds{20})).value(); }
+};
+
+TEST_F(ReleasedName, LeavesNoRowIfItHasStoredNothing) {
+  begin_visit();
+  ASSERT_TRUE(order(control::Stop{.name = "ada"}));
+  EXPECT_TRUE(loses_its_row());
+  begin_visit();
+  ASSERT_EQ(visit().tell(EndVisit{}), base::Outcome::accepted);
+  EXPECT_TRUE(loses_its_row());
+}
+
+TEST_F(ReleasedName, KeepsWhatItOrAnEarlierActorHasStored) {
+  begin_visit();
+  EXPECT_EQ(next(), 1);
+  ASSERT_TRUE(order(control::Stop{.name = "ada"}));
+  begin_visit("n3");
+  ASSERT_TRUE(order(control::Stop{.name = "ada"}));
+  begin_visit();
+  EXPECT_EQ(next(), 2);
+}
+
+TEST_F(ReleasedName, IsFreeAlthoughTheStoreIsAwayAndItsNextActorLosesNothing) {
+  std::int64_t round = 0;
+  for (const char* next_node : {"n2", "n3", "n2", "n3", "n3", "n3"}) {
+    const std::string name = "guest" + std::to_string(++round);
+    const auto guest = world.node("n1").find<Visit>(name);
+    ASSERT_TRUE(order(control::Spawn{.kind = "visit", .name = name, .node = "n2"}));
+    world.run_for(milliseconds{200});
+    world.states().is_away = true;
+    ASSERT_TRUE(order(control::Stop{.name = name}));
+    ASSERT_TRUE(order(control::Spawn{.kind = "visit", .name = name, .node = next_node}));
+    const auto asked = world.follow(guest.ask(Next{}, seconds{20}));
+    world.run_for(round * milliseconds{100});
+    world.states().is_away = false;
+    ASSERT_TRUE(world.run_until([&] { return asked->is_over(); }, seconds{20}));
+    EXPECT_EQ(asked->result->value(), 1);
+    world.run_for(seconds{3});  // the removal has been tried again
+    ASSERT_TRUE(order(control::Stop{.name = name}));
+    ASSERT_TRUE(order(control::Spawn{.kind = "visit", .name = name, .node = "n1"}));
+    EXPECT_EQ(world.finish(guest.ask(Next{}, seconds{20})).value(), 2);
+  }
+}
+
 }  // namespace
 }  // namespace troupe::harness
