@@ -6,7 +6,10 @@
 namespace troupe::store {
 
 void RefusedHolders::note_refused(const StateTable::Save& save) {
-  holders_[save.name].try_emplace(save.epoch, save.is_damaged);
+  // No save follows a removal, and its name may never be opened here again.
+  if (!save.state.is_gone) {
+    holders_[save.name].try_emplace(save.epoch, save.is_damaged);
+  }
 }
 
 void RefusedHolders::note_opened(const StateTable::Open& open) {

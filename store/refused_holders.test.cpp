@@ -1,3 +1,5 @@
+#include "store/refused_holders.hpp"
+
 #include <gtest/gtest.h>
 
 #include "store/testing/fault_run.hpp"
@@ -62,6 +64,15 @@ TEST(RefusedHolders, StoreNothingMoreUntilTheyOpenAgainWhicheverSaveIsRefused) {
       return;
     }
   }
+}
+
+TEST(RefusedHolders, AreNoneAfterARefusedRemoval) {
+  RefusedHolders holders;
+  holders.note_refused(
+      {.name = "a", .epoch = 1, .state = {.version = 1, .fields = {}, .is_gone = true}});
+  EXPECT_TRUE(holders.is_empty());
+  holders.note_refused({.name = "a", .epoch = 1, .state = {.version = 1, .fields = {}}});
+  EXPECT_FALSE(holders.is_empty());
 }
 
 TEST(RefusedHolders, AreNoneWhileRequestsFailOrLoseTheirAnswers) {

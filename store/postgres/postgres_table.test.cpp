@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <csignal>
 #include <cstdlib>
+#include <thread>
 
 #include "base/packed_entries.hpp"
 #include "base/random.hpp"
@@ -554,6 +556,28 @@ TEST_P(PostgresRequests, EraseNothingAfterTheirDeadlineOrAfterAChange) {
   EXPECT_THROW(erase("1", "'(1,0,1)', 'yesterday'"), PostgresError);
   EXPECT_EQ(erase("2", "'(1,0,0)', 'infinity'"), "f");
   EXPECT_EQ(erase("3", "'(1,0,1)', 'infinity'"), "t");
+}
+
+TEST_P(PostgresRequests, SetFieldsWhileAnEmptyRowIsRemovedButNotWhileItIsTakenOver) {
+  const auto set_during = [this](const std::string& name, const std::string& change) {
+    EXPECT_EQ(testing::opened(*table_, name, 1), "0:");
+    PostgresConnection other{place_, [] {}};
+    (void)other.run_script("BEGIN; " + change + " WHERE name='" + name + "'");
+    std::atomic<bool> is_over = false;
+    const std::jthread committer{[&] {
+      while (!is_over && sql("SELECT pid FROM pg_locks WHERE NOT granted").empty()) {
+      }
+      (void)other.run_script("COMMIT");
+    }};
+    auto set = table_->set_fields(name, base::Bytes(2));
+    is_over = true;
+    return set;
+  };
+  EXPECT_TRUE(set_during("b", "DELETE FROM troupe_state").ok());
+  EXPECT_EQ(table_->read("b").value().fields, base::Bytes(2));
+  const auto refused = set_during("c", "UPDATE troupe_state SET epoch=2");
+  ASSERT_FALSE(refused.ok());
+  EXPECT_EQ(refused.error().code, base::Errc::refused);
 }
 
 TEST_P(PostgresRequests, OverlapAndFailTogether) {
