@@ -274,6 +274,28 @@ TEST_F(ReleasedName, KeepsWhatItOrAnEarlierActorHasStored) {
   EXPECT_EQ(next(), 2);
 }
 
+TEST_F(ReleasedName, KeepsAStateThatItHasNotLoadedYet) {
+  begin_visit();
+  EXPECT_EQ(next(), 1);
+  ASSERT_TRUE(order(control::Stop{.name = "ada"}));
+  world.states().losing_answers = 1;  // the open takes effect, so a removal would too
+  begin_visit("n3");
+  ASSERT_TRUE(order(control::Stop{.name = "ada"}));
+  world.states().losing_answers = 0;
+  world.run_for(seconds{3});
+  begin_visit();
+  EXPECT_EQ(next(), 2);
+}
+
+TEST_F(ReleasedName, LosesNothingIfItsHostStartsItAgainBehindTheRemoval) {
+  const auto hosted = world.node("n1").find<Visit>("visit");
+  ASSERT_EQ(hosted.tell(EndVisit{}), base::Outcome::accepted);
+  EXPECT_EQ(world.finish(hosted.ask(Next{}, seconds{20})).value(), 1);
+  world.run_for(seconds{3});
+  ASSERT_EQ(hosted.tell(EndVisit{}), base::Outcome::accepted);
+  EXPECT_EQ(world.finish(hosted.ask(Next{}, seconds{20})).value(), 2);
+}
+
 TEST_F(ReleasedName, IsFreeAlthoughTheStoreIsAwayAndItsNextActorLosesNothing) {
   std::int64_t round = 0;
   for (const char* next_node : {"n2", "n3", "n2", "n3", "n3", "n3"}) {
