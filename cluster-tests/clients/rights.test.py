@@ -161,6 +161,7 @@ class Limits(StoreTest):
         keys("init")
         keys("add", "shop", *KEYS["narrow"])
         keys("add", "twin", *KEYS["narrow"])
+        keys("add", "parrot", "operate", "mirror:Echo")  # a running node reads new keys only later
         flags = ["--keys=keys", "--log-format=text", POOL, "--troupe-pool=pay=true"]
         self.start = partial(Door, self, program="till-node")
         self.flags = flags
@@ -196,7 +197,6 @@ class Limits(StoreTest):
         self.assertEqual(items, 600)
 
     def test_a_reply_that_repeats_a_foreign_handle_opens_no_stream(self) -> None:
-        keys("add", "parrot", "operate", "mirror:Echo")
         other = self.start("n2", *self.flags, "--seeds", self.node.address())
         self.node.command("--keys=keys", "wait", "--for", "nodes=2").check_returncode()
         code = "import sys, troupe\n"
