@@ -9,6 +9,8 @@ namespace troupe::node::gateway {
 
 namespace {
 
+using What = Route::What;
+
 /// A refused client cannot make the HTTP thread parse much.
 constexpr std::size_t refused_body_bytes_max = 16'384;
 
@@ -36,7 +38,6 @@ std::string target_in_body(const HttpExchange& http, std::string_view field) {
 }  // namespace
 
 Operation operation_of_route(const Route& route, const HttpExchange& http) {
-  using What = Route::What;
   const std::string& name = route.name;
   const std::string job = fmt::format("{}/{}", name, route.index);
   switch (route.what) {
