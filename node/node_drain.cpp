@@ -3,15 +3,25 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
+#include <string_view>
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/name_watch.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/patterns/topic.hpp"
 #include "actors/scheduler/no_waiting.hpp"
+#include "actors/state/failure_note.hpp"
+#include "actors/state/job_messages.hpp"
 #include "base/check.hpp"
 #include "base/log.hpp"
+#include "jobs/batch/batch_actor.hpp"
+#include "jobs/schedule/schedule_actor.hpp"
 #include "node/hosting/run_after.hpp"
 #include "node/routing/client_gate.hpp"
+#include "protocol/batch_protocol.hpp"
 
 namespace troupe::node {
 
@@ -37,6 +47,32 @@ constexpr std::size_t names_told_max = 100;
 
 std::string names_in_brackets(const std::vector<std::string>& names) {
   return names.empty() ? "" : fmt::format(" ({})", fmt::join(names, ", "));
+}
+
+/// Whether the program loses something if this message never reaches the actor with this name.
+bool is_loss(std::string_view name, const actors::MessageBlock& message) {
+  // What a topic tells its successor about subscribers is no message of the program. Deliveries,
+  // jobs and notes of failures are stored with their senders, which send them again.
+  constexpr std::array not_lost{actors::message_type<actors::TopicRelayHere>.id,
+                                actors::message_type<actors::TopicBefore>.id,
+                                actors::message_type<actors::StoredDelivery>.id,
+                                actors::message_type<actors::UrgentDelivery>.id,
+                                actors::message_type<actors::TroupeNameWatch>.id,
+                                actors::message_type<actors::JobOffer>.id,
+                                actors::message_type<actors::KeepFailureNotes>.id,
+                                actors::message_type<actors::RunStep>.id};
+  // Batches repeat their news. They and schedules find in their state what they were woken for.
+  constexpr std::array wakes{
+      actors::message_type<BatchNews>.id, actors::message_type<LookAtBatch>.id,
+      actors::message_type<WakeBatchReaders>.id, actors::message_type<LookAtSchedule>.id};
+  const auto is_among = [&](const auto& ids) {
+    return std::ranges::find(ids, message.type_id) != ids.end();
+  };
+  if (name.starts_with(control::batch_prefix) && message.reply()) {
+    return false;  // its client asks again, and always has a request under way while it waits
+  }
+  // A program may have types with those names too.
+  return !is_among(not_lost) && !(name.starts_with("system/") && is_among(wakes));
 }
 
 void add_debts(std::map<std::string, std::uint32_t>& cut_off, const ClientAsks::Debts& debts) {
@@ -152,7 +188,7 @@ void NodeDrain::await_answers() {
       members.begin(), members.end(),
       [](const registry::Member& member) { return registry::is_live(member) && !member.leaving; });
   if (is_last) {
-    messages_left_ += parts_.names.close();  // no node is left to hold these names
+    close_names();  // no node is left to hold these names
   }
   const bool is_patient = now() < began_at_ + std::min(answers_wait_max, parts_.timeout / 2);
   const auto can_arrive = [this](const std::string& name) {
@@ -189,6 +225,20 @@ void NodeDrain::await_answers() {
     return;
   }
   (void)parts_.system.timers().add(now() + answers_poll, [this] { await_answers(); });
+}
+
+void NodeDrain::close_names() {
+  messages_left_ +=
+      parts_.names.close([this](std::string_view name, const actors::MessageBlock& message) {
+        if (!is_loss(name, message)) {
+          return false;
+        }
+        if (kinds_of_messages_left_.size() < names_told_max) {
+          kinds_of_messages_left_.insert(
+              fmt::format("{} to '{}'", actors::content_name(message), name));
+        }
+        return true;
+      });
 }
 
 /// A silent member may only be frozen or cut off. So the tells that this node has accepted for it
@@ -284,7 +334,7 @@ void NodeDrain::depart() {
   if (parts_.router.clients().has_streams()) {
     base::log(LogLevel::warn, "node", "streams that clients read through this node end here");
   }
-  messages_left_ += parts_.names.close();
+  close_names();
   const control::DrainReply reply = report();
   parts_.apply(parts_.cluster().depart(now()));
   course_.enter(DrainPhase::left);
@@ -325,6 +375,10 @@ control::DrainReply NodeDrain::report() {
   const std::vector<std::string> cut_off(reply.names_left.begin() + std::ssize(actors_left),
                                          reply.names_left.end());
   base::log(LogLevel::info, "node", "left the cluster; named actors moved: {}", reply.moved);
+  if (messages_left_ > 0) {
+    base::log(LogLevel::warn, "node", "lost, because no node has taken over their receivers: {}",
+              fmt::join(kinds_of_messages_left_, ", "));
+  }
   if (reply.lost > 0) {
     base::log(
         LogLevel::warn, "node",

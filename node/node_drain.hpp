@@ -68,6 +68,8 @@ class NodeDrain {
   void attend_clients();
   void tell_cluster();
   void await_answers();
+  /// Ends the messages that wait for a name, and counts those that are lost by that.
+  void close_names();
   /// For a node without other work. Returns whether it must stay for its clients.
   [[nodiscard]] bool await_clients(bool is_patient, const std::set<std::string>& unheld);
   [[nodiscard]] bool has_everything_arrived();
@@ -93,6 +95,7 @@ class NodeDrain {
   std::map<base::NodeId, std::uint64_t> queued_when_done_;
   /// Messages that no new holder took.
   std::size_t messages_left_ = 0;
+  std::set<std::string> kinds_of_messages_left_;  ///< the first hundred types and receivers
   bool is_node_ending_ = false;
 
   mutable base::Mutex mutex_;

@@ -5,14 +5,19 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "base/log.hpp"
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/fixture.hpp"
+#include "jobs/batch/batch_actor.hpp"
 #include "jobs/batch/batch_window.hpp"
+#include "jobs/schedule/schedule_actor.hpp"
 #include "node/node_core.hpp"
 #include "protocol/watch_protocol.hpp"
 #include "protocol/work_protocol.hpp"
@@ -127,8 +132,11 @@ std::vector<Sew> seams(int count, const Sew& like = {}) {
 
 class Planned : public WorldTest {
  protected:
-  Planned()
-      : WorldTest({.demo = false, .shares_store = true, .calendar = base::WallTime{} + 500'000h}) {}
+  explicit Planned(std::vector<std::string> nodes = {"n1", "n2", "n3"})
+      : WorldTest({.seeds = std::move(nodes),
+                   .demo = false,
+                   .shares_store = true,
+                   .calendar = base::WallTime{} + 500'000h}) {}
   void SetUp() override {
     world.prepare = [this](node::Node& node) {
       node.host<Tailor>("tailors", {.workers = 2}, std::ref(shop));
@@ -718,6 +726,92 @@ TEST_F(Planned, AScheduleIsRunPausedAndRemoved) {
   world.run_for(65s);
   EXPECT_EQ(shop.starts.size(), 2U);
   EXPECT_TRUE(ask_control(control::ListSchedules{}).value().schedules.empty());
+}
+
+// The last node. Its exit code is 2 if its drain has lost something.
+
+class PlannedAlone : public Planned {
+ protected:
+  PlannedAlone() : Planned({"n1"}) {}
+
+  /// Returns how much the drain has lost, and starts the node again.
+  std::uint32_t restart(const std::function<void()>& each_millisecond = [] {}) {
+    std::optional<control::DrainReply> left;
+    world.node("n1").leave([&](const control::DrainReply& reply) { left = reply; });
+    world.leave("n1");
+    for (int ms = 0; !left && ms < 60'000; ++ms) {
+      each_millisecond();
+      world.run_for(1ms);
+    }
+    EXPECT_TRUE(world.run_until([&] { return !world.is_running("n1"); }, 1min));
+    EXPECT_TRUE(world.start_all()) << world.differences();
+    world.run_for(5s);
+    return left.value().lost;
+  }
+  /// A timer meets the short moment of its actor's end only on real threads. One of these tells
+  /// always does.
+  template <class M>
+  std::uint32_t restart_while_telling(const std::string& name, const M& message) {
+    world.states().time_a_save = 20ms;
+    return restart([&] {
+      (void)actors::ActorRef<actors::Protocol<M>>{world.node("n1").find_any(name)}.tell(message);
+    });
+  }
+};
+
+TEST_F(PlannedAlone, ADrainLosesNothingByAMessageThatOnlyWakesABatchOrASchedule) {
+  submit("later", seams(1), {.delay = 1h});
+  ASSERT_TRUE(ask_schedule(schedule("@daily")).ok());
+  EXPECT_EQ(restart_while_telling("system/batch/later", node::WakeBatchReaders{}), 0U);
+  EXPECT_EQ(restart_while_telling("system/batch/later", node::LookAtBatch{}), 0U);
+  EXPECT_EQ(restart_while_telling("system/schedule/night", node::LookAtSchedule{}), 0U);
+  EXPECT_EQ(restart_while_telling("system/schedule/night", node::BatchNews{}), 0U);
+}
+
+TEST_F(PlannedAlone, ADrainCountsAndNamesAnOrderThatItsBatchHasNotGot) {
+  submit("later", seams(1), {.delay = 1h});
+  base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "");
+  ::testing::internal::CaptureStderr();
+  const std::uint32_t lost = restart_while_telling("system/batch/later", control::PauseBatch{});
+  const std::string log = ::testing::internal::GetCapturedStderr();
+  base::Log::configure(base::LogLevel::off, base::LogFormat::text, "");
+  EXPECT_GT(lost, 0U);
+  EXPECT_THAT(log, HasSubstr("their receivers: PauseBatch to 'system/batch/later'\n"));
+}
+
+TEST_F(PlannedAlone, ADrainCountsAMessageOfTheProgramThatIsNamedLikeSuchAWake) {
+  EXPECT_GT(restart_while_telling("customer/1", node::BatchNews{}), 0U);
+}
+
+TEST_F(PlannedAlone, ADrainLosesNothingByTheEndOfAScheduledRun) {
+  ASSERT_TRUE(ask_schedule(schedule("@daily", {.time = 1s})).ok());
+  for (const base::Duration save : {0ms, 3ms, 20ms, 200ms}) {
+    for (const base::Duration before : {500ms, 995ms, 1'000ms, 1'010ms, 1'100ms}) {
+      world.states().time_a_save = save;
+      ASSERT_TRUE(ask_schedule(control::RunSchedule{}).ok()) << "it knows of the last run's end";
+      world.run_for(before);
+      EXPECT_EQ(restart(), 0U) << base::exact_text(save) << ", " << base::exact_text(before);
+    }
+  }
+  EXPECT_THAT(outcomes(), ::testing::Each("succeeded"));
+}
+
+TEST_F(PlannedAlone, ADrainLosesNothingByTheEndOfAStage) {
+  int round = 0;
+  for (const base::Duration save : {0ms, 3ms, 20ms, 200ms}) {
+    for (const base::Duration before : {2'500ms, 2'995ms, 3'000ms, 3'010ms, 3'100ms}) {
+      world.states().time_a_save = save;
+      const std::string id = std::to_string(++round);
+      submit("parts/" + id, seams(1, {.time = 1s}), {}, 1s);
+      submit("join/" + id, seams(1, {.time = 2s}), {.after = {"parts/" + id}});
+      world.run_for(before);
+      EXPECT_EQ(restart(), 0U) << base::exact_text(save) << ", " << base::exact_text(before);
+    }
+  }
+  EXPECT_EQ(std::ssize(shop.starts), 2 * round);
+  set_calendars(2h);
+  world.run_for(1min);
+  EXPECT_FALSE(exists("parts/")) << "they expire without the word of the stage behind them";
 }
 
 }  // namespace

@@ -286,11 +286,11 @@ void NameDirectory::flush() {
   }
 }
 
-std::size_t NameDirectory::close() {
+std::size_t NameDirectory::close(const NameSink::MessageFilter& counts) {
   is_closed_ = true;
   std::size_t waited = 0;
   for (const User& sink : with_messages()) {
-    waited += sink->close();
+    waited += sink->close(counts);
   }
   return waited;
 }

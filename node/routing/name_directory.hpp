@@ -90,8 +90,8 @@ class NameDirectory {
   void expect_all();
   /// Tries to send all waiting messages.
   void flush();
-  /// Closes all sinks, and later ones, too. Returns the number of waiting messages.
-  std::size_t close();
+  /// Closes all sinks, and later ones, too. Returns the number of waiting messages that count.
+  std::size_t close(const NameSink::MessageFilter& counts = {});
   [[nodiscard]] std::uint64_t parked() const;
   /// The actor of this node that holds the name, if messages for it need not wait; else 0.
   [[nodiscard]] base::ActorId holder_here(std::string_view name) const;

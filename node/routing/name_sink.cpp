@@ -1,7 +1,6 @@
 #include "node/routing/name_sink.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstring>
 #include <iterator>
 #include <utility>
@@ -10,10 +9,6 @@
 #include "actors/cell/name_watch.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "base/wire/record.hpp"
-#include "actors/patterns/topic.hpp"
-#include "actors/state/failure_note.hpp"
-#include "actors/state/job_id.hpp"
-#include "actors/state/job_messages.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/peer_sink.hpp"
 #include "node/routing/remote_sink.hpp"
@@ -472,28 +467,14 @@ void NameSink::release() {
   }
 }
 
-std::size_t NameSink::close() {
+std::size_t NameSink::close(const MessageFilter& counts) {
   Queue ended;
   {
     base::MutexLock lock{mutex()};
     ended = take_waiting();
   }
-  // What a topic tells its successor about subscribers is no message of the program. Deliveries,
-  // jobs and notes of failures are stored with their senders, which send them again.
-  constexpr std::array not_lost{actors::message_type<actors::TopicRelayHere>.id,
-                                actors::message_type<actors::TopicBefore>.id,
-                                actors::message_type<actors::StoredDelivery>.id,
-                                actors::message_type<actors::UrgentDelivery>.id,
-                                actors::message_type<actors::TroupeNameWatch>.id,
-                                actors::message_type<actors::JobOffer>.id,
-                                actors::message_type<actors::KeepFailureNotes>.id,
-                                actors::message_type<actors::RunStep>.id};
-  // A client asks its batch again. One that waits for results always has a request under way.
-  const bool is_batch = name().starts_with(actors::batch_sender_prefix);
-  const auto lost = std::ranges::count_if(ended, [&](const Parked& each) {
-    return !(is_batch && each.message->reply()) &&
-           std::ranges::find(not_lost, each.message->type_id) == not_lost.end();
-  });
+  const auto lost = std::ranges::count_if(
+      ended, [&](const Parked& each) { return !counts || counts(name(), *each.message); });
   for (Parked& each : ended) {
     system().dead_letter(name(), std::move(each.message),
                          {AskError::Kind::not_run, Outcome::stopped,

@@ -52,6 +52,8 @@ class NameStarter {
 /// small while no message waits: its text and 64 bytes.
 class NameSink final : public actors::CountedSink {
  public:
+  using MessageFilter = std::function<bool(std::string_view name, const actors::MessageBlock&)>;
+
   static constexpr std::size_t parked_max = 10'000;
   static constexpr base::Duration parked_time_max = std::chrono::seconds{10};
 
@@ -90,8 +92,9 @@ class NameSink final : public actors::CountedSink {
                             const std::function<bool(const actors::MessageBlock&)>& fits);
   /// Tries to send the waiting messages.
   void flush();
-  /// The node ends. Waiting messages become dead letters (stopped). Returns their number.
-  std::size_t close();
+  /// The node ends. Waiting messages become dead letters (stopped). Returns how many of them
+  /// count: all, if `counts` is empty.
+  std::size_t close(const MessageFilter& counts);
 
   [[nodiscard]] std::size_t parked() const;
   /// Whether messages may wait whose origin is not `sender`.
