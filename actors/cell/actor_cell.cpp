@@ -779,6 +779,9 @@ void ActorCell::end_task(base::ActorId request) {
 }
 
 void ActorCell::take_urgent(Envelope message) {
+  if (refuse_namesake(*this, message)) {
+    return;
+  }
   if (message->type_id == message_type<RunStep>.id) {
     take_run_step(*this, std::move(message));
   } else if (message->type_id == message_type<JobOffer>.id) {
