@@ -51,28 +51,31 @@ std::string names_in_brackets(const std::vector<std::string>& names) {
 
 /// Whether the program loses something if this message never reaches the actor with this name.
 bool is_loss(std::string_view name, const actors::MessageBlock& message) {
-  // What a topic tells its successor about subscribers is no message of the program. Deliveries,
-  // jobs and notes of failures are stored with their senders, which send them again.
-  constexpr std::array not_lost{actors::message_type<actors::TopicRelayHere>.id,
-                                actors::message_type<actors::TopicBefore>.id,
-                                actors::message_type<actors::StoredDelivery>.id,
-                                actors::message_type<actors::UrgentDelivery>.id,
-                                actors::message_type<actors::TroupeNameWatch>.id,
-                                actors::message_type<actors::JobOffer>.id,
-                                actors::message_type<actors::KeepFailureNotes>.id,
-                                actors::message_type<actors::RunStep>.id};
-  // Batches repeat their news. They and schedules find in their state what they were woken for.
-  constexpr std::array wakes{
-      actors::message_type<BatchNews>.id, actors::message_type<LookAtBatch>.id,
-      actors::message_type<WakeBatchReaders>.id, actors::message_type<LookAtSchedule>.id};
+  using actors::message_type;
+  // Deliveries and jobs are stored with their senders, which send them again. A watcher is told.
+  constexpr std::array of_runtime{
+      message_type<actors::StoredDelivery>.id, message_type<actors::UrgentDelivery>.id,
+      message_type<actors::JobOffer>.id, message_type<actors::RunStep>.id,
+      message_type<actors::TroupeNameWatch>.id};
+  // Topics learn anew of their subscribers. Batches repeat their notes and news. They and schedules
+  // find in their state what they were woken for.
+  constexpr std::array of_services{message_type<actors::TopicRelayHere>.id,
+                                   message_type<actors::TopicBefore>.id,
+                                   message_type<actors::KeepFailureNotes>.id,
+                                   message_type<BatchNews>.id,
+                                   message_type<LookAtBatch>.id,
+                                   message_type<WakeBatchReaders>.id,
+                                   message_type<LookAtSchedule>.id};
   const auto is_among = [&](const auto& ids) {
     return std::ranges::find(ids, message.type_id) != ids.end();
   };
-  if (name.starts_with(control::batch_prefix) && message.reply()) {
-    return false;  // its client asks again, and always has a request under way while it waits
+  // Their clients learn that the request has not run, and ask again.
+  if (message.reply() &&
+      (name.starts_with(control::batch_prefix) || name.starts_with(control::schedule_prefix))) {
+    return false;
   }
-  // A program may have types with those names too.
-  return !is_among(not_lost) && !(name.starts_with("system/") && is_among(wakes));
+  // A program may give its own messages the names of those of the services.
+  return !is_among(of_runtime) && !(name.starts_with("system/") && is_among(of_services));
 }
 
 void add_debts(std::map<std::string, std::uint32_t>& cut_off, const ClientAsks::Debts& debts) {

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/state/failure_note.hpp"
 #include "base/log.hpp"
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/fixture.hpp"
@@ -746,7 +747,8 @@ class PlannedAlone : public Planned {
     EXPECT_TRUE(world.run_until([&] { return !world.is_running("n1"); }, 1min));
     EXPECT_TRUE(world.start_all()) << world.differences();
     world.run_for(5s);
-    return left.value().lost;
+    EXPECT_TRUE(left.has_value());
+    return left.value_or(control::DrainReply{}).lost;
   }
   /// A timer meets the short moment of its actor's end only on real threads. One of these tells
   /// always does.
@@ -779,8 +781,31 @@ TEST_F(PlannedAlone, ADrainCountsAndNamesAnOrderThatItsBatchHasNotGot) {
   EXPECT_THAT(log, HasSubstr("their receivers: PauseBatch to 'system/batch/later'\n"));
 }
 
-TEST_F(PlannedAlone, ADrainCountsAMessageOfTheProgramThatIsNamedLikeSuchAWake) {
+TEST_F(PlannedAlone, ADrainCountsAMessageOfTheProgramThatIsNamedLikeOneOfAService) {
   EXPECT_GT(restart_while_telling("customer/1", node::BatchNews{}), 0U);
+  EXPECT_GT(restart_while_telling("customer/1", actors::KeepFailureNotes{}), 0U);
+}
+
+TEST_F(PlannedAlone, ADrainLosesNothingByARequestToASchedule) {
+  ASSERT_TRUE(ask_schedule(schedule("@daily")).ok());
+  int unanswered = 0;
+  int not_run = 0;
+  const auto ask_anew = [&] {
+    ++unanswered;
+    world.node("n1")
+        .find<actors::Protocol<control::ShowSchedule>>("system/schedule/night")
+        .ask(control::ShowSchedule{}, 1min)
+        .then([&](const auto& answer) {
+          --unanswered;
+          if (!answer.ok()) {
+            EXPECT_EQ(answer.error().kind, actors::AskError::Kind::not_run);
+            ++not_run;
+          }
+        });
+  };
+  EXPECT_EQ(restart(ask_anew), 0U);
+  EXPECT_EQ(unanswered, 0);
+  EXPECT_GT(not_run, 0);
 }
 
 TEST_F(PlannedAlone, ADrainLosesNothingByTheEndOfAScheduledRun) {
