@@ -127,7 +127,9 @@ void PoolActor::on(const Resize& m) {
 
 void PoolActor::on_unhandled(Envelope&& message) {
   if (message->type_id == message_type<JobOffer>.id) {
-    take_offer(std::move(message));
+    if (!refuse_namesake(cell(), message)) {  // a client's `send` comes through the mailbox
+      take_offer(std::move(message));
+    }
     return;
   }
   ++taken_messages_;
