@@ -116,13 +116,18 @@ TEST_F(SharedNamesTest, EndsOnlyDeadLivesWhenTheBootIdHasChanged) {
   EXPECT_EQ(lives.back().id, remote) << "its lease may last";
 }
 
-/// Carries out its entries at once, and notes the entry after which each sync was asked for.
+/// Whether a start also appends an entry that raises the epochs depends on the clock.
+bool is_request_entry(base::ByteView entry) {
+  return base::from_wire<registry::LogEntry>(entry).value().request.number != 0;
+}
+
+/// Carries out its entries at once, and notes the request after which each sync was asked for.
 class SyncingLog final : public store::Log {
  public:
   SyncingLog(store::StateMachine& machine, std::vector<int>& syncs)
       : machine_(machine), syncs_(syncs) {}
   base::Result<void> append(base::ByteView entry) override {
-    ++entries_;
+    entries_ += is_request_entry(entry) ? 1 : 0;
     machine_.apply(entry);
     return {};
   }
@@ -152,14 +157,13 @@ TEST_F(SharedNamesTest, SyncsBeforeAnAnswerOnlyForANewLifeOrHigherEpochs) {
   EXPECT_EQ(syncs, (std::vector{1, 3, 5}));
 }
 
-/// Carries out its entries at once, and counts the requests among them. Whether a start also raises
-/// the epochs depends on the clock.
+/// Carries out its entries at once, and counts the requests among them.
 class CountingLog final : public store::Log {
  public:
   CountingLog(store::StateMachine& machine, std::atomic<int>& entries)
       : machine_(machine), entries_(entries) {}
   base::Result<void> append(base::ByteView entry) override {
-    entries_ += base::from_wire<registry::LogEntry>(entry).value().request.number != 0 ? 1 : 0;
+    entries_ += is_request_entry(entry) ? 1 : 0;
     machine_.apply(entry);
     return {};
   }
