@@ -466,6 +466,9 @@ class BatchesTest(StoreTest):
                     self.assertEqual(door.fetch(f"{path}/{verb}", refused).status, 400, refused)
                 self.assertNotEqual(door.fetch(path + PATIENT).value["is_cancelled"], cancels)
                 answer = door.fetch(f"{path}/{verb}{PATIENT}", body)
+                if answer.status != 200:
+                    why = door.command("why", "system/batch/b", seconds=10)
+                    self.fail(f"{verb} {body!r}: {answer.text}{why.stdout}{why.stderr}{door.log()}")
                 self.assertEqual(answer.value.get("is_cancelled"), cancels, answer.text)
 
     def test_a_schedule_is_set_run_paused_and_removed(self):
