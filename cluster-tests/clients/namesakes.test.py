@@ -8,7 +8,8 @@ import troupe
 from nodes import Node, StoreTest, eventually
 
 WORKER = """import sys, troupe
-troupe.Client(sys.argv[1], patience=60).work("board", Echo=dict, JobOffer=dict, RunStep=dict)
+messages = "Echo", "JobOffer", "RunStep", "StoredDelivery", "UrgentDelivery"
+troupe.Client(sys.argv[1], patience=60).work("board", **dict.fromkeys(messages, dict))
 """
 CASES = [("board", "JobOffer"), ("board", "RunStep"), ("squares", "JobOffer")]
 
@@ -26,6 +27,9 @@ class Namesakes(StoreTest):
             node.says(f'"dead_letter","actor":"{name}".*{advice}')
             with self.assertRaisesRegex(troupe.NotRun, advice):
                 client.ask(name, message, {"title": "baker"}, timeout=60)
+        for message in ("StoredDelivery", "UrgentDelivery"):
+            with self.assertRaises(troupe.NotRun):
+                client.ask("board", message, {"title": "baker"}, timeout=60)
         node.command("ledger").check_returncode()
 
 

@@ -818,6 +818,8 @@ TEST_F(PlannedAlone, ADrainLosesNothingByTheEndOfAScheduledRun) {
       EXPECT_EQ(restart(), 0U) << base::exact_text(save) << ", " << base::exact_text(before);
     }
   }
+  EXPECT_EQ(shop.starts.size(), 20U);
+  EXPECT_FALSE(outcomes().empty());
   EXPECT_THAT(outcomes(), ::testing::Each("succeeded"));
 }
 
