@@ -67,6 +67,9 @@ bool ZmqDuty::give_up() {
       !is_wanted_.exchange(false, std::memory_order_relaxed)) {
     return false;
   }
+  // This thread may have silenced a wake() for the worker that is about to wait. That one would
+  // sleep on, and its pool would wake no other, because it counts on this one.
+  wake();
   holder_.store(Holder::nobody, std::memory_order_seq_cst);
   return true;
 }

@@ -55,7 +55,8 @@ class ZmqDuty {
   // For the transport's own thread.
   /// Returns when this thread has to wait for the sockets.
   void patrol();
-  /// Whether a worker wants to wait instead. If so, patrol() is next.
+  /// Whether a worker wants to wait instead. If so, its first wait ends at once, and patrol() is
+  /// next.
   [[nodiscard]] bool give_up();
   /// No worker can begin from now on. The next patrol() returns as soon as none waits.
   void take_for_good();
