@@ -9,6 +9,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/name_watch.hpp"
+#include "actors/cell/namesakes.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/patterns/topic.hpp"
@@ -50,7 +51,7 @@ std::string names_in_brackets(const std::vector<std::string>& names) {
 }
 
 /// Whether the program loses something if this message never reaches the actor with this name.
-bool is_loss(std::string_view name, const actors::MessageBlock& message) {
+bool is_loss(std::string_view name, const actors::MessageBlock& message, const void* context) {
   using actors::message_type;
   // Deliveries and jobs are stored with their senders, which send them again. A watcher is told.
   constexpr std::array of_runtime{
@@ -74,7 +75,10 @@ bool is_loss(std::string_view name, const actors::MessageBlock& message) {
       (name.starts_with(control::batch_prefix) || name.starts_with(control::schedule_prefix))) {
     return false;
   }
-  // A program may give its own messages the names of those of the services.
+  // A program may give its own messages the names of those of the runtime and the services.
+  if (actors::is_namesake(message, context)) {
+    return true;
+  }
   return !is_among(of_runtime) && !(name.starts_with("system/") && is_among(of_services));
 }
 
@@ -233,7 +237,7 @@ void NodeDrain::await_answers() {
 void NodeDrain::close_names() {
   messages_left_ +=
       parts_.names.close([this](std::string_view name, const actors::MessageBlock& message) {
-        if (!is_loss(name, message)) {
+        if (!is_loss(name, message, parts_.system.core().resolver())) {
           return false;
         }
         if (kinds_of_messages_left_.size() < names_told_max) {

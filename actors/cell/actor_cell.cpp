@@ -11,6 +11,7 @@
 #include "actors/cell/job_run.hpp"
 #include "actors/cell/load_shedder.hpp"
 #include "actors/cell/message_class.hpp"
+#include "actors/cell/namesakes.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/turn_clock.hpp"
@@ -779,7 +780,10 @@ void ActorCell::end_task(base::ActorId request) {
 }
 
 void ActorCell::take_urgent(Envelope message) {
-  if (refuse_namesake(*this, message)) {
+  // An actor without state gets this one itself, if it has a handler for it.
+  const bool is_for_handler = message->type_id == message_type<UrgentDelivery>.id &&
+                              type().state == nullptr && type().understands(message->type_id);
+  if (!is_for_handler && refuse_namesake(*this, message)) {
     return;
   }
   if (message->type_id == message_type<RunStep>.id) {
@@ -788,7 +792,7 @@ void ActorCell::take_urgent(Envelope message) {
     take_offer(std::move(message));
   } else if (type().state != nullptr) {
     parts_->stored->add_urgent(std::move(message));
-  } else if (type().understands(message->type_id)) {
+  } else if (is_for_handler) {
     parts().use_stash().put_next(std::move(message));  // a test's probe unpacks deliveries itself
   } else if (const auto urgent = value_in<UrgentDelivery>(*message);
              !urgent.ok() || !ask_for_job(urgent->delivery, *message)) {

@@ -289,29 +289,6 @@ AnyRef find_sender_of_run(SystemCore& system, const AnyRef& sender, const std::s
   return name.empty() || system.names() == nullptr ? sender : system.names()->find_any(name);
 }
 
-/// A foreign message decodes to default values, which the runtime never sends.
-bool is_blank(const JobOffer& offer) {
-  return offer.job.type_id == 0 && !offer.withdraws;
-}
-
-bool is_blank(const RunStep& step) {
-  return step.verb == RunStep::Verb::begin && step.job == DeliverySerial{};
-}
-
-template <class M>
-bool is_namesake_of(MessageBlock& message, ActorCell& cell) {
-  const MessageType& own = message_type<M>;
-  if (message.type_id != own.id || message.type == &own) {
-    return false;
-  }
-  if (message.type != nullptr || message.shape() != 0) {
-    return message.shape() != own.shape();
-  }
-  // It has the names of its fields: from a client, or from a node whose release has other fields.
-  const base::Result<M> decoded = value_in<M>(message, cell.decode_context());
-  return !decoded.ok() || is_blank(decoded.value());
-}
-
 }  // namespace
 
 RunLinks run_links_of(SystemCore& system, base::TransitBudget& budget) {
@@ -376,21 +353,6 @@ void run_offered_job(ActorCell& cell, Envelope offer) {
     return;
   }
   make_shared_block<ActorRun>(cell, std::move(offer->as<JobOffer>()), *offer)->ask_sender();
-}
-
-bool refuse_namesake(ActorCell& cell, Envelope& message) {
-  const bool is_offer = is_namesake_of<JobOffer>(*message, cell);
-  if (!is_offer && !is_namesake_of<RunStep>(*message, cell)) {
-    return false;
-  }
-  // Else it would pass for a job that nobody has sent, and vanish without a trace.
-  cell.system().count_sent();
-  cell.system().dead_letter(
-      std::move(message),
-      {AskError::Kind::not_run, base::Outcome::undecodable,
-       std::string{"Troupe uses the name '"} + (is_offer ? "JobOffer" : "RunStep") +
-           "' itself: give your message another name"});
-  return true;
 }
 
 void take_run_step(ActorCell& cell, Envelope message) {

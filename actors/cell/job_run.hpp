@@ -41,9 +41,6 @@ struct RunAnswer {
 /// In the cell's turn: has its actor handle the job of this decoded offer next, if the sender
 /// agrees. Answers the offer when the actor is free again, or has lost its place.
 void run_offered_job(ActorCell& cell, Envelope offer);
-/// In the cell's turn: makes a dead letter of a program's own message that has the name of JobOffer
-/// or RunStep. Returns false, and leaves the message, if it is any other.
-[[nodiscard]] bool refuse_namesake(ActorCell& cell, Envelope& message);
 /// In the cell's turn: answers a RunStep that has passed its mailbox.
 void take_run_step(ActorCell& cell, Envelope message);
 

@@ -5,6 +5,7 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/former_subscribers.hpp"
+#include "actors/cell/namesakes.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/system_events.hpp"
 #include "actors/jobs/dispatcher.hpp"
@@ -621,7 +622,7 @@ void ActorCell::pass_on(Envelope message) {
   }
   // Stored work comes again by itself, and must not come twice.
   if (const ReplyAddress asker = message->reply();
-      message->type_id == message_type<JobOffer>.id ||
+      (message->type_id == message_type<JobOffer>.id && !is_namesake(*message, decode_context())) ||
       (asker.sink == this && parts_ && parts_->stored && parts_->stored->is_stored_work(asker.request))) {
     system().count_delivered();
     ReplyRight{asker, message->by_name, message->deadline}.fail(

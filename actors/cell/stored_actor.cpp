@@ -6,6 +6,7 @@
 
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/load_sizes.hpp"
+#include "actors/cell/namesakes.hpp"
 #include "actors/coroutine/pause.hpp"
 #include "actors/durable/deduplicator.hpp"
 #include "actors/durable/item_reader.hpp"
@@ -193,6 +194,10 @@ bool StoredActor::roll_back(const AskError& error) {
 
 Handled StoredActor::take_delivery(MessageBlock& message) {
   ActorCell& own = cell();
+  if (is_namesake(message, own.decode_context())) {
+    own.note_undecodable(advice_for_namesake(message));
+    return Handled::undecodable;
+  }
   const auto delivery = value_in<StoredDelivery>(message);
   if (!delivery.ok()) {
     own.note_undecodable(delivery.error().context);

@@ -8,6 +8,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/job_run.hpp"
+#include "actors/cell/namesakes.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/jobs/run_book.hpp"

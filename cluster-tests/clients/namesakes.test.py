@@ -27,6 +27,8 @@ class Namesakes(StoreTest):
             node.says(f'"dead_letter","actor":"{name}".*{advice}')
             with self.assertRaisesRegex(troupe.NotRun, advice):
                 client.ask(name, message, {"title": "baker"}, timeout=60)
+            with self.assertRaisesRegex(troupe.NotRun, advice):  # the runtime's could read these
+                client.ask(name, message, {"verb": 2, "withdraws": True}, timeout=60)
         for message in ("StoredDelivery", "UrgentDelivery"):
             with self.assertRaises(troupe.NotRun):
                 client.ask("board", message, {"title": "baker"}, timeout=60)

@@ -786,6 +786,19 @@ TEST_F(PlannedAlone, ADrainCountsAMessageOfTheProgramThatIsNamedLikeOneOfAServic
   EXPECT_GT(restart_while_telling("customer/1", actors::KeepFailureNotes{}), 0U);
 }
 
+struct RunStep {
+  int verb = 2;
+  TROUPE_MESSAGE(RunStep, verb)
+};
+struct StoredDelivery {
+  TROUPE_MESSAGE(StoredDelivery)
+};
+
+TEST_F(PlannedAlone, ADrainCountsAMessageOfTheProgramThatIsNamedLikeOneOfTheRuntime) {
+  EXPECT_GT(restart_while_telling("customer/1", RunStep{}), 0U);
+  EXPECT_GT(restart_while_telling("customer/1", StoredDelivery{}), 0U);
+}
+
 TEST_F(PlannedAlone, ADrainLosesNothingByARequestToASchedule) {
   ASSERT_TRUE(ask_schedule(schedule("@daily")).ok());
   int unanswered = 0;
