@@ -26,7 +26,7 @@ troupe_module(transport
     testing/tcp_relay.cpp
     zmq/zmq_calls.test.cpp zmq/zmq_client.test.cpp zmq/zmq_dealer.test.cpp zmq/zmq_keys.test.cpp
     zmq/zmq_strange_frames.test.cpp zmq/zmq_strangers.test.cpp
-    zmq/spinner.test.cpp zmq/zmq_transport.test.cpp
+    zmq/spinner.test.cpp zmq/zmq_duty.test.cpp zmq/zmq_transport.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_zmq> troupe_libzmq
   TEST_LINKS troupe_zmq)

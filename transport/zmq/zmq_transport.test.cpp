@@ -367,23 +367,5 @@ TEST(ZmqTransport, WaitsForQueuedRecordsWhenItStops) {
   ASSERT_TRUE(b.wait_connected("a#1", false));
 }
 
-TEST(ZmqTransport, KeepsAWakeForTheWorkerThatTakesOverFromItsOwnThread) {
-  using Waited = base::Driver::Waited;
-  Node a{"a"};
-  base::Driver& driver = *a.transport->driver();
-  for (int takeovers = 0; takeovers < 3;) {
-    if (driver.wait({}) != Waited::refused) {
-      std::this_thread::sleep_for(std::chrono::milliseconds{30});  // its own thread takes over
-      continue;
-    }
-    // A worker is woken, but gets no core until that thread has heard the bell.
-    driver.wake();
-    std::this_thread::sleep_for(std::chrono::milliseconds{2});
-    const Waited waited = driver.wait(std::chrono::seconds{5});
-    ASSERT_NE(waited, Waited::timed_out);
-    takeovers += waited == Waited::handled ? 1 : 0;
-  }
-}
-
 }  // namespace
 }  // namespace troupe::transport
