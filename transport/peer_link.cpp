@@ -45,6 +45,10 @@ void Doorbell::write(const FlushCommand& full) const {
   }
   if (write_) {
     write_(full);
+    // A worker that has come for its commands meanwhile found the sockets in use, and left.
+    if (has_commands()) {
+      ring_(false);
+    }
   }
 }
 

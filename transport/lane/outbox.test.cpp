@@ -240,6 +240,16 @@ TEST(Doorbell, RingsUnlessAThreadCarriesOutTheCommands) {
   EXPECT_EQ(rings.size(), 3U);
 }
 
+TEST(Doorbell, RingsAgainForCommandsThatAWriteHasKeptWaiting) {
+  int rings = 0;
+  Doorbell doorbell{[&rings](bool /*is_first*/) { ++rings; }, [](const FlushCommand& /*full*/) {}};
+  doorbell.write({});
+  EXPECT_EQ(rings, 0);
+  doorbell.post(ConnectCommand{"tcp://a:1"});
+  doorbell.write({});
+  EXPECT_EQ(rings, 2);
+}
+
 TEST(Outbox, ShareABoundWithOthers) {
   const auto total = std::make_shared<OutboxTotal>(1);
   Outbox full{{}, total};

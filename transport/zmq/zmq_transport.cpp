@@ -301,6 +301,10 @@ bool ZmqTransport::attend(base::Duration longest, bool may_spin) {
     const base::MutexLock lock{mutex_};
     timeout_ms = patience(clock_.now(), longest);
   }
+  // A worker whose poll() has found the mutex locked leaves its commands to this thread.
+  if (doorbell_->has_commands()) {
+    timeout_ms = 0;
+  }
   Epoll::Events room;
   std::span<const epoll_event> events;
   const bool asks_spinner = may_spin && timeout_ms != 0;
