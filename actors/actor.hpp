@@ -137,6 +137,8 @@ struct ActorType {
   bool takes_job_context = false;  ///< one of its handlers does
   /// How long a drain waits for a coroutine that writes a Stream, which may have no end.
   base::Duration stream_drain_time = stream_drain_time_default;
+  /// Its protocol has the runtime's StoredDelivery, as a test's probe has, and not only a namesake.
+  bool unpacks_deliveries = false;
 
   static constexpr base::Duration stream_drain_time_default = std::chrono::seconds{3};
 };

@@ -58,6 +58,14 @@ constexpr base::Duration class_turn_time = std::chrono::milliseconds{5};
 /// So long a job waits at a worker that is still starting. Then its pool chooses again.
 constexpr base::Duration worker_start_patience = std::chrono::seconds{2};
 
+/// Whether the actor's handler for this name is one for a namesake, and the message is the runtime's.
+/// It would run with default values, and its answer would pass for that of the delivered message.
+[[gnu::noinline]] bool meets_namesake(const ActorType& type, const MessageBlock& delivery,
+                                      const void* context) {
+  return type.understands(delivery.type_id) && !type.unpacks_deliveries &&
+         !is_namesake(delivery, context);
+}
+
 /// For an actor without a pool. Frees the dispatcher when no offer waits any more.
 void watch_own_offers(ActorCell& cell) {
   const auto look = [&cell] {
@@ -426,6 +434,9 @@ void ActorCell::wait_for_room(const std::shared_ptr<WaitingSend>& sender) {
   try {
     if (block.type_id == message_type<StoredDelivery>.id && remembers()) {
       handled = parts_->stored->take_delivery(block);
+    } else if (block.type_id == message_type<StoredDelivery>.id &&
+               meets_namesake(type(), block, decode_context())) {
+      handled = Handled::not_understood;
     } else {
       const ActorType& own = type();
       const HandlerTimer::Scope timer{{own.kind, HandlerKey::Phase::message, block.type_id}};
@@ -684,6 +695,10 @@ bool ActorCell::take_delivery_as_job(MessageInHand& message) {
   if (message->type_id != message_type<StoredDelivery>.id) {
     return false;
   }
+  if (is_namesake(*message, decode_context())) {
+    make_dead_letter(message, base::Outcome::undecodable, advice_for_namesake(*message));
+    return true;
+  }
   const auto delivery = value_in<StoredDelivery>(*message);
   if (!delivery.ok()) {
     make_dead_letter(message, base::Outcome::undecodable, delivery.error().context);
@@ -782,7 +797,8 @@ void ActorCell::end_task(base::ActorId request) {
 void ActorCell::take_urgent(Envelope message) {
   // An actor without state gets this one itself, if it has a handler for it.
   const bool is_for_handler = message->type_id == message_type<UrgentDelivery>.id &&
-                              type().state == nullptr && type().understands(message->type_id);
+                              type().state == nullptr && type().understands(message->type_id) &&
+                              !meets_namesake(type(), *message, decode_context());
   if (!is_for_handler && refuse_namesake(*this, message)) {
     return;
   }

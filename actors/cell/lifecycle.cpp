@@ -96,6 +96,14 @@ void ActorCell::cancel_life() {
 
 void ActorCell::handle_control(Envelope control) {
   const auto kind = static_cast<Control>(control->control);
+  // The runtime's requests have askers, who learn of the end. A program's namesake may be a tell.
+  if (kind == Control::urgent && (control->target != id() || !is_alive()) &&
+      is_namesake(*control->as<UrgentRequest>().message, decode_context())) {
+    system().count_sent();
+    system().dead_letter(std::move(control->as<UrgentRequest>().message),
+                         {AskError::Kind::not_run, base::Outcome::stopped, "the actor has ended"});
+    return;
+  }
   if (control->target != id() || state_ == State::vacant) {
     if (kind == Control::watch) {
       add_watcher(control->as<WatchOrder>().watcher, control->target);

@@ -32,6 +32,23 @@ bool has_all_fields(base::ByteView body, FieldNames names) {
   return missing.empty();
 }
 
+/// The runtime never sends such values. A foreign message within a field decodes to them.
+bool is_blank(const StoredDelivery& delivery) {
+  return delivery.type_id == 0 && delivery.key == RequestKey{};
+}
+
+bool is_blank(const UrgentDelivery& urgent) {
+  return is_blank(urgent.delivery);
+}
+
+bool is_blank(const JobOffer& offer) {
+  return offer.job.type_id == 0 && !offer.withdraws;
+}
+
+bool is_blank(const RunStep& step) {
+  return step.verb == RunStep::Verb::begin && step.job == DeliverySerial{};
+}
+
 /// `fields` are those that each release writes.
 template <class M>
 bool is_namesake_of(const MessageBlock& message, const void* context, FieldNames fields) {
@@ -44,8 +61,11 @@ bool is_namesake_of(const MessageBlock& message, const void* context, FieldNames
   }
   // It has the names of its fields: from a client, or from a node whose release has other fields.
   // To decode it is not enough, because missing fields get their default values.
-  return !has_all_fields(message.body(), fields) ||
-         !base::from_wire<M>(message.body(), context).ok();
+  if (!has_all_fields(message.body(), fields)) {
+    return true;
+  }
+  const base::Result<M> decoded = base::from_wire<M>(message.body(), context);
+  return !decoded.ok() || is_blank(decoded.value());
 }
 
 std::string_view reserved_name_of(std::uint32_t type_id) {

@@ -34,6 +34,11 @@ struct UrgentDelivery {
   TROUPE_MESSAGE(UrgentDelivery, street)
 };
 
+struct Parcel {
+  bool is_idempotent = true;
+  TROUPE_MESSAGE(Parcel, is_idempotent)
+};
+
 class Board : public Actor {
  public:
   using Protocol = actors::Protocol<JobOffer, RunStep>;
@@ -118,6 +123,43 @@ TEST_F(NamesakeOfAJobMessage, OfADeliveryReachesTheHandlerOfAnActorWithoutState)
   EXPECT_EQ(handled, 2);
 }
 
+TEST_F(NamesakeOfAJobMessage, IsNoJobForAnActorWithoutState) {
+  const ActorRef<Board> board = spawn<Board>({});
+  EXPECT_EQ(AnyRef{board}.pass_on(by_name_as(message_type<StoredDelivery>.id, Parcel{})),
+            base::Outcome::accepted);
+  run();
+  ASSERT_EQ(system.recent_dead_letters().size(), 1U);
+  EXPECT_THAT(system.recent_dead_letters().front().cause, HasSubstr("Troupe uses the name"));
+}
+
+TEST_F(NamesakeOfAJobMessage, GetsNoneOfTheRuntimesDeliveriesIntoItsHandler) {
+  int handled = 0;
+  const AnyRef courier = spawn<Courier>({}, &handled);
+  const actors::StoredDelivery job{.key = {"sender", 1, 1}, .type_id = 7, .is_idempotent = true};
+  const auto plain = ask(ActorRef<Protocol<actors::StoredDelivery>>{courier}, job);
+  const auto urgent = ask(ActorRef<Protocol<actors::UrgentDelivery>>{courier},
+                          actors::UrgentDelivery{.delivery = job});
+  EXPECT_EQ(handled, 0);
+  ASSERT_FALSE(plain.ok());
+  ASSERT_FALSE(urgent.ok());
+  EXPECT_EQ(plain.error().code, takes_jobs_code);
+  EXPECT_EQ(urgent.error().code, takes_jobs_code);
+}
+
+TEST_F(NamesakeOfAJobMessage, IsADeadLetterIfItsActorEndsFirst) {
+  int handled = 0;
+  const ActorRef<Board> board = spawn<Board>({});
+  const ActorRef<Courier> courier = spawn<Courier>({}, &handled);
+  run();
+  system.stop(board);
+  system.stop(courier);
+  EXPECT_EQ(board.tell(JobOffer{}), base::Outcome::accepted);
+  EXPECT_EQ(courier.tell(UrgentDelivery{}), base::Outcome::accepted);
+  run();
+  EXPECT_EQ(handled, 0);
+  EXPECT_EQ(dead(base::Outcome::stopped), 2U);
+}
+
 struct OfferOfAnAgency {
   std::string job = "baker";
   std::string sender = "an agency";
@@ -133,12 +175,15 @@ TEST(Namesakes, AreToldFromTheMessagesOfAnotherReleaseByTheirFields) {
   const auto is_foreign = []<class M>(const M& message) {
     return is_namesake(*by_name_as(message_type<M>.id, message), nullptr);
   };
-  EXPECT_FALSE(is_foreign(actors::JobOffer{}));
-  EXPECT_FALSE(is_foreign(actors::RunStep{}));
-  EXPECT_FALSE(is_foreign(actors::StoredDelivery{}));
-  EXPECT_FALSE(is_foreign(actors::UrgentDelivery{}));
+  const actors::StoredDelivery job{.key = {"sender", 1, 1}, .type_id = 7};
+  EXPECT_FALSE(is_foreign(actors::JobOffer{.job = job, .sender = {}}));
+  EXPECT_FALSE(is_foreign(actors::RunStep{.job = {1, 1}}));
+  EXPECT_FALSE(is_foreign(job));
+  EXPECT_FALSE(is_foreign(actors::UrgentDelivery{.delivery = job}));
+  EXPECT_TRUE(is_foreign(actors::JobOffer{}));
+  EXPECT_TRUE(is_foreign(actors::UrgentDelivery{}));
   EXPECT_FALSE(is_foreign(OfferOfAnAgency{})) << "it has a name of its own";
-  EXPECT_FALSE(is_namesake(*by_name_as(message_type<JobOffer>.id, FirstOffer{}), nullptr));
+  EXPECT_FALSE(is_namesake(*by_name_as(message_type<JobOffer>.id, FirstOffer{job, {}}), nullptr));
   EXPECT_TRUE(is_namesake(*by_name_as(message_type<JobOffer>.id, OfferOfAnAgency{}), nullptr));
 }
 
