@@ -13,7 +13,7 @@ HARMLESS = re.compile(r"troupe\w*|std|cctz|_\w+|fmt::v\d+")
 # What precedes the first name of a symbol: marks of tables, guards, thunks, scopes and qualifiers.
 FIRST_NAME = re.compile(r"_Z(?:T[VTISHWC]|G[VR]|T[hv][n\d_]+_|[ZNLKVROPFM])*(\d+)")
 # The standard library's templates are as foreign as their arguments.
-PRIVATE = ("boost", "asio", "CLI", "spdlog", "zmq", "toml", "msgpack", "nlohmann", "prometheus")
+PRIVATE = ("boost", "asio", "CLI", "spdlog", "zmq", "toml", "msgpack", "nlohmann")
 ARGUMENT = re.compile("N(" + "|".join(f"{len(name)}{name}" for name in PRIVATE) + ")")
 
 

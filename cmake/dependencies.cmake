@@ -77,9 +77,6 @@ troupe_dependency(troupe_libzmq PACKAGES ZeroMQ TARGETS libzmq libzmq-static
   HEADER zmq.h LIBRARY zmq DEBIAN libzmq3-dev)
 troupe_dependency(troupe_toml PACKAGES tomlplusplus TARGETS tomlplusplus::tomlplusplus
   HEADER toml++/toml.h DEBIAN libtomlplusplus-dev)
-# Troupe does not call it, but programs may count on Troupe to link it.
-troupe_dependency(troupe_prometheus OPTIONAL PACKAGES prometheus-cpp TARGETS prometheus-cpp::core
-  HEADER prometheus/registry.h LIBRARY prometheus-cpp-core DEBIAN prometheus-cpp-dev)
 troupe_dependency(troupe_sqlite PACKAGES SQLite3 TARGETS SQLite3::SQLite3 SQLite::SQLite3
   HEADER sqlite3.h LIBRARY sqlite3 DEBIAN libsqlite3-dev)
 troupe_dependency(troupe_postgres PACKAGES PostgreSQL TARGETS PostgreSQL::PostgreSQL

@@ -55,10 +55,6 @@ if(TARGET troupe_troupe)
   endif()
   # It is linked even if nothing calls it, so that the libraries that the program loads share it.
   set(TROUPE_PC_SPDLOG -Wl,--push-state,--no-as-needed,${TROUPE_PC_SPDLOG},--pop-state)
-  get_target_property(prometheus troupe_prometheus INTERFACE_LINK_LIBRARIES)
-  if(prometheus)
-    set(TROUPE_PC_PROMETHEUS prometheus-cpp-core)
-  endif()
   if(troupe_has_cctz)
     set(TROUPE_PC_CCTZ -lcctz)  # it has no file for pkg-config
   endif()

@@ -26,6 +26,6 @@ set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
   "The static C++20 libraries, headers, test kit, CMake package and pkg-config\nfile for programs that run their own actors.")
 # What dependencies.cmake looks for.
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS libzmq3-dev libasio-dev libfmt-dev libspdlog-dev
-  libtomlplusplus-dev prometheus-cpp-dev libsqlite3-dev libpq-dev libcctz-dev tzdata)
+  libtomlplusplus-dev libsqlite3-dev libpq-dev libcctz-dev tzdata)
 list(JOIN CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS ", " CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS)
 include(CPack)

@@ -20,7 +20,7 @@ troupe_seal(troupe_node toml)
 # Plugins may count on the system's copies of these; see node/process/plugin.cpp. The command line
 # links them, so that the package of the programs depends on them.
 set(troupe_plugin_libraries "")
-foreach(library spdlog::spdlog tomlplusplus::tomlplusplus prometheus-cpp::core)
+foreach(library spdlog::spdlog tomlplusplus::tomlplusplus)
   if(TARGET ${library})
     get_target_property(type ${library} TYPE)
     if(type STREQUAL "SHARED_LIBRARY")

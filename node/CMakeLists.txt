@@ -127,7 +127,7 @@ troupe_module(node
     sleep/sleeping.test.cpp child/doubt_socket.test.cpp control/ledger_audit.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
-  PRIVATE_LINKS troupe_prometheus troupe_toml
+  PRIVATE_LINKS troupe_toml
     $<BUILD_INTERFACE:troupe_cli11> ${CMAKE_DL_LIBS})
 
 # A plugin finds the whole library in the program that loads it.

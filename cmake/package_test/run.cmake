@@ -78,7 +78,7 @@ must_run(${PYTHON} ${SOURCE}/examples/bank.test.py ${WORK}/package/bank ${prefix
 
 # Without the libraries' own packages, their files are enough. What is missing is named.
 set(without)
-foreach(package ZeroMQ tomlplusplus prometheus-cpp SQLite3)
+foreach(package ZeroMQ tomlplusplus SQLite3)
   list(APPEND without -DCMAKE_DISABLE_FIND_PACKAGE_${package}=ON)
 endforeach()
 must_run(${configure} -B ${WORK}/files -DCMAKE_PREFIX_PATH=${prefix} ${without})

@@ -27,8 +27,7 @@ struct Label {
   std::string value;
 };
 
-/// Writes families of metrics in the text format 0.0.4 of Prometheus. prometheus-cpp could, but a
-/// program may link its own version of that library, whose structs differ.
+/// Writes families of metrics in the text format 0.0.4 of Prometheus.
 class Families {
  public:
   void gauge(std::string name, std::string_view help) { begin(std::move(name), help, "gauge"); }
