@@ -14,7 +14,7 @@ SUFFIXES = {
 }
 INTERPRETERS = {"python": rb"python[\d.]*", "shell": rb"(ba|da)?sh", "javascript": rb"node"}
 FROZEN = re.compile(r"cluster-tests/releases/[^/]+/")
-# Moves that the content does not show: a forwarder has the old path, or the file has changed much.
+# Moves that the content does not show: the file has changed much.
 MOVED = {
     "node/actor.hpp": "actors/api/actor.hpp",
     "node/cluster_loop.hpp": "node/loop/cluster_loop.hpp",

@@ -109,7 +109,7 @@ class Run(unittest.TestCase):
         self.run_ci("--all")
         suites = [call.split()[1:] for call in self.calls if re.match("test-long -[RE]", call)]
         choices = [dict(zip(flags[::2], flags[1::2], strict=True)) for flags in suites]
-        for name in "release.x.folder", "release.x.surface", "manual.x", "fuzz", "Some.NewTest":
+        for name in "release.x.folder", "release.programs", "manual.x", "fuzz", "Some.NewTest":
             takers = [
                 flags
                 for flags in choices

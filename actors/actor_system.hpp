@@ -140,7 +140,6 @@ class ActorSystem {
   void set_resolver(RefResolver* resolver) { core_.set_resolver(resolver); }
   /// Sets how actors find others by name. The same rules apply.
   void set_names(Names* names) { core_.set_names(names); }
-  [[deprecated("subscribe to the topic system/events")]] void set_events(const AnyRef& events);
 
   /// The counts of the system. Looks into each mailbox, and so takes longer with more actors.
   [[nodiscard]] LedgerSnapshot ledger() const;

@@ -16,7 +16,7 @@ import tempfile
 from pathlib import Path
 
 PROGRAM = """
-#include "compat/troupe.hpp"  // installed as <troupe/troupe.hpp>
+#include "node/troupe.hpp"  // installed as <troupe/troupe.hpp>
 
 struct Add {
   using Reply = int;

@@ -16,7 +16,7 @@ function(troupe_hash_headers variable)
   set(${variable} ${hash} PARENT_SCOPE)
 endfunction()
 
-troupe_hash_headers(headers_hash compat/troupe.hpp node/asio.hpp node/program.hpp)
+troupe_hash_headers(headers_hash node/troupe.hpp node/asio.hpp node/program.hpp)
 troupe_face_header(troupe_troupe headers_hash base/version.hpp
   "\n#define TROUPE_HEADERS_HASH \"${headers_hash}\"\n")
 if(PROJECT_IS_TOP_LEVEL)

@@ -18,7 +18,7 @@ if(TARGET troupe_troupe)
   install(EXPORT troupe-targets NAMESPACE troupe:: DESTINATION ${TROUPE_CMAKE} COMPONENT library)
   configure_package_config_file(cmake/troupe-config.cmake.in
     ${PROJECT_BINARY_DIR}/troupe-config.cmake INSTALL_DESTINATION ${TROUPE_CMAKE})
-  # A program that asks for one release builds with every later one (docs/compatibility.md).
+  # A program that asks for one release accepts every later one (docs/compatibility.md).
   write_basic_package_version_file(${PROJECT_BINARY_DIR}/troupe-config-version.cmake
     COMPATIBILITY AnyNewerVersion)
   install(FILES cmake/dependencies.cmake cmake/precompile.cmake cmake/precompile_stamp.cmake
@@ -28,8 +28,8 @@ if(TARGET troupe_troupe)
   file(RELATIVE_PATH TROUPE_PREFIX_FROM_PC /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
   # A module is declared after those that it links, and a linker wants it before them.
   list(REVERSE libraries)
-  list(REMOVE_ITEM libraries troupe_cluster_test_kit troupe_compat troupe_node)
-  list(PREPEND libraries troupe_compat troupe_cluster_test_kit troupe_node)
+  list(REMOVE_ITEM libraries troupe_cluster_test_kit troupe_node)
+  list(PREPEND libraries troupe_cluster_test_kit troupe_node)
   list(JOIN libraries " -l" TROUPE_PC_LIBRARIES)
   # Programs may use spdlog with these flags alone. Its own file for pkg-config would define
   # SPDLOG_COMPILED_LIB for any headers, and so bind a program's newer ones to the older library.

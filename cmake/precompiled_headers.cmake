@@ -42,7 +42,7 @@ function(troupe_header_for variable target folder)
   list(LENGTH sources count)
   cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE place)
   if(TROUPE_SANITIZE AND
-      target MATCHES "^(troupe_(node|protocol|jobs|gateway|compat|cluster_test_kit)|all_features)$")
+      target MATCHES "^(troupe_(node|protocol|jobs|gateway|cluster_test_kit)|all_features)$")
     set(${variable} libraries PARENT_SCOPE)
   elseif(NOT type STREQUAL "EXECUTABLE" OR target MATCHES "^(precompiled-|model-tests$)")
     return()

@@ -21,7 +21,7 @@ function(troupe_share_header name)
 endfunction()
 
 set(lower base transport registry store)
-set(upper node protocol jobs gateway client compat cli)
+set(upper node protocol jobs gateway client cli)
 set(headers actors/actor_system.hpp)
 if(TROUPE_ONLY_TESTS MATCHES "\\.cpp$")
   list(APPEND upper actors)

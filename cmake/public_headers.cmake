@@ -40,13 +40,10 @@ endfunction()
 # public. The variable gets the names of the reached ones.
 #
 # base/ids.hpp goes to FOLDER/troupe/base/ids.hpp, and so on. The copies include each other as
-# <troupe/…>, so a user's own base/ never takes the place of Troupe's. FOLDER/base/ids.hpp only
-# forwards, for programs that use the short name; users' folders come before FOLDER, because it is a
-# system folder to the compiler.
+# <troupe/…>, so a user's own base/ never takes the place of Troupe's.
 function(troupe_write_public_headers folder)
   cmake_parse_arguments(PARSE_ARGV 1 ARG "" "SOURCE;FACE_SOURCE;COPIED" "FACES")
-  # Releases had these paths, which only forward now.
-  set(roots node/actor.hpp node/batch_protocol.hpp node/control_protocol.hpp)
+  set(roots "")
   foreach(face IN LISTS ARG_FACES)
     troupe_included_headers(included "${ARG_FACE_SOURCE}/${face}")
     list(APPEND roots ${included})
@@ -57,7 +54,6 @@ function(troupe_write_public_headers folder)
       file(READ "${ARG_FACE_SOURCE}/${header}" text)
     else()
       file(READ "${ARG_SOURCE}/${header}" text)
-      troupe_write_if_changed("${folder}/${header}" "#pragma once\n\n#include <troupe/${header}>\n")
     endif()
     string(REGEX REPLACE "\n#include \"([^\"]+)\"" "\n#include <troupe/\\1>" text "${text}")
     troupe_write_if_changed("${folder}/troupe/${header}" "${text}")

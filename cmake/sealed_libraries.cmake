@@ -17,23 +17,6 @@ troupe_seal(troupe_transport zmq)
 troupe_seal(transport-tests zmq)  # they pass cppzmq's sockets to the library
 troupe_seal(troupe_node toml)
 
-# Plugins may count on the system's copies of these; see node/process/plugin.cpp. The command line
-# links them, so that the package of the programs depends on them.
-set(troupe_plugin_libraries "")
-foreach(library spdlog::spdlog tomlplusplus::tomlplusplus)
-  if(TARGET ${library})
-    get_target_property(type ${library} TYPE)
-    if(type STREQUAL "SHARED_LIBRARY")
-      string(APPEND troupe_plugin_libraries "$<TARGET_SONAME_FILE_NAME:${library}>:")
-      if(TARGET troupe AND PROJECT_IS_TOP_LEVEL)
-        target_link_libraries(troupe PRIVATE ${library})
-        target_link_options(troupe PRIVATE LINKER:--no-as-needed)
-      endif()
-    endif()
-  endif()
-endforeach()
-target_compile_definitions(troupe_node PRIVATE "TROUPE_PLUGIN_LIBRARIES=\"${troupe_plugin_libraries}\"")
-
 # A CLI11 that was compiled beforehand keeps its names.
 set(cli11_type INTERFACE_LIBRARY)
 if(TARGET CLI11::CLI11)

@@ -184,10 +184,10 @@ if(TARGET node-tests)
     LINKS troupe::cluster_test_kit)
   target_link_libraries(node-tests PRIVATE troupe::test_kit)
   add_library(greeter MODULE ${PROJECT_SOURCE_DIR}/examples/plugin.cpp)
-  foreach(plugin empty_library old_plugin throwing_plugin)
+  foreach(plugin empty_library old_plugin throwing_plugin unlinked_plugin)
     add_library(${plugin} MODULE testing/${plugin}.cpp)
   endforeach()
-  foreach(plugin greeter empty_library old_plugin throwing_plugin)
+  foreach(plugin greeter empty_library old_plugin throwing_plugin unlinked_plugin)
     target_link_libraries(${plugin} PRIVATE fmt::fmt)
     # The second one has the forwarding header <troupe/troupe.hpp>.
     target_include_directories(${plugin} PRIVATE ${PROJECT_SOURCE_DIR}

@@ -29,7 +29,6 @@ namespace troupe::node {
 
 class MemoryMeter;
 class NodeCore;
-struct NameOptions;
 
 /// Parts for a node in a simulation or a test. All outlive the node.
 struct NodeParts {
@@ -193,18 +192,6 @@ class Node : public actors::Names {
   void set_waker(std::function<void()> waker);
   /// The inside of the node, for simulations and tests.
   [[nodiscard]] NodeCore& core() { return *core_; }
-
-  // Of an earlier release; see docs/compatibility.md.
-  template <class A, class... Args>
-  [[deprecated("use host()")]] void register_actor(const std::string& kind);
-  [[deprecated("use host() with .workers")]] void register_pool(const std::string& kind,
-                                                                const std::string& worker_kind,
-                                                                std::uint32_t workers);
-  [[deprecated("use host() and start()")]] base::Result<control::NameRow> start_actor(
-      const std::string& kind, NameOptions options);
-  [[deprecated("use host() and start()")]] void start_actor(
-      const std::string& kind, NameOptions options,
-      std::function<void(base::Result<control::NameRow>)> done);
 
  private:
   struct Real;

@@ -56,9 +56,7 @@ using actors::Resize;
 using actors::Restart;
 using actors::RestartPolicy;
 using actors::RetryAfter;
-#ifndef TROUPE_ROUTING_FUNCTIONS  // see docs/compatibility.md
 using actors::Routing;
-#endif
 using actors::SpawnOptions;
 using actors::StoredMap;
 using actors::Stream;

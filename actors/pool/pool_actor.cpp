@@ -783,9 +783,7 @@ bool PoolActor::route_by_key(const Job& job, std::uint64_t key) {
   }
   std::shared_ptr<PoolKey>& place = keys_[key];
   if (place == nullptr || place->jobs.load(std::memory_order_seq_cst) == 0) {
-    const std::shared_ptr<PoolWorker> worker = job->crew       ? job->crew
-                                               : job->is_offer ? choose(true)
-                                                               : choose_for(key);
+    const std::shared_ptr<PoolWorker> worker = job->crew ? job->crew : choose(job->is_offer);
     if (worker == nullptr) {
       return false;
     }

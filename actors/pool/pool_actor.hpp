@@ -63,7 +63,7 @@ class PoolActor : public Actor {
 
   // In the pool's turn, through the desk.
   /// Gives out what waits, as far as there is room.
-  virtual void go_on();
+  void go_on();
   /// A worker did not answer the job.
   void job_failed(const std::shared_ptr<PoolJob>& job, Envelope reply);
   /// See Quarantine::note_end().
@@ -109,11 +109,6 @@ class PoolActor : public Actor {
   [[nodiscard]] std::shared_ptr<PoolWorker> take_worker_back(const AnyRef& ref);
   /// Starts and retires workers, until there are as many as are wanted.
   virtual void apply_size();
-  [[nodiscard]] virtual JobTraits traits_of(MessageBlock& message);
-  /// The worker for a key that no worker has a message of, or null.
-  [[nodiscard]] virtual std::shared_ptr<PoolWorker> choose_for(std::uint64_t /*key*/) {
-    return choose();
-  }
   /// So many jobs run that an earlier actor of this name has given out.
   void set_earlier_jobs(std::uint64_t count) { earlier_jobs_ = count; }
   /// Of the messages that it has given out. Later ones of these keys wait; while the keys are
@@ -136,6 +131,7 @@ class PoolActor : public Actor {
   };
 
   Task<Envelope> hold_mailbox();
+  [[nodiscard]] JobTraits traits_of(MessageBlock& message);
   [[nodiscard]] bool is_full() const;
   bool give_what_waits();
   [[nodiscard]] bool has_room_for_bound(const PoolWorker& worker) const;

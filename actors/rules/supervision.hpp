@@ -34,7 +34,6 @@ enum class Strategy : std::uint8_t {
   one_for_one,   ///< only the failed one
   one_for_all,   ///< all, because they depend on each other
   rest_for_one,  ///< the failed one and those started after it, because they depend on it
-  dynamic [[deprecated("use one_for_one")]] = one_for_one,
 };
 
 /// When and how often a failed child restarts.

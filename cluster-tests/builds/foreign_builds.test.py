@@ -86,7 +86,8 @@ def setUpModule():
         start("sanitized", HERE / "own_libraries.cpp", *sanitizers, *flags_of("--cflags", "spdlog"))
         start("newer", HERE / "own_libraries.cpp", *NEWER_HEADERS)
         plugin = [HERE / "plugin.cpp", "-shared", "-fPIC"]
-        start("hidden.so", *plugin, "-fvisibility=hidden", *flags_of("--cflags", "spdlog"))
+        spdlog = flags_of("--cflags", "--libs", "spdlog")
+        start("hidden.so", *plugin, "-fvisibility=hidden", *spdlog)
         start("newer.so", *plugin, *NEWER_HEADERS)
         start("usual", HERE / "values.cpp")
         start("other", HERE / "values.cpp", base.result(), *OTHER_NUMBERS, "-O1", "-ffast-math")
@@ -122,7 +123,7 @@ class ForeignBuilds(unittest.TestCase):
         run(build("host", "host.cpp"))
         run(build("hiding-host", "host.cpp", "-fvisibility=hidden"))
 
-    def test_a_plugin_hides_its_symbols_and_counts_on_the_spdlog_of_the_system(self):
+    def test_a_plugin_hides_its_symbols_and_links_the_spdlog_of_the_system(self):
         self.check_plugin("hidden.so")
 
     def test_a_plugin_has_a_newer_spdlog(self):
@@ -155,7 +156,7 @@ class ForeignBuilds(unittest.TestCase):
                 line = [BUILDS[name].result(), task, *NODE, "--store", f"{first}.store"]
                 self.assertIn("all values are right", run(*line, **locales[name]))
 
-    def test_another_build_opens_the_stores_of_the_last_release(self):
+    def test_another_build_opens_the_stores_of_a_release(self):
         opener, fixture = RELEASE.with_name("open_store"), BUILDS["fixture"].result()
         for store in "folder", "postgres", "export":
             run(opener, store, RELEASE, fixture, TROUPE, SECOND_TASK="again", CHECKS_STATES="1")

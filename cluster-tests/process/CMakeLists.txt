@@ -16,12 +16,16 @@ foreach(plugin stream witness)
   troupe_warnings(${plugin})
 endforeach()
 
+add_executable(word_jobs word_jobs.cpp)
+target_link_libraries(word_jobs PRIVATE troupe::troupe)
+troupe_warnings(word_jobs)
+
 target_compile_definitions(process-harness PUBLIC
   TROUPE_TEST_TROUPED="$<TARGET_FILE:trouped>" TROUPE_TEST_TROUPE="$<TARGET_FILE:troupe>"
   TROUPE_TEST_PLUGIN="$<TARGET_FILE:example-plugin>" TROUPE_TEST_WITNESS="$<TARGET_FILE:witness>"
   TROUPE_TEST_STREAM="$<TARGET_FILE:stream>"
-  TROUPE_TEST_BANK="$<TARGET_FILE:example-bank>" TROUPE_TEST_JOBS="$<TARGET_FILE:release-887ebdd-jobs>")
-add_dependencies(process-harness trouped troupe example-plugin example-bank release-887ebdd-jobs stream witness)
+  TROUPE_TEST_BANK="$<TARGET_FILE:example-bank>" TROUPE_TEST_JOBS="$<TARGET_FILE:word_jobs>")
+add_dependencies(process-harness trouped troupe example-plugin example-bank word_jobs stream witness)
 
 troupe_tests(process-tests
   SOURCES bad_bytes.test.cpp bad_input.test.cpp bank.test.cpp commands.test.cpp crash.test.cpp

@@ -1,4 +1,4 @@
-// The released example jobs.cpp, which asks a pool: no job is lost while its nodes are killed.
+// The program word_jobs.cpp, which asks a pool: no job is lost while its nodes are killed.
 // TROUPE_REQUESTS=20000 gives the pool so many.
 
 #include <gtest/gtest.h>

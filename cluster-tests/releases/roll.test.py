@@ -1,4 +1,4 @@
-"""Nodes of the last release and of today in one cluster; see `./bootstrap roll`.
+"""Nodes of the last release and of today in one cluster, with keys; see `./bootstrap roll`.
 
 OLD_NODE is roll_node.cpp, built with that release. OLD_PYTHON holds its Python package.
 """
@@ -19,7 +19,7 @@ from pathlib import Path
 from urllib.request import Request, urlopen
 
 import troupe
-from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest, becomes, eventually
+from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest, authorization, becomes, eventually
 from servers import Server
 
 OLD, NEW = "old", "new"
@@ -33,7 +33,13 @@ ACCOUNTS = [str(number) for number in range(60)]
 CENTS = 1_000_000
 CLIENTS = 6
 SLEEPERS = int(os.environ.get("TROUPE_TEST_SLEEPERS", "20"))  # thousands exceed the memory
+TELLS = int(os.environ.get("TROUPE_TEST_TELLS", "30000"))
 TRANSFERS_A_STEP = 20  # of each client
+Client = functools.partial(troupe.Client, use_environment=True)  # for TROUPE_KEYS
+
+
+def start_node(test, name, build, *flags):
+    return Node(test, name, "--label", f"build={build}", *flags, program=NODES[build]).ready()
 
 
 def version_of(program):
@@ -52,7 +58,7 @@ class Cluster:
     def connect(self, turn=0):
         addresses = [ADDRESSES[name] for name in list(self.nodes)]
         turn %= len(addresses)
-        return troupe.Client(addresses[turn:] + addresses[:turn])
+        return Client(addresses[turn:] + addresses[:turn])
 
     def ask(self, *request):
         """Repeats a request until it is answered."""
@@ -66,7 +72,7 @@ class Cluster:
     def start(self, name, build):
         seeds = ",".join(ADDRESSES[other] for other in self.nodes or [name])
         flags = ["--listen", ADDRESSES[name], "--seeds", seeds, "--store", self.store]
-        node = Node(self.test, name, *flags, "--data", name, build, program=NODES[build]).ready()
+        node = start_node(self.test, name, build, *flags, "--data", name)
         self.nodes[name], self.builds[name] = node, build
         self.versions[name] = version_of(NODES[build])
 
@@ -79,11 +85,6 @@ class Cluster:
     def conditions(self):
         rows = self.ask("system/control", "Status")["members"]
         return {condition["code"] for row in rows for condition in row["conditions"]}
-
-    def gaps_in_counts(self, name):
-        with troupe.Client(ADDRESSES[name]) as client:
-            gaps = client.ask("system/control", "WorkLoad", {}, WAIT_SECONDS)["partial"]
-        return {gap["code"] for gap in gaps}
 
     def forget(self, name):
         del self.versions[name], self.builds[name]
@@ -391,11 +392,7 @@ class Promises:
                     firm.check()
                     if name == "n2":  # one node of one build, two of the other
                         work.check_each_pair_of_builds()
-                    # Only a node before 0.4.0 causes these.
                     self.assertNotIn("old_member", cluster.conditions())
-                    eventually(
-                        lambda n=name: "upgrade" not in cluster.gaps_in_counts(n), "whole counts"
-                    )
 
     def test_outlives_a_kill_of_each_of_one_old_and_two_new_nodes(self):
         builds = [OLD, NEW, NEW]
@@ -418,8 +415,8 @@ class Promises:
             return not load["partial"] and found == [truth]
 
         for turn in range(2):
-            old = Node(self, "n1", *flags, OLD, program=NODES[OLD]).ready()
-            with troupe.Client(old.address()) as client:
+            old = start_node(self, "n1", OLD, *flags)
+            with Client(old.address()) as client:
                 submit = functools.partial(client.submit, "nobody", "Run", allow_unhosted=True)
                 if turn:  # the new build has counted these
                     client.batch("delayed0").cancel()
@@ -434,8 +431,8 @@ class Promises:
             old.stop()
             truth["waiting"] += SLEEPERS + 2 * turn
             truth.update(scheduled=2, blocked=4 + 4 * turn, behind_failure=4, failed=2)
-            new = Node(self, "n1", *flags, NEW, program=NODES[NEW]).ready()
-            with troupe.Client(new.address()) as client:
+            new = start_node(self, "n1", NEW, *flags)
+            with Client(new.address()) as client:
                 eventually(lambda: is_counted(client), f"the counts {truth}")
             shown = new.command("state", "get", f"system/batch/failed{turn}")
             self.assertEqual((shown.returncode, "queue/" in shown.stdout), (0, False), shown)
@@ -443,8 +440,8 @@ class Promises:
         for verb, store in ("export", flags[1]), ("import", "copy"):
             line = [PROGRAMS / "troupe", "store", verb, "all.jsonl", "--store", store]
             subprocess.run(line, check=True, stdout=subprocess.DEVNULL)
-        copy = Node(self, "n1", "--store", "copy", NEW, program=NODES[NEW]).ready()
-        with troupe.Client(copy.address()) as client:
+        copy = start_node(self, "n1", NEW, "--store", "copy")
+        with Client(copy.address()) as client:
             eventually(lambda: is_counted(client), f"the counts {truth} after an import")
 
 
@@ -460,9 +457,9 @@ class OnPostgres(Promises, StoreTest):
 
 class BesideAnOldNode(StoreTest):
     def test_the_shell_and_http_take_delays_schedules_and_free_stops(self):
-        old = Node(self, "n1", "--store", "s", OLD, program=NODES[OLD]).ready()
+        old = start_node(self, "n1", OLD, "--store", "s")
         flags = ["--store", "s", "--seeds", old.address(), "--http", "127.0.0.1:0"]
-        new = Node(self, "n2", *flags, NEW, program=NODES[NEW]).ready()
+        new = start_node(self, "n2", NEW, *flags)
         door = new.says(r"serving (http://[0-9.:]+)/")[1]
         jobs = {"pool": "performers", "message": "Perform", "messages": [{}], "free_stops": True}
         words = ["performers", "Perform", "{}", "--free-stops"]
@@ -481,7 +478,8 @@ class BesideAnOldNode(StoreTest):
                 ("batches", {"id": f"web-{name}", "delay": "1h"}),
                 ("schedules", {"name": f"web-{name}", "cron": "0 3 * * *"}),
             ]:
-                body, headers = json.dumps(jobs | fields), {"Content-Type": "application/json"}
+                body = json.dumps(jobs | fields)
+                headers = {"Content-Type": "application/json", **authorization()}
                 request = Request(f"{door}/v1/{route}?timeout=30s", body.encode(), headers)
                 with urlopen(request) as answer:
                     self.assertIn(f"web-{name}", answer.read().decode())
@@ -492,10 +490,10 @@ class BetweenReleases(StoreTest):
 
     def setUp(self):
         super().setUp()
-        self.old = Node(self, "n1", "--store", "s", OLD, program=NODES[OLD]).ready()
+        self.old = start_node(self, "n1", OLD, "--store", "s")
         flags = ["--store", "s", "--seeds", self.old.address()]
-        self.new = Node(self, "n2", *flags, NEW, program=NODES[NEW]).ready()
-        self.client = self.enterContext(troupe.Client(self.new.address()))
+        self.new = start_node(self, "n2", NEW, *flags)
+        self.client = self.enterContext(Client(self.new.address()))
 
     def ask(self, actor, message, **fields):
         return self.client.ask(actor, message, fields, WAIT_SECONDS)
@@ -521,7 +519,8 @@ class BetweenReleases(StoreTest):
         self.assertEqual((terms["until"], terms["discount"]), ("9999-12-31T00:00:00Z", None))
         self.assertEqual(self.ask("partner-new/1", "Terms", **terms), [9999, 100, 0, 0])
         script = (
-            f"import troupe\nwith troupe.Client('{self.new.address()}') as client:\n"
+            "import troupe\n"
+            f"with troupe.Client('{self.new.address()}', use_environment=True) as client:\n"
             "  print(*(client.ask(f'partner-{b}/1', 'GetTerms', {}, 30) for b in ('old', 'new')), "
             "sep='\\n')"
         )
@@ -567,6 +566,29 @@ class BetweenReleases(StoreTest):
             self.assertEqual(sent, count)
             eventually(lambda p=press: has_all(p), f"all lines at {press}")
 
+    def check_tells_to_the_old_node(self, sizes):
+        readers, portion = [f"reader-{OLD}/{key}" for key in range(20)], 5000
+
+        def totals():
+            counts = (self.ask(reader, "CountTexts") for reader in readers)
+            return [sum(column) for column in zip(*counts, strict=True)]
+
+        self.assertEqual(totals(), [0, 0])  # now the readers run, and the link is up
+        for first in range(0, len(sizes), portion):
+            some = sizes[first : first + portion]
+            accepted = self.ask(f"writer-{NEW}", "WriteTexts", readers=readers, sizes=some)
+            self.assertEqual(accepted, len(some), self.new.log()[-3000:])
+        eventually(lambda: totals()[0] >= len(sizes), f"{len(sizes)} texts")
+        self.assertEqual(totals(), [len(sizes), sum(sizes)])
+        for node in self.old, self.new:
+            self.assertNotIn("broke", node.log())
+
+    def test_small_tells_that_fill_frames_reach_the_old_node(self):
+        self.check_tells_to_the_old_node(random.Random(1).choices(range(1000, 3001), k=TELLS))
+
+    def test_tells_of_each_size_near_the_limit_of_a_frame_reach_the_old_node(self):
+        self.check_tells_to_the_old_node([*range(256 * 1024 - 300, 256 * 1024 + 50)])
+
     def open_rooms(self):
         """Returns the key of a room on n1, and of one on n2."""
         keys = {}
@@ -586,7 +608,7 @@ class BetweenReleases(StoreTest):
         starts = Path(key).read_text()
         victim.kill()
         eventually(lambda: Path(key).read_text() != starts, "a start without a message")
-        with troupe.Client(heir.address()) as client:
+        with Client(heir.address()) as client:
             self.assertEqual(client.ask(f"room/{key}", "SetSize", {}, WAIT_SECONDS), [3, 4])
 
     def test_an_actor_fails_over_to_the_old_node(self):

@@ -1,7 +1,7 @@
 // The node of roll.test.py: a bank, workers whose jobs end in every way, a tree, and actors that
 // exchange values and watches. It is compiled with today's library and with the last release, so it
 // uses only what both have.
-//   roll-node BUILD [flags of a node]    BUILD is "old" or "new"
+//   roll-node --label build=old|new [flags of a node]
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
@@ -372,6 +372,60 @@ class Courier : public troupe::Actor {
   }
 };
 
+struct Text {
+  std::string letters;
+  TROUPE_MESSAGE(Text, letters)
+};
+/// Returns how many texts have come, and how many letters x they had.
+struct CountTexts {
+  using Reply = std::vector<std::uint64_t>;
+  TROUPE_MESSAGE(CountTexts)
+};
+
+class Reader : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Text, CountTexts>;
+
+  void on(const Text& m) {
+    ++texts_;
+    letters_ += m.letters == std::string(m.letters.size(), 'x') ? m.letters.size() : 0;
+  }
+  [[nodiscard]] CountTexts::Reply on(const CountTexts& /*unused*/) const {
+    return {texts_, letters_};
+  }
+
+ private:
+  std::uint64_t texts_ = 0;
+  std::uint64_t letters_ = 0;
+};
+
+/// Tells a text of each size, to the readers in turn. Returns how many were accepted.
+struct WriteTexts {
+  using Reply = std::size_t;
+  std::vector<std::string> readers;
+  std::vector<std::size_t> sizes;
+  TROUPE_MESSAGE(WriteTexts, readers, sizes)
+};
+
+class Writer : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<WriteTexts>;
+
+  troupe::Task<std::size_t> on(WriteTexts m) {
+    std::size_t accepted = 0;
+    for (const std::size_t size : m.sizes) {
+      const auto reader = find<Reader>(m.readers.at(accepted % m.readers.size()));
+      const Text text{std::string(size, 'x')};
+      const troupe::Outcome outcome = co_await reader.tell_when_room(text, 1min);
+      if (outcome != troupe::Outcome::accepted) {
+        break;
+      }
+      ++accepted;
+    }
+    co_return accepted;
+  }
+};
+
 struct Visit {
   using Reply = int;
   std::string id;
@@ -411,19 +465,22 @@ class Firm : public troupe::Actor {
 
 int main(int argc, char** argv) {
   const auto config = troupe::Config::from_command_line(argc, argv);
+  const std::string build = config.labels.at("build");
   troupe::Node node{config};
   node.host<Account>("account/*");
   node.host<Performer>("performers", {.workers = 2});
   // A job for this pool runs on a node of this build, whichever node holds its batch.
-  node.host<Performer>("performers-" + config.arguments.at(0), {.workers = 8});
-  node.host<Partner>("partner-" + config.arguments.at(0) + "/*");
-  node.host<Partner>("singleton-" + config.arguments.at(0));
-  node.host<Visitor>("visitor-" + config.arguments.at(0) + "/*");
-  node.host<Room>("room-" + config.arguments.at(0) + "/*");
+  node.host<Performer>("performers-" + build, {.workers = 8});
+  node.host<Partner>("partner-" + build + "/*");
+  node.host<Partner>("singleton-" + build);
+  node.host<Visitor>("visitor-" + build + "/*");
+  node.host<Room>("room-" + build + "/*");
   node.host<Room>("room/*", {.fails_over = true});
-  node.host<Press>("press-" + config.arguments.at(0), {.mailbox_messages_max = 100});
+  node.host<Press>("press-" + build, {.mailbox_messages_max = 100});
   node.host<Press>("presses", {.workers = 1});
-  node.host<Courier>("courier-" + config.arguments.at(0));
+  node.host<Courier>("courier-" + build);
+  node.host<Reader>("reader-" + build + "/*");
+  node.host<Writer>("writer-" + build);
   node.host<Firm>("firm", {.strategy = troupe::Strategy::rest_for_one, .restarts_subtree = true});
   node.host<Department>("firm/*", {.restart = {.restarts_max = 100}});
   return node.run();

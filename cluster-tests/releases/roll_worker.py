@@ -33,4 +33,5 @@ def perform(message, job):
     return message["journal"]
 
 
-troupe.Client(*sys.argv[2:]).work(sys.argv[1], Perform=perform, concurrency=8)
+client = troupe.Client(*sys.argv[2:], use_environment=True)
+client.work(sys.argv[1], Perform=perform, concurrency=8)

@@ -2,10 +2,9 @@
 
 #include <iostream>
 
-#include "base/clock.hpp"  // the program's own
-#include "base/ids.hpp"    // Troupe's, by its short name
+#include "base/clock.hpp"  // the program's own, although Troupe has a header of this path
 
-static_assert(shop::opening_hour == 9 && sizeof(troupe::base::NodeId) > 0);
+static_assert(shop::opening_hour == 9);
 
 struct Double {
   using Reply = std::int64_t;

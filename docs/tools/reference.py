@@ -189,7 +189,7 @@ class Sources:
         members = [m for m in compound.findall("sectiondef/memberdef") if m.get("prot") in shown]
         for member in sorted(members, key=lambda each: self.place_of(each)[1]):
             lines, number = self.place_of(member)
-            is_gone = re.search(r"\[\[deprecated|= delete;", lines[number - 1])
+            is_gone = "= delete;" in lines[number - 1]
             is_member = member.get("kind") != "friend"
             if is_member and not is_gone and is_public(owner, text_of(member, "name")):
                 yield self.declaration(member)

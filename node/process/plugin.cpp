@@ -74,9 +74,19 @@ std::string why_other_layout(const std::string& path) {
   return is_plugin && !has_stamp ? "it has the headers of an earlier release of Troupe" : "";
 }
 
-std::string loader_error() {
+/// Explains why dlopen() has just failed.
+base::Error not_loaded(const std::string& path) {
   const char* text = ::dlerror();
-  return text != nullptr ? text : "the loader gives no reason";
+  const std::string why = text != nullptr ? text : "the loader gives no reason";
+  if (why.find("undefined symbol") == std::string::npos) {
+    return no_plugin(path, why);
+  }
+  return {base::Errc::malformed,
+          fmt::format("plugin '{}' cannot be loaded: {}\n"
+                      "  why: trouped gives a plugin Troupe's own library, but no other\n"
+                      "  try: link the plugin with each library that it uses, as with "
+                      "$(pkg-config --libs spdlog)",
+                      path, why)};
 }
 
 }  // namespace
@@ -103,22 +113,12 @@ base::Result<void> load_plugin(const std::string& path, Kinds& kinds) {
   // Never closed, because its code may be in use until the process ends.
   void* library = ::dlopen(as_path(file).c_str(), RTLD_NOW | RTLD_LOCAL);
   if (library == nullptr) {
-    // A plugin may count on the libraries that trouped has linked up to 0.5.0. They come only now,
-    // because they would replace the functions of a plugin's own version.
-    std::istringstream names{TROUPE_PLUGIN_LIBRARIES};
-    for (std::string name; std::getline(names, name, ':');) {
-      (void)::dlopen(name.c_str(), RTLD_NOW | RTLD_GLOBAL);
-    }
-    library = ::dlopen(as_path(file).c_str(), RTLD_NOW | RTLD_LOCAL);
+    return not_loaded(path);
   }
-  if (library == nullptr) {
-    return no_plugin(path, loader_error());
-  }
-  const auto abi = reinterpret_cast<int (*)()>(::dlsym(library, "troupe_plugin_abi"));
   const auto register_kinds =
       reinterpret_cast<void (*)(Kinds&)>(::dlsym(library, "troupe_plugin_register"));
-  if (abi == nullptr || register_kinds == nullptr) {
-    return no_plugin(path, "it lacks troupe_plugin_abi or troupe_plugin_register");
+  if (register_kinds == nullptr) {
+    return no_plugin(path, "it lacks troupe_plugin_register");
   }
   try {
     register_kinds(kinds);

@@ -12,9 +12,6 @@
 
 namespace troupe::node {
 
-/// Makes the nodes of earlier releases refuse a plugin. Later ones compare the PluginStamp.
-inline constexpr int plugin_abi = 6;
-
 /// What a plugin was built for. A node finds it in the file before any code of the plugin runs, so
 /// its own layout never changes.
 struct PluginStamp {
@@ -55,8 +52,5 @@ inline constexpr PluginStamp plugin_stamp =
 #define TROUPE_PLUGIN(kinds)                                                             \
   extern "C" __attribute__((visibility("default"))) const ::troupe::node::PluginStamp    \
       troupe_plugin_stamp = ::troupe::node::plugin_stamp;                                \
-  extern "C" __attribute__((visibility("default"))) int troupe_plugin_abi() {            \
-    return ::troupe::node::plugin_abi;                                                   \
-  }                                                                                      \
   extern "C" __attribute__((visibility("default"))) void troupe_plugin_register(         \
       ::troupe::node::Kinds& kinds)

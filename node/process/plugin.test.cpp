@@ -91,7 +91,8 @@ TEST(Plugin, ReportsWhatIsWrongWithAFile) {
            Case{"/no/such/plugin.so", base::Errc::not_found, "there is no such file"},
            Case{"", base::Errc::not_found, "there is no such file"},
            Case{text_file.string(), base::Errc::malformed, "is not a plugin"},
-           Case{module("empty_library"), base::Errc::malformed, "troupe_plugin_abi"},
+           Case{module("empty_library"), base::Errc::malformed, "troupe_plugin_register"},
+           Case{module("unlinked_plugin"), base::Errc::malformed, "link the plugin with"},
            Case{module("old_plugin"), base::Errc::version_mismatch, "build the plugin again"},
            Case{module("throwing_plugin"), base::Errc::refused, "no licence among 0 kinds"},
        }) {
