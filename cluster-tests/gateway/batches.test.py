@@ -1,5 +1,6 @@
 """Batches by HTTP: submitting, reading, steering, large values, and who may."""
 
+import itertools
 import json
 import re
 import subprocess
@@ -454,16 +455,18 @@ class BatchesTest(StoreTest):
         self.assertTrue(door.fetch("/v1/batches/crawl%2F1").value["is_cancelled"])
         self.assertFalse(door.fetch("/v1/batches/cancel").value["is_cancelled"])
 
-    def test_an_order_for_a_whole_batch_refuses_only_a_selection(self):
+    def test_an_order_without_fields_refuses_any_other_body(self):
         door = self.door()
         path = self.submit(door, squares([1], id="b", delay="1h"))
-        less = [{"jobs": []}, {"index": 0}, {"dryRun": 1}, {"only_failed": True}, {"id": "b/0"}]
-        less += [{"reason": "x", "running": False}, [0], b"{dry_run: true}"]
-        whole = [{"reason": "jobs: 0", "user_id": 7}, {"id": "b", "dry_run": False}, b"null", b"x"]
-        for body in whole:
+        bodies = [{"tasks": [2]}, {"jobs": []}, {"dryRun": 1}, {"reason": "x"}, {"id": "b"}]
+        bodies += [{"jobs": None}, [0], [], b"2", b"null", b"x", b"{dry_run: true}", b"tasks=2"]
+        others = [f"{path}/{verb}" for verb in ("pause", "resume", "accept")]
+        others += [f"{path}/jobs/0/{verb}" for verb in ("cancel", "retry")]
+        others += [f"/v1/pools/squares/{verb}" for verb in ("pause", "resume")]
+        for body in ({}, b""):
             for verb, cancels in [("cancel", True), ("retry", False)]:
-                for refused in less:
-                    self.assertEqual(door.fetch(f"{path}/{verb}", refused).status, 400, refused)
+                for target, refused in itertools.product([f"{path}/{verb}", *others], bodies):
+                    self.assertEqual(door.fetch(target, refused).status, 400, (target, refused))
                 self.assertNotEqual(door.fetch(path + PATIENT).value["is_cancelled"], cancels)
                 answer = door.fetch(f"{path}/{verb}{PATIENT}", body)
                 if answer.status != 200:

@@ -68,7 +68,7 @@ void BatchRoutes::handle(Request request) {
     // A field such as "dry_run" must not lead to a real change.
     const std::string_view body = request.http->body();
     converter_.run(
-        body.size(), request.http, [body, id = route.name] { return check_no_selection(body, id); },
+        body.size(), request.http, [body] { return check_no_fields(body); },
         [this, request](const Checked<void>& checked) {
           if (checked.ok()) {
             find(request);
@@ -204,7 +204,7 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
   calls_.ask(std::move(call), std::move(first), std::move(take));
 }
 
-Problem BatchRoutes::problem_of_upload(Problem problem, const Upload& upload) const {
+Problem BatchRoutes::problem_of_upload(Problem problem, const Upload& upload) {
   if (upload.has_begun && problem.outcome == "not_run") {
     problem.outcome = "may_have_run";
   }
@@ -214,9 +214,7 @@ Problem BatchRoutes::problem_of_upload(Problem problem, const Upload& upload) co
     problem.detail += fmt::format(
         "; the batch {} may be incomplete: repeat the request with this id, or cancel it",
         upload.id);
-  } else if (upload.after.empty()) {
-    return with_old_node_named(std::move(problem), calls_.release());
-  } else if (problem.status == 400 || problem.status == 404) {
+  } else if (!upload.after.empty() && (problem.status == 400 || problem.status == 404)) {
     problem.detail += after_as_list_advice;
   }
   return problem;
@@ -240,7 +238,7 @@ void BatchRoutes::read(const Request& request, const control::BatchStatus& statu
   const Route& route = request.route;
   const auto take = [this, request](Checked<BatchReads::Page> page) {
     if (!page.ok()) {
-      answer_batch(request, response_of(with_old_node_named(page.error(), calls_.release())));
+      answer_batch(request, response_of(page.error()));
       return;
     }
     converter_.run(
@@ -284,11 +282,9 @@ void BatchRoutes::follow(const Request& request, const control::BatchStatus& sta
     answer_batch(request, position.error());
     return;
   }
-  // A reader may come back to any node, and one of 0.2.0 would refuse a cursor.
-  const bool has_cursors = calls_.release().is_at_least(base::Release::v0_3);
   auto check = [check = request.check, status] { return check(status.to, status.message); };
   std::make_shared<Feed>(run_after_, room_,
-                         batch_source(calls_, reads_, converter_, status, *position, has_cursors),
+                         batch_source(calls_, reads_, converter_, status, *position),
                          Feed::Pace::wait)
       ->add({request.http, std::move(check), request.answered});
 }

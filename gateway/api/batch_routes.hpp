@@ -67,7 +67,7 @@ class BatchRoutes {
   void encode(const std::shared_ptr<Upload>& upload, PostedBatch batch);
   void send_part(const std::shared_ptr<Upload>& upload);
   /// Adds what has become of the batch.
-  [[nodiscard]] Problem problem_of_upload(Problem problem, const Upload& upload) const;
+  [[nodiscard]] static Problem problem_of_upload(Problem problem, const Upload& upload);
   void cancel_prefix(const Request& request);
   void find(const Request& request);
   void use(const Request& request, const control::BatchStatus& status);

@@ -103,10 +103,6 @@ base::TimePoint Calls::now() const {
   return system_.clock().now();
 }
 
-base::ClusterRelease Calls::release() const {
-  return system_.release();
-}
-
 void Calls::start(Call call, Answered answered) {
   AuditLog::note_admitted({call.key, http_client}, call.name, call.type, call.body);
   begin({.call = std::move(call), .take = [answered = std::move(answered)](Checked<Content> got) {

@@ -12,7 +12,6 @@
 #include "actors/message/block_function.hpp"
 #include "actors/message/envelope.hpp"
 #include "base/bytes.hpp"
-#include "base/cluster_release.hpp"
 #include "base/ids.hpp"
 #include "gateway/api/access.hpp"
 #include "gateway/api/problem.hpp"
@@ -103,7 +102,6 @@ class Calls {
   }
 
   [[nodiscard]] base::TimePoint now() const;
-  [[nodiscard]] base::ClusterRelease release() const;
 
  private:
   /// Of a reply.

@@ -8,8 +8,8 @@
 // A cursor is the position of a result together with a mark of its batch. With it, a reader that
 // comes back cannot take a later batch with the same id for its own.
 //
-// Clients of 0.2.0 read each id of an event as a number, and may add 1 to get `from`. So a cursor
-// is a number too, with the position in its low bits, and below 2^53 for JavaScript.
+// A client may read each id of an event as a number, and add 1 to get `from`. So a cursor is a
+// number too, with the position in its low bits, and below 2^53 for JavaScript.
 
 namespace troupe::node::gateway {
 

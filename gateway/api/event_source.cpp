@@ -127,13 +127,12 @@ class StreamSource final : public EventSource {
 class BatchSource final : public EventSource {
  public:
   BatchSource(Calls& calls, BatchReads& reads, Converter& converter, control::BatchStatus batch,
-              std::uint64_t from, bool has_cursors)
+              std::uint64_t from)
       : calls_(calls),
         reads_(reads),
         converter_(converter),
         batch_(std::move(batch)),
-        request_{batch_.to, batch_.message, from},
-        has_cursors_(has_cursors) {}
+        request_{batch_.to, batch_.message, from} {}
 
   void next(Got got) override {
     const bool was_quick = calls_.now() - given_at_ < quick_page_time;
@@ -178,16 +177,14 @@ class BatchSource final : public EventSource {
       last_event = event_text(page.is_over ? "end" : "status", status);
       last_status_ = std::move(status);
     }
-    auto convert = [page = std::move(page), last_event, has_cursors = has_cursors_]() mutable {
+    auto convert = [page = std::move(page), last_event]() mutable {
       EventBatch batch{.is_last = page.is_over};
       for (const control::BatchResult& result : std::exchange(page.results, {})) {
         batch.text += fmt::format("id: {}\n{}", result.position,
                                   event_text("result", batch_json(result, page.status.id)));
         // The event keeps its position as its id. An id without data is no event, but it is the
         // one that a reader sends when it connects again.
-        if (has_cursors) {
-          batch.text += fmt::format("id: {}\n\n", cursor_of(page.status, result.position));
-        }
+        batch.text += fmt::format("id: {}\n\n", cursor_of(page.status, result.position));
       }
       batch.text += last_event;
       return batch;
@@ -213,7 +210,6 @@ class BatchSource final : public EventSource {
   Converter& converter_;
   control::BatchStatus batch_;
   control::ReadBatch request_;
-  const bool has_cursors_;
   std::size_t page_bytes_ = page_bytes_min;
   std::size_t result_bytes_ = AnswerRoom::page_bytes_max;  ///< on average, in the last page
   base::TimePoint given_at_{};
@@ -235,10 +231,8 @@ std::unique_ptr<EventSource> stream_source(Calls& calls, Converter& converter, b
 }
 
 std::unique_ptr<EventSource> batch_source(Calls& calls, BatchReads& reads, Converter& converter,
-                                          control::BatchStatus batch, std::uint64_t from,
-                                          bool has_cursors) {
-  return std::make_unique<BatchSource>(calls, reads, converter, std::move(batch), from,
-                                       has_cursors);
+                                          control::BatchStatus batch, std::uint64_t from) {
+  return std::make_unique<BatchSource>(calls, reads, converter, std::move(batch), from);
 }
 
 }  // namespace troupe::node::gateway

@@ -42,10 +42,10 @@ class EventSource {
 [[nodiscard]] std::unique_ptr<EventSource> stream_source(Calls& calls, Converter& converter,
                                                          base::Bytes stream);
 /// The event `result` for each from a position on, and `status` after each change. Then `end`, or
-/// `error` if the batch has expired. With `has_cursors`, a cursor follows each result as a bare id.
+/// `error` if the batch has expired. A cursor follows each result as a bare id.
 [[nodiscard]] std::unique_ptr<EventSource> batch_source(Calls& calls, BatchReads& reads,
                                                         Converter& converter,
                                                         control::BatchStatus batch,
-                                                        std::uint64_t from, bool has_cursors);
+                                                        std::uint64_t from);
 
 }  // namespace troupe::node::gateway

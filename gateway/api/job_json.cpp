@@ -5,8 +5,6 @@
 #include <utility>
 
 #include "base/json/json.hpp"
-#include "base/text/characters.hpp"
-#include "base/text/classic_locale.hpp"
 #include "base/text/time_text.hpp"
 #include "gateway/api/message_body.hpp"
 
@@ -16,55 +14,6 @@ namespace json = base::json;
 using json::Value;
 
 namespace {
-
-// Names of fields, with only their letters. They cover the filters of `troupe work cancel`.
-constexpr std::string_view dry_run_names = " dry dryrun isdryrun preview simulate validateonly ";
-constexpr std::string_view selection_names =
-    " batch batches batchid batchids count except exclude failed failing failure filter filters id "
-    "ids include index indexes indices job jobid jobids jobindex jobs key keys kind limit match "
-    "node olderthan overdue pending pool position positions prefix queued quietfor range receiver "
-    "running runningfor select selection selector sender since state states status until waiting "
-    "where ";
-
-bool asks_for_less(std::string_view field, const Value& value, const std::string& id) {
-  std::string name = " ";
-  for (const char c : field) {
-    if (const auto byte = static_cast<unsigned char>(c); base::is_ascii_letter(byte)) {
-      name += base::ascii_lower(byte);
-    }
-  }
-  name += ' ';
-  const bool repeats_path =
-      (name == " id " || name == " batch " || name == " batchid ") && value == Value{id};
-  if (value == Value{} || repeats_path) {
-    return false;
-  }
-  if (dry_run_names.find(name) != std::string_view::npos) {
-    return value != Value{false};
-  }
-  return selection_names.find(name) != std::string_view::npos || name.starts_with(" only") ||
-         name.ends_with("only ");
-}
-
-Problem unwanted_selection(const std::string& what) {
-  return {400, "invalid_argument",
-          what +
-              " looks like a selection or a dry run, but this route changes the whole batch: send "
-              "{}, or use /v1/batches/ID/jobs/INDEX/cancel or /retry for one job"};
-}
-
-/// What stands before each ':' or '=' of a body that is not JSON, as after wrong quotes in a shell.
-Checked<void> check_words_of_body(std::string_view body, const std::string& id) {
-  for (std::size_t end = 0; (end = body.find_first_of(":=")) != std::string_view::npos;) {
-    std::string_view name = body.substr(0, end);
-    name.remove_prefix(name.find_last_of("{,&") + 1);
-    if (asks_for_less(name, Value{true}, id)) {
-      return unwanted_selection("the body is not JSON, and '" + base::abridged(name, 40) + "'");
-    }
-    body.remove_prefix(end + 1);
-  }
-  return {};
-}
 
 struct PoolLimits {
   std::optional<std::uint32_t> running_jobs_max{};
@@ -101,24 +50,6 @@ Checked<void> check_no_fields(std::string_view body) {
   }
   if (payload->object() == nullptr || !payload->object()->empty()) {
     return Problem{400, "invalid_argument", "this route takes no fields: its body is {}"};
-  }
-  return {};
-}
-
-Checked<void> check_no_selection(std::string_view body, const std::string& id) {
-  const auto payload = parse_body(body);
-  if (!payload.ok()) {
-    return check_words_of_body(body, id);
-  }
-  if (payload->list() != nullptr && !payload->list()->empty()) {
-    return unwanted_selection("a list");
-  }
-  if (const Value::Object* const fields = payload->object()) {
-    for (const Value::Field& field : *fields) {
-      if (asks_for_less(field.name, field.value, id)) {
-        return unwanted_selection("the field '" + base::abridged(field.name, 40) + "'");
-      }
-    }
   }
   return {};
 }

@@ -17,9 +17,6 @@ namespace troupe::node::gateway {
 
 /// Fails unless the body is empty, or an object without fields.
 [[nodiscard]] Checked<void> check_no_fields(std::string_view body);
-/// For a cancel or retry of the whole batch `id`. Release 0.2.0 ignored the body, so only one that
-/// seems to ask for less than the whole batch is refused.
-[[nodiscard]] Checked<void> check_no_selection(std::string_view body, const std::string& id);
 /// The body of POST /v1/pools/NAME/limit, as an order without its pool.
 [[nodiscard]] Checked<control::SteerPool> parse_limits(std::string_view body);
 

@@ -189,7 +189,7 @@ bool JobRoutes::serve_pools(const Request& request) {
 void JobRoutes::answer(const Request& request, Checked<std::string> json,
                        AnswerRoom::Booking booking) {
   if (!json.ok()) {
-    const Problem problem = with_old_node_named(json.error(), calls_.release());
+    const Problem& problem = json.error();
     request.answered(problem.status);
     request.http->respond(response_of(problem));
     return;

@@ -43,8 +43,7 @@ void sort_fields(Value& value) {
 }
 
 /// The message with a hash of its other fields in front, by which the receiver notices a key that
-/// comes with another body. Blanks and the order of fields do not count. Nodes of earlier releases
-/// skip it.
+/// comes with another body. Blanks and the order of fields do not count.
 base::Bytes with_body_hash(const base::Bytes& message, Value payload, std::string_view once) {
   std::erase_if(std::get<Value::Object>(payload.data),
                 [once](const Value::Field& field) { return field.name == once; });

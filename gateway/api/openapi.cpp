@@ -179,16 +179,14 @@ constexpr std::string_view batch_parts = R"({
     "operationId": "cancelBatch", "summary": "Cancel the jobs that have not ended", "tags": ["batches"],
     "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/timeout"}],
     "requestBody": {"required": true, "content": {"application/json": {
-      "schema": {"type": "object",
-        "description": "A field that looks like a selection or a dry run is refused. Others are ignored"}}}},
+      "schema": {"$ref": "#/components/schemas/troupe.NoFields"}}}},
     "responses": {"200": {"$ref": "#/components/responses/Batch"},
                   "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/batches/{id}/retry": {"post": {
     "operationId": "retryBatch", "summary": "Give failed and cancelled jobs new attempts", "tags": ["batches"],
     "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/timeout"}],
     "requestBody": {"required": true, "content": {"application/json": {
-      "schema": {"type": "object",
-        "description": "A field that looks like a selection or a dry run is refused. Others are ignored"}}}},
+      "schema": {"$ref": "#/components/schemas/troupe.NoFields"}}}},
     "responses": {"200": {"$ref": "#/components/responses/Batch"},
                   "default": {"$ref": "#/components/responses/Problem"}}}}},
 "parameters": {

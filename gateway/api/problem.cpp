@@ -65,18 +65,6 @@ Problem problem_of(const actors::AskError& error, bool is_control) {
   return {error.is_exception() ? 500 : 504, code, error.reason, "may_have_run"};
 }
 
-Problem with_old_node_named(Problem problem, base::ClusterRelease release) {
-  // The refusal of a key has the same code, and the status 401 or 403.
-  const bool is_unknown = release.is_before(base::Release::v0_3) && problem.status == 503 &&
-                          problem.code == base::to_string(base::Outcome::refused);
-  const bool is_unreadable = problem.code == base::to_string(base::Outcome::undecodable);
-  if ((is_unknown || is_unreadable) && problem.outcome == "not_run") {
-    return {422, "version_mismatch", "the batch runs on a node of 0.2.0: upgrade all nodes first",
-            "refusal"};
-  }
-  return problem;
-}
-
 HttpResponse response_of(const Problem& problem) {
   const base::json::Value::Object fields{{"title", title_of(problem.status)},
                                          {"status", problem.status},

@@ -4,7 +4,6 @@
 #include <string_view>
 
 #include "actors/request/ask_error.hpp"
-#include "base/cluster_release.hpp"
 #include "base/errors.hpp"
 #include "gateway/http/http_exchange.hpp"
 
@@ -28,10 +27,6 @@ using Checked = base::Result<T, Problem>;
 /// The refusals of the control service and of batches have a status for each code. Those of other
 /// actors are 422.
 [[nodiscard]] Problem problem_of(const actors::AskError& error, bool is_control);
-
-/// For a message to a batch that is new in 0.3.0. The gateway has encoded it itself, so a batch
-/// that does not take it runs on an old node.
-[[nodiscard]] Problem with_old_node_named(Problem problem, base::ClusterRelease release);
 
 /// By RFC 9457.
 [[nodiscard]] HttpResponse response_of(const Problem& problem);

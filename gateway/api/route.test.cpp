@@ -51,15 +51,6 @@ TEST(Route, ReadsTheNameOfAScheduleAndTheJobOfAReader) {
   EXPECT_EQ(parse_route("GET", "/v1/batches/a/replies?job=join%2F0")->job, "join/0");
 }
 
-TEST(Route, TellsABatchOnAnOldNodeFromARefusedKey) {
-  const Problem unknown = problem_of(
-      {actors::AskError::Kind::not_run, base::Outcome::refused, "no such message"}, true);
-  const base::ClusterRelease old{base::Release::v0_2};
-  EXPECT_EQ(with_old_node_named(unknown, old).code, "version_mismatch");
-  EXPECT_EQ(with_old_node_named(unknown, base::ClusterRelease{base::Release::v0_3}).status, 503);
-  EXPECT_EQ(with_old_node_named({403, "refused"}, old).status, 403);
-}
-
 TEST(Route, RefusesDotsThatAClientWouldResolve) {
   for (const char* target : {"/v1/ask/a/./Get", "/v1/send/a/../Get", "/v1/ask/a/%2e%2E/Get",
                              "/v1/topics/./Line", "/v1/batches/../cancel"}) {

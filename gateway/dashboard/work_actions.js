@@ -69,12 +69,10 @@ function apply(action, filter, isDryRun) {
   return orFailure(control(action.message, request, TIMEOUT_S));
 }
 
-/** Such as "2 jobs and 1 schedule". @param {Result} result @param {WorkFilter} filter */
-function amount({ changed, jobs, deliveries, reminders, schedules }, filter) {
-  // A node of 0.2.0 does not tell the kinds.
-  const rest = changed - jobs - deliveries - reminders - schedules;
+/** Such as "2 jobs and 1 schedule". @param {Result} result */
+function amount({ jobs, deliveries, reminders, schedules }) {
   /** @type {[number, string][]} */
-  const kinds = [[jobs, "job"], [deliveries, "delivery"], [reminders, "reminder"], [schedules, "schedule"], [rest, filter.kind || "item"]];
+  const kinds = [[jobs, "job"], [deliveries, "delivery"], [reminders, "reminder"], [schedules, "schedule"]];
   const texts = kinds.filter(([number]) => number > 0).map(([number, kind]) => plural(number, kind));
   return new Intl.ListFormat("en").format(texts) || "nothing";
 }
@@ -122,7 +120,7 @@ async function carryOut(dialog, action, filter) {
   noteChange();
   if (!(done instanceof Failure)) {
     const bound = gapsOf(done).length > 0 ? "at least " : "";
-    return dialog.say(`${action.past} ${bound}${amount(done, filter)}`,
+    return dialog.say(`${action.past} ${bound}${amount(done)}`,
       [action === ACTIONS.c && removedSchedules(done, "has removed"), unchanged(done, action), unreached(done)]);
   }
   const title = done.outcome === "not_run" ? "Nothing was changed" : "It is unknown how much was changed";
@@ -142,7 +140,7 @@ async function confirmAction(action, filter, warning = "") {
     const title = `Found nothing to ${action.verb.toLowerCase()}`;
     return dialog.say(title, [unchanged(plan, action), unreached(plan)]);
   }
-  const order = `${action.verb} ${amount(plan, filter)}`;
+  const order = `${action.verb} ${amount(plan)}`;
   const confirm = h("button", { class: action === ACTIONS.c ? "danger" : "primary" }, order);
   confirm.addEventListener("click", () => carryOut(dialog, action, filter));
   dialog.say(`${order}?`, [
