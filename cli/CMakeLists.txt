@@ -23,7 +23,7 @@ troupe_module(cli INTERNAL
     payload/payload_source.cpp payload/yaml.cpp
     commands/state_list_command.cpp payload/exact_json.cpp
     store/copied_names.cpp store/export_file.cpp store/export_reader.cpp store/export_writer.cpp
-    store/progress_bar.cpp store/release_check.cpp store/store_command.cpp store/batch_check.cpp
+    store/progress_bar.cpp store/store_command.cpp store/batch_check.cpp
     commands/ordered_sender.cpp payload/payload_lines.cpp commands/traced_ask.cpp
     commands/events_command.cpp commands/top_command.cpp commands/topic_commands.cpp
     new/new_command.cpp commands/work_command.cpp commands/work_text.cpp
@@ -38,7 +38,7 @@ troupe_module(cli INTERNAL
     witness/run_command.cpp witness/witness.cpp
     payload/cell_parser.cpp payload/input_form.cpp payload/json_splitter.cpp
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
-    payload/text_encoding.cpp payload/utf8_buffer.cpp commands/batch_jobs.cpp
+    payload/text_encoding.cpp payload/utf8_buffer.cpp
     payload/table_header.cpp store/node_settings.cpp commands/command_ids.cpp
     argument_values.cpp secrets.cpp commands/ledger_command.cpp commands/line_tally.cpp
   TESTS
@@ -52,7 +52,7 @@ troupe_module(cli INTERNAL
     new/new_command.test.cpp
     payload/cell_parser.test.cpp payload/json_splitter.test.cpp payload/payload_reader.test.cpp
     payload/row_splitter.test.cpp payload/table_columns.test.cpp payload/text_encoding.test.cpp
-    payload/utf8_buffer.test.cpp store/release_check.test.cpp store/batch_check.test.cpp
+    payload/utf8_buffer.test.cpp store/batch_check.test.cpp
     argument_values.test.cpp secrets.test.cpp commands/line_tally.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe::client troupe::registry troupe::store troupe::transport

@@ -753,7 +753,7 @@ class Parser {
           store_.file, "The export (standard input)");
     add_store("check", "Read all of a store, and list its damage", What::check)
         .add_option("--release", store_.release,
-                    "Also list what prevents a downgrade to this release")
+                    "Also check that this release can use the store")
         ->type_name("VERSION");
   }
 

@@ -176,8 +176,8 @@ Problem BatchAsker::problem_of(const base::Result<Answer>& answer) const {
   if (failure->outcome == base::Outcome::no_such_actor && !has_answered_) {
     return {ExitCode::version,
             "the node at " + context_.asking().servers + " has no " + subject_.plural,
-            "it runs an older release, has not joined its cluster yet, or no node has --store",
-            "ask another node with -s HOST:PORT, or upgrade the cluster"};
+            "it has not joined its cluster yet, or no node has --store",
+            "ask another node with -s HOST:PORT, or start the nodes with --store"};
   }
   return problem_of_failure(*failure, subject_.prefix + id_);
 }

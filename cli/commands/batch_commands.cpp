@@ -21,8 +21,6 @@ namespace troupe::cli {
 namespace {
 
 constexpr std::size_t failed_jobs_named = 5;
-/// A node of 0.2.0 has no overview, and gives all batches in pages.
-constexpr std::uint64_t batches_read_for_overview = 20'000;
 
 std::string how_to_follow(const std::string& id, std::uint64_t from) {
   return fmt::format("the batch goes on; for its other results: troupe work wait {}{}",
@@ -57,7 +55,6 @@ Done retry_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_
   // A job that has not ended may have been cancelled, alone or with its batch.
   const std::uint64_t without_reply = before.size - before.replied;
   const std::uint64_t retried = before.is_cancelled ? without_reply : before.failed;
-  // Also if all have replied: that clears the marks of single retries, which 0.2.0 does not know.
   const auto after = is_dry_run ? Checked<control::BatchStatus>{before}
                                 : batch.ask(control::RetryBatch{before.to, before.message});
   if (!after.ok()) {
@@ -77,7 +74,7 @@ Done retry_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_
 Done accept_batch(BatchAsker& batch, const control::BatchStatus& before, Context& context) {
   const auto after = batch.ask(control::AcceptBatch{before.to, before.message});
   if (!after.ok()) {
-    return with_old_nodes(after.error(), "troupe work accept", context, base::Release::v0_4);
+    return after.error();
   }
   context.output.done(
       after->is_accepted
@@ -300,7 +297,7 @@ Done pause_batch(const std::string& id, bool resumes, Context& context) {
   }
   const auto after = batch.ask(control::PauseBatch{before->to, before->message, resumes});
   if (!after.ok()) {
-    return with_old_nodes(after.error(), "the pause of a batch", context);
+    return after.error();
   }
   const std::uint64_t waiting =
       after->size - std::min(after->size, after->ended() + after->running);
@@ -338,23 +335,18 @@ ListedBatches list_batches(const control::WorkFilter& filter, const Asking& aski
   } else if (!prefix.starts_with(filter.sender)) {
     return listed;
   }
-  for (std::uint64_t count = 0; listed.unknown.empty();) {
+  for (;;) {
     auto page = ask_control(asking, request);
     if (!page.ok()) {
       listed.unknown = "the batches are unknown: " + page.error().what;
       break;
     }
-    count += page->batches.size();
     std::ranges::copy_if(page->batches, std::back_inserter(listed.batches),
                          [&](const auto& batch) { return fits_work_filter(batch, filter); });
     listed.omitted = fmt::format("{}", fmt::join(page->omitted, "; "));
     request.after = page->next;
     if (request.after.empty() || is_one) {
       break;
-    }
-    if (request.is_overview && count >= batches_read_for_overview) {
-      listed.unknown = fmt::format(
-          "only the first {} batches were read; add --sender {}PREFIX, or -o json", count, prefix);
     }
   }
   std::ranges::stable_sort(listed.batches, [](const auto& a, const auto& b) {

@@ -220,27 +220,12 @@ std::string why_nothing_moves(Context& context) {
                    fmt::join(overloaded, ", "));
 }
 
-Checked<control::RebalanceReply> ask_to_rebalance(const control::Rebalance& request,
-                                                  Context& context) {
-  auto plan = ask_control(context.asking(), request);
-  if (plan.ok() && request.moves_pinned && !plan->moves_pinned) {
-    return Problem{ExitCode::version, "--pinned needs nodes of 0.6.0",
-                   "some node runs an earlier release", "upgrade all nodes first"};
-  }
-  return plan;
-}
-
 }  // namespace
 
 Done run_command(const RebalanceCommand& command, Context& context) {
-  // A node of 0.5.0 ignores the option, and would begin the other moves. So a dry run comes first.
-  control::Rebalance request{.is_dry_run = command.is_dry_run || command.moves_pinned,
-                             .moves_pinned = command.moves_pinned};
-  auto plan = ask_to_rebalance(request, context);
-  if (plan.ok() && request.is_dry_run != command.is_dry_run) {
-    request.is_dry_run = false;
-    plan = ask_to_rebalance(request, context);
-  }
+  const auto plan = ask_control(
+      context.asking(),
+      control::Rebalance{.is_dry_run = command.is_dry_run, .moves_pinned = command.moves_pinned});
   if (!plan.ok()) {
     return plan.error();
   }

@@ -7,8 +7,7 @@
 
 namespace troupe::cli {
 
-/// A sentence for each pool whose command differs between members. Nodes up to 0.4.0 send no
-/// hashes, and are not compared.
+/// A sentence for each pool whose command differs between members.
 [[nodiscard]] std::vector<std::string> command_differences(
     const node::control::StatusReply& status);
 

@@ -130,7 +130,7 @@ TEST(Work, SendsPartsTogetherAndAgainIfTheBatchHasForgottenALabel) {
     if (afters.back() == "@") {
       return testing::refusal(base::Errc::not_found, "forgotten");
     }
-    return testing::reply_with(control::BatchSubmitted{.next = "n", .knows_labels = true});
+    return testing::reply_with(control::BatchSubmitted{.next = "n"});
   };
   const std::string line = R"({"text": ")" + std::string(530'000, 'x') + "\"}\n";
   EXPECT_EQ(session.run({"work", "submit", "later", "Go", "--each-line", "--allow-unhosted"},
@@ -192,7 +192,7 @@ TEST(Work, SaysThatAClusterHasNoBatches) {
     return Answer{Failure{FailureKind::not_run, base::Outcome::no_such_actor, ""}};
   };
   EXPECT_EQ(session.run({"work", "wait", "film-7"}), ExitCode::version);
-  EXPECT_TRUE(contains(session.err, "older release")) << session.err;
+  EXPECT_TRUE(contains(session.err, "--store")) << session.err;
 }
 
 TEST(Work, SaysWhatIsUnknown) {
@@ -495,7 +495,7 @@ TEST(Rebalance, AddsUpWhatGoesToEachNode) {
             "bank: to n4\n");
 }
 
-TEST(Rebalance, MovesPinnedActorsOnlyIfAllNodesCan) {
+TEST(Rebalance, MovesPinnedActors) {
   Session session;
   session.cluster.moves = {{"account/*", "n1", "n4", 30, 256, 90, 0, "'account/9' has a timer"},
                            {"bank", "n1", "n4", 1, 0, 1, 0, "'bank' has children"}};
@@ -504,9 +504,6 @@ TEST(Rebalance, MovesPinnedActorsOnlyIfAllNodesCan) {
             "WHAT MOVES\n"
             "account/*: 30 of 256 slots (90 awake actors) to n4, although 'account/9' has a timer\n"
             "bank: to n4, although 'bank' has children\n");
-  EXPECT_EQ(session.cluster.rebalances, 1);
-  session.cluster.moves_pinned = false;
-  EXPECT_EQ(session.run({"rebalance", "--pinned"}), ExitCode::version);
   EXPECT_EQ(session.cluster.rebalances, 1);
 }
 
@@ -640,9 +637,7 @@ TEST(Ledger, TakesNeitherAPassingDifferenceNorASilentNodeForALoss) {
   EXPECT_FALSE(contains(session.out, "NOT") || contains(session.out, "every")) << session.out;
   EXPECT_TRUE(contains(session.err, "n2 did not answer")) << session.err;
   session.cluster.ledger.nodes.push_back({"n3", 10, 7, 1, {}, false});
-  session.cluster.status.members.at(2).version = "0.5.0";
   EXPECT_EQ(session.run({"ledger"}), ExitCode::negative);
-  EXPECT_TRUE(contains(session.err, "n3 runs 0.5.0")) << session.err;
 }
 
 TEST(Sub, NamesMissedMessagesWhenQuietAndWaitsForItsCountOnlyUntilTheTimeoutFlag) {

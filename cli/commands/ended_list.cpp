@@ -135,7 +135,7 @@ Done list_ended_jobs(const WorkCommand& command, Context& context) {
                    "use the --after that the page before has printed, or a higher --limit"};
   }
   if (!ended.ok()) {
-    return with_old_nodes(ended.error(), "a list of ended jobs", context);
+    return ended.error();
   }
   if (has_tables) {
     print_ended_tables(command, *ended, context);

@@ -223,12 +223,6 @@ void note_timeout_flag(const SubmitCommand& command, Output& output) {
 }
 
 Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context) {
-  // A node of 0.3.0 would ignore the option, and let a deployment fail the jobs.
-  if (command.free_stops) {
-    if (auto problem = problem_of_old_nodes("--free-stops", context, base::Release::v0_4)) {
-      return std::move(*problem);
-    }
-  }
   const auto kind = find_kind(command.pool, context);
   if (!kind.ok()) {
     Problem problem = kind.error();

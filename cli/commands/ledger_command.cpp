@@ -8,8 +8,7 @@ namespace troupe::cli {
 
 namespace {
 
-/// A node of 0.5.0 reads its counts only once, and a newer one for too short a time if its machine
-/// stalls. A loss is in each reading.
+/// A node reads its counts for too short a time if its machine stalls. A loss is in each reading.
 constexpr int ledger_readings_max = 4;
 constexpr base::Duration ledger_pause = std::chrono::milliseconds{50};
 
@@ -64,21 +63,6 @@ std::vector<std::string> ledger_cells(const control::LedgerRow& row) {
           reasons};
 }
 
-/// Such a node takes the message of a running job for a lost one.
-void note_nodes_without_audit(const control::LedgerReply& ledger, const Context& context) {
-  const auto status = ask_control(context.asking(), control::Status{}).value_or({});
-  for (const control::MemberRow& member : status.members) {
-    const auto row = std::ranges::find(ledger.nodes, member.name, &control::LedgerRow::node);
-    const bool is_old = member.version.size() > 3 && member.version.starts_with("0.") &&
-                        member.version[2] < '6' && member.version[3] == '.';
-    if (is_old && row != ledger.nodes.end() && !row->balanced) {
-      context.output.note(fmt::format(
-          "{} runs {}, which misses the message of a running job: repeat this when it is idle",
-          member.name, member.version));
-    }
-  }
-}
-
 }  // namespace
 
 Done run_command(const LedgerCommand& /*unused*/, Context& context) {
@@ -104,11 +88,7 @@ Done run_command(const LedgerCommand& /*unused*/, Context& context) {
                                {"unanswered", *fields.find("unanswered")}};
   context.output.report(report);
   const ExitCode completeness = report_unanswered(ledger->unanswered, context.output);
-  if (balanced) {
-    return completeness;
-  }
-  note_nodes_without_audit(*ledger, context);
-  return ExitCode::negative;
+  return balanced ? completeness : ExitCode::negative;
 }
 
 }  // namespace troupe::cli

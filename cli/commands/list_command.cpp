@@ -34,9 +34,6 @@ Checked<Listed> for_each_name(const ListCommand& command, const Asking& asking,
     listed.total = std::max(listed.total, page->total);
     listed.unanswered.insert(page->unanswered.begin(), page->unanswered.end());
     for (const control::NameRow& row : page->names) {
-      if (!row.name.starts_with(command.name)) {
-        continue;  // an older node knows no prefix
-      }
       if (command.limit > 0 && listed.count == command.limit) {
         listed.has_more = true;
         return listed;

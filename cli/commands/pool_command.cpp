@@ -112,7 +112,7 @@ void warn_of_unknown_pool(const PoolCommand& command, const control::PoolRule& r
 Done steer_pool(const PoolCommand& command, const control::SteerPool& order, Context& context) {
   const auto result = ask_control(WorkAsking{context}.asking, order);
   if (!result.ok()) {
-    return with_old_nodes(result.error(), "a pause or a limit", context);
+    return result.error();
   }
   if (command.what == PoolVerb::resume && result->after.paused_since) {
     return Problem{ExitCode::negative, "the pool '" + command.pool + "' stays paused",

@@ -72,7 +72,7 @@ Done steer_failed_jobs(const WorkCommand& command, Context& context) {
         output.note(failed_jobs_sentence(*order, done) +
                     " so far; repeat the command for the rest");
       }
-      return with_old_nodes(step.error(), "--failed", context, base::Release::v0_4);
+      return step.error();
     }
     done = std::move(*step);
     order->after = done.next;
@@ -109,7 +109,7 @@ Done list_blocked_batches(const WorkCommand& command, const control::WorkFilter&
         std::min<std::uint64_t>(limit - values.size(), control::work_rows_max));
     const auto page = ask_control(WorkAsking{context}.asking, request);
     if (!page.ok()) {
-      return with_old_nodes(page.error(), "--behind-failure", context, base::Release::v0_4);
+      return page.error();
     }
     for (const control::BlockedBatch& batch : page->batches) {
       report.rows.push_back({name_text(batch.id), name_text(batch.to), std::to_string(batch.jobs),

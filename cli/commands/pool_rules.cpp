@@ -59,7 +59,7 @@ Checked<std::vector<control::PoolRule>> ask_pool_rules(const Context& context) {
 }
 
 void add_pool_rules(Report& report, const Context& context) {
-  // A node that is too old for the question has no rules, and must still show its status.
+  // The status is shown also if the rules cannot be read.
   const auto rules = ask_pool_rules(context).value_or({});
   Value::List values;
   for (const control::PoolRule& rule : rules) {

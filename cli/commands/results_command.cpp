@@ -5,7 +5,6 @@
 
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/batch_wait_notes.hpp"
-#include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
 
 // `troupe work results`.
@@ -94,13 +93,12 @@ class OrderedResults {
   bool has_failed_ = false;
 };
 
-Problem with_advice_for_results(Problem problem, const std::string& id, std::uint64_t from,
-                                const Context& context) {
+Problem with_advice_for_results(Problem problem, const std::string& id, std::uint64_t from) {
   if (problem.code == ExitCode::unreachable || problem.code == ExitCode::try_again) {
     problem.todo = fmt::format("for the other results: troupe work results --from {} {}", from,
                                shell_operand(id));
   }
-  return with_old_nodes(std::move(problem), "troupe work results", context);
+  return problem;
 }
 
 }  // namespace
@@ -130,7 +128,7 @@ Done run_command(const ResultsCommand& command, Context& context) {
     }
     notes.clear();
     if (!page.ok()) {
-      return with_advice_for_results(page.error(), command.id, request.from, context);
+      return with_advice_for_results(page.error(), command.id, request.from);
     }
     if (page->status.created != status->created) {
       return problem_of_replaced_batch(command.id);

@@ -278,7 +278,9 @@ Problem with_similar_schedule(Problem problem, const std::string& name, const Co
   return problem;
 }
 
-Done run_schedule_command(const ScheduleCommand& command, Context& context) {
+}  // namespace
+
+Done run_command(const ScheduleCommand& command, Context& context) {
   const std::string& name = command.name;
   if (command.what == ScheduleVerb::list) {
     return list_schedules(name, context);
@@ -306,16 +308,6 @@ Done run_schedule_command(const ScheduleCommand& command, Context& context) {
     case ScheduleVerb::remove: return remove_schedule(schedule, *status, context);
     default: return show_schedule(schedule, *status, context);
   }
-}
-
-}  // namespace
-
-Done run_command(const ScheduleCommand& command, Context& context) {
-  Done done = run_schedule_command(command, context);
-  if (!done.ok()) {
-    return with_old_nodes(done.error(), "troupe schedule", context);
-  }
-  return done;
 }
 
 }  // namespace troupe::cli

@@ -22,14 +22,6 @@ constexpr std::size_t troubled_schedules_named = 10;
 /// `troupe work ls` is an overview, whose cost must not grow with the number of schedules.
 constexpr std::size_t schedule_pages_in_overview = 10;
 
-bool has_troubled_run(const control::ScheduleStatus& schedule) {
-  if (schedule.runs.empty()) {
-    return false;
-  }
-  const std::string& outcome = schedule.runs.front().outcome;
-  return outcome == "failed" || outcome == "refused" || outcome == "skipped";
-}
-
 std::string stage_counts_text(const control::RunStages& run) {
   return fmt::format("stages: {}{}, failed or stuck: {}, not over: {}",
                      run.is_partial ? "at least " : "", run.count, run.failed, run.open);
@@ -227,12 +219,10 @@ std::vector<std::string> troubled_schedule_lines(const control::WorkFilter& filt
   std::vector<std::string> lines;
   control::ListSchedules request{.checked_runs = 1};
   for (std::size_t pages = 0; pages < schedule_pages_in_overview; ++pages) {
-    // A node of 0.2.0 has no schedules, and its list is complete without them.
     const auto page = ask_control(work.asking, request).value_or({});
     for (const control::ScheduleStatus& schedule : page.schedules) {
       const control::ScheduleCheck check = check_in(page, schedule.name);
-      // A node of 0.3.0 checks nothing.
-      if ((page.checks.empty() ? !has_troubled_run(schedule) : check.trouble.empty()) ||
+      if (check.trouble.empty() ||
           !has_receiver_and_message(filter, schedule.to, schedule.message)) {
         continue;
       }

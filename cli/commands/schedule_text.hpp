@@ -30,7 +30,7 @@ namespace troupe::cli {
 /// Empty if there is no such schedule.
 [[nodiscard]] std::optional<control::WhyReply> why_of_schedule(const std::string& name,
                                                                const Context& context);
-/// It has no name if the list has none for this schedule, as that of a node of 0.3.0.
+/// It has no name if the list has none for this schedule.
 [[nodiscard]] control::ScheduleCheck check_in(const control::ScheduleList& list,
                                               const std::string& name);
 

@@ -92,10 +92,6 @@ class StateListing {
         return page.error();
       }
       for (const control::StateRow& row : page->states) {
-        if (request.with_fields && row.fields.empty() && row.damage.empty()) {
-          const std::string flag = filters_.empty() ? "--fields" : "--where";
-          return Problem{ExitCode::version, "this node is too old for " + flag, {}, "upgrade it"};
-        }
         take(row);
       }
       request.after = page->next;

@@ -90,7 +90,6 @@ class PartSender final : public JobTaker {
     return {};
   }
   Checked<control::BatchSubmitted> send_alone(const control::SubmitBatch& part) {
-    // Without a plan, a node of 0.2.0 can take the batch.
     if (status_ || (plan_ == control::BatchPlan{} && job_.empty())) {
       return batch_.ask(part);
     }
@@ -218,12 +217,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
     if (!command.id && submitted.error().may_have_run) {
       context.note_doubt();
     }
-    const bool is_plan_refused = plan != control::BatchPlan{} && !parts.status();
-    return with_rest_of_batch(
-        is_plan_refused
-            ? with_old_nodes(submitted.error(), "a batch that waits or has a limit", context)
-            : submitted.error(),
-        id, parts);
+    return with_rest_of_batch(submitted.error(), id, parts);
   }
   const control::BatchStatus status = parts.status().value_or(control::BatchStatus{});
   const control::BatchStatus shown = with_awaited_states(status, awaited_batches(status, context));

@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
   return ::testing::AssertionResult{text.find(part) != std::string::npos} << text;
 }
 
-/// A cluster that answers what it was told to, and refuses other requests as a node of 0.2.0 does.
+/// A cluster that answers what it was told to, and refuses other requests.
 struct HistorySession : testing::Session {
   HistorySession() {
     cluster.on_control = [this](const Request& request) -> Answer {
@@ -231,20 +231,6 @@ TEST(WorkShow, TellsTheAttemptsAsTextAndOutlinesThemForAnObserver) {
   EXPECT_FALSE(shows(session.out, "\033"));
 }
 
-TEST(WorkCancel, AsksTheBatchAfterARefusalOnlyBesideANodeWithoutTheLookup) {
-  for (const std::string version : {"0.5.0", "0.6.0"}) {
-    HistorySession session;
-    for (control::MemberRow& member : session.cluster.status.members) {
-      member.version = member.name == "n2" ? version : "0.6.0";
-    }
-    session.answer<control::ListWork>({{night_row()}});
-    session.answer<control::SteerJob>({.is_changed = true});
-    EXPECT_EQ(session.type("work cancel night/7"),
-              version == "0.5.0" ? ExitCode::done : ExitCode::not_allowed)
-        << session.err;
-  }
-}
-
 TEST(AskForAStream, NeverSaysThatTheHandlerHasNotRun) {
   HistorySession session;
   control::KindRow& kind = session.cluster.types.kinds.front();
@@ -296,9 +282,9 @@ TEST(WorkCancel, NamesSchedulesBeforeItRemovesThem) {
   };
   EXPECT_EQ(session.type("work cancel --waiting"), ExitCode::try_again);
   EXPECT_TRUE(session.err.starts_with("removing the schedule a@B/\nremoving 2 more schedules\n"));
-  session.answer<control::CancelWork>({.matched = 4, .changed = 4, .jobs = 2, .schedules = 1});
+  session.answer<control::CancelWork>({.matched = 4, .changed = 4, .jobs = 3, .schedules = 1});
   EXPECT_EQ(session.type("work cancel --waiting"), ExitCode::done);
-  EXPECT_EQ(session.out, "cancelled 4 of 4 that match: 2 jobs, 1 schedule, 1 other\n");
+  EXPECT_EQ(session.out, "cancelled 4 of 4 that match: 3 jobs, 1 schedule\n");
 }
 
 TEST(WorkRun, AsksForARunBeforeItsTime) {
@@ -338,18 +324,6 @@ TEST(WorkPause, ShowsWhereverThePoolDoes) {
     EXPECT_EQ(session.type(line), ExitCode::done) << line;
     EXPECT_TRUE(shows(session.out, "was paused 5m00s ago, runs at most 4 jobs at a time, and"));
   }
-}
-
-TEST(WorkPause, SaysThatANodeIsTooOld) {
-  HistorySession session;
-  EXPECT_EQ(session.type("work pause counter"), ExitCode::not_allowed);
-  session.cluster.status.members[1].version = "0.2.0";
-  for (const char* line :
-       {"work pause counter", "work ls --failed", "work ls --node n1", "work run a@B/"}) {
-    EXPECT_EQ(session.type(line), ExitCode::version) << line;
-    EXPECT_TRUE(shows(session.err, "n2 runs 0.2.0"));
-  }
-  EXPECT_EQ(session.type("work ls"), ExitCode::done);
 }
 
 control::BatchStatus blocked_join() {
@@ -677,27 +651,6 @@ TEST(Schedule, StandsOutInTheListOfWorkAfterABadRun) {
   EXPECT_EQ(session.out, "nightly\t0 3 * * *: Report for reports\n");
   session.type("__complete schedule set nightly @daily hits Inc");
   EXPECT_TRUE(session.out.starts_with("Increment\t"));
-}
-
-TEST(Schedule, AndPlansSayThatANodeIsTooOld) {
-  HistorySession session;
-  session.cluster.status.members[1].version = "0.2.0";
-  session.answer<control::ShowBatch>({});
-  for (const char* line :
-       {"work submit later Go {} --allow-unhosted --delay 1h", "work results a",
-        "schedule set a @daily later Go {} --allow-unhosted", "schedule ls", "schedule run a"}) {
-    EXPECT_EQ(session.type(line), ExitCode::version) << line;
-    EXPECT_TRUE(shows(session.err, "n2 runs 0.2.0")) << line;
-  }
-}
-
-TEST(FreeStops, AreNotSentToANodeThatWouldIgnoreThem) {
-  HistorySession session;
-  session.cluster.status.members[1].version = "0.3.0";
-  for (const std::string verb : {"work submit", "schedule set a @daily"}) {
-    EXPECT_EQ(session.type(verb + " later Go {} --allow-unhosted --free-stops"), ExitCode::version);
-    EXPECT_TRUE(shows(session.err, "--free-stops needs nodes of 0.4.0")) << verb;
-  }
 }
 
 TEST(WorkIds, AreInEventsAndCompleted) {

@@ -111,11 +111,8 @@ Problem with_advice_for_id(Problem problem, const std::string& id, const Context
             "use 'troupe schedule', as in: troupe schedule show " + shell_operand(id)};
   }
   const std::string batch = batch_in_job_id(id);
-  if (batch.empty() || id.find('@') != std::string::npos) {
+  if (batch.empty() || id.find('@') != std::string::npos || problem.code == ExitCode::usage) {
     return problem;
-  }
-  if (problem.code == ExitCode::usage) {
-    return problem_of_old_nodes("an id such as BATCH/INDEX", context).value_or(std::move(problem));
   }
   if (const std::string similar = has_batch(batch, context) ? "" : closest_batch(batch, context);
       !similar.empty()) {

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/text/characters.hpp"
-#include "cli/commands/batch_jobs.hpp"
 #include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_request.hpp"
@@ -22,15 +21,11 @@ using WorkVerb = WorkCommand::What;
 
 /// ": 3 jobs, 1 schedule", or empty.
 std::string changed_kinds_text(const control::WorkChanged& result) {
-  const std::uint64_t known = result.jobs + result.deliveries + result.reminders + result.schedules;
-  // A node of 0.2.0 does not tell the kinds.
-  const std::uint64_t others = known == 0 ? 0 : result.changed - std::min(known, result.changed);
   std::vector<std::string> parts;
   for (const auto& [count, one, many] : {std::tuple{result.jobs, "job", "jobs"},
                                          {result.deliveries, "delivery", "deliveries"},
                                          {result.reminders, "reminder", "reminders"},
-                                         {result.schedules, "schedule", "schedules"},
-                                         {others, "other", "others"}}) {
+                                         {result.schedules, "schedule", "schedules"}}) {
     if (count > 0) {
       parts.push_back(fmt::format("{} {}", count, count == 1 ? one : many));
     }
@@ -76,12 +71,7 @@ std::string change_sentence(const WorkCommand& command, const control::WorkChang
 }
 
 void note_removed_schedules(const control::WorkChanged& planned, const char* verb, Output& output) {
-  std::vector<std::string> ids = planned.schedule_ids;
-  for (const control::WorkRow& row : planned.examples) {
-    if (!row.schedule.empty()) {  // a node of 0.2.0 tells only examples
-      append_new(ids, {row.id});
-    }
-  }
+  const std::vector<std::string>& ids = planned.schedule_ids;
   for (const std::string& id : ids) {
     output.alert(fmt::format("{} the schedule {}", verb, id));
   }
@@ -128,11 +118,7 @@ Checked<control::WorkChanged> send_change(const WorkCommand& command,
   if (!command.only_matching) {
     return ask_control(work.asking, request);
   }
-  auto changed = ask_control(work.asking, control::CancelMatchingWork{request});
-  if (!changed.ok()) {
-    return with_old_nodes(changed.error(), "--only-matching", context, base::Release::v0_4);
-  }
-  return changed;
+  return ask_control(work.asking, control::CancelMatchingWork{request});
 }
 
 void print_change(const WorkCommand& command, const control::WorkChanged& result, Output& output) {
@@ -214,20 +200,10 @@ Done change_work(const WorkCommand& command, const control::WorkFilter& filter, 
     return Problem{ExitCode::usage, "no work is selected", "there is neither an id nor a filter",
                    "add a filter such as --failing, or --all for all work of the cluster"};
   }
-  if (command.what == WorkVerb::run) {
-    if (auto problem = problem_of_old_nodes("troupe work run", context)) {
-      return std::move(*problem);
-    }
-  }
   // The reply has only counts, and cancelled work is in no list afterwards.
   const std::vector<std::string> without_match =
       filter.ids.size() > 1 ? ids_without_match(filter, context) : std::vector<std::string>{};
-  auto result = send_change(command, filter, context);
-  if (!result.ok() && result.error().code == ExitCode::not_allowed &&
-      command.what != WorkVerb::run && !filter.ids.empty() &&
-      std::ranges::all_of(filter.ids, is_batch_job_id) && may_have_node_without_lookup(context)) {
-    result = steer_batch_jobs(command, filter, context);
-  }
+  const auto result = send_change(command, filter, context);
   if (!result.ok()) {
     return result.error();
   }

@@ -177,7 +177,7 @@ WorkSurroundings surroundings_of(const control::ListWork& request,
       .wait_ms = work.wait_ms};
   auto failed = ask_control(work.asking, failed_ones);
   if (!failed.ok()) {
-    // A node of 0.2.0 has no history, and its list is complete without one.
+    // The list of open work is complete for a key that may not read the history.
     if (const ExitCode code = failed.error().code;
         code != ExitCode::not_allowed && code != ExitCode::unknown) {
       unknown.push_back("the failed jobs are unknown: " + failed.error().what);
@@ -348,11 +348,6 @@ bool selects_large_pool(const control::WorkFilter& filter, const Context& contex
 
 Checked<control::ListWork> list_request_of(const WorkCommand& command, control::WorkFilter filter,
                                            const Context& context) {
-  if (!command.node.empty() || !command.since.empty()) {
-    if (auto problem = problem_of_old_nodes(command.node.empty() ? "--since" : "--node", context)) {
-      return std::move(*problem);
-    }
-  }
   if (!command.batch.empty()) {
     filter.sender = control::batch_prefix + command.batch;
     // Scripts for 0.2.0 may give the beginning of several ids.

@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "cli/commands/batch_jobs.hpp"
 #include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_request.hpp"
 
@@ -16,23 +15,6 @@ namespace {
 // It asks less often while nothing comes.
 constexpr base::Duration output_pause_min = std::chrono::milliseconds{100};
 constexpr base::Duration output_pause_max = std::chrono::seconds{1};
-
-/// For a node of 0.5.0, a key with patterns must name the job's pool and message.
-Checked<control::JobOutput> ask_for_first_output(control::ReadOutput& request, const Asking& asking,
-                                                 const Context& context) {
-  auto read = ask_control(asking, request);
-  if (read.ok() || read.error().code != ExitCode::not_allowed || !is_batch_job_id(request.id) ||
-      !may_have_node_without_lookup(context)) {
-    return read;
-  }
-  const auto outline = ask_control(asking, control::OutlineWork{request.id});
-  if (!outline.ok()) {
-    return outline.error();
-  }
-  request.to = outline->row.receiver;
-  request.message = outline->row.message;
-  return ask_control(asking, request);
-}
 
 /// Writes the job's text as the result, and all that is about the text as notes.
 class JobOutputPrinter {
@@ -87,13 +69,13 @@ class JobOutputPrinter {
 Done print_job_output(const WorkCommand& command, Context& context) {
   const Asking asking = WorkAsking{context}.asking;
   control::ReadOutput request{.id = command.ids.front()};
-  auto read = ask_for_first_output(request, asking, context);
+  auto read = ask_control(asking, request);
   if (!read.ok()) {
     Problem problem = read.error();
     if (problem.code == ExitCode::unknown) {
       problem.todo = "'troupe work ls --running' shows the jobs that run";
     }
-    return with_old_nodes(std::move(problem), "troupe work logs", context, base::Release::v0_4);
+    return problem;
   }
   JobOutputPrinter printer{context.output};
   for (base::Duration pause = output_pause_min; context.output.is_open();

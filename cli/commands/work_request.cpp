@@ -7,7 +7,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/cluster_release.hpp"
 #include "base/text/time_text.hpp"
 
 namespace troupe::cli {
@@ -139,32 +138,6 @@ std::string option_for_open_work(const WorkCommand& command) {
     }
   }
   return {};
-}
-
-std::optional<Problem> problem_of_old_nodes(const std::string& what, const Context& context,
-                                            base::Release needed) {
-  const auto status = ask_control(context.asking(), control::Status{}).value_or({});
-  std::vector<std::string> old;
-  for (const control::MemberRow& member : status.members) {
-    if (base::is_version_before_0_3(member.version) ||
-        (needed == base::Release::v0_4 && member.version.starts_with("0.3."))) {
-      old.push_back(member.name + " runs " + member.version);
-    }
-  }
-  if (old.empty()) {
-    return std::nullopt;
-  }
-  return Problem{ExitCode::version,
-                 what + " needs nodes of " + (needed == base::Release::v0_4 ? "0.4.0" : "0.3.0"),
-                 fmt::format("{}", fmt::join(old, ", ")), "upgrade all nodes first"};
-}
-
-Problem with_old_nodes(Problem problem, const std::string& what, const Context& context,
-                       base::Release needed) {
-  if (problem.code != ExitCode::not_allowed && problem.code != ExitCode::version) {
-    return problem;
-  }
-  return problem_of_old_nodes(what, context, needed).value_or(std::move(problem));
 }
 
 void append_new(std::vector<std::string>& all, const std::vector<std::string>& more) {

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "base/cluster_release.hpp"
 #include "cli/commands/commands.hpp"
 
 // From the words of `troupe work` to its requests, and what its parts share about the replies.
@@ -34,15 +33,6 @@ struct WorkAsking {
                                             const std::string& message);
 /// The first given option that no ended job can match, or empty.
 [[nodiscard]] std::string option_for_open_work(const WorkCommand& command);
-
-/// Says that the cluster is too old for `what`, if a member is. Such a node ignores new fields, and
-/// refuses new messages as it refuses a key that lacks their role.
-[[nodiscard]] std::optional<Problem> problem_of_old_nodes(
-    const std::string& what, const Context& context, base::Release needed = base::Release::v0_3);
-/// That problem in place of a refusal, if it applies.
-[[nodiscard]] Problem with_old_nodes(Problem problem, const std::string& what,
-                                     const Context& context,
-                                     base::Release needed = base::Release::v0_3);
 
 /// Appends the sentences that `all` lacks.
 void append_new(std::vector<std::string>& all, const std::vector<std::string>& more);

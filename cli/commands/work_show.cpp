@@ -3,9 +3,9 @@
 #include <sstream>
 #include <utility>
 
+#include "actors/state/job_id.hpp"
 #include "base/text/characters.hpp"
 #include "cli/commands/batch_commands.hpp"
-#include "cli/commands/batch_jobs.hpp"
 #include "cli/commands/history_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_commands.hpp"
@@ -17,6 +17,10 @@
 namespace troupe::cli {
 
 namespace {
+
+bool is_batch_job_id(const std::string& id) {
+  return actors::BatchJobId::parse(id).has_value();
+}
 
 Problem with_advice_for_show(Problem problem) {
   if (problem.code == ExitCode::unknown) {
@@ -69,9 +73,7 @@ std::string present_output(const control::WorkRow& row, const Asking& asking) {
   if (row.state != "running" || row.job.empty()) {
     return {};
   }
-  const auto read = ask_control(
-      asking, is_batch_job_id(row.job) ? control::ReadOutput{row.receiver, row.message, row.job}
-                                       : control::ReadOutput{.id = row.job});
+  const auto read = ask_control(asking, control::ReadOutput{.id = row.job});
   if (!read.ok() || read->parts.empty() || read->parts.back().attempt != row.attempts) {
     return {};
   }
@@ -115,22 +117,17 @@ Done show_work(const std::string& id, Context& context) {
   const Asking asking = WorkAsking{context}.asking;
   auto details = ask_control(asking, control::ShowWork{id});
   const bool is_outline = !details.ok() && details.error().code == ExitCode::not_allowed;
-  Checked<void> contents;
   if (is_outline) {
-    contents = details.error();
     details = ask_control(asking, control::OutlineWork{id});
   }
   if (!details.ok()) {
     return with_advice_for_show(details.error());
   }
-  if (is_outline && may_have_node_without_lookup(context)) {
-    contents = add_job_contents(*details, context);
-  }
   add_present_run(details->row, asking);
   Output& output = context.output;
   Report report = work_details_report(*details, context.clock.wall_now());
   add_awaited_batches(details->row, context, report);
-  const std::string printed = contents.ok() ? present_output(details->row, asking) : "";
+  const std::string printed = is_outline ? "" : present_output(details->row, asking);
   report.value = work_details_value(*details, printed);
   output.report(report);
   const std::optional<control::JobStatus>& job = details->job;
@@ -142,9 +139,7 @@ Done show_work(const std::string& id, Context& context) {
     output.report(history);
   }
   output.flush();
-  if (!contents.ok() && contents.error().code != ExitCode::not_allowed) {
-    output.note("the message, the reply and the output are hidden: " + contents.error().what);
-  } else if (!contents.ok()) {
+  if (is_outline) {
     const control::WorkRow& row = details->row;
     output.note(
         "the message, the reply and the output are hidden: they need the role operate, and a key "

@@ -1,20 +1,17 @@
 #include "cli/store/store_command.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <span>
 #include <stdexcept>
 #include <utility>
 
+#include "base/version.hpp"
 #include "cli/store/batch_check.hpp"
 #include "cli/store/export_file.hpp"
 #include "cli/store/export_reader.hpp"
 #include "cli/store/node_settings.hpp"
-#include "cli/store/release_check.hpp"
 #include "store/copy/folder_export.hpp"
 #include "store/copy/folder_import.hpp"
 #include "store/copy/postgres_export.hpp"
@@ -119,14 +116,12 @@ Problem unwritable(const base::Error& error) {
   return {ExitCode::input_file, "the export cannot be written", error.context, {}};
 }
 
-Problem problem_of_obstacle(const ReleaseCheck::Obstacle& obstacle, const std::string& release) {
-  constexpr std::size_t names_shown = 5;
-  const auto shown = std::span{obstacle.names}.first(std::min(names_shown, obstacle.names.size()));
-  const std::size_t others = obstacle.names.size() - shown.size();
-  return {ExitCode::negative,
-          fmt::format("{}: {}{}", obstacle.rule->what, fmt::join(shown, ", "),
-                      others == 0 ? "" : fmt::format(" and {} more; -o json lists all", others)),
-          release + " " + obstacle.rule->harm, obstacle.rule->step};
+/// Whether that release understands all that this one stores. The last ".0" may be missing.
+bool can_go_back_to(const std::string& release) {
+  const auto is = [&](std::string_view known) {
+    return release == known || release + ".0" == known;
+  };
+  return is("0.6.0") || is(base::version);
 }
 
 /// One run of `troupe store`.
@@ -157,16 +152,13 @@ class StoreRun {
   Output& output_;
   ProgressBar progress_;
   std::uint64_t damages_ = 0;
-  std::optional<base::Release> release_;
-  std::vector<ReleaseCheck::Obstacle> obstacles_;
 };
 
 Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&)> write) {
   ExportWriter writer{{place_.cluster, world_.clock.wall_now(), std::move(write),
                        [this](const std::string& damage) { on_damage(damage); }},
                       progress_};
-  ReleaseCheck release_check{release_.value_or(base::Release::unknown), writer};
-  BatchCheck checks{release_ ? static_cast<store::StoreVisitor&>(release_check) : writer};
+  BatchCheck checks{writer};
   // A batch with too many results can be copied as it is, and must not prevent a backup.
   const bool is_check = command_.what == StoreCommand::What::check;
   auto& visitor = is_check ? static_cast<store::StoreVisitor&>(checks) : writer;
@@ -184,12 +176,6 @@ Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&
       return Problem{ExitCode::unknown, "no node has used this store",
                      "nodes without --store use the --data of the node that came first",
                      "'troupe status' shows where the store is"};
-    }
-    if (release_) {
-      const auto& records = writer.names().state().records();
-      const auto settings = records.find(registry::settings_record);
-      obstacles_ = release_check.finish(
-          registry::settings_in(settings == records.end() ? nullptr : &settings->second));
     }
     return writer.finish();
   } catch (const ExportEnded& ended) {
@@ -209,25 +195,22 @@ void StoreRun::on_damage(const std::string& damage) {
 }
 
 Done StoreRun::check() {
-  const std::string release = command_.release.value_or("");
-  release_ = ReleaseCheck::release_named(release);
-  if (command_.release && !release_) {
+  const std::optional<std::string>& release = command_.release;
+  if (release && !can_go_back_to(*release)) {
     return Problem{ExitCode::usage, "wrong value for --release",
-                   "this command does not know a release '" + release + "'",
-                   "write 0.2.0, 0.3.0, 0.4.0 or 0.5.0; to go back further, restore an old backup"};
+                   "a store can go back only to 0.6.0, not to '" + *release + "'",
+                   "write 0.6.0; to go further, go back to 0.6.0 and ask its troupe, or restore "
+                   "an old backup"};
   }
   const auto counts = read_store({});
   if (!counts) {
     return counts.error();
   }
-  for (const ReleaseCheck::Obstacle& obstacle : obstacles_) {
-    output_.problem(problem_of_obstacle(obstacle, release));
-  }
   report(damages_ == 0 ? "no damage in" : "could read", *counts);
-  if (release_ && damages_ == 0 && obstacles_.empty()) {
-    output_.note("nothing in it keeps you from going back to " + release);
+  if (release && damages_ == 0) {
+    output_.note("nothing in it keeps you from going back to " + *release);
   }
-  return damages_ == 0 && obstacles_.empty() ? ExitCode::done : ExitCode::negative;
+  return damages_ == 0 ? ExitCode::done : ExitCode::negative;
 }
 
 Done StoreRun::export_lines() {
@@ -292,14 +275,8 @@ void StoreRun::report(const char* verb, const ExportCounts& counts) {
                        {"entries", counts.entries},
                        {"records", counts.records},
                        {"damages", damages_}};
-  if (release_) {
-    Value::List rows;
-    for (const auto& [rule, names] : obstacles_) {
-      rows.emplace_back(Value::Object{{"code", rule->code},
-                                      {"names", Value::List(names.begin(), names.end())},
-                                      {"step", rule->step}});
-    }
-    result.push_back({"obstacles", std::move(rows)});
+  if (command_.release) {
+    result.push_back({"obstacles", Value::List{}});
   }
   output_.done(summary(verb, counts), place_.cluster, result);
 }

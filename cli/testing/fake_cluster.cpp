@@ -107,7 +107,12 @@ base::Result<Answer> FakeCluster::answer_control(const Request& request) {
                         [&](const auto& row) { return row.kind == wanted; });
   };
   if (name == "Status") return reply_with(status);
-  if (name == "List") return reply_with(control::ListReply{names});
+  if (name == "List") {
+    const std::string prefix = base::from_wire<control::List>(request.body).value().prefix;
+    control::ListReply reply{names};
+    std::erase_if(reply.names, [&](const auto& row) { return !row.name.starts_with(prefix); });
+    return reply_with(reply);
+  }
   if (name == "Tree") return reply_with(control::TreeReply{tree});
   if (name == "Start") {
     return reply_with(control::StartReply{base::from_wire<control::Start>(request.body)->name});
@@ -126,7 +131,7 @@ base::Result<Answer> FakeCluster::answer_control(const Request& request) {
   if (name == "Rebalance") {
     const auto rebalance = base::from_wire<control::Rebalance>(request.body).value();
     rebalances += rebalance.is_dry_run ? 0 : 1;
-    return reply_with(control::RebalanceReply{moves, {}, rebalance.moves_pinned && moves_pinned});
+    return reply_with(control::RebalanceReply{moves, {}, rebalance.moves_pinned});
   }
   if (name == "Describe") {
     const auto wanted = base::from_wire<control::Describe>(request.body)->name;

@@ -26,8 +26,7 @@ class FakeCluster final : public Cluster {
   control::LedgerReply ledger;
   control::DrainReply drained;
   std::vector<control::MoveRow> moves;
-  bool moves_pinned = true;  ///< false: it ignores that option, as 0.5.0 does
-  int rebalances = 0;        ///< that were no dry runs
+  int rebalances = 0;  ///< that were no dry runs
   std::vector<control::NameRow> names;
   std::vector<control::TreeRow> tree;
   control::WhyReply why;  ///< but for `where`

@@ -11,7 +11,7 @@
 #include "clients/cpp/batch_keep_alive.hpp"
 #include "clients/cpp/batch_parts.hpp"
 #include "clients/cpp/connection.hpp"
-#include "clients/cpp/old_nodes.hpp"
+#include "clients/cpp/patient_ask.hpp"
 #include "clients/cpp/pool_link.hpp"
 #include "clients/cpp/simulation.hpp"
 
@@ -164,7 +164,7 @@ control::BatchResults BatchLink::read_in_order(std::uint64_t index, std::uint32_
                                                bool waits) const {
   const std::string failure = batch_failure(id_, "read");
   const control::ReadBatchInOrder read{to_, message_, index, limit, waits, session_.job};
-  auto page = ask_new_nodes<control::BatchResults>(session_, batch_request(id_, read), failure);
+  auto page = PatientAsk{session_, batch_request(id_, read), failure}.get<control::BatchResults>();
   // Otherwise a slow reader would join the replies of two batches.
   if (page.status.created != created_) {
     throw ClientError{failure, base::Errc::not_found,
@@ -226,9 +226,9 @@ BatchStatus BatchLink::retry() {
 }
 
 BatchStatus BatchLink::accept() const {
-  return ask_new_nodes<BatchStatus>(session_,
-                                    batch_request(id_, control::AcceptBatch{to_, message_}),
-                                    batch_failure(id_, "accept"));
+  return PatientAsk{session_, batch_request(id_, control::AcceptBatch{to_, message_}),
+                    batch_failure(id_, "accept")}
+      .get<BatchStatus>();
 }
 
 std::string BatchLink::logs(std::uint64_t index) const {
@@ -236,29 +236,31 @@ std::string BatchLink::logs(std::uint64_t index) const {
 }
 
 BatchStatus BatchLink::pause(bool resumes) const {
-  return ask_new_nodes<BatchStatus>(session_,
-                                    batch_request(id_, control::PauseBatch{to_, message_, resumes}),
-                                    batch_failure(id_, resumes ? "resume" : "pause"));
+  return PatientAsk{session_, batch_request(id_, control::PauseBatch{to_, message_, resumes}),
+                    batch_failure(id_, resumes ? "resume" : "pause")}
+      .get<BatchStatus>();
 }
 
 control::JobStatus BatchLink::job(std::uint64_t index) const {
-  return ask_new_nodes<control::JobStatus>(
-      session_, batch_request(id_, control::ShowJob{to_, message_, index}),
-      "cannot read the job '" + job_id(index) + "'");
+  return PatientAsk{session_, batch_request(id_, control::ShowJob{to_, message_, index}),
+                    "cannot read the job '" + job_id(index) + "'"}
+      .get<control::JobStatus>();
 }
 
 bool BatchLink::cancel_job(std::uint64_t index) const {
-  return ask_new_nodes<control::JobSteered>(
-             session_, batch_request(id_, control::SteerJob{to_, message_, index, true}),
-             "cannot cancel the job '" + job_id(index) + "'")
+  return PatientAsk{session_, batch_request(id_, control::SteerJob{to_, message_, index, true}),
+                    "cannot cancel the job '" + job_id(index) + "'"}
+      .get<control::JobSteered>()
       .is_changed;
 }
 
 bool BatchLink::retry_job(std::uint64_t index) {
   // A repeat would give the job new attempts again, if it has failed since the first request.
-  const auto steered = ask_new_nodes<control::JobSteered>(
-      session_, batch_request(id_, control::SteerJob{to_, message_, index}, Repeat::if_not_run),
-      "cannot retry the job '" + job_id(index) + "'");
+  const auto steered =
+      PatientAsk{session_,
+                 batch_request(id_, control::SteerJob{to_, message_, index}, Repeat::if_not_run),
+                 "cannot retry the job '" + job_id(index) + "'"}
+          .get<control::JobSteered>();
   if (steered.is_changed) {
     ++retries_;
     is_over_ = false;
@@ -383,14 +385,14 @@ control::BatchSubmitted BatchWriter::store_first_open_part() const {
   const control::SubmitBatch& part = parts_->open().front();
   // A lent client knows by itself when its job is cancelled.
   const std::string job = session_.stop.stop_possible() ? "" : session_.job;
-  // Without a plan the message stays one that nodes of 0.2.0 know.
   if (has_stored_part_ || (plan_ == control::BatchPlan{} && job.empty())) {
     return PatientAsk{session_, batch_request(id_, part), failure(), has_stored_part_}
         .get<control::BatchSubmitted>();
   }
-  return ask_new_nodes<control::BatchSubmitted>(
-      session_, batch_request(id_, control::PlanBatch{part.to, part.message, plan_, part, job}),
-      failure(), false);
+  return PatientAsk{session_,
+                    batch_request(id_, control::PlanBatch{part.to, part.message, plan_, part, job}),
+                    failure(), false}
+      .get<control::BatchSubmitted>();
 }
 
 /// A part that has failed in any way is sent again by itself. Only that error counts.

@@ -30,7 +30,7 @@ void BatchParts::note_stored(const node::control::BatchSubmitted& reply) {
     ++count_stored_;
   }
   open_.pop_front();
-  may_send_ahead_ = reply.knows_labels;
+  may_send_ahead_ = true;
   terms_.after = reply.next;
   if (!open_.empty()) {
     open_.front().after = reply.next;

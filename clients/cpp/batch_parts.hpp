@@ -40,7 +40,7 @@ class BatchParts {
   /// An empty part has room for any message.
   [[nodiscard]] bool has_room_for(const base::Bytes& message) const;
   [[nodiscard]] const std::deque<node::control::SubmitBatch>& open() const { return open_; }
-  /// Whether the last reply came from a node that takes parts before their turn.
+  /// Whether parts may be sent before their turn. That holds once the first one is stored.
   [[nodiscard]] bool may_send_ahead() const { return may_send_ahead_; }
   /// Whether a part has to be stored before another one is cut.
   [[nodiscard]] bool must_wait() const;

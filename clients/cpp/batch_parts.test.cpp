@@ -36,7 +36,7 @@ TEST(BatchParts, GivesEachPartTheTermsAndThePlaceOfTheOneBefore) {
   const auto& first = parts.cut(false);
   EXPECT_EQ(first.after, "");
   EXPECT_FALSE(first.is_last);
-  EXPECT_TRUE(parts.must_wait()) << "the node may be of 0.2.0";
+  EXPECT_TRUE(parts.must_wait()) << "the first part goes alone";
   parts.note_stored({.next = "place"});
   const auto& last = parts.cut(true);
   EXPECT_EQ(last.after, "place");
@@ -49,16 +49,16 @@ TEST(BatchParts, GivesEachPartTheTermsAndThePlaceOfTheOneBefore) {
 TEST(BatchParts, LetSeveralGoAheadOfTheirRepliesUpToABound) {
   BatchParts parts{{.to = "pool"}, "me"};
   parts.cut(false);
-  parts.note_stored({.next = "first", .knows_labels = true});
+  parts.note_stored({.next = "first"});
   EXPECT_EQ(parts.cut(false).after, "first");
   EXPECT_EQ(parts.cut(false).after, "@me/2");
   while (!parts.must_wait()) {
     parts.cut(false);
   }
   EXPECT_EQ(parts.open().size(), BatchParts::open_parts_max);
-  parts.note_stored({.next = "second", .knows_labels = true});
+  parts.note_stored({.next = "second"});
   EXPECT_EQ(parts.open().front().after, "second") << "for a node that has forgotten the label";
-  parts.note_stored({.knows_labels = true});
+  parts.note_stored({});
   parts.add({base::Bytes(BatchParts::open_bytes_max)});
   parts.cut(false);
   EXPECT_TRUE(parts.must_wait());

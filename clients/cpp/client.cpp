@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "clients/cpp/job_session.hpp"
-#include "clients/cpp/old_nodes.hpp"
+#include "clients/cpp/patient_ask.hpp"
 #include "clients/cpp/pool_link.hpp"
 #include "clients/cpp/schedule_link.hpp"
 #include "protocol/work_protocol.hpp"
@@ -20,9 +20,11 @@ Client::SteeredPool send_pool_order(clients::Session session, const node::contro
                                     const std::string& verb) {
   // An order that came minutes late could undo a later one of somebody else.
   session.patience = session.timeout;
-  auto steered = clients::ask_new_nodes<node::control::PoolSteered>(
-      session, clients::request_of(node::control::actor_name, order, {}, clients::Repeat::always),
-      "cannot " + verb + " the pool '" + order.pool + "'");
+  auto steered = clients::PatientAsk{session,
+                                     clients::request_of(node::control::actor_name, order, {},
+                                                         clients::Repeat::always),
+                                     "cannot " + verb + " the pool '" + order.pool + "'"}
+                     .get<node::control::PoolSteered>();
   const node::control::PoolRule& rule = steered.after;
   return {.is_paused = rule.paused_since.has_value(),
           .limits = {rule.running_jobs_max, rule.jobs_per_second},
@@ -39,9 +41,11 @@ std::vector<BatchStatus> Client::batches(const std::string& prefix) const {
   std::vector<BatchStatus> all;
   control::ListBatches request{.prefix = prefix};
   do {
-    auto page = clients::ask_new_nodes<control::BatchList>(
-        session_, clients::request_of(control::actor_name, request, {}, clients::Repeat::always),
-        "cannot list the batches");
+    auto page = clients::PatientAsk{session_,
+                                    clients::request_of(control::actor_name, request, {},
+                                                        clients::Repeat::always),
+                                    "cannot list the batches"}
+                    .get<control::BatchList>();
     std::ranges::move(page.batches, std::back_inserter(all));
     request.after = std::move(page.next);
   } while (!request.after.empty());
@@ -52,9 +56,11 @@ Client::PoolCounts Client::count_pool(const std::string& pool) const {
   namespace control = node::control;
   const std::string failure = "cannot count the pool '" + pool + "'";
   const control::WorkLoad request{.receiver = pool};
-  const auto load = clients::ask_new_nodes<control::WorkLoadReply>(
-      session_, clients::request_of(control::actor_name, request, {}, clients::Repeat::always),
-      failure);
+  const auto load =
+      clients::PatientAsk{
+          session_, clients::request_of(control::actor_name, request, {}, clients::Repeat::always),
+          failure}
+          .get<control::WorkLoadReply>();
   const auto row = std::ranges::find(load.receivers, pool, &control::ReceiverLoad::receiver);
   if (row == load.receivers.end() || !row->is_pool) {
     if (!load.partial.empty()) {

@@ -222,7 +222,7 @@ class Client {
   /// the schedule of this name. It has 1 to 10,000 messages, with 512 KiB together.
   ///
   /// This and the next seven block, and throw ClientError: with not_found if there is no such
-  /// schedule, and with version_mismatch beside a node of 0.2.0.
+  /// schedule.
   template <class Worker, std::ranges::input_range Messages>
     requires(!base::Message<std::remove_cvref_t<Messages>>)
   ScheduleChanged set_schedule(const std::string& name, const std::string& cron,
@@ -272,7 +272,7 @@ class Client {
   /// No job of the pool, or of each pool of a pattern such as "render/*", begins until it is
   /// resumed. Running jobs go on. The order is stored, and needs the role operate.
   ///
-  /// This and the next three block, and throw ClientError. Beside a node of 0.2.0 they are refused.
+  /// This and the next three block, and throw ClientError.
   SteeredPool pause_pool(const std::string& pool) const;
   SteeredPool resume_pool(const std::string& pool) const;
   /// An empty limit stays as it is.

@@ -55,7 +55,7 @@ bool is_for_another_node(const Request& request, const Answer& answer) {
   if (error.kind == Fate::refusal) {
     return error.code == Errc::unavailable;
   }
-  // Each node has its services from its start until it leaves, unless it is too old for one.
+  // Each node has its services from its start until it leaves, unless one needs a store.
   return error.kind == Fate::not_run &&
          (error.outcome == Outcome::stopped || error.outcome == Outcome::no_such_actor);
 }

@@ -454,7 +454,7 @@ TEST_F(ConnectionTest, EndsAllCallsWhenACallbackClosesIt) {
   EXPECT_EQ(connection->ask(echo(4)).error.value_or(AskError{}).kind, Kind::not_run);
 }
 
-TEST_F(ConnectionTest, SaysThatAClusterIsTooOldForBatches) {
+TEST_F(ConnectionTest, SaysThatAClusterKeepsNoBatches) {
   ASSERT_FALSE(connection->ask(echo(1)).error);
   try {
     (void)PatientAsk{{connection, 1ms, 1h}, echo(1, "system/batch/a"), "no", false}.get<int>();

@@ -76,7 +76,7 @@ std::optional<base::Bytes> PatientAsk::wait_for_body(base::TimePoint until,
         error.code = base::Errc::version_mismatch;
         const bool is_schedule = request_.target.starts_with(node::control::schedule_prefix);
         error.reason = std::string{"no node keeps "} + (is_schedule ? "schedules" : "batches") +
-                       ": the nodes are too old, or were started without --store";
+                       ": the nodes were started without --store";
       }
       throw ClientError{failure_, std::move(error)};
     }

@@ -19,7 +19,7 @@ namespace troupe::clients {
 class PatientAsk {
  public:
   /// Sends the request. `failure` begins the text of an error: "the batch 'a' cannot be read".
-  /// `is_served`: the receiver has answered before, so the cluster is not too old for it.
+  /// `is_served`: the receiver has answered before, so the cluster has a store for it.
   PatientAsk(Session session, Request request, std::string failure, bool is_served = true);
 
   /// Blocks. Returns the reply, or nothing at `until`. Throws ClientError for a final error, at the

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "clients/cpp/old_nodes.hpp"
+#include "clients/cpp/patient_ask.hpp"
 
 namespace troupe::clients {
 
@@ -17,8 +17,8 @@ std::uint64_t steer_failed_jobs(const Session& session, control::SteerFailedJobs
   do {
     // A repeat would give new attempts to the jobs that have failed again meanwhile.
     const Repeat repeat = order.accepts ? Repeat::always : Repeat::if_not_run;
-    done = ask_new_nodes<control::FailedJobsSteered>(
-        session, request_of(control::actor_name, order, {}, repeat), failure);
+    done = PatientAsk{session, request_of(control::actor_name, order, {}, repeat), failure}
+               .get<control::FailedJobsSteered>();
     order.after = done.next;
   } while (!order.after.empty());
   if (!done.unknown.empty()) {
@@ -30,9 +30,10 @@ std::uint64_t steer_failed_jobs(const Session& session, control::SteerFailedJobs
 }
 
 std::string read_job_output(const Session& session, const control::ReadOutput& request) {
-  const auto output = ask_new_nodes<control::JobOutput>(
-      session, request_of(control::actor_name, request, {}, Repeat::always),
-      "cannot read the output of the job '" + request.id + "'");
+  const auto output =
+      PatientAsk{session, request_of(control::actor_name, request, {}, Repeat::always),
+                 "cannot read the output of the job '" + request.id + "'"}
+          .get<control::JobOutput>();
   std::string text;
   const auto end_line = [&text] { text += text.empty() || text.ends_with('\n') ? "" : "\n"; };
   for (const control::OutputPart& part : output.parts) {

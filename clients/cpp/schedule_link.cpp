@@ -7,7 +7,7 @@
 
 #include "actors/message/protocol.hpp"
 #include "base/log.hpp"
-#include "clients/cpp/old_nodes.hpp"
+#include "clients/cpp/patient_ask.hpp"
 #include "protocol/control_protocol.hpp"
 
 namespace troupe::clients {
@@ -22,8 +22,9 @@ typename M::Reply ScheduleLink::ask(const M& message, const std::string& verb) c
                       fmt::format("a name has 1 to {} bytes", control::schedule_name_bytes_max)};
   }
   const Repeat repeat = actors::is_idempotent<M> ? Repeat::always : Repeat::if_not_run;
-  return ask_new_nodes<typename M::Reply>(
-      session_, request_of(control::schedule_prefix + name_, message, {}, repeat), failure, false);
+  return PatientAsk{session_, request_of(control::schedule_prefix + name_, message, {}, repeat),
+                    failure, false}
+      .get<typename M::Reply>();
 }
 
 /// A key with patterns may steer a schedule only if the order names its pool and its message.
@@ -40,9 +41,9 @@ std::vector<control::ScheduleStatus> ScheduleLink::list(const Session& session,
   std::vector<control::ScheduleStatus> all;
   control::ListSchedules request{.prefix = prefix};
   do {
-    auto page = ask_new_nodes<control::ScheduleList>(
-        session, request_of(control::actor_name, request, {}, Repeat::always),
-        "cannot list the schedules");
+    auto page = PatientAsk{session, request_of(control::actor_name, request, {}, Repeat::always),
+                           "cannot list the schedules"}
+                    .get<control::ScheduleList>();
     for (const std::string& why : page.unknown) {
       base::log(base::LogLevel::warn, "client", "the list of schedules is not whole: {}", why);
     }

@@ -32,11 +32,7 @@ std::optional<node::control::StateRow> StatePages::next() {
     taken_ = 0;
     is_last_ = page_.next.empty();
   }
-  node::control::StateRow& row = page_.states[taken_++];
-  if (row.fields.empty() && row.damage.empty()) {
-    throw ClientError{failure_, base::Errc::version_mismatch, "the node is too old; upgrade it"};
-  }
-  return std::move(row);
+  return std::move(page_.states[taken_++]);
 }
 
 void StatePages::report(const std::string& name, const std::string& problem) {

@@ -204,6 +204,16 @@ class Lines(StoreTest):
             self.assertEqual(len(rows_of(place)), 1)
         self.assertEqual([path.name for path in Path("s").iterdir()], ["troupe"])
 
+    def test_can_go_back_to_0_6_and_no_further(self):
+        fill("s", [{"state": "a", "fields": {}}])
+        own = subprocess.check_output([PROGRAMS / "trouped", "--version"], text=True)
+        for release in ("0.6.0", "0.6", re.search(r"\d+\.\d+\.\d+", own)[0]):
+            printed = store("check", "s", flags=["--release", release, "-o", "json"])
+            self.assertEqual(json.loads(printed)["obstacles"], [])
+        for release in ("0.5.0", "0.2", "0.60.0", "9.0.0", "last"):
+            error = store("check", "s", code=64, flags=["--release", release])
+            self.assertIn("write 0.6.0", error)
+
     def test_show_their_progress_on_a_terminal(self):
         fill("s", [{"state": name, "fields": {}} for name in "ab"])
         screen, terminal = pty.openpty()
