@@ -25,7 +25,7 @@ import troupe
 from test_client import BIN, Node, own_address
 from test_wire_forms import Array
 from test_worker import LONG_S, eventually
-from troupe import job_encoder, old_nodes, protocol, states, steps, submission
+from troupe import job_encoder, protocol, states, steps, submission
 
 VECTORS = Path(__file__).parents[3] / "docs/repeat-vectors.txt"
 
@@ -249,21 +249,6 @@ class JobsTest(WithNode):
         self.assertRaises(TypeError, self.cluster.limit_pool, "squares")
         for wrong in ({"running_jobs_max": 1.5}, {"jobs_per_second": math.nan}):
             self.assertRaises(ValueError, self.cluster.limit_pool, "squares", **wrong)
-
-    def test_tells_an_old_node_from_a_key_without_the_right(self):
-        def outcome(*answers):
-            runner = steps.Runner(Mock(side_effect=answers), lambda: 2, Mock(), Mock())
-            try:
-                return runner.run(old_nodes.asked_of_new_node(steps.Ask("a", "ShowJob", {})))
-            except troupe.TroupeError as error:
-                return error.outcome or error.code
-
-        refused = error_of("not_run", "refused", "refused")
-        old, new = ({"kind": {"messages": [{"name": name}]}} for name in ("Why", "SteerPool"))
-        self.assertEqual(outcome(refused, new), "refused")
-        self.assertEqual(outcome(refused, old, "job"), "job")
-        self.assertEqual(outcome(refused, old, refused, old), "version_mismatch")
-        self.assertEqual(outcome(error_of("not_run", "undecodable", "refused")), "version_mismatch")
 
 
 class DevClusterTest(unittest.TestCase):
@@ -552,11 +537,11 @@ class RepeatingTest(unittest.TestCase):
             except troupe.TroupeError as error:
                 return f"{type(error).__name__}: {error}", len(left)
 
-    def test_tries_each_server_before_it_calls_the_cluster_too_old(self):
+    def test_tries_each_server_before_it_says_that_no_node_has_a_store(self):
         old = troupe.NotRun("no such actor")
         old.outcome = "no_such_actor"
         self.assertEqual(self.outcome([old, "reply"]), ("reply", 1))
-        self.assertIn("too old", self.outcome([old, old, "reply"])[0])
+        self.assertIn("--store", self.outcome([old, old, "reply"])[0])
 
     def test_repeats_only_what_is_safe_and_while_it_has_patience(self):
         lost, away = troupe.MayHaveRun("lost"), troupe.NotConnected("away")

@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import troupe
 from both_ways import LONG_S, Asyncio, Blocking
 from test_worker import eventually
-from troupe import batches, job_output, pools, protocol, steps
+from troupe import batches, pools, steps
 
 
 class FailedJobs:
@@ -60,16 +60,6 @@ def answered(call, *answers):
 
 
 class StepsTest(unittest.TestCase):
-    def test_an_old_node_is_named(self):
-        refused = protocol.failure({"kind": 1, "outcome": protocol.OUTCOMES.index("refused")})
-        old = (refused, {"kind": {"messages": [{"name": "SteerPool"}]}})
-        for steps_and_answers in (
-            (pools.steer_failed("a", True), *old),
-            (job_output.read_output("a/0"), *old),
-            (pools.count("a"), {"receivers": []}),
-        ):
-            self.assertRaisesRegex(troupe.Refused, "0.4.0 or later", answered, *steps_and_answers)
-
     def test_goes_on_from_the_next_of_an_empty_page(self):
         status = {"id": "b", "to": "p", "message": "Run", "created": 1}
         pages = {

@@ -16,12 +16,11 @@ from datetime import UTC, datetime, timedelta, timezone
 from unittest.mock import Mock, patch
 
 import troupe
-from test_batches import WithNode, error_of, numbers
+from test_batches import WithNode, numbers
 from test_client import BIN, Node, own_address
 from test_worker import LONG_S, eventually
-from troupe import batches, checkpoints, protocol, schedules, steps, submission, work_plan
-from troupe.caller import Caller
-from troupe.job_encoder import VALUE_BYTES_MAX, JobEncoder
+from troupe import checkpoints, protocol, work_plan
+from troupe.job_encoder import VALUE_BYTES_MAX
 
 HOUR = timedelta(hours=1)
 
@@ -392,20 +391,3 @@ class CheckpointsTest(unittest.TestCase):
         self.assertRaisesRegex(troupe.NotConnected, "assign", lambda: job.client)
         job.client = "a fake"
         self.assertEqual(job.client, "a fake")
-
-
-class OldNodeTest(unittest.TestCase):
-    def test_a_plan_or_a_schedule_asks_for_an_upgrade(self):
-        encoder = JobEncoder("pool", "Job", None)
-        planned = submission.Submission(encoder, "a", {}, {"delay": 1}, Caller())
-        status = {"id": "a", "to": "pool", "message": "Job", "created": ""}
-        for call, outcome in (
-            (planned.finish(), "refused"),
-            (batches.BatchReader(status, 0, print, Caller())._read_reply(0), "refused"),
-            (schedules.show("a"), "no_such_actor"),
-        ):
-            ask = Mock(
-                side_effect=[error_of("not_run", outcome, "refused"), {"kind": {"messages": []}}]
-            )
-            with self.assertRaisesRegex(troupe.Refused, "upgrade all nodes"):
-                steps.Runner(ask, lambda: 1, Mock(), Mock()).run(call)

@@ -19,7 +19,7 @@ with patch("troupe.protocol.hello", side_effect=lambda name, *_, **__: print(nam
 
 
 def process_of(name: str) -> str:
-    """The rule of the nodes, also of released ones."""
+    """The rule of the nodes."""
     return name.rpartition("-")[0] if name.startswith("py-") else ""
 
 

@@ -22,7 +22,6 @@ from test_client import BIN, Node, own_address
 from troupe import protocol, work_plan
 
 LONG_S = 60
-RELEASED = Path(__file__).resolve().parents[3] / "cluster-tests/releases/887ebdd-clients"
 
 
 def eventually(condition):
@@ -379,11 +378,13 @@ class OrderTest(WithSender):
         for _ in range(20):
             self.assertEqual(self.cluster.ask(self.name, "Render", timeout=LONG_S), "done")
 
-    def test_uses_no_attempt_for_a_released_worker_that_lacks_the_function(self):
-        self.start("cluster.work(name, Resize=print)", cwd=RELEASED)
+    def test_uses_no_attempt_for_a_worker_that_lacks_the_function_and_names_no_types(self):
+        silent = "request = troupe.work_plan.WorkPlan.request\n"
+        silent += "troupe.work_plan.WorkPlan.request = lambda *all: request(*all) | {'types': []}\n"
+        self.start(silent + "cluster.work(name, Resize=print)")
         self.order("cat")
         self.await_why("no connected worker has a function for Render")
-        self.start("cluster.work(name, Render=lambda message: 'done')", cwd=RELEASED)
+        self.start(silent + "cluster.work(name, Render=lambda message: 'done')")
         self.assertEqual(self.end_of("cat"), "done")
 
     def test_limits_the_jobs_of_all_workers_together(self):

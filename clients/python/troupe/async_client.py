@@ -105,7 +105,7 @@ class AsyncClient:
         self._numbers = itertools.count(1)
         self._exchange: Exchange | None = None
         # Batches and scans have a connection of their own. So their large parts delay no ask, and
-        # they can leave a node that is too old without failing one.
+        # they can leave a node that has no store without failing one.
         self._bulk_exchange: Exchange | None = None
         self._closings = 0
         self._patience = patience

@@ -33,7 +33,6 @@ from troupe.work_plan import (
     WorkPlan,
     is_large,
     left_runs,
-    log,
 )
 
 if TYPE_CHECKING:
@@ -103,8 +102,7 @@ class SignAlarm:
 class AsyncWorker:
     """Has `concurrency` places on one connection, each of which handles one message at a time.
 
-    Nodes that know no places take a request for work as the loss of the connection's other jobs.
-    So only the first place asks, until an answer repeats its number. Belongs to one event loop.
+    Belongs to one event loop.
     """
 
     def __init__(self, servers: Servers, plan: WorkPlan, clients: JobClients) -> None:
@@ -114,7 +112,6 @@ class AsyncWorker:
         self._numbers = itertools.count(1)
         self._left: set[asyncio.Task[Any]] = set()
         self._blocked_since: dict[int, float] = {}  # by place: it waits for a left handler
-        self._has_warned = False
         self._has_ended = False
         self._requests = {1 + i: Requests() for i in range(plan.concurrency)}  # by place
 
@@ -125,7 +122,6 @@ class AsyncWorker:
     async def _keep_places(self) -> None:
         self._exchange = Exchange(self._servers, self._plan.question)
         self._finishing: asyncio.Future[None] = self._exchange.loop.create_future()
-        self._has_places = asyncio.Event()
         containing = handler_tasks.containing(self._exchange.loop)
         with termination.handled(), termination.awaited(), containing:
             places = [
@@ -136,7 +132,6 @@ class AsyncWorker:
                 while not ended.done():
                     if self._plan.is_finishing() and not self._finishing.done():
                         self._finishing.set_result(None)
-                        self._has_places.set()
                     if self._is_full():
                         self._end_left_tasks()
                         raise self._plan.full_error(len(self._left))
@@ -150,8 +145,7 @@ class AsyncWorker:
                 await self._exchange.close()
 
     def _is_full(self) -> bool:
-        places = self._requests if self._has_places.is_set() else [1]
-        since = max(self._blocked_since.get(place, math.inf) for place in places)
+        since = max(self._blocked_since.get(place, math.inf) for place in self._requests)
         return time.monotonic() > since + self._plan.stuck_s and not self._finishing.done()
 
     def _end_left_tasks(self) -> None:
@@ -172,14 +166,8 @@ class AsyncWorker:
     async def _serve(self, place: int) -> None:
         result: Fields = {}
         while not self._plan.is_finishing():
-            if place == 1 or self._has_places.is_set():
-                job = await self._fetch(place, result)
-                result = await self._handle(place, job) if job.get("number") else {}
-            elif result:
-                await self._report(place, result)
-                result = {}
-            else:
-                await self._has_places.wait()
+            job = await self._fetch(place, result)
+            result = await self._handle(place, job) if job.get("number") else {}
         await self._report(place, result)
 
     async def _fetch(self, place: int, result: Fields) -> Fields:
@@ -193,7 +181,6 @@ class AsyncWorker:
                 if not answer.done():
                     await asyncio.wait([answer], timeout=asked_at + HANDOVER_S - time.monotonic())
                 if answer.done():
-                    self._notice_places(answer.result())
                     requests.note_answer()
                     return answer.result()
             except TroupeError as error:
@@ -203,18 +190,6 @@ class AsyncWorker:
                 answer.cancel()
         await self._report(place, result)
         return {}
-
-    def _notice_places(self, job: Fields) -> None:
-        if job.get("place") or self._finishing.done():
-            self._has_places.set()
-            return
-        self._has_places.clear()
-        if job["number"] and self._plan.concurrency > 1 and not self._has_warned:
-            self._has_warned = True
-            log.warning(
-                "the worker of '%s' handles one message at a time until its nodes are upgraded",
-                self._plan.name,
-            )
 
     async def _report(self, place: int, result: Fields) -> None:
         """Tries until a node answers. A worker that finishes gives up after a while."""
@@ -274,7 +249,7 @@ class AsyncWorker:
         """Its job may wait for the left handler. Any later request says the same."""
         self._left.discard(task)
         left_runs.discard(run.number)
-        if self._has_places.is_set() and not self._has_ended:
+        if not self._has_ended:
             spare_place = self._plan.concurrency + 1  # a word of another one would end its job
             answer = self._ask(self._plan.report(spare_place, {}), ANSWER_S)
             answer.add_done_callback(lambda done: done.cancelled() or done.exception())

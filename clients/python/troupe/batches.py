@@ -19,7 +19,6 @@ from troupe.conversions import Convert
 from troupe.errors import MayHaveRun, Refused, TimedOut, TroupeError
 from troupe.job_output import read_output
 from troupe.job_status import JobFailures, JobStatus, failures_of, job_of, outcome_of, time_of
-from troupe.old_nodes import V0_4, asked_of_new_node
 from troupe.pages import AsyncPages, Page, Pages, read_by
 from troupe.schemas import AS_IS, Conversion, Kind
 from troupe.steps import Ask, AsyncRunner, Runner, Steps, repeated
@@ -142,10 +141,9 @@ def result_of(batch_id: str, row: dict[str, Any], convert: Convert) -> BatchResu
 
 
 def progress_of(status: dict[str, Any]) -> BatchProgress:
-    # A node of 0.2.0 lacks the fields that have defaults.
-    fields = {name: status[name] for name in BatchProgress.__dataclass_fields__ if name in status}
-    fields["failures"] = tuple(map(failures_of, status.get("failures", ())))
-    fields["start"] = start_of(status["start"]) if status.get("start") else None
+    fields = {name: status[name] for name in BatchProgress.__dataclass_fields__}
+    fields["failures"] = tuple(map(failures_of, status["failures"]))
+    fields["start"] = start_of(status["start"]) if status["start"] else None
     return BatchProgress(**fields)
 
 
@@ -255,10 +253,7 @@ class BatchReader:
         while True:
             self._caller.check()
             ask = self._ask(message, waits=waits, **fields, **job)
-            if message == "ReadBatch":
-                page = yield from repeated(ask, math.inf, is_served=True)
-            else:
-                page = yield from asked_of_new_node(ask, patience=math.inf)
+            page = yield from repeated(ask, math.inf, is_served=True)
             self._check_life(page["status"])
             # A page that has only failures which were retried is empty, but its `next` has moved.
             if page["results"] or page["is_over"] or page["next"] != fields["from"]:
@@ -337,27 +332,27 @@ class BatchReader:
         self._next, self._is_last_page, self._rows = self.position, False, deque()
 
     def _pause(self, resumes: bool) -> Steps[BatchProgress]:
-        status = yield from asked_of_new_node(self._ask("PauseBatch", resumes=resumes))
+        status = yield from repeated(self._ask("PauseBatch", resumes=resumes), is_served=True)
         self._check_life(status)
         return progress_of(status)
 
     def _accept(self) -> Steps[BatchProgress]:
-        status = yield from asked_of_new_node(self._ask("AcceptBatch"), release=V0_4)
+        status = yield from repeated(self._ask("AcceptBatch"), is_served=True)
         self._check_life(status)
         return progress_of(status)
 
     def _read_output(self, index: int) -> Steps[str]:
-        return read_output(f"{self.id}/{checked_index(index)}", self.pool, self.message)
+        return read_output(f"{self.id}/{checked_index(index)}")
 
     def _show_job(self, index: int) -> Steps[JobStatus]:
-        row = yield from asked_of_new_node(self._ask("ShowJob", index=checked_index(index)))
+        row = yield from repeated(self._ask("ShowJob", index=checked_index(index)), is_served=True)
         return job_of(row, self._convert)
 
     def _steer_job(self, index: int, cancels: bool) -> Steps[bool]:
         ask = self._ask("SteerJob", index=checked_index(index), cancels=cancels)
         try:
             # A second retry could give new attempts to a job that has failed again meanwhile.
-            done = yield from asked_of_new_node(ask, may_run_twice=cancels)
+            done = yield from repeated(ask, may_run_twice=cancels, is_served=True)
         finally:
             if not cancels:
                 self._drop_page()

@@ -38,8 +38,6 @@ class JobEncoder:
         check_message(pool, message, None)
         self.pool, self.message = pool, message
         self.conversion = AS_IS
-        # The last job as a client of 0.4.0 sent it, if `encode` has changed or rejected that form.
-        self.former_body = b""
         self._schemas = schemas
         self._check: JobCheck | None = None
         self._is_unhosted = False
@@ -108,7 +106,6 @@ class JobEncoder:
         return itertools.chain(head, items)
 
     def encode(self, job: object) -> bytes:
-        self.former_body = b""
         fields = job if type(job) is dict else unwrapped(job)
         if not isinstance(fields, dict):
             raise TypeError(f"a job is a dictionary with its fields, not {reprlib.repr(job)}")
@@ -125,10 +122,7 @@ class JobEncoder:
                 f"it takes {len(body)} bytes, and may take {VALUE_BYTES_MAX}: keep the data in a "
                 "file or an object store, and pass its path or URL"
             )
-        mistake = self._check and self._check.mistake(body)
-        if mistake or convert.has_loose_forms:
-            self.former_body = pack(self.conversion.fields(fields))
-        if mistake:
+        if mistake := self._check and self._check.mistake(body):
             raise Mistyped(mistake)
         return body
 

@@ -49,10 +49,10 @@ def no_client(job: JobContext) -> Any:
 class JobContext:
     """The optional second parameter of a handler. Thread-safe. A test may make its own.
 
-    `attempt` counts from 1; it is 0 if the node is too old to tell. `key` is the one that the
-    sender gave to `deliver`. The job of a batch has the batch's key, which is its id by default.
+    `attempt` counts from 1. `key` is the one that the sender gave to `deliver`.
+    The job of a batch has the batch's key, which is its id by default.
     `traceparent` is the header of W3C Trace Context, or empty. `id` names the job in commands,
-    such as "night/7"; it is empty for an ask, and with a node of 0.2.0.
+    such as "night/7"; it is empty for an ask.
     `last_checkpoint` is that of this attempt or of an earlier one, or None.
     """
 

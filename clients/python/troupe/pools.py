@@ -11,7 +11,6 @@ from typing import Any
 from troupe import protocol
 from troupe.errors import MayHaveRun, NotRun, Refused
 from troupe.job_status import time_or_none
-from troupe.old_nodes import V0_4, asked_of_new_node, too_old
 from troupe.steps import Ask, Steps, repeated
 from troupe.wire_forms import check_zone
 
@@ -64,8 +63,6 @@ def check_name(pool: object) -> None:
 def count(pool: str) -> Steps[PoolCounts]:
     check_name(pool)
     load = yield from repeated(Ask(protocol.CONTROL, "WorkLoad", {"receiver": pool}))
-    if "partial" not in load:
-        raise too_old("count_pool", V0_4)
     gaps = tuple(gap["text"] for gap in load["partial"])
     for row in load["receivers"]:
         if row["receiver"] == pool and row["is_pool"]:
@@ -101,7 +98,7 @@ def steer_failed(pool: str, accepts: bool, **selection: Any) -> Steps[int]:
         # Only the first step fixes the time, after which a failed job gets no second retry.
         may_run_twice = accepts or bool(done["next"])
         try:
-            done = yield from asked_of_new_node(ask, may_run_twice, release=V0_4)
+            done = yield from repeated(ask, may_run_twice=may_run_twice, is_served=True)
         except NotRun as error:
             if done["changed"]:
                 raise partly_done(done["changed"], str(error)) from error
@@ -118,7 +115,8 @@ def partly_done(changed: int, why: str) -> MayHaveRun:
 
 def steer(pool: str, **order: Any) -> Steps[PoolRule]:
     check_name(pool)
-    done = yield from asked_of_new_node(Ask(protocol.CONTROL, "SteerPool", {"pool": pool, **order}))
+    ask = Ask(protocol.CONTROL, "SteerPool", {"pool": pool, **order})
+    done = yield from repeated(ask, is_served=True)
     rule = done["after"]
     rate = rule["jobs_per_second"]
     return PoolRule(

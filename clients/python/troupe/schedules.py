@@ -10,9 +10,8 @@ from typing import Any
 from troupe import protocol, steps
 from troupe.job_encoder import BAD_JOB, JobEncoder
 from troupe.job_status import time_of, time_or_none
-from troupe.old_nodes import asked_of_new_node, require_free_stops
 from troupe.pages import Page
-from troupe.steps import Ask, Steps
+from troupe.steps import Ask, Steps, repeated
 
 PREFIX = "system/schedule/"
 NAME_BYTES_MAX = 200
@@ -106,16 +105,14 @@ def set_up(
     if not isinstance(zone, str):
         raise TypeError(f"zone is a text such as 'Europe/Berlin', not {reprlib.repr(zone)}")
     yield from encoder.begin(wait_for_worker)
-    if options.get("free_stops"):
-        yield from require_free_stops()
     fields: dict[str, Any] = {"to": encoder.pool, "message": encoder.message}
     fields |= {"cron": cron, "zone": zone, "messages": encoded(encoder, jobs), "options": options}
-    done = yield from asked_of_new_node(Ask(actor, "SetSchedule", fields), is_served=False)
+    done = yield from repeated(Ask(actor, "SetSchedule", fields))
     return status_of(done["status"])
 
 
 def show(name: str) -> Steps[ScheduleStatus]:
-    row = yield from asked_of_new_node(Ask(actor_of(name), "ShowSchedule", {}), is_served=False)
+    row = yield from repeated(Ask(actor_of(name), "ShowSchedule", {}))
     return status_of(row)
 
 
@@ -123,7 +120,7 @@ def steer(name: str, message: str, **fields: Any) -> Steps[ScheduleStatus]:
     # The node checks the key's patterns against the pool and the message, so they come first.
     status = yield from show(name)
     ask = Ask(PREFIX + name, message, {"to": status.pool, "message": status.message, **fields})
-    done = yield from asked_of_new_node(ask, may_run_twice=message == "PauseSchedule")
+    done = yield from repeated(ask, may_run_twice=message == "PauseSchedule", is_served=True)
     return status_of(done["status"])
 
 
@@ -131,7 +128,7 @@ def read_page(prefix: str, after: str) -> Steps[Page]:
     if not isinstance(prefix, str):
         raise TypeError(f"the prefix of names is a text, not {reprlib.repr(prefix)}")
     fields = {"prefix": prefix, "after": after}
-    page = yield from asked_of_new_node(Ask(protocol.CONTROL, "ListSchedules", fields))
+    page = yield from repeated(Ask(protocol.CONTROL, "ListSchedules", fields), is_served=True)
     for sentence in page["unknown"]:
         steps.log.warning("the list of schedules is incomplete: %s", sentence)
     return Page([status_of(row) for row in page["schedules"]], page["next"] or None)

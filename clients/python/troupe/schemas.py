@@ -72,7 +72,6 @@ class Conversion(NamedTuple):
     reply: Convert = unchanged
     may_run_twice: Callable[[Any], bool] = is_never_safe  # takes the converted fields
     is_stream: bool = False  # the reply is the handle of one
-    has_loose_forms: bool = False
 
 
 AS_IS = Conversion()
@@ -105,8 +104,7 @@ class Kind:
         if has_loose_forms:
             usual = self.conversion(message)
             return usual._replace(
-                fields=lambda given: usual.fields(in_wanted_form(self._structs, message, given)),
-                has_loose_forms=True,
+                fields=lambda given: usual.fields(in_wanted_form(self._structs, message, given))
             )
         if message not in self._conversions and message in self._messages:
             row = self._messages[message]

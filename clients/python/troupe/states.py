@@ -35,7 +35,7 @@ def state_of(row: dict[str, Any]) -> StoredState:
         return StoredState(row["name"], None, str(error))
     stored = fields.get("$version") if isinstance(fields, dict) else None
     version = stored if isinstance(stored, int) else 1
-    return StoredState(row["name"], fields, "", version, version >= row.get("hosted_version", 0))
+    return StoredState(row["name"], fields, "", version, version >= row["hosted_version"])
 
 
 def read_states(pattern: str, after: str) -> Steps[Page]:

@@ -114,7 +114,7 @@ def repeated(
             end = began + chosen - waited
         patience = PATIENCE_S if chosen is None else end - began
     log_at = began + QUIET_S if patience == math.inf else math.inf
-    old_nodes = 0
+    nodes_tried = 0
     may_have_run = False
     while True:
         try:
@@ -126,10 +126,10 @@ def repeated(
             if repetition is Repetition.NEVER:
                 raise
             if repetition is Repetition.AT_ANOTHER_NODE:
-                old_nodes += 1
-                if old_nodes < (yield NextServer()):
+                nodes_tried += 1
+                if nodes_tried < (yield NextServer()):
                     continue
-                error.args = (f"the nodes are too old for batches, or lack --store ({error})",)
+                error.args = (f"the nodes keep no batches or schedules without --store ({error})",)
                 raise
             if error.outcome == "no_such_actor":  # this node has not joined, but another may have
                 yield NextServer()

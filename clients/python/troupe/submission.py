@@ -14,9 +14,7 @@ from troupe import steps
 from troupe.batches import actor_of
 from troupe.caller import Caller
 from troupe.errors import NotRun, Refused, TroupeError
-from troupe.former_jobs import FormerJobs
 from troupe.job_encoder import BAD_JOB, JobEncoder
-from troupe.old_nodes import asked_of_new_node, require_free_stops
 from troupe.steps import REQUEST_S, Ask, Finish, Repetition, Start, Steps, repeated
 
 PART_MESSAGES = 10_000
@@ -56,7 +54,6 @@ class Submission:
         self._receiver: dict[str, Any] = {"to": encoder.pool, "message": encoder.message}
         self._fields = {**self._receiver, "after": "", **terms}
         self._plan = plan
-        self._former = FormerJobs(self._id, is_possible=batch_id is not None)
         self._has_failed_flush = False
         self._caller = caller
         self._may_exist = False  # the batch, because of this call
@@ -69,7 +66,6 @@ class Submission:
         self._bad_message: Exception | None = None
         self._open: deque[OpenPart] = deque()
         self._handles: deque[Any] = deque()  # of the open parts, as long as none has failed
-        self._may_send_ahead = False
         self._status: dict[str, Any] = {}
         self._waited = 0.0  # in vain, since the last reply
         self._added = 0
@@ -88,8 +84,6 @@ class Submission:
     def begin(self, wait_for_worker: bool | float | timedelta) -> Steps[None]:
         self._caller.check()
         yield from self._encoder.begin(wait_for_worker)
-        if self._fields.get("free_stops"):
-            yield from require_free_stops()
 
     def add(self, fields: object) -> bool:
         """Returns whether a part is full. For a bad message, `send_part` then raises."""
@@ -98,11 +92,6 @@ class Submission:
         except BAD_JOB as error:
             self._bad_message = error
             return True
-        if self._encoder.former_body:
-            self._former.note(self._added, self._encoder.former_body)
-        return self._add_body(body)
-
-    def _add_body(self, body: bytes) -> bool:
         self._added += 1
         # The plan travels in the first part, where the largest message would leave it no room.
         crowds_plan = bool(self._plan) and self._added == 1 and len(body) > PART_BYTES
@@ -118,11 +107,6 @@ class Submission:
         return False
 
     def send_part(self) -> Steps[None]:
-        former = self._encoder.former_body
-        if self._bad_message and former and (yield from self._former.is_stored(self._added)):
-            self._bad_message = None
-            if not self._add_body(former):
-                return
         if error := self._bad_message:
             yield from self._await_all()  # so that the error says what is stored
             error.args = (f"message {self._added}: {error}{self._what_is_left()}",)
@@ -173,7 +157,7 @@ class Submission:
         self._open.append(OpenPart(own, self._part_bytes))
         self._part, self._part_bytes = [], 0
         is_next = len(self._handles) == len(self._open) - 1
-        if self._may_send_ahead and is_next and not self._former.has_other_form():
+        if self._status and is_next:  # the first part goes alone, because it may have a plan
             ask = Ask(self._actor, "SubmitBatch", {**self._fields, **own, **before})
             began = time.monotonic()
             try:
@@ -207,13 +191,12 @@ class Submission:
                 self._waited += time.monotonic() - began
         if reply is None:
             fields = {**self._fields, **self._open[0].fields}
-            reply = yield from self._former.send(self._send_alone, fields, self._sent)
+            reply = yield from self._send_alone(fields)
         self._waited = 0
         if not self._status:
-            self.was_over = was_over(reply)
+            self.was_over = reply["was_over"]
         self._sent += len(self._open.popleft().fields["messages"])
         self._fields["after"] = reply["next"]
-        self._may_send_ahead = reply.get("knows_labels", False)
         self._status = reply["status"]
         self._renews_at = time.monotonic() + float(self._fields.get("retention", "inf")) / 1e9 / 3
         self._has_failed_flush = self._has_failed_flush and bool(self._open)
@@ -224,12 +207,10 @@ class Submission:
         may_have_existed, self._may_exist = self._may_exist, True
         try:
             if is_first and (self._plan or self._caller.is_command):
-                # A node of 0.2.0 lacks this message, so it cannot take the jobs without their plan.
                 whole: dict[str, Any] = {**self._receiver, "plan": self._plan, "part": fields}
                 if self._caller.is_command:
                     whole["job"] = self._caller.job_id
-                ask = Ask(self._actor, "PlanBatch", whole)
-                return (yield from asked_of_new_node(ask, is_served=False))
+                return (yield from repeated(Ask(self._actor, "PlanBatch", whole)))
             ask = Ask(self._actor, "SubmitBatch", fields)
             return (yield from repeated(ask, is_served=not is_first, waited=self._waited))
         except TroupeError as error:
@@ -265,10 +246,3 @@ class Submission:
                 error.batch_id = self._id
             if error is not self._explained:
                 error.add_note(note)
-
-
-def was_over(reply: dict[str, Any]) -> bool:
-    """A node of 0.2.0 does not tell, but no job can end before the reply to its first part."""
-    status = reply["status"]
-    has_ended = status["is_closed"] and 0 < status["size"] == status["replied"] + status["failed"]
-    return bool(reply.get("was_over", has_ended))

@@ -155,7 +155,6 @@ class Run:
             return self.failure(text_of(refused), code=protocol.code(refused.code))
         except RetryAfter as retry:
             if is_stored:
-                # Without a reason, older nodes see a reply.
                 reason = text_of(retry.reason) or "RetryAfter"
                 return self.failure(reason, retry_after=nanoseconds(retry.seconds))
             return self.failure(text_of(retry), code=protocol.code("unavailable"))
@@ -169,7 +168,7 @@ class Run:
                     print(f"{self.title} has failed:", file=sys.stderr)
                 traceback.print_exc()
             if is_stored and isinstance(error, protocol.ReplyCannotTravel):
-                code = protocol.code("limit_exceeded")  # which ends the job on older nodes too
+                code = protocol.code("limit_exceeded")
                 return self.failure(str(error), code=code, is_too_large=True)
             return self.failure(describe(error))
 
