@@ -464,7 +464,7 @@ bool Engine::part_from_client(Peer& client, const Frame& goodbye, bool can_stay)
                                .acknowledgement = session.acknowledgement(),
                                .sent = now});
     const Frame last = std::make_shared<const base::Bytes>(std::move(bytes));
-    // A released client may ask again between this and the goodbye, and would get no answer. They
+    // A client may ask again between this and the goodbye, and would get no answer. They
     // cannot be parts of one message: libzmq aborts if a connection ends between two parts.
     carrier_.gather_answers(client.inbound[0]);
     if (carrier_.answer(client.inbound[0], last) == Carrier::Write::full && can_stay) {
@@ -476,15 +476,6 @@ bool Engine::part_from_client(Peer& client, const Frame& goodbye, bool can_stay)
     inbound->second.is_parting = true;
   }
   return true;
-}
-
-base::TimePoint Engine::close_to_clients() {
-  takes_clients_ = false;
-  base::TimePoint newest{};
-  for (const auto& [id, peer] : peers_) {
-    newest = peer->is_client() ? std::max(newest, peer->met_at) : newest;
-  }
-  return newest;
 }
 
 void Engine::dismiss_clients() {

@@ -132,12 +132,12 @@ class Engine {
 
   /// Whether connected peers have acknowledged everything.
   [[nodiscard]] bool is_drained() const;
-  /// Welcomes no further client. Returns when the newest one that is still here has come.
-  base::TimePoint close_to_clients();
+  /// Welcomes no further client.
+  void close_to_clients() { takes_clients_ = false; }
   /// Says goodbye to the clients alone.
   void dismiss_clients();
   /// Whether a client has not hung up after its goodbye. With `has_asked`, only one whose request has
-  /// crossed that counts. A released client drops what it has not read when its connection ends.
+  /// crossed that counts. A client may drop what it has not read when its connection ends.
   [[nodiscard]] bool has_parting_client(bool has_asked) const;
   void say_goodbye(const std::string& reason);
   /// Cuts all connections. The sink is not called afterwards.

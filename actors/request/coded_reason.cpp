@@ -10,7 +10,6 @@ namespace troupe::actors {
 namespace {
 
 constexpr std::string_view retry_after_prefix = "it asks for a retry after ";
-constexpr std::string_view too_large_prefix = "ValueError: a reply has at most ";
 constexpr std::string_view attempts_prefix = "all ";
 
 std::string_view fixed_sentence(ReasonCode code) {
@@ -19,7 +18,6 @@ std::string_view fixed_sentence(ReasonCode code) {
     case ReasonCode::crew_stays_busy: return "all workers of its node stayed busy";
     case ReasonCode::worker_left: return "its handler ignores the stop token";
     case ReasonCode::no_function: return "the worker has no function for this message";
-    case ReasonCode::reply_too_large: return too_large_prefix;
     default: return {};
   }
 }
@@ -34,9 +32,6 @@ CodedReason CodedReason::in(std::string_view text) {
     text.remove_prefix(retry_after_prefix.size());
     const auto time = base::parse_duration(text.substr(0, text.find(':')));
     return time ? CodedReason{ReasonCode::retry_after, *time} : CodedReason{};
-  }
-  if (text.starts_with(too_large_prefix)) {
-    return {ReasonCode::reply_too_large};
   }
   for (const ReasonCode each : {ReasonCode::recalled, ReasonCode::crew_stays_busy,
                                 ReasonCode::worker_left, ReasonCode::no_function}) {

@@ -19,7 +19,6 @@ enum class ReasonCode : std::uint8_t {
   crew_stays_busy,  ///< a job that was permitted early has found no free worker
   worker_left,      ///< a stopped handler goes on, and has lost its place
   no_function,      ///< a worker that is no actor lacks the message
-  reply_too_large,  ///< such a worker, of the release bb915d7, cannot send its reply
 };
 
 /// A reason as a program reads it. A failure is decoded once, where it arrives.

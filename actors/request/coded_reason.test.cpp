@@ -20,7 +20,6 @@ std::vector<std::pair<CodedReason, std::string>> released_sentences() {
       {{ReasonCode::crew_stays_busy}, "all workers of its node stayed busy"},
       {{ReasonCode::worker_left}, "its handler ignores the stop token"},
       {{ReasonCode::no_function}, "the worker has no function for this message"},
-      {{ReasonCode::reply_too_large}, "ValueError: a reply has at most "},
   };
 }
 

@@ -19,8 +19,6 @@ foreach(name deployment differences draining gaps namesakes rights stalls)
   set_tests_properties(clients.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600
     ENVIRONMENT "PYTHONPATH=${path};TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
 endforeach()
-set_property(TEST clients.draining clients.gaps APPEND PROPERTY ENVIRONMENT
-  TROUPE_RELEASED_PYTHON=${PROJECT_BINARY_DIR}/cluster-tests/releases/63890d6/python)
 find_file(TROUPE_MSGPACK_VERSION_FILE msgpack/version_master.hpp)
 mark_as_advanced(TROUPE_MSGPACK_VERSION_FILE)
 if(TROUPE_MSGPACK_VERSION_FILE)

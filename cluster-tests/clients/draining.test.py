@@ -170,12 +170,11 @@ class Draining(StoreTest):
         self.start(*listen)
         self.assertEqual((first.result(), late.result()), (1, 2))
 
-    def test_released_clients_get_a_reply_or_not_run(self):
+    def test_busy_clients_get_a_reply_or_not_run(self):
         places = [f"tcp://127.0.0.1:{reserve_port(self)}" for _ in range(2)]
         nodes = [self.start("--listen", place) for place in places]
-        package = {**os.environ, "PYTHONPATH": os.environ["TROUPE_RELEASED_PYTHON"]}
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
-        asker = self.python(HERE / "released_asker.py", *places, env=package, **pipes)
+        asker = self.python(HERE / "busy_asker.py", *places, **pipes)
         self.assertEqual(asker.stdout.readline(), "asking\n")
         for turn in range(STOPS):
             node = nodes[turn % 2]
@@ -183,7 +182,7 @@ class Draining(StoreTest):
             self.assertEqual(node.process.returncode, 0, node.log())
             nodes[turn % 2] = self.start("--listen", places[turn % 2])
         counts = asker.communicate()[0].split()
-        total = self.client(*nodes).ask("till/released", "Sum", timeout=WAIT_SECONDS)
+        total = self.client(*nodes).ask("till/busy", "Sum", timeout=WAIT_SECONDS)
         self.assertEqual(counts, [str(total), "0"])
 
 

@@ -59,7 +59,7 @@ class Stage:
             player.way = next(way for way in self._ways if way.name == player.way.name)
 
     def make_gaps(self) -> None:
-        """Each way gets a batch of its own, because a node gives an empty page only once."""
+        """Each way gets a batch of its own."""
         with troupe.Client(self.shop.addresses[0], patience=PATIENT_SECONDS) as client:
             for number in range(len(self._ways)):
                 submit_with_gap(client, number)

@@ -36,8 +36,6 @@ constexpr std::size_t failure_text_bytes_max = 300;
 constexpr base::Duration ended_batch_idle_time = std::chrono::milliseconds{16};
 /// The same for one that waits for its start. In a chain, the batch before it often ends meanwhile.
 constexpr base::Duration held_batch_idle_time = std::chrono::seconds{1};
-/// The same after an empty page of results. Its reader may need what ResultReaders has noted.
-constexpr base::Duration read_batch_idle_time = std::chrono::minutes{1};
 /// For another batch or a schedule, whose node may have died just now.
 constexpr base::Duration neighbour_answer_time = std::chrono::seconds{20};
 /// Each of them wakes a batch.
@@ -602,12 +600,6 @@ void BatchActor::on(const control::ReadBatchInOrder& m,
                           base::Errc::invalid_argument};
   }
   add_reader({{m.to, m.message, m.from, m.limit, m.waits, m.job}, std::move(reply), true});
-}
-
-void BatchActor::await_reader() {
-  if (status_.is_over()) {
-    outbox().set_idle_time(read_batch_idle_time);
-  }
 }
 
 void BatchActor::add_reader(ResultReaders::Reader reader) {

@@ -96,7 +96,6 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   control::BatchSubmitted submit(const control::SubmitBatch& part, const control::BatchPlan& plan,
                                  const std::vector<BatchNews>& before = {});
   void create(const control::SubmitBatch& part, const control::BatchPlan& plan);
-  void await_reader();
   void add_reader(ResultReaders::Reader reader);
   void tell_follower(const std::string& follower, const BatchStanding& standing,
                      Followers::OnAnswer take);
@@ -129,7 +128,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
 
   const std::shared_ptr<const BatchFences> fences_;
   PartLabels labels_;
-  ResultReaders readers_{fields_, [this] { return status(); }, [this] { await_reader(); }};
+  ResultReaders readers_{fields_, [this] { return status(); }};
   JobFeeder feeder_;
   BackoffJobs& backoff_ = feeder_.backoff();
   JobOrders orders_;

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "jobs/batch/ordered_results.hpp"
@@ -16,7 +15,6 @@ constexpr std::size_t pages_an_answer = 1'000;
 constexpr std::uint32_t results_an_answer = 10'000;
 constexpr std::size_t bytes_an_answer = std::size_t{2} << 20U;
 constexpr std::size_t job_id_bytes_max = 512;
-constexpr std::size_t result_gaps_max = 256;
 
 std::size_t count_max_of(const control::ReadBatch& request) {
   return request.limit == 0 ? results_an_answer : std::min(request.limit, results_an_answer);
@@ -25,12 +23,7 @@ std::size_t count_max_of(const control::ReadBatch& request) {
 }  // namespace
 
 bool ResultReaders::add(actors::DeferredValues& values, Reader reader) {
-  control::ReadBatch& request = reader.request;
-  // After an empty page, Python's client up to 0.5.0 asks for the same position again. Each of its
-  // requests gets one page further this way, and none reads more than one.
-  if (!reader.is_in_order) {
-    request.from = behind_gap(request.from);
-  }
+  const control::ReadBatch& request = reader.request;
   const bool has_results = !reader.is_in_order && request.from < batch_.results.end;
   if (!request.waits || has_results || batch_.status.is_over() || waiting_.size() >= waiting_max) {
     answer(values, std::move(reader));
@@ -141,34 +134,7 @@ void ResultReaders::answer_from(Reader& reader, const std::vector<PagedLog::Page
     (void)take_all({results.end, results.tail});
   }
   reply.is_over = batch_.status.is_over() && reply.next == results.end;
-  if (reply.results.empty() && reply.next > reader.request.from) {
-    note_gap(reader.request.from, reply.next);
-    await_reader_();
-  }
   reader.reply.send(std::move(reply));
-}
-
-void ResultReaders::note_gap(std::uint64_t from, std::uint64_t next) {
-  if (gaps_created_ != batch_.status.created || gaps_.size() >= result_gaps_max) {
-    gaps_created_ = batch_.status.created;
-    gaps_.clear();
-  }
-  auto later = gaps_.upper_bound(next);
-  while (later != gaps_.begin() && std::prev(later)->second >= from) {
-    const auto touched = std::prev(later);
-    from = std::min(from, touched->first);
-    next = std::max(next, touched->second);
-    later = gaps_.erase(touched);
-  }
-  gaps_.emplace(from, next);
-}
-
-std::uint64_t ResultReaders::behind_gap(std::uint64_t position) const {
-  const auto later = gaps_.upper_bound(position);
-  if (later == gaps_.begin() || gaps_created_ != batch_.status.created) {
-    return position;
-  }
-  return std::max(position, std::prev(later)->second);
 }
 
 }  // namespace troupe::node

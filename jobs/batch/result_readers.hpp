@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <vector>
 
@@ -26,11 +25,9 @@ class ResultReaders {
     bool is_in_order = false;  ///< `request` stands for a ReadBatchInOrder
   };
 
-  /// `batch` outlives it. `await_reader` keeps the actor in memory for the request that follows an
-  /// empty page.
-  ResultReaders(const BatchFields& batch, std::function<control::BatchStatus()> status,
-                std::function<void()> await_reader)
-      : batch_(batch), status_(std::move(status)), await_reader_(std::move(await_reader)) {}
+  /// `batch` outlives it.
+  ResultReaders(const BatchFields& batch, std::function<control::BatchStatus()> status)
+      : batch_(batch), status_(std::move(status)) {}
 
   /// Returns whether the reader waits for answer_all().
   bool add(actors::DeferredValues& values, Reader reader);
@@ -43,17 +40,10 @@ class ResultReaders {
   void answer(actors::DeferredValues& values, Reader reader);
   void answer_in_order(actors::DeferredValues& values, Reader reader);
   void answer_from(Reader& reader, const std::vector<PagedLog::Page>& pages);
-  void note_gap(std::uint64_t from, std::uint64_t next);
-  [[nodiscard]] std::uint64_t behind_gap(std::uint64_t position) const;
 
   const BatchFields& batch_;
   const std::function<control::BatchStatus()> status_;
-  const std::function<void()> await_reader_;
   std::vector<Reader> waiting_;
-  /// The ranges of positions for which an answer was empty, because they have only failures that
-  /// were retried: the end of each by its beginning. They do not touch, and never get a result.
-  std::map<std::uint64_t, std::uint64_t> gaps_;
-  base::WallTime gaps_created_;  ///< of the batch that has them; a later one may take its id
   const std::shared_ptr<void> life_ = std::make_shared<int>();
 };
 

@@ -74,7 +74,7 @@ TEST_F(ClientGateTest, LetsNoLateMessageOvertakeAnAcceptedOne) {
   EXPECT_FALSE(request("system/control", "Publish"));
   gate.advance();
   EXPECT_EQ(turned_away_in(link->records), Numbers{});
-  EXPECT_EQ(turned_away_in({last_records()}).at(1), 2U);
+  EXPECT_EQ(turned_away_in({last_records()}), Numbers{all_unanswered_requests});
   answer(early);
   gate.advance();
   EXPECT_EQ(turned_away_in(link->records), Numbers{2});
@@ -86,9 +86,7 @@ TEST_F(ClientGateTest, SaysAtLastWhatHasNotRun) {
   EXPECT_TRUE(request("till/1"));
   EXPECT_TRUE(request("system/control", "Listen"));
   EXPECT_FALSE(gate.find({})->last_records(true));
-  Numbers numbers = turned_away_in({last_records()});
-  numbers.resize(4);
-  EXPECT_EQ(numbers, (Numbers{2, all_unanswered_requests, 3, 4}));
+  EXPECT_EQ(turned_away_in({last_records()}), (Numbers{2, all_unanswered_requests}));
 }
 
 TEST_F(ClientGateTest, ClaimsNothingAfterALostAnswer) {

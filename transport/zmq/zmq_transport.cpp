@@ -172,7 +172,6 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   bool is_router_touched_ = true;
   base::TimePoint read_at_{};  // the router
   base::TimePoint linger_until_ = base::time_never;
-  base::TimePoint first_requests_at_ = base::time_never;
   base::TimePoint dismissed_at_ = base::time_never;  // the clients
 };
 
@@ -350,13 +349,10 @@ bool ZmqTransport::is_finished() {
     linger_until_ = now + std::chrono::milliseconds{linger_ms_.load()};
   }
   if (dismissed_at_ == base::time_never) {
-    // Only its first request shows how a released client numbers those that cross the goodbye.
-    const base::TimePoint heard_by = engine_.close_to_clients() + std::chrono::milliseconds{200};
-    first_requests_at_ = now < heard_by ? heard_by : base::time_never;
-    if ((now < heard_by || !engine_.is_drained()) && now < linger_until_) {
+    engine_.close_to_clients();
+    if (!engine_.is_drained() && now < linger_until_) {
       return false;
     }
-    first_requests_at_ = base::time_never;
     dismissed_at_ = now;
     engine_.dismiss_clients();
   }
@@ -392,7 +388,7 @@ int ZmqTransport::patience(base::TimePoint now, base::Duration longest) {
     return 0;
   }
   const base::TimePoint deadline =
-      std::min({engine_.next_deadline(), strangers_at_, linger_until_, first_requests_at_});
+      std::min({engine_.next_deadline(), strangers_at_, linger_until_});
   const base::Duration wait = std::clamp(deadline - now, base::Duration{0}, longest);
   waits_until_ = now + wait;
   return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(wait).count());

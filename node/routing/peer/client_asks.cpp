@@ -29,11 +29,7 @@ class ClientActor final : public actors::Actor {
   std::shared_ptr<transport::Link> link_;
 };
 
-/// Released clients count their requests up. Their questions for a node's health begin here.
-constexpr std::uint64_t counted_numbers_end = std::uint64_t{1} << 62U;
-/// So many requests may cross a goodbye, and still get not_run in a released client.
-constexpr std::uint64_t answers_in_advance = 256;
-/// Twice as many fit into one frame.
+/// They fit into one frame.
 constexpr std::size_t last_answers_max = 2048;
 /// For a message to reach a worker that has just asked for one.
 constexpr base::Duration work_transit_time = std::chrono::milliseconds{250};
@@ -77,9 +73,6 @@ std::uint64_t reader_named_by(const actors::MessageBlock& reply) {
 
 base::ActorId ClientAsks::open(base::ActorId request, base::TimePoint deadline, bool has_actor,
                                const ClientRequest& what) {
-  if (request.value < counted_numbers_end) {
-    highest_number_ = std::max(highest_number_, request.value);
-  }
   actors::PendingRequests& requests = system_.requests();
   const base::ActorId own =
       requests.open(deadline, {.actor = has_actor ? actor() : base::ActorId{}, .request = {}});
@@ -283,7 +276,7 @@ void ClientAsks::advance(const std::function<bool(const std::string&)>& has_arri
     const base::TimePoint now = system_.clock().now();
     released = late_.release(now);
     std::erase_if(at_worker_, [now](const auto& given) { return given.second.deadline <= now; });
-    // A released client goes to another node only if its connection ends.
+    // A simple client goes to another node only if its connection ends.
     const bool waits = intake_ == ClientIntake::no_orders && (is_worker_ || count(RequestUse::wait) > 0);
     should_go = (was_turned_away_ || waits) && !needs_connection();
   }
@@ -357,14 +350,6 @@ std::optional<base::Bytes> ClientAsks::last_records(bool can_stay) {
     add(open.number, open.use == RequestUse::look || open.use == RequestUse::wait ? not_run : cut_off);
   });
   add(all_unanswered_requests, not_run);
-  // A released client knows only its own numbers.
-  const std::vector<std::uint64_t> late = late_.maybe_unanswered();
-  for (std::size_t at = 0; at < std::min(late.size(), last_answers_max); ++at) {
-    add(late[at], not_run);
-  }
-  for (std::uint64_t ahead = 1; ahead <= answers_in_advance; ++ahead) {
-    add(highest_number_ + ahead, not_run);
-  }
   return records;
 }
 

@@ -117,7 +117,6 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
   const std::shared_ptr<StreamGrants> grants_;
   actors::AnyRef actor_;
   bool is_last_late_ = false;
-  std::uint64_t highest_number_ = 0;
 
   base::Mutex mutex_;
   base::NumberMap<Open> open_ TROUPE_GUARDED_BY(mutex_);

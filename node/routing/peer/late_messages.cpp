@@ -52,18 +52,7 @@ LateMessages::Released LateMessages::release(base::TimePoint now) {
   std::erase_if(queues_, [](const auto& entry) {
     return entry.second.is_free && entry.second.accepted == 0;
   });
-  last_freed_ = released.free;
   return released;
-}
-
-std::vector<std::uint64_t> LateMessages::maybe_unanswered() const {
-  std::vector<std::uint64_t> numbers = last_freed_;
-  for (const auto& [name, queue] : queues_) {
-    for (const Request& request : queue.held) {
-      numbers.push_back(request.number);
-    }
-  }
-  return numbers;
 }
 
 std::vector<std::string> LateMessages::held_names() const {

@@ -42,8 +42,6 @@ class LateMessages {
   /// Answer the result before the next call. Later messages are held until then, to stay behind it.
   [[nodiscard]] Released release(base::TimePoint now);
 
-  /// Those that are held, and those that the last release() has freed.
-  [[nodiscard]] std::vector<std::uint64_t> maybe_unanswered() const;
   /// The names for which note_arrival() would release a message.
   [[nodiscard]] std::vector<std::string> held_names() const;
   /// The number of accepted messages without an answer, by name.
@@ -59,7 +57,6 @@ class LateMessages {
 
   std::map<std::string, Queue, std::less<>> queues_;
   std::size_t held_ = 0;
-  std::vector<std::uint64_t> last_freed_;
 };
 
 }  // namespace troupe::node

@@ -1,4 +1,4 @@
-"""released_asker.py SERVER…: asks without a pause, with the package of 0.4.0, until its input ends.
+"""busy_asker.py SERVER…: asks without a pause until its input ends.
 
 It prints "asking" after the first replies, and at last the numbers of replies and of MayHaveRun.
 """
@@ -30,13 +30,13 @@ def counted() -> Iterator[None]:
 def ask_on(client: troupe.Client) -> None:
     while not is_over.is_set():
         with counted():
-            client.ask("till/released", "Add", {"takes": "2ms"}, timeout=120)
+            client.ask("till/busy", "Add", {"takes": "2ms"}, timeout=120)
 
 
 async def ask_on_in_task(client: troupe.AsyncClient) -> None:
     while not is_over.is_set():
         with counted():
-            await client.ask("till/released", "Add", {"takes": "2ms"}, timeout=120)
+            await client.ask("till/busy", "Add", {"takes": "2ms"}, timeout=120)
 
 
 async def main() -> None:
@@ -46,7 +46,7 @@ async def main() -> None:
             *(asyncio.to_thread(ask_on, blocking) for _ in range(2)),
             *(ask_on_in_task(client) for _ in range(4)),
         )
-        await client.ask("till/released", "Sum", timeout=120)
+        await client.ask("till/busy", "Sum", timeout=120)
         print("asking", flush=True)
         await asyncio.to_thread(sys.stdin.read)
         is_over.set()
