@@ -45,7 +45,7 @@ base::Result<void> ClientSession::check_size(base::ByteView records) {
 }
 
 void ClientSession::queue(base::ByteView records) {
-  if (records.size() > frame_bytes_max - batch_header_bytes) {
+  if (records.size() > frame_records_bytes_max) {
     split_records(records, [&](base::Bytes frame) { queue_frame(std::move(frame)); });
   } else {
     base::Bytes frame(batch_header_bytes);

@@ -23,8 +23,18 @@ namespace troupe::transport {
 /// until it is acknowledged, and the network.
 using Frame = std::shared_ptr<const base::Bytes>;
 
+/// The largest frame that is read.
 inline constexpr std::size_t frame_bytes_max = 256U << 10U;
+/// Room for what CURVE adds to a frame, which is 33 bytes.
+inline constexpr std::size_t encryption_bytes_max = 64;
+/// For ZMQ_MAXMSGSIZE, which libzmq compares with the encrypted frame.
+inline constexpr std::size_t encrypted_bytes_max = frame_bytes_max + encryption_bytes_max;
+/// The largest frame that is written. Nodes and clients of 0.6.0 hold frame_bytes_max against the
+/// encrypted frame.
+inline constexpr std::size_t written_bytes_max = frame_bytes_max - encryption_bytes_max;
 inline constexpr std::size_t batch_header_bytes = 32;
+/// Of the records in one written frame.
+inline constexpr std::size_t frame_records_bytes_max = written_bytes_max - batch_header_bytes;
 /// Of records that travel together. If they are too large for a frame, they are split; see
 /// transport/lane/chunks.hpp.
 inline constexpr std::size_t records_bytes_max = (16U << 20U) - 1024;

@@ -18,7 +18,7 @@ using actors::AskError;
 using Fate = AskError::Kind;
 
 /// Leaves room for the records that go with a body.
-constexpr std::size_t frame_fill_bytes = transport::frame_bytes_max - 1'024;
+constexpr std::size_t frame_fill_bytes = transport::frame_records_bytes_max - 1'024;
 
 Answer unreadable(const std::string& what) {
   return {.error = AskError{Fate::may_have_run, base::Outcome::undecodable,

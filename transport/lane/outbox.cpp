@@ -31,7 +31,7 @@ Outbox::Pushed Outbox::push_counted(base::ByteView records, Room room, std::uint
   if (records.size() > records_bytes_max) {
     return {base::Outcome::refused, false};
   }
-  if (records.size() > frame_bytes_max - batch_header_bytes) {
+  if (records.size() > frame_records_bytes_max) {
     return push_large(records, room, tells);
   }
   const base::MutexLock lock{mutex_};
@@ -62,7 +62,7 @@ Outbox::Pushed Outbox::put(const Outgoing& message) {
   const std::uint32_t places = base::places_for(message.body.size());
   const std::uint64_t flow =
       message.name.empty() ? message.to.target : base::flow_of_name(message.name);
-  if (bytes_max > frame_bytes_max - batch_header_bytes || message.trace != nullptr) {
+  if (bytes_max > frame_records_bytes_max || message.trace != nullptr) {
     return put_large(message, flow, places);
   }
   const base::MutexLock lock{mutex_};
@@ -175,8 +175,8 @@ Outbox::Pushed Outbox::push_large(base::ByteView records, Room room, std::uint32
 
 /// A frame costs several system calls, however few records it has.
 std::size_t Outbox::batch_bytes_with(std::size_t record_bytes) const {
-  return record_bytes < base::place_bytes ? options_.batch_bytes_max
-                                          : std::min(4 * options_.batch_bytes_max, frame_bytes_max);
+  const std::size_t batches = record_bytes < base::place_bytes ? 1 : 4;
+  return std::min(batches * options_.batch_bytes_max, written_bytes_max);
 }
 
 base::Outcome Outbox::check_room(std::size_t bytes, Room room) {

@@ -38,6 +38,17 @@ Outgoing outgoing(const base::To& to, const std::string& text) {
   return {.to = to, .body = base::as_bytes(text)};
 }
 
+TEST(Outbox, LeavesRoomForEncryptionInAFloodOfMiddlingRecords) {
+  for (std::size_t size = 1'000; size < 3'000; size += 7) {
+    Outbox outbox{{}};
+    const base::Bytes record = text_record(std::string(size, 'x'));
+    for (std::size_t bytes = 0; bytes < frame_bytes_max + size; bytes += size) {
+      ASSERT_EQ(outbox.push(record).outcome, base::Outcome::accepted);
+    }
+    ASSERT_LE(outbox.take()->frame.size() + 33, frame_bytes_max) << size;
+  }
+}
+
 TEST(Outbox, PutsRecordsThatArriveBetweenTwoTakesIntoOneBatch) {
   Outbox outbox{{}};
   EXPECT_FALSE(outbox.take());
@@ -133,7 +144,7 @@ TEST(Outbox, SplitsLargeMessagesAndRefusesThoseAbove16MiB) {
   Chunks chunks;
   std::vector<std::string> bodies;
   while (auto gathered = outbox.take()) {
-    ASSERT_LE(gathered->frame.size(), frame_bytes_max);
+    ASSERT_LE(gathered->frame.size(), written_bytes_max);
     write_batch_header(gathered->frame, {.sequence = 1});
     const auto records = chunks.take(parse_batch(gathered->frame)->records);
     ASSERT_TRUE(records.ok());

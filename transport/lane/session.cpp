@@ -2,9 +2,13 @@
 
 #include <algorithm>
 
+#include "base/check.hpp"
+
 namespace troupe::transport {
 
 void Session::keep(Frame frame, base::TimePoint made) {
+  // The receiver would end the connection at this frame, and at each repeat of it (G6).
+  TROUPE_CHECK(frame->size() <= written_bytes_max, "a frame leaves room for its encryption");
   kept_.push_back(std::move(frame));
   made_.push_back(made);
 }

@@ -88,7 +88,7 @@ ZmqDealer::ZmqDealer(zmq::context_t& context, const std::string& endpoint, std::
   socket_.set(zmq::sockopt::tcp_maxrt, 10000);
   socket_.set(zmq::sockopt::sndhwm, 64);
   socket_.set(zmq::sockopt::rcvhwm, 64);
-  socket_.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(frame_bytes_max));
+  socket_.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(encrypted_bytes_max));
   const std::string place = "inproc://monitor-" + std::to_string(number);
   const int events = ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |
                      ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |

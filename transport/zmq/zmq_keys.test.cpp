@@ -3,7 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <zmq.hpp>
+
 #include "transport/client.hpp"
+#include "transport/frame.hpp"
 #include "transport/testing/recording_sink.hpp"
 #include "transport/zmq/zmq_transport.hpp"
 
@@ -63,6 +66,70 @@ TEST_F(ZmqKeys, ConnectNodesOfOneProcess) {
   EXPECT_TRUE(b.sink.wait([](auto& state) { return state.connected["a#1"]; }));
   EXPECT_EQ(a.sink.link("b")->send(Lane::data, text_record("hello")), base::Outcome::accepted);
   EXPECT_TRUE(b.sink.wait([](auto& state) { return state.records.size() == 1; }));
+}
+
+/// The sizes of a text from a frame with room to spare up to one that is split.
+std::vector<std::size_t> sizes_around_a_full_frame() {
+  std::vector<std::size_t> sizes;
+  for (std::size_t size = frame_bytes_max - 128; size <= frame_bytes_max - 32; ++size) {
+    sizes.push_back(size);
+  }
+  return sizes;
+}
+
+TEST_F(ZmqKeys, CarryEachSizeAroundAFullFrameBetweenNodes) {
+  Node a{"a", cluster, keys};
+  Node b{"b", cluster, keys};
+  a.transport->connect(b.transport->address());
+  ASSERT_TRUE(a.sink.wait([](auto& state) { return state.connected["b#1"]; }));
+  std::size_t sent = 0;
+  for (const std::size_t size : sizes_around_a_full_frame()) {
+    ASSERT_EQ(a.sink.link("b")->send(Lane::data, text_record(std::string(size, 'x'))),
+              base::Outcome::accepted);
+    ++sent;
+    ASSERT_TRUE(b.sink.wait([&](auto& state) {
+      return state.records.size() == sent && state.records.back().size() == size;
+    })) << size;
+  }
+  EXPECT_EQ(a.transport->counters().frames_resent, 0U);
+}
+
+TEST_F(ZmqKeys, CarryEachSizeAroundAFullFrameFromAndToAClient) {
+  Node node{"a", cluster, keys};
+  auto client = connect(node, keys_of(watcher));
+  ASSERT_TRUE(client.ok()) << client.error().text();
+  for (const std::size_t size : sizes_around_a_full_frame()) {
+    const base::Bytes record = text_record(std::string(size, 'x'));
+    ASSERT_TRUE((*client)->send(record, steady_clock.now() + 30s).ok()) << size;
+    const auto reply = (*client)->receive(steady_clock.now() + 30s);
+    ASSERT_TRUE(reply.ok()) << size << ": " << reply.error().text();
+    ASSERT_TRUE(*reply == record) << size;
+  }
+}
+
+/// Nodes and clients of 0.6.0 write such frames.
+TEST_F(ZmqKeys, CarryTheLargestFrameThatTheProtocolAllows) {
+  Node node{"a", cluster, keys};
+  zmq::context_t context;
+  zmq::socket_t raw{context, zmq::socket_type::dealer};
+  raw.set(zmq::sockopt::linger, 0);
+  raw.set(zmq::sockopt::curve_serverkey, cluster.public_key);
+  raw.set(zmq::sockopt::curve_publickey, watcher.public_key);
+  raw.set(zmq::sockopt::curve_secretkey, watcher.secret_key);
+  raw.connect(node.transport->address());
+  const Frame hello = hello_frame(FrameKind::hello, {.cluster = "c",
+                                                     .node = "raw",
+                                                     .incarnation = 1,
+                                                     .role = "client",
+                                                     .lane = lane_both,
+                                                     .session = 1});
+  base::Bytes full(batch_header_bytes);
+  write_batch_header(full, {.lane = 1, .sequence = 1});
+  base::append(full, text_record(std::string(
+                         frame_bytes_max - batch_header_bytes - base::record_head_bytes, 'x')));
+  ASSERT_TRUE(raw.send(zmq::buffer(*hello), zmq::send_flags::none));
+  ASSERT_TRUE(raw.send(zmq::buffer(full), zmq::send_flags::none));
+  EXPECT_TRUE(node.sink.wait([](auto& state) { return state.records.size() == 1; }));
 }
 
 TEST_F(ZmqKeys, GiveClientsTheirRole) {

@@ -88,7 +88,7 @@ base::Result<ZmqListener> listen(zmq::context_t& context, const ZmqTransportOpti
   router.set(zmq::sockopt::handshake_ivl, 3000);
   router.set(zmq::sockopt::sndhwm, 64);
   router.set(zmq::sockopt::rcvhwm, 64);
-  router.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(frame_bytes_max));
+  router.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(encrypted_bytes_max));
   router.set(zmq::sockopt::tcp_keepalive, 1);
   router.set(zmq::sockopt::tcp_keepalive_idle, 30);
   router.set(zmq::sockopt::tcp_keepalive_intvl, 10);

@@ -130,7 +130,7 @@ TEST(StrangeFrames, ClosesAConnectionThatSendsAnOversizedFrameAndKeepsServingOth
   RawDealer raw{a.transport->address()};
   raw.send(hello_frame(FrameKind::hello, client_hello()));
   EXPECT_EQ(parse_kind(raw.receive()).value(), FrameKind::welcome);
-  base::Bytes oversized(frame_bytes_max + 1);
+  base::Bytes oversized(encrypted_bytes_max + 1);
   write_batch_header(oversized, {.sequence = 1});
   raw.send(oversized);
   EXPECT_EQ(b.sink.link("a")->send(Lane::data, text_record("x")), base::Outcome::accepted);

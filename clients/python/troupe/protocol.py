@@ -49,7 +49,7 @@ CODES = ("invalid_argument", "malformed", "limit_exceeded", "not_found", "alread
 BATCH_HEADER = struct.Struct("<BB6xQQQ")  # kind, lane, sequence, acknowledgement, sent
 TO_NAME_START = struct.Struct("<I8xI4x")  # head, type
 REQUEST_START = struct.Struct("<IQQ")  # head, number, deadline
-FRAME_BYTES_MAX = 256 * 1024
+RECORDS_BYTES_MAX = 256 * 1024 - 64 - BATCH_HEADER.size  # of a frame, with room for encryption
 BODY_BYTES_MAX = 16 * 1024 * 1024 - 1536
 REPLY_BYTES_MAX = BODY_BYTES_MAX - 1024  # the worker's next request carries it
 CHUNK_BYTES = 64 * 1024
@@ -130,11 +130,10 @@ def publication(topic, message, fields):
 
 def fill_frames(requests):
     """The records of each frame, for many requests in their order."""
-    room = FRAME_BYTES_MAX - BATCH_HEADER.size
     together, size = [], 0
     for records in requests:
         size += len(records)
-        if together and size > room:
+        if together and size > RECORDS_BYTES_MAX:
             yield from split(b"".join(together))
             together, size = [], len(records)
         together.append(records)
@@ -144,7 +143,7 @@ def fill_frames(requests):
 
 def split(records):
     """The records of each frame. Large ones travel in parts, and each frame repeats the receiver."""
-    if len(records) <= FRAME_BYTES_MAX - BATCH_HEADER.size:
+    if len(records) <= RECORDS_BYTES_MAX:
         return [records]
     receiver_bytes = 4 + int.from_bytes(records[1:4], "little")
     receiver, rest = records[:receiver_bytes], records[receiver_bytes:]
