@@ -39,7 +39,7 @@ troupe_module(node
     routing/client_gate.hpp routing/envelope_codec.hpp routing/fresh_starts.hpp
     routing/name_directory.hpp routing/name_index.hpp routing/name_sink.hpp
     routing/options_codec.hpp routing/peer_sink.hpp routing/peer_table.hpp routing/remote_sink.hpp
-    routing/router.hpp routing/unknown_names.hpp
+    routing/link_breaks.hpp routing/router.hpp routing/unknown_names.hpp
     routing/peer/brief_flows.hpp routing/peer/client_asks.hpp routing/peer/given_up_requests.hpp
     routing/peer/inflow.hpp routing/peer/known_types.hpp routing/peer/late_messages.hpp
     routing/peer/open_asks.hpp routing/peer/peer_replies.hpp routing/peer/peer_watches.hpp
@@ -87,7 +87,7 @@ troupe_module(node
     process/process_memory.cpp process/seed_watcher.cpp process/signals.cpp process/stop_signals.cpp
     process/witness_link.cpp process/crash_stack.cpp process/symbol_table.cpp
     process/worker_stack.cpp
-    routing/client_gate.cpp routing/envelope_codec.cpp routing/fresh_starts.cpp
+    routing/client_gate.cpp routing/envelope_codec.cpp routing/fresh_starts.cpp routing/link_breaks.cpp
     routing/name_directory.cpp routing/name_sink.cpp routing/options_codec.cpp routing/peer_sink.cpp
     routing/peer_table.cpp routing/remote_sink.cpp routing/router.cpp routing/unknown_names.cpp
     routing/peer/brief_flows.cpp routing/peer/client_asks.cpp routing/peer/inflow.cpp
@@ -117,6 +117,7 @@ troupe_module(node
     process/node_keys.test.cpp process/plugin.test.cpp process/process_memory.test.cpp
     process/seed_watcher.test.cpp process/signals.test.cpp process/stop_signals.test.cpp
     process/witness_link.test.cpp process/crash_stack.test.cpp
+    routing/link_breaks.test.cpp
     routing/client_gate.test.cpp routing/fresh_starts.test.cpp routing/name_index.test.cpp
     routing/name_sink.test.cpp routing/options_codec.test.cpp routing/peer_table.test.cpp
     routing/remote_sink.test.cpp routing/unknown_names.test.cpp

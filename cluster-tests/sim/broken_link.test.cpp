@@ -113,6 +113,30 @@ TEST_F(BrokenLink, LetsOneEndInWhileTheOtherIsGone) {
   EXPECT_EQ(ask_everywhere(), "n2");
 }
 
+TEST_F(BrokenLink, IsAConditionOfBothEndsWhileItBreaksAgainAndAgain) {
+  const auto complaints = [&] {
+    std::string all;
+    for (const std::string& at : world.running()) {
+      for (const auto& condition : world.node(at).health().conditions) {
+        all += at + " " + condition.code + "; ";
+      }
+    }
+    return all;
+  };
+  begin(3);
+  const std::string before = lives();
+  for (int round = 0; round < 5; ++round) {
+    ASSERT_EQ(complaints(), "") << round;
+    world.network().break_connection(world.address("n2"), world.address("n3"));
+    world.run_for(seconds{10});
+  }
+  EXPECT_EQ(complaints(), "n2 link_breaking; n3 link_breaking; ");
+  EXPECT_NE(world.node("n2").health().reason.find("to n3 5 times"), std::string::npos);
+  world.run_for(seconds{55});
+  EXPECT_EQ(complaints(), "");
+  EXPECT_EQ(lives(), before);
+}
+
 TEST_F(BrokenLink, EndsNobodyIfItIsMendedSoon) {
   begin(3);
   const std::string before = lives();

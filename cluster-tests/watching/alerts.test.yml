@@ -86,6 +86,16 @@ tests:
         eval_time: 2m
         exp_samples:
           - { labels: '{alertname="TroupeKeysIgnored",instance="a"}', value: 1 }
+  - name: a link that keeps breaking raises an alert, and one burst of breaks does not
+    interval: 1m
+    input_series:
+      - { series: 'troupe_condition{code="link_breaking",instance="a"}', values: 0 1 1 1 }
+      - { series: 'troupe_condition{code="link_breaking",instance="b"}', values: 0 1 1 0 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="TroupeLinkBreaking",instance="a"}', value: 1 }
   - name: healthy work raises no alert
     interval: 1m
     input_series:

@@ -45,6 +45,7 @@ struct Symptoms {
   std::string crashes{};        ///< see CrashWatch
   std::string lost_commits{};   ///< see lost_commits_text()
   std::string ignored_keys{};   ///< see NodeKeys::ignored()
+  std::string link_breaks{};    ///< see LinkBreaks
 };
 
 /// Empty once the loss is a day old, which is long enough for every shift to see it.
@@ -79,6 +80,7 @@ class Conditions {
     unsteady,
     commits_lost,
     keys_ignored,
+    link_breaking,
   };
   struct Condition {
     base::TimePoint since{};

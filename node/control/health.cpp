@@ -216,6 +216,7 @@ void NodeCore::note_conditions() {
   symptoms.crashes = crashes_.text(id().name, !symptoms.failing_starts.empty());
   symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());
   symptoms.ignored_keys = ignored_keys_ ? ignored_keys_() : "";
+  symptoms.link_breaks = router_.link_breaks().text(clock_.now());
   if (system_.core().release().is_before(base::Release::v0_4)) {
     for (const registry::Member& member : cluster_->members()) {
       const base::Release release = registry::release_of(member).value_or(base::Release::v0_4);

@@ -59,6 +59,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} ignores a file of its keys"
           description: "A revoked key may still work. 'troupe status' names the file."
+      - alert: TroupeLinkBreaking
+        # One burst of breaks keeps the condition for a minute.
+        expr: troupe_condition{code="link_breaking"} == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} loses its connection to another node again and again"
+          description: "Messages between the two are late or do not arrive. 'troupe status' names the node and the reason."
       - alert: TroupeStoreDistant
         expr: troupe_condition{code="store_distant"} == 1
         for: 2m

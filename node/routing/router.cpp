@@ -162,6 +162,9 @@ void Router::on_connection(const transport::Link& link, transport::Connection st
     return;
   }
   const bool connected = state == transport::Connection::connected;
+  if (!connected && sink->is_connected()) {
+    link_breaks_.note(link.peer().id, reason, system_.clock().now());
+  }
   sink->set_connected(connected);
   if (connected) {
     once_connected_.insert(link.peer().id);
@@ -189,6 +192,7 @@ void Router::on_peer_down(const transport::Link& link, const std::string& reason
   }
   system_.peer_types().remove(peer);
   once_connected_.erase(peer);
+  link_breaks_.forget(peer);
   listener_.on_link_down(peer);
 }
 

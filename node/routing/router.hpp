@@ -13,6 +13,7 @@
 #include "base/mutex.hpp"
 #include "base/wire/record.hpp"
 #include "node/routing/envelope_codec.hpp"
+#include "node/routing/link_breaks.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/remote_sink.hpp"
 #include "transport/transport.hpp"
@@ -103,6 +104,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   /// Whether another node has yet to acknowledge messages.
   [[nodiscard]] bool has_unacknowledged() const;
 
+  [[nodiscard]] const LinkBreaks& link_breaks() const { return link_breaks_; }
   [[nodiscard]] ClientGate& clients() { return *clients_; }
   /// Shared with the gateway and the services that decide requests too.
   [[nodiscard]] const std::shared_ptr<AuditLog>& audit() const { return audit_; }
@@ -160,6 +162,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   // For the functions of FrameSink.
   Source last_;
   std::set<base::NodeId> once_connected_;
+  LinkBreaks link_breaks_;
   mutable base::Mutex mutex_;
   std::vector<base::NodeId> readers_of_stops_ TROUPE_GUARDED_BY(mutex_);
   std::vector<base::NodeId> own_ TROUPE_GUARDED_BY(mutex_);
