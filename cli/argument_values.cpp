@@ -127,7 +127,6 @@ Checked<std::vector<std::string>> check_values(const CLI::App& program,
           return problem_of_value(
               *command, name + " is empty",
               option->get_required() ? "give it a value" : "give it a value, or leave it out");
-        case WhenEmpty::is_ignored: warnings.push_back(name + " is empty, and is ignored"); break;
         case WhenEmpty::lists_all: warnings.push_back(name + " is empty, so all are listed"); break;
         case WhenEmpty::is_a_value: break;
       }

@@ -20,8 +20,7 @@ namespace troupe::cli {
 
 enum class WhenEmpty : std::uint8_t {
   is_refused,
-  is_ignored,  ///< as if it was not given, with a warning
-  lists_all,   ///< it is a prefix of each name, with a warning
+  lists_all,  ///< it is a prefix of each name, with a warning
   is_a_value,
 };
 /// Gets a command such as "state ls", and an argument such as "NAME" or "--where". The command of a

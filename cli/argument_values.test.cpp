@@ -117,8 +117,6 @@ TEST(ArgumentValues, AreRefusedWhenEmptyInEachCommandExceptThese) {
   EXPECT_GT(refused, 350U) << "the help has changed its form, so the walk misses arguments";
   EXPECT_EQ(others,
             (std::set<std::string>{
-                // These choose nothing but a default.
-                " --keys: warned", " --output: warned", " --timeout: warned", "top --by: warned",
                 // The help calls these prefixes.
                 "ls NAME: warned", "state ls NAME: warned", "schedule ls SCHEDULE: warned",
                 // A loop over pages begins so.
@@ -162,7 +160,16 @@ TEST(ArgumentValues, AreEmptyAsAnEmptyList) {
 
 TEST(ArgumentValues, MayBeEmptyWhereAnotherOneDecides) {
   EXPECT_EQ(fate_of_empty({"ask", "", "Get", "--each-line", "--name-from", "n"}, "NAME"), "taken");
-  EXPECT_EQ(fate_of_empty({"store", "check", "--store", "s", "--data", ""}, "--data"), "warned");
+}
+
+TEST(ArgumentValues, AreRefusedWhenTheVariableOfTheKeysIsEmpty) {
+  const auto empty_keys = [](const std::string& name) {
+    return name == "TROUPE_KEYS" ? std::optional<std::string>{""} : std::nullopt;
+  };
+  const auto refused = parse_arguments({"status"}, empty_keys);
+  ASSERT_FALSE(refused.ok());
+  EXPECT_EQ(refused.error().what, "TROUPE_KEYS is empty");
+  EXPECT_TRUE(parse_arguments({"status", "--keys", "k"}, empty_keys).ok());
 }
 
 TEST(ArgumentValues, KeepTheirOctalValueWithAWarning) {

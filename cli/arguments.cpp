@@ -82,6 +82,9 @@ Checked<Settings> understand(Given given, const Environment& environment) {
   take(given.cluster, "TROUPE_CLUSTER");
   settings.cluster = given.cluster;
   take(given.keys, "TROUPE_KEYS");
+  if (given.keys.empty() && environment("TROUPE_KEYS")) {
+    return problem_of_empty_variable("TROUPE_KEYS");
+  }
   settings.keys = given.keys;
   from_flag = take(given.timeout, "TROUPE_TIMEOUT");
   if (!given.timeout.empty()) {
@@ -219,10 +222,6 @@ class Parser {
                              (name == "SCHEDULE" && command == "schedule ls");
       if (is_prefix) {
         return WhenEmpty::lists_all;
-      }
-      if (name == "--keys" || name == "--timeout" || name == "--output" || name == "--by" ||
-          (name == "--data" && !store_.store.empty())) {
-        return WhenEmpty::is_ignored;
       }
       const bool is_whole_name = name == "NAME" && !(send_.name_from + ask_.name_from).empty();
       const bool is_first_page = name == "--after" && command == "work ls";

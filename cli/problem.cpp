@@ -108,6 +108,11 @@ Problem problem_of_refusal(const Failure& failure) {
 
 }  // namespace
 
+Problem problem_of_empty_variable(const std::string& variable) {
+  return {ExitCode::configuration, variable + " is empty", "a variable of a script may not be set",
+          "give it a value, or unset it"};
+}
+
 Problem problem_of_connection(const base::Error& error, std::string_view servers) {
   const std::string where{servers};
   switch (error.code) {

@@ -32,6 +32,9 @@ struct Failure {
   base::Errc code = base::Errc::refused;  ///< of a refusal
 };
 
+/// For a variable that names keys or a store, and is set but empty.
+[[nodiscard]] Problem problem_of_empty_variable(const std::string& variable);
+
 /// For a request that was not sent. `servers` is the value of -s. not_found: this program's key.
 [[nodiscard]] Problem problem_of_connection(const base::Error& error, std::string_view servers);
 

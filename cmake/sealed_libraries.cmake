@@ -17,15 +17,6 @@ troupe_seal(troupe_transport zmq)
 troupe_seal(transport-tests zmq)  # they pass cppzmq's sockets to the library
 troupe_seal(troupe_node toml)
 
-# A CLI11 that was compiled beforehand keeps its names.
-set(cli11_type INTERFACE_LIBRARY)
-if(TARGET CLI11::CLI11)
-  get_target_property(cli11_type CLI11::CLI11 TYPE)
-endif()
-if(cli11_type STREQUAL "INTERFACE_LIBRARY")
-  troupe_seal(troupe_node CLI)
-endif()
-
 # Boost computes some paths of includes with macros, which turn them into <troupe_boost/…>. A link
 # of that name leads back. Without one folder of headers, Boost is a part of the project around
 # Troupe, and so is the program's own copy.

@@ -82,7 +82,7 @@ class Job : public troupe::Actor {
 };
 
 int main(int argc, char** argv) {
-  const auto config = troupe::Config::from_command_line(argc, argv);
+  const auto config = troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments);
   troupe::Node node{config};
   if (config.arguments != std::vector<std::string>{"python"}) {
     node.host<Renderer>("renderers", {.workers = 4});  // on each node

@@ -248,7 +248,7 @@ class Door : public troupe::Actor {
 };
 
 int main(int argc, char** argv) try {
-  const auto config = troupe::Config::from_command_line(argc, argv);
+  const auto config = troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments);
   const auto port =
       static_cast<std::uint16_t>(config.arguments.empty() ? 9001 : std::stoi(config.arguments[0]));
   net::io_context io;

@@ -63,7 +63,7 @@ class Sender : public troupe::Actor {
 };
 
 int main(int argc, char** argv) {
-  const auto config = troupe::Config::from_command_line(argc, argv);
+  const auto config = troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments);
   const std::string mail_server =
       config.arguments.empty() ? "smtp://127.0.0.1:2525" : config.arguments.front();
   troupe::Node node{config};

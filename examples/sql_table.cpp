@@ -109,7 +109,7 @@ int main(int argc, char** argv) try {
   if (argc == 3 && argv[1] == std::string_view{"fill"}) {
     return fill(argv[2]);
   }
-  const auto config = troupe::Config::from_command_line(argc, argv);
+  const auto config = troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments);
   troupe::Node node{config};
   node.host<Account>("account/*");
   node.host<TableWriter>("sql", {.own_thread = true, .workers = 1},

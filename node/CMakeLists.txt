@@ -57,7 +57,7 @@ troupe_module(node
     child/own_program.cpp child/process_tree.cpp child/process_worker.cpp child/worker_channel.cpp
     child/worker_loop.cpp
     config/config.cpp config/config_file.cpp config/config_flags.cpp config/config_settings.cpp
-    config/pool_settings.cpp config/shared_flags.cpp
+    config/pool_settings.cpp
     control/conditions.cpp control/control_actor.cpp control/health.cpp control/outbox_control.cpp
     control/overload.cpp control/pool_why.cpp control/pool_workers.cpp control/stash_why.cpp
     control/state_control.cpp control/stream_relay.cpp control/tree_control.cpp control/why.cpp
@@ -102,7 +102,7 @@ troupe_module(node
     saturation.test.cpp
     check/check_report.test.cpp check/state_trial.test.cpp
     child/child_process.test.cpp child/command_template.test.cpp child/worker_channel.test.cpp
-    config/config.test.cpp config/pool_settings.test.cpp config/shared_flags.test.cpp
+    config/config.test.cpp config/pool_settings.test.cpp config/config_flags.test.cpp
     control/conditions.test.cpp control/overload.test.cpp control/why.test.cpp
     hosting/hosted_kinds.test.cpp
     loop/cluster_thread.test.cpp
@@ -128,8 +128,7 @@ troupe_module(node
     sleep/sleeping.test.cpp child/doubt_socket.test.cpp control/ledger_audit.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
-  PRIVATE_LINKS troupe_toml
-    $<BUILD_INTERFACE:troupe_cli11> ${CMAKE_DL_LIBS})
+  PRIVATE_LINKS troupe_toml ${CMAKE_DL_LIBS})
 
 # A plugin finds the whole library in the program that loads it.
 function(troupe_loads_plugins target)

@@ -30,6 +30,6 @@ int main(int argc, char** argv) {
   open_standard_streams();
   (void)std::signal(SIGCHLD, SIG_DFL);  // if it is ignored, the exit codes of commands are lost
   using troupe::node::Config;
-  troupe::node::Node node{Config::from_command_line(argc, argv, Config::Program::trouped)};
+  troupe::node::Node node{Config::from_command_line(argc, argv, Config::trouped)};
   return node.run();
 }

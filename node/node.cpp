@@ -31,7 +31,6 @@
 #include "node/child/worker_loop.hpp"
 #include "node/loop/cluster_thread.hpp"
 #include "node/config/pool_settings.hpp"
-#include "node/config/shared_flags.hpp"
 #include "node/demo_actors.hpp"
 #include "gateway/api/http_port.hpp"
 #include "node/names/cluster_store.hpp"
@@ -313,13 +312,6 @@ Node::Node(Config config) {
   const base::LogFormat log_format = config.log_format.value_or(
       is_read_by_a_person ? base::LogFormat::text : base::LogFormat::json);
   base::Log::configure(config.log_level, log_format, config.name);
-  for (const std::string& warning : detail::unclaimed_shared_flags(config)) {
-    base::log(LogLevel::warn, "node", "{}", warning);
-  }
-  const auto variable = [](const std::string& name) { return std::getenv(name.c_str()); };
-  for (const std::string& warning : detail::ignored_variables(variable)) {
-    base::log(LogLevel::warn, "node", "{}", warning);
-  }
   if (config.check_states > 0) {
     // A running node may have this address and these folders.
     base::Log::wait_for_reader();

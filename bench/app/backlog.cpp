@@ -335,7 +335,8 @@ int run_client(const std::string& server) {
 int app::run_backlog(int argc, char** argv) {
   const std::string role = argc > 0 ? argv[0] : "";
   if (role == "node") {
-    return backlog::run_node(troupe::Config::from_command_line(argc, argv));
+    return backlog::run_node(
+        troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments));
   }
   if (role == "client" && argc == 2) {
     return backlog::run_client(argv[1]);

@@ -159,7 +159,7 @@ int main(int argc, char** argv) {
   if (argc > 1 && std::string_view{argv[1]} == "backlog") {
     return app::run_backlog(argc - 2, argv + 2);
   }
-  const troupe::Config config = troupe::Config::from_command_line(argc, argv);
+  const auto config = troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments);
   const bool is_guest = std::ranges::count(config.arguments, "guest") > 0;  // it only asks
   troupe::Node node{config};
   if (!is_guest) {

@@ -90,13 +90,12 @@ std::string why_not_program(const std::string& path) {
 }
 
 std::vector<std::string> arguments_of_nodes(const DevCommand& command) {
-  const std::string flag = command.program ? "--troupe-pool" : "--pool";
   std::vector<std::string> words;
   for (const std::string& pool : command.pools) {
-    words.insert(words.end(), {flag, pool});
+    words.insert(words.end(), {"--pool", pool});
   }
   for (const std::string& option : command.pool_options) {
-    words.insert(words.end(), {flag + "-option", option});
+    words.insert(words.end(), {"--pool-option", option});
   }
   words.insert(words.end(), command.arguments.begin(), command.arguments.end());
   return words;

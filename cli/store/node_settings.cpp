@@ -33,6 +33,9 @@ Checked<NodeSettings> settings_in_table(const toml::table& table, const std::str
     if (found && !found.is_string()) {
       return unusable_settings(path, fmt::format("{} must be a string", key));
     }
+    if (found && found.as_string()->get().empty()) {
+      return unusable_settings(path, fmt::format("{} is empty", key));
+    }
     *value = found.value_or(std::string{});
   }
   return settings;

@@ -62,6 +62,12 @@ Checked<NodeSettings> find_node_settings(const StoreCommand& command, const Sett
                                          const World& world) {
   NodeSettings given{settings.cluster, command.store, command.data};
   if (given.store.empty() && given.data.empty()) {
+    // The nodes refuse these too. Going on with the next source could open another store.
+    for (const char* variable : {"TROUPE_STORE", "TROUPE_DATA", "TROUPE_CONFIG"}) {
+      if (world.environment(variable) == "") {
+        return problem_of_empty_variable(variable);
+      }
+    }
     given.store = world.environment("TROUPE_STORE").value_or("");
     given.data = world.environment("TROUPE_DATA").value_or("");
   }

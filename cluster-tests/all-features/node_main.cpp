@@ -7,7 +7,7 @@
 
 int main(int argc, char** argv) {
   using namespace troupe;
-  const auto config = node::Config::from_command_line(argc, argv);
+  const auto config = node::Config::from_command_line(argc, argv, node::Config::with_arguments);
   all_features::FileHistory history{config.arguments.at(0)};
   node::Node node{config};
   all_features::host_application(node, history);

@@ -82,7 +82,7 @@ std::string post(std::uint16_t port, const char* path, const std::string& body) 
 
 int main(int argc, char** argv) {
   (void)std::setlocale(LC_ALL, "");  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
-  const auto config = troupe::Config::from_command_line(argc, argv);
+  const auto config = troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments);
   CLI::App flags;
   std::uint16_t port = 0;
   flags.add_option("--port", port)->required();

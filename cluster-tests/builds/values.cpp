@@ -162,7 +162,7 @@ int main(int argc, char** argv) {
   if (std::setlocale(LC_ALL, "") != nullptr) {
     std::locale::global(std::locale{""});
   }
-  const auto config = troupe::Config::from_command_line(argc, argv);
+  const auto config = troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments);
   const std::string mode = config.arguments.empty() ? "" : config.arguments.front();
   if (mode != "write" && mode != "check") {
     std::cerr << "usage: values write|check --store DIR\n";

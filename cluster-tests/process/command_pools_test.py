@@ -450,9 +450,11 @@ class CommandPools(ChildrenTest):
         start("looker", "n1.key").ready()
 
     def test_doubtful_settings_are_warnings(self):
-        node = self.start("wrapped=nice -- wc {file}", TROUPE_POOL="renderers")
+        node = self.start("wrapped=nice -- wc {file}")
         node.says("'wrapped' has a -- that seems to belong to a wrapper")
-        node.says("ignores a line of TROUPE_POOL ")
+
+    def test_a_node_with_a_wrong_variable_does_not_start(self):
+        self.assertIn("a pool is NAME=COMMAND", Node(self, "n1", TROUPE_POOL="renderers").refusal())
 
     def test_a_node_without_the_program_does_not_start(self):
         refusal = Node(self, "n1", "--pool", "thumbs=convret {from}").refusal()

@@ -77,9 +77,10 @@ class MemoryKills(ChildrenTest):
 class Journal(ChildrenTest):
     def test_only_the_journal_gets_priorities(self) -> None:
         for parent, prefix in (JOURNAL, "<4>"), ([*JOURNAL, *WITNESS], "<4>"), ([], ""):
-            node = Node(self, "n1", parent=parent, JOURNAL_STREAM="8:1", TROUPE_DISCOVERY="etcd")
+            doubtful = "--pool=wrapped=nice -- wc {file}"
+            node = Node(self, "n1", doubtful, parent=parent, JOURNAL_STREAM="8:1")
             self.assertRegex(node.ready().log(), "(?m)^{.*ready: ")
-            self.assertRegex(node.log(), f"(?m)^{prefix}{{.*ignores TROUPE_DISCOVERY")
+            self.assertRegex(node.log(), f"(?m)^{prefix}{{.*'wrapped' has a --")
             node.stop()
 
     def test_each_line_of_a_failed_start_is_an_error(self) -> None:
@@ -117,6 +118,12 @@ class Settings(ChildrenTest):
         Path("keys/cluster.key").write_text("cut")
         self.assertIn("try: correct that file", Node(self, "n1", "--keys", "keys").refusal())
 
+    def test_the_store_commands_refuse_an_empty_variable(self) -> None:
+        for empty in "TROUPE_STORE", "TROUPE_DATA", "TROUPE_CONFIG", "TROUPE_KEYS":
+            done = run(PROGRAMS / "troupe", "store", "check", **{empty: ""})
+            self.assertEqual(done.returncode, 78)
+            self.assertIn(f"{empty} is empty", done.stderr)
+
     def test_the_store_commands_read_the_file_of_the_nodes(self) -> None:
         def store(*words: str) -> subprocess.CompletedProcess[str]:
             return run(PROGRAMS / "troupe", "store", *words, TROUPE_CONFIG="node.toml")
@@ -137,6 +144,7 @@ class Settings(ChildrenTest):
         for text, why in (
             ("cluster = 'shop'", "no store is given"),
             ("store = 1", "must be a string"),
+            ("store = ''\ndata = 'other'", "store is empty"),
             ("store = 'a'\nnode.store = 'b'", "twice"),
             ("\nstore", "line 2 is not TOML"),
             ("a." * 100_000 + "a = 1", "dots"),

@@ -259,7 +259,7 @@ void add_rows(Table& table) {
 }  // namespace
 
 int main(int argc, char** argv) try {
-  const auto config = troupe::Config::from_command_line(argc, argv);
+  const auto config = troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments);
   troupe::Node node{config};
   Table table{node, config.arguments.at(0) == "new"};
   add_rows(table);

@@ -1,7 +1,7 @@
 """Each ordinary change of a class goes through old, new, old and new, with a write at each step.
 
 Each confirmed value survives, or the actor does not start, or the log names the actor and field.
-Before each step, --troupe-check-states must predict it. class_changes.cpp has the classes.
+Before each step, --check-states must predict it. class_changes.cpp has the classes.
 """
 
 import re
@@ -77,7 +77,7 @@ class Rollout:
         self.log = ""
 
     def step(self, version: str) -> None:
-        flags = ["--listen", "tcp://127.0.0.1:0", "--troupe-lease", "60s", "--store", self.store]
+        flags = ["--listen", "tcp://127.0.0.1:0", "--lease", "60s", "--store", self.store]
         ran = run("class-changes", version, *flags)
         assert ran.returncode == 0, ran.stderr
         self.log += ran.stderr
@@ -101,7 +101,7 @@ class Rollout:
 class ClassChanges(StoreTest):
     def roll_out(self, rollout: Rollout, reader: str) -> None:
         for step, version in enumerate(["new", "old", "new"]):
-            check = run("class-changes", version, "--troupe-check-states", "--store", reader)
+            check = run("class-changes", version, "--check-states", "--store", reader)
             self.assertEqual(check.returncode, 1, check.stderr)
             reports = dict(re.findall(r"^(\S+)/\*: (.*\n(?:  .*\n)*)", check.stdout, re.MULTILINE))
             rollout.step(version)

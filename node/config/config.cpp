@@ -16,7 +16,6 @@
 #include "base/text/time_text.hpp"
 #include "node/config/config_sources.hpp"
 #include "node/config/pool_settings.hpp"
-#include "node/config/shared_flags.hpp"
 #include "registry/member.hpp"
 #include "transport/address.hpp"
 #include "transport/resolve.hpp"
@@ -31,17 +30,6 @@ constexpr int exit_configuration = 78;
 using detail::Given;
 using detail::Mistake;
 using detail::Source;
-
-/// An empty variable counts as not set, because tools such as docker-compose pass empty ones.
-std::optional<std::string> variable(const Config::Environment& environment,
-                                    const std::string& name) {
-  const char* value = environment(name);
-  return value == nullptr || *value == '\0' ? std::nullopt : std::optional<std::string>{value};
-}
-
-Config::Parsed failed(const std::string& program, int exit_code, const Mistake& mistake) {
-  return {.exit_code = exit_code, .text = program + ": " + mistake.text() + "\n"};
-}
 
 /// The host's name, without characters that a node's name may not have.
 std::string host_name() {
@@ -59,58 +47,67 @@ std::string host_name() {
   return name.substr(0, 64);
 }
 
+/// What the sources say about a setting, the weakest first. All but the last are left out, unless
+/// their values add up.
+std::vector<Given> sources_of(const detail::Setting& setting, const detail::GivenSettings& in_file,
+                              const Config::Environment& environment,
+                              const detail::CommandLine& flags) {
+  std::vector<Given> sources;
+  if (const auto line = in_file.find(setting.key); line != in_file.end()) {
+    sources.push_back(line->second);
+  }
+  // Tools such as docker-compose pass empty variables, so these count as not set. But a node must
+  // not run without its store or its keys for that reason.
+  const std::string variable = detail::variable_of(setting.key);
+  if (const char* const value = environment(variable);
+      value != nullptr && (*value != '\0' || setting.kind == detail::ValueKind::place)) {
+    sources.push_back({{value}, Source::environment, variable});
+  }
+  if (const auto flag = flags.given.find(setting.key); flag != flags.given.end()) {
+    sources.push_back(flag->second);
+  }
+  if (setting.kind != detail::ValueKind::lines && !sources.empty()) {
+    sources.erase(sources.begin(), sources.end() - 1);
+  }
+  return sources;
+}
+
 Config::Parsed parse_as(const std::string& program, const std::vector<std::string>& arguments,
                         const Config::Environment& environment, Config::Program whose) {
+  const auto refuse = [&](Source source, Mistake mistake) {
+    if (source == Source::flag && whose == Config::with_arguments) {
+      mistake.todo += "; a flag of the program's own with this name belongs behind --";
+    }
+    return Config::Parsed{.exit_code = source == Source::flag ? exit_usage : exit_configuration,
+                          .text = program + ": " + mistake.text() + "\n"};
+  };
   auto flags = detail::read_flags(program, arguments, whose);
   if (!flags.ok()) {
-    return failed(program, exit_usage, flags.error());
-  }
-  const bool is_trouped = whose == Config::Program::trouped;
-  if (is_trouped && !flags->rest.empty()) {
-    return failed(program, exit_usage, detail::unknown_argument(program, flags->rest.front()));
+    return refuse(Source::flag, flags.error());
   }
   if (flags->text) {
     return {.text = *flags->text};
   }
   detail::GivenSettings in_file;
-  const auto path = flags->file ? flags->file : variable(environment, "TROUPE_CONFIG");
-  if (path) {
-    auto read = detail::read_file(*path);
+  for (const Given& path : sources_of(detail::file_setting, {}, environment, *flags)) {
+    if (path.values.front().empty()) {
+      return refuse(path.source, detail::empty_place(detail::file_setting, path));
+    }
+    auto read = detail::read_file(path.values.front());
     if (!read.ok()) {
-      return failed(program, exit_configuration, read.error());
+      return refuse(Source::file, read.error());
     }
     in_file = std::move(read).value();
   }
 
   Config config;
-  config.demo = is_trouped;
+  config.demo = whose == Config::trouped;
   config.check_states = flags->check_states;
   config.arguments = std::move(flags->rest);
   for (const auto& setting : detail::settings()) {
-    const std::string key{setting.key};
-    if (!flags->given.contains(key)) {
-      if (auto shared = detail::claim_shared_flag(setting, config)) {
-        flags->given[key] = *std::move(shared);
-      }
-    }
-    std::vector<Given> sources;  // the weakest first
-    if (const auto line = in_file.find(key); line != in_file.end()) {
-      sources.push_back(line->second);
-    }
-    if (const auto value = variable(environment, detail::variable_of(key));
-        value && !detail::is_foreign_value(key, *value)) {
-      sources.push_back({{*value}, Source::environment, detail::variable_of(key)});
-    }
-    if (const auto flag = flags->given.find(key); flag != flags->given.end()) {
-      sources.push_back(flag->second);
-    }
-    if (setting.kind != detail::ValueKind::lines && !sources.empty()) {
-      sources.erase(sources.begin(), sources.end() - 1);
-    }
-    for (const Given& given : sources) {
+    for (const Given& given : sources_of(setting, in_file, environment, *flags)) {
       if (const auto taken = detail::apply(setting, given, config); !taken.ok()) {
-        return failed(program, given.source == Source::flag ? exit_usage : exit_configuration,
-                      taken.error());
+        return refuse(given.source, taken.error());
       }
     }
   }

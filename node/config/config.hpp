@@ -55,7 +55,7 @@ struct Config {
   /// The seed of all random numbers in this node. 0: derived from the time of the start.
   std::uint64_t seed = 0;
 
-  /// The arguments that are no settings, in their order. Your program may use them.
+  /// The program's own arguments, in their order. It has some only `with_arguments`.
   std::vector<std::string> arguments;
 
   /// Serve the gateway and the dashboard of `http` to other machines. Needs `keys` or `insecure`.
@@ -119,14 +119,19 @@ struct Config {
   /// classes, prints a report, and ends the process; see docs/new-versions.md. UINT64_MAX: all.
   std::uint64_t check_states = 0;
 
-  /// The program that reads its command line: `trouped`, or one with its own flags.
-  enum class Program { trouped, users };
+  /// What kind of program reads its command line.
+  enum Program {
+    without_arguments,  ///< every word must be a flag of the node, or its value
+    with_arguments,     ///< other words, and all behind `--`, go to `arguments`
+    trouped,            ///< it has no arguments, and `demo` is on
+  };
 
-  /// Reads flags, environment and file. Arguments that are no settings stay in `arguments`: `--rate
-  /// 5 --name n1` leaves {"--rate", "5"}. For `trouped` they are mistakes. For a mistake, --help or
-  /// --version it prints a text and ends the program with 0, 64 (usage) or 78 (configuration).
+  /// Reads flags, environment and file. Each setting is `--NAME`, or `--troupe-NAME`. With
+  /// `with_arguments`, `--rate 5 --name n1 -- --name x` leaves {"--rate", "5", "--name", "x"} in
+  /// `arguments`; an unknown `--troupe-…` is still a mistake. For a mistake, --help or --version it
+  /// prints a text and ends the program with 0, 64 (usage) or 78 (configuration).
   [[nodiscard]] static Config from_command_line(int argc, const char* const* argv,
-                                                Program program = Program::users);
+                                                Program program = without_arguments);
   /// The same without flags, for a program that keeps its whole command line.
   [[nodiscard]] static Config from_environment();
 

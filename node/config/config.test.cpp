@@ -60,12 +60,12 @@ TEST(Config, RunsOneNodeOnLoopbackByDefault) {
 
 TEST(Config, LeavesAProgramItsOwnArguments) {
   const auto parsed = parse({"--rate", "5", "--name", "n1", "-v", "--size=3", "orders.csv"}, {},
-                            Config::Program::users);
+                            Config::with_arguments);
   ASSERT_TRUE(parsed.config.has_value()) << parsed.text;
   EXPECT_EQ(parsed.config->name, "n1");
   EXPECT_EQ(parsed.config->arguments, (Arguments{"--rate", "5", "-v", "--size=3", "orders.csv"}));
   EXPECT_FALSE(parsed.config->demo);
-  EXPECT_EQ(parse({"--workers", "many"}, {}, Config::Program::users).exit_code, 64);
+  EXPECT_EQ(parse({"--workers", "many"}, {}, Config::with_arguments).exit_code, 64);
 }
 
 void expect_all_set(const Config& config) {
@@ -339,6 +339,9 @@ TEST(Config, RefusesBadFilesByTheirLine) {
            Case{"name = ['a', 'b']\n", "this array is not allowed here"},
            Case{"seeds = [['tcp://a:1']]\n", "this array is not allowed here"},
            Case{"data = 2020-01-01\n", "a date or time is not allowed here"},
+           Case{"store = ''\n", ":1: store is empty"},
+           Case{"data = ''\n", ":1: data is empty"},
+           Case{"[node]\nkeys = ''\n", ":2: keys is empty"},
            Case{"log = 'info'\n", "there is no setting 'log'"},
            Case{"[log]\nlevle = 'info'\n", "did you mean 'log-level'?"},
            Case{"[log]\nlevel = 'loud'\n", ":2: log-level: 'loud' is not allowed"},
@@ -406,21 +409,12 @@ TEST(Config, TakesShortSeedsFromEverySource) {
   EXPECT_EQ(config.seeds, Arguments{"file:///a,b "});
 }
 
-TEST(Config, TakesDiscoveryButLeavesAProgramItsOwn) {
+TEST(Config, TakesDiscovery) {
   EXPECT_TRUE(good({}).discovers_by_store);
   EXPECT_FALSE(good({"--discovery", "seeds"}).discovers_by_store);
   const File file{"discovery = 'seeds'"};
   EXPECT_TRUE(good({"--config", file.path()}, {{"TROUPE_DISCOVERY", "store"}}).discovers_by_store);
-  EXPECT_FALSE(good({"--config", file.path()}, {{"TROUPE_DISCOVERY", "etcd"}}).discovers_by_store);
-  const auto foreign = [](const std::string& name) {
-    return name == "TROUPE_DISCOVERY" ? "etcd" : nullptr;
-  };
-  EXPECT_EQ(detail::ignored_variables(foreign).size(), 1U);
-  const Config own =
-      parse({"--troupe-discovery", "seeds", "--discovery", "store"}, {}, Config::Program::users)
-          .config.value_or(Config{});
-  EXPECT_FALSE(own.discovers_by_store);
-  EXPECT_EQ(own.arguments, (Arguments{"--discovery", "store"}));
+  EXPECT_EQ(parse({}, {{"TROUPE_DISCOVERY", "etcd"}}).exit_code, 78);
 }
 
 TEST(Config, RefusesSeedsThatCouldNotConnectBack) {

@@ -235,17 +235,17 @@ const std::vector<Setting>& settings() {
       {"discovery", Kind::text, "BY", "store or seeds", "seeds",
        "store: nodes find each other through their store and their seeds, and form no second "
        "cluster on one store; seeds: only the seeds count [store]"},
-      {"data", Kind::text, "DIR", "a folder", "/var/lib/troupe",
+      {"data", Kind::place, "DIR", "a folder", "/var/lib/troupe",
        "this node's own folder, which remembers its store. Without --store, a new cluster keeps "
        "its jobs and state here [none]"},
-      {"store", Kind::text, "DIR", "a folder, or postgresql://USER@HOST/DATABASE",
+      {"store", Kind::place, "DIR", "a folder, or postgresql://USER@HOST/DATABASE",
        "/var/lib/troupe-state",
        "where jobs and the state of actors are kept: a folder that all nodes of this machine "
        "share, or postgresql://USER@HOST/DATABASE. Without --store or --data, both are lost when "
        "the last node stops [in --data, else temporary]"},
       {"cluster", Kind::text, "NAME", "1 to 64 letters, digits, '.', '_' or '-'", "troupe",
        "nodes of different clusters refuse each other [troupe]"},
-      {"keys", Kind::text, "DIR", "a folder", "/etc/troupe/keys",
+      {"keys", Kind::place, "DIR", "a folder", "/etc/troupe/keys",
        "folder of the cluster's keys, made by 'troupe keys init'; connections are encrypted then "
        "[none]"},
       {"insecure", Kind::flag, "", "true or false", "true",
@@ -319,42 +319,12 @@ std::vector<std::string> setting_keys() {
   return keys;
 }
 
-std::string flag_of(const Setting& setting, Config::Program program) {
-  // Never add to this list: a released program may have any other flag as its own.
-  static constexpr std::string_view first_keys[] = {
-      "name", "listen", "advertise", "seeds", "data", "store", "cluster", "keys", "insecure",
-      "workers", "http", "log-level", "log-format", "load", "label", "demo", "drain-timeout",
-      "seed"};
-  const bool is_bare =
-      program == Config::Program::trouped || std::ranges::count(first_keys, setting.key) > 0;
-  return (is_bare ? "--" : "--troupe-") + std::string{setting.key};
-}
-
 std::string variable_of(std::string_view key) {
   std::string name = "TROUPE_";
   for (const char c : key) {
     name += c == '-' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
   }
   return name;
-}
-
-bool is_foreign_value(std::string_view key, const std::string& value) {
-  bool unused = false;
-  return key == "discovery" && take_word(discoveries, unused, value).has_value();
-}
-
-std::vector<std::string> ignored_variables(const Config::Environment& environment) {
-  std::vector<std::string> warnings = ignored_pool_variables(environment);
-  for (const Setting& setting : settings()) {
-    const char* const value = environment(variable_of(setting.key));
-    if (value != nullptr && *value != '\0' && is_foreign_value(setting.key, value)) {
-      warnings.push_back(
-          fmt::format("the node ignores {}, because it is not {}. If the variable is your own, "
-                      "give it a name that does not begin with TROUPE_",
-                      variable_of(setting.key), setting.allowed));
-    }
-  }
-  return warnings;
 }
 
 std::string example(const Setting& setting, Source source) {
@@ -378,6 +348,11 @@ std::string Mistake::text() const {
   return without_passwords(what) + "\n  why: " + without_passwords(why) + "\n  try: " + todo;
 }
 
+Mistake empty_place(const Setting& setting, const Given& given) {
+  return {given.place + " is empty", "a variable of a script may not be set",
+          example(setting, given.source) + ", or leave it out"};
+}
+
 base::Result<void, Mistake> apply(const Setting& setting, const Given& given, Config& config) {
   std::vector<std::string> values;
   for (const auto& value : given.values) {
@@ -390,20 +365,16 @@ base::Result<void, Mistake> apply(const Setting& setting, const Given& given, Co
     }
   }
   for (const auto& value : values) {
-    if (given.source == Source::environment && is_foreign_variable(setting.key, value)) {
-      continue;
+    if (value.empty() && setting.kind == ValueKind::place) {
+      return empty_place(setting, given);
     }
     const Taken refused = take(setting.key, value, config);
     if (refused) {
-      std::string todo = example(setting, given.source);
-      if (given.source == Source::flag) {
-        todo.replace(0, todo.find(' '), given.place);  // which may be --troupe-KEY
-      }
       return Mistake{fmt::format("{}: '{}' is not allowed", given.place, value),
                      refused->why.empty()
                          ? fmt::format("{} must be {}", setting.key, setting.allowed)
                          : refused->why,
-                     todo};
+                     example(setting, given.source)};
     }
   }
   return {};

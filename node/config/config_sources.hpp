@@ -13,8 +13,9 @@
 namespace troupe::node::detail {
 
 /// `lines` may be repeated like `list`, but commas belong to its values. A variable has one value a
-/// line, and the values of all sources add up.
-enum class ValueKind { text, number, flag, list, pairs, ratio, lines };
+/// line, and the values of all sources add up. A `place` is a text that must not be empty, not even
+/// in a variable. An `action` takes no value.
+enum class ValueKind { text, place, number, flag, list, pairs, ratio, lines, action };
 
 /// A setting, for all sources.
 struct Setting {
@@ -25,29 +26,27 @@ struct Setting {
   std::string_view example;      ///< a value that is allowed
   std::string_view help;
 
+  [[nodiscard]] bool needs_value() const {
+    return kind != ValueKind::flag && kind != ValueKind::action;
+  }
   [[nodiscard]] bool takes_many() const {
     return kind == ValueKind::list || kind == ValueKind::pairs || kind == ValueKind::lines;
   }
 };
+
+/// It names the file, so it has a flag and a variable, but no key.
+inline constexpr Setting file_setting{
+    "config", ValueKind::place, "FILE", "a file", "node.toml", "read settings from this TOML file"};
 
 [[nodiscard]] const std::vector<Setting>& settings();
 /// Null for a key that does not exist.
 [[nodiscard]] const Setting* find_setting(std::string_view key);
 [[nodiscard]] std::vector<std::string> setting_keys();
 
-/// The flag of a setting in a user's program, which has flags of its own: --KEY for the settings of
-/// the first release, and --troupe-KEY for all later ones. In `trouped` it is always --KEY.
-[[nodiscard]] std::string flag_of(const Setting& setting, Config::Program program);
-
 enum class Source { flag, environment, file };
 
 /// "TROUPE_LOG_LEVEL" for "log-level".
 [[nodiscard]] std::string variable_of(std::string_view key);
-/// Whether the setting's variable counts as not set, because a program that is older than the
-/// setting may have this value for its own use.
-[[nodiscard]] bool is_foreign_value(std::string_view key, const std::string& value);
-/// A warning for each variable, or line of one, that the node leaves to the program.
-[[nodiscard]] std::vector<std::string> ignored_variables(const Config::Environment& environment);
 /// An example of the setting, in the form of that source.
 [[nodiscard]] std::string example(const Setting& setting, Source source);
 
@@ -70,11 +69,13 @@ struct Mistake {
   [[nodiscard]] std::string text() const;
 };
 
+/// For an empty value with which the node would run without its store, its keys or its file.
+[[nodiscard]] Mistake empty_place(const Setting& setting, const Given& given);
+
 /// The parsed arguments. --help and --version set `text`.
 struct CommandLine {
-  GivenSettings given;
-  std::vector<std::string> rest;  ///< arguments that are no settings, in their order
-  std::optional<std::string> file;
+  GivenSettings given;            ///< with `file_setting`
+  std::vector<std::string> rest;  ///< the program's own arguments, in their order
   std::optional<std::string> text;
   std::uint64_t check_states = 0;
 };
@@ -82,9 +83,6 @@ struct CommandLine {
 /// `arguments` without the program's name. The help text uses `program`.
 [[nodiscard]] base::Result<CommandLine, Mistake> read_flags(
     const std::string& program, const std::vector<std::string>& arguments, Config::Program whose);
-
-/// The mistake for an argument that `trouped` does not know.
-[[nodiscard]] Mistake unknown_argument(const std::string& program, const std::string& argument);
 
 /// A TOML file of at most `file_bytes_max`.
 inline constexpr std::size_t file_bytes_max = 1U << 20U;

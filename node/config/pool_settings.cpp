@@ -200,33 +200,6 @@ std::string why_not_keys_of_pool(const CommandPool& pool, const Config& config) 
 
 }  // namespace
 
-bool is_foreign_variable(std::string_view key, const std::string& line) {
-  const std::size_t sign = line.find('=');
-  const bool has_name = sign != std::string::npos && why_not_name(line.substr(0, sign)).empty();
-  // No program follows the name in "size=4", in "min=1,max=4", or in Base64.
-  const std::size_t rest = line.find_first_not_of("0123456789=", sign);
-  const bool has_program = rest != std::string::npos && line[rest] != ',' && line[rest] != ';';
-  return (key == "pool" && (!has_name || !has_program)) ||
-         (key == "pool-option" && (sign == std::string::npos || line.find('.') > sign));
-}
-
-std::vector<std::string> ignored_pool_variables(const Config::Environment& environment) {
-  std::vector<std::string> warnings;
-  for (const char* const key : {"pool", "pool-option"}) {
-    const char* const value = environment(variable_of(key));
-    for (const std::string& line : split(value != nullptr ? value : "", '\n')) {
-      if (is_foreign_variable(key, line)) {
-        // Not its text, which may be the address of a database with a password.
-        warnings.push_back(
-            fmt::format("the node ignores a line of {} that is not {}. If the variable is your "
-                        "own, give it a name that does not begin with TROUPE_",
-                        variable_of(key), find_setting(key)->allowed));
-      }
-    }
-  }
-  return warnings;
-}
-
 std::string take_pool(const std::string& value, Config& config) {
   const std::size_t sign = value.find('=');
   const std::string name = value.substr(0, sign);

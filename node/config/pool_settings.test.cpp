@@ -12,14 +12,13 @@ namespace {
 using Words = std::vector<std::string>;
 
 Config::Parsed parse_pools(Words flags, const std::string& file = "",
-                           const char* variable = nullptr,
-                           Config::Program program = Config::Program::trouped) {
+                           const char* variable = nullptr) {
   const std::string path = ::testing::TempDir() + "pools-" + std::to_string(::getpid()) + ".toml";
   std::ofstream{path} << file;
   flags.insert(flags.end(), {"--config", path});
   Config::Parsed parsed = Config::parse(
       flags, [&](const std::string& name) { return name == "TROUPE_POOL" ? variable : nullptr; },
-      program);
+      Config::trouped);
   std::filesystem::remove(path);
   return parsed;
 }
@@ -49,22 +48,11 @@ TEST(PoolSettings, OfAllSourcesAddUp) {
   EXPECT_EQ(pool.environment, (Words{"A=1,2", "B"}));
 }
 
-TEST(PoolSettings, LeaveAProgramItsOwnFlagPool) {
-  const Config config =
-      parse_pools({"--pool", "5", "--troupe-pool", "a=true"}, "", nullptr, Config::Program::users)
-          .config.value_or(Config{});
-  EXPECT_EQ(config.arguments, (Words{"--pool", "5"}));
-  EXPECT_TRUE(config.pools.contains("a"));
-}
-
-TEST(PoolSettings, LeaveADeploymentItsOwnVariable) {
-  for (const char* value : {"renderers", "4", "postgres://db/x?size=4",
-                            "cmVuZGU=", "cmVuZA==", "size=4", "min=1,max=4"}) {
-    EXPECT_TRUE(parse_pools({}, "", value).config.has_value()) << value;
-    EXPECT_EQ(detail::ignored_pool_variables([&](const std::string&) { return value; }).size(), 2U);
+TEST(PoolSettings, RefuseAVariableThatIsNoPool) {
+  for (const char* value : {"renderers", "4", "postgres://db/x?size=4", "a=sort > b"}) {
+    EXPECT_EQ(parse_pools({}, "", value).exit_code, 78) << value;
   }
-  EXPECT_FALSE(detail::is_foreign_variable("pool", "pack=7z a {file}"));
-  EXPECT_FALSE(parse_pools({}, "", "a=sort > b").config.has_value());
+  EXPECT_TRUE(parse_pools({}, "", "").config.has_value()) << "compose passes an empty one";
 }
 
 TEST(PoolSettings, NameEachMistake) {

@@ -101,6 +101,10 @@ Process& Cluster::start(const std::string& name, const Words& flags) {
     words.emplace_back("--insecure");
   }
   words.insert(words.end(), flags.begin(), flags.end());
+  // An empty value stands for a node without this flag.
+  if (const auto empty = std::find(words.begin() + 1, words.end(), ""); empty != words.end()) {
+    words.erase(empty - 1, empty + 1);
+  }
   Words environment;
   if (network_) {
     const std::string temporary = folder_ + "/" + name + ".tmp";

@@ -172,7 +172,7 @@ class Sender : public troupe::Actor {
 int main(int argc, char** argv) {
   const rlimit no_core{};
   setrlimit(RLIMIT_CORE, &no_core);
-  const auto config = troupe::Config::from_command_line(argc, argv);
+  const auto config = troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments);
   folder = std::filesystem::path{config.data}.parent_path();
   if (!config.arguments.empty()) {
     struct sigaction action{};
