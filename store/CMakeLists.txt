@@ -24,7 +24,7 @@ troupe_module(store
     commit_pace.cpp commit_pipeline.cpp due_lookups.cpp entry_reads.cpp refused_holders.cpp
     postgres/postgres_entry_pages.cpp postgres/postgres_discards.cpp
     postgres/postgres_marks.cpp sqlite/folder_marks.cpp
-    postgres/postgres_expiry.cpp sqlite/folder_expiry.cpp sqlite/state_copier.cpp
+    postgres/postgres_expiry.cpp sqlite/folder_expiry.cpp sqlite/state_copier.cpp sqlite/cut_file.cpp
   TESTS
     group_commit.test.cpp log_sync.test.cpp
     process_lock.test.cpp shared_log.test.cpp state_store.test.cpp
@@ -35,7 +35,7 @@ troupe_module(store
     sqlite/failed_sync.test.cpp sqlite/recent_heads.test.cpp
     sqlite/folder_model.test.cpp sqlite/sqlite_table.test.cpp sqlite/sqlite_upgrade.test.cpp
     sqlite/state_folder.test.cpp sqlite/state_sweeper.test.cpp copy/folder_export.test.cpp
-    sqlite/state_copier.test.cpp
+    sqlite/state_copier.test.cpp sqlite/cut_file.test.cpp
     testing/postgres_server.cpp testing/simulated_store.cpp testing/simulated_table.cpp
     large_saves.test.cpp sqlite/value_sweeper.test.cpp commit_pace.test.cpp
     commit_pipeline.test.cpp due_lookups.test.cpp entry_reads.test.cpp

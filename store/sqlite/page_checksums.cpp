@@ -25,7 +25,6 @@ namespace {
 
 // https://www.sqlite.org/fileformat2.html describes the header of a file and of a page.
 constexpr int reserved_bytes_at = 20;
-constexpr int page_bytes_max = 4'096;
 using Page = std::span<unsigned char>;  ///< without its checksum
 
 /// Lies behind the file object of SQLite's own file system.
@@ -51,7 +50,7 @@ bool is_checked_page(CheckedFile& file, const void* data, int size, sqlite3_int6
   if (offset == 0 && size > reserved_bytes_at) {
     file.has_checksums = static_cast<const char*>(data)[reserved_bytes_at] == page_checksum_bytes;
   }
-  return file.has_checksums && (size == sqlite_page_bytes || size == page_bytes_max);
+  return file.has_checksums && (size == sqlite_page_bytes || size == upgraded_page_bytes);
 }
 
 Page content_of(void* page, int size) {
@@ -119,7 +118,7 @@ int write_checked(sqlite3_file* file, const void* data, int size, sqlite3_int64 
   if (!is_checked_page(checked, data, size, offset)) {
     return checked.plain->xWrite(file, data, size, offset);
   }
-  std::array<unsigned char, page_bytes_max> copy;
+  std::array<unsigned char, upgraded_page_bytes> copy;
   const Page page = content_of(copy.data(), size);
   std::memcpy(page.data(), data, page.size());
   clear_unused_bytes(file, page);

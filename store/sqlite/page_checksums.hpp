@@ -2,8 +2,9 @@
 
 namespace troupe::store {
 
-/// Of a new file: a save writes whole pages for a few bytes. An upgraded file keeps its 4,096.
+/// Of a new file: a save writes whole pages for a few bytes.
 inline constexpr int sqlite_page_bytes = 2'048;
+inline constexpr int upgraded_page_bytes = 4'096;
 /// A file has checksums if it reserves so many bytes at the end of each page.
 inline constexpr int page_checksum_bytes = 8;
 

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "store/format/format.hpp"
+#include "store/sqlite/cut_file.hpp"
 #include "store/sqlite/page_checksums.hpp"
 
 namespace troupe::store {
@@ -140,6 +141,16 @@ void SqliteConnection::finish_publishing() {
       std::atomic_ref{first[i]}.store(header[i], std::memory_order_release);
     }
   }
+}
+
+bool SqliteConnection::preserve_if_cut() {
+  sqlite3_file* file = nullptr;
+  sqlite3_file_control(database_, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+  if (!is_cut_file(*file, sqlite3_db_filename(database_, "main"))) {
+    return false;
+  }
+  sqlite3_db_config(database_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  return true;
 }
 
 void SqliteConnection::reserve_checksums() {

@@ -95,6 +95,9 @@ class SqliteConnection {
   /// writing a header twice, and nobody can read the file while the two differ. If the writer was
   /// frozen between them, this function writes the second one.
   void finish_publishing();
+  /// Returns whether the file has lost its end; see cut_file.hpp. Then this connection closes
+  /// without a checkpoint, which would fill the gap with zeros and so hide it from the next reader.
+  [[nodiscard]] bool preserve_if_cut();
 
   /// Takes effect in a new file, or with the next VACUUM.
   void reserve_checksums();

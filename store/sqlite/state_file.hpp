@@ -136,6 +136,8 @@ class StateFile {
   [[nodiscard]] SlotClaims& claims() { return claims_; }
   [[nodiscard]] ValueRows& values() { return values_; }
   [[nodiscard]] const std::string& path() const { return path_; }
+  /// Whether it had lost its end when it was opened.
+  [[nodiscard]] bool is_cut() const { return is_cut_; }
   [[nodiscard]] SqliteConnection& connection() { return connection_; }
 
  private:
@@ -149,6 +151,7 @@ class StateFile {
 
   const std::string path_;
   SqliteConnection connection_;
+  const bool is_cut_;
   SlotClaims claims_{connection_};
   ValueRows values_{connection_, path_};
   ProgressMark mark_;

@@ -9,7 +9,6 @@
 
 #include "store/format/format.hpp"
 #include "store/sqlite/file_list.hpp"
-#include "store/sqlite/page_checksums.hpp"
 
 namespace troupe::store {
 
@@ -84,11 +83,11 @@ void StateFolder::add(const std::string& path) {
     complain(damaged_file(path, error ? "is missing" : "is empty").context);
     return;
   }
-  if (bytes % sqlite_page_bytes != 0) {
-    complain(damaged_file(path, "was cut").context);
-  }
   try {
     auto opened = std::make_unique<StateFile>(path, salvage_ ? Pages::unchecked : Pages::checked);
+    if (opened->is_cut()) {
+      complain(damaged_file(path, "was cut").context);
+    }
     opened->connection().finish_publishing();
     check(*opened);
     opened->connection().run("PRAGMA synchronous=FULL");

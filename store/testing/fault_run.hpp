@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -103,6 +104,17 @@ class FaultRun {
       EXPECT_EQ(due->size(), holders_.size());
     }
     return failures;
+  }
+
+  /// Takes over what another run has confirmed so far. Call it when that one's process dies.
+  void inherit(const FaultRun& dead) { holders_ = dead.holders_; }
+  /// A save that was not answered may be stored. If it is, compare() expects all of it.
+  void accept_unanswered(StateTable& table) {
+    for (auto& [name, holder] : holders_) {
+      const auto state = table.read(name);
+      ASSERT_TRUE(state.ok()) << state.error().text();
+      holder.confirmed = std::max(holder.confirmed, std::min(state->version, holder.version));
+    }
   }
 
   [[nodiscard]] int refusals() const { return refusals_; }
