@@ -34,6 +34,9 @@ struct Frame {
   std::uint32_t bytes = 0;
 };
 static_assert(sizeof(Frame) == 24);
+/// A cut write lacks its last bytes. If the next entry's mark happens to begin with these, both
+/// entries are whole, and share so many bytes at most.
+constexpr std::size_t shared_bytes_max = sizeof(Frame::mark) - 1;
 
 /// Of the frame's last fields and the body; eight bytes at a time.
 std::uint64_t checksum(const Frame& frame, ByteView body) {
@@ -153,11 +156,14 @@ Result<void> LogFile::load() {
   if (static_cast<std::uint64_t>(about.st_size) < position_) {
     return Error{Errc::unavailable, path_ + " was shortened; start this node again"};
   }
-  loaded_at_ = position_;
-  loaded_.resize(static_cast<std::uint64_t>(about.st_size) - position_);
+  const auto bytes = static_cast<std::uint64_t>(about.st_size);
+  // A new entry may begin within the last one.
+  loaded_at_ = position_ - (position_ == 0 || position_ == bytes ? 0 : shared_bytes_max);
+  loaded_.resize(bytes - loaded_at_);
   for (std::size_t done = 0; done < loaded_.size();) {
-    const ssize_t size = TEMP_FAILURE_RETRY(::pread(
-        file_, loaded_.data() + done, loaded_.size() - done, static_cast<off_t>(position_ + done)));
+    const ssize_t size = TEMP_FAILURE_RETRY(
+        ::pread(file_, loaded_.data() + done, loaded_.size() - done,
+                static_cast<off_t>(loaded_at_ + done)));
     if (size <= 0) {
       loaded_.clear();
       return system_error(path_);
@@ -173,7 +179,11 @@ std::optional<LogFile::Entry> LogFile::next() {
   // A whole entry behind a part proves that nobody will finish the part. A part at the end may
   // still be in the making.
   std::uint64_t damaged_at = damaged_at_;
-  for (std::size_t index = position_ - loaded_at_; index < content.size();) {
+  std::size_t index = position_ - loaded_at_;
+  if (index < content.size() && !content.substr(index).starts_with(mark)) {
+    index = std::min(index, content.find(mark, index - shared_bytes_max));
+  }
+  while (index < content.size()) {
     if (const auto entry = entry_at(index)) {
       position_ = entry->at + sizeof(Frame) + entry->body.size();
       damaged_at_ = damaged_at;

@@ -95,6 +95,31 @@ TEST(SharedLog, SkipsWhatAKilledWriterLeavesWhereverItWasCut) {
   expect_equal(a, late);
 }
 
+TEST(SharedLog, ReadsAnEntryThatBeginsWithTheBytesThatACutOneLacks) {
+  for (std::size_t lacking = 1; lacking < 8; ++lacking) {
+    const TestFolder folder{testing::fast_folder()};
+    const std::string file = folder.path() + "/names.1";
+    Writer a{"a", {.folder = folder.path()}};
+    Writer b{"b", {.folder = folder.path()}};
+    const std::string start_of_mark = content_of(file).substr(8, lacking);
+    ASSERT_TRUE(LogFile::open(file).value()->append(EntryKind::entry,
+                                                    base::as_bytes("cut 1 " + start_of_mark)));
+    std::filesystem::resize_file(file, content_of(file).size() - lacking);
+    const std::size_t begin = content_of(file).size();
+    ASSERT_TRUE(LogFile::open(file).value()->append(EntryKind::entry, base::as_bytes("next 1")));
+    // One reader sees the next entry arrive byte by byte.
+    const std::string next = content_of(file).substr(begin);
+    std::filesystem::resize_file(file, begin);
+    for (const char c : next) {
+      add_to(file, {&c, 1});
+      ASSERT_TRUE(b.log->read().ok()) << lacking;
+    }
+    EXPECT_EQ(b.books.count("next"), 1U);
+    EXPECT_TRUE(a.append_and_read());
+    expect_equal(a, b);
+  }
+}
+
 TEST(SharedLog, WaitsForAnEntryThatIsStillBeingWritten) {
   const TestFolder folder;
   const std::string file = folder.path() + "/names.1";
