@@ -28,7 +28,7 @@ function(troupe_store_script name script classes)
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1500 ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/clients/python;TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
 endfunction()
-troupe_store_script(stores.standbys standbys "Failovers;TwoServers")
+troupe_store_script(stores.standbys standbys "Failovers;TwoServers;Aurora;Addresses")
 # These take minutes, so only `ctest -C endurance` runs them.
 foreach(name SickMachine SickNetwork)
   troupe_store_script(endurance.${name} sick_nodes ${name} CONFIGURATIONS endurance)

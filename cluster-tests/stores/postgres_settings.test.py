@@ -34,6 +34,17 @@ class Settings(StoreTest):
         wrong.stays_outside("password authentication failed")
         self.assertNotIn("s3cret", wrong.log() + wrong.command("status", seconds=1).stdout)
 
+    def test_the_manuals_roles_need_no_superuser(self):
+        server = Server(self)
+        server.sql("CREATE ROLE admin LOGIN CREATEROLE; ALTER DATABASE postgres OWNER TO admin")
+        as_admin = "SET SESSION AUTHORIZATION admin;"
+        server.sql(as_admin + from_manual("CREATE ROLE shop"))
+        node = Node(self, "n1", "--cluster", "shop", "--store", server.url("shop"))
+        self.assertEqual(node.add("a", 5), 5)
+        server.sql(as_admin + from_manual("CREATE ROLE checker").replace("troupe", "shop"))
+        count = "SET ROLE checker; SELECT count(*) FROM shop.troupe_state WHERE name='counter/a'"
+        self.assertEqual(server.sql(count), "1")
+
     def test_clusters_share_one_pooled_connection_and_leave_it_as_it_was(self):
         server = Server(self)
         server.set(default_transaction_isolation="serializable")

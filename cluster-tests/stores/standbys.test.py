@@ -14,6 +14,7 @@ from servers import Pooler, Server, url_of_all
 
 FAILOVERS = int(os.environ.get("TROUPE_FAILOVERS", "2"))
 SESSIONS = "FROM pg_stat_activity WHERE application_name='troupe'"
+ROLE = "CREATE ROLE shop LOGIN; GRANT CREATE ON DATABASE postgres TO shop"
 
 
 def export(url):
@@ -276,6 +277,104 @@ class TwoServers(StoreTest):
             epochs.append(int(server.sql(epoch)))
             node.stop()
         self.assertGreater(epochs[1], epochs[0])
+
+
+class Aurora(StoreTest):
+    """A stand-in that has Aurora's functions, and refuses those that it refuses."""
+
+    def server(self, regions):
+        server = Server(self)
+        server.sql(
+            f"{ROLE}; REVOKE ALL ON FUNCTION pg_current_wal_lsn, pg_control_checkpoint FROM public"
+        )
+        if regions:
+            server.sql(
+                "CREATE FUNCTION pg_catalog.aurora_version() RETURNS text RETURN '15.4.0';"
+                "CREATE FUNCTION pg_catalog.aurora_global_db_status() RETURNS SETOF int"
+                f" LANGUAGE sql AS 'SELECT generate_series(1, {regions})'"
+            )
+        return server
+
+    def after_restart_and_death(self, regions):
+        """The log of a node whose peer has died while the server was down."""
+        server = self.server(regions)
+        first = Node(self, "n1", "--store", server.url("shop"))
+        first.add("a", 1)
+        second = Node(self, "n2", "--store", server.url("shop")).ready()
+        first.command("wait", "--for", "nodes=2").check_returncode()
+        server.stop()
+        second.kill()
+        server.start()
+        self.assertEqual(first.get("new"), 0)
+        self.assertEqual(first.add("a", 1), 2)
+        return first.log()
+
+    def test_a_node_that_dies_during_a_restart_is_no_loss(self):
+        self.assertNotIn("count as lost", self.after_restart_and_death(regions=1))
+
+    def test_nobody_vouches_for_that_node_if_another_region_may_have_taken_over(self):
+        self.assertIn("count as lost", self.after_restart_and_death(regions=2))
+
+    def test_nobody_vouches_for_it_on_another_server_that_hides_its_timeline(self):
+        self.assertIn("count as lost", self.after_restart_and_death(regions=0))
+
+    def test_a_restore_of_a_snapshot_is_a_loss(self):
+        server = self.server(regions=1)
+        node = Node(self, "n1", "--store", server.url("shop"))
+        node.add("a", 1)
+        snapshot = Server(self, server)
+        snapshot.stop()
+        node.add("a", 10)
+        server.stop()
+        (snapshot.data / "standby.signal").unlink()
+        server.data = snapshot.data
+        server.start()
+        node.says("(?s)the store went back.*ready: ")
+        self.assertEqual(node.get("a"), 1)
+
+
+class Addresses(StoreTest):
+    """One server, whose name has several addresses."""
+
+    def setUp(self):
+        super().setUp()
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            self.server = Server(self, port=free.getsockname()[1])
+        self.server.sql(ROLE)
+        (self.server.data / "pg_hba.conf").write_text(
+            "local all all trust\nhost all all 127.0.0.0/8 trust\n"
+        )
+        self.listened = [f"127.0.0.{number}" for number in range(1, 7)]
+        self.restart()
+
+    def restart(self):
+        self.server.stop()
+        self.server.start("-h" + ",".join(self.listened))
+
+    def url(self, *addresses):
+        names = ",".join("db" for _ in addresses)
+        place = f"host={names}&hostaddr={','.join(addresses)}&port={self.server.port}"
+        return f"postgresql://shop@/postgres?{place}"
+
+    def test_a_node_needs_three_connections_and_an_export_one(self):
+        self.server.sql("ALTER ROLE shop CONNECTION LIMIT 3")
+        node = Node(self, "n1", "--store", self.url(*self.listened))
+        self.assertEqual(node.add("a", 1), 1)
+        self.restart()
+        self.assertEqual(node.add("a", 1), 2)
+        node.stop()
+        self.assertNotIn("could not be asked", node.log())
+        self.server.sql("ALTER ROLE shop CONNECTION LIMIT 1")
+        exported = export(self.url(*self.listened))
+        self.assertEqual(exported.returncode, 0, exported.stderr)
+        self.assertIn("counter/a", exported.stdout)
+
+    def test_only_a_dead_address_of_the_same_family_gets_a_warning(self):
+        Node(self, "n1", "--store", self.server.url("shop")).ready().stop()
+        for dead, is_told in (("::1", False), ("127.0.0.7", True)):
+            exported = export(self.url(dead, "127.0.0.1"))
+            self.assertEqual(exported.returncode, 0, exported.stderr)
+            self.assertEqual("could not be asked" in exported.stderr, is_told, exported.stderr)
 
 
 class Relay:

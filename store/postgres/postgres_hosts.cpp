@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::chrono::seconds dial_time_default{3};
 constexpr std::chrono::nanoseconds dial_slice = std::chrono::milliseconds{50};
+constexpr int refused_dials_max = 8;
 
 /// Never empty.
 std::vector<std::string> split_at_commas(const std::string& text) {
@@ -129,6 +130,12 @@ std::string PostgresHost::text() const {
   }
   const bool has_both = !name.empty() && !address.empty();
   return (has_both ? name + " (" + address + ")" : name + address) + ":" + port;
+}
+
+bool PostgresHost::is_in_other_family(const PostgresHost& other) const {
+  const auto is_ipv6 = [](const std::string& text) { return text.find(':') != std::string::npos; };
+  return !name.empty() && name == other.name && port == other.port &&
+         is_ipv6(address) != is_ipv6(other.address);
 }
 
 PostgresHosts::PostgresHosts(std::string url) : url_(std::move(url)) {
@@ -256,6 +263,16 @@ std::vector<PostgresHosts::Dialled> PostgresHosts::dial(
                                 .was_reached = each.was_reached && !each.is_open()});
   }
   return all;
+}
+
+PostgresHosts::Dialled PostgresHosts::dial_patiently(const PostgresHost& host,
+                                                     const std::atomic<bool>& is_abandoned) const {
+  for (int dials = 1;; ++dials) {
+    Dialled dialled = dial({host}, is_abandoned).front();
+    if (!dialled.was_reached || dials == refused_dials_max) {
+      return dialled;
+    }
+  }
 }
 
 PostgresHosts::Refusal PostgresHosts::refusal_of(const PostgresHost& host,

@@ -19,6 +19,8 @@ struct PostgresHost {
 
   /// For a person: "db1:5432", or "db (10.0.0.2):5432".
   [[nodiscard]] std::string text() const;
+  /// Whether both have one name and port, and one address is of IPv4 and the other of IPv6.
+  [[nodiscard]] bool is_in_other_family(const PostgresHost& other) const;
   bool operator==(const PostgresHost&) const = default;
 };
 
@@ -41,6 +43,10 @@ class PostgresHosts {
   /// Connects to all at once, so that the waits for silent ones do not add up.
   [[nodiscard]] std::vector<Dialled> dial(const std::vector<PostgresHost>& hosts,
                                           const std::atomic<bool>& is_abandoned) const;
+  /// Repeats a refused dial a few times, because a server counts a closed connection until its
+  /// process has ended.
+  [[nodiscard]] Dialled dial_patiently(const PostgresHost& host,
+                                       const std::atomic<bool>& is_abandoned) const;
   /// For a host that was reached in vain. libpq tells a refusal's code only in place of its text,
   /// so this connects once more. `none`: the server is down, or begins or ends its run.
   [[nodiscard]] Refusal refusal_of(const PostgresHost& host,

@@ -20,6 +20,7 @@ struct LogPoint {
 };
 
 /// Each promotion of a standby begins the next timeline. Both are 0 if the server does not tell.
+/// Servers that share their storage have one timeline for good, with the number 0.
 struct Timeline {
   std::uint64_t system = 0;  ///< the same for a primary and its physical standbys
   std::uint64_t number = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <set>
 #include <utility>
 
 #include "base/log.hpp"
@@ -26,36 +27,48 @@ constexpr const char* find_subscription =
     " (SELECT FROM pg_subscription WHERE subenabled"
     " AND subdbid=(SELECT oid FROM pg_database WHERE datname=current_database()))";
 
-/// A managed service may hide these tables.
-bool is_subscriber(PostgresConnection& connection) {
+/// Empty if the server refuses it, as a managed service may do with any table or function.
+std::optional<PostgresRows> run_if_allowed(PostgresConnection& connection, const char* sql) {
   try {
-    return connection.run_script(find_subscription).size() != 0;
+    return connection.run_script(sql);
   } catch (const PostgresError& error) {
     if (error.code.empty()) {
       throw;  // the connection is lost
     }
     connection.skip_failed_script();
-    return false;
+    return std::nullopt;
   }
 }
 
-/// Of a primary. A managed service may refuse these functions.
+bool finds_row(PostgresConnection& connection, const char* sql) {
+  const auto rows = run_if_allowed(connection, sql);
+  return rows && rows->size() != 0;
+}
+
+/// The servers of Aurora in one region share their storage, so each has all commits. Another region
+/// has the same system identifier, but lags like an asynchronous standby.
+bool is_aurora_in_one_region(PostgresConnection& connection) {
+  return finds_row(connection, "SELECT FROM pg_proc WHERE proname='aurora_version'") &&
+         !finds_row(connection, "SELECT FROM aurora_global_db_status() HAVING count(*)>1");
+}
+
+/// Of a primary.
 Timeline read_timeline(PostgresConnection& connection) {
-  try {
-    const PostgresRows rows = connection.run_script(
-        "SELECT system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8)"
-        " FROM pg_control_system()");
-    const std::string number = rows.text(0, 1);
-    Timeline timeline{.system = Checksum{}.add(rows.text(0, 0)).value() | 1U};
-    std::from_chars(number.data(), number.data() + number.size(), timeline.number, 16);
-    return timeline;
-  } catch (const PostgresError& error) {
-    if (error.code.empty()) {
-      throw;  // the connection is lost
-    }
-    connection.skip_failed_script();
+  const auto system =
+      run_if_allowed(connection, "SELECT system_identifier FROM pg_control_system()");
+  if (!system) {
     return {};
   }
+  Timeline timeline{.system = Checksum{}.add(system->text(0, 0)).value() | 1U};
+  const auto file =
+      run_if_allowed(connection, "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)");
+  if (!file) {
+    // Without a number, only shared storage tells a restart from a promotion that has lost commits.
+    return is_aurora_in_one_region(connection) ? timeline : Timeline{};
+  }
+  const std::string number = file->text(0, 0);
+  std::from_chars(number.data(), number.data() + number.size(), timeline.number, 16);
+  return timeline;
 }
 
 ServerHistory::Holds holds(PostgresConnection& connection, LogPoint point) {
@@ -89,9 +102,7 @@ ServerSearch::ServerSearch(PostgresConnection& connection, const std::atomic<boo
 std::shared_ptr<pg_conn> ServerSearch::dial(const PostgresHost& host) {
   PostgresHosts::Dialled dialled = hosts_.dial({host}, is_abandoned_).front();
   if (!dialled.connection) {
-    if (dialled.was_reached) {
-      reached_.push_back(host);
-    }
+    unasked_.push_back({host, dialled.error, dialled.was_reached});
     throw PostgresError{dialled.error};
   }
   return std::move(dialled.connection);
@@ -114,7 +125,9 @@ ServerChoice::Chosen ServerSearch::run(std::shared_ptr<pg_conn> spare) {
     } catch (const PostgresError& error) {
       server.reset();
       has_failed = !is_spare;
-      failures_ = is_spare ? "" : error.what();
+      if (has_failed && unasked_.empty()) {
+        unasked_.push_back({before_.host, error.what()});
+      }
     }
     place_.choice->reconsider();
   }
@@ -129,7 +142,7 @@ ServerChoice::Chosen ServerSearch::run(std::shared_ptr<pg_conn> spare) {
   }
   // With one address there is nothing to choose. The log notices what the server has lost.
   if (has_failed && before_.host == hosts.front()) {
-    throw PostgresError{failures_};
+    throw PostgresError{failures()};
   }
   if (!server || before_.host != hosts.front()) {
     connection_.close();
@@ -151,28 +164,62 @@ ServerChoice::Chosen ServerSearch::take(const PostgresHost& host, const ServerRu
   return {before_.number, host, run, *timeline};
 }
 
+void ServerSearch::use(const PostgresHost& host, PostgresHosts::Dialled dialled, const Use& work) {
+  if (!dialled.connection) {
+    unasked_.push_back({host, dialled.error, dialled.was_reached});
+    return;
+  }
+  try {
+    if (!is_abandoned_) {
+      work(std::move(dialled.connection));
+      answered_.push_back(host);
+    }
+  } catch (const PostgresError& error) {
+    unasked_.push_back({host, host.text() + ": " + error.what()});
+  }
+}
+
 void ServerSearch::ask_all(const std::vector<PostgresHost>& hosts) {
   std::vector<PostgresHosts::Dialled> dialled = hosts_.dial(hosts, is_abandoned_);
   for (std::size_t i = 0; i < hosts.size(); ++i) {
-    add_sentence(failures_, dialled[i].error);
-    if (dialled[i].was_reached) {
-      reached_.push_back(hosts[i]);
+    use(hosts[i], std::move(dialled[i]),
+        [&](Session session) { ask(hosts[i], std::move(session)); });
+  }
+}
+
+/// One server may have more addresses than free connections, and then this search has filled it
+/// itself. So it learns with one connection at a time which addresses lead to different servers.
+void ServerSearch::ask_in_turn() {
+  histories_.clear();
+  answering_.clear();
+  std::set<std::uint64_t> starts;
+  std::vector<PostgresHost> different;
+  for (const PostgresHost& host : listed_) {
+    const auto is_full = [&](const Unasked& each) {
+      return each.host == host && each.refusal == Refusal::full;
+    };
+    if (std::erase(answered_, host) + std::erase_if(unasked_, is_full) == 0) {
+      continue;
     }
-    try {
-      if (dialled[i].connection && !is_abandoned_) {
-        ask(hosts[i], std::move(dialled[i].connection));
+    use(host, hosts_.dial_patiently(host, is_abandoned_), [&](Session session) {
+      PostgresConnection connection{place_, [] {}};
+      if (starts.insert(connection.adopt(std::move(session)).run.started).second) {
+        different.push_back(host);
       }
-    } catch (const PostgresError& error) {
-      add_sentence(failures_, hosts[i].text() + ": " + error.what());
-    }
+    });
   }
-  for (const PostgresHost& host : reached_) {
-    using Refusal = PostgresHosts::Refusal;
-    if (const Refusal refusal = hosts_.refusal_of(host, is_abandoned_); refusal != Refusal::none) {
-      refusing_.push_back({host, refusal == Refusal::full});
-    }
+  for (const PostgresHost& host : different) {
+    use(host, hosts_.dial_patiently(host, is_abandoned_),
+        [&](Session session) { ask(host, std::move(session)); });
   }
-  ask_publishers_again();
+}
+
+std::string ServerSearch::failures() const {
+  std::string text;
+  for (const Unasked& each : unasked_) {
+    add_sentence(text, each.error);
+  }
+  return text;
 }
 
 /// A subscriber that was asked after its publisher would seem to have the newer history.
@@ -203,38 +250,67 @@ ServerWish ServerSearch::wish() const {
   if (const auto now = place_.choice->chosen();
       is_silent && now.number == before_.number && now.reads > before_.reads) {
     wish.unasked_server = wish.silent_server;
-  } else if (!refusing_.empty()) {
-    wish.unasked_server = refusing_.front().host.text();
+  } else if (const auto refusing = std::ranges::find_if(unasked_, &Unasked::runs);
+             refusing != unasked_.end()) {
+    wish.unasked_server = refusing->host.text();
   }
   return wish;
 }
 
-/// A process without commits cannot tell whether a server that refuses has the newer history. But
-/// a standby need not let Troupe in, and libpq never comes to the hosts behind the primary.
-void ServerSearch::check_first_choice(const PostgresHost& chosen) const {
-  for (const Refusing& each : refusing_) {
-    if (each.is_full ||
-        std::ranges::find(listed_, each.host) < std::ranges::find(listed_, chosen)) {
-      throw PostgresError{failures_ + "; " + each.host.text() + " may have a newer history than " +
-                          chosen.text() + "; let Troupe connect to it, or take it out of --store"};
+base::Result<std::size_t> ServerSearch::choose() {
+  for (Unasked& each : unasked_) {
+    if (std::exchange(each.needs_reason, false)) {
+      each.refusal = hosts_.refusal_of(each.host, is_abandoned_);
     }
   }
-  if (!failures_.empty()) {
+  ask_publishers_again();
+  auto chosen = choose_server(histories_, wish());
+  if (!chosen || before_.number != 0) {
+    return chosen;
+  }
+  // A process without commits cannot tell whether a server that refuses has the newer history. But
+  // a standby need not let Troupe in, and libpq never comes to the hosts behind the primary.
+  const PostgresHost& best = answering_[*chosen].host;
+  for (const Unasked& each : unasked_) {
+    const bool is_earlier =
+        std::ranges::find(listed_, each.host) < std::ranges::find(listed_, best);
+    if (each.refusal == Refusal::full || (each.runs() && is_earlier)) {
+      return base::Error{base::Errc::unavailable,
+                         each.host.text() + " may have a newer history than " + best.text() +
+                             "; let Troupe connect to it, or take it out of --store"};
+    }
+  }
+  return chosen;
+}
+
+void ServerSearch::warn_of_unasked(const PostgresHost& chosen) const {
+  // Many servers listen on only one of the two addresses of their name, as on that of localhost.
+  const auto may_be_other_server = [this](const Unasked& each) {
+    return each.runs() || std::ranges::none_of(answered_, [&](const PostgresHost& other) {
+             return other.is_in_other_family(each.host);
+           });
+  };
+  if (std::ranges::any_of(unasked_, may_be_other_server)) {
     base::log(base::LogLevel::warn, "store",
               "using {}, although a host that could not be asked may have a newer history: {}",
-              chosen.text(), failures_);
+              chosen.text(), failures());
   }
 }
 
 ServerChoice::Chosen ServerSearch::survey(const std::vector<PostgresHost>& hosts) {
   ask_all(hosts);
-  const auto chosen = choose_server(histories_, wish());
+  auto chosen = choose();
+  if (!chosen && std::ranges::count(unasked_, Refusal::full, &Unasked::refusal) != 0) {
+    ask_in_turn();
+    chosen = choose();
+  }
   if (!chosen) {
-    add_sentence(failures_, chosen.error().context);
-    throw PostgresError{failures_};
+    std::string text = failures();
+    add_sentence(text, chosen.error().context);
+    throw PostgresError{text};
   }
   if (before_.number == 0) {
-    check_first_choice(answering_[*chosen].host);
+    warn_of_unasked(answering_[*chosen].host);
   }
   warn_of_other_primaries(*chosen);
   Answering winner = std::move(answering_[*chosen]);
@@ -260,7 +336,7 @@ void ServerSearch::ask(const PostgresHost& host, std::shared_ptr<pg_conn> sessio
   ServerHistory history{.name = host.text(), .takes_writes = server.takes_writes};
   if (server.takes_writes) {
     history.timeline = read_timeline(*connection);
-    history.is_subscriber = is_subscriber(*connection);
+    history.is_subscriber = finds_row(*connection, find_subscription);
   }
   try {
     if (server.run.tables != 0) {

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,6 +29,10 @@ class ServerSearch {
   [[nodiscard]] ServerChoice::Chosen run(std::shared_ptr<pg_conn> spare);
 
  private:
+  using Refusal = PostgresHosts::Refusal;
+  using Session = std::shared_ptr<pg_conn>;
+  using Use = std::function<void(Session)>;
+
   /// A host that has answered.
   struct Answering {
     PostgresHost host;
@@ -36,14 +41,24 @@ class ServerSearch {
     ServerRun run;
   };
 
-  /// A host whose server runs, but lets no connection in.
-  struct Refusing {
+  /// A host that has not.
+  struct Unasked {
     PostgresHost host;
-    bool is_full = false;
+    std::string error;
+    bool needs_reason = false;  ///< something listens there, and `refusal` is not known yet
+    Refusal refusal = Refusal::none;
+
+    [[nodiscard]] bool runs() const { return refusal != Refusal::none; }
   };
 
   [[nodiscard]] std::shared_ptr<pg_conn> dial(const PostgresHost& host);
+  /// Gives the connection to `work`, and notes whether the host has answered.
+  void use(const PostgresHost& host, PostgresHosts::Dialled dialled, const Use& work);
   void ask_all(const std::vector<PostgresHost>& hosts);
+  void ask_in_turn();
+  /// Returns a position in answering_.
+  [[nodiscard]] base::Result<std::size_t> choose();
+  [[nodiscard]] std::string failures() const;
   [[nodiscard]] bool is_usable(const PostgresServerFacts& server) const;
   [[nodiscard]] ServerChoice::Chosen take(const PostgresHost& host, const ServerRun& run,
                                           std::optional<Timeline> timeline);
@@ -52,7 +67,7 @@ class ServerSearch {
   void read_history(PostgresConnection& connection, ServerHistory& history) const;
   void ask_publishers_again();
   [[nodiscard]] ServerWish wish() const;
-  void check_first_choice(const PostgresHost& chosen) const;
+  void warn_of_unasked(const PostgresHost& chosen) const;
   void warn_of_other_primaries(std::size_t chosen) const;
 
   PostgresConnection& connection_;
@@ -61,9 +76,8 @@ class ServerSearch {
   const PostgresHosts hosts_;
   const ServerChoice::Chosen before_;
   std::vector<PostgresHost> listed_;
-  std::vector<PostgresHost> reached_;  ///< in vain
-  std::vector<Refusing> refusing_;
-  std::string failures_;                  ///< of the hosts that do not answer
+  std::vector<Unasked> unasked_;
+  std::vector<PostgresHost> answered_;
   std::vector<Answering> answering_;      ///< one for each server
   std::vector<ServerHistory> histories_;  ///< in the same order
 };
