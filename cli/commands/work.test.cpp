@@ -636,10 +636,13 @@ TEST(Schedule, AsksForQuotesAroundItsCronText) {
 TEST(Schedule, StandsOutInTheListOfWorkAfterABadRun) {
   HistorySession session;
   for (const std::string outcome : {"failed", "refused", "skipped", "succeeded", "working"}) {
-    session.answer<control::ListSchedules>({{nightly_schedule(outcome)}});
+    const bool is_bad = outcome != "succeeded" && outcome != "working";
+    const control::ScheduleCheck check{"nightly", is_bad ? outcome : "", is_bad ? "no paper" : ""};
+    session.answer<control::ListSchedules>(
+        {.schedules = {nightly_schedule(outcome)}, .checks = {check}});
     session.type("work ls");
     EXPECT_EQ(static_cast<bool>(shows(session.out, "no paper; see troupe schedule show nightly")),
-              outcome != "succeeded" && outcome != "working")
+              is_bad)
         << outcome;
     session.type("schedule ls");
     EXPECT_TRUE(shows(session.out, outcome));
