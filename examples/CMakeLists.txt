@@ -28,7 +28,7 @@ target_link_libraries(example-asio PRIVATE troupe::asio)
 
 example(chat)
 example_test(chat ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/chat.test.py
-  $<TARGET_FILE:example-chat>)
+  $<TARGET_FILE:example-chat> $<TARGET_FILE:troupe>)
 example(auction)
 example(rooms)  # cluster-tests/browser runs it
 target_link_libraries(example-rooms PRIVATE troupe_beast)

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """bank.test.py BANK TROUPE: a bank is killed, and has lost neither a cent nor an answer."""
+import os
 import re
 import subprocess
 import sys
@@ -10,6 +11,9 @@ WAIT_SECONDS = 60
 
 def main():
     bank, troupe = sys.argv[1:]
+    keys = tempfile.TemporaryDirectory()
+    os.environ["TROUPE_KEYS"] = keys.name
+    subprocess.run([troupe, "keys", "init", "-q"], check=True)
     with tempfile.TemporaryDirectory() as folder:
         def start():
             process = subprocess.Popen(

@@ -1,12 +1,17 @@
 #!/usr/bin/env python3
-"""chat.test.py CHAT: two people on two nodes see what the other types, and when one leaves."""
+"""chat.test.py CHAT TROUPE: two people on two nodes see what the other types, and when one leaves."""
+import os
 import re
 import select
 import subprocess
 import sys
+import tempfile
 
 
 def main():
+    keys = tempfile.TemporaryDirectory()
+    os.environ["TROUPE_KEYS"] = keys.name
+    subprocess.run([sys.argv[2], "keys", "init", "-q"], check=True)
     people = []
 
     def enter(*flags):

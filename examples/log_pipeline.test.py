@@ -37,7 +37,7 @@ class LogPipeline(StoreTest):
         def attempt() -> list[Any] | None:
             with (
                 contextlib.suppress(troupe.NotRun, troupe.MayHaveRun),
-                troupe.Client(self.addresses()) as client,
+                troupe.Client(self.addresses(), keys="keys") as client,
             ):
                 return [client.ask(actor, message, fields)]
             return None

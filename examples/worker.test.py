@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """worker.test.py WORKER TROUPE: two workers form a cluster, answer through a pool, and leave in order."""
+import os
 import re
 import signal
 import subprocess
 import sys
+import tempfile
 
 WAIT_SECONDS = 60
 
@@ -20,6 +22,9 @@ def start(worker, name, *more):
 
 def main():
     worker, troupe = sys.argv[1:]
+    keys = tempfile.TemporaryDirectory()
+    os.environ["TROUPE_KEYS"] = keys.name
+    subprocess.run([troupe, "keys", "init", "-q"], check=True)
     processes = []
 
     def run(*words):

@@ -8,6 +8,8 @@ import { chromium } from "playwright-core";
 const WAIT_MS = 60_000;
 export const MARKUP = `<img/src=x/onerror=alert(1)><b>"'&amp;$(echo)?a=%41#/../b`;
 export const given = JSON.parse(process.env.TROUPE_GIVEN);
+const token = process.env.TEST_TOKEN;
+export const headers = { "Content-Type": "application/json", Authorization: token ? `Bearer ${token}` : "" };
 
 function findChromium() {
   const places = process.env.PATH.split(":").map((folder) => `${folder}/chromium`);
@@ -34,6 +36,8 @@ async function inTab(browser, step) {
   page.setDefaultTimeout(WAIT_MS);
   page.on("pageerror", (error) => faults.push(error.stack));
   page.on("console", (line) => /Content Security Policy/.test(line.text()) && faults.push(line.text()));
+  // A script that is given a token signs in by itself.
+  if (token && !given.token) await page.addInitScript(`sessionStorage.setItem("token", "${token}")`);
   try {
     await step(page);
     assert.deepEqual(faults, []);
@@ -49,7 +53,7 @@ async function inTab(browser, step) {
 export async function ask(name, message, fields = {}) {
   const response = await fetch(`${given.url}/v1/ask/${encodeURIComponent(name)}/${message}?timeout=60s`, {
     method: "POST",
-    headers: { "Content-Type": "application/json" },
+    headers,
     body: JSON.stringify(fields),
   });
   return response.status === 204 ? null : response.json();

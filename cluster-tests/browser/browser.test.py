@@ -6,7 +6,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from nodes import PROGRAMS, Node, StoreTest, eventually
+from nodes import PROGRAMS, Node, StoreTest, eventually, keys
 from servers import TOOLS, Server
 from shop import SLOW_COMMITS, Shop, fetch
 
@@ -42,23 +42,17 @@ def run_script(script, **given):
     subprocess.run(command, env=variables, check=True, timeout=600)
 
 
-def keys(*words):
-    command = [PROGRAMS / "troupe", "keys", *words, "--keys", "keys", "-q"]
-    return subprocess.check_output(command, text=True).strip()
-
-
 class Browser(StoreTest):
     def test_dashboard(self):
         node = Node(self, "n1", *HTTP)
         browse("dashboard.test.js", node, pid=node.process.pid)
 
     def test_keys(self):
-        keys("init")
         keys("add", "viewer", "observe")
         batch = {"pool": "squares", "message": "Square", "id": "big"}
         batch["messages"] = [{"number": 2**40}]
         keys("add", "shop", "operate")
-        node = Node(self, "n1", *HTTP, "--keys", "keys")
+        node = Node(self, "n1", *HTTP)
         address = node.ready().says(r"serving http://([\d.:]+)/")[1]
         fetch(address, "/v1/batches", batch, Authorization="Bearer " + keys("token", "shop"))
         browse("keys.test.js", node, token=keys("token", "viewer"))
@@ -115,6 +109,8 @@ class Browser(StoreTest):
         run_script("rooms.test.js", program=str(PROGRAMS / "examples/rooms"))
 
     def test_auction(self):
+        self.drop_keys()  # the example's page has no sign-in
+
         def start(name, *flags):
             return Node(self, name, "--store", "store", *flags, program="examples/auction").ready()
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ask, card, given, inBrowser, MARKUP, order, review, rowOf, shows } from "./browser.js";
+import { ask, card, given, headers, inBrowser, MARKUP, order, review, rowOf, shows } from "./browser.js";
 
 const LATELY = "Failures of jobs in the last 24 hours";
 
@@ -75,7 +75,6 @@ inBrowser("After a restart of all nodes, the dashboard", {
 
   async "leads from an event to its job"(page) {
     const batch = { pool: "render", message: "Run", id: "again", attempts: 1, messages: [{ file: "none" }] };
-    const headers = { "Content-Type": "application/json" };
     await fetch(`${given.url}/v1/batches`, { method: "POST", headers, body: JSON.stringify(batch) });
     await page.goto("/#problems");
     await card(page, "Events").getByRole("link", { name: "again/0" }).first().click();

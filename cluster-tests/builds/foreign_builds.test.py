@@ -131,10 +131,12 @@ class ForeignBuilds(unittest.TestCase):
 
     def check_plugin(self, name):
         address = f"tcp://127.0.0.1:{free_port()}"
+        keys = f"--keys={name}.keys"
+        run(TROUPE, "keys", "init", keys)
         flags = ["--listen", address, "--store", f"{name}.store", "--load", BUILDS[name].result()]
-        node = self.enterContext(subprocess.Popen([PREFIX / "bin/trouped", *flags]))
+        node = self.enterContext(subprocess.Popen([PREFIX / "bin/trouped", keys, *flags]))
         self.addCleanup(node.kill)
-        troupe = functools.partial(run, TROUPE, "-s", address, "--timeout", "60s")
+        troupe = functools.partial(run, TROUPE, keys, "-s", address, "--timeout", "60s")
         troupe("wait", "--for", "ready")
         self.assertEqual(troupe("ask", "probe", "Count"), "300000\n")
 

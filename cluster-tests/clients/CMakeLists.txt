@@ -13,7 +13,7 @@ target_link_libraries(till-client PRIVATE troupe::client)
 set(folders cluster-tests/stores cluster-tests/gateway clients/python)
 list(TRANSFORM folders PREPEND ${PROJECT_SOURCE_DIR}/)
 list(JOIN folders : path)
-foreach(name deployment differences draining gaps namesakes rights stalls)
+foreach(name deployment differences draining gaps namesakes rights sizes stalls)
   add_test(NAME clients.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
   set_tests_properties(clients.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600

@@ -40,8 +40,8 @@ async def ask_on_in_task(client: troupe.AsyncClient) -> None:
 
 
 async def main() -> None:
-    blocking = troupe.Client(*sys.argv[1:])
-    async with troupe.AsyncClient(*sys.argv[1:]) as client:
+    blocking = troupe.Client(*sys.argv[1:], keys="keys")
+    async with troupe.AsyncClient(*sys.argv[1:], keys="keys") as client:
         askers = asyncio.gather(
             *(asyncio.to_thread(ask_on, blocking) for _ in range(2)),
             *(ask_on_in_task(client) for _ in range(4)),

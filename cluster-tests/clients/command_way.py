@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import tempfile
 import time
 from collections.abc import Sequence
 from subprocess import PIPE
@@ -10,6 +11,16 @@ from typing import Any
 
 from nodes import PROGRAMS
 from way import PATIENT_SECONDS, Failed, Fields, Way, as_json
+
+
+def payload_of(fields: Fields) -> str:
+    """An argument, or a file if the system would refuse so long an argument."""
+    text = as_json(fields)
+    if len(text) < 100_000:
+        return text
+    with tempfile.NamedTemporaryFile("w", dir=".", delete=False) as file:
+        file.write(text)
+    return f"@{file.name}"
 
 
 class CommandWay(Way):
@@ -41,7 +52,7 @@ class CommandWay(Way):
         return lines[0] if len(lines) == 1 else lines
 
     def ask(self, actor: str, message: str, fields: Fields, seconds: float | None) -> Any:
-        return self._run("ask", actor, message, as_json(fields), seconds=seconds)
+        return self._run("ask", actor, message, payload_of(fields), seconds=seconds)
 
     def pipeline(
         self, actor: str, message: str, many: Sequence[Fields], gap: float, seconds: float | None
@@ -62,10 +73,10 @@ class CommandWay(Way):
             raise
 
     def send(self, actor: str, message: str, fields: Fields, seconds: float) -> None:
-        self._run("send", actor, message, as_json(fields), seconds=seconds)
+        self._run("send", actor, message, payload_of(fields), seconds=seconds)
 
     def publish(self, topic: str, message: str, fields: Fields) -> None:
-        self._run("pub", topic, message, as_json(fields))
+        self._run("pub", topic, message, payload_of(fields))
 
     def listen(self, topic: str) -> Any:
         return self._run("sub", topic, "--count=1")["fields"]
@@ -76,7 +87,7 @@ class CommandWay(Way):
     def submit(self, batch: str, pool: str, message: str, job: Fields, *flags: str) -> None:
         options = ["--" + flag.replace("_", "-") for flag in flags]
         options += ["--id", batch, "--attempts=1"]
-        self._run("work", "submit", pool, message, as_json(job), *options)
+        self._run("work", "submit", pool, message, payload_of(job), *options)
 
     def result(self, batch: str, message: str, seconds: float) -> Any:
         return self._run("work", "results", batch, seconds=seconds)["reply"]

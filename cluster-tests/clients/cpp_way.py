@@ -70,7 +70,7 @@ class CppWay(Way):
         self._call(f"publish {message}", topic, fields)
 
     def listen(self, topic: str) -> Any:
-        return self._call("listen", topic)
+        return self._call("listen Note" if topic.startswith("notes/") else "listen Stock", topic)
 
     def state(self, actor: str) -> Any:
         return self._call("state", actor)

@@ -22,7 +22,7 @@ def add(m):
     while not os.path.exists(m["gate"]):
         time.sleep(0.02)
     return client.ask("till/worker", "Add", timeout=120)
-client = troupe.Client(*sys.argv[1:])
+client = troupe.Client(*sys.argv[1:], keys="keys")
 client.work("py", Wait=add, Echo=lambda m: m, concurrency=2)
 """
 
@@ -40,7 +40,7 @@ class Draining(StoreTest):
         return Node(self, f"n{self.count}", *own, *flags, program=program).ready()
 
     def client(self, *nodes):
-        return self.enterContext(troupe.Client(*(node.address() for node in nodes)))
+        return self.enterContext(troupe.Client(*(node.address() for node in nodes), keys="keys"))
 
     def python(self, *words, **options):
         process = self.enterContext(subprocess.Popen([sys.executable, "-B", *words], **options))
@@ -66,7 +66,7 @@ class Draining(StoreTest):
         holder, entry = self.start(), self.start(program="trouped")
 
         async def ask():
-            async with troupe.AsyncClient(entry.address(), holder.address()) as client:
+            async with troupe.AsyncClient(entry.address(), holder.address(), keys="keys") as client:
 
                 def add(**fields):
                     return asyncio.create_task(client.ask("till/1", "Add", fields, timeout=120))
@@ -90,7 +90,7 @@ class Draining(StoreTest):
         self.addCleanup(frozen.kill)
 
         async def ask():
-            async with troupe.AsyncClient(node.address()) as client:
+            async with troupe.AsyncClient(node.address(), keys="keys") as client:
                 reply = asyncio.create_task(client.ask("till/1", "Add", {"gate": "gate"}, 120))
                 for gate in ("gate", "own"):
                     await asyncio.to_thread(eventually, Path(f"{gate}.begun").exists, "the handler")

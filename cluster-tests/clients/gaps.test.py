@@ -17,7 +17,9 @@ class Gaps(StoreTest):
         self.node = Node(self, "n1", "--store=store", "--lease=60s").ready()
         self.address = self.node.address()
         start_worker(self, WORKER, self.address, "py-0")
-        self.client = self.enterContext(troupe.Client(self.address, patience=PATIENT_SECONDS))
+        self.client = self.enterContext(
+            troupe.Client(self.address, patience=PATIENT_SECONDS, keys="keys")
+        )
         self.batch = submit_with_gap(self.client, 0)
 
     def read(self, position):

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from doors import next_event
+from nodes import authorization
 from way import PATIENT_SECONDS, Failed, Fields, Way, as_json
 
 
@@ -17,7 +18,7 @@ class HttpWay(Way):
 
     def __init__(self, port: int, token: str = "") -> None:
         super().__init__()
-        self._authorization = {"Authorization": f"Bearer {token}"} if token else {}
+        self._authorization = {"Authorization": f"Bearer {token}"} if token else authorization()
         self._port = port
         self._tls = ssl.create_default_context(cafile="shop.pem")
 

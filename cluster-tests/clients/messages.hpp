@@ -62,6 +62,37 @@ struct Draw {
   TROUPE_MESSAGE(Draw, count)
 };
 
+/// This and the next four carry texts of a chosen size. A scribe notes the length of this one.
+struct Note {
+  std::string text;
+  TROUPE_MESSAGE(Note, text)
+};
+/// Takes the lengths that were noted if there are so many, and else none.
+struct TakeLengths {
+  using Reply = std::vector<std::size_t>;
+  std::size_t count = 0;
+  TROUPE_MESSAGE(TakeLengths, count)
+};
+/// Tells another scribe a Note of each length, and replies with the lengths that were accepted.
+struct Dictate {
+  using Reply = std::vector<std::size_t>;
+  std::string to;
+  std::vector<std::size_t> lengths;
+  TROUPE_MESSAGE(Dictate, to, lengths)
+};
+/// Comes back as the reply.
+struct Say {
+  using Reply = std::string;
+  static constexpr bool idempotent = true;
+  std::string text;
+  TROUPE_MESSAGE(Say, text)
+};
+struct Recite {
+  using Reply = troupe::Stream<Label>;
+  std::size_t length = 0;
+  TROUPE_MESSAGE(Recite, length)
+};
+
 /// This and the next are for worker.py.
 struct Try {
   using Reply = nlohmann::json;

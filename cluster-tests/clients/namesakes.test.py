@@ -9,7 +9,7 @@ from nodes import Node, StoreTest, eventually
 
 WORKER = """import sys, troupe
 messages = "Echo", "JobOffer", "RunStep", "StoredDelivery", "UrgentDelivery"
-troupe.Client(sys.argv[1], patience=60).work("board", **dict.fromkeys(messages, dict))
+troupe.Client(sys.argv[1], patience=60, keys="keys").work("board", **dict.fromkeys(messages, dict))
 """
 CASES = [("board", "JobOffer"), ("board", "RunStep"), ("squares", "JobOffer")]
 
@@ -20,7 +20,9 @@ class Namesakes(StoreTest):
         worker = self.enterContext(subprocess.Popen([sys.executable, "-c", WORKER, node.address()]))
         self.addCleanup(worker.kill)
         eventually(lambda: node.command("ask", "board", "Echo", "{}").returncode == 0, "the worker")
-        client = self.enterContext(troupe.Client(node.address(), check=False, patience=60))
+        client = self.enterContext(
+            troupe.Client(node.address(), check=False, patience=60, keys="keys")
+        )
         for name, message in CASES:
             advice = f"Troupe uses the name '{message}' itself"
             client.send(name, message, {"title": "baker"}, timeout=60)

@@ -2,6 +2,7 @@
 
 import asyncio
 import builtins
+import os
 import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from typing import Any
@@ -26,7 +27,7 @@ class PythonWay(Way):
 
     def __init__(self, test: StoreTest, servers: str, key: str = "") -> None:
         super().__init__()
-        self._client = self._call(self._connect, test, servers, key or None)
+        self._client = self._call(self._connect, test, servers, key or os.getenv("TROUPE_KEYS"))
 
     def _connect(self, test: StoreTest, servers: str, key: str | None) -> Any:
         return test.enterContext(troupe.Client(servers, keys=key, patience=PATIENT_SECONDS))

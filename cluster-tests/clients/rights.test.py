@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import Any
 
 import troupe
-from doors import Door, keys
-from nodes import Node, StoreTest, eventually
+from doors import Door
+from nodes import Node, StoreTest, eventually, keys
 from shop import Shop
 from troupe import protocol
 from way import PATIENT_SECONDS, Failed, Way
@@ -90,10 +90,9 @@ def audit(node: Node) -> list[str]:
 class Table(StoreTest):
     def setUp(self) -> None:
         super().setUp()
-        keys("init")
         for (holder, rights), way in itertools.product(KEYS.items(), WAYS):
             keys("add", key_name(holder, way), *rights)
-        self.shop = Shop(self, "--keys=keys", "--store=store", "--lease=60s", POOL)
+        self.shop = Shop(self, "--store=store", "--lease=60s", POOL)
         self.shop.start(None)
         self.entry = self.shop.start(0, TILL_IS_ENTRY="1")
         client = troupe.Client(self.shop.addresses[0], keys="keys", patience=PATIENT_SECONDS)
@@ -158,11 +157,10 @@ class Limits(StoreTest):
 
     def setUp(self) -> None:
         super().setUp()
-        keys("init")
         keys("add", "shop", *KEYS["narrow"])
         keys("add", "twin", *KEYS["narrow"])
         keys("add", "parrot", "operate", "mirror:Echo")  # a running node reads new keys only later
-        flags = ["--keys=keys", "--log-format=text", POOL, "--troupe-pool=pay=true"]
+        flags = ["--log-format=text", POOL, "--troupe-pool=pay=true"]
         self.start = partial(Door, self, program="till-node")
         self.flags = flags
         self.node = self.start("n1", *flags)
@@ -181,7 +179,7 @@ class Limits(StoreTest):
 
     def test_only_the_asker_reads_a_stream_and_through_any_node(self) -> None:
         other = self.start("n2", *self.flags, "--seeds", self.node.address())
-        self.node.command("--keys=keys", "wait", "--for", "nodes=2").check_returncode()
+        self.node.command("wait", "--for", "nodes=2").check_returncode()
         handle = self.client("shop").ask("till/mine", "Draw", {"count": 600}, timeout=60)
         stream = protocol.PACKERS.pack(handle)
         for node in (self.node, other):
@@ -198,13 +196,13 @@ class Limits(StoreTest):
 
     def test_a_reply_that_repeats_a_foreign_handle_opens_no_stream(self) -> None:
         other = self.start("n2", *self.flags, "--seeds", self.node.address())
-        self.node.command("--keys=keys", "wait", "--for", "nodes=2").check_returncode()
+        self.node.command("wait", "--for", "nodes=2").check_returncode()
         code = "import sys, troupe\n"
         code += "troupe.Client(sys.argv[1], keys='keys', patience=60).work('mirror', Echo=dict)"
         worker = self.enterContext(subprocess.Popen([sys.executable, "-c", code, other.address()]))
         self.addCleanup(worker.kill)
         eventually(
-            lambda: self.node.command("--keys=keys", "ask", "mirror", "Echo", "{}").returncode == 0,
+            lambda: self.node.command("ask", "mirror", "Echo", "{}").returncode == 0,
             "the worker",
         )
         shop = self.client("shop")
@@ -257,7 +255,7 @@ class Limits(StoreTest):
         self.node.says('removed="shop"')
         ignored = 'troupe_condition{code="keys_ignored"} 1'
         eventually(lambda: ignored in self.node.fetch("/metrics").text, "the condition")
-        self.assertIn("chmod 644", self.node.command("--keys=keys", "status").stdout)
+        self.assertIn("chmod 644", self.node.command("status").stdout)
         Path("keys/allow").chmod(0o644)
         self.node.says("condition keys_ignored ends")
 
@@ -269,7 +267,7 @@ class Limits(StoreTest):
         self.node.ask("till/mine/Act", {"how": "private"}, Authorization="Bearer private")
         self.node.ask("till/mine/Act", {}, Authorization=f"Bearer {keys('token', 'twin')}")
         state = json.dumps({"sum": 31337})
-        self.node.command("--keys=keys", "state", "set", "till/idle", state).check_returncode()
+        self.node.command("state", "set", "till/idle", state).check_returncode()
         lines = [re.sub(r" client=.*", "", line) for line in audit(self.node)]
         expected = [
             r'refused key="shop" operation="Drain" target="n9\u000aforged"',

@@ -6,10 +6,9 @@ from pathlib import Path
 
 from command_way import CommandWay
 from cpp_way import CppWay
-from doors import keys
 from http_way import DashboardWay, HttpWay
 from nginx import reserve_port, start_balancer
-from nodes import WAIT_SECONDS, Node, StoreTest
+from nodes import WAIT_SECONDS, Node, StoreTest, keys
 from python_ways import AsyncioWay, PythonWay
 from way import PATIENT_SECONDS, Failed, Way
 

@@ -33,7 +33,7 @@ class Stage:
         self._ways = self.shop.ways(self.shop.addresses[0])
         pools = [f"py-{number}" for number in range(len(self._ways))]
         start_worker(test, WORKER, self.shop.addresses[0], *pools)
-        with troupe.Client(self.shop.addresses[0], patience=PATIENT_SECONDS) as client:
+        with troupe.Client(self.shop.addresses[0], patience=PATIENT_SECONDS, keys="keys") as client:
             for pool in pools:
                 client.submit(pool, "TakeStock", {}, wait_for_worker=PATIENT_SECONDS)
 
@@ -60,7 +60,7 @@ class Stage:
 
     def make_gaps(self) -> None:
         """Each way gets a batch of its own."""
-        with troupe.Client(self.shop.addresses[0], patience=PATIENT_SECONDS) as client:
+        with troupe.Client(self.shop.addresses[0], patience=PATIENT_SECONDS, keys="keys") as client:
             for number in range(len(self._ways)):
                 submit_with_gap(client, number)
 

@@ -47,9 +47,10 @@ template <class T>
 Value shown(const T& value) {
   return base::json::decode_value(base::to_wire_by_name(value)).value();
 }
-Value shown(troupe::ClientStream<Circle>& stream) {
+template <class T>
+Value shown(troupe::ClientStream<T>& stream) {
   Value::List items;
-  for (const Circle& item : stream) {
+  for (const T& item : stream) {
     items.push_back(shown(item));
   }
   return items;
@@ -103,22 +104,25 @@ Value result(const troupe::Client& client, const Order& order) {
   return value_of(std::move(done->reply));
 }
 
+template <class M>
 Value send(const troupe::Client& client, const Order& order) {
   const auto actor = client.find<Anybody>(order.name);
-  return value_of(actor.send(from_json<Stock>(order.bodies.at(0)), order.timeout).get());
+  return value_of(actor.send(from_json<M>(order.bodies.at(0)), order.timeout).get());
 }
 
+template <class M>
 Value publish(const troupe::Client& client, const Order& order) {
-  client.publish(order.name, from_json<Stock>(order.bodies.at(0)));
+  client.publish(order.name, from_json<M>(order.bodies.at(0)));
   return {};
 }
 
+template <class M>
 Value listen(const troupe::Client& client, const Order& order) {
-  std::promise<Stock> first;
-  std::future<Stock> heard = first.get_future();
+  std::promise<M> first;
+  std::future<M> heard = first.get_future();
   std::once_flag once;
-  const auto subscription = client.subscribe<Stock>(order.name, [&](const Stock& stock) {
-    std::call_once(once, [&] { first.set_value(stock); });
+  const auto subscription = client.subscribe<M>(order.name, [&](const M& message) {
+    std::call_once(once, [&] { first.set_value(message); });
   });
   return shown(heard.get());
 }
@@ -200,15 +204,22 @@ Value answer(const troupe::Client& client, const Order& order) {
       {"ask Draw", ask<Draw>},
       {"ask Echo", ask<Echo>},
       {"ask Try", ask<Try>},
-      {"send Stock", send},
-      {"publish Stock", publish},
+      {"ask Say", ask<Say>},
+      {"ask Recite", ask<Recite>},
+      {"send Stock", send<Stock>},
+      {"send Note", send<Note>},
+      {"publish Stock", publish<Stock>},
+      {"publish Note", publish<Note>},
+      {"submit Say", submit<Say>},
+      {"result Say", result<Say>},
       {"submit Try", submit<Try>},
       {"submit TakeStock", submit<TakeStock>},
       {"submit Run", submit<Run>},
       {"result Try", result<Try>},
       {"result TakeStock", result<TakeStock>},
       {"result Run", result<Run>},
-      {"listen", listen},
+      {"listen Stock", listen<Stock>},
+      {"listen Note", listen<Note>},
       {"state", state},
       {"follow", follow},
       {"batches", batches},

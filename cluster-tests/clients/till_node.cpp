@@ -1,4 +1,4 @@
-// The node program that all five ways call. With TILL_IS_ENTRY it only passes requests on.
+// The node program that all five ways call. With TILL_IS_ENTRY it has no tills.
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -59,13 +59,54 @@ class Till : public troupe::Actor {
   TROUPE_STATE(sum_, rate_)
 };
 
+/// Subscribes to the topic of its name.
+class Scribe : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Note, TakeLengths, Dictate, Recite>;
+
+  void on_start() override { subscribe<Note>(std::string{name()}); }
+  void on(const Note& m) { lengths_.push_back(m.text.size()); }
+  std::vector<std::size_t> on(const TakeLengths& m) {
+    return lengths_.size() < m.count ? std::vector<std::size_t>{} : std::exchange(lengths_, {});
+  }
+  troupe::Task<std::vector<std::size_t>> on(Dictate m) {
+    const auto other = find<Scribe>(m.to);
+    std::vector<std::size_t> accepted;
+    for (const std::size_t length : m.lengths) {
+      Note note{std::string(length, 'x')};
+      auto telling = other.tell_when_room(std::move(note));
+      if (co_await telling == troupe::Outcome::accepted) {
+        accepted.push_back(length);
+      }
+    }
+    co_return accepted;
+  }
+  troupe::Task<> on(Recite m, troupe::StreamWriter<Label> out) {
+    const Label label{std::string(m.length, 'x')};
+    auto writing = out.write(label);
+    if (co_await writing == troupe::Outcome::accepted) {
+      out.finish();
+    }
+  }
+
+ private:
+  std::vector<std::size_t> lengths_;
+};
+
+struct Parrot : troupe::Actor {
+  using Protocol = troupe::Protocol<Say>;
+  std::string on(const Say& m) const { return m.text; }
+};
+
 }  // namespace till
 
 int main(int argc, char** argv) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet
   const bool is_entry = std::getenv("TILL_IS_ENTRY") != nullptr;
   troupe::Node node{troupe::Config::from_command_line(argc, argv)};
+  node.host<till::Scribe>(is_entry ? "entry-scribe" : "scribe");
   if (!is_entry) {
+    node.host<till::Parrot>("parrot/*");
     node.host<till::Till>("till/*");
     node.host<till::Till>("narrow/*", {.mailbox_messages_max = 4});
   }

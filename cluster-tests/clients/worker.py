@@ -24,7 +24,7 @@ def attempt(message: dict[str, Any]) -> str | None:
 
 
 def work(pool: str) -> None:
-    troupe.Client(sys.argv[1], patience=120).work(
+    troupe.Client(sys.argv[1], patience=120, keys="keys").work(
         pool, Try=attempt, TakeStock=lambda _: {"prices": {7: 1.5}, "x": 2.0}, blame=False
     )
 

@@ -4,8 +4,8 @@ import re
 import unittest
 from pathlib import Path
 
-from doors import PATIENT, Door, keys, next_event
-from nodes import Node, StoreTest, eventually
+from doors import PATIENT, Door, next_event
+from nodes import Node, StoreTest, eventually, keys
 
 ROLES = ["observe", "operate", "admin"]
 SECURITY = Path(__file__).resolve().parents[2] / "docs/security.md"
@@ -33,15 +33,11 @@ def edit_allow(pattern, replacement):
 
 
 class AccessTest(StoreTest):
-    def setUp(self):
-        super().setUp()
-        keys("init")
-
     def test_every_route_with_every_role(self):
         tokens = {role: bearer(f"{role}-key", role) for role in ROLES}
         tokens |= {"member": bearer("n9", "admin"), "none": "", "unknown": "Bearer " + "A" * 43}
         edit_allow("admin n9", "member n9")
-        door = Door(self, "n1", "--keys", "keys")
+        door = Door(self, "n1")
         table = re.findall(r"\| `(\w+)`.* \| (observe|operate|admin) \|", SECURITY.read_text())
         self.assertIn(("Drain", "admin"), table)
         # The body fits no message, so that nothing is stopped or drained.
@@ -63,7 +59,7 @@ class AccessTest(StoreTest):
         bearer("shop", "operate", "desk/*:Note", "desk/own:*", "room/*:Publish")
         keys("rotate", "shop")
         token = "Bearer " + keys("token", "shop")
-        door = Door(self, "n1", "--keys", "keys")
+        door = Door(self, "n1")
         for verb, name, message, may in [
             ("ask", "desk/a", "Note", True),
             ("ask", "desk/a", "Increment", False),
@@ -85,7 +81,7 @@ class AccessTest(StoreTest):
     def test_a_key_that_is_commented_out_is_revoked(self):
         marks = {"ada": "#", "bob": "// ", "eve": None}
         tokens = {name: bearer(name, "operate") for name in marks}
-        door = Door(self, "n1", "--keys", "keys")
+        door = Door(self, "n1")
         for name, mark in marks.items():
             stream = door.open("/v1/topics/room", Authorization=tokens[name])
             edit_allow(rf"^(.* {name})$", mark + r"\1" if mark else "")
@@ -94,9 +90,10 @@ class AccessTest(StoreTest):
             self.assertEqual(door.ask("desk/a/Note", Authorization=tokens[name]).status, 401)
             words = ["--keys", f"keys/{name}.key", "status"]
             eventually(lambda words=words: door.command(*words).returncode == 77, "the refusal")
-        door.command("--keys", "keys", "status").check_returncode()
+        door.command("status").check_returncode()
 
     def test_a_foreign_page_cannot_use_a_browser(self):
+        self.drop_keys()
         door = Door(self, "n1")
         for headers, status in [
             ({"Origin": f"http://127.0.0.1:{door.port}"}, 200),
@@ -109,13 +106,14 @@ class AccessTest(StoreTest):
 
     def test_a_port_for_metrics_is_no_door(self):
         token = bearer("shop", "admin")
-        door = Door(self, "n1", "--keys", "keys", ip="0.0.0.0")
+        door = Door(self, "n1", ip="0.0.0.0")
         for path, body, least in ROUTES:
             status = door.open(path, None if body is None else b"", Authorization=token).status
             self.assertEqual(status, 404 if least or path == "/" else 200, path)
         door.stop()
-        door = Door(self, "n1", "--keys", "keys", "--gateway", ip="0.0.0.0")
+        door = Door(self, "n1", "--gateway", ip="0.0.0.0")
         self.assertEqual(door.ask("desk/a/Note", Authorization=token, Host="shop").status, 200)
+        self.drop_keys()
         keyless = Node(self, "n2", "--http", "0.0.0.0:0", "--gateway")
         self.assertIn("without a key", keyless.refusal())
 

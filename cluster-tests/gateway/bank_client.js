@@ -2,10 +2,13 @@
 // generated_client.test.py writes bank.d.ts beside a copy of this file, and checks the types.
 import createClient from "openapi-fetch";
 
-/** @param {string[]} urls */
-export async function payAll(urls) {
+/**
+ * @param {string[]} urls
+ * @param {Record<string, string>} headers
+ */
+export async function payAll(urls, headers) {
   /** @type {import("openapi-fetch").Client<import("./bank.d.ts").paths>[]} */
-  const nodes = urls.map((baseUrl) => createClient({ baseUrl }));
+  const nodes = urls.map((baseUrl) => createClient({ baseUrl, headers }));
   let turn = 0;
 
   /** @type {(key: string) => Promise<number>} */

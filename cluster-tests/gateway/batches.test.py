@@ -9,8 +9,8 @@ import unittest
 from pathlib import Path
 from urllib.parse import quote
 
-from doors import PATIENT, Door, keys, next_event
-from nodes import StoreTest, eventually
+from doors import PATIENT, Door, next_event, own_headers
+from nodes import StoreTest, eventually, keys
 
 CLIENT = Path(__file__).resolve().parents[2] / "clients/python"
 BATCHES = "/v1/batches" + PATIENT
@@ -21,7 +21,7 @@ def wait(fields, job):
     while not os.path.exists(fields["file"]) and not job.wait(0.02):
         pass
     return job.key
-troupe.Client(sys.argv[1]).work("python", Wait=wait, Odd=lambda _: {1: 2}, Quiet=lambda _: None,
+troupe.Client(sys.argv[1], keys="keys").work("python", Wait=wait, Odd=lambda _: {1: 2}, Quiet=lambda _: None,
                                 Deep=lambda _: [[[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]]],
                                 Large=lambda _: "x" * 12_000_000, Show=repr)"""
 
@@ -81,7 +81,7 @@ class BatchesTest(StoreTest):
         eventually(lambda: answers("used_bytes") == 0, "that a reader who waits holds nothing")
         stalled = [door.connect() for _ in range(8)]
         for reader in stalled:
-            reader.sendall(f"GET {path}/results HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+            reader.sendall(f"GET {path}/results HTTP/1.1\r\n{own_headers()}\r\n".encode())
         eventually(lambda: answers("waiting") > 0, "readers that wait for room")
         self.assertEqual(read_all(door, small)[0]["reply"], 9)
         self.assertLess(answers("used_bytes"), 50e6)
@@ -210,7 +210,7 @@ class BatchesTest(StoreTest):
 
         def announce(size, connection=None):
             connection = connection or door.connect()
-            head = "POST /v1/batches HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\n"
+            head = f"POST /v1/batches HTTP/1.1\r\n{own_headers()}Expect: 100-continue\r\n"
             head += f"Content-Type: application/json\r\nContent-Length: {size}\r\n\r\n"
             connection.sendall(head.encode())
             return connection.recv(4096).decode()
@@ -542,12 +542,11 @@ class BatchesTest(StoreTest):
         self.assertEqual((kind, problem["status"]), ("error", 404))
 
     def test_a_limited_key_can_do_the_same_in_the_shell_as_by_http(self):
-        keys("init")
         for name, *rights in [("own", "operate", "p:Run"), ("other", "operate", "q:Run")]:
             keys("add", name, *rights)
         keys("add", "eye", "observe")
         tokens = {name: "Bearer " + keys("token", name) for name in ("eye", "other", "own")}
-        door = self.door("--keys", "keys", "--pool", "p=echo {word}", "--pool", "q=true")
+        door = self.door("--pool", "p=echo {word}", "--pool", "q=true")
 
         def shell(name, line):
             return door.command("--keys", f"keys/{name}.key", *line.split())
@@ -604,13 +603,12 @@ class BatchesTest(StoreTest):
         self.assertEqual(shown("later/0")["state"], "scheduled")
 
     def test_keys_have_the_rights_of_an_ask_to_the_pool(self):
-        keys("init")
         rights = {"all": ["operate"], "shop": ["operate", "squares:Square"], "eye": ["observe"]}
         rights["wide"] = ["operate", "*:CancelBatch", "*:ReadBatch", "system/*:*"]
         for name, words in rights.items():
             keys("add", name, *words)
         tokens = {name: "Bearer " + keys("token", name) for name in rights} | {"none": ""}
-        door = self.door("--keys", "keys")
+        door = self.door()
         for pool, message, allowed in [("squares", "Square", "all shop"), ("echo", "Say", "all")]:
             batch = {"pool": pool, "message": message, "messages": [{}], "id": pool}
             path = self.submit(door, batch, Authorization=tokens["all"])

@@ -3,12 +3,11 @@
 import http.client
 import json
 import socket
-import subprocess
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest
+from nodes import WAIT_SECONDS, Node, StoreTest, authorization
 
 PATIENT = f"?timeout={WAIT_SECONDS}s"
 
@@ -35,10 +34,10 @@ def next_event(stream: http.client.HTTPResponse) -> tuple[str, Any] | None:
     return None
 
 
-def keys(*words: str) -> str:
-    """Runs `troupe keys` in the folder "keys"."""
-    line = [str(PROGRAMS / "troupe"), "--keys", "keys", "keys", *words]
-    return subprocess.check_output(line, text=True).strip()
+def own_headers() -> str:
+    """The lines that each request on a bare connection needs."""
+    headers = {"Host": "localhost"} | authorization()
+    return "".join(f"{name}: {value}\r\n" for name, value in headers.items())
 
 
 class Door(Node):
@@ -67,7 +66,7 @@ class Door(Node):
 
     def open(self, path: str, body: object = None, **headers: str) -> http.client.HTTPResponse:
         """A GET without a body, else a POST. Bytes are sent as they are."""
-        sent = {name.replace("_", "-"): value for name, value in headers.items()}
+        sent = authorization() | {name.replace("_", "-"): value for name, value in headers.items()}
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT_SECONDS)
         self._test.addCleanup(connection.close)
         if body is None:

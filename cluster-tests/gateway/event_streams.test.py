@@ -7,7 +7,7 @@ import statistics
 import time
 import unittest
 
-from doors import PATIENT, Door, next_event
+from doors import PATIENT, Door, next_event, own_headers
 from nodes import StoreTest, becomes, eventually
 
 FILES_MAX = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -71,7 +71,7 @@ class EventStreamsTest(StoreTest):
     def test_a_reader_that_has_closed_its_side_gets_events(self):
         door = Door(self, "n1")
         connection = door.connect()
-        connection.sendall(b"GET /v1/topics/room HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        connection.sendall(f"GET /v1/topics/room HTTP/1.1\r\n{own_headers()}\r\n".encode())
         connection.shutdown(socket.SHUT_WR)
         stream = self.enterContext(http.client.HTTPResponse(connection))
         stream.begin()

@@ -10,7 +10,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
-from doors import PATIENT, Door
+from doors import PATIENT, Door, own_headers
 from nodes import StoreTest, becomes, eventually
 
 CLIENT = Path(__file__).resolve().parents[2] / "clients/python"
@@ -89,7 +89,7 @@ class GatewayTest(StoreTest):
 
     def test_one_connection_takes_requests_in_any_form(self):
         connection = Door(self, "n1").connect()
-        head = f"POST /v1/ask/desk/a/Step{PATIENT} HTTP/1.1\r\nHost: localhost\r\n".encode()
+        head = f"POST /v1/ask/desk/a/Step{PATIENT} HTTP/1.1\r\n{own_headers()}".encode()
         head += b"content-type: Application/JSON; charset=utf-8\r\n"
         connection.sendall(head + b"Expect: 100-continue\r\nContent-Length: 8\r\n\r\n")
         self.assertEqual(connection.recv(100), b"HTTP/1.1 100 Continue\r\n\r\n")
@@ -109,7 +109,7 @@ class GatewayTest(StoreTest):
             ("HEAD /v1/topics/room HTTP/1.1", r"(?s)^HTTP/1.1 200 .*charset=utf-8.*chunked\n\n\Z"),
         ]:
             connection = door.connect()
-            connection.sendall(f"{head}\r\nHost: localhost\r\n\r\n".encode())
+            connection.sendall(f"{head}\r\n{own_headers()}\r\n".encode())
             connection.shutdown(socket.SHUT_WR)
             with connection.makefile() as answer:
                 self.assertRegex(answer.read(), wanted)
@@ -117,7 +117,7 @@ class GatewayTest(StoreTest):
     def begin_ask(self, door, path, body):
         """In chunks, and without waiting for the answer."""
         connection = door.connect()
-        head = f"POST /v1/ask/{path}?timeout=1h HTTP/1.1\r\nHost: localhost\r\n"
+        head = f"POST /v1/ask/{path}?timeout=1h HTTP/1.1\r\n{own_headers()}"
         head += "Content-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n"
         connection.sendall(f"{head}{len(body):x}\r\n{body}\r\n0\r\n\r\n".encode())
         return connection
@@ -204,7 +204,7 @@ class GatewayTest(StoreTest):
 
     def test_a_worker_in_python_takes_any_json(self):
         door = Door(self, "n1")
-        script = f"import troupe; troupe.Client('{door.address()}').work('echoes', Say=dict)"
+        script = f"import troupe; troupe.Client('{door.address()}', keys='keys').work('echoes', Say=dict)"
         worker = self.enterContext(subprocess.Popen([sys.executable, "-Bc", script], cwd=CLIENT))
         self.addCleanup(worker.kill)
         becomes(lambda: door.reply("echoes/Say", {"a": [1]}), {"a": [1]}, earlier=[None])
@@ -213,7 +213,7 @@ class GatewayTest(StoreTest):
     def test_python_sends_its_own_times(self):
         script = f"""if True:
             import datetime, troupe
-            cluster = troupe.Client("{Door(self, "n1").address()}")
+            cluster = troupe.Client("{Door(self, "n1").address()}", keys="keys")
             when = datetime.datetime.fromisoformat("2026-12-03T07:25:35-05:00")
             print(cluster.ask("desk/a", "Note", dict(when=when), 60)["when"])
             takes = datetime.timedelta(milliseconds=2)

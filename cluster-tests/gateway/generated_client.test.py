@@ -6,7 +6,7 @@ import unittest
 from pathlib import Path
 
 from doors import Door
-from nodes import StoreTest, becomes
+from nodes import StoreTest, authorization, becomes
 
 HERE = Path(__file__).resolve().parent
 MODULES = HERE.parents[1] / "node_modules"
@@ -33,7 +33,9 @@ class GeneratedClientTest(StoreTest):
         self.assertEqual(desk.ask("account/ada/Deposit", {"cents": 500}).status, 204)
         holder = banks[desk.why("account/ada")["where"]["node"]]
         urls = [f"http://127.0.0.1:{bank.port}" for bank in banks.values()]
-        script = f"import('./client.mjs').then((client) => client.payAll({urls}))"
+        script = (
+            f"import('./client.mjs').then((client) => client.payAll({urls}, {authorization()}))"
+        )
         with subprocess.Popen(["node", "-e", script], stdout=subprocess.PIPE, text=True) as client:
             answers = [client.stdout.readline() for _ in range(20)]
             holder.kill()

@@ -5,9 +5,9 @@ import json
 import ssl
 import unittest
 
-from doors import PATIENT, Door, keys, next_event
+from doors import PATIENT, Door, next_event
 from nginx import start_nginx
-from nodes import WAIT_SECONDS, Node, StoreTest
+from nodes import WAIT_SECONDS, Node, StoreTest, keys
 
 EVENTS = {"Accept": "text/event-stream"}
 
@@ -25,11 +25,10 @@ class ProxyTest(StoreTest):
         return self.enterContext(link.getresponse())
 
     def test_the_block_of_the_manual_serves_all_routes(self):
-        keys("init")
         keys("add", "shop", "operate")
         own = {"Authorization": "Bearer " + keys("token", "shop"), "Host": "shop.test:1"}
         own["Origin"] = "https://shop.test:1"
-        door = Door(self, "n1", "--keys", "keys", "--gateway", program="trouped")
+        door = Door(self, "n1", "--gateway", program="trouped")
         self.port = start_nginx(self, door.port)
         self.assertNotRegex(self.open("/troupe/").read().decode(), '(src|href)="/')
 

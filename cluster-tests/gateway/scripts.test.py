@@ -7,8 +7,8 @@ import unittest
 from pathlib import Path
 
 import yaml
-from doors import Door, keys
-from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest
+from doors import Door
+from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest, keys
 
 
 def lines_of(payloads):
@@ -82,7 +82,6 @@ class ScriptsTest(StoreTest):
             self.assertIn("is in UTF-16", done.stderr)
 
     def test_a_limited_key_is_listed_as_such(self):
-        keys("init")
         self.assertNotIn("PATTERNS", keys("ls"))
         keys("add", "shop", "operate", "lot/*:Listen")
         self.assertIn("lot/*:Listen", keys("ls"))

@@ -6,6 +6,7 @@
 
 #include "cluster-tests/places/stage.hpp"
 #include "node/node_core.hpp"
+#include "transport/keys/key_folder.hpp"
 
 // A client needs sockets, so this row runs on two real nodes in this process.
 
@@ -43,11 +44,24 @@ struct StoredNotebook : Notebook {
   TROUPE_STATE(text)
 };
 
+void make_keys(const std::string& path) {
+  using transport::KeyFolder;
+  const KeyFolder folder{path};
+  const transport::KeyPair cluster = transport::make_key_pair();
+  const transport::KeyPair admin = transport::make_key_pair();
+  const transport::AllowList allowed{{{cluster.public_key, transport::Role::member, "*"},
+                                      {admin.public_key, transport::Role::admin, "admin"}}};
+  ASSERT_TRUE(folder.create().ok() && folder.write_allowed(allowed).ok() &&
+              folder.write_key(KeyFolder::admin, admin).ok() &&
+              folder.write_key(KeyFolder::cluster, cluster).ok());
+}
+
 node::Config config_of(const std::string& name, const std::string& store) {
   node::Config config;
   config.name = name;
   config.listen = "tcp://127.0.0.1:0";
   config.store = store;
+  config.keys = store + "/keys";
   config.log_level = base::LogLevel::off;
   return config;
 }
@@ -69,6 +83,7 @@ std::string seen_by(const ClientRef<Notebook>& book) {
 }
 
 void check_clients(const std::string& store) {
+  make_keys(store + "/keys");
   node::Node home{config_of("home", store)};
   for (const std::string side : {"here", "there"}) {
     home.host<Notebook>(side + "-singleton");
@@ -85,7 +100,8 @@ void check_clients(const std::string& store) {
   ASSERT_TRUE(door.wait_for_nodes(2, base::Duration::max()));
   ASSERT_TRUE(door.wait_until_ready(std::chrono::hours::max()).ok());
   for (const std::string side : {"here", "there"}) {
-    const Client client{(side == "here" ? home : door).core().address(), {.timeout = 60s}};
+    const Client client{(side == "here" ? home : door).core().address(),
+                        {.keys = store + "/keys", .timeout = 60s}};
     for (const char* kind : {"-spawned", "-singleton", "-awake/1", "-asleep/1", "-pool"}) {
       EXPECT_EQ(seen_by(client.find<Notebook>(side + kind)),
                 "abc a sent 123 refusal may_have_run ok")

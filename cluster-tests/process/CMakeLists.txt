@@ -81,6 +81,8 @@ set_tests_properties(endurance.bank endurance.others PROPERTIES TIMEOUT 1500)
 # It is its own node, so it has a main().
 add_executable(cpp-client-tests client.test.cpp harness/process.cpp)
 target_link_libraries(cpp-client-tests PRIVATE troupe::troupe GTest::gmock)
+target_compile_definitions(cpp-client-tests PRIVATE TROUPE_TEST_TROUPE="$<TARGET_FILE:troupe>")
+add_dependencies(cpp-client-tests troupe)
 troupe_warnings(cpp-client-tests)
 gtest_discover_tests(cpp-client-tests DISCOVERY_TIMEOUT 120 PROPERTIES TIMEOUT 300
   LABELS cluster ${troupe_waiting_cluster})

@@ -44,6 +44,7 @@ std::string random_bytes(base::Random& random, std::size_t count) {
 class BadBytes : public testing::Test {
  protected:
   void SetUp() override {
+    cluster_.keys.clear();  // with keys, no stranger gets past the handshake
     cluster_.start_nodes(2);
     ASSERT_EQ(cluster_.troupe({"spawn", "counter", "--name", "hits", "--node", "n1"}).exit_code, 0);
   }

@@ -168,7 +168,6 @@ std::string failure_of(const std::function<void()>& act) {
 
 class CppClient : public ::testing::Test {
  protected:
-  void SetUp() override { ASSERT_NE(mkdtemp(folder.data()), nullptr); }
   void TearDown() override {
     for (const auto& [number, node] : nodes) {
       std::cout << (HasFailure() ? node->text(troupe::cluster_tests::Stream::errors) : "");
@@ -190,7 +189,7 @@ class CppClient : public ::testing::Test {
     nodes[number] = std::make_unique<Process>(
         Process::Start{.words = {std::filesystem::read_symlink("/proc/self/exe"), "node", "--name",
                                  name, "--listen", address(number), "--seeds", address(1), "--data",
-                                 name, "--store", "store"},
+                                 name, "--store", "store", "--keys", "keys"},
                        .files = folder + "/" + name,
                        .directory = folder});
     ASSERT_TRUE(
@@ -215,9 +214,20 @@ class CppClient : public ::testing::Test {
     return cluster.find<OnlyDeclared>("system/control").ask(message).get().value();
   }
 
-  std::string folder = std::filesystem::temp_directory_path() / "troupe-client-XXXXXX";
+  static std::string make_folder() {
+    std::string made = std::filesystem::temp_directory_path() / "troupe-client-XXXXXX";
+    EXPECT_NE(mkdtemp(made.data()), nullptr);
+    Process init{{.words = {TROUPE_TEST_TROUPE, "keys", "init", "--keys", "keys"},
+                  .files = made + "/init",
+                  .directory = made}};
+    EXPECT_EQ(init.wait(30s), 0);
+    return made;
+  }
+
+  const std::string folder = make_folder();
+  const std::string keys = folder + "/keys";
   std::map<int, std::unique_ptr<Process>> nodes;
-  troupe::Client cluster{address(1) + "," + address(2), {.timeout = 30s}};
+  troupe::Client cluster{address(1) + "," + address(2), {.keys = keys, .timeout = 30s}};
 };
 
 TEST_F(CppClient, AsksSendsAndReadsStreams) {
@@ -657,7 +667,7 @@ TEST_F(CppClient, LeavesAFrozenNodeAndRepeatsOnlyWhatItMay) {
 }
 
 TEST_F(CppClient, SaysWhatItHasTried) {
-  const troupe::Client hasty{address(1), {.timeout = 250ms}};
+  const troupe::Client hasty{address(1), {.keys = keys, .timeout = 250ms}};
   const auto lost = hasty.find<Account>("account/a").ask(Rename{}).get();
   EXPECT_EQ(lost.error().kind, Fate::not_run);
   EXPECT_THAT(lost.error().reason, HasSubstr(address(1)));

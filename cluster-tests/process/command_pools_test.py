@@ -14,7 +14,7 @@ import unittest
 from pathlib import Path
 
 from children import SLOW_TO_STOP, ChildrenTest
-from nodes import PROGRAMS, WAIT_SECONDS, Node, eventually
+from nodes import PROGRAMS, WAIT_SECONDS, Node, eventually, keys
 
 TEXTS = [
     "a  b",
@@ -106,8 +106,7 @@ class CommandPools(ChildrenTest):
         self.assertEqual(self.run_one(node, "bytes")["reply"], "/w==")
 
     def test_a_command_finds_its_job_and_its_node_and_only_the_key_of_its_pool(self):
-        for words in ["init"], ["add", "looker", "observe"]:
-            subprocess.run([PROGRAMS / "troupe", "keys", *words, "--keys", "keys"], check=True)
+        keys("add", "looker", "observe")
         options = ["own.env=TROUPE_SERVER=other", "keyed.keys=keys/looker.key", "keyed.folder=/"]
         status = f"{PROGRAMS}/troupe status"
         node = self.start(
@@ -116,11 +115,10 @@ class CommandPools(ChildrenTest):
             f"keyed={status}",
             f"keyless={status}",
             flags=["--cluster", "films", *(f"--pool-option={option}" for option in options)],
-            TROUPE_KEYS="keys",
         )
 
         def variables(pool):
-            lines = self.run_one(node, pool, "--keys", "keys", "--id", pool)["reply"].splitlines()
+            lines = self.run_one(node, pool, "--id", pool)["reply"].splitlines()
             return sorted(line for line in lines if line.startswith("TROUPE_"))
 
         server = node.address().removeprefix("tcp://")
@@ -135,8 +133,8 @@ class CommandPools(ChildrenTest):
             ],
         )
         self.assertEqual(variables("own")[3:-1], ["TROUPE_SERVER=other"])
-        self.assertIn("n1", self.run_one(node, "keyed", "--keys", "keys")["reply"])
-        self.assertIn("--keys", self.run_one(node, "keyless", "--keys", "keys")["why"])
+        self.assertIn("n1", self.run_one(node, "keyed")["reply"])
+        self.assertIn("--keys", self.run_one(node, "keyless")["why"])
         missing = Node(self, "n2", "--pool", "a=env", "--pool-option", "a.keys=none.key")
         missing.says("cannot read its key none.key")
 
@@ -438,12 +436,12 @@ class CommandPools(ChildrenTest):
         self.assertEqual([result for result in results if "reply" not in result], [])
 
     def test_the_key_of_a_pool_is_judged_by_its_role(self):
-        for words in ["init"], ["add", "n2", "member"], ["add", "looker", "observe"]:
-            subprocess.run([PROGRAMS / "troupe", "keys", *words, "--keys", "keys"], check=True)
+        keys("add", "n2", "member")
+        keys("add", "looker", "observe")
 
         def start(key, copy):
             shutil.copy(f"keys/{key}.key", copy)
-            return Node(self, "n1", "--keys=keys", "--pool=p=true", f"--pool-option=p.keys={copy}")
+            return Node(self, "n1", "--pool=p=true", f"--pool-option=p.keys={copy}")
 
         for key in "n2", "cluster":
             self.assertIn("is the key of a node", start(key, "harmless.key").refusal())

@@ -108,17 +108,18 @@ TEST_F(FatalHandlers, FailTheAskOfAPythonClient) {
 import sys, troupe
 for attempt in range(20):
     try:
-        with troupe.Client(*sys.argv[1:]) as cluster:
+        with troupe.Client(*sys.argv[2:], keys=sys.argv[1]) as cluster:
             cluster.ask("victim/1", "Do", {"how": "segv"})
     except troupe.Refused as refusal:
         sys.exit(str(refusal))
     except Exception as error:
         print(error)
 )";
-  Process python{{.words = {"/usr/bin/python3", "-B", "-c", script, cluster_.address("n1"),
-                            cluster_.address("n2"), cluster_.address("n3"), cluster_.address("n4")},
-                  .files = cluster_.folder() + "/python",
-                  .directory = TROUPE_TEST_PYTHON_CLIENT}};
+  Process python{
+      {.words = {"/usr/bin/python3", "-B", "-c", script, cluster_.keys, cluster_.address("n1"),
+                 cluster_.address("n2"), cluster_.address("n3"), cluster_.address("n4")},
+       .files = cluster_.folder() + "/python",
+       .directory = TROUPE_TEST_PYTHON_CLIENT}};
   const Ran ran = Cluster::finish(python);
   EXPECT_THAT(ran.err, HasSubstr(banned)) << ran.text();
   expect_few_deaths("the message Do to 'victim/1'");

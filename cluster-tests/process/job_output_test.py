@@ -8,7 +8,7 @@ import urllib.request
 from pathlib import Path
 
 from children import ChildrenTest
-from nodes import PROGRAMS, WAIT_SECONDS, Node, eventually
+from nodes import PROGRAMS, WAIT_SECONDS, Node, authorization, eventually, keys
 
 AWAIT = "await() { until test -e $1; do sleep 0.1; done; }\n"
 
@@ -68,6 +68,7 @@ class JobOutput(ChildrenTest):
         self.begin(node)
         url = node.says(r"serving (http://[0-9.:]+)/")[1] + "/v1/batches/b/jobs/0/output?after="
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        opener.addheaders = list(authorization().items())
         pages = [{"next": "", "parts": []}]
 
         def text():
@@ -84,12 +85,10 @@ class JobOutput(ChildrenTest):
         self.assertEqual(node.command("work", "logs", "b/1").returncode, 68)
 
     def test_only_a_key_that_may_submit_the_job_reads_its_output(self):
-        keys = ["looker observe", "own operate p:Run", "other operate q:Run"]
-        for words in ["init", *(f"add {key}" for key in keys)]:
-            line = [PROGRAMS / "troupe", "keys", *words.split(), "--keys", "keys"]
-            subprocess.run(line, check=True, capture_output=True)
-        node = self.start("echo private; await go", "--keys", "keys")
-        self.begin(node, "--keys", "keys")
+        for key in "looker observe", "own operate p:Run", "other operate q:Run":
+            keys("add", *key.split())
+        node = self.start("echo private; await go")
+        self.begin(node)
 
         def reads(key, *words):
             return "private" in node.command("--keys", f"keys/{key}.key", *words).stdout

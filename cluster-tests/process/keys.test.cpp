@@ -18,10 +18,6 @@ using testing::HasSubstr;
 
 class Keys : public testing::Test {
  protected:
-  void SetUp() override {
-    cluster_.keys = cluster_.folder() + "/keys";
-    change({"init"});
-  }
   void change(Words words) {
     words.insert(words.begin(), "keys");
     const Ran ran = cluster_.troupe(words);

@@ -12,6 +12,7 @@ import tempfile
 import time
 import unittest
 from pathlib import Path
+from unittest.mock import patch
 
 BIN = sys.argv.pop(1)
 ODD_KEYS = [b"\xff", b"\xc2\x9b2J", b"\xe2\x82", b"\xed\xa0\x80", "é€😀".encode()]
@@ -20,6 +21,8 @@ ODD_KEYS = [b"\xff", b"\xc2\x9b2J", b"\xe2\x82", b"\xed\xa0\x80", "é€😀".en
 class Operating(unittest.TestCase):
     def setUp(self) -> None:
         self.store = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(patch.dict(os.environ, TROUPE_KEYS=f"{self.store}/keys"))
+        subprocess.run([f"{BIN}/troupe", "keys", "init", "-q"], check=True)
         _, self.server = self.start("n1")
         self.troupe("wait", "--for", "ready")
         self.second, _ = self.start("n2", "--seeds", self.server, "--label", "version=2.1")

@@ -6,13 +6,12 @@ import re
 import resource
 import shutil
 import signal
-import subprocess
 import unittest
 import urllib.request
 from pathlib import Path
 
 from children import SLOW_TO_STOP, ChildrenTest
-from nodes import PROGRAMS, Node, eventually
+from nodes import PROGRAMS, Node, eventually, keys
 
 REASONS = {
     "segfault": "SIGSEGV",
@@ -205,15 +204,10 @@ class OwnProcess(ChildrenTest):
         self.assertEqual(self.replaced(node, "memory"), 2)
 
     def test_a_job_of_a_plugin_submits_with_the_key_that_its_node_shows(self):
-        def keys(*words):
-            line = [PROGRAMS / "troupe", "keys", *words, "--keys", "keys"]
-            subprocess.run(line, check=True, capture_output=True)
-
-        keys("init")
         shutil.copytree("keys", "admin")
         Path("keys/cluster.pub").unlink()  # only clients need it
         plugin = str(PROGRAMS / "isolated-plugin.so")
-        node = self.start("n1", "--keys", "keys", "--load", plugin, program="trouped")
+        node = self.start("n1", "--load", plugin, program="trouped")
 
         def submit(batch):
             for pool in "lone", "threads":

@@ -102,7 +102,6 @@ class Journal(ChildrenTest):
 class Settings(ChildrenTest):
     def test_a_key_that_cannot_be_used_gets_its_own_advice(self) -> None:
         troupe = PROGRAMS / "troupe"
-        run(troupe, "keys", "init", "--keys", "keys").check_returncode()
         self.assertIn("not a file", Node(self, "n1", "--keys", "keys/cluster.key").refusal())
         user = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if os.geteuid() == 0 else []
         client = ["status", "-s", "127.0.0.1:1", "--keys", "keys/cluster.key"]

@@ -31,6 +31,7 @@ int visits() {
 class Strangers : public testing::Test {
  protected:
   void SetUp() override {
+    cluster_.keys.clear();  // with keys, no stranger gets past the handshake
     cluster_.start_nodes(2);
     ASSERT_EQ(cluster_.troupe({"spawn", "counter", "--name", "hits", "--node", "n2"}).exit_code, 0);
     ASSERT_EQ(cluster_.troupe({"send", "hits", "Increment", R"({"by": 5})"}).exit_code, 0);

@@ -25,7 +25,7 @@ def render(job):
     while job["file"] == "long" and not os.path.exists("finish"):
         time.sleep(0.05)
     return {"long": "long.png", "number": 5}[job["file"]]
-troupe.Client(*sys.argv[1:]).work("renderers", Render=render)
+troupe.Client(*sys.argv[1:], keys="keys").work("renderers", Render=render)
 """
 
 
@@ -69,7 +69,7 @@ class Application(StoreTest):
 
     def ask_all(self, prefix, count, message, fields):
         def ask_some(first):
-            with troupe.Client(*self.addresses()) as client:
+            with troupe.Client(*self.addresses(), keys="keys") as client:
                 for key in range(first, count, 16):
                     client.ask(f"{prefix}{key}", message, fields(key), timeout=60)
 

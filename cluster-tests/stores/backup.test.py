@@ -58,7 +58,7 @@ def binary(value):
 
 
 def client_of(node):
-    client = troupe.Client(node.ready().address())
+    client = troupe.Client(node.ready().address(), keys="keys")
     client.ask = functools.partial(client.ask, timeout=WAIT_SECONDS)
     client.send = functools.partial(client.send, timeout=WAIT_SECONDS)
     return client

@@ -19,7 +19,7 @@ PAYERS = "abcd"
 CENTS = 1_000_000
 JOB_BYTES = 100_000
 WORKER = """import sys, troupe
-troupe.Client(sys.argv[1]).work("scales", Weigh=lambda job: len(job["load"]))"""
+troupe.Client(sys.argv[1], keys="keys").work("scales", Weigh=lambda job: len(job["load"]))"""
 
 
 class Bank:
@@ -36,7 +36,7 @@ class Bank:
         # The first node is never killed, so that clients and the worker keep their address.
         self._address = self.nodes[0].ready().address()
         start_worker(test, WORKER, self._address)
-        with troupe.Client(self._address) as client:
+        with troupe.Client(self._address, keys="keys") as client:
             for payer in PAYERS:
                 client.ask(f"account/{payer}", "Deposit", {"cents": CENTS}, timeout=WAIT_SECONDS)
             self._weigh(client)
@@ -52,7 +52,7 @@ class Bank:
 
     def _pay(self, lane: int, is_over: threading.Event) -> None:
         choices = random.Random(lane)
-        with troupe.Client(self._address) as client:
+        with troupe.Client(self._address, keys="keys") as client:
             while not is_over.is_set():
                 number = uuid.uuid4().hex
                 to = number if choices.random() < 0.5 else choices.choice(PAYERS)
@@ -67,7 +67,7 @@ class Bank:
                 self._answers[lane] += 1
 
     def _submit(self, is_over: threading.Event) -> None:
-        with troupe.Client(self._address) as client:
+        with troupe.Client(self._address, keys="keys") as client:
             while not is_over.wait(0.5):
                 with suppress(troupe.NotRun, troupe.MayHaveRun):
                     jobs = [{"load": "x" * JOB_BYTES}]
@@ -114,7 +114,7 @@ class Bank:
     def audit(self, *, has_all: bool) -> None:
         """The sum is exact, and each stored job ends. With `has_all`, nothing confirmed is lost."""
         self.nodes[0].command("wait", "--for", "nodes=3").check_returncode()
-        with troupe.Client(self._address) as client:
+        with troupe.Client(self._address, keys="keys") as client:
             balances: dict[str, int] = {}
 
             def has_sum() -> bool:

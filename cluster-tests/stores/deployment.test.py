@@ -36,7 +36,7 @@ def run(message, job):
     while not os.path.exists("rolled") and not job.wait(0.2):
         pass
     return message["n"]
-troupe.Client(servers).work("python", Run=run, concurrency=4, stop_after=float(stop_after))
+troupe.Client(servers, keys="keys").work("python", Run=run, concurrency=4, stop_after=float(stop_after))
 """
 POOLS = ("commands", "python")
 
@@ -97,7 +97,7 @@ class Deployment(StoreTest):
         self.addCleanup(lambda: print(runs()))
         for machine in MACHINES:
             self.start(machine, "first")
-        cluster = self.enterContext(troupe.Client(servers_of(1)))
+        cluster = self.enterContext(troupe.Client(servers_of(1), keys="keys"))
         jobs = [{"n": str(n)} for n in range(JOBS)]
         batches = [
             cluster.submit(pool, "Run", jobs, attempts=3, wait_for_worker=True) for pool in POOLS

@@ -22,9 +22,9 @@ def hold(message):
     return pool
 handlers = {"Hold": hold, "Echo": lambda message: pool, "concurrency": 2}
 if pool == "tasks":
-    asyncio.run(troupe.AsyncClient(servers).work(pool, **handlers))
+    asyncio.run(troupe.AsyncClient(servers, keys="keys").work(pool, **handlers))
 else:
-    troupe.Client(servers).work(pool, **handlers)
+    troupe.Client(servers, keys="keys").work(pool, **handlers)
 """
 POOLS = ["threads", "tasks"]
 
@@ -38,7 +38,7 @@ class Failover(StoreTest):
         flags = ["--store", self.server.url("n2"), "--seeds", self.good.address()]
         self.bad = Node(self, "n2", *flags).ready()
         self.servers = f"{self.bad.address()},{self.good.address()}"
-        self.cluster = self.enterContext(troupe.Client(self.servers))
+        self.cluster = self.enterContext(troupe.Client(self.servers, keys="keys"))
         self.batches = []
         for pool in POOLS:
             start_worker(self, WORKER, self.servers, pool)
@@ -58,7 +58,7 @@ class Failover(StoreTest):
         return subprocess.check_output(line, text=True)
 
     async def ask_with_asyncio(self, pool):
-        async with troupe.AsyncClient(self.servers, check=False) as client:
+        async with troupe.AsyncClient(self.servers, check=False, keys="keys") as client:
             return await client.ask(pool, "Echo", timeout=WAIT_SECONDS)
 
     def finish_jobs(self):

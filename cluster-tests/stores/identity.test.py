@@ -107,7 +107,7 @@ class Identity(StoreTest):
         ):
             with self.subTest(flags):
                 self.assertNotIn("s3cret", Node(self, "n1", *flags).refusal())
-                self.assertEqual([each for each in self.folder.iterdir() if each.is_dir()], [])
+        self.assertEqual([each.name for each in self.folder.iterdir() if each.is_dir()], ["keys"])
 
     def test_raises_the_epochs_if_names_are_older_than_states(self):
         self.fill("--store", "s")

@@ -27,6 +27,7 @@ def block(word):
 
 class ThreeMachines(StoreTest):
     def test_the_steps_of_the_manual(self):
+        self.drop_keys()  # the page makes its own
         self.assertNotIn("seeds", PAGE)
         server = lay_network(self, block("scram-sha-256"))
         machines = {f"m{n}": Machine(self, n) for n in (1, 2, 3)}
@@ -62,7 +63,6 @@ class Machines(StoreTest):
     def setUp(self):
         super().setUp()
         self.server = lay_network(self)
-        shell(f"{PROGRAMS}/troupe keys init --keys keys >/dev/null")
 
     def addresses_after_start(self, machines, flags=""):
         for count, machine in enumerate(machines, 1):

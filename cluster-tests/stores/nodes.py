@@ -11,6 +11,7 @@ import unittest
 from collections.abc import Callable, Container, Sequence
 from pathlib import Path
 from typing import TypeVar
+from unittest.mock import patch
 
 PROGRAMS = Path(os.environ["TROUPE_BIN"]).resolve()
 WAIT_SECONDS = 60
@@ -39,8 +40,23 @@ def becomes(look: Callable[[], T], wanted: T, earlier: Container[T]) -> None:
     eventually(has_come, repr(wanted))
 
 
+def keys(*words: str) -> str:
+    """Runs `troupe keys` in the folder "keys"."""
+    line = [str(PROGRAMS / "troupe"), "--keys", "keys", "keys", *words]
+    return subprocess.check_output(line, text=True).strip()
+
+
+def authorization() -> dict[str, str]:
+    """The administrator's header for HTTP. Empty in a test without keys."""
+    token = os.environ.get("TEST_TOKEN")
+    return {"Authorization": f"Bearer {token}"} if token else {}
+
+
 class StoreTest(unittest.TestCase):
-    """Runs in a folder of its own, which is also the temporary folder of its nodes."""
+    """Runs in a folder of its own, which is also the temporary folder of its nodes.
+
+    As in a deployment, its nodes and commands have keys: those of the folder "keys" in it.
+    """
 
     def setUp(self) -> None:
         # The server's user must reach the folder, and the path of a socket must be short.
@@ -50,6 +66,14 @@ class StoreTest(unittest.TestCase):
         os.chdir(self.folder)
         for key in [key for key in os.environ if key.startswith("PG")]:
             del os.environ[key]  # it could lead to another server
+        self.enterContext(patch.dict(os.environ, TROUPE_KEYS=str(self.folder / "keys")))
+        keys("init")
+        os.environ["TEST_TOKEN"] = keys("token", "admin")
+
+    def drop_keys(self) -> None:
+        """For a test of what holds without keys, or of how to make them."""
+        del os.environ["TROUPE_KEYS"], os.environ["TEST_TOKEN"]
+        shutil.rmtree(self.folder / "keys")
 
 
 class Node:

@@ -20,7 +20,7 @@ CENTS = 1_000_000
 def transfer_until(is_over, address, seed, done):
     """Repeats each transfer until it is acknowledged, and then adds it to `done`."""
     choices = random.Random(seed)
-    with troupe.Client(address) as client:
+    with troupe.Client(address, keys="keys") as client:
         while not is_over.is_set():
             payer, payee = choices.sample(ACCOUNTS, 2)
             order = {"id": f"{seed}/{len(done)}", "to": payee, "cents": choices.randint(1, 99)}
@@ -63,7 +63,7 @@ class BehindAPooler(StoreTest):
         primary = Server(self)
         pooler = Pooler(self, primary)
         nodes = self.start(3, pooler.url(), "examples/bank")
-        with troupe.Client(nodes[0].address()) as client:
+        with troupe.Client(nodes[0].address(), keys="keys") as client:
             for account in ACCOUNTS:
                 client.send(f"account/{account}", "Deposit", {"cents": CENTS}, WAIT_SECONDS)
                 client.ask(f"account/{account}", "GetBalance", timeout=WAIT_SECONDS)
@@ -97,7 +97,9 @@ class BehindAPooler(StoreTest):
         for payer, payee, cents in transfers:
             balances[payer] -= cents
             balances[payee] += cents
-        with troupe.Client(self.start(1, server.url(), "examples/bank")[0].address()) as client:
+        with troupe.Client(
+            self.start(1, server.url(), "examples/bank")[0].address(), keys="keys"
+        ) as client:
 
             def read():
                 return {

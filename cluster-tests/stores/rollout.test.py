@@ -40,7 +40,10 @@ class Rollout(StoreTest):
 
     def visit(self, node, name):
         def attempt():
-            with contextlib.suppress(troupe.NotRun), troupe.Client(node.address()) as client:
+            with (
+                contextlib.suppress(troupe.NotRun),
+                troupe.Client(node.address(), keys="keys") as client,
+            ):
                 return client.ask(name, "Visit", {}, WAIT_SECONDS)
 
         return eventually(attempt, f"an answer of {name}")
@@ -63,7 +66,7 @@ class Rollout(StoreTest):
         for number in (1, 2, 3):
             self.start(f"m{number}", "new")
             if number == 1:
-                with troupe.Client(self.nodes["n1"].address()) as client:
+                with troupe.Client(self.nodes["n1"].address(), keys="keys") as client:
                     rows = {(row.version, row.is_converted) for row in client.states("account/*")}
                 self.assertEqual(rows, {(1, False)})
                 self.assertEqual(self.pay(), ACCOUNTS)
@@ -76,7 +79,7 @@ class Rollout(StoreTest):
         self.assertEqual(self.pay(), 0)
 
         self.assertEqual(self.visit(self.nodes["m1"], "app/queue"), 1)
-        with troupe.Client(self.nodes["m1"].address()) as client:
+        with troupe.Client(self.nodes["m1"].address(), keys="keys") as client:
             tree = ["app/db", "app/queue", "app/web"]
             for index, child in enumerate(tree):
                 self.assertEqual(self.starts_after_crash(client, child), tree[index:])

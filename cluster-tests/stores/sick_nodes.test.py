@@ -14,7 +14,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 from network import Machine, enter_own_network, lay_network
-from nodes import PROGRAMS, StoreTest, eventually
+from nodes import PROGRAMS, StoreTest, authorization, eventually
 
 BANK = PROGRAMS / "tutorial/bank3"
 HOSTS = (1, 2, 3, 4, 5)
@@ -74,9 +74,10 @@ def fetch(host, path, body=None, seconds=8):
     connection = http.client.HTTPConnection(f"10.0.0.{host}", 8400, timeout=seconds)
     try:
         if body is None:
-            connection.request("GET", path)
+            connection.request("GET", path, headers=authorization())
         else:
-            connection.request("POST", path, json.dumps(body), {"Content-Type": "application/json"})
+            headers = authorization() | {"Content-Type": "application/json"}
+            connection.request("POST", path, json.dumps(body), headers)
         answer = connection.getresponse()
         return answer.status, answer.read().decode()
     except (OSError, http.client.HTTPException) as error:
@@ -118,7 +119,7 @@ class FiveMachines(StoreTest):
             )
             port = RELAY_PORT if host == RELAYED else 5432
             self.nodes[host] = machine.start(
-                f"exec {BANK} --workers 1 --insecure --listen tcp://10.0.0.{host}:7400 "
+                f"exec {BANK} --workers 1 --listen tcp://10.0.0.{host}:7400 "
                 f"--store postgresql://postgres@db:{port}/postgres --http 0.0.0.0:8400 --gateway"
             )
             eventually(lambda host=host: is_ready(host), f"m{host} to be ready")

@@ -97,10 +97,7 @@ class Reports(StoreTest):
         witness = second.process.pid
         return first, second, key, int(Path(f"/proc/{witness}/task/{witness}/children").read_text())
 
-    def test_a_kill_ends_the_life_before_its_lease_also_with_keys(self):
-        subprocess.check_output([PROGRAMS / "troupe", "keys", "init", "--keys", "keys"])
-        os.environ["TROUPE_KEYS"] = "keys"
-        self.addCleanup(os.environ.pop, "TROUPE_KEYS")
+    def test_a_kill_ends_the_life_before_its_lease(self):
         first, second, key, pid = self.start_two()
         os.kill(pid, signal.SIGKILL)
         self.assertEqual(first.command("ask", f"counter/{key}", "Get", seconds=20).stdout, "5\n")

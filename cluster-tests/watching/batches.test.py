@@ -227,7 +227,7 @@ class Batches(StoreTest):
         for job, is_refused in [("a/2", True), ("a/0", False)]:
             done = subprocess.run(
                 [PROGRAMS / "troupe", "-s", node.address(), *SQUARES, numbers(0, 1)],
-                env={"TROUPE_JOB_ID": job},
+                env={"TROUPE_JOB_ID": job, "TROUPE_KEYS": "keys"},
                 capture_output=True,
                 text=True,
                 check=False,

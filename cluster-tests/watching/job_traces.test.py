@@ -23,9 +23,9 @@ async def async_step(message, job):
     await job.client.submit("threads", "Step", [{"what": "submitted", "mark": message["mark"]}])
     await job.client.send("threads", "Step", {"what": "sent", "mark": message["mark"]})
 if sys.argv[2] == "asyncio":
-    asyncio.run(troupe.AsyncClient(sys.argv[1]).work("asyncio", Step=async_step))
+    asyncio.run(troupe.AsyncClient(sys.argv[1], keys="keys").work("asyncio", Step=async_step))
 else:
-    troupe.Client(sys.argv[1], check=False).work("blocking", Step=step)
+    troupe.Client(sys.argv[1], check=False, keys="keys").work("blocking", Step=step)
 """
 COMMAND = f"""#!/bin/sh -e
 {PROGRAMS}/troupe work submit threads Step '{{"what": "submitted", "mark": "command"}}'

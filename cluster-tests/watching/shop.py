@@ -5,7 +5,7 @@ import json
 import socket
 from typing import Any
 
-from nodes import Node, StoreTest
+from nodes import Node, StoreTest, authorization
 
 SLOW_COMMITS = """
 CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -22,9 +22,10 @@ def free_address() -> str:
 def fetch(address: str, path: str, body: object = None, **headers: str) -> str:
     """A GET, or with a body, a POST of JSON."""
     connection = http.client.HTTPConnection(address, timeout=60)
+    headers = authorization() | headers
     try:
         if body is None:
-            connection.request("GET", path)
+            connection.request("GET", path, headers=headers)
         else:
             headers["Content-Type"] = "application/json"
             connection.request("POST", path, json.dumps(body), headers)

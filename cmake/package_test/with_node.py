@@ -5,6 +5,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 
 def main() -> int:
@@ -13,6 +14,8 @@ def main() -> int:
         probe.bind(("127.0.0.1", 0))
         address = f"tcp://127.0.0.1:{probe.getsockname()[1]}"
     with tempfile.TemporaryDirectory() as folder:
+        os.environ["TROUPE_KEYS"] = f"{folder}/keys"
+        subprocess.run([Path(trouped).with_name("troupe"), "keys", "init", "-q"], check=True)
         command = [trouped, "--listen", address, "--data", "data", "--store", "store"]
         with subprocess.Popen(command, cwd=folder, stderr=subprocess.PIPE, text=True) as node:
             try:

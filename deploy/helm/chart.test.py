@@ -191,7 +191,6 @@ class Chart(StoreTest):
         database.crash()
         database.start()
         self.start_api_server()
-        output(PROGRAMS / "troupe", "keys", "init", "--keys", "keys")
         for name, role in (("shop-1", "member"), ("billing", "operate"), ("grafana", "observe")):
             output(PROGRAMS / "troupe", "keys", "add", name, role, "--keys", "keys")
         create_secret = ["kubectl", "create", "secret", "generic"]

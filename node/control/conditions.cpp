@@ -18,12 +18,11 @@ namespace {
 
 /// In the order of Conditions::Code.
 constexpr std::array<std::string_view, 25> condition_codes{
-    "hanging",       "leaving",          "joining",      "paused",      "store_failing",
-    "workers_stuck", "store_damaged",    "names_down",   "store_slow",  "pinned",
-    "jobs_stuck",    "overloaded",       "old_snapshot", "quarantine",  "starts_failing",
-    "crashing",      "process_shortage", "old_member",   "split",       "foreign_seed",
-    "store_distant", "unsteady",         "commits_lost", "keys_ignored",
-    "link_breaking"};
+    "hanging",       "leaving",          "joining",      "paused",       "store_failing",
+    "workers_stuck", "store_damaged",    "names_down",   "store_slow",   "pinned",
+    "jobs_stuck",    "overloaded",       "old_snapshot", "quarantine",   "starts_failing",
+    "crashing",      "process_shortage", "old_member",   "split",        "foreign_seed",
+    "store_distant", "unsteady",         "commits_lost", "keys_ignored", "link_breaking"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));

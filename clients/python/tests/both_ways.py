@@ -9,7 +9,7 @@ import warnings
 from unittest.mock import patch
 
 import troupe
-from test_client import Node, own_address
+from test_client import KEYS, Node, own_address
 
 LONG_S = 60
 FEW_PLACES = 20  # a call with no more has opened no socket
@@ -65,7 +65,7 @@ class Blocking(unittest.TestCase):
         self.client = self.connect(self.address, patience=LONG_S)
 
     def connect(self, *servers, **options):
-        client = self.make(*servers, **options)
+        client = self.make(*servers, **{"keys": KEYS} | options)
         self.addCleanup(lambda: self.done(client.close()))
         return client
 

@@ -44,11 +44,11 @@ class WithNode(unittest.TestCase):
 
     def setUp(self):
         self.name = self._testMethodName
-        self.cluster = self.enterContext(troupe.Client(self.address))
+        self.cluster = self.enterContext(troupe.Client(self.address, use_environment=True))
         self.enterContext(patch.object(submission, "PART_MESSAGES", 40))
 
     def work(self, **handlers):
-        worker = troupe.Client(self.address)
+        worker = troupe.Client(self.address, use_environment=True)
         ended = self.enterContext(ThreadPoolExecutor(1)).submit(worker.work, self.name, **handlers)
         self.addCleanup(ended.result, LONG_S)
         self.addCleanup(worker.finish_work)
@@ -106,7 +106,7 @@ class ValuesAndFailuresTest(WithNode):
             self.assertEqual([done.reply for done in results], wanted)
 
         async def submit_all():
-            async with troupe.AsyncClient(self.address) as cluster:
+            async with troupe.AsyncClient(self.address, use_environment=True) as cluster:
                 for given, wanted in inputs():
                     check((await cluster.submit(self.name, "Get", given)).id, wanted)
 
@@ -163,7 +163,7 @@ class ValuesAndFailuresTest(WithNode):
             self.cluster.submit(self.name, "Get", {}, wait_for_worker=0.01)
 
         async def submit():
-            async with troupe.AsyncClient(self.address) as cluster:
+            async with troupe.AsyncClient(self.address, use_environment=True) as cluster:
                 batch = await cluster.submit(self.name, "Get", {}, wait_for_worker=True)
                 return [done.reply async for done in batch]
 
@@ -242,7 +242,7 @@ class JobsTest(WithNode):
 
         async def main():
             await test(self.cluster, lambda value: asyncio.sleep(0, value))
-            async with troupe.AsyncClient(self.address) as cluster:
+            async with troupe.AsyncClient(self.address, use_environment=True) as cluster:
                 await test(cluster, lambda call: call)
 
         asyncio.run(main())
@@ -280,7 +280,7 @@ class BatchTest(WithNode):
     def test_another_client_goes_on_from_a_position(self):
         batch = self.cluster.submit("squares", "Square", numbers(100), attempts=3)
         first = list(itertools.islice(batch, 30))
-        with troupe.Client(self.address) as other:
+        with troupe.Client(self.address, use_environment=True) as other:
             self.assert_squares(first + list(other.batch(batch.id, batch.position)), 100)
         self.assertEqual(batch.progress(), troupe.BatchProgress(100, 100, 0, 0, True, False, ""))
         with self.assertRaisesRegex(troupe.Refused, "no batch 'never'"):
@@ -443,7 +443,7 @@ class BatchTest(WithNode):
 class AsyncBatchTest(WithNode):
     def run_with_client(self, test):
         async def main():
-            async with troupe.AsyncClient(self.address) as cluster:
+            async with troupe.AsyncClient(self.address, use_environment=True) as cluster:
                 await test(cluster)
 
         asyncio.run(main())

@@ -1,4 +1,5 @@
 """Talks to a real node. Usage: test_client.py, with the folder of `trouped` in TROUPE_BIN."""
+import atexit
 import concurrent.futures
 import json
 import os
@@ -14,6 +15,11 @@ import troupe
 from troupe.connection import Connection
 
 BIN = os.environ["TROUPE_BIN"]
+# As in a deployment, all nodes, commands and clients have keys.
+KEYS_FOLDER = tempfile.TemporaryDirectory()
+KEYS = os.environ["TROUPE_KEYS"] = f"{KEYS_FOLDER.name}/keys"
+atexit.register(KEYS_FOLDER.cleanup)
+subprocess.run([f"{BIN}/troupe", "keys", "init", "-q"], check=True)
 
 
 def own_address():
@@ -25,10 +31,10 @@ def own_address():
 class Node:
     """A node with the demo's actors, which is ready."""
 
-    def __init__(self, folder, address, keys=None, name="n1", seeds=(), program="trouped",
+    def __init__(self, folder, address, keys=KEYS, name="n1", seeds=(), program="trouped",
                  flags=()):
         self._log = open(f"{folder}/log", "a", encoding="utf-8")
-        with_keys = ["--keys", keys] if keys else []
+        with_keys = ["--keys", keys]
         self._process = subprocess.Popen(
             [f"{BIN}/{program}", "--name", name, "--listen", address,
              "--seeds", ",".join(seeds or [address]),
@@ -56,7 +62,7 @@ class ClientTest(unittest.TestCase):
         cls.folder.cleanup()
 
     def setUp(self):
-        self.cluster = troupe.Client(self.address)
+        self.cluster = troupe.Client(self.address, use_environment=True)
         self.addCleanup(self.cluster.close)
 
     def test_sends_and_asks(self):
@@ -105,7 +111,7 @@ def resize(message):
 def die(message):
     os.kill(os.getpid(), signal.SIGKILL)
 
-troupe.Client(*sys.argv[1:]).work("resizer", Resize=resize, Fail=lambda message: 1 // 0, Die=die)
+troupe.Client(*sys.argv[1:], use_environment=True).work("resizer", Resize=resize, Fail=lambda message: 1 // 0, Die=die)
 """
 
 
@@ -118,7 +124,7 @@ class WorkerTest(unittest.TestCase):
         for i, address in enumerate(self.addresses):
             self.nodes.append(Node(folder.name, address, name=f"n{i}", seeds=self.addresses))
             self.addCleanup(self.nodes[i].kill)
-        self.cluster = troupe.Client(self.addresses[1])
+        self.cluster = troupe.Client(self.addresses[1], use_environment=True)
         self.addCleanup(self.cluster.close)
 
     def start_worker(self, server=0):
@@ -157,7 +163,7 @@ class WorkerTest(unittest.TestCase):
         self.assertEqual(worker.wait(), -signal.SIGKILL)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             def ask(width):
-                with troupe.Client(self.addresses[1]) as cluster:
+                with troupe.Client(self.addresses[1], use_environment=True) as cluster:
                     return cluster.ask("resizer", "Resize", {"width": width}, timeout=30)["worker"]
             asked = [pool.submit(ask, i) for i in range(20)]
             others = {self.start_worker().pid, self.start_worker().pid}
@@ -171,7 +177,7 @@ class WorkerTest(unittest.TestCase):
                 self.cluster.ask("resizer", "Die", timeout=600)
 
     def test_gives_signs_of_life_while_its_function_runs(self):
-        worker = troupe.Client(self.addresses[0])
+        worker = troupe.Client(self.addresses[0], use_environment=True)
         self.addCleanup(worker.close)
         sign = threading.Event()
         own_thread = threading.current_thread()

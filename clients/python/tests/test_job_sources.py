@@ -24,7 +24,9 @@ class Sources:
         self.assertEqual(self.all_of(batch.replies()), [0, 1, 4])
 
     def test_stores_each_job_before_the_next_one_comes(self):
-        other = self.enterContext(troupe.Client(self.address, patience=LONG_S))
+        other = self.enterContext(
+            troupe.Client(self.address, patience=LONG_S, use_environment=True)
+        )
 
         def sizes():
             return [row.progress.size for row in other.batches(self._testMethodName)]

@@ -45,20 +45,20 @@ class WithSender(unittest.TestCase):
 
     def setUp(self):
         self.name = self._testMethodName
-        self.cluster = self.enterContext(troupe.Client(self.address))
+        self.cluster = self.enterContext(troupe.Client(self.address, use_environment=True))
         self.pool = self.enterContext(ThreadPoolExecutor(8))
         for module in (work_plan, troupe.worker, troupe.async_worker):
             self.enterContext(patch.multiple(module, SIGN_S=0.05, HANDOVER_S=0.05))
 
     def work(self, **handlers):
-        worker = troupe.Client(self.address)
+        worker = troupe.Client(self.address, use_environment=True)
         ended = self.pool.submit(worker.work, self.name, **handlers)
         self.addCleanup(ended.result, LONG_S)
         self.addCleanup(worker.finish_work)
         return worker
 
     def start(self, program, **options):
-        start = f"import troupe\ncluster = troupe.Client('{self.address}')\nname = '{self.name}'\n"
+        start = f"import troupe\ncluster = troupe.Client('{self.address}', use_environment=True)\nname = '{self.name}'\n"
         line = [sys.executable, "-u", "-c", start + program]
         process = self.enterContext(
             subprocess.Popen(line, stdout=subprocess.PIPE, text=True, **options)
@@ -469,7 +469,7 @@ async def hang_in_task(message): hang(message)
             "cluster.work(name, Render=hang)",
             waits + "cluster.work(name, Render=wait)",
             waits + "cluster.work(name, Render=lambda message: asyncio.run(wait(message)))",
-            "work = troupe.AsyncClient(cluster_address).work(name, Render=hang_in_task)\n"
+            "work = troupe.AsyncClient(cluster_address, use_environment=True).work(name, Render=hang_in_task)\n"
             "asyncio.new_event_loop().run_until_complete(work)",
         ):
             program = program.replace("cluster_address", repr(self.address))
@@ -512,7 +512,7 @@ async def hang_in_task(message): hang(message)
                 await task
 
             asyncio.get_running_loop().set_task_factory(factory)
-            async with troupe.AsyncClient(self.address) as cluster:
+            async with troupe.AsyncClient(self.address, use_environment=True) as cluster:
                 works = [asyncio.create_task(cluster.work(self.name, Render=render)) for _ in "ab"]
                 tasks = [await begun.get() for _ in works]
                 for work in works:
@@ -609,7 +609,7 @@ def render(message):
     time.sleep(5 * troupe.process_end.LOOK_S)
     return "done"
 threading.Thread(target=threading.Event().wait).start()
-other = troupe.Client("{self.address}")
+other = troupe.Client("{self.address}", use_environment=True)
 threading.Thread(target=lambda: other.work(name, Render=render)).start()
 cluster.work(name)"""
         worker = self.start(program, stderr=subprocess.DEVNULL)

@@ -28,8 +28,8 @@ cli::Request next_of(const std::string& actor) {
 
 Asker::Asker(const Cluster& cluster, const std::string& node, std::string actor)
     : actor_(std::move(actor)),
-      thread_([this, address = cluster.address(node), network = cluster.space(0)] {
-        run(address, network);
+      thread_([this, settings = cluster.settings_for(node), network = cluster.space(0)] {
+        run(settings, network);
       }) {}
 
 Asker::~Asker() {
@@ -38,11 +38,9 @@ Asker::~Asker() {
   }
 }
 
-void Asker::run(const std::string& address, int network) {
+void Asker::run(const cli::Settings& settings, int network) {
   TROUPE_CHECK(network < 0 || ::setns(network, CLONE_NEWNET) == 0, "no network");
   const base::SteadyClock clock;
-  cli::Settings settings;
-  settings.servers = {address};
   const auto client = cli::connect_cluster(settings, clock);
   for (;;) {
     Ask ask{.began = clock.now()};

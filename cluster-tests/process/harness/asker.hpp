@@ -39,7 +39,7 @@ class Asker {
   std::vector<Ask> end();
 
  private:
-  void run(const std::string& address, int network);
+  void run(const cli::Settings& settings, int network);
 
   const std::string actor_;
   base::Mutex mutex_;

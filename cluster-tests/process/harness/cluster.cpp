@@ -53,6 +53,9 @@ Cluster::Cluster() : host_(own_host()) {
   std::string pattern = std::filesystem::temp_directory_path() / "troupe-process-XXXXXX";
   TROUPE_CHECK(::mkdtemp(pattern.data()) != nullptr, "a temporary folder can be made");
   folder_ = pattern;
+  keys = folder_ + "/keys";
+  const Ran made = troupe({"keys", "init"});
+  EXPECT_EQ(made.exit_code, 0) << made.text();
 }
 
 Cluster::Cluster(std::size_t hosts) : Cluster() {
@@ -79,6 +82,10 @@ std::string Cluster::address(const std::string& name) const {
   return "tcp://" + host + ":" + std::to_string(port(name));
 }
 
+cli::Settings Cluster::settings_for(const std::string& node) const {
+  return {.servers = {address(node)}, .keys = keys};
+}
+
 int Cluster::space(std::size_t host) const {
   return network_ ? network_->space(host) : -1;
 }
@@ -97,8 +104,6 @@ Process& Cluster::start(const std::string& name, const Words& flags) {
   add_default("--seeds", address("n1") + "," + address("n2"));
   if (!keys.empty()) {
     add_default("--keys", keys);
-  } else if (network_) {
-    words.emplace_back("--insecure");
   }
   words.insert(words.end(), flags.begin(), flags.end());
   // An empty value stands for a node without this flag.

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/arguments.hpp"
 #include "cli/payload/json.hpp"
 #include "cluster-tests/process/harness/network.hpp"
 #include "cluster-tests/process/harness/process.hpp"
@@ -42,7 +43,8 @@ class Cluster {
 
   /// The program that start() starts; trouped unless it is changed.
   std::string program = TROUPE_TEST_TROUPED;
-  /// The value of --keys for all nodes and commands; empty: none.
+  /// The value of --keys for all nodes and commands: at first a folder of new keys. A test of what
+  /// holds without keys clears it.
   std::string keys;
 
   /// Starts n1, n2, … and waits until each sees all of them and the demo's pool is there. The first
@@ -57,6 +59,9 @@ class Cluster {
   bool wait_for_down(const std::string& observer, const std::string& name, std::size_t since,
                      base::Duration timeout = std::chrono::seconds{15});
   [[nodiscard]] std::size_t log_mark(const std::string& name);
+
+  /// For a client of this node in the test's own process.
+  [[nodiscard]] cli::Settings settings_for(const std::string& node) const;
 
   /// A node that was started.
   Process& node(const std::string& name);

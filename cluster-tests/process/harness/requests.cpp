@@ -22,7 +22,7 @@ Requests::Requests(const Cluster& cluster, const std::string& node,
                    std::vector<cli::Request> requests)
     : requests_(std::move(requests)), replies_(requests_.size()) {
   for (std::size_t i = 0; i < threads_count; ++i) {
-    threads_.emplace_back([this, address = cluster.address(node)] { run(address); });
+    threads_.emplace_back([this, settings = cluster.settings_for(node)] { run(settings); });
   }
 }
 
@@ -36,10 +36,8 @@ Requests::~Requests() {
   }
 }
 
-void Requests::run(const std::string& address) {
+void Requests::run(const cli::Settings& settings) {
   const base::SteadyClock clock;
-  cli::Settings settings;
-  settings.servers = {address};
   const auto client = cli::connect_cluster(settings, clock);
   for (;;) {
     std::size_t number = 0;

@@ -39,7 +39,7 @@ class Requests {
   [[nodiscard]] std::size_t repeated();
 
  private:
-  void run(const std::string& address);
+  void run(const cli::Settings& settings);
 
   const std::vector<cli::Request> requests_;
   base::Mutex mutex_;
