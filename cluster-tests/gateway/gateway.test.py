@@ -204,7 +204,8 @@ class GatewayTest(StoreTest):
 
     def test_a_worker_in_python_takes_any_json(self):
         door = Door(self, "n1")
-        script = f"import troupe; troupe.Client('{door.address()}', keys='keys').work('echoes', Say=dict)"
+        script = f"import troupe; troupe.Client('{door.address()}', keys='keys')"
+        script += ".work('echoes', Say=dict)"
         worker = self.enterContext(subprocess.Popen([sys.executable, "-Bc", script], cwd=CLIENT))
         self.addCleanup(worker.kill)
         becomes(lambda: door.reply("echoes/Say", {"a": [1]}), {"a": [1]}, earlier=[None])

@@ -35,10 +35,11 @@ class Wire : public testing::Test {
   }
   /// Begins to write to a reader on the other node.
   std::unique_ptr<Process> write(const std::string& from, const std::string& reader,
-                                 std::size_t count) {
+                                 std::size_t count, const std::string& more = "") {
     spawn("writer", "to-" + reader, from);
     return cluster_.begin({"-s", cluster_.address(from), "ask", "to-" + reader, "Write",
-                           R"({"to": ")" + reader + R"(", "count": )" + std::to_string(count) + "}",
+                           R"({"to": ")" + reader + R"(", "count": )" + std::to_string(count) +
+                               more + "}",
                            "--timeout", "1h"});
   }
   static void expect_whole(Process& writing, std::size_t count) {
@@ -75,6 +76,13 @@ TEST_F(Wire, LosesNothingWhileConnectionsAreReset) {
     EXPECT_THAT(cluster_.node(node).text(Stream::errors), Not(HasSubstr(" is down")));
   }
   std::cout << 2 * count + count / 10 << " messages, " << resets << " resets: all arrived once\n";
+}
+
+TEST_F(Wire, KeepsItsConnectionsInAFloodThatFillsFrames) {
+  const std::size_t count = requests_or(100'000);
+  spawn("reader", "fast", "n2");
+  expect_whole(*write("n1", "fast", count, R"(, "bytes": 1000, "more_bytes": 2000)"), count);
+  EXPECT_THAT(cluster_.node("n1").text(Stream::errors), Not(HasSubstr(" broke: ")));
 }
 
 TEST_F(Wire, ServesOthersWhileAReaderIsStuck) {

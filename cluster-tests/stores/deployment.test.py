@@ -36,7 +36,8 @@ def run(message, job):
     while not os.path.exists("rolled") and not job.wait(0.2):
         pass
     return message["n"]
-troupe.Client(servers, keys="keys").work("python", Run=run, concurrency=4, stop_after=float(stop_after))
+client = troupe.Client(servers, keys="keys")
+client.work("python", Run=run, concurrency=4, stop_after=float(stop_after))
 """
 POOLS = ("commands", "python")
 

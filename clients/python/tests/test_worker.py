@@ -58,7 +58,8 @@ class WithSender(unittest.TestCase):
         return worker
 
     def start(self, program, **options):
-        start = f"import troupe\ncluster = troupe.Client('{self.address}', use_environment=True)\nname = '{self.name}'\n"
+        start = f"import troupe\nname = '{self.name}'\n"
+        start += f"cluster = troupe.Client('{self.address}', use_environment=True)\n"
         line = [sys.executable, "-u", "-c", start + program]
         process = self.enterContext(
             subprocess.Popen(line, stdout=subprocess.PIPE, text=True, **options)
@@ -469,7 +470,8 @@ async def hang_in_task(message): hang(message)
             "cluster.work(name, Render=hang)",
             waits + "cluster.work(name, Render=wait)",
             waits + "cluster.work(name, Render=lambda message: asyncio.run(wait(message)))",
-            "work = troupe.AsyncClient(cluster_address, use_environment=True).work(name, Render=hang_in_task)\n"
+            "client = troupe.AsyncClient(cluster_address, use_environment=True)\n"
+            "work = client.work(name, Render=hang_in_task)\n"
             "asyncio.new_event_loop().run_until_complete(work)",
         ):
             program = program.replace("cluster_address", repr(self.address))

@@ -57,7 +57,8 @@ struct Write {
   std::string to;
   std::uint64_t count = 0;
   std::uint64_t bytes = 0;
-  TROUPE_MESSAGE(Write, to, count, bytes)
+  std::uint64_t more_bytes = 0;  ///< each text has up to so many more
+  TROUPE_MESSAGE(Write, to, count, bytes, more_bytes)
 };
 
 /// Tells while there is room, and waits for room otherwise.
@@ -68,8 +69,8 @@ class Writer : public troupe::Actor {
   troupe::Task<Written> on(Write m) {
     const auto reader = find<Reader>(m.to);
     Written written;
-    const std::string text(m.bytes, 'x');
     for (std::uint64_t number = 0; number < m.count; ++number) {
+      const std::string text(m.bytes + number * number / 7 % (m.more_bytes + 1), 'x');
       troupe::Outcome outcome = reader.tell(Numbered{number, text});
       if (outcome == troupe::Outcome::mailbox_full) {
         auto sending = reader.send(Numbered{number, text});
