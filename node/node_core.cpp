@@ -13,6 +13,7 @@
 #include "actors/patterns/topic_relay.hpp"
 #include "base/log.hpp"
 #include "base/text/time_text.hpp"
+#include "base/version.hpp"
 #include "jobs/batch/batch_actor.hpp"
 #include "jobs/batch/batch_expiry.hpp"
 #include "jobs/batch/mark_repair.hpp"
@@ -63,6 +64,16 @@ std::vector<std::uint64_t> types_for_hello(const std::vector<std::uint64_t>& hid
   return types;
 }
 
+/// A hello of 0.6.0 tells no release. But only from then on does each node read a LimitedRequest.
+/// One without any types says nothing, and the registry judges that node by its labels.
+bool is_before_0_6(const transport::PeerInfo& node) {
+  const auto is_of_0_6 = [](std::uint64_t type) {
+    return type >> 32U == base::fnv1a("LimitedRequest");
+  };
+  return !node.labels.contains(transport::hello_release_label) && !node.types.empty() &&
+         std::ranges::none_of(node.types, is_of_0_6);
+}
+
 /// The one member that does the chores for all batches.
 std::optional<base::NodeId> leader_of_batches(std::vector<registry::Member> members) {
   std::erase_if(members, [](const registry::Member& member) {
@@ -78,7 +89,7 @@ actors::Member public_member(const registry::Member& member) {
   actors::Member shown{member.id.name, std::string{registry::to_string(member.state)}, member.labels};
   shown.labels.erase(registry::weight_label);
   shown.labels.erase(registry::lists_label);
-  shown.labels.erase(registry::release_0_4_label);
+  shown.labels.erase(registry::release_label);
   return shown;
 }
 
@@ -284,8 +295,10 @@ base::Result<void> NodeCore::start() {
   });
   std::vector<std::uint64_t> types = types_for_hello(hidden_types_);
   system_.core().peer_types().set_own(types);
+  std::map<std::string, std::string> labels = config_.labels;
+  labels[transport::hello_release_label] = base::version;
   auto started = transport_.start(
-      {config_.cluster, id(), config_.advertise, std::move(types), config_.labels}, router_);
+      {config_.cluster, id(), config_.advertise, std::move(types), std::move(labels)}, router_);
   if (!started.ok()) {
     return started;
   }
@@ -320,7 +333,7 @@ registry::Self NodeCore::self() const {
   std::map<std::string, std::string> labels = config_.labels;
   labels[registry::weight_label] = std::to_string(config_.weight);
   labels[registry::lists_label] = "1";
-  labels[registry::release_0_4_label] = registry::release_value(state_versions);
+  labels[registry::release_label] = registry::release_value(state_versions);
   return {id(), transport_.address(), std::move(labels), std::move(hosts), own_store_};
 }
 
@@ -474,6 +487,18 @@ void NodeCore::keep(const std::string& kind, const std::string& name) {
 }
 
 // Events of the transport. They go first, so that no work of actors delays a ping.
+
+/// It gets no link, because it would join on the first message of the registry, and take names.
+std::optional<Error> NodeCore::check_node(const transport::PeerInfo& node, bool is_dialled) {
+  if (!is_before_0_6(node)) {
+    return std::nullopt;
+  }
+  loop_.post_first([this, name = node.id.name, is_dialled] {
+    apply(cluster_->on_old_node(name, is_dialled, clock_.now()));
+    note_why_not_ready();
+  });
+  return Error{Errc::version_mismatch, old_nodes_text({node.id.name})};
+}
 
 void NodeCore::on_link_up(const base::NodeId& peer, const std::string& address) {
   loop_.post_first([=, this] {

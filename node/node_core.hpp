@@ -160,6 +160,7 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] const base::NodeId& id() const { return system_.node(); }
 
   // RouterListener: hand over to the cluster thread
+  std::optional<base::Error> check_node(const transport::PeerInfo& node, bool is_dialled) override;
   void on_link_up(const base::NodeId& peer, const std::string& address) override;
   void on_link_lost(const base::NodeId& peer, bool refused) override;
   void on_link_down(const base::NodeId& peer) override;

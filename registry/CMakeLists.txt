@@ -7,7 +7,7 @@ troupe_module(registry
     cluster.hpp effects.hpp member.hpp messages.hpp options.hpp outbox.hpp placement.hpp
     record.hpp slots.hpp store.hpp tree.hpp tree_order.hpp names/tree_bytes.hpp names/settings.hpp
     stranger.hpp membership/detours.hpp membership/membership.hpp membership/strangers.hpp
-    membership/leavers.hpp membership/store_pace.hpp
+    membership/leavers.hpp membership/old_nodes.hpp membership/store_pace.hpp
     names/lives.hpp names/name_table.hpp names/names.hpp names/quiet_time.hpp names/store_state.hpp
     names/version_guard.hpp
   SOURCES
@@ -15,7 +15,7 @@ troupe_module(registry
     tree_order.cpp
     membership/detours.cpp membership/membership.cpp membership/membership_news.cpp
     membership/membership_probe.cpp membership/strangers.cpp store.cpp
-    membership/leavers.cpp membership/store_pace.cpp names/copy_check.cpp
+    membership/leavers.cpp membership/old_nodes.cpp membership/store_pace.cpp names/copy_check.cpp
     names/lives.cpp names/name_table.cpp names/names.cpp names/names_claims.cpp
     names/names_tree.cpp names/names_write.cpp names/quiet_time.cpp names/store_state.cpp
     names/version_guard.cpp
@@ -25,7 +25,7 @@ troupe_module(registry
     membership/membership.test.cpp membership/strangers.test.cpp
     membership/detours.test.cpp membership/leavers.test.cpp membership/store_pace.test.cpp
     names/names.test.cpp names/quiet_time.test.cpp names/store_state.test.cpp names/settings.test.cpp
-    names/version_guard.test.cpp
+    membership/old_nodes.test.cpp names/version_guard.test.cpp
     testing/simulation.cpp testing/simulation_actors.cpp testing/simulation_links.cpp
     testing/simulation_random.cpp
   LINKS troupe::base)

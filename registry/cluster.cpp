@@ -218,6 +218,11 @@ Effects Cluster::on_refusal(const std::string& address, bool refuses, Now now) {
   return parts_->step(now, [&](Outbox&) { parts_->membership.on_refusal(address, refuses); });
 }
 
+Effects Cluster::on_old_node(const std::string& name, bool is_dialled, Now now) {
+  const auto met = is_dialled ? OldNodes::Met::on_the_way : OldNodes::Met::in_passing;
+  return parts_->step(now, [&](Outbox&) { parts_->membership.on_old_node(name, met, now); });
+}
+
 Effects Cluster::set_seeds(std::vector<std::string> seeds, Now now) {
   return parts_->step(now, [&](Outbox&) { parts_->membership.set_seeds(std::move(seeds), now); });
 }
@@ -390,6 +395,9 @@ Hindrance Cluster::hindrance() const {
 }
 std::vector<Stranger> Cluster::strangers() const {
   return parts_->membership.strangers().all();
+}
+std::set<std::string> Cluster::old_nodes() const {
+  return parts_->membership.old_nodes();
 }
 std::optional<StoreId> Cluster::refused_store() const {
   return parts_->membership.refused_store();

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -89,6 +90,9 @@ class Cluster {
   /// Whether the node at `address` answers, but refuses this one for its name, address or version.
   /// As long as a seed does so, this node does not form a cluster of its own.
   Effects on_refusal(const std::string& address, bool refuses, Now now);
+  /// The transport has refused a node of a release before 0.6.0. `is_dialled`: this node has called
+  /// it, and so forms no cluster while it runs.
+  Effects on_old_node(const std::string& name, bool is_dialled, Now now);
   /// The machine has another address now. Ends this life, because a life has one address.
   Effects on_new_address(const std::string& address, Now now);
   /// The store has answered a request. Late answers and repeated ones are ignored.
@@ -183,6 +187,9 @@ class Cluster {
   [[nodiscard]] const std::map<std::string, Record, std::less<>>& records() const;
   /// Of the store, as far as this node has read it.
   [[nodiscard]] std::uint64_t revision() const;
+  /// The running nodes of releases before 0.6.0 that this one has met. None becomes a member. This
+  /// node joins no cluster that has one, and uses no store in which one renews.
+  [[nodiscard]] std::set<std::string> old_nodes() const;
   /// See StoreAnswer::unmarked_at.
   [[nodiscard]] std::uint64_t unmarked_at() const;
   /// A hash of the table. Equal tables have equal hashes.

@@ -66,7 +66,7 @@ std::optional<base::Release> release_of(const Member& member) {
   if (member.state == MemberState::joining && member.labels.empty()) {
     return std::nullopt;
   }
-  if (const auto label = member.labels.find(release_0_4_label); label != member.labels.end()) {
+  if (const auto label = member.labels.find(release_label); label != member.labels.end()) {
     if (label->second >= release_0_6_value) {
       return base::Release::v0_6;
     }
@@ -96,7 +96,7 @@ std::optional<int> state_version_of(const Member& member, std::string_view kind)
   if (release_of(member) < base::Release::v0_6) {
     return std::nullopt;
   }
-  const std::string& value = member.labels.at(release_0_4_label);
+  const std::string& value = member.labels.at(release_label);
   const std::string key = version_key(kind);
   int version = 1;
   if (const std::size_t at = value.find(key); at != std::string::npos) {

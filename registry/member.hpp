@@ -49,7 +49,7 @@ inline constexpr const char* weight_label = "troupe/weight";
 inline constexpr const char* lists_label = "troupe/lists";
 /// A node with this label has 0.4.0 or later. It keeps its messages through a long handover,
 /// restarts subtrees, and reads references that have both a number and a name.
-inline constexpr const char* release_0_4_label = "troupe/0.4";
+inline constexpr const char* release_label = "troupe/0.4";
 /// Its value from 0.5.0 on. A label of its own would show among the user's on a node of 0.4.0.
 inline constexpr const char* release_0_5_value = "5";
 inline constexpr const char* release_0_6_value = "6";

@@ -10,7 +10,7 @@ TEST(Members, CountForTheReleaseOnceTheyHaveToldTheirLabels) {
   using Labels = decltype(Member::labels);
   const Labels of_0_2{{weight_label, "1"}};
   const Labels of_0_3{{weight_label, "1"}, {lists_label, "1"}};
-  const Labels of_0_4{{weight_label, "1"}, {lists_label, "1"}, {release_0_4_label, "1"}};
+  const Labels of_0_4{{weight_label, "1"}, {lists_label, "1"}, {release_label, "1"}};
   struct Row {
     MemberState state;
     Labels labels;
@@ -39,8 +39,8 @@ TEST(Members, CountForTheReleaseOnceTheyHaveToldTheirLabels) {
 
 TEST(Members, HaveRelease05OnceTheLastOneOf04HasGone) {
   std::vector<Member> members(2);
-  members[0].labels = {{release_0_4_label, release_0_5_value}};
-  members[1].labels = {{release_0_4_label, "1"}};
+  members[0].labels = {{release_label, release_0_5_value}};
+  members[1].labels = {{release_label, "1"}};
   EXPECT_TRUE(release_of(members).is_before(base::Release::v0_5));
   members[1].state = MemberState::left;
   EXPECT_TRUE(release_of(members).is_at_least(base::Release::v0_5));
@@ -48,8 +48,8 @@ TEST(Members, HaveRelease05OnceTheLastOneOf04HasGone) {
 
 TEST(Members, HaveRelease06OnceTheLastOneOf05HasGone) {
   std::vector<Member> members(2);
-  members[0].labels = {{release_0_4_label, release_0_6_value}};
-  members[1].labels = {{release_0_4_label, release_0_5_value}};
+  members[0].labels = {{release_label, release_0_6_value}};
+  members[1].labels = {{release_label, release_0_5_value}};
   EXPECT_TRUE(release_of(members).is_before(base::Release::v0_6));
   members[1].state = MemberState::left;
   EXPECT_TRUE(release_of(members).is_at_least(base::Release::v0_6));

@@ -28,6 +28,7 @@ enum class Hindrance : std::uint8_t {
   other_store,    ///< see Cluster::refused_store() and StoreTie
   refusing_seed,  ///< see Cluster::on_refusal()
   no_seed,        ///< it has seeds, and is not among them
+  old_node,       ///< see Cluster::old_nodes()
 };
 
 }  // namespace troupe::registry

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/random.hpp"
+#include "base/version.hpp"
 #include "transport/hello_rules.hpp"
 
 namespace troupe::transport {
@@ -17,7 +18,8 @@ ClientSession::ClientSession(const ClientOptions& options, const base::Clock& cl
             .role = "client",
             .lane = lane_both,
             .session = random.next() | 1U,
-            .types = {exact_values_type}};
+            .types = {exact_values_type},
+            .labels = {{hello_release_label, base::version}}};
   id_ = {hello_.node, hello_.incarnation};
 }
 

@@ -255,6 +255,9 @@ void Engine::on_welcome(Place place, base::ByteView frame, base::TimePoint now) 
     error = name_in_use(id.name, welcome->address);
   }
   if (!error) {
+    error = sink_->check_node(to_peer_info(*welcome), true);
+  }
+  if (!error) {
     error = check_name(*welcome, place.dial);
   }
   Peer* peer = find(id);

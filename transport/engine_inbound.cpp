@@ -172,6 +172,9 @@ std::optional<base::Error> Engine::check_name(const Hello& hello, const Dial* an
 std::optional<base::Error> Engine::admit_node(const Hello& hello, base::TimePoint now,
                                               Peer*& peer) {
   const base::NodeId id{hello.node, hello.incarnation};
+  if (auto error = sink_->check_node(to_peer_info(hello), false)) {
+    return error;
+  }
   if (auto error = check_name(hello, claimed_by(id))) {
     const KnownNode* known = known_.find(id.name);
     if (error->code == base::Errc::already_exists && known != nullptr &&

@@ -22,6 +22,9 @@ namespace troupe::transport {
 /// as docs/wire-protocol.md describes them. No message has the type 0.
 inline constexpr std::uint64_t exact_values_type = 1;
 
+/// Among the labels of a hello: the release of that side, such as "0.7.0". Earlier ones lack it.
+inline constexpr const char* hello_release_label = "troupe/release";
+
 /// The queue of a record. Control records never wait behind data.
 enum class Lane : std::uint8_t { control = 0, data = 1 };
 inline constexpr std::size_t lane_count = 2;
@@ -139,6 +142,11 @@ struct Arrived {
 class FrameSink {
  public:
   virtual ~FrameSink() = default;
+  /// Why this node may not have a link; empty if it may. Called for each hello and welcome of a node.
+  /// `is_dialled`: for a welcome.
+  virtual std::optional<base::Error> check_node(const PeerInfo& /*node*/, bool /*is_dialled*/) {
+    return std::nullopt;
+  }
   /// A new incarnation has connected. Called once for each, before its first record.
   virtual void on_peer_up(const std::shared_ptr<Link>& link) = 0;
   /// The connection broke or was made again. The session goes on. The failure detector uses this.

@@ -136,7 +136,7 @@ class TreeRows : public testing::TestWithParam<Children> {
     for (const std::string& name : world->running()) {
       std::vector<registry::Member> members = world->node(name).core().cluster().members();
       if (is_there) {
-        members.back().labels.erase(registry::release_0_4_label);
+        members.back().labels.erase(registry::release_label);
       }
       world->node(name).core().hosting().on_members(members);
     }

@@ -10,7 +10,7 @@ troupe_tests(sim-tests
           stored_state.test.cpp topics.test.cpp workers.test.cpp tree.test.cpp
           batch_model.test.cpp keyed_jobs.test.cpp long_jobs.test.cpp one_queue.test.cpp
           expiry.test.cpp slow_drains.test.cpp open_runs.test.cpp one_store.test.cpp aging.test.cpp
-          lost_commits.test.cpp
+          lost_commits.test.cpp old_nodes.test.cpp
   LINKS cluster_harness)
 troupe_tests(lifecycle-tests
   SOURCES draining.test.cpp lifecycle.test.cpp operating.test.cpp waking.test.cpp capacity.test.cpp

@@ -367,7 +367,7 @@ TEST(FailingCrew, TriesThreeTimesItselfBesideANodeOf05) {
   estate.start_pool("probers");
   for (const std::string& name : estate.world.running()) {
     std::vector<registry::Member> members = estate.world.node(name).core().cluster().members();
-    members.back().labels[registry::release_0_4_label] = registry::release_0_5_value;
+    members.back().labels[registry::release_label] = registry::release_0_5_value;
     estate.world.node(name).core().hosting().on_members(members);
   }
   (void)estate.finish({estate.ask("probers", Probe{-1})});

@@ -274,17 +274,16 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 7m
         exp_samples: []
-  - name: an upgrade that is left unfinished names the old node
-    interval: 5m
+  - name: a node of an old release raises one alert, however many nodes refuse it
+    interval: 1m
     input_series:
-      - { series: 'troupe_condition{code="old_member",instance="new"}', values: 1x13 }
-      - { series: 'troupe_ready{instance="new"}', values: 1x13 }
-      - { series: 'troupe_ready{instance="old"}', values: 1x13 }
+      - { series: 'troupe_condition{code="old_member",instance="a"}', values: 1x5 }
+      - { series: 'troupe_condition{code="old_member",instance="b"}', values: 1x5 }
     promql_expr_test:
       - expr: count by (alertname, receiver, site, schedule, instance) (ALERTS{alertstate="firing"})
-        eval_time: 55m
+        eval_time: 1m
         exp_samples: []
       - expr: count by (alertname, receiver, site, schedule, instance) (ALERTS{alertstate="firing"})
-        eval_time: 61m
+        eval_time: 3m
         exp_samples:
-          - { labels: '{alertname="TroupeOldMember",instance="old"}', value: 1 }
+          - { labels: '{alertname="TroupeOldMember"}', value: 1 }

@@ -96,7 +96,8 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
         {now, symptoms.shortage + ". Such jobs wait, and use no attempt; raise the node's limits "
                                   "(ulimit -n, ulimit -u, TasksMax), or give it fewer workers"});
   }
-  add_old_members(symptoms.old_members);
+  // A member stays ready, because the old node has no link to it.
+  add(Code::old_member, {now, symptoms.old_member});
   // The registry ends the lives of the side that has to give way. The other side goes on serving.
   add(Code::split, {now, symptoms.split});
   add(Code::foreign_seed, {now, symptoms.foreign_seed});
@@ -185,20 +186,6 @@ void Conditions::add_quarantine(
                            "--failing --node {}` shows the errors",
                            text, sites_by_pool.begin()->second.front())});
   }
-}
-
-void Conditions::add_old_members(const std::map<std::string, base::Release>& members) {
-  if (members.empty()) {
-    return;
-  }
-  const auto& [name, release] =
-      *std::ranges::min_element(members, {}, [](const auto& member) { return member.second; });
-  add(Code::old_member,
-      {now_, fmt::format(
-                 "{} runs an earlier release{}. Upgrade it, or see what it would get wrong "
-                 "with `troupe store check --release {}`",
-                 name, members.size() > 1 ? fmt::format(", like {} more", members.size() - 1) : "",
-                 release == base::Release::v0_3 ? "0.3.0" : "0.2.0")});
 }
 
 void Conditions::add_workers(const Symptoms& symptoms) {

@@ -9,7 +9,6 @@
 
 #include "actors/patterns/watchdog.hpp"
 #include "base/clock.hpp"
-#include "base/cluster_release.hpp"
 #include "base/state_store.hpp"
 #include "protocol/control_protocol.hpp"
 #include "registry/store.hpp"
@@ -34,11 +33,11 @@ struct Symptoms {
   base::TimePoint stuck_since = base::time_never;
   /// See WorkBook::quarantined().
   std::map<std::string, std::vector<std::string>> quarantined{};
-  std::string failing_starts{};                        ///< see FailingSlots::text()
-  std::string down_names{};                            ///< see DownNames
-  std::string shortage{};                              ///< see RunBook::shortage()
-  std::map<std::string, base::Release> old_members{};  ///< by name
-  std::string split{};                                 ///< see JoinReport
+  std::string failing_starts{};  ///< see FailingSlots::text()
+  std::string down_names{};      ///< see DownNames
+  std::string shortage{};        ///< see RunBook::shortage()
+  std::string old_member{};      ///< see old_nodes_text()
+  std::string split{};           ///< see JoinReport
   std::string foreign_seed{};
   std::string store_distant{};  ///< see Cluster::store_lag()
   std::string unsteady{};       ///< see Steadiness
@@ -117,7 +116,6 @@ class Conditions {
   void add_store(const base::StateStore::Health& store);
   void add_left_threads(std::size_t count);
   void add_quarantine(const std::map<std::string, std::vector<std::string>>& sites_by_pool);
-  void add_old_members(const std::map<std::string, base::Release>& members);
   void add_workers(const Symptoms& symptoms);
 
   base::TimePoint now_{};

@@ -19,7 +19,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{.joining = "not joined yet"}, "live joining"},
       {{.down_names = "'app/db'"}, "live ready names_down"},
       {{.shortage = "no pipe"}, "live ready process_shortage"},
-      {{.old_members = {{"n2", base::Release::v0_3}}}, "live ready old_member"},
+      {{.old_member = "n2 runs a release before 0.6.0"}, "live ready old_member"},
       {{.store_distant = "2400 ms"}, "live ready store_distant"},
       {{.unsteady = "twice"}, "live unsteady"},
       {{.failing_starts = "actors fail to start"}, "live ready starts_failing"},

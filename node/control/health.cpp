@@ -165,6 +165,9 @@ std::string NodeCore::why_not_ready() const {
       clock_.now() - started_at_ < std::chrono::seconds{1}) {
     view.hindrance = registry::Hindrance::none;  // its seeds have had no time to answer
   }
+  if (!has_joined_ && view.hindrance == registry::Hindrance::old_node) {
+    return not_joined(old_nodes_text(cluster_->old_nodes()));
+  }
   if (const std::vector<std::string>& nodes = cluster_->awaited(); !nodes.empty()) {
     const bool shares_address =
         std::ranges::count(view.strangers, view.address, &registry::Stranger::address) != 0;
@@ -217,14 +220,7 @@ void NodeCore::note_conditions() {
   symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());
   symptoms.ignored_keys = ignored_keys_ ? ignored_keys_() : "";
   symptoms.link_breaks = router_.link_breaks().text(clock_.now());
-  if (system_.core().release().is_before(base::Release::v0_4)) {
-    for (const registry::Member& member : cluster_->members()) {
-      const base::Release release = registry::release_of(member).value_or(base::Release::v0_4);
-      if (release < base::Release::v0_4 && !registry::is_dead(member)) {
-        symptoms.old_members[member.id.name] = release;
-      }
-    }
-  }
+  symptoms.old_member = old_nodes_text(cluster_->old_nodes());
   if (watchdog_ != nullptr) {
     symptoms.busy = watchdog_->busy();
     symptoms.workers = watchdog_->workers();

@@ -170,16 +170,12 @@ groups:
       # The rules below join the nodes of a cluster. They name the labels to keep, because Kubernetes
       # gives each pod several of its own.
       - alert: TroupeOldMember
-        # The new nodes have the condition. An old one is known by lacking its series.
-        expr: >-
-          (troupe_ready unless ignoring (code) troupe_condition{code="old_member"})
-          and on (cluster, namespace, job) troupe_condition{code="old_member"} == 1
-          or on (cluster, namespace, job) max by (cluster, namespace, job) (troupe_condition{code="old_member"} == 1)
-        for: 1h
+        expr: max by (cluster, namespace, job) (troupe_condition{code="old_member"}) == 1
+        for: 2m
         labels: { severity: warning }
         annotations:
-          summary: '{{ or $labels.instance "A node" }} still runs an earlier release'
-          description: "'troupe status' names it. Until it is upgraded, the counts of jobs are partial."
+          summary: A node of a release before 0.6.0 runs, and is refused
+          description: "'troupe health' names it. Upgrade it to 0.6.0, or stop it. While it uses the store, no other node can start."
       - alert: TroupeWorkersInQuarantine
         # A node of 0.3.0 has only the condition.
         expr: >-

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,6 +37,14 @@ std::string stranger_text(const registry::Stranger& first, std::size_t count) {
 }
 
 }  // namespace
+
+std::string old_nodes_text(const std::set<std::string>& names) {
+  if (names.empty()) {
+    return {};
+  }
+  return stranger_text({.id = {*names.begin(), 0}}, names.size()) +
+         " runs a release before 0.6.0. Upgrade all nodes to 0.6.0 first, or stop them all";
+}
 
 void JoinReport::note_dial(const std::string& address) {
   dials_[address].wanted_at = clock_.now();
@@ -86,10 +95,14 @@ std::string JoinReport::failed_dial() const {
 }
 
 std::string JoinReport::cause_and_cure(const registry::Stranger& stranger, const View& view) const {
+  if (const base::Error* refusal = failure_of(stranger.address);
+      refusal != nullptr && refusal->code == base::Errc::version_mismatch) {
+    return ": " + refusal->context;
+  }
   if (stranger.address.empty()) {
     const std::string failed = failed_dial();
-    return ": it tells the store no address, because it has an earlier release or the setting "
-           "discovery = seeds. Name it in --seeds" +
+    return ": it tells the store no address, because it has the setting discovery = seeds. Name "
+           "it in --seeds" +
            (failed.empty() ? "" : "; " + failed);
   }
   const base::Error* failure = failure_of(stranger.address);

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,9 @@
 #include "registry/stranger.hpp"
 
 namespace troupe::node {
+
+/// Names the first of these nodes of releases before 0.6.0, and the cure. Empty without any.
+[[nodiscard]] std::string old_nodes_text(const std::set<std::string>& names);
 
 /// Says why a node is not in one cluster with the others, and what to do about it. It keeps the
 /// present failure of each address that the node dials, and forgets addresses that it dials no

@@ -29,6 +29,11 @@ class PeerTable;
 class RouterListener {
  public:
   virtual ~RouterListener() = default;
+  /// See transport::FrameSink::check_node().
+  virtual std::optional<base::Error> check_node(const transport::PeerInfo& /*node*/,
+                                                bool /*is_dialled*/) {
+    return std::nullopt;
+  }
   virtual void on_link_up(const base::NodeId& peer, const std::string& address) = 0;
   /// `refused` means that the peer's process has ended.
   virtual void on_link_lost(const base::NodeId& peer, bool refused) = 0;
@@ -50,6 +55,9 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   ~Router() override;
 
   // FrameSink
+  std::optional<base::Error> check_node(const transport::PeerInfo& node, bool is_dialled) override {
+    return listener_.check_node(node, is_dialled);
+  }
   void on_peer_up(const std::shared_ptr<transport::Link>& link) override;
   void on_connection(const transport::Link& link, transport::Connection state,
                      const std::string& reason) override;

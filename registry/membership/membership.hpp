@@ -12,6 +12,7 @@
 #include "base/random.hpp"
 #include "registry/member.hpp"
 #include "registry/membership/detours.hpp"
+#include "registry/membership/old_nodes.hpp"
 #include "registry/membership/store_pace.hpp"
 #include "registry/membership/strangers.hpp"
 #include "registry/messages.hpp"
@@ -95,6 +96,9 @@ class Membership {
   void set_seeds(std::vector<std::string> seeds, Now now);
   /// Whether the node at this address answers, but does not let this one in.
   void on_refusal(const std::string& address, bool refuses);
+  void on_old_node(const std::string& name, OldNodes::Met met, Now now) {
+    old_nodes_.note(name, met, now);
+  }
   void leave();
   void cordon(bool is_cordoned, Outbox& out);
   void set_hosts(std::vector<std::string> hosts, Outbox& out);
@@ -112,6 +116,7 @@ class Membership {
   /// See Cluster::user_of_other_copy().
   [[nodiscard]] std::optional<base::NodeId> user_of_other_copy() const;
   [[nodiscard]] Hindrance hindrance() const;
+  [[nodiscard]] std::set<std::string> old_nodes() const;
   [[nodiscard]] const Strangers& strangers() const { return strangers_; }
   /// The suspects whose time to answer is over.
   [[nodiscard]] std::set<base::NodeId> silent() const;
@@ -147,6 +152,7 @@ class Membership {
     bool awaits_cure = false;        ///< as in that answer
     std::optional<Now> offered_at{};  ///< its first `cluster` on the store of this node
     bool was_asked_to_renew = false;
+    bool is_put_off = false;  ///< an old node has kept this one from joining its cluster
   };
   /// The looks at the store, until this node is a member.
   struct Looks {
@@ -189,6 +195,8 @@ class Membership {
   [[nodiscard]] bool is_vouched_for(const Entry& entry) const;
   void join_if_proven(Entry& entry, Now now, Outbox& out);
   void join(const State& message, Now now, Outbox& out);
+  [[nodiscard]] bool is_too_old(const Member& member) const;
+  [[nodiscard]] bool puts_off(const State& offer, Now now);
   [[nodiscard]] bool awaits_cure() const;
   [[nodiscard]] bool may_return() const;
 
@@ -254,6 +262,7 @@ class Membership {
   std::map<std::uint64_t, Relay> relays_;
   Detours detours_{options_.detour_max};
   Strangers strangers_{self_.id, self_.address, options_.split_after};
+  OldNodes old_nodes_;
   StorePace pace_{self_.id.name};
   Looks looks_;
   std::vector<std::string> found_;  ///< addresses from the store

@@ -205,7 +205,42 @@ void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
   join(*std::exchange(entry.cluster, std::nullopt), now, out);
 }
 
+/// Of a node that is joining, only the link may be known.
+bool Membership::is_too_old(const Member& member) const {
+  return registry::is_live(member) && release_of(member) < base::Release::v0_6 &&
+         release_of(self_) >= base::Release::v0_6;
+}
+
+/// A node of 0.6.0 takes old nodes as members. They would ignore options of this one in silence.
+bool Membership::puts_off(const State& offer, Now now) {
+  std::set<std::string> old = strangers_.of_old_releases();
+  for (const Member& member : offer.members) {
+    if (is_too_old(member)) {
+      old.insert(member.id.name);
+    }
+  }
+  if (is_too_old(offer.sender)) {
+    old.insert(offer.sender.id.name);
+  }
+  for (const std::string& name : old) {
+    old_nodes_.note(name, OldNodes::Met::on_the_way, now);
+  }
+  if (Entry* entry = find(offer.sender.id)) {
+    entry->is_put_off = !old.empty();
+  }
+  return !old.empty();
+}
+
+std::set<std::string> Membership::old_nodes() const {
+  std::set<std::string> names = old_nodes_.names(awake_at_);
+  names.merge(strangers_.of_old_releases());
+  return names;
+}
+
 void Membership::join(const State& message, Now now, Outbox& out) {
+  if (!ready_ && puts_off(message, now)) {
+    return;
+  }
   const base::NodeId& from = message.sender.id;
   hear(message.sender, from, now, out);
   if (!ready_ && message.store != store_) {
@@ -250,6 +285,10 @@ void Membership::hear_all(const std::vector<Member>& said, const base::NodeId& b
 void Membership::hear(const Member& said, const base::NodeId& by, Now now, Outbox& out) {
   if (said.id.name == self_.id.name) {
     hear_of_self(said);
+    return;
+  }
+  if (is_too_old(said)) {
+    old_nodes_.note(said.id.name, OldNodes::Met::in_passing, now);
     return;
   }
   if (said.state == MemberState::joining && said.id != by) {

@@ -328,6 +328,10 @@ base::TimePoint Membership::form_at() const {
 /// Without these rules, a node with a mistake in its settings would found a second cluster. But
 /// several nodes that agree are more likely right than one, so that one does not keep them down.
 Hindrance Membership::hindrance() const {
+  // No number of new nodes outvotes an old one: its operator has to end it.
+  if (old_nodes_.is_one_in_the_way(awake_at_) || !strangers_.of_old_releases().empty()) {
+    return Hindrance::old_node;
+  }
   if (store_tie_ == StoreTie::joins_only || store_tie_ == StoreTie::own_copy ||
       std::ranges::any_of(entries_, [this](const auto& at) {
         return is_kept_out_by(at.second) || is_kept_out_by_copy(at.second);
@@ -491,7 +495,7 @@ void Membership::call_outsiders(Now now, Outbox& out) {
     is_kept_out = is_kept_out || is_kept_out_by(entry);
     if (entry.cluster && ready_) {
       send_state(id, out);
-    } else if (entry.cluster) {
+    } else if (entry.cluster || (entry.is_put_off && !ready_)) {
       out.send(id, State{.sender = self_, .store = store_, .wants_state = true});
     } else if (!ready_ && entry.member.state == MemberState::joining && strangers_.is_running(id)) {
       out.send(id, Ping{++sequence_, {}});

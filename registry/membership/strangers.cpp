@@ -237,6 +237,16 @@ bool Strangers::is_running(const base::NodeId& node) const {
   return at != nodes_.end() && at->second.is_running();
 }
 
+std::set<std::string> Strangers::of_old_releases() const {
+  std::set<std::string> names;
+  for (const auto& [id, node] : nodes_) {
+    if (node.has_renewed && may_run(node) && !node.life.presence.unreached) {
+      names.insert(id.name);
+    }
+  }
+  return names;
+}
+
 bool Strangers::may_run(const std::string& name) const {
   return std::ranges::any_of(
       nodes_, [&](const auto& at) { return at.first.name == name && may_run(at.second); });

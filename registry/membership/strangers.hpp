@@ -70,6 +70,9 @@ class Strangers {
   /// The running nodes that this one does not reach as members, those with a life first.
   [[nodiscard]] std::vector<Stranger> all() const;
   [[nodiscard]] bool is_running(const base::NodeId& node) const;
+  /// The names of the lives that renew without Presence::unreached, as releases before 0.6.0 do.
+  /// One that has stopped does not count, so the store of any release opens after a full stop.
+  [[nodiscard]] std::set<std::string> of_old_releases() const;
   /// Whether a life of this name may be running.
   [[nodiscard]] bool may_run(const std::string& name) const;
   /// The lives that have never renewed, each with the time at which this node first saw it.

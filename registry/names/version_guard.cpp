@@ -11,7 +11,7 @@ void VersionGuard::follow(const std::vector<Member>& staying) {
     staying_.emplace(member.id, member);
   }
   for (auto& [id, member] : before) {
-    const auto label = member.labels.find(release_0_4_label);
+    const auto label = member.labels.find(release_label);
     if (!staying_.contains(id) && label != member.labels.end()) {
       gone_.emplace(label->second, member);
     }

@@ -29,7 +29,7 @@ class VersionGuard {
 
  private:
   std::map<base::NodeId, Member> staying_;
-  /// One of the members that have gone, for each value of release_0_4_label.
+  /// One of the members that have gone, for each value of release_label.
   std::map<std::string, Member> gone_;
 };
 

@@ -10,7 +10,7 @@ namespace {
 Member host(const std::string& name, const std::string& release) {
   Member member;
   member.id = {name, 1};
-  member.labels = {{weight_label, "1"}, {lists_label, "1"}, {release_0_4_label, release}};
+  member.labels = {{weight_label, "1"}, {lists_label, "1"}, {release_label, release}};
   return member;
 }
 Member host(const std::string& name, int version) {

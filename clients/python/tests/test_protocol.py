@@ -29,6 +29,12 @@ class Protocol(unittest.TestCase):
     def test_writes_the_hello_of_the_document(self):
         self.assertEqual(protocol.hello("py", session=77), self.vectors["hello"])
 
+    def test_tells_the_release_of_the_package(self):
+        release = protocol.HELLO_LABELS["troupe/release"]
+        project = (pathlib.Path(__file__).parents[1] / "pyproject.toml").read_text()
+        self.assertIn(f'\nversion = "{release}"\n', project)
+        self.assertIn(release.encode(), protocol.hello("py", 77, labels=protocol.HELLO_LABELS))
+
     def test_writes_the_ask_of_the_document(self):
         records = protocol.request(7, "hits", "Get", {}, deadline=6_000_000)
         self.assertEqual(protocol.batch(records, sequence=1, sent=1_000_000), self.vectors["ask"])

@@ -78,6 +78,7 @@ class Connection:
             secrets.randbits(63) + 1,
             cluster,
             types=[protocol.EXACT_VALUES],
+            labels=protocol.HELLO_LABELS,
         )
         self.socket: zmq.Socket = zmq.Context.instance().socket(zmq.DEALER)
         self.socket.reconnect_ivl = RECONNECT_MS

@@ -29,6 +29,8 @@ TRACED_REQUESTS = ("SubmitBatch", "PlanBatch", "Publish", "SetSchedule", "RunSch
 TRACEPARENT = re.compile(r"00-([0-9a-f]{16})([0-9a-f]{16})-([0-9a-f]{16})-([0-9a-f]{2})")
 DEPTH_OF_UNSAMPLED = 2**32
 
+HELLO_LABELS = {"troupe/release": "0.7.0"}
+
 HELLO, WELCOME, REFUSE, BATCH, GOODBYE = 1, 2, 3, 4, 5
 REQUEST, REPLY, FAILURE, CHUNK, TO_NAME, OFFER, RECEIPT = 3, 4, 5, 8, 9, 14, 15
 TRACE = 18
@@ -74,10 +76,10 @@ def type_number(message):
     return number
 
 
-def hello(name, session, cluster="", incarnation=1, types=()):
+def hello(name, session, cluster="", incarnation=1, types=(), labels=None):
     """A client's first frame. `session` is a random number, not 0."""
     return bytes([HELLO]) + msgpack.packb([VERSION, VERSION, cluster, name, incarnation, "",
-                                           "client", BOTH_LANES, session, types, {}])
+                                           "client", BOTH_LANES, session, types, labels or {}])
 
 
 def batch(records=b"", sequence=0, acknowledgement=0, sent=0, lane=DATA_LANE):
