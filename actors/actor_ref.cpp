@@ -205,10 +205,7 @@ void encode_ref(base::WireWriter& out, const AnyRef& ref) {
   out.text(address.node.name);
   out.unsigned_integer(address.node.incarnation);
   out.unsigned_integer(address.actor.value);
-  // A node of 0.3.0 would drop the number, and the reference would not come back equal.
-  const bool hides_name =
-      address.actor && ref.route()->system().release().is_before(base::Release::v0_4);
-  out.text(hides_name ? std::string_view{} : address.name);
+  out.text(address.name);
 }
 
 bool decode_ref(base::WireReader& in, AnyRef& ref) {

@@ -101,7 +101,7 @@ struct SpawnOptions {
   std::uint64_t process_jobs_max = 0;
   /// For Node::host(): the names that were started below this one restart with it, as in Erlang.
   /// They stop in reverse order, the deepest first, and start one after the other. The same holds
-  /// for each supervisor among them. It has no effect while a node of 0.3.0 is a member.
+  /// for each supervisor among them.
   bool restarts_subtree = false;
   /// For a pool: it keeps jobs away from nodes that fail them or are about to restart, and from jobs
   /// that may end their process; see docs/bad-jobs.md. False: any job goes to any free worker.

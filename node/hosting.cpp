@@ -314,16 +314,7 @@ void Hosting::on_members(const std::vector<registry::Member>& members) {
 }
 
 void Hosting::follow_release(const std::vector<registry::Member>& members) {
-  const base::ClusterRelease release = registry::release_of(members);
-  parts_.system.core().set_release(release);
-  trees_.on_release(release);
-  std::vector<base::NodeId> readers;
-  for (const registry::Member& member : members) {
-    if (registry::release_of(member) >= base::Release::v0_4) {
-      readers.push_back(member.id);
-    }
-  }
-  parts_.router.set_readers_of_stops(std::move(readers));
+  parts_.system.core().set_release(registry::release_of(members));
 }
 
 void Hosting::on_returned(const base::NodeId& holder) {

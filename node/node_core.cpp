@@ -77,8 +77,7 @@ bool is_before_0_6(const transport::PeerInfo& node) {
 /// The one member that does the chores for all batches.
 std::optional<base::NodeId> leader_of_batches(std::vector<registry::Member> members) {
   std::erase_if(members, [](const registry::Member& member) {
-    return registry::release_of(member) < base::Release::v0_4 ||
-           !registry::does_host(member, control::batch_pattern);
+    return !registry::does_host(member, control::batch_pattern);
   });
   return registry::leader_of(members);
 }
@@ -87,9 +86,7 @@ std::optional<base::NodeId> leader_of_batches(std::vector<registry::Member> memb
 
 actors::Member public_member(const registry::Member& member) {
   actors::Member shown{member.id.name, std::string{registry::to_string(member.state)}, member.labels};
-  shown.labels.erase(registry::weight_label);
-  shown.labels.erase(registry::lists_label);
-  shown.labels.erase(registry::release_label);
+  std::erase_if(shown.labels, [](const auto& label) { return label.first.starts_with("troupe/"); });
   return shown;
 }
 
@@ -257,16 +254,16 @@ std::unique_ptr<MarkRepair> NodeCore::make_mark_repair() {
 }
 
 void NodeCore::follow_marks() {
-  MarkRepair::View view{.has_old_member = system_.core().release().is_before(base::Release::v0_4),
-                        .revision = cluster_->revision(),
-                        .unmarked_at = cluster_->unmarked_at()};
+  MarkRepair::View view{.revision = cluster_->revision(), .unmarked_at = cluster_->unmarked_at()};
+  registry::Settings settings;
   if (view.unmarked_at != 0) {
-    view.progress =
-        registry::settings_in(cluster_->find(registry::settings_record))[MarkRepair::setting];
+    settings = registry::settings_in(cluster_->find(registry::settings_record));
   }
+  view.progress = settings[MarkRepair::setting];
   system_.core().observer().work().set_marks_partial(MarkRepair::is_needed(view));
   if (mark_repair_) {
     mark_repair_->tick(view);
+    stranded_batches_->tick(view.unmarked_at, settings[StrandedBatches::setting]);
   }
 }
 
@@ -276,7 +273,10 @@ std::unique_ptr<StrandedBatches> NodeCore::make_stranded_batches() {
                   [this] { return open_states().lock(); },
                   [this](const std::string& name) { return names_.ref(name); },
                   [this](std::function<void()> function) { loop_.post(std::move(function)); },
-                  [this] { return leads_batches(); }});
+                  [this] { return leads_batches(); },
+                  [this](base::Bytes value) {
+                    hosting_.set({{StrandedBatches::setting, std::move(value)}});
+                  }});
 }
 
 void NodeCore::note_member(const registry::Member& member, const char* news, std::string why) {
@@ -332,7 +332,6 @@ registry::Self NodeCore::self() const {
   }
   std::map<std::string, std::string> labels = config_.labels;
   labels[registry::weight_label] = std::to_string(config_.weight);
-  labels[registry::lists_label] = "1";
   labels[registry::release_label] = registry::release_value(state_versions);
   return {id(), transport_.address(), std::move(labels), std::move(hosts), own_store_};
 }
@@ -610,7 +609,6 @@ void NodeCore::on_store(const registry::StoreAnswer& answer) {
   if (answer.life == id()) {
     system_.core().lease().set_boot(answer.boot);
   }
-  // A snapshot that a node of 0.5.0 writes lacks the loss, so this node keeps what it knows.
   if (answer.lost && answer.lost->before != lost_commits_.before) {
     lost_commits_ = *answer.lost;
     store_losses_ = std::max(store_losses_ + 1, lost_commits_.losses);
@@ -632,9 +630,6 @@ void NodeCore::look_at_store(registry::StoreRequest look) {
 /// Waits for the table of names. Until then an unknown name may have a holder.
 void NodeCore::become_ready() {
   knows_names_ = true;
-  if (stranded_batches_) {
-    stranded_batches_->start(system_.core().release());
-  }
   names_.set_ready();
   steadiness_.note_joined(clock_.now());
   std::string unsteady = unsteadiness();
@@ -784,7 +779,7 @@ void NodeCore::tell_witness() {
   std::vector<registry::Member> members =
       knows_names_ && !drain_.has_left() ? cluster_->members() : std::vector<registry::Member>{};
   std::erase_if(members, [this](const registry::Member& member) {
-    return member.id == id() || !registry::is_live(member) || registry::weight_of(member) == 0;
+    return member.id == id() || !registry::is_live(member);
   });
   // The oldest member that is up finds new holders for the names.
   std::ranges::sort(members, {}, [](const registry::Member& member) {
@@ -898,7 +893,6 @@ void NodeCore::sample_rate() {
   if (schedule_sweep_ && knows_names_ && !drain_.is_running()) {
     schedule_watch_->tick(cluster_->members().size());
     schedule_sweep_->tick(view_version_);
-    stranded_batches_->tick(system_.core().release());
   }
   if (knows_names_ && !drain_.is_running()) {
     follow_marks();

@@ -68,11 +68,6 @@ base::Result<void> RuleKeeper::check(const control::SteerPool& order) const {
     return wrong("jobs_per_second is a number from 0 on, where 0 means no limit");
   }
   const bool adds = order.pauses.value_or(false) || order.running_jobs_max || order.jobs_per_second;
-  // A pool on such a node would go on, and nobody would know.
-  if (adds && !system_.core().release().is_at_least(base::Release::v0_3)) {
-    return base::Error{base::Errc::version_mismatch,
-                       "a node of 0.2.0 would ignore this: upgrade all nodes first"};
-  }
   if (adds && registry::settings_in(claims_.cluster().find(registry::settings_record)).size() >=
                   settings_max) {
     return base::Error{base::Errc::limit_exceeded,

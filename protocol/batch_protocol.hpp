@@ -159,22 +159,21 @@ struct SubmitBatch {
   /// A unique text of up to 64 bytes. The next part need not wait for this one's reply: its `after`
   /// may be "@" and this text. If that part fails in any way, send it again with `next`.
   std::string label{};
-  /// See DeliveryOptions. Refused with version_mismatch beside a node of 0.3.0.
+  /// See DeliveryOptions.
   bool free_stops = false;
   /// For each of the first messages: the offsets of its integers that the job gets as floats. So
-  /// `messages` keeps the bytes that 0.4.0 has hashed. A node of 0.4.0 ignores it.
+  /// `messages` keeps the bytes that 0.4.0 has hashed.
   std::vector<std::vector<std::uint32_t>> whole_floats{};
   /// For each of the first messages: the offsets at which its runs of C++ chars begin and end. So
-  /// a submitter whose char has another sign can repeat the batch. A node of 0.5.0 ignores it.
+  /// a submitter whose char has another sign can repeat the batch.
   std::vector<std::vector<std::uint32_t>> char_spans{};
   TROUPE_MESSAGE(SubmitBatch, to, message, messages, after, is_last, attempts, backoff, timeout,
                  priority, key, retention, is_typed, label, free_stops, whole_floats, char_spans)
 };
-/// The first part of a batch that has a plan. Its further parts are SubmitBatch. A node of 0.2.0
-/// lacks this message, and so cannot take the jobs and ignore the plan.
+/// The first part of a batch that has a plan. Its further parts are SubmitBatch.
 ///
-/// Refused as SubmitBatch is. Also with not_found if a batch of `after` does not exist, with
-/// unavailable if one does not answer, and with version_mismatch beside a node of 0.2.0.
+/// Refused as SubmitBatch is. Also with not_found if a batch of `after` does not exist, and with
+/// unavailable if one does not answer.
 struct PlanBatch {
   using Reply = BatchSubmitted;
   static constexpr bool idempotent = true;
@@ -264,7 +263,7 @@ struct RetryBatch {
 
 /// Lets the batches behind it begin, although jobs of this one have failed or were cancelled. Those
 /// keep their results, and a retry undoes it. Refused unless the batch has started, has all its
-/// jobs, and is over. Also with version_mismatch beside a node of 0.3.0.
+/// jobs, and is over.
 struct AcceptBatch {
   using Reply = BatchStatus;
   static constexpr bool idempotent = true;
@@ -274,7 +273,7 @@ struct AcceptBatch {
 };
 
 /// No further job of the batch begins, until it is resumed. Those that count as running go on. It
-/// has no effect on a batch that is over. Refused with version_mismatch beside a node of 0.2.0.
+/// has no effect on a batch that is over.
 struct PauseBatch {
   using Reply = BatchStatus;
   static constexpr bool idempotent = true;
@@ -332,7 +331,7 @@ struct JobStatus {
   /// Of what it has given to JobContext::checkpoint(). Known for the jobs of a batch that are in
   /// memory, such as those that run.
   std::uint64_t checkpoint_bytes = 0;
-  // Of the job of a batch. Empty from a node of 0.4.0.
+  // Of the job of a batch.
   std::optional<base::WallTime> added{};  ///< or retried. Empty once it has ended
   std::optional<base::WallTime> batch_created{};
 
@@ -362,7 +361,7 @@ struct JobSteered {
 /// Gives a job that has failed or was cancelled new attempts, or ends the backoff of one that is
 /// failing. With `cancels`, it cancels the job instead.
 ///
-/// Refused as ShowJob is. Also with version_mismatch beside a node of 0.2.0, and with
+/// Refused as ShowJob is. Also with
 /// limit_exceeded after 1,000 such retries since the last RetryBatch, or 1,000 cancels of jobs that
 /// wait far ahead.
 struct SteerJob {
@@ -450,8 +449,7 @@ struct ScheduleChanged {
   TROUPE_MESSAGE(ScheduleChanged, status, is_new, is_changed)
 };
 /// Creates or changes a schedule. It keeps its runs, its pause, and an occurrence that is overdue.
-/// `to` and `message` cannot change. Refused with invalid_argument or limit_exceeded for bad input,
-/// and with version_mismatch beside a node of 0.2.0.
+/// `to` and `message` cannot change. Refused with invalid_argument or limit_exceeded for bad input.
 struct SetSchedule {
   using Reply = ScheduleChanged;
   static constexpr bool idempotent = true;
@@ -554,8 +552,7 @@ struct ListSchedules {
   std::string prefix{};  ///< of their names
   std::string after{};
   std::uint32_t limit = 0;  ///< 0, or more than 200: 200
-  /// Not 0: also reads the stages of so many of the last runs that are over, and of later ones. A
-  /// node of 0.3.0 ignores it.
+  /// Not 0: also reads the stages of so many of the last runs that are over, and of later ones.
   std::uint32_t checked_runs = 0;
   TROUPE_MESSAGE(ListSchedules, prefix, after, limit, checked_runs)
 };

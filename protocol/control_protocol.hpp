@@ -626,7 +626,7 @@ struct Rebalance {
   using Reply = RebalanceReply;
   bool is_dry_run = false;  ///< only tells what would move
   bool here = false;        ///< between nodes: only the names of the node that is asked
-  /// Also moves actors that lose something by that, as a drain does. A node of 0.5.0 ignores it.
+  /// Also moves actors that lose something by that, as a drain does.
   bool moves_pinned = false;
   TROUPE_MESSAGE(Rebalance, is_dry_run, here, moves_pinned)
 };

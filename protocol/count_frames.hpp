@@ -6,8 +6,7 @@
 
 namespace troupe::node {
 
-/// Asks the actor that stands for a client how many frames its node has got from that client. A
-/// node of 0.3.0 lacks this message.
+/// Asks the actor that stands for a client how many frames its node has got from that client.
 struct CountFrames {
   using Reply = std::uint64_t;
   TROUPE_MESSAGE(CountFrames)

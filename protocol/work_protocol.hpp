@@ -39,8 +39,8 @@ struct WorkLoadReply {
 struct WorkLoad {
   using Reply = WorkLoadReply;
   bool here = false;         ///< between nodes: only the senders and workers that run on this one
-  std::string receiver{};    ///< as in WorkFilter. A node of 0.3.0 ignores it
-  bool with_health = false;  ///< see ReceiverLoad::health. A node of 0.4.0 ignores it
+  std::string receiver{};    ///< as in WorkFilter
+  bool with_health = false;  ///< see ReceiverLoad::health
   TROUPE_MESSAGE(WorkLoad, here, receiver, with_health)
 };
 
@@ -77,7 +77,7 @@ struct WorkFilter {
   std::int64_t older_ms = 0;
   std::int64_t running_ms = 0;
   std::int64_t quiet_ms = 0;
-  // Only for a list and for CancelMatchingWork. A node of 0.2.0 ignores these.
+  // Only for a list and for CancelMatchingWork.
   std::string batch{};        ///< its whole id
   std::string node{};         ///< it runs there, or its last attempt has failed there
   std::int64_t newer_ms = 0;  ///< its age, at most. 0: any
@@ -114,7 +114,7 @@ struct WorkRow {
   std::uint64_t done = 0;
   std::uint64_t total = 0;
   std::int64_t quiet_ms = -1;
-  /// JobStatus::id, which outlives the job. Empty for other kinds, and from a node of 0.2.0.
+  /// JobStatus::id, which outlives the job. Empty for other kinds.
   std::string job{};
   std::string failed_on{};  ///< the node of the last attempt that has failed; see JobAttempt
   // See ReminderRow.
@@ -314,7 +314,7 @@ struct WorkChanged {
   std::vector<std::string> unknown{};
   /// The ids of the batches that are cancelled as a whole. Their jobs count, but are no examples.
   std::vector<std::string> batches{};
-  // Of the changed ones. Those on a node of 0.2.0 are in none of these.
+  // Of the changed ones.
   std::uint64_t jobs = 0;
   std::uint64_t deliveries = 0;
   std::uint64_t reminders = 0;  ///< that come once
@@ -351,8 +351,7 @@ struct CancelWork {
   TROUPE_MESSAGE(CancelWork, filter, all, is_dry_run, wait_ms)
 };
 /// Cancels just what ListWork counts with this filter, which may have any of its fields, and no
-/// whole batch. A message of its own, so that no node of 0.3.0 takes it for a CancelWork. Also
-/// refused with version_mismatch beside such a node.
+/// whole batch.
 struct CancelMatchingWork {
   using Reply = WorkChanged;
   CancelWork cancel{};
@@ -372,8 +371,7 @@ struct FailedJobsSteered {
 /// One step through the jobs that ReceiverLoad::failed counts, which gives the selected ones new
 /// attempts. It passes over those that have failed since the first step, so the steps end.
 ///
-/// Refused with invalid_argument, with unavailable if the store does not answer, and with
-/// version_mismatch beside a node of 0.3.0.
+/// Refused with invalid_argument, and with unavailable if the store does not answer.
 struct SteerFailedJobs {
   using Reply = FailedJobsSteered;
   std::string receiver{};  ///< as in WorkFilter, but not empty
@@ -425,8 +423,7 @@ struct PoolSteered {
 /// The rule is stored, and stays until it is changed. Fields that are empty change nothing.
 ///
 /// After the reply to a pause, no job begins on a node that has answered. Running jobs go on, and
-/// so do asks. Refused with invalid_argument, limit_exceeded, unavailable, or with version_mismatch
-/// beside a node of 0.2.0.
+/// so do asks. Refused with invalid_argument, limit_exceeded or unavailable.
 struct SteerPool {
   using Reply = PoolSteered;
   static constexpr bool idempotent = true;

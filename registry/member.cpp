@@ -36,7 +36,7 @@ std::string_view to_string(NameState state) {
 std::uint32_t weight_of(const Member& member) {
   const auto label = member.labels.find(weight_label);
   if (label == member.labels.end()) {
-    return 0;
+    return 1;
   }
   std::uint32_t weight = 1;
   (void)std::from_chars(label->second.data(), label->second.data() + label->second.size(), weight);
@@ -61,18 +61,12 @@ bool does_host(const Member& member, std::string_view kind) {
          std::find(member.hosts.begin(), member.hosts.end(), kind) != member.hosts.end();
 }
 
-std::optional<base::Release> release_of(const Member& member) {
-  // A member of 0.1 may have no labels either, so only one that joins is in doubt.
-  if (member.state == MemberState::joining && member.labels.empty()) {
-    return std::nullopt;
+base::Release release_of(const Member& member) {
+  const auto label = member.labels.find(release_label);
+  if (label == member.labels.end() || label->second < "6") {
+    return base::Release::none;
   }
-  if (const auto label = member.labels.find(release_label); label != member.labels.end()) {
-    if (label->second >= release_0_6_value) {
-      return base::Release::v0_6;
-    }
-    return label->second >= release_0_5_value ? base::Release::v0_5 : base::Release::v0_4;
-  }
-  return member.labels.contains(lists_label) ? base::Release::v0_3 : base::Release::v0_2;
+  return label->second < "7" ? base::Release::v0_6 : base::Release::v0_7;
 }
 
 namespace {
@@ -85,7 +79,7 @@ std::string version_key(std::string_view kind) {
 }  // namespace
 
 std::string release_value(const std::map<std::string, int>& state_versions) {
-  std::string value = release_0_6_value;
+  std::string value = "7";
   for (const auto& [kind, version] : state_versions) {
     value += version > 1 ? version_key(kind) + std::to_string(version) : "";
   }
@@ -93,7 +87,7 @@ std::string release_value(const std::map<std::string, int>& state_versions) {
 }
 
 std::optional<int> state_version_of(const Member& member, std::string_view kind) {
-  if (release_of(member) < base::Release::v0_6) {
+  if (release_of(member) == base::Release::none) {
     return std::nullopt;
   }
   const std::string& value = member.labels.at(release_label);
@@ -111,10 +105,10 @@ bool has_lower_version(const Member& a, const Member& b, std::string_view kind) 
 }
 
 base::ClusterRelease release_of(const std::vector<Member>& members) {
-  base::Release oldest = base::Release::v0_6;
+  base::Release oldest = base::Release::v0_7;
   for (const Member& member : members) {
-    if (!is_dead(member)) {
-      oldest = std::min(oldest, release_of(member).value_or(oldest));
+    if (!is_dead(member) && release_of(member) != base::Release::none) {
+      oldest = std::min(oldest, release_of(member));
     }
   }
   return base::ClusterRelease{oldest};

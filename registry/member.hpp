@@ -42,26 +42,18 @@ struct Member {
   TROUPE_MESSAGE(Member, id, address, labels, hosts, state, leaving, cordoned, refutation)
 };
 
-/// The label with a node's weight. A user's label has no "/". Nodes of release 0.1 lack it, and
-/// pass on the labels of others, but no further field of a Member.
+/// The label with a node's weight. A user's label has no "/".
 inline constexpr const char* weight_label = "troupe/weight";
-/// A node with this label knows waiting lists, and the jobs that pause outside of a batch's outbox.
-inline constexpr const char* lists_label = "troupe/lists";
-/// A node with this label has 0.4.0 or later. It keeps its messages through a long handover,
-/// restarts subtrees, and reads references that have both a number and a name.
+/// The label with release_value(). 0.6.0 reads it under this name, and compares its text with "6".
 inline constexpr const char* release_label = "troupe/0.4";
-/// Its value from 0.5.0 on. A label of its own would show among the user's on a node of 0.4.0.
-inline constexpr const char* release_0_5_value = "5";
-inline constexpr const char* release_0_6_value = "6";
-/// What this release gives that label: release_0_6_value, and behind it the state_version of each
-/// kind for which it is above 1. Earlier releases only compare the value with theirs.
+/// "7" for this release, and behind it the state_version of each kind for which it is above 1.
 [[nodiscard]] std::string release_value(const std::map<std::string, int>& state_versions);
-/// Empty for a node that tells no versions.
+/// Empty for a node that has not told its labels yet.
 [[nodiscard]] std::optional<int> state_version_of(const Member& member, std::string_view kind);
 /// Whether `a` is known to have a lower state_version for this kind than `b`.
 [[nodiscard]] bool has_lower_version(const Member& a, const Member& b, std::string_view kind);
 inline constexpr std::uint32_t weight_max = 100;
-/// From 1 to weight_max. 0 for a node that knows neither weights nor moves by load.
+/// From 1 to weight_max.
 [[nodiscard]] std::uint32_t weight_of(const Member& member);
 
 /// Whether the node is a member: up, leaving or suspect.
@@ -72,10 +64,10 @@ inline constexpr std::uint32_t weight_max = 100;
 [[nodiscard]] bool is_placeable(const Member& member);
 /// Whether the member can start actors of this kind. Every member can of the kind "".
 [[nodiscard]] bool does_host(const Member& member, std::string_view kind);
-/// Empty for a node that joins, and of which only the link is known.
-[[nodiscard]] std::optional<base::Release> release_of(const Member& member);
-/// The oldest release of those that are not dead. One whose release is unknown does not count: it
-/// gets no names before it has told its labels.
+/// Release::none for a release before 0.6.0, and for a node of which only the link is known.
+[[nodiscard]] base::Release release_of(const Member& member);
+/// The oldest release of those that are not dead. One without a release does not count: it gets no
+/// names.
 [[nodiscard]] base::ClusterRelease release_of(const std::vector<Member>& members);
 /// Whether `a` is older than `b`: it has the lower incarnation, or the same one and the lower name.
 [[nodiscard]] bool is_older(const base::NodeId& a, const base::NodeId& b);

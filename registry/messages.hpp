@@ -26,7 +26,7 @@ enum class MessageKind : std::uint8_t {
   news = 6,
   nudge = 8,
   unseen = 9,
-  // 7, 10 to 21 and 30 to 33 are reserved: older nodes send them.
+  // 7, 10 to 21 and 30 to 33 are reserved: refused releases send them.
 };
 
 // Membership.
@@ -39,7 +39,8 @@ struct State {
   std::vector<Member> members;  ///< without the sender
   StoreId store;                ///< of the sender's cluster
   bool wants_state = false;     ///< the sender has ignored the last one
-  /// The sender does not give way to an older store if that is temporary and its own is not.
+  /// The sender does not give way to an older store if that is temporary and its own is not. Always
+  /// true from a member; 0.6.0 reads it.
   bool prefers_kept_store = false;
   /// Nor if the receiver is alone. Only the sender decides that, so that never both give way.
   bool outranks_lone_receiver = false;

@@ -70,7 +70,7 @@ struct Record {
 
 /// What operators have set for the whole cluster. The registry gives keys and values no meaning.
 using Settings = std::map<std::string, base::Bytes>;
-/// The record that has them in its `args`. To 0.2.0 it is a tree without names.
+/// The record that has them in its `args`. As a tree it has no names.
 inline constexpr const char* settings_record = "system/**";
 /// `record` is that one, or null.
 [[nodiscard]] Settings settings_in(const Record* record);

@@ -17,28 +17,6 @@ namespace {
 
 constexpr std::string_view slot_mark = "/*#";
 
-/// A node has room for 1.05 times an equal share, and may get far less.
-std::vector<base::NodeId> deal_as_first_release(const std::string& pattern,
-                                                const std::vector<const Member*>& hosts) {
-  const std::size_t divisor = 100 * hosts.size();
-  const std::size_t room = (slots_of_a_pattern * 105 + divisor - 1) / divisor;
-  std::map<base::NodeId, std::size_t> loads;
-  std::vector<base::NodeId> deal;
-  for (std::size_t number = 0; number < slots_of_a_pattern; ++number) {
-    const std::string slot = slot_name(pattern, number);
-    std::optional<std::pair<std::uint64_t, base::NodeId>> best;
-    for (const Member* host : hosts) {
-      std::pair<std::uint64_t, base::NodeId> mine{weight(slot, host->id), host->id};
-      if (loads[host->id] < room && (!best || *best < mine)) {
-        best = std::move(mine);
-      }
-    }
-    deal.push_back(best.value_or(std::pair{std::uint64_t{0}, hosts.front()->id}).second);
-    ++loads[deal.back()];
-  }
-  return deal;
-}
-
 /// The closest pairs of a slot and a node come first. Only whole numbers, so that all machines agree.
 std::vector<base::NodeId> deal_by_shares(const std::string& pattern,
                                          std::vector<const Member*> hosts) {
@@ -177,9 +155,7 @@ std::set<std::string> kept_names(const Record& slot) {
 std::vector<base::NodeId> deal_slots(const std::string& pattern,
                                      const std::vector<Member>& members) {
   std::vector<const Member*> hosts;
-  bool do_all_agree = true;
   for (const Member& member : members) {
-    do_all_agree = do_all_agree && (!is_live(member) || weight_of(member) != 0);
     if (is_placeable(member) && does_host(member, pattern)) {
       hosts.push_back(&member);
     }
@@ -187,8 +163,7 @@ std::vector<base::NodeId> deal_slots(const std::string& pattern,
   if (hosts.empty()) {
     return {};
   }
-  // Nodes with different deals would give slots back and forth.
-  return do_all_agree ? deal_by_shares(pattern, hosts) : deal_as_first_release(pattern, hosts);
+  return deal_by_shares(pattern, hosts);
 }
 
 }  // namespace troupe::registry

@@ -50,7 +50,7 @@ void set_kept_views(Record& slot, const std::vector<std::string_view>& names);
 ///
 /// Each node gets the floor or the ceiling of its share, which follows from weight_of(). Slots go
 /// to the nodes with the highest weight() that have room, so few of them have another node after a
-/// member has come or gone. While a member of release 0.1 lives, this is the deal of that release.
+/// member has come or gone.
 [[nodiscard]] std::vector<base::NodeId> deal_slots(const std::string& pattern,
                                                    const std::vector<Member>& members);
 

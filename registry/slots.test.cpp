@@ -49,24 +49,6 @@ TEST(Slots, AreEquallyFull) {
   EXPECT_EQ(slot_number("account/*#255"), 255U);
 }
 
-TEST(Slots, AreDealtEvenlyAndMoveLittle) {
-  for (const std::size_t count : {1U, 3U, 10U, 30U}) {
-    const auto before = deal_slots("account/*", nodes(count));
-    const auto after = deal_slots("account/*", nodes(count + 1));
-    std::map<base::NodeId, double> loads;
-    double moved = 0;
-    for (std::size_t i = 0; i < slots_of_a_pattern; ++i) {
-      ++loads[before[i]];
-      moved += before[i] != after[i] ? 1 : 0;
-    }
-    const double share = static_cast<double>(slots_of_a_pattern) / static_cast<double>(count);
-    for (const auto& [node, load] : loads) {
-      EXPECT_LE(load, share * 1.05 + 1) << count;
-    }
-    EXPECT_LE(moved, 1.4 * share + 8) << count;
-  }
-}
-
 std::vector<Member> weighted_nodes(std::size_t count, std::size_t weight_max) {
   std::vector<Member> members = nodes(count);
   for (std::size_t i = 0; i < count; ++i) {
@@ -104,12 +86,6 @@ TEST(Slots, MoveLittleBetweenNodesWithWeights) {
     }
     EXPECT_LE(moved, slots_of_a_pattern / (count + 1) + 24) << count;
   }
-}
-
-TEST(Slots, AreDealtAsByTheOlderReleaseWhileItHasAMember) {
-  std::vector<Member> members = weighted_nodes(5, 3);
-  members[2].labels.clear();
-  EXPECT_EQ(deal_slots("account/*", members), deal_slots("account/*", nodes(5)));
 }
 
 TEST(Slots, GoOnlyToNodesThatHostThePattern) {

@@ -38,15 +38,15 @@ inline constexpr const char* temporary_store_prefix = "troupe-store-";
 /// Whether the last process that uses the store deletes it.
 [[nodiscard]] bool is_temporary(const StoreId& store);
 
-/// What a node tells the store, so that other nodes find it. All is empty from a node of 0.4.0.
-/// One without ClusterOptions::discovers_by_store tells only `unreached`.
+/// What a node tells the store, so that other nodes find it. One without
+/// ClusterOptions::discovers_by_store tells only `unreached`.
 struct Presence {
   std::string address{};
   std::uint32_t members = 0;  ///< that it hears, with itself
   bool is_leaving = false;
   /// Of a waiting node that reaches nobody: its address on each network card.
   std::vector<std::string> callbacks{};
-  /// Members that answer it only through others. No list at all from a node of 0.5.0 or earlier.
+  /// Members that answer it only through others. A life without a list is of a refused release.
   std::optional<std::vector<base::NodeId>> unreached{};
   TROUPE_MESSAGE(Presence, address, members, is_leaving, callbacks, unreached)
 };
@@ -91,8 +91,7 @@ struct StoreRequest {
   std::uint64_t epoch_min = 0;
   base::Duration lease = lease_default;         ///< see Life
   base::Duration lease_wanted = lease_default;  ///< see Life
-  /// It changes nothing and renews no lease, so the log does not get it. A member of release 0.1
-  /// that passes it on skips this field, and renews.
+  /// It changes nothing and renews no lease, so the log does not get it.
   bool only_reads = false;
   /// Its sender keeps the marks of states up to date, as nodes do from 0.4.0 on.
   bool keeps_marks = false;
@@ -102,8 +101,7 @@ struct StoreRequest {
 
   /// A look asks who uses the store, and begins no life. It has `only_reads`.
   [[nodiscard]] bool is_look() const { return number == 0 && only_reads; }
-  /// A look with an address reports that its sender waits outside. The log gets it, and nodes of
-  /// earlier releases skip it.
+  /// A look with an address reports that its sender waits outside. The log gets it.
   [[nodiscard]] bool reports_waiting() const { return is_look() && !presence.address.empty(); }
 };
 
@@ -145,7 +143,7 @@ struct StoreAnswer {
   /// All, the oldest first. Only in the first answer, and if they have changed since `seen`.
   std::optional<std::vector<base::ProcessDeath>> deaths{};
   /// The last revision at which a life without StoreRequest::keeps_marks may have acted. 0: none
-  /// ever has. Empty from a node of 0.3.0.
+  /// ever has.
   std::optional<std::uint64_t> unmarked_at{};
   /// The last nodes that have reported that they wait. `renewals` changes with each report.
   std::vector<Life> waiting{};

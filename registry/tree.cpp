@@ -207,7 +207,7 @@ class Settlement {
     if (name.failure.empty()) {
       order(name, Want::run);
     } else if (name.is_left_out) {
-      // It no longer counts as failed. So a node of 0.3.0 does not halt the later ones again.
+      // It no longer counts as failed, so the later ones are not halted again.
       name.want = Want::halt;
     }
     return name.is_left_out;
@@ -423,7 +423,7 @@ bool pass_over(Tree& tree, TreeName& name) {
       !tree.is_ordered(name)) {
     return false;
   }
-  // It must not count as failed. Or each write by a node of 0.5.0 would restart its group.
+  // It must not count as failed. Or a stored tree without that mark would restart its group.
   name.want = Want::halt;
   name.obeyed = name.order = ++tree.orders;
   name.runs = false;

@@ -50,12 +50,12 @@ struct TreeName {
   bool runs = false;
   std::uint64_t epoch = 0;  ///< of that node; 0: the next node goes on with it
 
-  // A node of 0.3.0 drops these when it writes the tree.
+  // A tree that 0.3.0 has stored lacks these.
   bool restarts_subtree = false;  ///< see Tree::restarts_subtree()
   bool is_left_out = false;       ///< it was given up, and the others go on without it
   bool halts_with_parent = false;  ///< and not for a sibling; only with Want::halt
 
-  // A node of 0.5.0 drops these when it writes the tree. The parent's node then writes them again.
+  // A tree that 0.5.0 has stored lacks these. The parent's node then writes them.
   TreeOrigin origin = TreeOrigin::other;
   bool is_passed_over = false;       ///< no node hosts it, and the others go on without it
   std::uint64_t declared_epoch = 0;  ///< of the holder that has last declared its children

@@ -62,12 +62,6 @@ TEST_F(SelfOfAName, KnowsOfAStopWhileItIsEncodedAndForEverWhileItIsHeld) {
   EXPECT_TRUE(ask(decode(bytes), Introduce{}).ok());
 }
 
-TEST_F(SelfOfAName, TravelsAsBeforeBesideAnOldNode) {
-  const auto ref = introduce(world, false);
-  system.core().set_release(base::ClusterRelease{base::Release::v0_3});
-  EXPECT_EQ(base::to_wire(ref), base::to_wire(system.ref_of(ref.id())));
-}
-
 TEST_F(SelfOfAName, IsMadeAndDroppedByManyThreads) {
   const base::Bytes bytes = base::to_wire(introduce(world, true));
   const auto decode_often = [&] {

@@ -174,8 +174,8 @@ base::TransitBudget& CellOwner::budget() {
   return cell_.system().budget();
 }
 
-base::ClusterRelease CellOwner::release() const {
-  return cell_.system().release();
+bool CellOwner::is_in_cluster() const {
+  return cell_.system().release().is_in_cluster();
 }
 
 std::uint64_t CellOwner::store_boot() const {

@@ -44,7 +44,7 @@ class CellOwner final : public WorkOwner {
                   std::function<void()> recorded) override;
 
   [[nodiscard]] base::TransitBudget& budget() override;
-  [[nodiscard]] base::ClusterRelease release() const override;
+  [[nodiscard]] bool is_in_cluster() const override;
   [[nodiscard]] std::uint64_t store_boot() const override;
   [[nodiscard]] const QueueNews* queue_news() const override;
   void wake_from_list(std::uint32_t list, std::uint32_t count) override;

@@ -52,7 +52,7 @@ RunReport report_of(const Envelope& reply, const StoredDelivery& job) {
     return {RunReport::State::not_begun, cut_reason(error.reason)};
   }
   if (error.kind == AskError::Kind::may_have_run) {
-    // Any other error uses an attempt (G19). A sender of 0.2.0 would take its pause from the text.
+    // Any other error uses an attempt (G19).
     return {RunReport::State::failed, cut_reason(without_code(error.reason))};
   }
   const bool is_final = error.kind == AskError::Kind::refusal || (is_strange && !job.is_expected);
@@ -213,7 +213,6 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     free_place(std::move(answer));
   }
 
-  /// A pool of an earlier release reads only the state.
   [[nodiscard]] Envelope answer_for_pool(RunReport::State state) const {
     const base::Duration ran = cell_.system().clock().now() - began_;
     // A node that fails its jobs at once must not get more of them for that.
@@ -281,9 +280,8 @@ void tell_sender(ActorCell& cell, const RunStep& step, ReplyRight asker) {
 
 /// The activation that has offered a job may have died, moved or fallen asleep since.
 AnyRef find_sender_of_run(SystemCore& system, const AnyRef& sender, const std::string& name) {
-  // A sender of 0.2.0 would seem to need no run. And without the store no name answers.
-  if (system.release().is_before(base::Release::v0_3) ||
-      system.lease().until() <= system.clock().now()) {
+  // Without the store no name answers.
+  if (system.lease().until() <= system.clock().now()) {
     return {};
   }
   return name.empty() || system.names() == nullptr ? sender : system.names()->find_any(name);

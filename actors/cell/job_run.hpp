@@ -33,7 +33,7 @@ struct RunAnswer {
   RunReport::State state = RunReport::State::replied;
   base::Duration ran{-1};  ///< negative unless the worker has told it; see Prefetch
 };
-/// Reads such an answer. Nodes of 0.2.0 give the same one for all states, which reads as `replied`.
+/// Reads such an answer. Done reads as `replied`.
 [[nodiscard]] RunAnswer read_run_answer(MessageBlock& answer);
 /// See RunStep::Verb::find.
 [[nodiscard]] Envelope answer_to_find(bool is_at_work);

@@ -68,6 +68,7 @@ TEST_F(BodyReaderTest, ReadsTheBodiesOfManyJobsAtOnceAndBooksThemUntilTheyHaveAr
   owner.disk.is_away = true;
   testing::FakeSink& worker = owner.sink("worker");
   for (const testing::FakeOwner::Request& offer : std::exchange(owner.requests, {})) {
+    EXPECT_LT(offer.message->as<JobOffer>().job.body.size(), 100U);
     const RunStep step{.run = 5,
                        .job = offer.message->as<JobOffer>().job.key.serial(),
                        .runner = owner.find("runner"),
@@ -85,12 +86,6 @@ TEST_F(BodyReaderTest, ReadsTheBodiesOfManyJobsAtOnceAndBooksThemUntilTheyHaveAr
     }
   }
   EXPECT_EQ(owner.node_budget.used(base::TransitBudget::Use::bodies), 0U);
-}
-
-TEST_F(BodyReaderTest, AWorkerOfAnEarlierReleaseGetsNoLargeJob) {
-  owner.handle([this] { add_reel("b", 100'000, true); });
-  EXPECT_LT(owner.requests.at(0).message->as<JobOffer>().job.body.size(), 100U);
-  EXPECT_FALSE(begin_job());
 }
 
 TEST_F(BodyReaderTest, AHandlerThatThrowsStoresNoBody) {

@@ -82,9 +82,7 @@ bool Deduplicator::is_of_other_history(const StoredDelivery& delivery) const {
   if (delivery.first.epoch == 0 && delivery.first.number != 0) {
     return delivery.first.number != std::min(owner.store_boot(), owner.epoch());
   }
-  // A sender of 0.5.0 does not tell that it has found the delivery again.
-  return delivery.key.epoch < owner.store_boot() &&
-         owner.release().is_at_least(base::Release::v0_6);
+  return delivery.key.epoch < owner.store_boot();
 }
 
 Deduplicator::Verdict Deduplicator::admit(const StoredDelivery& delivery, ReplyRight& asker) {

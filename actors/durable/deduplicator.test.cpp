@@ -44,7 +44,6 @@ class DeduplicatorTest : public ::testing::Test {
 };
 
 TEST_F(DeduplicatorTest, RunsADeliveryFromBeforeALossOnlyIfItsSenderHasFoundItAgain) {
-  owner_.oldest_release = base::Release::v0_6;
   owner_.boot = 50;
   owner_.its_epoch = 60;
   for (const DeliverySerial first : {DeliverySerial{1, 1}, {0, 40}, {0, 70}}) {
@@ -53,8 +52,6 @@ TEST_F(DeduplicatorTest, RunsADeliveryFromBeforeALossOnlyIfItsSenderHasFoundItAg
   }
   EXPECT_EQ(deliver({.key = {"a", 1, 1}, .first = {0, 50}}), Verdict::run);
   EXPECT_EQ(deliver({.key = {"b", 51, 1}, .first = {51, 1}}), Verdict::run);
-  owner_.oldest_release = base::Release::v0_5;
-  EXPECT_EQ(deliver({.key = {"c", 1, 1}, .first = {1, 1}}), Verdict::run);
 }
 
 TEST_F(DeduplicatorTest, RunsADeliveryOnceAndInOrder) {

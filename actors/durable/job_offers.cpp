@@ -280,18 +280,12 @@ void JobOffers::withdraw_all(const std::vector<const Job*>& offered) {
   }
 }
 
-/// A pool would go on showing this job as held, and one of 0.3.0 would keep workers idle for it
-/// (G20). Any other stale offer is only refused when its turn comes. The sender's further offers
-/// keep their places and their waits.
+/// A pool would go on showing this job as held (G20). Any other stale offer is only refused when
+/// its turn comes. The sender's further offers keep their places and their waits.
 void JobOffers::withdraw_ended(const Job& job) {
   const OutboxEntry& entry = job.item->entry;
-  // After a run, only an earlier holder of the sender's name can have left an offer. That is too
-  // rare for a pool of 0.3.0, which returns all offers of the sender. One of 0.2.0 runs no job
-  // alone.
-  const base::Release needed = has_run(entry) ? base::Release::v0_4 : base::Release::v0_3;
-  const bool may_be_held =
-      !has_run(entry) && entry.runs > 0 && owner_.release().is_at_least(base::Release::v0_4);
-  if (may_be_held || (entry.setbacks.losses > 0 && !owner_.release().is_before(needed))) {
+  const bool may_be_held = !has_run(entry) && entry.runs > 0;
+  if (may_be_held || entry.setbacks.losses > 0) {
     send_withdrawal(job, entry.content.key);
   }
 }

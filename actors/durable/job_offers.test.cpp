@@ -59,26 +59,5 @@ TEST_F(JobOffersTest, OfOtherJobsCostNoMessageAtACancel) {
   EXPECT_TRUE(owner.requests.empty());
 }
 
-TEST_F(JobOffersTest, AreNotWithdrawnFromANodeThatWouldRunTheWithdrawal) {
-  owner.oldest_release = base::Release::v0_2;
-  lose_worker();
-  cancel();
-  EXPECT_TRUE(owner.requests.empty());
-}
-
-TEST_F(JobOffersTest, ThatAnOldPoolReturnsWithTheWithdrawnOneAreMadeAgain) {
-  owner.oldest_release = base::Release::v0_3;
-  const std::uint64_t lost = lose_worker();
-  owner.requests.clear();
-  deliver({}, true);
-  const auto other = owner.take_request();
-  cancel();
-  EXPECT_EQ(withdrawn(), std::vector{lost});
-  owner.requests.clear();
-  other.fail({AskError::Kind::not_run, base::Outcome::cancelled});
-  owner.run_for(1s);
-  EXPECT_TRUE(begin_job());
-}
-
 }  // namespace
 }  // namespace troupe::actors

@@ -451,11 +451,6 @@ Jobs::Granted Jobs::grant(const RunStep& step, ReplyRight worker) {
   Job& job = *found;
   OutboxEntry& entry = job.item->entry;
   const bool is_large = job.item->is_large();
-  if (is_large && !step.takes_body) {
-    worker.fail({AskError::Kind::not_run, base::Outcome::cancelled,
-                 "a message above 64 KiB needs a worker on a node of a later release"});
-    return Granted::no;
-  }
   if (is_behind_with_results(step)) {
     waiting_workers_.push_back({step, std::move(worker)});
     return Granted::no;
@@ -639,10 +634,6 @@ void Jobs::take_report(Job& job, RunReport& report, BookingQueue::Booked booked)
   using State = RunReport::State;
   const OutboxEntry& entry = job.item->entry;
   report.why = with_message_name(std::move(report.why), entry);
-  // A runner of the release bb915d7 knows no cancel.
-  if (report.state == State::running && entry.content.is_recalled) {
-    report.state = State::cancelled;
-  }
   // No link has refused it if the worker runs on this node. A batch could not hand it out.
   if (entry.terms.tag != 0 && report.reply_bytes() > LargeBody::bytes_max) {
     report = {State::too_large, "a reply may take " + std::to_string(LargeBody::bytes_max) +

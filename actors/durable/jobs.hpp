@@ -68,7 +68,7 @@ class Jobs {
 
   /// While more jobs have paused, each that pauses goes back to its TaggingSender.
   void set_backoff_jobs_max(std::size_t count) { backoff_jobs_max_ = count; }
-  /// While it is set, no job is offered or begins. Requires a cluster of 0.3.0 or later.
+  /// While it is set, no job is offered or begins.
   void set_paused(bool is_paused);
   /// 0: no limit.
   void set_running_max(std::size_t count) { running_max_ = count; }

@@ -154,16 +154,6 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
   if (options.start_at && *options.start_at > owner.clock().wall_now() + delay_max) {
     throw std::invalid_argument{"start_at may lie up to 10 years ahead"};
   }
-  // If this actor moved there, its job would begin late. Such a node does keep a delay.
-  if (options.start_within != base::Duration{} && owner.release().is_before(base::Release::v0_3)) {
-    throw RetryAfter{std::chrono::seconds{10},
-                     "a node of 0.2.0 would ignore start_within: upgrade all nodes first"};
-  }
-  // A batch has checked that when it was submitted.
-  if (options.free_stops && traits.tag == 0 && owner.release().is_before(base::Release::v0_4)) {
-    throw RetryAfter{std::chrono::seconds{10},
-                     "a node of 0.3.0 would ignore free_stops: upgrade all nodes first"};
-  }
   if (size() >= messages_limit) {
     throw std::length_error{
         std::to_string(messages_limit) +

@@ -55,7 +55,7 @@ void RunNotes::end_run(OutboxItem& item, RunReport& report, const base::Clock& c
   if (report.state == RunReport::State::replied && item.entry.terms.tag == 0) {
     return;
   }
-  // A runner that is lost, or of 0.2.0, tells no time. A cancelled run without one has not begun.
+  // A runner that is lost tells no time. A cancelled run without one has not begun.
   if (report.details.ran < base::Duration{} && item.running_since != base::time_never &&
       report.state != RunReport::State::cancelled) {
     report.details.ran = std::max(clock.coarse_now() - item.running_since, {});

@@ -54,9 +54,9 @@ bool would_hide_work(base::WallTime saved_due, base::WallTime due) {
 /// Returns the place on the ExpiryList for a state that belongs there, and else `due` itself.
 base::WallTime listed_if_expiry(base::WallTime due, const WorkNeeds& needs,
                                 const WorkOwner& owner) {
-  // A node of 0.2.0 would not wake it for ninety years.
+  // Only nodes read the list.
   const bool is_listed = needs.only_expires && due > base::WaitingList::last_due &&
-                         due != never_due && owner.release().is_at_least(base::Release::v0_3);
+                         due != never_due && owner.is_in_cluster();
   return is_listed ? base::ExpiryList::due(due) : due;
 }
 
@@ -144,10 +144,9 @@ base::WallTime StateKeeper::due() const {
 
 /// The due time with which the actor could sleep although messages wait.
 std::optional<base::WallTime> StateKeeper::due_on_list() const {
-  // A node of 0.2.0 would take its outbox for empty, and let receivers forget it (G15).
+  // Outside of a cluster, nothing would wake it from a list (G15).
   if (needs().due != base::StateStore::due_at_once || state_.store == nullptr || state_.is_lost ||
-      has_backlog() || !work_->tables.requests().is_empty() ||
-      !owner_.release().is_at_least(base::Release::v0_3)) {
+      has_backlog() || !work_->tables.requests().is_empty() || !owner_.is_in_cluster()) {
     return std::nullopt;
   }
   SenderWait wait;

@@ -13,7 +13,6 @@
 #include "actors/observe/event_ring.hpp"
 #include "actors/request/ask_error.hpp"
 #include "actors/state/work_entries.hpp"
-#include "base/cluster_release.hpp"
 #include "base/random.hpp"
 #include "base/state_store.hpp"
 
@@ -116,7 +115,7 @@ class WorkOwner {
 
   // The node.
   [[nodiscard]] virtual base::TransitBudget& budget() = 0;
-  [[nodiscard]] virtual base::ClusterRelease release() const = 0;
+  [[nodiscard]] virtual bool is_in_cluster() const = 0;
   /// See Lease::boot().
   [[nodiscard]] virtual std::uint64_t store_boot() const = 0;
   /// The work of this actor goes on, so that of others on its list can.

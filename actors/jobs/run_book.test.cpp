@@ -285,7 +285,7 @@ TEST_F(RunBookTest, KeepsALargeReplyUntilItsSenderHasRoom) {
   EXPECT_EQ(sender.got.back()->as<RunReport>().state, State::ready);
   EXPECT_EQ(report_of(1, 4'999).reply_bytes(), 5'000U);
   EXPECT_EQ(report_of(1, 5'000).reply.size(), 5'000U);
-  EXPECT_EQ(report_of(1).reply.size(), 5'000U) << "for a sender of 0.2.0";
+  EXPECT_EQ(report_of(1).reply.size(), 5'000U) << "without a limit";
   budget.set_limit(1'000);
   EXPECT_TRUE(book.lacks_room());
   book.forget(1);

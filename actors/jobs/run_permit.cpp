@@ -53,7 +53,7 @@ void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run
   runner.book->links().send_request(
       offer.sender, request_of(std::move(step)),
       permit_time + static_cast<std::int64_t>(bytes) * time_a_byte,
-      [then = std::move(then), is_large, run, book = runner.book](Envelope&& reply) {
+      [then = std::move(then), run, book = runner.book](Envelope&& reply) {
         if (reply->kind != BlockKind::reply) {
           const bool is_open = detail::error_of(reply).kind == AskError::Kind::may_have_run;
           then(is_open ? Permit::unheard : Permit::denied, {});
@@ -63,9 +63,7 @@ void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run
         if (!given.checkpoint.empty()) {
           book->inherit_checkpoint(run, std::move(given.checkpoint));
         }
-        // A sender on a node of an earlier release agrees without the body.
-        const Permit permit = is_large && given.body.empty() ? Permit::unheard : Permit::given;
-        then(permit, std::move(given.body));
+        then(Permit::given, std::move(given.body));
       });
 }
 

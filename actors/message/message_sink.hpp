@@ -87,9 +87,6 @@ class MessageSink {
     base::ActorId actor;
   };
   [[nodiscard]] virtual Reached reached(base::ActorId actor) { return {this, actor}; }
-  /// The same for a name whose holder only a node before 0.4.0 knows. Calls `found` once, from any
-  /// thread.
-  virtual void ask_for_reached(std::function<void(Reached)> found) { found({}); }
 
   /// MessageBlock::sender in the messages that come from an actor of this sink.
   [[nodiscard]] virtual base::ActorId number_of_sender(base::ActorId actor) const { return actor; }

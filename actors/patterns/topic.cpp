@@ -188,8 +188,6 @@ void TopicActor::on(const TopicBefore& m) {
   for (const TopicLife& life : m.lives) {
     learn_of(life);
   }
-  // An earlier release tells no more than this. Its life counts as the last one.
-  history_.add({.series = m.series, .epoch = epoch()});
   for (const TopicRelayHere& relay : std::exchange(waiting_, {})) {
     on(relay);
   }

@@ -44,7 +44,7 @@ struct TopicLife {
 /// To the next life of the topic: the series before its own.
 struct TopicBefore {
   std::uint64_t series = 0;
-  std::vector<TopicLife> lives{};  ///< up to that one; empty from an earlier release
+  std::vector<TopicLife> lives{};  ///< up to that one
   TROUPE_MESSAGE(TopicBefore, series, lives)
 };
 /// The answer. All messages after these numbers will follow.

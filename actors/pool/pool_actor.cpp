@@ -203,9 +203,7 @@ bool PoolActor::leaves_retry_to_pool(const PoolJob& job) const {
   // A key stays with its crew, for its order. So does a tell, which has no deadline: it would be
   // lost if the pool's actor moved meanwhile, whereas an asker's node repeats an ask.
   const bool may_leave_crew = !job.had_turn_in_key && job.message->deadline != base::time_never;
-  // A crew of 0.5.0 would add its own three attempts to those before.
-  return setup_->is_crew && may_leave_crew &&
-         desk_->system->release().is_at_least(base::Release::v0_6);
+  return setup_->is_crew && may_leave_crew;
 }
 
 void PoolActor::run_ended(const std::string& site, const SiteRun& run, RunReport::State state) {
@@ -437,7 +435,7 @@ bool PoolActor::has_room_for_offer(const PoolWorker& worker, bool is_early) cons
   const std::uint32_t offers_max = worker.prefetch.offers_a_worker();
   // A new burst needs room for all its offers.
   const std::uint64_t wanted = worker.burst_left > 0 ? 1 : burst_size(worker);
-  return worker.is_alive && worker.takes_early_offers && offers_max > 1 &&
+  return worker.is_alive && worker.is_pool && offers_max > 1 &&
          taken + wanted <= places * offers_max;
 }
 

@@ -121,10 +121,7 @@ void end_job_behind_stream(const std::shared_ptr<PoolDesk>& desk, const std::sha
                            Envelope&& reply) {
   SystemCore& system = *desk->system;
   StreamHandle source;
-  // A source of 0.4.0 does not know the question.
-  const bool can_ask =
-      source.take_from(reply, system.resolver()) && source &&
-      (source.sink()->local_cell() != nullptr || system.release().is_at_least(base::Release::v0_5));
+  const bool can_ask = source.take_from(reply, system.resolver()) && source;
   const base::ActorId request =
       can_ask ? system.requests().open(base::time_never, work_caller) : base::ActorId{};
   if (!request) {

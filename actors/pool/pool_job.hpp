@@ -65,7 +65,6 @@ struct PoolWorker {
   std::atomic<std::uint32_t> streams{0};  ///< those that have replied, and still write a stream
   /// Its workers have so many jobs of an earlier actor of the pool's name.
   std::uint32_t earlier_offers = 0;
-  bool takes_early_offers = false;  ///< see JobOffer::is_early
   Prefetch prefetch{};
   std::uint64_t burst_left = 0;  ///< so many further early offers go to it before any other crew
   /// It gets no more, and ends when it has no jobs.

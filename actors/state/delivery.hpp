@@ -35,10 +35,9 @@ struct DeliveryOptions {
   /// The same until a time of the calendar, instead of a delay.
   std::optional<base::WallTime> start_at{};
   /// For a job: if no attempt has begun so long after its delay, it comes back as Undelivered with
-  /// Reason::not_started. 0: no limit. Beside a node of 0.2.0, deliver() throws RetryAfter for it.
+  /// Reason::not_started. 0: no limit.
   base::Duration start_within{};
   /// For a job: a run that a drain or the shutdown of its worker stops uses none of `attempts`.
-  /// Beside a node of 0.3.0, deliver() throws RetryAfter for it.
   bool free_stops = false;
 };
 

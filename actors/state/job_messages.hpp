@@ -43,7 +43,7 @@ struct JobOffer {
   bool is_early = false;
   std::shared_ptr<EarlyRun> early_run{};  ///< from that crew to its worker
   /// It is no job. Its sender takes back the offers of the job with this key, or all if the key has
-  /// no number. Release 0.3.0 always returns all, and 0.2.0 gets none.
+  /// no number.
   bool withdraws = false;
   std::string message{};                 ///< the name of its type, which a runner may lack
   std::vector<std::string> failed_at{};  ///< see JobSetbacks
@@ -57,7 +57,7 @@ struct JobOffer {
   std::int64_t turn_us = 0;           ///< of its sender; see base::QueueMark
   /// It has waited before, in the store or at a pool. So it passes the senders with later turns.
   bool has_waited = false;
-  /// Grows from one activation of its sender to the next. 0 from a node of 0.4.0.
+  /// Grows from one activation of its sender to the next.
   std::uint64_t sender_epoch = 0;
   TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early, withdraws, message,
                  failed_at, losses, interrupted, is_released, forgives_losses, turn_us, has_waited,
@@ -85,7 +85,7 @@ inline constexpr base::Duration run_await_time = std::chrono::seconds{5};
   return site.substr(0, site.rfind('#'));
 }
 
-/// What a runner knows of a run besides its result. A runner of 0.2.0 tells none of it.
+/// What a runner knows of a run besides its result.
 struct RunDetails {
   std::string site{};  ///< of a worker that is no actor; see Quarantine
   /// For how long its handler has run. Negative if it has not begun, or if that is unknown.
@@ -98,7 +98,7 @@ struct RunDetails {
   std::uint64_t checkpoint_number = 0;
   base::Bytes checkpoint{};
   /// With State::failed: an announced stop has ended the run, such as a drain or the SIGTERM of its
-  /// worker. That is the fault of neither job nor site. To a sender of 0.3.0 it is a failure.
+  /// worker. That is the fault of neither job nor site.
   bool is_interrupted = false;
   TROUPE_MESSAGE(RunDetails, site, ran, since_end, output, done, total, checkpoint_number,
                  checkpoint, is_interrupted)
@@ -141,11 +141,10 @@ struct RunStep {
     await,   ///< to the runner, which replies with a RunReport
     forget,  ///< to the runner: the sender has stored the report
     adopt,   ///< to the next runner of a name, with a report that no sender has stored
-    /// To the sender, which replies if it has no more need of the report. A sender of 0.2.0 always
-    /// replies.
+    /// To the sender, which replies if it has no more need of the report.
     inquire,
     /// To the next holder of the name of external workers: the run was the answer to `request`,
-    /// and its worker has not spoken of it. A node of 0.2.0 ignores it.
+    /// and its worker has not spoken of it.
     inherit,
     /// To the runner, which replies at once. It travels behind a large body, and so tells the
     /// sender when that has arrived.
@@ -153,11 +152,11 @@ struct RunStep {
     /// To the runner of a run that has timed out. It replies with a RunReport of that state while
     /// the handler has not returned, and else with Done.
     find,
-    /// To the sender: its offer waits for the reason in `report`. A node of 0.2.0 ignores it.
+    /// To the sender: its offer waits for the reason in `report`.
     explain,
   };
 
-  /// A RunReport as 0.2.0 has it.
+  /// A RunReport without its details.
   struct Report {
     RunReport::State state = RunReport::State::running;
     std::string why{};
@@ -172,7 +171,7 @@ struct RunStep {
   AnyRef runner{};
   Report report{};
   bool is_cancelled = false;  ///< with await: the runner stops the run, unless it has ended
-  bool takes_body = false;    ///< with begin: the runner knows JobBody
+  bool takes_body = false;    ///< always set with begin, because 0.6.0 reads it
   /// With begin: that of the offer. The sender refuses one that is out of date. 0: unknown.
   std::uint32_t attempt = 0;
   /// With begin: the handler can see that number, so the sender stores it first.
@@ -187,8 +186,8 @@ struct RunStep {
   bool lacks_room = false;
   /// With adopt: those of the report. With begin: the site, if it is known by then.
   std::optional<RunDetails> details{};
-  /// With await: the runner answers as soon as it has a checkpoint with another number. Empty from
-  /// a sender of 0.2.0, which takes none.
+  /// With await: the runner answers as soon as it has a checkpoint with another number. Empty: the
+  /// asker takes none.
   std::optional<std::uint64_t> known_checkpoint{};
   bool forgives_losses = false;  ///< with begin; see JobOffer
   /// With explain, unless the offer lacks a handler. JobHold::none ends a hold.

@@ -131,16 +131,6 @@ class TreeRows : public testing::TestWithParam<Children> {
     tell(name, message);
     return watch();
   }
-  /// As if a node of 0.3.0 had joined, or had left again.
-  void set_old_member(bool is_there) {
-    for (const std::string& name : world->running()) {
-      std::vector<registry::Member> members = world->node(name).core().cluster().members();
-      if (is_there) {
-        members.back().labels.erase(registry::release_label);
-      }
-      world->node(name).core().hosting().on_members(members);
-    }
-  }
 
   using Names = std::set<std::string>;
   static constexpr const char* whole_start = "+top +z +m +m2 +m1 +a +a1";
@@ -291,19 +281,6 @@ TEST_P(TreeRows, ASubtreeRestartsWithoutAChildThatHangs) {
   EXPECT_EQ(watch(), "-z +top +z +a");
   std::exchange(*let_go, nullptr)();
   EXPECT_EQ(watch(), "+m");
-}
-
-TEST_P(TreeRows, BesideAnOldNodeASupervisorRestartsAlone) {
-  plant_three_levels(Strategy::one_for_one);
-  tell("top", Snap{});
-  ASSERT_TRUE(world->run_until([&] { return !plot.running.contains("m1"); }, 1s));
-  set_old_member(true);
-  watch();
-  EXPECT_EQ(plot.running.size(), 7U) << "the restart that had begun leaves nobody behind";
-  EXPECT_EQ(after("top"), "!top +top");
-  set_old_member(false);
-  EXPECT_EQ(watch(), "");
-  EXPECT_EQ(after("top"), std::string{"!top -a1 -a -m1 -m2 -m -z "} + whole_start);
 }
 
 struct Leaf : actors::Actor {

@@ -362,19 +362,6 @@ TEST(FailingCrew, KeepsItsKeysTellsAndBroadcasts) {
   }
 }
 
-TEST(FailingCrew, TriesThreeTimesItselfBesideANodeOf05) {
-  Estate estate{seed(1), 3};
-  estate.start_pool("probers");
-  for (const std::string& name : estate.world.running()) {
-    std::vector<registry::Member> members = estate.world.node(name).core().cluster().members();
-    members.back().labels[registry::release_label] = registry::release_0_5_value;
-    estate.world.node(name).core().hosting().on_members(members);
-  }
-  (void)estate.finish({estate.ask("probers", Probe{-1})});
-  EXPECT_EQ(estate.defects.begun[-1].size(), 3U);
-  EXPECT_EQ(nodes_among(estate.defects.begun[-1]), 1U);
-}
-
 /// Of two crews, that of n2 is busy for a minute, and that of n1 is free.
 void occupy_n2(Estate& estate) {
   estate.start_pool("probers");

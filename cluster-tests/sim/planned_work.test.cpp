@@ -297,12 +297,6 @@ TEST_F(Planned, ABadPlanOrAnotherOneIsRefused) {
   EXPECT_THAT(refusal("b", {.after = {"cart", "typo"}}),
               Pair(Errc::not_found, HasSubstr("'typo'")));
   EXPECT_FALSE(exists("b"));
-  for (const std::string& name : world.running()) {
-    world.node(name).system().core().set_release(base::ClusterRelease{base::Release::v0_2});
-  }
-  EXPECT_THAT(refusal("b", {.delay = 1s}), Pair(Errc::version_mismatch, HasSubstr("0.2.0")));
-  EXPECT_EQ(ask_schedule(schedule("@daily")).error().code, Errc::version_mismatch);
-  EXPECT_THAT(ask("customer/1", Commission{"tailors", {}, 1s}).error().reason, HasSubstr("0.2.0"));
 }
 
 TEST_F(Planned, ACancelEndsAScheduledJobAtOnce) {

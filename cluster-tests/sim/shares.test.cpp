@@ -292,14 +292,5 @@ TEST_F(PinnedShares, SurviveADrainOfTheirNodeMeanwhile) {
   }
 }
 
-TEST_F(PinnedShares, StayBesideANodeOf05) {
-  std::vector<registry::Member> members = world.node("n2").core().cluster().members();
-  members.front().labels[registry::release_label] = registry::release_0_5_value;
-  world.node("n2").core().hosting().on_members(members);
-  EXPECT_FALSE(rebalance().moves_pinned);
-  world.run_for(5s);
-  EXPECT_EQ(chairs_on("n2"), 0);
-}
-
 }  // namespace
 }  // namespace troupe::harness

@@ -124,7 +124,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'troupe_condition{code="jobs_stuck",instance="a"}', values: 1x25 }
-      - { series: 'troupe_condition{code="quarantine",instance="a"}', values: 1x25 }
+      - { series: 'troupe_pool_quarantined{receiver="gpu",site="n2",instance="a"}', values: 1x25 }
       - { series: 'troupe_work_oldest_seconds{receiver="old",instance="a"}', values: 7200x25 }
       - { series: 'troupe_work_oldest_seconds{receiver="old",instance="b"}', values: 3600x25 }
       - { series: 'troupe_work_waiting{receiver="absent",instance="a"}', values: 9x25 }
@@ -142,7 +142,7 @@ tests:
         eval_time: 25m
         exp_samples:
           - { labels: '{alertname="TroupeJobsStuck"}', value: 1 }
-          - { labels: '{alertname="TroupeWorkersInQuarantine"}', value: 1 }
+          - { labels: '{alertname="TroupeWorkersInQuarantine",receiver="gpu"}', value: 1 }
           - { labels: '{alertname="TroupeWorkOld",receiver="old"}', value: 1 }
           - { labels: '{alertname="TroupeWorkStalled",receiver="absent"}', value: 1 }
           - { labels: '{alertname="TroupeWorkFailing",receiver="broken"}', value: 1 }

@@ -24,15 +24,6 @@ milliseconds quarter_of_wait(const ScanWork& request) {
   return milliseconds{request.wait_ms / 4};
 }
 
-/// Whether a node of an earlier release would apply the order to jobs that are not selected.
-bool is_order_too_new(const BatchMatch& batch, const base::ClusterRelease& release) {
-  const BackoffJobs::Narrowing& narrowing = batch.order.narrowing;
-  const bool is_narrow =
-      batch.is_narrow || (batch.lacks_backoff_jobs && narrowing != BackoffJobs::Narrowing{});
-  return (is_narrow && !release.is_at_least(base::Release::v0_5)) ||
-         (batch.order.only_waiting && !release.is_at_least(base::Release::v0_4));
-}
-
 }  // namespace
 
 actors::Task<control::WorkChanged> BatchChanges::change(ScanWork& request) const {
@@ -124,11 +115,7 @@ actors::Ask<control::BatchStatus> BatchChanges::ask(const BatchMatch& batch,
     return actor.ask(control::CancelBatch{batch.shared.receiver, batch.shared.message},
                      quarter_of_wait(request));
   }
-  SteerPausedJobs steering = batch.order;
-  if (!system_.core().release().is_at_least(base::Release::v0_5)) {
-    steering.narrowing = {};  // it leaves out no job, and a node of 0.4.0 may load the batch
-  }
-  return actor.ask(steering, quarter_of_wait(request));
+  return actor.ask(batch.order, quarter_of_wait(request));
 }
 
 actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, ScanWork& request,
@@ -141,7 +128,6 @@ actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, Sca
           batch.shared.sender.substr(std::string_view{control::batch_prefix}.size()));
     }
   };
-  std::uint64_t too_new = 0;
   std::uint64_t unreachable = 0;
   std::vector<std::pair<const BatchMatch*, actors::Ask<control::BatchStatus>>> asks;
   for (const BatchMatch& batch : selected.batches) {
@@ -150,9 +136,6 @@ actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, Sca
     if (batch.is_whole) {
       request.skipped.push_back(batch.shared.sender);
     } else if (batch.count() == batch.unreachable && !batch.lacks_backoff_jobs) {
-      continue;
-    } else if (is_order_too_new(batch, system_.core().release())) {
-      too_new += batch.count() - batch.unreachable;
       continue;
     }
     if (batch.shared.is_cancelled) {
@@ -163,12 +146,6 @@ actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, Sca
     } else {
       asks.emplace_back(&batch, ask(batch, request));
     }
-  }
-  if (too_new > 0) {
-    result.unknown.push_back(
-        fmt::format("stored jobs that stay as they are, because a node of an earlier release would "
-                    "change others with them: {}; upgrade all nodes first",
-                    too_new));
   }
   if (unreachable > 0) {
     result.unknown.push_back(fmt::format(

@@ -120,9 +120,6 @@ std::optional<BatchMatch> BatchMatch::of(const BatchFields& batch, const WorkSel
   if (selection.wants_paged_jobs()) {
     match_paged_jobs(batch, selection, match, BatchFields::Pages::inputs);
     match_paged_jobs(batch, selection, match, BatchFields::Pages::retries);
-    match.is_narrow =
-        match.order.with_paged_jobs &&
-        match.count() - match.unreachable < batch.waiting_inputs() + batch.waiting_retries();
   }
   const std::vector<PauseTally::Kind>& kinds = batch.pauses.tally.kinds;
   match.lacks_backoff_jobs = std::ranges::any_of(
@@ -155,13 +152,9 @@ void BackoffSearch::read_from(std::string key) {
   const auto take_jobs = [this](const Values& values) {
     // The batch will choose by this same order, so the count is that of the change.
     const BackoffJobs::Order order = match_.order.for_backoff_jobs();
-    BackoffJobs::Order wide = order;
-    wide.narrowing = {};
     for (const auto& value : values) {
       const auto job = base::from_wire<BackoffJobs::Job>(value.bytes).value();
-      if (!order.selects(job)) {
-        match_.is_narrow = match_.is_narrow || wide.selects(job);
-      } else if (batch().pauses.verb_for(job) != BackoffJobs::Verb::cancel) {
+      if (order.selects(job) && batch().pauses.verb_for(job) != BackoffJobs::Verb::cancel) {
         (void)selected_.add(job.pause);
         oldest_ms_ = std::max(oldest_ms_, age_of_added(selection_, job.pause.added_ms));
       }

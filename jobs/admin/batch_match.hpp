@@ -31,8 +31,6 @@ struct BatchMatch {
   std::uint64_t unreachable = 0;
   /// The tally cannot tell which jobs in backoff match. A BackoffSearch adds them.
   bool lacks_backoff_jobs = false;
-  /// A node of 0.4.0 would apply `order` to further jobs.
-  bool is_narrow = false;
   bool is_whole = false;  ///< the request cancels the batch instead
   SteerPausedJobs order{};
 };

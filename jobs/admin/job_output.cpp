@@ -107,8 +107,6 @@ actors::Task<control::JobOutput> gather_output(std::vector<WorkDesk::Peer> peers
       drop_runs_before_batch(runs[node], node, job, clock.wall_now());
     } else if (!is_known_runner(node, job, cursor)) {
       continue;
-    } else if (answers[at].error().outcome == base::Outcome::refused) {
-      output.note = node + " shows no output of running jobs; it may run an earlier release";
     } else {
       output.unanswered.push_back(node);
     }

@@ -186,8 +186,7 @@ QueueCounts::Reading QueueCounts::read() const {
   }
   if (is_partial || was_partial_) {
     reading.partial.push_back(
-        {"upgrade",
-         "jobs that an earlier release has stored count some time after all nodes run 0.4.0"});
+        {"upgrade", "jobs of an earlier release or of an import are still being counted"});
   }
   if (!failure_.empty() || (open_ && now - open_->began >= std::max(sum_overdue_min, 5 * cost_))) {
     reading.partial.push_back({"store", "the store has not counted sleeping and failed jobs: " +

@@ -308,7 +308,7 @@ actors::Task<> Survey::change_other_senders() {
 }
 
 void Survey::add_counts(control::WorkPage& page, const control::WorkLoadReply& load) const {
-  // A survey that has read all senders is exact, also beside a silent or an old node.
+  // A survey that has read all senders is exact, also beside a silent node.
   const bool is_sample = is_partial_ || is_late_;
   page.has_true_totals = is_sample && load.partial.empty();
   page.age_ms = load.age_ms;

@@ -113,7 +113,7 @@ actors::Task<control::WorkPage> WorkActor::on(control::ListWork request) {
                 .wait_ms = bounded_wait_ms(request.wait_ms, store_wait_default_ms),
                 .sleeping_max = request.sleeping_max};
   if (!scan.filter.batch.empty() && scan.filter.sender.empty()) {
-    scan.filter.sender = control::batch_prefix + scan.filter.batch;  // for nodes of 0.2.0
+    scan.filter.sender = control::batch_prefix + scan.filter.batch;  // narrows each node's search
   }
   auto surveying = survey_with_named_jobs(std::move(scan));
   ScanResult result = co_await std::move(surveying);
@@ -231,7 +231,7 @@ actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
   const base::TimePoint deadline = now() + milliseconds{scan.wait_ms};
   const std::string& sender = request.filter.sender;
   const control::WorkFilter only_sender{.sender = sender};
-  // Only on request: with that filter alone, a client of 0.2.0 cancels what is there, and no more.
+  // Only on request: with that filter alone, a client cancels what is there, and no more.
   const bool is_by_prefix =
       request.all && !request.is_dry_run && is_batch_name(sender) && request.filter == only_sender;
   const BatchChanges batches{system(), *desk_};
@@ -256,7 +256,6 @@ actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
 }
 
 actors::Task<control::WorkChanged> WorkActor::on(control::CancelMatchingWork request) {
-  require_release(system().core(), base::Release::v0_4);
   ScanWork scan = change_of(request.cancel, WorkVerb::cancel);
   scan.only_matching = true;
   auto changing = change(std::move(scan), request.cancel.all);
@@ -361,9 +360,6 @@ actors::Task<std::optional<control::WorkChanged>> WorkActor::change_own(
     const LimitedRequest& limits) {
   ScanWork scan = change_in(limits);
   check_scan(scan);
-  if (scan.only_matching) {
-    require_release(system().core(), base::Release::v0_4);
-  }
   const StoredValues values = stored_values(scan.wait_ms);
   auto checking =
       narrow_to_own_jobs(scan.filter, limits, desk_->view().has_store ? &values : nullptr);
@@ -387,7 +383,6 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
                 "the filter is empty; to change all work of the cluster, set 'all'");
   }
   check_scan(request);
-  // A node of 0.2.0 would change all that the rest of the filter selects.
   if (const control::WorkFilter& filter = request.filter;
       !request.only_matching &&
       (!filter.batch.empty() || !filter.node.empty() || filter.newer_ms != 0)) {
@@ -428,10 +423,6 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
 // Their steps.
 
 WorkDesk::View WorkActor::view_with_marks() const {
-  if (!system().core().release().is_at_least(base::Release::v0_4)) {
-    refuse_work(base::Errc::version_mismatch,
-                "a node of 0.3.0 keeps no index of such jobs: upgrade all nodes first");
-  }
   WorkDesk::View view = desk_->view();
   if (!view.store_failure.empty()) {
     refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);

@@ -35,7 +35,7 @@ class BackoffJobs {
     renew,    ///< it gets new attempts
     shorten,  ///< its pause ends no later than if it began now
   };
-  /// The parts of a control::WorkFilter that a node of 0.4.0 ignores in an order.
+  /// Further parts of a control::WorkFilter. An order that 0.4.0 has stored has none.
   struct Narrowing {
     bool has_failed = false;
     std::string node{};
@@ -121,7 +121,7 @@ class BackoffJobs {
 
 }  // namespace troupe::node
 
-/// A node of 0.4.0 could not change an order with a field that it does not know.
+/// An order without a narrowing keeps the bytes with which 0.4.0 has stored it.
 template <>
 struct troupe::base::WireCodec<troupe::node::BackoffJobs::Order>
     : node::SparseCodec<node::BackoffJobs::Order, 5> {};

@@ -180,9 +180,6 @@ Submission::Step BatchActor::check(const control::SubmitBatch& part,
   }
   if (status_.id.empty() || part.to.empty()) {
     check_first_part(part);
-    if (part.free_stops) {
-      require_release(system().core(), base::Release::v0_4);
-    }
   } else {
     require(part.to, part.message);
   }
@@ -261,9 +258,6 @@ actors::Task<> BatchActor::on(control::PlanBatch m,
   m.part.message = m.message;
   const control::BatchPlan plan = checked_plan(std::move(m.plan), key(), wall_now());
   std::vector<BatchNews> before;
-  if (status_.id.empty() && (m.job.empty() || plan != control::BatchPlan{})) {
-    require_release(system().core(), base::Release::v0_3);
-  }
   if (!m.job.empty() && takes_jobs(phase_of(fields_))) {
     auto checking = check_submitter(system(), m.job, key());
     co_await std::move(checking);
@@ -413,9 +407,6 @@ void BatchActor::on(const control::SteerJob& m, actors::ReplyTo<control::JobStee
 
 control::BatchStatus BatchActor::on(const control::PauseBatch& m) {
   require(m.to, m.message);
-  if (!m.resumes) {
-    require_release(system().core(), base::Release::v0_3);
-  }
   if (fields_.is_paused() == m.resumes && !status_.is_over()) {
     fields_.use_trouble().is_paused = !m.resumes;
     next_look_ = {};

@@ -95,13 +95,13 @@ struct BatchFields {
     /// The stages before it that have told of BatchStanding::is_behind_failure.
     std::set<std::string> stuck_stages{};
     base::WallTime paged{};  ///< no job among its inputs was submitted earlier
-    // A node of 0.4.0 keeps none of these up to date.
+    // 0.4.0 has kept none of these up to date.
     ArrivalTimes input_times{};  ///< by index
     ArrivalTimes retry_times{};  ///< by the position among the failures
     /// That position, for the jobs in BatchTrouble::cancelled that await a retry. By index.
     std::map<std::uint64_t, std::uint64_t> marked_retries{};
     bool tells_schedule = false;  ///< see schedule_to_tell()
-    BatchTrace trace{};           ///< a node of 0.5.0 drops it
+    BatchTrace trace{};           ///< empty if 0.5.0 has stored the batch
     TROUPE_MESSAGE(Status, id, to, message, size, replied, failed, running, is_closed, is_cancelled,
                    failure, created, expires, is_cut_short, is_accepted, depth, cancelled_inputs,
                    cancelled_retries, first_failed, last_failed, retried, stuck_stages, paged,

@@ -22,7 +22,7 @@ struct BatchGate {
   std::vector<std::uint64_t> rounds{};
   base::WallTime unblocked{};  ///< when the last of them has succeeded
   bool is_open = false;
-  /// The batch's log of inputs seems empty. So a node of 0.2.0, which knows no gate, runs no job.
+  /// Releases up to 0.6.0 have stored the log of inputs as if all were read. Its true begin is 0.
   bool hides_inputs = false;
   bool keeps_others = false;  ///< a batch before it would have expired
   std::string cancelled_by{};

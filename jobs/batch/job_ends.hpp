@@ -31,7 +31,7 @@ struct JobEnd {
 /// When and where each job of a batch has ended, in the order of its results. That takes about 12
 /// bytes for a job, and is all the history of one that succeeds at once.
 ///
-/// A field of the batch's state. A node of 0.2.0 adds results without ends. So the ends may begin
+/// A field of the batch's state. 0.2.0 has added results without ends. So the ends may begin
 /// later than the results, and stop earlier.
 struct JobEnds {
   /// So many names are stored once. Each further one is in all its ends.

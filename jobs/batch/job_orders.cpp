@@ -32,14 +32,6 @@ BackoffJobs::Verb backoff_verb_of(JobEffect effect) {
 
 }  // namespace
 
-void require_release(const actors::SystemCore& system, base::Release release) {
-  if (!system.release().is_at_least(release)) {
-    throw actors::Refusal{fmt::format("a node of {} would ignore this: upgrade all nodes first",
-                                      release == base::Release::v0_3 ? "0.2.0" : "0.3.0"),
-                          base::Errc::version_mismatch};
-  }
-}
-
 std::string obstacle_to_retry(const BatchFields& batch) {
   const auto id = batch.gate ? batch.gate->expired_batch() : std::nullopt;
   return id ? fmt::format(
@@ -146,7 +138,6 @@ void JobOrders::accept_failures() {
     throw actors::Refusal{obstacle};
   }
   if (!has_succeeded(batch_)) {
-    require_release(system_, base::Release::v0_4);
     accept_batch(batch_);
   }
 }
@@ -303,7 +294,6 @@ bool JobOrders::apply(JobEffect effect, const OpenJob& open) {
 }
 
 void JobOrders::apply(JobEffect effect, const Found& found, std::uint64_t index) {
-  require_release(system_, base::Release::v0_3);
   if (found.place == JobLookup::Place::unknown) {
     throw actors::Refusal{"the job is on its way between the store and a worker: try again",
                           base::Errc::unavailable};

@@ -9,7 +9,6 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/tagged_outbox.hpp"
-#include "base/cluster_release.hpp"
 #include "jobs/batch/batch_fields.hpp"
 #include "jobs/batch/failure_sifter.hpp"
 #include "jobs/batch/job_feeder.hpp"
@@ -19,8 +18,6 @@
 
 namespace troupe::node {
 
-/// Throws Refusal beside a node of an earlier release, which would ignore what the order stores.
-void require_release(const actors::SystemCore& system, base::Release release);
 /// Why the batch would refuse that order. Empty if it would take it.
 [[nodiscard]] std::string obstacle_to_retry(const BatchFields& batch);
 [[nodiscard]] std::string obstacle_to_accept(const BatchFields& batch);

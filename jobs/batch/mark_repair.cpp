@@ -56,8 +56,7 @@ std::optional<MarkRepair::Progress> MarkRepair::progress_in(const View& view) {
 }
 
 bool MarkRepair::is_needed(const View& view) {
-  return view.has_old_member ||
-         (view.unmarked_at != 0 && progress_in(view).value_or(Progress{}).phase != Phase::done);
+  return view.unmarked_at != 0 && progress_in(view).value_or(Progress{}).phase != Phase::done;
 }
 
 MarkRepair::Progress MarkRepair::start_at(std::uint64_t revision) const {
@@ -67,7 +66,7 @@ MarkRepair::Progress MarkRepair::start_at(std::uint64_t revision) const {
 }
 
 void MarkRepair::tick(const View& view) {
-  if (view.has_old_member || !is_needed(view) || !host_.is_in_charge() ||
+  if (!is_needed(view) || !host_.is_in_charge() ||
       (progress_ && progress_->revision < view.unmarked_at)) {
     progress_.reset();
     step_.reset();

@@ -37,7 +37,6 @@ class MarkRepair {
   };
   /// What this node knows of its cluster.
   struct View {
-    bool has_old_member = false;
     std::uint64_t revision = 0;     ///< of the store of names
     std::uint64_t unmarked_at = 0;  ///< the last revision at which an earlier release has acted
     base::Bytes progress{};

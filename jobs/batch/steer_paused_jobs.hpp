@@ -15,10 +15,9 @@ struct SteerPausedJobs {
   using Reply = control::BatchStatus;
   bool cancels = false;
   std::string failure{};  ///< see control::WorkFilter
-  // A node of 0.3.0 ignores these.
   bool only_waiting = false;
   bool with_paged_jobs = false;  ///< a cancel also ends the inputs, and the jobs that await a retry
-  // A node of 0.4.0 ignores these. An empty bound means all jobs.
+  // An empty bound means all jobs.
   std::optional<std::uint64_t> inputs_until{};   ///< an index
   std::optional<std::uint64_t> retries_until{};  ///< a position among the failures
   std::optional<std::uint64_t> backoff_until{};  ///< see BackoffJobs::Order::until

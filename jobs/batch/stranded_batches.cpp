@@ -12,7 +12,7 @@
 namespace troupe::node {
 
 StrandedBatches::StrandedBatches(const base::Clock& clock, Host host)
-    : clock_(clock), host_(std::move(host)), due_(clock.now() + delay) {}
+    : clock_(clock), host_(std::move(host)) {}
 
 template <class Function>
 auto StrandedBatches::posted(const Function& function) const {
@@ -21,27 +21,17 @@ auto StrandedBatches::posted(const Function& function) const {
   };
 }
 
-void StrandedBatches::start(base::ClusterRelease release) {
-  const auto store = host_.store();
-  if (!store || !release.is_at_least(base::Release::v0_3) || !host_.is_in_charge()) {
+void StrandedBatches::tick(std::uint64_t unmarked_at, base::ByteView noted) {
+  if (base::from_wire<std::uint64_t>(noted).value_or(0) >= unmarked_at) {
     return;
   }
-  store->list_page({.prefix = control::batch_prefix, .count_max = 1},
-                   posted([this, due = due_](const base::Result<base::StateStore::Page>& page) {
-                     // An old node that has come meanwhile has moved the time.
-                     if (page.ok() && page->rows.empty() && page->next.empty() && due_ == due) {
-                       due_ = base::time_never;
-                     }
-                   }));
-}
-
-void StrandedBatches::tick(base::ClusterRelease release) {
-  if (!release.is_at_least(base::Release::v0_3)) {
+  if (std::exchange(unmarked_at_, unmarked_at) != unmarked_at) {
     due_ = clock_.now() + delay;
-    return;
   }
   const bool is_passing = has_pages_ || is_busy_;
-  if (!is_passing && due_ <= clock_.now()) {
+  if (!is_passing && due_ == base::time_never) {
+    host_.note(base::to_wire(unmarked_at_));  // the pass has ended, and nothing has failed
+  } else if (!is_passing && due_ <= clock_.now()) {
     // The node in charge may die before it is through, so the others stay ready.
     has_pages_ = host_.is_in_charge();
     due_ = has_pages_ ? base::time_never : clock_.now() + delay;

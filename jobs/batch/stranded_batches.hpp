@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "base/bytes.hpp"
 #include "base/clock.hpp"
-#include "base/cluster_release.hpp"
 #include "base/state_store.hpp"
 
 namespace troupe::node {
@@ -22,9 +22,9 @@ struct BatchFields;
 /// batch, and stores it without a due time. It also ends and erases a stage without a word to those
 /// behind it.
 ///
-/// No index leads to them, so it reads all batches, slowly: once in a node's life, because any
-/// release may have had the store before, and again when an old node has left. Owned by the cluster
-/// thread. One request is open at a time.
+/// No index leads to them, so it reads all batches, slowly. It does so once for a store that needs
+/// a MarkRepair, because 0.2.0 writes no marks either. It notes its own end, since that repair may
+/// end first. Owned by the cluster thread. One request is open at a time.
 class StrandedBatches {
  public:
   struct Host {
@@ -35,7 +35,11 @@ class StrandedBatches {
     std::function<void(std::function<void()>)> post;
     /// True on one node of the cluster.
     std::function<bool()> is_in_charge;
+    /// Sets the `setting` of the cluster. May fail.
+    std::function<void(base::Bytes)> note;
   };
+  /// Its value is the `unmarked_at` for which a pass has ended.
+  static constexpr const char* setting = "stranded";
   /// Nodes start and leave in bursts, and names move meanwhile.
   static constexpr base::Duration delay = std::chrono::seconds{10};
   static constexpr std::size_t page_rows = 100;  ///< heartbeats wait while a page is decoded
@@ -43,10 +47,9 @@ class StrandedBatches {
 
   StrandedBatches(const base::Clock& clock, Host host);
 
-  /// The node has joined. If the store has no batch now, the first pass is not needed.
-  void start(base::ClusterRelease release);
-  /// Call it about once a second, while the node is a member.
-  void tick(base::ClusterRelease release);
+  /// Call it about once a second, while the node is a member. `unmarked_at`: see MarkRepair::View.
+  /// `noted` is the value of `setting`.
+  void tick(std::uint64_t unmarked_at, base::ByteView noted);
 
  private:
   /// A batch that should have work, by its own fields or by those of a follower.
@@ -70,7 +73,8 @@ class StrandedBatches {
 
   const base::Clock& clock_;
   const Host host_;
-  base::TimePoint due_;
+  std::uint64_t unmarked_at_ = 0;
+  base::TimePoint due_ = base::time_never;
   std::string after_;
   std::deque<Suspect> suspects_;
   std::size_t pages_left_ = 0;  ///< in this tick

@@ -5,6 +5,7 @@
 #include "actors/state/unknown_fields.hpp"
 #include "actors/state/work_entries.hpp"
 #include "jobs/batch/batch_fields.hpp"
+#include "node/node_core.hpp"
 #include "node/testing/batch_fixture.hpp"
 #include "store/group_commit.hpp"
 #include "store/testing/simulated_table.hpp"
@@ -54,8 +55,12 @@ TEST_F(StrandedBatchesTest, GoOnWithoutARequestThoughTheStoreFailsAtFirst) {
   submit("later", jobs(1, 2min));
   submit("overdue", jobs(1, 10s));
   world.run_for(5s);
-  const std::uint64_t healthy_version = row("healthy-0").version;
+  const base::NodeId old{"old", 1};
+  auto names = world.names().open(world.node("n1").core().cluster().store(), old);
   world.crash("n1");
+  names->ask(old, {.number = 1}, [](const auto& /*answer*/) {});  // without keeps_marks
+  world.run_for(100ms);
+  names.reset();
   strand("later");
   strand("overdue");
   strand("ended", true);
@@ -63,7 +68,8 @@ TEST_F(StrandedBatchesTest, GoOnWithoutARequestThoughTheStoreFailsAtFirst) {
   ASSERT_TRUE(world.states().connect()->erase("system/batch/erased").ok());
 
   world.start("n1");
-  world.run_for(5s);
+  world.run_for(8s);
+  const std::uint64_t healthy_version = row("healthy-0").version;  // after the MarkRepair
   world.states().is_away = true;
   world.run_for(20s);
   world.states().is_away = false;
@@ -82,50 +88,39 @@ TEST_F(StrandedBatchesTest, GoOnWithoutARequestThoughTheStoreFailsAtFirst) {
   EXPECT_EQ(state("later"), "started");
 }
 
-TEST(StrandedBatches, AreNotSoughtInAStoreThatHadNoBatchUntilAnOldNodeComes) {
+TEST(StrandedBatches, AreSoughtOnceAfterEachUseByAnOldReleaseAndByOneNode) {
   base::ManualClock clock;
   store::testing::SimulatedDatabase database{base::Random{1}};
   auto states =
       std::make_shared<store::GroupCommit>(database.connect(), clock, base::Random{1}, [] {});
-  StrandedBatches stranded{clock,
-                           {.store = [&] { return states; },
-                            .post = [](const auto& work) { work(); },
-                            .is_in_charge = [] { return true; }}};
-  const auto reads_beside = [&](base::Release oldest) {
-    clock.advance(StrandedBatches::delay);
-    stranded.tick(base::ClusterRelease{oldest});
-    states->commit();
-    states->answer();
-    return states->last_batch() > 0;
-  };
-  stranded.start(base::ClusterRelease{base::Release::v0_3});
-  states->commit();
-  states->answer();
-  EXPECT_FALSE(reads_beside(base::Release::v0_3));
-  EXPECT_FALSE(reads_beside(base::Release::v0_2));
-  EXPECT_TRUE(reads_beside(base::Release::v0_3));
-}
-
-TEST(StrandedBatches, AreSoughtOnlyByOneNodeAndWhenTheOldOnesHaveLeft) {
-  base::ManualClock clock;
   bool has_looked = false;
   bool is_in_charge = true;
-  const auto no_store = [&] {
-    has_looked = true;
-    return nullptr;
+  base::Bytes noted;
+  const StrandedBatches::Host host{.store =
+                                       [&] {
+                                         has_looked = true;
+                                         return states;
+                                       },
+                                   .post = [](const auto& work) { work(); },
+                                   .is_in_charge = [&] { return is_in_charge; },
+                                   .note = [&](base::Bytes value) { noted = std::move(value); }};
+  const auto new_node_looks = [&](std::uint64_t unmarked_at) {
+    StrandedBatches stranded{clock, host};
+    for (int tick = 0; tick < 3; ++tick) {
+      stranded.tick(unmarked_at, noted);
+      states->commit();
+      states->answer();
+      clock.advance(StrandedBatches::delay);
+    }
+    return std::exchange(has_looked, false);
   };
-  StrandedBatches stranded{clock,
-                           {.store = no_store, .is_in_charge = [&] { return is_in_charge; }}};
-  const auto looks_beside = [&](base::Release oldest) {
-    clock.advance(StrandedBatches::delay);
-    stranded.tick(base::ClusterRelease{oldest});
-    return has_looked;
-  };
-  EXPECT_FALSE(looks_beside(base::Release::v0_2));
+  EXPECT_FALSE(new_node_looks(0));
   is_in_charge = false;
-  EXPECT_FALSE(looks_beside(base::Release::v0_3));
+  EXPECT_FALSE(new_node_looks(7));
   is_in_charge = true;
-  EXPECT_TRUE(looks_beside(base::Release::v0_3));
+  EXPECT_TRUE(new_node_looks(7));
+  EXPECT_FALSE(new_node_looks(7));
+  EXPECT_TRUE(new_node_looks(9));
 }
 
 }  // namespace

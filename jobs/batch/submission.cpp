@@ -36,7 +36,7 @@ struct SubmitCursor {
   std::uint64_t size = 0;
   std::array<std::uint64_t, 2 * forms> hashes{};
 
-  /// Leaves out the hashes that repeat earlier ones. So a node of 0.5.0 can read it.
+  /// Leaves out the hashes that repeat earlier ones. So it has the form that 0.5.0 has stored.
   [[nodiscard]] std::string text() const {
     const auto* const first = hashes.data();
     const std::size_t count = !std::equal(first, first + forms, first + forms) ? hashes.size()

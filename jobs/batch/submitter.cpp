@@ -36,8 +36,7 @@ actors::Task<bool> is_submitter_cancelled(actors::ActorSystem& system, std::stri
   }
   const std::string batch = of_batch->batch;
   // A batch that asked itself would wait for its own mailbox.
-  if (batch != id && batch.size() <= control::batch_id_bytes_max &&
-      system.core().release().is_at_least(base::Release::v0_4)) {
+  if (batch != id && batch.size() <= control::batch_id_bytes_max) {
     const IsRunCancelled question{of_batch->index};
     auto asking =
         ask_about_submitter(system, control::batch_prefix + batch, question, submitter_answer_time);

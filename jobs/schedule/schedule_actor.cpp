@@ -137,14 +137,6 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
     terms_.messages = std::move(terms.messages);  // a worker in Python can tell 2.0 from 2
     return {fields_.status()};
   }
-  if (!system().core().release().is_at_least(base::Release::v0_3)) {
-    throw actors::Refusal{"a node of 0.2.0 cannot run a schedule: upgrade all nodes first",
-                          base::Errc::version_mismatch};
-  }
-  if (m.options.free_stops && !system().core().release().is_at_least(base::Release::v0_4)) {
-    throw actors::Refusal{"a node of 0.3.0 would ignore free_stops: upgrade all nodes first",
-                          base::Errc::version_mismatch};
-  }
   terms_ = std::move(terms);
   if (is_new) {
     course_ = {.name = key(), .created = wall_now()};

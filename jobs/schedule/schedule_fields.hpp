@@ -46,8 +46,8 @@ struct ScheduleFields {
     std::uint64_t skipped = 0;
     /// The occurrences that have come, under any clock. Sorted, and empty after a node of 0.3.0.
     std::vector<Span> passed{};
-    /// Those of `runs` that had not succeeded when their retention ended. Not inside a Run, because
-    /// a node of 0.4.0 cannot change an item with a field that it does not know.
+    /// Those of `runs` that had not succeeded when their retention ended. Not inside a Run, whose
+    /// stored form has no such field.
     std::vector<control::RunStage> expired_stages{};
     TROUPE_MESSAGE(Course, name, created, next, last, runs, skipped, passed, expired_stages)
   };

@@ -395,10 +395,6 @@ void ControlActor::on(const control::Cordon& message, actors::ReplyTo<control::C
 Task<control::RebalanceReply> ControlActor::on(control::Rebalance message) {
   check_joined();
   control::RebalanceReply reply;
-  if (message.moves_pinned && !message.here &&
-      !system().core().release().is_at_least(base::Release::v0_6)) {
-    co_return reply;  // an older node would keep its pinned actors, and report success
-  }
   reply.moves_pinned = message.moves_pinned;
   if (message.here) {
     const actors::Channel<std::vector<control::MoveRow>> planned{1};
@@ -542,8 +538,7 @@ Task<control::WhyReply> ControlActor::add_stash(control::WhyReply reply) {
   constexpr base::Duration crews_timeout = std::chrono::milliseconds{300};
   const bool has_crews = reply.type == "Pool" && !reply.where.kind.empty();
   Stashed sum;
-  if (has_crews && reply.state != "idle" &&
-      !system().core().release().is_before(base::Release::v0_4)) {
+  if (has_crews && reply.state != "idle") {
     auto asking = ask_all(CountStashed{reply.where.name}, crews_timeout);
     const auto told = co_await std::move(asking);
     for (const auto& crew : told) {

@@ -25,9 +25,9 @@ namespace troupe::node {
 struct Crew {
   actors::AnyRef ref;
   std::uint32_t workers = 0;
-  std::uint64_t revision = 0;  ///< of the last Resize; 0 if there was none
-  bool takes_early_offers = false;
-  std::optional<base::Duration> uptime{};  ///< of its node. Empty from a node of 0.3.0
+  std::uint64_t revision = 0;              ///< of the last Resize; 0 if there was none
+  bool takes_early_offers = false;         ///< always set, because 0.6.0 reads it
+  std::optional<base::Duration> uptime{};  ///< of its node
   bool refuses_jobs = false;               ///< its node drains, and it takes only asks and tells
   TROUPE_MESSAGE(Crew, ref, workers, revision, takes_early_offers, uptime, refuses_jobs)
 };

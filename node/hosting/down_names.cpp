@@ -69,12 +69,7 @@ std::string DownNames::report() {
 }
 
 void DownNames::look() {
-  // A leader of an earlier release would report nothing.
-  std::vector<registry::Member> members = claims_.cluster().members();
-  std::erase_if(members, [](const registry::Member& member) {
-    return registry::release_of(member) < base::Release::v0_6;
-  });
-  is_leader_ = registry::leader_of(members) == system_.node();
+  is_leader_ = claims_.cluster().leader() == system_.node();
   std::erase_if(probed_,
                 [this](const auto& each) { return catalog_.actor_of(each.first) != each.second; });
   std::vector<std::string> started;

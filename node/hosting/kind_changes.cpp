@@ -182,7 +182,7 @@ void KindChanges::give_names(const std::string& kind, const std::string& pattern
   trees_.reconcile_soon();
 }
 
-/// Each host of the pattern does this, because any one of them may die or run an earlier release.
+/// Each host of the pattern does this, because any one of them may die.
 void KindChanges::move_starts(const std::string& kind, const std::string& pattern) {
   if (!registry::does_host(claims_.cluster().self(), pattern)) {
     return;

@@ -73,24 +73,6 @@ void Locator::start_for_message(const std::string& name) {
   loop_.post([this, own = name] { reach(own); });
 }
 
-void Locator::locate(const std::string& name, Found found) {
-  loop_.post([this, name, found = std::move(found)] {
-    const registry::Record* record = claims_.record_of(name);
-    if (record == nullptr || record->state != NameState::bound) {
-      found({});
-      return;
-    }
-    const base::NodeId holder = record->holder;
-    const actors::ActorRef<actors::Protocol<control::Describe>> control{
-        router_.ref(holder, control_actor_id)};
-    control.ask<control::Describe>(name).then([this, holder, found](const auto& told) {
-      const base::ActorId actor{told.ok() ? told.value().where.actor : 0};
-      found(actor ? actors::MessageSink::Reached{router_.ref(holder, actor).sink(), actor}
-                  : actors::MessageSink::Reached{});
-    });
-  });
-}
-
 void Locator::reach(const std::string& name) {
   const Place place = claims_.place_of(name);
   if (claims_.is_closed() || place.kind.empty() || catalog_.actor_of(name)) {

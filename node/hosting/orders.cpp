@@ -29,8 +29,7 @@ bool stop_needs_holder(const registry::Cluster& cluster, const std::string& kind
   // Only a host knows the options of a kind. With no host in sight, a wait might never end.
   const bool may_fail_over = fails_over || !registry::does_host(cluster.self(), kind);
   return may_fail_over && std::ranges::any_of(cluster.members(), [&kind](const auto& member) {
-           return registry::is_placeable(member) && registry::does_host(member, kind) &&
-                  registry::release_of(member) >= base::Release::v0_4;
+           return registry::is_placeable(member) && registry::does_host(member, kind);
          });
 }
 
@@ -51,8 +50,7 @@ Orders::StopTime Orders::time_of_stop(const std::string& name, NameDirectory& na
   auto time = std::make_shared<std::atomic<base::TimePoint>>(now);
   const actors::ActorRef<actors::Protocol<actors::TroupeNameWatch>> to{names.known_ref(name)};
   const auto holder = to ? to.sink()->reached({}) : actors::MessageSink::Reached{};
-  if (holder.sink != nullptr && !holder.actor &&
-      system_.core().release().is_at_least(base::Release::v0_5)) {
+  if (holder.sink != nullptr && !holder.actor) {
     // Such a message may be on its way to another node. This question travels behind it.
     *time = base::TimePoint::min();
     actors::ActorCell::call_outside([&] {

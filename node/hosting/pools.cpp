@@ -83,15 +83,13 @@ void PoolOfCrews::count_earlier_jobs() {
 
 void PoolOfCrews::take_count(const base::NodeId& node, const actors::AskResult<JobCount>& count) {
   const auto known = earlier_jobs_at_.find(node);
-  // A node of an earlier release refuses the question.
-  if (known == earlier_jobs_at_.end() ||
-      (!count.ok() && count.error().outcome != base::Outcome::refused)) {
+  if (known == earlier_jobs_at_.end() || !count.ok()) {
     return;
   }
   if (known->second == unknown_count && desk()->offers == 0) {
     gives_from_ = now();  // no job of this actor is older
   }
-  known->second = std::min(known->second, count.value_or({}).jobs);
+  known->second = std::min(known->second, count->jobs);
   if (known->second == 0) {
     earlier_jobs_at_.erase(known);
   }
@@ -235,7 +233,6 @@ void PoolOfCrews::take(const base::NodeId& node, const actors::AskResult<Crew>& 
   }
   place->second.refuses_jobs = crew.refuses_jobs;
   known->room = crew.workers * room_of_worker();
-  known->takes_early_offers = crew.takes_early_offers;
   apply_earlier_jobs();
   if (has_resized_ && crew.revision >= revision_ && crew.workers != workers_wanted()) {
     revision_ = crew.revision + 1;  // an earlier actor of this name had the same epoch

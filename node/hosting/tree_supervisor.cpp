@@ -118,13 +118,6 @@ bool TreeSupervisor::contains(const std::string& name) const {
          });
 }
 
-void TreeSupervisor::on_release(base::ClusterRelease release) {
-  const bool do_all_know = release.is_at_least(base::Release::v0_4);
-  if (std::exchange(do_all_know_subtrees_, do_all_know) != do_all_know) {
-    reconcile_soon();
-  }
-}
-
 void TreeSupervisor::on_changed(const registry::TreeChanged& change) {
   stop_order_.on_changed(change.record);
   if (!change.has_grown) {
@@ -163,7 +156,7 @@ void TreeSupervisor::on_replaced(const registry::TreeChanged& change) {
       supervisors_[change.record].insert(parent->name);
     }
     const TreeName* earlier = before.find(each.name);
-    // The tree has forgotten what this node has told, as beside a node of 0.3.0.
+    // The tree has forgotten what this node has told.
     if (earlier != nullptr && own_.contains(each.name) &&
         ((earlier->epoch != 0 && each.epoch == 0) || (earlier->is_left_out && !each.is_left_out))) {
       own_[each.name].told.reset();
@@ -536,7 +529,7 @@ void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
   }
 }
 
-/// What does not depend on the holder of the name, which may be a node of 0.3.0.
+/// What does not depend on the holder of the name.
 void TreeSupervisor::reconcile_anywhere(const Tree& tree, const TreeName& name) {
   if (!name.failure.empty() && !name.is_stopped && tree.parent_of(name.name) == nullptr) {
     if (const auto kind = kinds_.host_of(name.name);
@@ -544,10 +537,7 @@ void TreeSupervisor::reconcile_anywhere(const Tree& tree, const TreeName& name) 
       root_retries_.on_given_up(name);
     }
   }
-  if (name.restarts_subtree && !do_all_know_subtrees_) {
-    // Such a node would not report to the tree, and the others would wait for it.
-    claims_.note({.kind = TreeEvent::Kind::strategy, .name = name.name, .strategy = name.strategy});
-  } else if (tree.is_stranded(name)) {
+  if (tree.is_stranded(name)) {
     note_once({.kind = TreeEvent::Kind::resume, .name = name.name, .order = name.order});
   } else if (!name.failure.empty() && !name.is_left_out && tree.is_ordered(name)) {
     // The parent hears of the failure first. It may start the name again, or fail too.
@@ -747,18 +737,12 @@ TreeStrategy TreeSupervisor::strategy_of(const std::string& name) const {
 
 bool TreeSupervisor::restarts_subtree(const std::string& name) {
   const auto kind = kinds_.find(claims_.place_of(name).kind);
-  const bool is_wanted = kind != nullptr && kind->options.restarts_subtree;
-  if (is_wanted && !do_all_know_subtrees_ && !std::exchange(has_warned_of_old_nodes_, true)) {
-    base::log(LogLevel::warn, "node",
-              "restarts_subtree of '{}' has no effect until all nodes have 0.4.0", name);
-  }
-  return is_wanted && do_all_know_subtrees_;
+  return kind != nullptr && kind->options.restarts_subtree;
 }
 
 void TreeSupervisor::tell_strategy(const TreeName& name) {
   const TreeStrategy strategy = strategy_of(name.name);
   const bool has_subtree = restarts_subtree(name.name);
-  // Not only once: a node of 0.3.0 may have undone it. A repeat changes nothing.
   if (strategy != name.strategy || has_subtree != name.restarts_subtree) {
     claims_.note({.kind = TreeEvent::Kind::strategy,
                   .name = name.name,

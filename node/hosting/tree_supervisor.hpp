@@ -66,7 +66,6 @@ class TreeSupervisor final : public Supervision {
   void on_ready() { start_order_.on_ready(); }
   /// The node drains, for at most this time.
   void on_drain(base::Duration time) { stop_order_.begin_drain(time); }
-  void on_release(base::ClusterRelease release);
   void on_changed(const registry::TreeChanged& change);
   void on_lost(const registry::TreeEventLost& lost);
   /// Something has changed: finds out what this node has to do for each name.
@@ -157,8 +156,6 @@ class TreeSupervisor final : public Supervision {
   bool will_reconcile_ = false;
   /// By record: the names that have a subtree, and restart it.
   std::map<std::string, std::set<std::string>> supervisors_;
-  bool do_all_know_subtrees_ = true;
-  bool has_warned_of_old_nodes_ = false;
 
   std::atomic<bool> has_barred_{false};
   mutable base::Mutex mutex_;

@@ -12,8 +12,6 @@ namespace {
 
 /// The longest drain. Only a bug lets a step reach it.
 constexpr base::Duration step_time_max = std::chrono::hours{1};
-/// A node of 0.3.0 drops the messages that it has held back for NameSink::parked_time_max.
-constexpr base::Duration pass_time_beside_old_nodes = std::chrono::seconds{8};
 /// A thread that has read the old holder needs no network to finish its send.
 constexpr base::Duration last_send_time_max = std::chrono::seconds{2};
 constexpr base::Duration silence_poll = std::chrono::milliseconds{100};
@@ -110,10 +108,7 @@ void Handover::ask_for_batch(const base::NodeId& former) {
     open_all();
     return;
   }
-  const bool do_all_wait =
-      registry::release_of(claims_.cluster().members()).is_at_least(base::Release::v0_4);
-  ask(former, batch.request, now() + (do_all_wait ? step_time_max : pass_time_beside_old_nodes),
-      open_all);
+  ask(former, batch.request, now() + step_time_max, open_all);
 }
 
 void Handover::on(const PassMessages& request, const Then& reply) {

@@ -74,14 +74,10 @@ void LoadBalancer::begin_round(bool is_ordered,
   const auto round = std::make_shared<Round>(
       Round{is_ordered, std::move(done), {claims_.cluster().self(), own.load, own.workers}});
   std::vector<registry::Member> members = claims_.cluster().members();
-  // A node of release 0.1 would give the slots back.
-  const bool do_all_know = std::ranges::all_of(members, [](const registry::Member& member) {
-    return !registry::is_live(member) || registry::weight_of(member) != 0;
-  });
   std::erase_if(members, [this](const registry::Member& member) {
     return member.id == system_.node() || !registry::is_placeable(member);
   });
-  if (own.overloaded_seconds == 0 || !do_all_know || members.empty() ||
+  if (own.overloaded_seconds == 0 || members.empty() ||
       !registry::is_placeable(round->own.member)) {
     end_round(*round);
     return;

@@ -177,18 +177,15 @@ groups:
           summary: A node of a release before 0.6.0 runs, and is refused
           description: "'troupe health' names it. Upgrade it to 0.6.0, or stop it. While it uses the store, no other node can start."
       - alert: TroupeWorkersInQuarantine
-        # A node of 0.3.0 has only the condition.
-        expr: >-
-          max by (cluster, namespace, job, receiver, site) (troupe_pool_quarantined)
-          or on (cluster, namespace, job) max by (cluster, namespace, job) (troupe_condition{code="quarantine"} == 1)
+        expr: max by (cluster, namespace, job, receiver, site) (troupe_pool_quarantined)
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: >-
-            {{ or $labels.site "A node" }} is in quarantine: it fails jobs of {{ or $labels.receiver "a pool" }} that succeed elsewhere
+            {{ $labels.site }} is in quarantine: it fails jobs of {{ $labels.receiver }} that succeed elsewhere
           description: >-
-            {{ if $labels.site }}'troupe work ls --ended --failing --receiver {{ $labels.receiver }} --node {{ $labels.site }}'
-            shows the errors.{{ else }}'troupe status' names it.{{ end }} It gets only probes until one succeeds.
+            'troupe work ls --ended --failing --receiver {{ $labels.receiver }} --node {{ $labels.site }}'
+            shows the errors. It gets only probes until one succeeds.
       - alert: TroupeJobsFailed
         # A batch keeps its failed jobs. Those of an actor have gone back to it, so only a counter has them.
         expr: >-

@@ -70,15 +70,13 @@ void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& 
 }
 
 /// A pool may have a row for its rule or its workers, while jobs of it count under a pattern: a
-/// node hosts that, or their senders fell asleep before the pool was known. A node of 0.4.0 may
-/// also count them as "other".
-void note_grouped_jobs(control::WorkLoadReply& load, const std::string& pool, bool has_old_nodes) {
+/// node hosts that, or their senders fell asleep before the pool was known.
+void note_grouped_jobs(control::WorkLoadReply& load, const std::string& pool) {
   if (std::ranges::count(load.receivers, pool, &control::ReceiverLoad::receiver) == 0) {
     return;
   }
   for (const control::ReceiverLoad& row : load.receivers) {
-    const bool may_cover = row.receiver == actors::WorkBook::queue_of(pool, true) ||
-                           (has_old_nodes && row.receiver == actors::kind_name(actors::other_kind));
+    const bool may_cover = row.receiver == actors::WorkBook::queue_of(pool, true);
     if (may_cover && row.receiver != pool && node::open_jobs({{row}}) + row.failed > 0) {
       load.partial.push_back({"grouped", "jobs of this pool may count under '" + row.receiver +
                                              "'; `troupe work ls --pool` tells them apart"});
@@ -166,7 +164,7 @@ control::WorkLoadReply whole_work_load(actors::ActorSystem& system,
   control::WorkLoadReply whole{merge_work_loads({awake, marked}).receivers, awake.unanswered,
                                marked.age_ms, marked.partial, marked.missing_index};
   whole.partial.insert(whole.partial.end(), awake.partial.begin(), awake.partial.end());
-  note_grouped_jobs(whole, receiver, !system.core().release().is_at_least(base::Release::v0_5));
+  note_grouped_jobs(whole, receiver);
   std::erase_if(whole.receivers, [&](const control::ReceiverLoad& row) {
     return !is_wanted_receiver(receiver, row.receiver, row.is_pool);
   });

@@ -109,12 +109,9 @@ void NamesAccess::begin_sync() {
   }
   is_syncing_ = true;
   const actors::ActorRef<actors::Protocol<SyncNames>> member{members[member_ % members.size()]};
-  member.ask(SyncNames{}).then([done, known = boot_](actors::AskResult<std::uint64_t> boot) {
+  member.ask(SyncNames{}).then([done](actors::AskResult<std::uint64_t> boot) {
     if (boot.ok()) {
       done(boot.value());
-    } else if (boot.error().kind == actors::AskError::Kind::not_run &&
-               boot.error().outcome == base::Outcome::refused) {
-      done(known);  // a member of release 0.1 lacks the message, and syncs once a second
     } else {
       done(base::Error{base::Errc::unavailable, boot.error().text()});
     }

@@ -17,42 +17,31 @@ struct DiskOfMember {
   int syncs = 0;
 };
 
-/// The control service of a member of release 0.1 that reaches the store.
-class MemberWithoutSync : public actors::Actor {
+/// The control service of a member that reaches the store.
+class MemberWithStore final : public actors::Actor {
  public:
-  using Protocol = actors::Protocol<AskNames>;
-  explicit MemberWithoutSync(DiskOfMember* disk) : disk_(disk) {}
+  using Protocol = actors::Protocol<AskNames, SyncNames>;
+  explicit MemberWithStore(DiskOfMember* disk) : disk_(disk) {}
   [[nodiscard]] registry::StoreAnswer on(const AskNames& m) const {
     return {.life = m.life, .number = m.request.number, .boot = disk_->boot};
   }
-
- protected:
-  [[nodiscard]] DiskOfMember& disk() const { return *disk_; }
+  std::uint64_t on(const SyncNames& /*unused*/) {
+    ++disk_->syncs;
+    if (disk_->fails) {
+      throw actors::Refusal{"the sync has failed", base::Errc::unavailable};
+    }
+    return disk_->boot;
+  }
 
  private:
   DiskOfMember* disk_;
 };
 
-class MemberWithSync final : public MemberWithoutSync {
- public:
-  using Protocol = actors::Protocol<AskNames, SyncNames>;
-  using MemberWithoutSync::MemberWithoutSync;
-  using MemberWithoutSync::on;
-  std::uint64_t on(const SyncNames& /*unused*/) {
-    ++disk().syncs;
-    if (disk().fails) {
-      throw actors::Refusal{"the sync has failed", base::Errc::unavailable};
-    }
-    return disk().boot;
-  }
-};
-
 /// A node that reaches the store only through a member.
 class NamesThroughAMember : public ::testing::Test {
  protected:
-  template <class Member>
   void join() {
-    member_ = system_.spawn<Member>({}, &disk_).value();
+    member_ = system_.spawn<MemberWithStore>({}, &disk_).value();
     ASSERT_FALSE(access_.enter({}, {"n2", 1}));
     renew();
   }
@@ -90,7 +79,7 @@ class NamesThroughAMember : public ::testing::Test {
 };
 
 TEST_F(NamesThroughAMember, ShareOneSync) {
-  join<MemberWithSync>();
+  join();
   wait_for_sync();
   wait_for_sync();
   run();
@@ -99,7 +88,7 @@ TEST_F(NamesThroughAMember, ShareOneSync) {
 }
 
 TEST_F(NamesThroughAMember, AreNotConfirmedWhileSyncsFail) {
-  join<MemberWithSync>();
+  join();
   disk().fails = true;
   wait_for_sync();
   renew();
@@ -110,18 +99,11 @@ TEST_F(NamesThroughAMember, AreNotConfirmedWhileSyncsFail) {
 }
 
 TEST_F(NamesThroughAMember, AreNotConfirmedByASyncAfterAPowerCut) {
-  join<MemberWithSync>();
+  join();
   wait_for_sync();
   ++disk().boot;
   run();
   EXPECT_EQ(results(), std::vector{false});
-}
-
-TEST_F(NamesThroughAMember, AreConfirmedAsBeforeIfItIsOfTheLastRelease) {
-  join<MemberWithoutSync>();
-  wait_for_sync();
-  run();
-  EXPECT_EQ(results(), std::vector{true});
 }
 
 }  // namespace

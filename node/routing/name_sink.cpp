@@ -192,10 +192,6 @@ Outcome NameSink::prospect(base::ActorId) {
   return start == Outcome::stopped ? Outcome::accepted : start;
 }
 
-void NameSink::ask_for_reached(std::function<void(Reached)> found) {
-  directory_.starter_->locate(std::string{name()}, std::move(found));
-}
-
 bool NameSink::call_when_room(base::ActorId, std::function<bool()> retry) {
   actors::AnyRef to;
   {

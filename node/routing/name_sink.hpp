@@ -37,9 +37,6 @@ class NameStarter {
   [[nodiscard]] virtual std::vector<std::string> hosted() const { return {}; }
   /// A message waits for the name, which has no holder. Bind the name when its actor runs.
   virtual void start_for_message(const std::string& name) = 0;
-  /// Finds the actor of a name that another node holds; see MessageSink::ask_for_reached().
-  using Found = std::function<void(actors::MessageSink::Reached)>;
-  virtual void locate(const std::string& name, Found found) = 0;
 };
 
 /// Sends messages to the actor that holds a name. While the name has no holder, or the holder
@@ -74,7 +71,6 @@ class NameSink final : public actors::CountedSink {
   [[nodiscard]] actors::ActorAddress address_of(base::ActorId actor) const override;
   [[nodiscard]] base::Outcome prospect(base::ActorId actor) override;
   [[nodiscard]] Reached reached(base::ActorId actor) override;
-  void ask_for_reached(std::function<void(Reached)> found) override;
   bool call_when_room(base::ActorId actor, std::function<bool()> retry) override;
 
   /// Sets the holder and sends it the waiting messages. A holder on another node without a number

@@ -38,7 +38,6 @@ class Starter : public NameStarter {
     return registry::slot_of(name, "hosted/*");
   }
   void start_for_message(const std::string& name) override { started.push_back(name); }
-  void locate(const std::string&, Found found) override { found({}); }
   std::vector<std::string> started;
   std::string stopped;
 };

@@ -110,8 +110,7 @@ void RemoteSink::tell_credit(const base::Credit& credit) {
 }
 
 void RemoteSink::tell_stop(base::ActorId actor) {
-  transport::Link* const to = link();
-  if (to != nullptr && !system().release().is_before(base::Release::v0_4)) {
+  if (transport::Link* const to = link()) {
     base::Bytes record;
     base::append_record(record, RecordKind::stopped, {}, actor.value);
     (void)replies_.send_record(std::move(record), *to);
@@ -237,10 +236,6 @@ Outcome RemoteSink::send_message(Envelope&& envelope, transport::Link& link,
     return refuse(std::move(envelope), "its type has no codec, so it cannot leave this process");
   }
   const bool by_name = needs_names(*envelope);
-  // A node before 0.4.0 would take it for a message, and start the actor.
-  if (by_name && actors::is_name_watch(*envelope)) {
-    return Outcome::refused;
-  }
   const actors::ReplyAddress asker = envelope->reply();
   EncodeOptions options{.by_name = by_name, .resolver = system().resolver()};
   if (asker) {

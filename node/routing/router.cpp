@@ -122,23 +122,9 @@ std::string Router::report_unknown(const std::string& name, bool is_asked) {
 }
 
 void Router::announce_stop(base::ActorId actor) {
-  std::vector<std::shared_ptr<RemoteSink>> peers;
-  {
-    base::MutexLock lock{mutex_};
-    for (const base::NodeId& node : readers_of_stops_) {
-      if (auto peer = find(node)) {
-        peers.push_back(std::move(peer));
-      }
-    }
-  }
-  for (const auto& peer : peers) {
+  for (const auto& peer : peers_->all()) {
     peer->tell_stop(actor);
   }
-}
-
-void Router::set_readers_of_stops(std::vector<base::NodeId> peers) {
-  const base::MutexLock lock{mutex_};
-  readers_of_stops_ = std::move(peers);
 }
 
 void Router::on_peer_up(const std::shared_ptr<transport::Link>& link) {

@@ -82,8 +82,6 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
     return names_.fresh_starts().contains(name);
   }
   void announce_stop(base::ActorId actor) override;
-  /// announce_stop() tells only these peers. One whose release is unknown may not know the record.
-  void set_readers_of_stops(std::vector<base::NodeId> peers);
 
   /// See PeerTable::find(). Make no reference to this sink: use ref().
   [[nodiscard]] std::shared_ptr<RemoteSink> find(const base::NodeId& node) const;
@@ -172,7 +170,6 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   std::set<base::NodeId> once_connected_;
   LinkBreaks link_breaks_;
   mutable base::Mutex mutex_;
-  std::vector<base::NodeId> readers_of_stops_ TROUPE_GUARDED_BY(mutex_);
   std::vector<base::NodeId> own_ TROUPE_GUARDED_BY(mutex_);
   // No hash table: while one with a million names grows, all messages would wait.
   std::map<std::uint64_t, std::string> moved_ TROUPE_GUARDED_BY(mutex_);

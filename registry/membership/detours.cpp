@@ -12,18 +12,6 @@ namespace {
 /// A request stays small. The other ends of further links report them, too.
 constexpr std::size_t reported_detours_max = 16;
 
-bool gives_way(const Member& self, const Member& other, const std::vector<Member>& members) {
-  if (self.leaving || other.leaving) {
-    return false;  // the link is soon not needed
-  }
-  // Both ends of the broken link decide this alone, and exactly one of them must leave.
-  const bool is_self_replaceable = is_replaceable(self, members);
-  if (is_self_replaceable != is_replaceable(other, members)) {
-    return is_self_replaceable;  // the only host of a kind stays
-  }
-  return is_older(other.id, self.id);
-}
-
 /// The links between `members` of which at least one end reports that they are broken.
 std::set<BrokenLink> reported_links(const std::vector<Member>& members,
                                     const std::vector<Life>& lives) {
@@ -88,13 +76,9 @@ std::vector<base::NodeId> Detours::winners(const Member& self, const std::vector
   std::vector<Member> living;
   for (const Life& life : lives) {
     const auto member = std::ranges::find(members, life.id, &Member::id);
-    if (member == members.end() || !is_live(*member)) {
-      continue;
+    if (member != members.end() && is_live(*member)) {
+      living.push_back(*member);
     }
-    if (!life.presence.unreached) {
-      return winners_by_pairs(self, members, lives);  // by two rules, both ends might leave
-    }
-    living.push_back(*member);
   }
   const std::set<BrokenLink> links = reported_links(living, lives);
   std::vector<base::NodeId> peers;
@@ -116,24 +100,6 @@ std::vector<base::NodeId> Detours::winners(const Member& self, const std::vector
   return leavers->contains(self.id) && std::ranges::any_of(peers, wins)
              ? peers
              : std::vector<base::NodeId>{};
-}
-
-/// The rule of 0.5.0, which judges each link alone.
-std::vector<base::NodeId> Detours::winners_by_pairs(const Member& self,
-                                                    const std::vector<Member>& members,
-                                                    const std::vector<Life>& lives) {
-  // In a network that is cut in many places, too few nodes would be left.
-  if (detours_.size() > 1 && 2 * detours_.size() + 1 >= lives.size()) {
-    count_anew();
-    return {};
-  }
-  for (const Member& other : members) {
-    if (is_broken(other.id) && is_live(other) &&
-        std::ranges::count(lives, other.id, &Life::id) != 0 && gives_way(self, other, members)) {
-      return {other.id};
-    }
-  }
-  return {};
 }
 
 }  // namespace troupe::registry

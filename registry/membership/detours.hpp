@@ -45,9 +45,6 @@ class Detours {
 
   [[nodiscard]] bool is_broken(const base::NodeId& member) const;
   void count_anew();
-  [[nodiscard]] std::vector<base::NodeId> winners_by_pairs(const Member& self,
-                                                           const std::vector<Member>& members,
-                                                           const std::vector<Life>& lives);
 
   base::Duration time_max_;
   std::map<base::NodeId, Detour> detours_;

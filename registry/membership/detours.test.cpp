@@ -62,12 +62,6 @@ TEST_F(TwoBrokenLinks, ExpelTheirCommonEndAfterTheirTime) {
   EXPECT_EQ(leavers(), "n0");
 }
 
-TEST_F(TwoBrokenLinks, ExpelTheOtherEndsBesideAnEarlierRelease) {
-  last(11);
-  lives.back().presence.unreached.reset();
-  EXPECT_EQ(leavers(), "n1n2");
-}
-
 TEST_F(TwoBrokenLinks, ExpelNobodyIfTheirCommonEndDrains) {
   last(11);
   members.front().leaving = true;

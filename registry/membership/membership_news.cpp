@@ -137,7 +137,7 @@ void Membership::meet_other_store(const State& message, Outbox& out) {
 bool Membership::gives_way_to(const State& other) const {
   // A temporary store must not hide the state in a kept one.
   if (is_temporary(store_) != is_temporary(other.store)) {
-    return is_temporary(store_) && (other.prefers_kept_store || other.store < store_);
+    return is_temporary(store_);
   }
   // One node with the wrong store must not stop a cluster.
   if (watches_store() && std::ranges::none_of(other.members, registry::is_live) &&
@@ -207,8 +207,8 @@ void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
 
 /// Of a node that is joining, only the link may be known.
 bool Membership::is_too_old(const Member& member) const {
-  return registry::is_live(member) && release_of(member) < base::Release::v0_6 &&
-         release_of(self_) >= base::Release::v0_6;
+  return registry::is_live(member) && release_of(member) == base::Release::none &&
+         release_of(self_) != base::Release::none;
 }
 
 /// A node of 0.6.0 takes old nodes as members. They would ignore options of this one in silence.

@@ -456,7 +456,6 @@ void Membership::add_presence(StoreRequest& renewal) {
   if (!watches_store()) {
     return;
   }
-  // Each time, because a node of 0.4.0 drops it when it writes a snapshot.
   renewal.presence.address = self_.address;
   renewal.presence.members = static_cast<std::uint32_t>(side().nodes);
   renewal.presence.is_leaving = self_.leaving;

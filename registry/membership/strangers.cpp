@@ -98,7 +98,6 @@ void Strangers::note(const Life& life, bool waits, Now now) {
     // It may have joined this very cluster, and the news of that is on its way.
     node.apart = std::min(node.apart, split_after_ - renewal_gap_max / 2);
   }
-  // Only then, because a snapshot that 0.4.0 writes drops the presence.
   if (is_new || has_renewed) {
     node.life = life;
     node.waits = waits;

@@ -15,7 +15,7 @@ struct LogEntry {
   /// The database has lost commits. Of `request`, only `boot` and `epoch_min` count. With an
   /// earlier `boot` than the store's, it only raises the epochs.
   bool reports_loss = false;
-  std::optional<LostCommits> span{};  ///< of that loss; none from a node of 0.5.0
+  std::optional<LostCommits> span{};  ///< of that loss; none in a log of 0.5.0
   /// The new server of the database on which this life has checked its commits.
   std::optional<std::uint64_t> checked{};
   TROUPE_MESSAGE(LogEntry, life, request, reports_loss, span, checked)

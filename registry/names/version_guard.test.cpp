@@ -10,7 +10,7 @@ namespace {
 Member host(const std::string& name, const std::string& release) {
   Member member;
   member.id = {name, 1};
-  member.labels = {{weight_label, "1"}, {lists_label, "1"}, {release_label, release}};
+  member.labels = {{weight_label, "1"}, {release_label, release}};
   return member;
 }
 Member host(const std::string& name, int version) {
@@ -20,8 +20,7 @@ Member host(const std::string& name, int version) {
 TEST(VersionGuard, RefusesOnlyAHostThatIsKnownToBeLower) {
   const Member self = host("self", 2);
   VersionGuard guard;
-  guard.follow(
-      {self, host("old", 1), host("same", 2), host("next", 10), host("silent", release_0_5_value)});
+  guard.follow({self, host("old", 1), host("same", 2), host("next", 10), host("of_0_6", "6")});
   const auto allows = [&](const char* to, const char* kind) {
     return guard.allows(self.id, {to, 1}, kind, 0, 0);
   };
@@ -30,8 +29,8 @@ TEST(VersionGuard, RefusesOnlyAHostThatIsKnownToBeLower) {
   EXPECT_TRUE(allows("old", "plain/*"));
   EXPECT_TRUE(allows("same", "a/*"));
   EXPECT_TRUE(allows("next", "a/*"));
-  EXPECT_TRUE(allows("silent", "a/*"));
-  EXPECT_EQ(release_of(self), base::Release::v0_6);
+  EXPECT_FALSE(allows("of_0_6", "a/*"));
+  EXPECT_EQ(release_of(self), base::Release::v0_7);
 }
 
 TEST(VersionGuard, BoundsAPileOnlyAfterANodeOfItsVersionHasGone) {

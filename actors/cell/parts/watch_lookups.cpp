@@ -83,16 +83,8 @@ void WatchLookups::send(std::uint64_t number) {
 }
 
 /// Returns false if the answer is final.
-bool WatchLookups::try_again(const FoundActor& found, const AnyRef& name) {
+bool WatchLookups::try_again(const FoundActor& found) {
   const std::uint64_t number = found.lookup;
-  // The name is on a node before 0.4.0, which can only say who has it.
-  if (found.outcome == base::Outcome::refused && name) {
-    name.sink()->ask_for_reached([self = self_, number](MessageSink::Reached reached) {
-      report_found(self, {number, reached.sink != nullptr ? AnyRef{*reached.sink, reached.actor}
-                                                          : AnyRef{}});
-    });
-    return true;
-  }
   // A full link, or a node that has forwarded the request and given up, says nothing of the actor.
   if (found.outcome == base::Outcome::mailbox_full ||
       (found.outcome == base::Outcome::expired && found.may_have_arrived)) {
@@ -110,7 +102,7 @@ bool WatchLookups::try_again(const FoundActor& found, const AnyRef& name) {
 
 std::optional<WatchLookups::Result> WatchLookups::take(const FoundActor& found) {
   const auto at = open_.find(found.lookup);
-  if (at == open_.end() || try_again(found, at->second.lookup.name)) {
+  if (at == open_.end() || try_again(found)) {
     return std::nullopt;
   }
   Open& open = at->second;

@@ -62,7 +62,7 @@ class WatchLookups {
   [[nodiscard]] static NameKey key_of(const AnyRef& name, std::uint64_t number);
   void send(std::uint64_t number);
   void send_if_held(std::uint64_t number);
-  [[nodiscard]] bool try_again(const FoundActor& found, const AnyRef& name);
+  [[nodiscard]] bool try_again(const FoundActor& found);
   void close(std::uint64_t number);
 
   const AnyRef self_;

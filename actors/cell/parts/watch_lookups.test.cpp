@@ -25,7 +25,6 @@ struct FarName final : MessageSink {
   [[nodiscard]] ActorAddress address_of(base::ActorId /*actor*/) const override {
     return {{}, {}, "far"};
   }
-  void ask_for_reached(std::function<void(Reached)> found) override { found(holder); }
   ReplyRight next() {
     const ReplyAddress asker = requests.at(0)->reply();
     requests.pop_front();
@@ -33,7 +32,6 @@ struct FarName final : MessageSink {
   }
 
   std::deque<Envelope> requests;
-  Reached holder;
 };
 
 struct Observe {
@@ -83,14 +81,6 @@ TEST_F(WatchOfAName, IsSentAgainAfterAPassingFailure) {
   advance(1h);
   reply();
   EXPECT_EQ(reasons, Reasons{});
-  world.stop(holder);
-  EXPECT_EQ(reasons, Reasons{ExitReason::stopped});
-}
-
-TEST_F(WatchOfAName, AsksAnOldNodeForTheHolder) {
-  name->holder = {holder.sink(), holder.id()};
-  watch();
-  fail(AskError::Kind::not_run, base::Outcome::refused);
   world.stop(holder);
   EXPECT_EQ(reasons, Reasons{ExitReason::stopped});
 }

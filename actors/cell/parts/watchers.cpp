@@ -73,8 +73,6 @@ void Watchers::watch_name(const AnyRef& self, const AnyRef& given, const AnyRef&
       (ActorCell::current_stored() == nullptr ||
        holder.sink()->prospect(holder.id()) == base::Outcome::accepted)) {
     begin(self, given, holder);
-  } else if (known && self.sink()->system().release().is_before(base::Release::v0_4)) {
-    begin(self, given, known);
   } else {
     const bool is_repeat = std::ranges::any_of(actors_of(name), [&](const AnyRef& actual) {
       return std::ranges::count(watched_.find(actual)->given, given) > 0;

@@ -208,13 +208,10 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   }
   void note_found_receiver(const std::string& /*name*/, bool /*is_job*/) override { ++finds; }
   [[nodiscard]] base::TransitBudget& budget() override { return node_budget; }
-  [[nodiscard]] base::ClusterRelease release() const override {
-    return base::ClusterRelease{oldest_release};
-  }
+  [[nodiscard]] bool is_in_cluster() const override { return true; }
   [[nodiscard]] std::uint64_t store_boot() const override { return boot; }
   std::uint64_t boot = 0;
   std::uint64_t its_epoch = 1;
-  base::Release oldest_release = base::Release::v0_4;
   [[nodiscard]] const QueueNews* queue_news() const override { return nullptr; }
   void wake_from_list(std::uint32_t /*list*/, std::uint32_t count) override { woken += count; }
   void tell_paused(const OutboxEntry& entry, base::ByteView body) override {

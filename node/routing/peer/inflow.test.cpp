@@ -301,7 +301,6 @@ class InflowToAName : public InflowTest, public NameStarter {
  protected:
   [[nodiscard]] Outcome check_start(const std::string&) const override { return Outcome::accepted; }
   void start_for_message(const std::string&) override { ++starts; }
-  void locate(const std::string&, Found found) override { found({}); }
 
   /// Sends notes until there is no credit, and returns how many.
   int flood(int count_max) {
