@@ -48,6 +48,7 @@ class ProxyTest(StoreTest):
         self.assertEqual(self.open("/troupe/metrics", **own).status, 403)
 
     def test_an_event_source_gets_200_while_the_node_joins_or_is_away(self):
+        self.drop_keys()  # an EventSource cannot send a token
         seed = Node(self, "n0", "--cluster", "other").address()
         node = Node(self, "n1", "--http", "127.0.0.1:0", "--seeds", seed)
         self.port = start_nginx(self, int(node.says(r"serving http://[0-9.]+:(\d+)/")[1]))

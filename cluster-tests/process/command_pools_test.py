@@ -161,7 +161,7 @@ class CommandPools(ChildrenTest):
             "pay=sh pay {to} {json}",
             "unsafe=sleep 600",
             "safe=sleep {seconds}",
-            flags=["--pool-option", "pay.later-delay=1ms"],
+            flags=["--pool-option=pay.later-delay=1ms", "--pool-option=pay.keys=keys/admin.key"],
         )
         unsafe = self.run_one(node, "pay", to="unsafe", json="{}")
         self.assertEqual(unsafe["reason"], "attempts_used")
@@ -185,7 +185,7 @@ class CommandPools(ChildrenTest):
             "pay=sh pay {name} {words}",
             "safe=sh step {name}",
             *(f"{name}=sh step {name}" for name in unsafe),
-            flags=["--pool-option", "pay.later-delay=1ms"],
+            flags=["--pool-option=pay.later-delay=1ms", "--pool-option=pay.keys=keys/admin.key"],
         )
         for name, words in unsafe.items():
             ended = self.run_one(node, "pay", name=name, words=words)

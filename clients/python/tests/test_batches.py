@@ -254,6 +254,8 @@ class JobsTest(WithNode):
 class DevClusterTest(unittest.TestCase):
     def start_dev(self):
         """Runs `troupe dev` until the test ends, and returns the address of its first node."""
+        self.enterContext(patch.dict(os.environ))
+        del os.environ["TROUPE_KEYS"]  # the first cluster of a new user has none
         # Away from 7400, from other tests, and from the ports that the system hands out.
         for port in range(25000 + os.getpid() % 100 * 4, 26000, 100):
             words = [f"{BIN}/troupe", "dev", "--port", str(port)]

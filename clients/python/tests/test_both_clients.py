@@ -14,7 +14,7 @@ from datetime import datetime
 from unittest.mock import patch
 
 import troupe
-from test_client import Node, own_address
+from test_client import KEYS, Node, own_address
 from troupe import connection, topics
 
 LONG_S = 60
@@ -34,7 +34,7 @@ class Promises:
         self.client = self.connect(self.address)
 
     def connect(self, *servers, **options):
-        client = self.make(*servers, **options)
+        client = self.make(*servers, **{"keys": KEYS} | options)
         self.addCleanup(lambda: self.done(client.close()))
         return client
 
