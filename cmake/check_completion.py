@@ -86,7 +86,8 @@ def main(folder):
     host = f"127.{1 + (number >> 14) % 250}.{(number >> 7) & 127}.{1 + (number & 127)}"
     environment = {**os.environ, "PATH": folder + ":" + os.environ["PATH"], "TERM": "dumb",
                    "TROUPE_SERVER": host + ":7400", "PS1": "", "LC_ALL": "C.UTF-8"}
-    node = subprocess.Popen([folder + "/trouped", "--name", "n1", "--listen", f"tcp://{host}:7400"],
+    node = subprocess.Popen([folder + "/trouped", "--name", "n1", "--listen", f"tcp://{host}:7400",
+                             "--store", "temporary:"],
                             stderr=subprocess.DEVNULL)
     try:
         for words in (["wait", "--for", "ready"], ["spawn", "counter", "--name", "hits", "-q"]):

@@ -21,7 +21,8 @@ endfunction()
 foreach(name counter users requests mailbox streams supervisor pool pipeline rate_limit retry
         circuit_breaker asio two_nodes sensors importer prices)
   example(${name})
-  example_test(${name} $<TARGET_FILE:example-${name}> --name ${name} --listen tcp://127.0.0.1:0)
+  example_test(${name} $<TARGET_FILE:example-${name}> --name ${name} --listen tcp://127.0.0.1:0
+    --store temporary:)
 endforeach()
 
 target_link_libraries(example-asio PRIVATE troupe::asio)

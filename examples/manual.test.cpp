@@ -313,6 +313,7 @@ TEST(Manual, AClientCallsARealNode) {
   troupe::Config config;
   config.cluster = "manual";
   config.listen = "tcp://127.0.0.1:0";
+  config.store = "temporary:";
   troupe::Node node{config};
   host_accounts(node);
   node.host<Renderer>("renderers", {.workers = 2});

@@ -11,7 +11,8 @@ WAIT_SECONDS = 60
 
 
 def start(worker, name, *more):
-    process = subprocess.Popen([worker, "--name", name, "--listen", "tcp://127.0.0.1:0", *more],
+    process = subprocess.Popen([worker, "--name", name, "--listen", "tcp://127.0.0.1:0",
+                                "--store", "temporary:", *more],
                                stdout=subprocess.PIPE, text=True)
     found = re.search(r"listens at (\S+)", process.stdout.readline())
     if found is None:

@@ -1,7 +1,7 @@
 troupe_module(node
   HEADERS
     asio.hpp demo_actors.hpp hosting.hpp name_pages.hpp node.hpp node_core.hpp program.hpp
-    node_drain.hpp rule_keeper.hpp troupe.hpp
+    node_drain.hpp rule_keeper.hpp store_choice.hpp troupe.hpp
     check/check_report.hpp check/state_check.hpp check/state_trial.hpp
     child/child_process.hpp child/command_template.hpp child/command_worker.hpp child/descriptor.hpp
     child/environment.hpp child/group_keeper.hpp child/launch.hpp child/output_end.hpp
@@ -50,7 +50,7 @@ troupe_module(node
     sleep/page_pacer.hpp child/doubt_socket.hpp control/ledger_audit.hpp
   SOURCES
     demo_actors.cpp hosting.cpp name_pages.cpp node.cpp node_core.cpp program.cpp
-    node_drain.cpp rejoining.cpp rule_keeper.cpp
+    node_drain.cpp rejoining.cpp rule_keeper.cpp store_choice.cpp
     check/check_report.cpp check/state_check.cpp check/state_trial.cpp
     child/child_process.cpp child/command_template.cpp child/command_worker.cpp
     child/environment.cpp child/group_keeper.cpp child/launch.cpp child/output_end.cpp
@@ -98,7 +98,7 @@ troupe_module(node
     sleep/waiting_lists.cpp sleep/wake_pacer.cpp sleep/waker.cpp sleep/page_pacer.cpp
     child/doubt_socket.cpp control/ledger_audit.cpp
   TESTS
-    demo_actors.test.cpp embedding.test.cpp node.test.cpp node_core.test.cpp program.test.cpp
+    demo_actors.test.cpp embedding.test.cpp node.test.cpp node_core.test.cpp store_choice.test.cpp program.test.cpp
     saturation.test.cpp
     check/check_report.test.cpp check/state_trial.test.cpp
     child/child_process.test.cpp child/command_template.test.cpp child/worker_channel.test.cpp

@@ -49,6 +49,7 @@
 #include "node/process/witness_link.hpp"
 #include "node/process/worker_stack.hpp"
 #include "node/monitoring/span_exporter.hpp"
+#include "node/store_choice.hpp"
 #include "registry/slots.hpp"
 #include "transport/zmq/zmq_transport.hpp"
 
@@ -193,7 +194,6 @@ struct Node::Real {
                                                  .cores = actors::usable_cores(),
                                                  .may_spin = may_spin},
                                                 clock)),
-        store({config.store, config.data, config.cluster, seed}, clock),
         memory(make_memory_meter(config.memory, MemoryLimits::of_this_process(), clock)) {
     workers.set_driver(*transport->driver());
   }
@@ -205,7 +205,10 @@ struct Node::Real {
   actors::WorkerPool workers;
   NodeKeys keys;
   std::unique_ptr<transport::Transport> transport;
-  ClusterStore store;
+  /// Opened at the start, because it depends on what the node hosts.
+  std::optional<ClusterStore> store;
+  /// spawn() was called with a name and a class with stored fields.
+  std::atomic<bool> spawns_stored{false};
   std::unique_ptr<MemoryMeter> memory;
   base::Mutex signals_mutex;
   /// Created by run().
@@ -341,23 +344,19 @@ Node::Node(Config config) {
                       },
                   .seed = real_->seed};
   parts.cluster = cluster_options(config.seeds);
-  ClusterStore& store = real_->store;
-  for (const base::Result<void>& usable : {real_->keys.usable(), store.usable()}) {
-    if (!usable.ok() && !incomplete_) {
-      incomplete_ = usable.error();
-    }
+  if (const base::Result<void> usable = real_->keys.usable(); !usable.ok() && !incomplete_) {
+    incomplete_ = usable.error();
   }
-  parts.own_store = store.own();
-  parts.cluster.store_tie = store.tie();
+  std::optional<ClusterStore>& store = real_->store;
   parts.keeps_store = true;
   parts.memory = real_->memory.get();
   parts.open_names = [&store, &watch = real_->death_watch](const auto& of, const auto& life) {
-    auto names = store.open_names(of, life);
-    watch->set_folder(store.locks_of(of));
+    auto names = store->open_names(of, life);
+    watch->set_folder(store->locks_of(of));
     return names;
   };
-  parts.remember_store = [&store](const auto& of) { store.remember(of); };
-  parts.open_states = [&store](const auto& of) { return store.open_states(of); };
+  parts.remember_store = [&store](const auto& of) { store->remember(of); };
+  parts.open_states = [&store](const auto& of) { return store->open_states(of); };
   core_ = std::make_unique<NodeCore>(std::move(config), std::move(parts));
   system().set_names(this);
   if (!core_->config().handle_signals) {
@@ -369,6 +368,9 @@ Node::Node(Config config) {
   });
   if (core_->config().demo) {
     bring_demo();
+  }
+  if (lacks_store(core_->config()) && core_->config().default_store.empty()) {
+    kinds().note_no_store();
   }
 }
 
@@ -491,7 +493,32 @@ base::Result<void> Node::start_now() {
   return real_ ? start_real() : core_->start();
 }
 
+base::Result<void> Node::open_store() {
+  const Config& config = core_->config();
+  bool has_work_to_keep = real_->spawns_stored;
+  for (const auto& kind : kinds().all()) {
+    // The kinds of the demo have come before the node knew that it has no store.
+    if (auto checked = kinds().check_store_for(kind->name, *kind->type); !checked.ok()) {
+      return checked;
+    }
+    has_work_to_keep |= kind->type->state != nullptr || kind->options.workers > 0;
+  }
+  const ClusterStore::Options options = choose_store(config, has_work_to_keep, real_->seed);
+  const ClusterStore& store = real_->store.emplace(options, real_->clock);
+  if (!store.usable().ok()) {
+    return explain_store_error(config, store.usable().error());
+  }
+  if (lacks_store(config) && options.where.empty()) {
+    kinds().note_no_store();
+  }
+  core_->use_store(store.own(), store.tie(), options.data);
+  return {};
+}
+
 base::Result<void> Node::start_real() {
+  if (auto opened = open_store(); !opened.ok()) {
+    return opened;
+  }
   Real& real = *real_;
   const base::BlockedSignals for_new_threads{!core_->config().handle_signals};
   real.thread = std::make_unique<ClusterThread>([this] { return core_->step(); }, real.clock);
@@ -535,7 +562,7 @@ base::Result<void> Node::start_real() {
       core_->config().seeds, system().timers(), real.clock,
       [core = core_.get()](std::vector<std::string> seeds) { core->set_seeds(std::move(seeds)); });
   real.seeds->start();
-  real.finder = real.store.find_database(
+  real.finder = real.store->find_database(
       [core = core_.get()](const base::Result<registry::StoreId>& id) { core->set_store(id); });
   if (!core_->config().http.empty()) {
     real.http = make_gateway(*core_, real.keys);
@@ -696,8 +723,14 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
   if (std::string why = simulation != nullptr ? simulation->why_no_wait(what) : ""; !why.empty()) {
     return Error{Errc::refused, std::move(why)};
   }
+  if (real_ && type.state != nullptr) {
+    real_->spawns_stored = true;
+  }
   if (auto ready = wait_until_ready(start_timeout); !ready.ok()) {
     return ready.error();
+  }
+  if (auto checked = kinds().check_store_for(options.name, type); !checked.ok()) {
+    return checked.error();
   }
   const std::string name = options.name;
   auto done = std::make_shared<Arrival<base::Result<control::NameRow>>>();

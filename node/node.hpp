@@ -95,7 +95,8 @@ class Node : public actors::Names {
   ///
   /// Call it before start(), and so before the first find() or spawn(): the log warns otherwise.
   /// All nodes that host a name must do so with the same class. Throws
-  /// WrongResult if this node hosts the same name or pattern already.
+  /// WrongResult if this node hosts the same name or pattern already, or if A has stored fields and
+  /// the node has no store; see Config::store.
   ///
   /// With SpawnOptions::own_process, each worker runs main() again. There this call serves jobs, and
   /// never returns.
@@ -201,6 +202,7 @@ class Node : public actors::Names {
   [[noreturn]] void check_states_and_exit();
   base::Result<void> load_plugins();
   base::Result<void> start_now();
+  base::Result<void> open_store();
   base::Result<void> start_real();
   void end(bool leaves);
   void start_or_log();

@@ -98,6 +98,27 @@ TEST(Node, TellsThatANameHasAnotherClass) {
   EXPECT_NO_THROW((void)node.find<actors::Protocol<Get>>("counter", 8));
 }
 
+struct Tally : Counter {
+  TROUPE_STATE()
+};
+
+TEST(Node, RefusesStoredClassesWithoutAStore) {
+  Node node{alone()};
+  EXPECT_THROW(node.host<Tally>("tally/*"), base::WrongResult);
+  node.host<Counter>("pool", {.workers = 1});
+  const auto spawned = node.spawn<Tally>({.name = "tally"});
+  ASSERT_FALSE(spawned.ok());
+  EXPECT_NE(spawned.error().context.find("Config::store"), std::string::npos);
+  EXPECT_EQ(node.find<Counter>("pool").ask(Get{}, 10s).get().value(), 7);
+}
+
+TEST(Node, DoesNotStartTheDemoWithoutAStore) {
+  Config config = alone();
+  config.demo = true;
+  Node node{std::move(config)};
+  EXPECT_EQ(node.start().error().code, base::Errc::refused);
+}
+
 TEST(Node, HasDemoKindsOnlyIfAsked) {
   Node node{alone()};
   EXPECT_TRUE(node.kinds().all().empty());
@@ -109,6 +130,7 @@ TEST(Node, HasDemoKindsOnlyIfAsked) {
 TEST(Node, LetsTheUsersKindsReplaceTheDemoKinds) {
   Config config = alone();
   config.demo = true;
+  config.store = "temporary:";
   Node node{std::move(config)};
   node.host<Counter>("counter");
   EXPECT_EQ(node.find<Counter>("counter").ask(Get{}, 10s).get().value(), 7);
@@ -120,6 +142,7 @@ TEST(Node, EndsWithoutComplaintWhileANameIsBeingStarted) {
     Config config = alone();
     config.log_level = base::LogLevel::info;
     config.demo = true;
+    config.store = "temporary:";
     Node node{std::move(config)};
     ASSERT_TRUE(node.wait_until_ready(10s).ok());
     for (const char* name : {"one", "two", "three"}) {

@@ -28,7 +28,6 @@
 #include "jobs/schedule/schedule_actor.hpp"
 #include "jobs/schedule/schedule_sweep.hpp"
 #include "jobs/schedule/schedule_watch.hpp"
-#include "transport/address.hpp"
 
 namespace troupe::node {
 
@@ -302,17 +301,13 @@ base::Result<void> NodeCore::start() {
   if (!started.ok()) {
     return started;
   }
-  // Without --store, a node on another machine reaches the names through others, but no state.
-  const auto address = transport::parse_address(transport_.address());
-  if (!keeps_store_ || !config_.store.empty() || (address.ok() && address->is_loopback())) {
-    (void)kinds_.host<BatchActor>(control::batch_pattern, {}, batch_fences_);
-    (void)kinds_.host<HistoryActor>(actors::history_pattern, {});
-    (void)kinds_.host<ScheduleActor>(control::schedule_pattern, {});
-    schedule_sweep_ = make_schedule_sweep();
-    stranded_batches_ = make_stranded_batches();
-    mark_repair_ = make_mark_repair();
-    system_.core().set_keeps_history();
-  }
+  (void)kinds_.host<BatchActor>(control::batch_pattern, {}, batch_fences_);
+  (void)kinds_.host<HistoryActor>(actors::history_pattern, {});
+  (void)kinds_.host<ScheduleActor>(control::schedule_pattern, {});
+  schedule_sweep_ = make_schedule_sweep();
+  stranded_batches_ = make_stranded_batches();
+  mark_repair_ = make_mark_repair();
+  system_.core().set_keeps_history();
   kinds_.note_announced();
   cluster_.emplace(self(), cluster_options_, base::Random{system_.core().seed() ^ 0x5EED});
   return {};
@@ -320,8 +315,13 @@ base::Result<void> NodeCore::start() {
 
 registry::Self NodeCore::self() const {
   std::vector<std::string> hosts{topic_pattern, JobQueue::kind};
-  for (const auto& kind : kinds_.stored_of_system()) {
-    hosts.push_back(kind->name);
+  // A client waits for a service that a node has ever offered. So a node that takes the store of its
+  // cluster offers batches and schedules only once it has opened that store.
+  if (!keeps_store_ || !config_.store.empty() ||
+      cluster_options_.store_tie == registry::StoreTie::bound) {
+    for (const auto& kind : kinds_.stored_of_system()) {
+      hosts.push_back(kind->name);
+    }
   }
   std::map<std::string, int> state_versions;
   for (const auto& kind : kinds_.all()) {
@@ -376,6 +376,12 @@ void NodeCore::set_seeds(std::vector<std::string> seeds) {
   loop_.post([this, seeds = std::move(seeds)] { take_seeds(seeds); });
 }
 
+void NodeCore::use_store(registry::StoreId own, registry::StoreTie tie, std::string data) {
+  own_store_ = std::move(own);
+  cluster_options_.store_tie = tie;
+  store_memory_ = std::move(data);
+}
+
 void NodeCore::set_store(base::Result<registry::StoreId> store) {
   loop_.post([this, store = std::move(store)] {
     if (!store) {
@@ -407,11 +413,11 @@ void NodeCore::note_refused_store() {
                  store_text(own_store_) +
                  ". Stop the nodes with the wrong store, and give all the same --store; a folder "
                  "serves only one machine, and several need PostgreSQL" +
-                 how_to_change_store(config_.data));
+                 how_to_change_store(store_memory_));
   } else if (!has_joined_ && !self_down_ && own_store_ != registry::StoreId{} &&
              cluster_options_.store_tie == registry::StoreTie::joins_only) {
     stay_outside("it waits for a node that can open " + store_text(own_store_) +
-                 how_to_change_store(config_.data));
+                 how_to_change_store(store_memory_));
   }
 }
 
@@ -723,7 +729,11 @@ void NodeCore::on_ready(const registry::Ready& ready) {
 /// Actors with TROUPE_STATE must not come to a node that cannot open their store.
 void NodeCore::host_only_what_can_start() {
   std::vector<std::string> hosts = self().hosts;
-  const std::size_t offered = hosts.size();
+  for (const auto& kind : kinds_.stored_of_system()) {
+    if (std::ranges::count(hosts, kind->name) == 0) {
+      hosts.push_back(kind->name);
+    }
+  }
   std::string why;
   std::erase_if(hosts, [&](const std::string& name) {
     const auto kind = kinds_.find(name);
@@ -731,13 +741,18 @@ void NodeCore::host_only_what_can_start() {
       return false;
     }
     const auto store = states();
-    if (store.ok() || store.error().code != Errc::unavailable) {
+    if (store.ok()) {
       return false;
     }
-    why = "'" + name + "': " + store.error().context;
-    return true;
+    const bool is_of_system = name.starts_with("system/");
+    if (!is_of_system) {
+      why = "'" + name + "': " + store.error().context;
+    }
+    // If the cluster has no store, no node is better. The failed start tells the sender why.
+    return store.error().code == Errc::unavailable ||
+           (is_of_system && store.error().code == Errc::refused);
   });
-  if (!why.empty() && cluster_->self().hosts.size() == offered) {
+  if (!why.empty()) {
     base::log(LogLevel::warn, "node", "this node hosts stored actors that it cannot run, such as {}", why);
   }
   apply(cluster_->set_hosts(std::move(hosts), clock_.now()));

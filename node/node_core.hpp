@@ -122,6 +122,8 @@ class NodeCore final : public RouterListener {
   void set_build(std::string build) { build_ = std::move(build); }
   /// The current addresses of the seeds.
   void set_seeds(std::vector<std::string> seeds);
+  /// Replaces the store of NodeParts. Call it before start(). The node remembers it in `data`.
+  void use_store(registry::StoreId own, registry::StoreTie tie, std::string data);
   /// The identity of this node's database, or why it is not known yet.
   void set_store(base::Result<registry::StoreId> store);
 
@@ -247,6 +249,7 @@ class NodeCore final : public RouterListener {
   std::set<std::string> own_addresses_;  ///< seeds that turned out to be this node
   /// For a cluster that this node forms.
   registry::StoreId own_store_;
+  std::string store_memory_ = config_.data;  ///< the folder that remembers the store
   const bool keeps_store_;
   const std::vector<std::uint64_t> hidden_types_;
   std::string store_refusal_;  ///< not empty: why its store keeps this node from joining

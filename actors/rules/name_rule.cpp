@@ -45,6 +45,9 @@ std::string broken_key_rule(std::string_view name) {
   if (name.starts_with("system/batch/")) {
     return "no node keeps batches: start the nodes with --store";
   }
+  if (name.starts_with("system/schedule/")) {
+    return "no node keeps schedules: start the nodes with --store";
+  }
   return {};
 }
 

@@ -133,6 +133,7 @@ void wake(Node& node, std::uint64_t count) {
 void run(std::string_view work, std::uint64_t count) {
   Config config;
   config.listen = "tcp://127.0.0.1:0";
+  config.store = "temporary:";
   config.log_level = base::LogLevel::warn;
   config.workers = 1;  // which cores the two actors are on costs more than a name does
   Node node{config};

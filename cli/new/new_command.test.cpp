@@ -42,6 +42,9 @@ TEST_F(New, NamesTheProjectAfterItsFolder) {
   }
   EXPECT_NE(text_of("my-shop_2/.gitignore").find("secrets"), std::string::npos);
   EXPECT_NE(text_of("my-shop_2/.dockerignore").find("secrets"), std::string::npos);
+  for (const std::string file : {".gitignore", ".dockerignore", "Dockerfile"}) {
+    EXPECT_NE(text_of("my-shop_2/" + file).find("troupe-data"), std::string::npos) << file;
+  }
   EXPECT_NE(session_.out.find("cd '" + folder_.string() + "/my-shop_2'\n"), std::string::npos)
       << session_.out;
 }

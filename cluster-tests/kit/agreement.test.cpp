@@ -423,6 +423,7 @@ std::string play(const Scenario& scenario, Place place) {
   }
   node::Config config;
   config.listen = "tcp://127.0.0.1:0";
+  config.store = "temporary:";
   config.log_level = base::LogLevel::warn;
   node::Node node{config};
   scenario.prepare(stage_of(node));

@@ -7,6 +7,10 @@ add_executable(class-changes class_changes.cpp)
 target_link_libraries(class-changes PRIVATE troupe::troupe)
 troupe_warnings(class-changes)
 
+add_executable(storeless storeless.cpp)
+target_link_libraries(storeless PRIVATE troupe::troupe)
+troupe_warnings(storeless)
+
 foreach(version old new)
   add_executable(rollout-${version} rollout.cpp)
   target_link_libraries(rollout-${version} PRIVATE troupe::troupe)
@@ -15,7 +19,7 @@ endforeach()
 target_compile_definitions(rollout-new PRIVATE NEW_VERSION)
 
 # Debian's own Python, for which the packages of the client are.
-foreach(name applications backup class_changes deployment failover full_disk identity machines postgres_settings postgres_faults promotions rollout stages witness)
+foreach(name applications backup class_changes default_store deployment failover full_disk identity machines postgres_settings postgres_faults promotions rollout stages witness)
   add_test(NAME stores.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
   set_tests_properties(stores.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600 ENVIRONMENT

@@ -47,16 +47,15 @@ class Identity(StoreTest):
         self.assertEqual(Node(self, "n1", *flags).store(), other)
 
     def test_does_not_give_its_store_up_for_a_temporary_one(self):
-        first = Node(self, "n1").ready()
-        self.assertIn("all state is lost when the last node stops", first.log())
+        first = Node(self, "n1", "--store", "temporary:").ready()
         node = Node(self, "n2", "--store", "s", "--seeds", first.address())
         node.stays_outside(f"temporary store {first.store()} .*/s/troupe")
 
     def test_removes_the_temporary_store_of_a_killed_node_only(self):
-        living = Node(self, "n1")
+        living = Node(self, "n1", "--store", "temporary:")
         living.add("a", 1)
-        Node(self, "n2").ready().kill()
-        Node(self, "n3").ready().stop()
+        Node(self, "n2", "--store", "temporary:").ready().kill()
+        Node(self, "n3", "--store", "temporary:").ready().stop()
         self.assertEqual(len(list(self.folder.glob("troupe-store-*"))), 1)
         self.assertEqual(living.add("b", 1), 1)
 

@@ -226,6 +226,7 @@ TEST_F(HttpServerTest, OfANodeEndsWithOpenRequestsAndStreams) {
   server.stop();  // for its port
   Node node{Config{.name = "n1",
                    .listen = "tcp://127.0.0.1:0",
+                   .store = "temporary:",
                    .workers = 2,
                    .http = server.address(),
                    .demo = true,

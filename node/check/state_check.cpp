@@ -113,6 +113,9 @@ base::Result<std::string> folder_to_check(const Config& config) {
   if (!config.store.empty()) {
     return (std::filesystem::path{config.store} / config.cluster).string();
   }
+  if (config.data.empty() && config.seeds.empty() && !config.default_store.empty()) {
+    return (std::filesystem::path{config.default_store} / config.cluster).string();
+  }
   if (config.data.empty()) {
     return base::Error{base::Errc::not_found, "no store is given, and the check asks no node"};
   }

@@ -102,6 +102,7 @@ Config::Parsed parse_as(const std::string& program, const std::vector<std::strin
 
   Config config;
   config.demo = whose == Config::trouped;
+  config.default_store = "troupe-data";
   config.check_states = flags->check_states;
   config.arguments = std::move(flags->rest);
   for (const auto& setting : detail::settings()) {

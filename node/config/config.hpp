@@ -32,7 +32,9 @@ struct Config {
   /// The folder for what must survive a restart. Empty: none.
   std::string data;
   /// Where names and the state of actors are kept: a folder that all nodes of this machine share,
-  /// or postgresql://USER@HOST/DATABASE. Empty: a folder of the node that formed the cluster.
+  /// or postgresql://USER@HOST/DATABASE. "temporary:" is a store that ends with the last node.
+  /// Empty: the store in `data`, that of the cluster at `seeds`, or `default_store`. Without any,
+  /// the node refuses classes with stored fields, batches and schedules.
   std::string store;
   /// The folder of the cluster's keys, which `troupe keys init` makes. Empty: everybody who reaches
   /// the node may control it.
@@ -118,6 +120,9 @@ struct Config {
   /// Above 0, the node does not start. It reads about so many stored states with this program's
   /// classes, prints a report, and ends the process; see docs/new-versions.md. UINT64_MAX: all.
   std::uint64_t check_states = 0;
+  /// The store of a node that hosts a pool or a class with stored fields, and neither has a store
+  /// nor joins one. from_command_line() sets it to "troupe-data". Empty: none.
+  std::string default_store{};
 
   /// What kind of program reads its command line.
   enum Program {

@@ -50,7 +50,7 @@ std::string plain_flag(const std::string& flag) {
 std::string help_text(const std::string& program, Config::Program whose) {
   std::string text = fmt::format(
       "Runs one node of a cluster for actors and jobs. Without flags it serves only this machine,\n"
-      "and its store is temporary.\nUsage: {} [OPTIONS]{}\n\nOptions:\n",
+      "and keeps jobs and state in the folder troupe-data.\nUsage: {} [OPTIONS]{}\n\nOptions:\n",
       program, whose == Config::with_arguments ? " [--] [ARGUMENTS OF THE PROGRAM]" : "");
   for (const Setting& flag : all_flags()) {
     text += fmt::format("  {:<30}{}\n", fmt::format("--{} {}", flag.key, flag.placeholder),

@@ -241,8 +241,8 @@ const std::vector<Setting>& settings() {
       {"store", Kind::place, "DIR", "a folder, or postgresql://USER@HOST/DATABASE",
        "/var/lib/troupe-state",
        "where jobs and the state of actors are kept: a folder that all nodes of this machine "
-       "share, or postgresql://USER@HOST/DATABASE. Without --store or --data, both are lost when "
-       "the last node stops [in --data, else temporary]"},
+       "share, or postgresql://USER@HOST/DATABASE. With temporary:, both are lost when the last "
+       "node stops [in --data, else that of --seeds, else troupe-data]"},
       {"cluster", Kind::text, "NAME", "1 to 64 letters, digits, '.', '_' or '-'", "troupe",
        "nodes of different clusters refuse each other [troupe]"},
       {"keys", Kind::place, "DIR", "a folder", "/etc/troupe/keys",

@@ -66,6 +66,9 @@ base::Result<void> Kinds::add(Kind kind) {
   if (auto checked = actors::check_host(kind.name, *kind.type, kind.options); !checked.ok()) {
     return checked;
   }
+  if (auto checked = check_store_for(kind.name, *kind.type); !checked.ok()) {
+    return checked;
+  }
   warn_if_late(kind.name);
   if (std::exchange(kind.options.own_process, false)) {
     kind.options.own_thread = true;
@@ -85,6 +88,26 @@ base::Result<void> Kinds::add(Kind kind) {
   }
   kinds_[name] = std::make_shared<const Kind>(std::move(kind));
   return {};
+}
+
+void Kinds::note_no_store() {
+  const base::MutexLock lock{mutex_};
+  has_store_ = false;
+}
+
+base::Result<void> Kinds::check_store_for(const std::string& name,
+                                          const actors::ActorType& type) const {
+  const base::MutexLock lock{mutex_};
+  // The node's own kinds refuse their work by themselves, until it joins a cluster with a store.
+  if (has_store_ || type.state == nullptr || name.starts_with("system/")) {
+    return {};
+  }
+  return base::Error{base::Errc::refused,
+                     "'" + name +
+                         "' has stored fields, but this node has no store"
+                         "\n  why: it would confirm changes, and lose them when it stops"
+                         "\n  try: set Config::store or --store to a folder or a PostgreSQL URL, "
+                         "or in a test to temporary:"};
 }
 
 void Kinds::note_announced() {

@@ -250,7 +250,9 @@ bool Drainer::awaits_only_workers() const {
 }
 
 bool Drainer::is_last_node() const {
-  return kinds_.find(control::batch_pattern) != nullptr && !has_other_host(control::batch_pattern);
+  // Every node hosts topics, but only one that has opened the store hosts batches.
+  const bool keeps_batches = registry::does_host(claims_.cluster().self(), control::batch_pattern);
+  return !has_other_host(keeps_batches ? control::batch_pattern : topic_pattern);
 }
 
 bool Drainer::awaits_stopped_jobs() const {

@@ -33,6 +33,15 @@ using registry::StoreId;
 
 namespace {
 
+constexpr std::string_view temporary_setting = "temporary:";
+/// Marks a temporary store that nobody has asked for.
+constexpr const char* names_only_file = "/names-only";
+
+bool is_for_names_only(const std::string& folder) {
+  std::error_code ignored;
+  return !folder.empty() && fs::exists(folder + names_only_file, ignored);
+}
+
 fs::path temporary(const std::string& name) {
   std::error_code ignored;
   return fs::temp_directory_path(ignored) / name;
@@ -101,7 +110,8 @@ ClusterStore::~ClusterStore() {
 }
 
 base::Result<void> ClusterStore::open_own() {
-  if (auto checked = store::check_store_text(options_.where); !checked) {
+  const bool wants_temporary = options_.where == temporary_setting;
+  if (auto checked = store::check_store_text(options_.where); !checked && !wants_temporary) {
     return checked;
   }
   auto last = read_last_store(options_.data);
@@ -120,9 +130,16 @@ base::Result<void> ClusterStore::open_own() {
     return {};
   }
   std::error_code ignored;
-  if (!options_.where.empty()) {
-    tie_ = registry::StoreTie::bound;
-    return open_folder(fs::absolute(options_.where, ignored) / options_.cluster);
+  if (wants_temporary) {
+    return open_temporary();
+  }
+  if (!options_.where.empty() && !(options_.may_join_other && last_)) {
+    const std::string folder = fs::absolute(options_.where, ignored) / options_.cluster;
+    // Another store would hide what the node has confirmed in this one.
+    if (!options_.may_join_other || store::has_names(folder)) {
+      tie_ = registry::StoreTie::bound;
+    }
+    return open_folder(folder);
   }
   if (last_) {
     own_ = last_->id;
@@ -132,6 +149,13 @@ base::Result<void> ClusterStore::open_own() {
   if (!options_.data.empty()) {
     return open_folder(fs::absolute(options_.data, ignored) / "store");
   }
+  if (auto opened = open_temporary(); !opened) {
+    return opened;
+  }
+  return store::write_file_durably(own_.folder + names_only_file, "");
+}
+
+base::Result<void> ClusterStore::open_temporary() {
   remove_abandoned_stores();
   return open_folder(temporary(registry::temporary_store_prefix + std::to_string(options_.seed)));
 }
@@ -166,7 +190,7 @@ base::Result<void> ClusterStore::open_folder(const std::string& folder) {
 
 /// The lock keeps other processes from removing a temporary store, also between two lives.
 void ClusterStore::use_folder(const std::string& folder) {
-  if (options_.where.empty() && registry::is_temporary({.folder = folder}) &&
+  if (tie_ == registry::StoreTie::none && registry::is_temporary({.folder = folder}) &&
       !temporary_folders_.contains(folder)) {
     const std::string user = folder == own_.folder ? "founder" : std::to_string(options_.seed);
     temporary_folders_.emplace(folder, store::ProcessLock::take(folder + "/" + user + ".lock"));
@@ -228,17 +252,12 @@ void ClusterStore::remember(const StoreId& id) {
     return;
   }
   last_ = store;
-  if (is_temporary(store.id)) {
-    base::log(base::LogLevel::warn, "node",
-              "using {}: all state is lost when the last node stops; keep it with --store or --data"
-              " (TROUPE_STORE or TROUPE_DATA)",
-              store_text(store.id));
-    return;
-  }
   const bool is_new = is_own_new_ && (is_database() || id == own_);
   base::log(base::LogLevel::info, "node", "using {}{}", store_text(store.id),
-            is_new ? ", which is new" : "");
-  if (options_.data.empty()) {
+            is_for_names_only(store.folder) ? ", for names only"
+            : is_new                        ? ", which is new"
+                                            : "");
+  if (options_.data.empty() || is_temporary(id) || (options_.may_join_other && id == own_)) {
     return;
   }
   if (const auto written = write_last_store(options_.data, store); !written) {
@@ -313,6 +332,11 @@ base::Result<std::shared_ptr<base::StateStore>> ClusterStore::open_states(
                                           store.folder +
                                           (store.machine.empty() ? "" : " on " + store.machine) +
                                           "); give all nodes the same --store"};
+    }
+    // A node confirms nothing that ends with the last node, unless a user has asked for that.
+    if (is_for_names_only(folder) && options_.where != temporary_setting) {
+      return Error{Errc::refused,
+                   "the node that formed this cluster has no store; start it with --store"};
     }
     if (auto upgraded = store::upgrade_store_folder(folder, options_.cluster); !upgraded) {
       return upgraded.error();

@@ -34,10 +34,13 @@ class ClusterStore {
     std::string data;        ///< Config::data
     std::string cluster;     ///< its name: several clusters may use one place
     std::uint64_t seed = 1;  ///< differs for each start of a process on this machine
+    /// `where` is only a default: until it is used, the node takes the store of any cluster.
+    bool may_join_other = false;
   };
 
   /// Opens or makes the store that this node uses if it forms a cluster: at `where`, or the one
-  /// that it used last, or a new one in `data`. Without all these, it is a temporary folder.
+  /// that it used last, or a new one in `data`. Without all these, it is a temporary folder
+  /// for names only.
   /// Refuses any other store than the one that it used last.
   /// `clock` counts from the start of the machine, as base::SteadyClock does.
   ClusterStore(Options options, const base::Clock& clock);
@@ -63,7 +66,8 @@ class ClusterStore {
                                                        const base::NodeId& life);
   /// Where the processes of this machine keep their locks. Empty if it cannot reach the store.
   [[nodiscard]] std::string locks_of(const registry::StoreId& store) const;
-  /// The state of actors. Fails with `unavailable` if this process cannot reach the store.
+  /// The state of actors. Fails with `unavailable` if this process cannot reach the store,
+  /// and with `refused` if that is for names only.
   [[nodiscard]] base::Result<std::shared_ptr<base::StateStore>> open_states(
       const registry::StoreId& store) const;
 
@@ -71,6 +75,7 @@ class ClusterStore {
   [[nodiscard]] bool is_database() const;
   base::Result<void> open_own();
   base::Result<void> open_folder(const std::string& folder);
+  base::Result<void> open_temporary();
   void use_folder(const std::string& folder);
   [[nodiscard]] std::string folder_of(const registry::StoreId& store) const;
 

@@ -171,5 +171,16 @@ TEST_F(ClusterStoreTest, DeletesATemporaryFolderWhenNobodyUsesIt) {
   EXPECT_FALSE(fs::exists(unused));
 }
 
+TEST_F(ClusterStoreTest, KeepsStatesInATemporaryFolderOnlyIfThatWasAskedFor) {
+  const auto unasked = start("");
+  const auto joiner = start("");
+  EXPECT_NE(joiner->open_names(unasked->own(), {"n", 1}), nullptr);
+  EXPECT_EQ(joiner->open_states(unasked->own()).error().code, base::Errc::refused);
+
+  const ClusterStore asked{{.where = "temporary:", .data = {}, .cluster = "shop", .seed = 9}, clock};
+  EXPECT_TRUE(registry::is_temporary(asked.own()));
+  EXPECT_TRUE(reaches(*joiner, asked.own()));
+}
+
 }  // namespace
 }  // namespace troupe::node

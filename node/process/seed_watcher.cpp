@@ -84,7 +84,41 @@ base::Result<Addresses> read_file(const std::string& path) {
   return addresses;
 }
 
+Addresses numeric_hosts(const std::string& host) {
+  return transport::is_numeric(host) ? Addresses{host}
+                                     : transport::resolve(host).value_or(Addresses{});
+}
+
+/// Whether a connection to `address` reaches a socket at `own`.
+bool leads_to(const std::string& address, const std::string& own) {
+  const auto from = transport::parse_address(address);
+  const auto to = transport::parse_address(own);
+  if (!from || !to || from->port != to->port) {
+    return false;
+  }
+  const Addresses own_hosts = to->is_wildcard() ? Addresses{} : numeric_hosts(to->host);
+  return std::ranges::any_of(numeric_hosts(from->host), [&](const std::string& host) {
+    return to->is_wildcard() ? transport::Address{.host = host}.is_loopback() ||
+                                   transport::source_towards(host) == host
+                             : std::ranges::count(own_hosts, host) > 0;
+  });
+}
+
 }  // namespace
+
+bool is_among_seeds(const Config& config) {
+  const auto is_own = [&config](const std::string& address) {
+    return address == config.advertise || leads_to(address, config.listen) ||
+           leads_to(address, config.advertise);
+  };
+  return std::ranges::any_of(config.seeds, [&](const std::string& seed) {
+    if (seed.starts_with(file_scheme)) {
+      return std::ranges::any_of(read_file(seed.substr(file_scheme.size())).value_or(Addresses{}),
+                                 is_own);
+    }
+    return is_own(seed.starts_with(dns_scheme) ? "tcp://" + seed.substr(dns_scheme.size()) : seed);
+  });
+}
 
 SeedWatcher::SeedWatcher(std::vector<std::string> seeds, actors::Timers& timers,
                          const base::Clock& clock, Found found)

@@ -9,9 +9,13 @@
 #include "base/clock.hpp"
 #include "base/errors.hpp"
 #include "base/mutex.hpp"
+#include "node/config/config.hpp"
 #include "transport/resolve.hpp"
 
 namespace troupe::node {
+
+/// Whether a seed leads to the node itself now. Blocks while it resolves a host name.
+[[nodiscard]] bool is_among_seeds(const Config& config);
 
 /// Turns the configured seeds into addresses: tcp:// is one, dns:// gives all addresses of the
 /// host, file:// the lines of the file. Checks hosts and files again every `interval`.

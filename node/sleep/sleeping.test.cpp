@@ -54,6 +54,7 @@ TEST(Sleeping, LosesNoMessageAndKeepsTheOrderOfEachSender) {
   Config config;
   config.name = "alone";
   config.listen = "tcp://127.0.0.1:0";
+  config.store = "temporary:";
   config.log_level = base::LogLevel::off;
   Node node{std::move(config)};
   node.host<Drowsy>("drowsy/*", {.idle = 1ms}, std::ref(seen));

@@ -10,7 +10,7 @@ RUN apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends /packages/troupe.deb $PACKAGES \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 7400 --no-create-home troupe \
-    && install --directory --owner troupe --mode 0700 /keys /files
+    && install --directory --owner troupe --mode 0700 /keys /files /troupe-data
 
 FROM runtime AS build
 COPY packages/libtroupe-dev.deb /packages/
@@ -33,5 +33,8 @@ RUN case "$TROUPE_BUILD" in \
 FROM runtime
 COPY --from=build /build/@NAME@ /app/@NAME@
 USER 7400
+# A node that is given no store keeps its work in troupe-data, below its working directory.
+WORKDIR /
+VOLUME /troupe-data
 EXPOSE 7400 8400
 ENTRYPOINT ["troupe", "run", "--", "/app/@NAME@"]
