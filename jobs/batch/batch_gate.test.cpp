@@ -47,7 +47,7 @@ TEST(BatchGate, IgnoresOldNewsAndTakesEachCancelOnce) {
   EXPECT_EQ(gate.start().awaited.at(0).state, "cancelled");
 }
 
-TEST(BatchGate, LetsANodeOfTheLastReleaseFindNoJob) {
+TEST(BatchGate, RevealsTheInputsThatWereStoredAsHidden) {
   BatchFields batch{.status = {.size = 3},
                     .inputs = {.begin = 3, .end = 3},
                     .gate = BatchGate{.hides_inputs = true}};
