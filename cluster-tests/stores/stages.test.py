@@ -145,6 +145,7 @@ class PipelineOfCommands(Pipeline):
         for pool, field in ("split", "film"), ("encode", "part"), ("join", "film"):
             flags += ["--pool", f"{pool}='{SCRIPT}' {pool} {{{field}}}"]
             flags += ["--pool-option", f"{pool}.workers=1"]
+            flags += ["--pool-option", f"{pool}.keys=keys/admin.key"]
         self.start_all("trouped", *flags)
 
 

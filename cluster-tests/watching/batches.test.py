@@ -176,6 +176,7 @@ class Batches(StoreTest):
         pools = ["split=sh stage split {count}", "part=sh stage part {number}"]
         pools += ["join=sh stage join {parts}"]
         flags = [word for pool in pools for word in ("--pool", pool)]
+        flags += [f"--pool-option={pool}.keys=keys/admin.key" for pool in ("split", "join")]
         node = Node(self, "n1", *flags, PATH=f"{PROGRAMS}:{os.environ['PATH']}").ready()
         split = ["work", "submit", "split", "Run", '{"count": "4"}', "--id=film", "--attempts=1"]
         done = node.command(*split, "--wait")
@@ -240,6 +241,7 @@ class Batches(StoreTest):
     def test_a_run_that_is_stopping_delays_no_cancel_and_cannot_submit_after_a_retry(self) -> None:
         Path("crawl").write_text(CRAWL)
         flags = ["--pool", "crawl=sh crawl", "--pool-option", "crawl.grace=10m"]
+        flags += ["--pool-option", "crawl.keys=keys/admin.key"]
         node = Node(self, "n1", *flags, PATH=f"{PROGRAMS}:{os.environ['PATH']}").ready()
         node.command("work", "submit", "crawl", "Run", "{}", "--id=a/1").check_returncode()
         eventually(Path("began").exists, "the first run")

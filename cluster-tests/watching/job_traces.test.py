@@ -78,7 +78,9 @@ class JobTraces(StoreTest):
     def test_follows_a_command(self) -> None:
         Path("stage").write_text(COMMAND)
         Path("stage").chmod(0o755)
-        self.start("--troupe-pool", f"commands={self.folder}/stage")
+        self.start(
+            f"--pool=commands={self.folder}/stage", "--pool-option=commands.keys=keys/admin.key"
+        )
         self.begin("commands", "", "", 1)
         self.assert_followed("command", 1)
 

@@ -42,6 +42,7 @@ class WorkIncidents:
         for pool, script in SCRIPTS.items():
             Path(f"{pool}.sh").write_text(script)
             own += ["--pool", f"{pool}=sh {pool}.sh", "--pool-option", f"{pool}.workers=1"]
+            own += ["--pool-option", f"{pool}.keys=keys/admin.key"]
         own += ["--pool-option", "render.env=SITE"]
         path = f"{PROGRAMS}:{os.environ['PATH']}"
         first = Node(test, "n1", *own, PATH=path, SITE="n1").ready()
