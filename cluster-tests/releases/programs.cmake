@@ -27,8 +27,8 @@ endfunction()
 add_subdirectory(examples)
 add_subdirectory(docs)
 
-# Of the client's own tests, those that use a node as a program does.
-foreach(name client examples streams)
+# Of the client's own tests, those that use trouped as a program does.
+foreach(name client examples)
   add_test(NAME python.${name} COMMAND /usr/bin/python3 -B -m unittest test_${name}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/clients/python/tests)
   set_tests_properties(python.${name} PROPERTIES TIMEOUT 300 ENVIRONMENT
