@@ -9,6 +9,7 @@ namespace {
 
 struct Add {
   using Reply = int;
+  static constexpr bool idempotent = true;  // or it could be no job
   TROUPE_MESSAGE(Add)
 };
 
