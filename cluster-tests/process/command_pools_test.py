@@ -277,6 +277,7 @@ class CommandPools(ChildrenTest):
         )
         pools = [f"parent=sh job.sh {PROGRAMS / 'troupe'}", "quick=echo done"]
         flags = ["--store", "store", "--drain-timeout", "5m"]
+        flags += ["--pool-option", "parent.keys=keys/admin.key"]
         node = self.start(*pools, flags=flags)
         self.run_one(node, "quick", "--id", "before")
         node.command(
@@ -299,6 +300,7 @@ class CommandPools(ChildrenTest):
         )
         flags = ["--store", "store", "--drain-timeout", "5m", "--pool", "quick=true"]
         flags += ["--pool", f"parent=sh job.sh {PROGRAMS / 'troupe'}"]
+        flags += ["--pool-option", "parent.keys=keys/admin.key"]
         first = self.start(flags=flags)
         first.command("work", "submit", "parent", "Run", "{}", "--id", "b").check_returncode()
         self.await_file("began")
