@@ -205,6 +205,11 @@ struct Node::Real {
   actors::WorkerPool workers;
   NodeKeys keys;
   std::unique_ptr<transport::Transport> transport;
+  /// A program that changes its directory before the start must not get another store.
+  const std::filesystem::path directory = [] {
+    std::error_code ignored;
+    return std::filesystem::current_path(ignored);
+  }();
   /// Opened at the start, because it depends on what the node hosts.
   std::optional<ClusterStore> store;
   /// spawn() was called with a name and a class with stored fields.
@@ -503,7 +508,8 @@ base::Result<void> Node::open_store() {
     }
     has_work_to_keep |= kind->type->state != nullptr || kind->options.workers > 0;
   }
-  const ClusterStore::Options options = choose_store(config, has_work_to_keep, real_->seed);
+  const ClusterStore::Options options =
+      choose_store(config, has_work_to_keep, real_->seed, real_->directory);
   const ClusterStore& store = real_->store.emplace(options, real_->clock);
   if (!store.usable().ok()) {
     return explain_store_error(config, store.usable().error());
@@ -511,7 +517,7 @@ base::Result<void> Node::open_store() {
   if (lacks_store(config) && options.where.empty()) {
     kinds().note_no_store();
   }
-  core_->use_store(store.own(), store.tie(), options.data);
+  core_->use_store(store.own(), store.tie(), store.memory());
   return {};
 }
 

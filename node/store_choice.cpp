@@ -19,20 +19,27 @@ bool lacks_store(const Config& config) {
   return !names_store(config) && config.seeds.empty();
 }
 
-ClusterStore::Options choose_store(const Config& config, bool has_work_to_keep,
-                                   std::uint64_t seed) {
-  ClusterStore::Options options{
-      .where = config.store, .data = config.data, .cluster = config.cluster, .seed = seed};
+ClusterStore::Options choose_store(const Config& config, bool has_work_to_keep, std::uint64_t seed,
+                                   const std::filesystem::path& directory) {
+  ClusterStore::Options options{.where = config.store,
+                                .data = config.data,
+                                .cluster = config.cluster,
+                                .seed = seed,
+                                .directory = directory};
   if (names_store(config) || !has_work_to_keep || config.default_store.empty()) {
     return options;
   }
-  if (config.seeds.empty()) {
+  const std::string folder = std::filesystem::path{config.default_store} / config.cluster;
+  std::error_code ignored;
+  // A file or a DNS name may list the node only later, and the node must then find its work.
+  const bool may_form = config.seeds.empty() || is_among_seeds(config) ||
+                        (has_changing_seeds(config) && exists(directory / folder, ignored));
+  if (may_form) {
     options.where = config.default_store;
-  } else if (is_among_seeds(config)) {
     // Any seed may form the cluster after a restart, so each must remember which store it joined.
-    options.where = config.default_store;
-    options.data = std::filesystem::path{config.default_store} / config.cluster;
-    options.may_join_other = true;
+    options.data = folder;
+    options.is_default = true;
+    options.may_join_other = !config.seeds.empty();
   }
   return options;
 }

@@ -485,6 +485,22 @@ class BesideAnOldNode(StoreTest):
                     self.assertIn(f"web-{name}", answer.read().decode())
 
 
+class WithoutAStore(StoreTest):
+    """The last release has made a temporary store, for which nobody has asked."""
+
+    def roll_and_ask(self, *flags):
+        old = start_node(self, "n1", OLD)
+        new = start_node(self, "n2", NEW, "--seeds", old.address(), *flags)
+        old.stop()
+        return new.command("ask", "account/1", "GetBalance", seconds=20)
+
+    def test_a_new_node_confirms_nothing_in_it(self):
+        self.assertIn("--store temporary:", self.roll_and_ask().stderr)
+
+    def test_the_upgrade_step_keeps_it_in_use(self):
+        self.roll_and_ask("--store", "temporary:").check_returncode()
+
+
 class BetweenReleases(StoreTest):
     """The actors of roll_node.cpp, on one node of each build."""
 

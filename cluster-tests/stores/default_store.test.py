@@ -97,6 +97,37 @@ class DefaultFolder(StoreTest):
             alone = Node(self, "n2", *flags["n2"], parent=inside(folders["n2"]))
             self.assertEqual(alone.get("a"), 3)
             alone.stop()
+            # Also without its seeds, it does not begin a second store.
+            alone = Node(self, "n2", parent=inside(folders["n2"]))
+            self.assertEqual(alone.get("a"), 3)
+            alone.stop()
+
+    def test_is_found_again_by_a_node_that_its_seeds_list_late(self):
+        own, seeds = free_address(), Path("seeds")
+        flags = ("--listen", own, "--seeds", f"file://{seeds.resolve()}")
+        seeds.write_text(own)
+        node = Node(self, "n1", *flags)
+        node.add("a", 500)
+        node.stop()
+        seeds.write_text("")
+        node = Node(self, "n1", *flags)
+        node.address()
+        seeds.write_text(own)
+        self.assertEqual(node.get("a"), 500)
+
+    def test_that_was_used_keeps_a_seed_from_another_store_and_names_the_cure(self):
+        Node(self, "n2").ready().stop()
+        first, own = Node(self, "n1", "--store", "real").ready(), free_address()
+        second = Node(self, "n2", "--listen", own, "--seeds", f"{first.address()},{own}")
+        second.stays_outside("troupe-data.*the same --store")
+        self.assertNotIn("last-store", second.log())
+
+    def test_stays_in_the_directory_in_which_the_node_was_made(self):
+        Path("elsewhere").mkdir()
+        for flags, folder in ([], FOLDER), (["--store=s"], "s"), (["--data=d"], "d/store"):
+            Node(self, "n1", *flags, program="storeless", WAY="elsewhere").ready().stop()
+            self.assertTrue(Path(folder).is_dir(), folder)
+        self.assertEqual(list(Path("elsewhere").iterdir()), [])
 
 
 class NoStore(StoreTest):

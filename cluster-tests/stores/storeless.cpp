@@ -1,6 +1,7 @@
 // A node that is given no store. The variable WAY says how it gets its Config and its actors.
 
 #include <cstdlib>
+#include <filesystem>
 #include <iostream>
 #include <string>
 #include <troupe/troupe.hpp>
@@ -39,6 +40,9 @@ int main(int argc, char** argv) try {
   const std::string way = variable != nullptr ? variable : "";
   const auto given = troupe::Config::from_command_line(argc, argv);
   troupe::Node node{way.starts_with("code") ? made_in_code(given) : given};
+  if (way == "elsewhere") {
+    std::filesystem::current_path("elsewhere");
+  }
   if (way.ends_with("late")) {
     node.start().value();
   }

@@ -113,17 +113,18 @@ base::Result<std::string> folder_to_check(const Config& config) {
   if (!config.store.empty()) {
     return (std::filesystem::path{config.store} / config.cluster).string();
   }
-  if (config.data.empty() && config.seeds.empty() && !config.default_store.empty()) {
-    return (std::filesystem::path{config.default_store} / config.cluster).string();
-  }
-  if (config.data.empty()) {
+  const bool is_default = config.data.empty();
+  const std::string data = is_default ? config.default_store + "/" + config.cluster : config.data;
+  std::error_code ignored;
+  if (is_default && (config.default_store.empty() || !std::filesystem::exists(data, ignored))) {
     return base::Error{base::Errc::not_found, "no store is given, and the check asks no node"};
   }
-  const auto last = read_last_store(config.data);
+  const auto last = read_last_store(data);
   if (!last) {
     return last.error();
   }
-  const std::string folder = last->value_or(LastStore{.folder = config.data + "/store"}).folder;
+  const std::string folder =
+      last->value_or(LastStore{.folder = is_default ? data : data + "/store"}).folder;
   if (folder.empty()) {
     return base::Error{base::Errc::not_found, "the store of this node is no folder of its machine"};
   }

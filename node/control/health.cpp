@@ -220,7 +220,8 @@ void NodeCore::note_conditions() {
   symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());
   symptoms.ignored_keys = ignored_keys_ ? ignored_keys_() : "";
   symptoms.link_breaks = router_.link_breaks().text(clock_.now());
-  symptoms.old_member = old_nodes_text(cluster_->old_nodes());
+  // Until it has joined, the condition `joining` says the same.
+  symptoms.old_member = has_joined_ ? old_nodes_text(cluster_->old_nodes()) : "";
   if (watchdog_ != nullptr) {
     symptoms.busy = watchdog_->busy();
     symptoms.workers = watchdog_->workers();

@@ -34,12 +34,12 @@ using registry::StoreId;
 namespace {
 
 constexpr std::string_view temporary_setting = "temporary:";
-/// Marks a temporary store that nobody has asked for.
-constexpr const char* names_only_file = "/names-only";
+/// Marks a temporary store that a user has asked for. One that 0.6.0 has made by default lacks it.
+constexpr const char* wanted_file = "/wanted";
 
 bool is_for_names_only(const std::string& folder) {
   std::error_code ignored;
-  return !folder.empty() && fs::exists(folder + names_only_file, ignored);
+  return registry::is_temporary({.folder = folder}) && !fs::exists(folder + wanted_file, ignored);
 }
 
 fs::path temporary(const std::string& name) {
@@ -114,7 +114,7 @@ base::Result<void> ClusterStore::open_own() {
   if (auto checked = store::check_store_text(options_.where); !checked && !wants_temporary) {
     return checked;
   }
-  auto last = read_last_store(options_.data);
+  auto last = read_last_store(absolute(options_.data));
   if (!last) {
     return last.error();
   }
@@ -129,17 +129,21 @@ base::Result<void> ClusterStore::open_own() {
     tie_ = registry::StoreTie::joins_only;
     return {};
   }
-  std::error_code ignored;
   if (wants_temporary) {
-    return open_temporary();
+    const auto opened = open_temporary();
+    return opened ? store::write_file_durably(own_.folder + wanted_file, "") : opened;
   }
-  if (!options_.where.empty() && !(options_.may_join_other && last_)) {
-    const std::string folder = fs::absolute(options_.where, ignored) / options_.cluster;
-    // Another store would hide what the node has confirmed in this one.
-    if (!options_.may_join_other || store::has_names(folder)) {
-      tie_ = registry::StoreTie::bound;
+  if (!options_.where.empty()) {
+    const std::string folder = fs::path{absolute(options_.where)} / options_.cluster;
+    const bool is_used = store::has_names(folder);
+    // An unused default yields to the store that the node has joined instead.
+    if (!options_.is_default || is_used || !last_) {
+      // Another store would hide what the node has confirmed in this one.
+      if (is_used || !options_.may_join_other) {
+        tie_ = registry::StoreTie::bound;
+      }
+      return open_folder(folder);
     }
-    return open_folder(folder);
   }
   if (last_) {
     own_ = last_->id;
@@ -147,12 +151,18 @@ base::Result<void> ClusterStore::open_own() {
     return last_->folder.empty() ? base::Result<void>{} : open_folder(last_->folder);
   }
   if (!options_.data.empty()) {
-    return open_folder(fs::absolute(options_.data, ignored) / "store");
+    return open_folder(fs::path{absolute(options_.data)} / "store");
   }
-  if (auto opened = open_temporary(); !opened) {
-    return opened;
-  }
-  return store::write_file_durably(own_.folder + names_only_file, "");
+  return open_temporary();
+}
+
+std::string ClusterStore::absolute(const std::string& path) const {
+  std::error_code ignored;
+  return path.empty() ? path : fs::absolute(options_.directory / path, ignored).string();
+}
+
+std::string ClusterStore::memory() const {
+  return options_.is_default && !last_ ? "" : options_.data;
 }
 
 base::Result<void> ClusterStore::open_temporary() {
@@ -257,10 +267,10 @@ void ClusterStore::remember(const StoreId& id) {
             is_for_names_only(store.folder) ? ", for names only"
             : is_new                        ? ", which is new"
                                             : "");
-  if (options_.data.empty() || is_temporary(id) || (options_.may_join_other && id == own_)) {
+  if (options_.data.empty() || is_temporary(id) || (options_.is_default && id == own_)) {
     return;
   }
-  if (const auto written = write_last_store(options_.data, store); !written) {
+  if (const auto written = write_last_store(absolute(options_.data), store); !written) {
     base::log(base::LogLevel::warn, "node", "this node cannot remember its store: {}",
               written.error().context);
   }
@@ -336,7 +346,8 @@ base::Result<std::shared_ptr<base::StateStore>> ClusterStore::open_states(
     // A node confirms nothing that ends with the last node, unless a user has asked for that.
     if (is_for_names_only(folder) && options_.where != temporary_setting) {
       return Error{Errc::refused,
-                   "the node that formed this cluster has no store; start it with --store"};
+                   "the node that formed this cluster was given no store; start the nodes with "
+                   "--store DIR, or with --store temporary: if their work may end with them"};
     }
     if (auto upgraded = store::upgrade_store_folder(folder, options_.cluster); !upgraded) {
       return upgraded.error();

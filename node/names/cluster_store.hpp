@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>
@@ -34,7 +35,11 @@ class ClusterStore {
     std::string data;        ///< Config::data
     std::string cluster;     ///< its name: several clusters may use one place
     std::uint64_t seed = 1;  ///< differs for each start of a process on this machine
-    /// `where` is only a default: until it is used, the node takes the store of any cluster.
+    /// Where relative paths begin. Empty: the working directory.
+    std::filesystem::path directory{};
+    /// The user has not named `where`. Then `data` notes only a store that was joined in its place.
+    bool is_default = false;
+    /// Until `where` is used, the node takes the store of any cluster.
     bool may_join_other = false;
   };
 
@@ -56,6 +61,8 @@ class ClusterStore {
   /// Null for a folder. Destroy the result before this object.
   [[nodiscard]] std::unique_ptr<store::PostgresFinder> find_database(
       std::function<void(base::Result<registry::StoreId>)> found);
+  /// The folder whose file last-store ties this node to its store. Empty if there is none.
+  [[nodiscard]] std::string memory() const;
   /// Why the own store cannot be used, if it cannot.
   [[nodiscard]] const base::Result<void>& usable() const { return usable_; }
 
@@ -73,6 +80,7 @@ class ClusterStore {
 
  private:
   [[nodiscard]] bool is_database() const;
+  [[nodiscard]] std::string absolute(const std::string& path) const;
   base::Result<void> open_own();
   base::Result<void> open_folder(const std::string& folder);
   base::Result<void> open_temporary();

@@ -106,6 +106,10 @@ bool leads_to(const std::string& address, const std::string& own) {
 
 }  // namespace
 
+bool has_changing_seeds(const Config& config) {
+  return std::ranges::any_of(config.seeds, needs_lookup);
+}
+
 bool is_among_seeds(const Config& config) {
   const auto is_own = [&config](const std::string& address) {
     return address == config.advertise || leads_to(address, config.listen) ||

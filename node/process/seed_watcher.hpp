@@ -16,6 +16,8 @@ namespace troupe::node {
 
 /// Whether a seed leads to the node itself now. Blocks while it resolves a host name.
 [[nodiscard]] bool is_among_seeds(const Config& config);
+/// Whether a seed is a file or a DNS name, whose addresses may change.
+[[nodiscard]] bool has_changing_seeds(const Config& config);
 
 /// Turns the configured seeds into addresses: tcp:// is one, dns:// gives all addresses of the
 /// host, file:// the lines of the file. Checks hosts and files again every `interval`.
