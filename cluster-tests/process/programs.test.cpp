@@ -91,7 +91,7 @@ TEST(Log, IsJsonWithoutATerminalAndTextOnRequest) {
 std::unique_ptr<Process> start_redirected(Cluster& cluster, const std::string& redirection) {
   return std::make_unique<Process>(Process::Start{
       .words = {"/bin/sh", "-c", "exec \"$0\" \"$@\" " + redirection, TROUPE_TEST_TROUPED, "--name",
-                "n1", "--listen", cluster.address("n1")},
+                "n1", "--listen", cluster.address("n1"), "--keys", cluster.keys},
       .files = cluster.folder() + "/n1",
       .directory = cluster.folder()});
 }
@@ -134,6 +134,7 @@ std::vector<pid_t> children_of(pid_t process) {
 
 TEST(Dev, RunsAClusterUntilItIsInterrupted) {
   Cluster cluster;
+  cluster.keys.clear();  // the first cluster of a new user has none
   Process dev{{.words = {TROUPE_TEST_TROUPE, "dev", "--nodes", "3"},
                .files = cluster.folder() + "/dev",
                .directory = cluster.folder()}};
