@@ -90,8 +90,9 @@ Checked<StorePlace> find_place(const StoreCommand& command, const NodeSettings& 
   if (settings.store.empty() && settings.data.empty()) {
     return Problem{ExitCode::usage, "no store is given",
                    "this command opens the store itself, and asks no node",
-                   std::string{as_the_nodes} + ", or name their file in TROUPE_CONFIG; "
-                                               "without these, they use --store troupe-data"};
+                   std::string{as_the_nodes} +
+                       ", or name their file in TROUPE_CONFIG; "
+                       "without these, they use --store troupe-data"};
   }
   if (settings.store.empty()) {
     return place_in_data(command, settings.data, cluster);

@@ -680,7 +680,8 @@ TEST_F(CppClient, SaysWhatItHasTried) {
 
 int main(int argc, char** argv) {
   if (argc > 1 && std::string_view{argv[1]} == "node") {
-    troupe::Node node{troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments)};
+    troupe::Node node{
+        troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments)};
     node.host<Account>("account/*");
     node.host<Squarer>("squarers", {.workers = 2});
     node.host<Borrower>("shared", {.workers = 1});

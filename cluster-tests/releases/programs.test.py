@@ -1,7 +1,7 @@
 """programs.test.py BUILD COMPILER: the last release's programs work with today's build.
 
-Takes that release from git, applies upgrade.patch, and runs the release's own tests of its examples,
-tutorials and Python client. Exits with 77, "skipped", if git does not have the release.
+Takes that release from git, applies upgrade.patch, and runs the release's own tests of its
+examples, tutorials and Python client. Exits with 77, "skipped", if git does not have the release.
 """
 
 import os

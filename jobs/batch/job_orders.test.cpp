@@ -45,8 +45,10 @@ TEST_F(JobOrdersTest, ReachAllJobsOfABatchThatWasStoredWithHiddenInputsAndHasGro
   const auto table = world.states().connect();
   base::Bytes fields = table->read(name).value().fields;
   BatchFields batch = base::from_wire<BatchFields>(fields).value();
-  ASSERT_FALSE(batch.gate->hides_inputs);
-  batch.gate->hides_inputs = true;
+  if (!batch.gate) {
+    FAIL() << "a delayed batch has a gate";
+  }
+  ASSERT_FALSE(std::exchange(batch.gate->hides_inputs, true));
   batch.inputs.begin = batch.inputs.end;
   const auto replace = [&fields](const char* field, const base::Bytes& value) {
     (void)actors::take_field(fields, field);
@@ -59,7 +61,8 @@ TEST_F(JobOrdersTest, ReachAllJobsOfABatchThatWasStoredWithHiddenInputsAndHasGro
   ASSERT_TRUE(world.start_all());
   submit("later", jobs(605, 1h));
   batch = base::from_wire<BatchFields>(table->read(name).value().fields).value();
-  EXPECT_EQ(std::tuple(batch.gate->hides_inputs, batch.inputs.begin), std::tuple(true, 605U));
+  EXPECT_EQ(std::tuple(batch.gate && batch.gate->hides_inputs, batch.inputs.begin),
+            std::tuple(true, 605U));
   ASSERT_TRUE(ask_batch("later", control::CancelBatch{}).ok());
   world.run_for(2s);
   EXPECT_EQ(status("later").failed, 605U);

@@ -1,3 +1,4 @@
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <iterator>
@@ -30,6 +31,11 @@ Config::Parsed parse_words(const Words& words, Config::Program program,
   return Config::parse(words, environment, program);
 }
 
+Config config_of(const Config::Parsed& parsed) {
+  EXPECT_TRUE(parsed.config.has_value()) << parsed.text;
+  return parsed.config.value_or(Config{});
+}
+
 void expect_refused(const Config::Parsed& parsed, int exit_code, const std::string& says) {
   EXPECT_FALSE(parsed.config.has_value()) << says;
   EXPECT_EQ(parsed.exit_code, exit_code) << parsed.text;
@@ -42,7 +48,7 @@ TEST(Flags, ReachEachSettingInEachSpellingAndProgram) {
     const std::string value{setting.example};
     for (const std::string prefix : {"--", "--troupe-"}) {
       const Words apart = setting.needs_value() ? Words{prefix + key, value} : Words{prefix + key};
-      for (const Words& words : {apart, Words{prefix + key + "=" + value}}) {
+      for (const Words& words : {apart, Words{fmt::format("{}{}={}", prefix, key, value)}}) {
         for (const Config::Program program : all_programs) {
           auto line = detail::read_flags("shop", words, program);
           ASSERT_TRUE(line.ok()) << line.error().text();
@@ -60,10 +66,10 @@ TEST(Flags, ThatAreNoSettingsHaveBothSpellingsToo) {
       const auto parse = [&](const std::string& flag) {
         return parse_words({"--demo", prefix + flag}, program);
       };
-      EXPECT_EQ(parse("check-states").config.value().check_states,
+      EXPECT_EQ(config_of(parse("check-states")).check_states,
                 std::numeric_limits<std::uint64_t>::max());
-      EXPECT_EQ(parse("check-states=7").config.value().check_states, 7U);
-      EXPECT_FALSE(parse("no-demo").config.value().demo);
+      EXPECT_EQ(config_of(parse("check-states=7")).check_states, 7U);
+      EXPECT_FALSE(config_of(parse("no-demo")).demo);
       EXPECT_TRUE(parse("version").text.starts_with("trouped "));
       expect_refused(parse("help"), 0, "--check-states");
       expect_refused(parse("config=/no/such/file"), 78, "cannot be read");
@@ -125,21 +131,19 @@ TEST(Flags, LeaveAProgramWithArgumentsTheRestAsItIs) {
       {"a --store s -- --store t --help --troupe-x -- b", "a --store t --help --troupe-x -- b"}};
   for (const auto& [line, rest] : lines) {
     const auto parsed = parse_words(words_of(line), Config::with_arguments);
-    ASSERT_TRUE(parsed.config.has_value()) << parsed.text;
-    EXPECT_EQ(parsed.config->store, "s") << line;
-    EXPECT_EQ(parsed.config->arguments, words_of(rest)) << line;
+    EXPECT_EQ(config_of(parsed).store, "s") << line;
+    EXPECT_EQ(config_of(parsed).arguments, words_of(rest)) << line;
   }
-  EXPECT_EQ(parse_words({""}, Config::with_arguments).config.value().arguments, Words{""});
+  EXPECT_EQ(config_of(parse_words({""}, Config::with_arguments)).arguments, Words{""});
   expect_refused(parse_words({"--store=", "in.csv"}, Config::with_arguments), 64, "is empty");
   expect_refused(parse_words({"--memory", "small"}, Config::with_arguments), 64, "behind --");
 }
 
 TEST(Flags, TakeOddValuesAndRepeats) {
   const Config config =
-      parse_words(words_of("--store=--a=b --data -d --keys [k] --load a --troupe-load b "
-                           "--insecure --insecure=false"),
-                  Config::without_arguments)
-          .config.value();
+      config_of(parse_words(words_of("--store=--a=b --data -d --keys [k] --load a --troupe-load b "
+                                     "--insecure --insecure=false"),
+                            Config::without_arguments));
   EXPECT_EQ(config.store, "--a=b");
   EXPECT_EQ(config.data, "-d");
   EXPECT_EQ(config.keys, "[k]");
@@ -157,8 +161,7 @@ TEST(Flags, AndVariablesThatNameAPlaceMustNotBeEmpty) {
       const std::string variable = detail::variable_of(key);
       expect_refused(parse_words({}, program, {{variable, ""}}), 78, variable + " is empty");
     }
-    EXPECT_EQ(parse_words({"--store", "s"}, program, {{"TROUPE_STORE", ""}}).config.value().store,
-              "s");
+    EXPECT_EQ(config_of(parse_words({"--store", "s"}, program, {{"TROUPE_STORE", ""}})).store, "s");
   }
 }
 
