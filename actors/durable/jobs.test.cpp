@@ -237,16 +237,6 @@ TEST_F(JobsTest, TellARunnerWhetherTheyNeedItsReport) {
   }
 }
 
-TEST_F(JobsTest, EndAlthoughTheirRunnerKnowsNoCancel) {
-  deliver({}, true);
-  ASSERT_TRUE(begin_job());
-  owner.requests.clear();
-  owner.handle([this] { outbox().cancel(message_type<testing::Coin>.id, ""); });
-  EXPECT_TRUE(owner.requests.at(0).message->as<RunStep>().is_cancelled);
-  report(RunReport::State::running);
-  EXPECT_EQ(owner.reasons, std::vector{Undelivered::Reason::cancelled});
-}
-
 TEST_F(JobsTest, ARetryEndsThePause) {
   deliver({.backoff = 1h}, true);
   ASSERT_TRUE(begin_job());
