@@ -23,8 +23,7 @@ TEST(Endurance, ReleasedNamesNeedNoMemory) {
   Cluster cluster;
   cluster.start_nodes(3);
   const base::SteadyClock clock;
-  cli::Settings settings;
-  settings.servers = {cluster.address("n1")};
+  cli::Settings settings = cluster.settings_for("n1");
 
   constexpr int count = 10'000;
   std::vector<std::size_t> bytes;
