@@ -537,7 +537,7 @@ std::optional<control::KindRow> Hosting::describe_holder(const std::string& name
   if (slot == nullptr || slot->own_type == nullptr) {
     return std::nullopt;
   }
-  return detail::describe(slot->kind, slot->own_type->protocol());
+  return detail::describe(slot->kind, actors::public_part_of(slot->own_type->protocol));
 }
 
 }  // namespace troupe::node

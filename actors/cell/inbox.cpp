@@ -12,6 +12,8 @@
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/system_events.hpp"
 #include "actors/mailbox/intake.hpp"
+#include "actors/message/private_messages.hpp"
+#include "actors/message/readable_types.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/scheduler/handler_timer.hpp"
 #include "actors/state/job_messages.hpp"
@@ -68,7 +70,7 @@ base::ActorId Inbox::open(const ActorType& type, const SpawnOptions& options,
   scheduler_.store(&scheduler, std::memory_order_release);
   counts_senders_.store(options.epoch != 0, std::memory_order_release);
   id_.store(id, std::memory_order_release);
-  takes_.store(options.has_plain_mailbox() ? Takes::plain : Takes::by_policy,
+  takes_.store(options.has_plain_mailbox() ? plain_takes() : Takes::by_policy,
                std::memory_order_release);
   return {id};
 }
@@ -163,7 +165,36 @@ base::Outcome Inbox::deliver(Envelope&& envelope) {
   if (passes_mailbox(envelope->type_id)) [[unlikely]] {
     return pass_mailbox(std::move(envelope));
   }
-  return takes == Takes::plain ? push(std::move(envelope)) : intake().deliver(std::move(envelope));
+  return takes == Takes::plain ? push(std::move(envelope))
+                               : deliver_checked(std::move(envelope), takes);
+}
+
+Inbox::Takes Inbox::plain_takes() const {
+  return PrivateMessages::of(type_.acquire()->protocol) != nullptr ? Takes::guarded : Takes::plain;
+}
+
+bool Inbox::is_private(std::uint32_t type_id) const {
+  const ActorType* const type = type_.acquire();
+  const PrivateMessages* const hidden =
+      type != nullptr ? PrivateMessages::of(type->protocol) : nullptr;
+  // Only nodes send these, and a client could wrap a private message in them.
+  const bool is_wrapper = type_id == message_type<StoredDelivery>.id ||
+                          type_id == message_type<UrgentDelivery>.id ||
+                          type_id == message_type<JobOffer>.id;
+  return hidden != nullptr && (is_wrapper || hidden->contains(type_id));
+}
+
+AskError Inbox::private_message_error(std::uint32_t type_id) {
+  return {AskError::Kind::not_run, base::Outcome::refused,
+          "the actor's protocol has no message '" + message_name(type_id) + "'"};
+}
+
+/// An outcome has no text, so the asker is answered here.
+[[gnu::noinline]] base::Outcome Inbox::refuse_private(Envelope&& message) {
+  AskError error = private_message_error(message->type_id);
+  system().count_sent();
+  system().dead_letter(std::move(message), std::move(error));
+  return base::Outcome::accepted;
 }
 
 /// Compares the generation only, because `target` may be a request with `once`.
@@ -181,6 +212,9 @@ UrgentRequest::~UrgentRequest() {
 }
 
 [[gnu::noinline]] base::Outcome Inbox::pass_mailbox(Envelope&& urgent) {
+  if (is_forbidden(*urgent)) {
+    return refuse_private(std::move(urgent));
+  }
   const base::ActorId target = urgent->target;
   if (is_name_watch(*urgent)) {
     answer_name_watch(std::move(urgent), {*this, target});
@@ -218,13 +252,20 @@ void Inbox::give_places(std::uint32_t places) {
   return base::Outcome::accepted;
 }
 
+[[gnu::noinline]] base::Outcome Inbox::deliver_checked(Envelope&& envelope, Takes takes) {
+  if (is_forbidden(*envelope)) [[unlikely]] {
+    return refuse_private(std::move(envelope));
+  }
+  return takes == Takes::guarded ? push(std::move(envelope)) : intake().deliver(std::move(envelope));
+}
+
 base::Outcome Inbox::deliver_reserved(Envelope&& envelope, Reservation& reservation) {
   const CountedSender counted{*this};
   if (envelope->target.value != id_.load(std::memory_order_seq_cst) || counted.is_late())
       [[unlikely]] {
     return base::Outcome::stopped;
   }
-  if (passes_mailbox(envelope->type_id)) [[unlikely]] {
+  if (passes_mailbox(envelope->type_id) || is_forbidden(*envelope)) [[unlikely]] {
     give_places(reservation.take(base::places_for(envelope->body().size())));
     return deliver(std::move(envelope));
   }
@@ -256,7 +297,8 @@ bool Inbox::deliver_reserved(MessageChain::Common common, std::span<const base::
                              Reservation& reservation) {
   const CountedSender counted{*this};
   if (reservation.actor().value != id_.load(std::memory_order_seq_cst) || counted.is_late() ||
-      takes_.load(std::memory_order_acquire) == Takes::by_policy) [[unlikely]] {
+      takes_.load(std::memory_order_acquire) == Takes::by_policy ||
+      (common.sender == MessageBlock::client_sender && is_private(common.type_id))) [[unlikely]] {
     return false;
   }
   common.target = reservation.actor();
@@ -286,6 +328,9 @@ bool Inbox::can_read(const MessageBlock& message) const {
 /// Sends a receipt to the reply address: the message has arrived and can be read. The handler
 /// answers no request.
 base::Outcome Inbox::deliver_with_receipt(Envelope&& envelope, Reservation* reservation) {
+  if (is_forbidden(*envelope)) {
+    return refuse_private(std::move(envelope));
+  }
   if (!can_read(*envelope)) {
     return base::Outcome::undecodable;
   }
@@ -447,8 +492,8 @@ class Inbox::OwnIntake final : public Intake {
   [[nodiscard]] std::uint32_t queued() const override { return inbox_.queued(); }
   void wake() override { inbox_.wake(); }
   void guard(bool has_waiting) override {
-    Takes before = has_waiting ? Takes::plain : Takes::behind_others;
-    const Takes after = has_waiting ? Takes::behind_others : Takes::plain;
+    Takes before = has_waiting ? inbox_.plain_takes() : Takes::behind_others;
+    const Takes after = has_waiting ? Takes::behind_others : inbox_.plain_takes();
     inbox_.takes_.compare_exchange_strong(before, after);  // no other: see Takes
   }
 

@@ -34,6 +34,11 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   base::Outcome deliver(Envelope&& envelope) final;
   [[nodiscard]] base::Outcome prospect(base::ActorId target) final;
   void push_control(Envelope control);
+  /// Whether the class keeps clients from sending this type. Such a message becomes a dead letter in
+  /// deliver(), like one that the class lacks.
+  [[nodiscard]] bool is_private(std::uint32_t type_id) const;
+  /// The error for it.
+  [[nodiscard]] static AskError private_message_error(std::uint32_t type_id);
 
   // For senders on other nodes, which have to know beforehand that there is room.
   /// Reserves up to `wanted` places in the mailbox. Ends with a call of Reservation::on_places()
@@ -152,8 +157,9 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
 
  private:
   /// How deliver() treats a message for the actor in id_. `behind_others`: senders wait for room in
-  /// the plain mailbox.
-  enum class Takes : std::uint8_t { nothing, plain, behind_others, by_policy };
+  /// the plain mailbox. `guarded` is `plain` for a class with private messages, so that no other
+  /// class pays for their check.
+  enum class Takes : std::uint8_t { nothing, plain, guarded, behind_others, by_policy };
   class OwnIntake;
   class CountedSender;
   /// Set in id_ while the cell is vacant. No actor's number has it.
@@ -161,6 +167,12 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
 
   void await_senders() const;
   bool let_waiting_senders_in();
+  [[nodiscard]] Takes plain_takes() const;
+  [[nodiscard]] bool is_forbidden(const MessageBlock& message) const {
+    return message.is_from_client() && is_private(message.type_id);
+  }
+  base::Outcome refuse_private(Envelope&& message);
+  base::Outcome deliver_checked(Envelope&& envelope, Takes takes);
   base::Outcome pass_mailbox(Envelope&& urgent);
   void give_places(std::uint32_t places);
   base::Outcome admit(Envelope&& envelope);

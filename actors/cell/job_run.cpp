@@ -118,6 +118,14 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     }
     Envelope content = message_of_job(offer_.job, offer_.terms);
     offer_.job.body = base::Bytes{};
+    // Only the jobs of clients have tags. This also ends one that was stored while its message was
+    // public, and does not let it wait for another version.
+    if (offer_.terms.tag != 0 && cell_.is_private(offer_.job.type_id)) {
+      end({.state = RunReport::State::refused,
+           .why = Inbox::private_message_error(offer_.job.type_id).reason,
+           .code = base::Errc::malformed});
+      return;
+    }
     if (offer_.terms.tag != 0 && !offer_.job.is_expected && !may_run_again(*content)) {
       end({.state = RunReport::State::refused,
            .why = "a job may run again, so its message needs `static constexpr bool idempotent = "

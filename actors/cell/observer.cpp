@@ -194,7 +194,7 @@ std::string Observer::name_of(base::ActorId actor) const {
 std::string Observer::label_of(base::ActorId actor) const {
   const ActorCell* cell = cell_of(actor);
   if (cell == nullptr) {
-    const bool is_remote = (actor.value >> 63U) != 0;
+    const bool is_remote = (actor.value >> 63U) != 0 && actor != MessageBlock::client_sender;
     return is_remote ? "(on another node)" : "";
   }
   std::string name = cell == ActorCell::current() && cell->id() == actor

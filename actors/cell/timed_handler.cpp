@@ -47,7 +47,7 @@ TimedHandler::TimedHandler(ActorCell& cell, const MessageBlock& message, std::ui
     if (base::is_sampled(head->context)) {
       open_span(message, head->context, std::min(head->arrived, began_));
     }
-  } else if (!message.sender && !cell.label().starts_with("system/")) {
+  } else if (!message.sending_actor() && !cell.label().starts_with("system/")) {
     if (const auto root = cell.system().observer().spans().draw_trace(weight)) {
       open_span(message, *root, began_);
     }

@@ -87,6 +87,8 @@ struct alignas(detail::room_alignment) MessageBlock {
   static constexpr std::uint8_t sharing_mark = 64;
   /// Set in the `sender` of a message from another node. A reply has only this bit.
   static constexpr base::ActorId remote_sender{std::uint64_t{1} << 63U};
+  /// The `sender` of a message from a client or from HTTP, on each node that it passes.
+  static constexpr base::ActorId client_sender = remote_sender;
   /// In `control`: the body comes from a store, and can wait for a program that reads it rightly.
   static constexpr std::uint8_t stored_mark = 0xFF;
   /// In `control`: it comes from a topic. With the second, a TopicLabel lies behind its value.
@@ -113,6 +115,12 @@ struct alignas(detail::room_alignment) MessageBlock {
   [[nodiscard]] base::Duration time_at_arrival() const {
     const std::int64_t units = std::int64_t{8 + control % 8} << (control / 8);
     return base::Duration{control >= 8 && control != stored_mark ? units << arrival_unit_bits : 0};
+  }
+  /// Precondition of these two: it is a message, and no reply.
+  [[nodiscard]] bool is_from_client() const { return sender == client_sender; }
+  /// 0 if no actor has sent it.
+  [[nodiscard]] base::ActorId sending_actor() const {
+    return is_from_client() ? base::ActorId{} : sender;
   }
   [[nodiscard]] ReplyAddress reply() const {
     return is_answerable ? *std::launder(reinterpret_cast<const ReplyAddress*>(this) - 1)

@@ -50,6 +50,21 @@ struct ProtocolRepeatsMessage {
   ProtocolRepeatsMessage() = delete;  // Name each message once; two in different namespaces need different names, too.
 };
 
+template <class Message, class Actor>
+struct MessageIsPublicAndPrivate {
+  MessageIsPublicAndPrivate() = delete;  // List it once: in `using Protocol` if clients may send it, or in `using Internal` if only actors may.
+};
+
+template <class Message, class Actor>
+struct MessageIsPrivate {
+  MessageIsPrivate() = delete;  // Only actors may send it. For clients, move it from the actor's `using Internal` to its `using Protocol`.
+};
+
+template <class Actor>
+struct MessagesAreListedTooLate {
+  MessagesAreListedTooLate() = delete;  // Put `using Protocol` and `using Internal` side by side, above the first ActorRef to this class.
+};
+
 template <class Message, class Protocol, class Field>
 struct FieldCannotTravel {
   FieldCannotTravel() = delete;  // Give the type a TROUPE_MESSAGE, or include <troupe/json.hpp>, <troupe/protobuf.hpp>, or <troupe/codec.hpp> for variants, TROUPE_FIELDS and codecs; see docs/messages.md.

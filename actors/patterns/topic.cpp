@@ -250,7 +250,8 @@ void TopicActor::on_unhandled(Envelope&& message) {
                     .series = series_,
                     .number = {message->type_id, 0},
                     .shape = message->type != nullptr ? 0 : message->shape(),
-                    .body = {}};
+                    .body = {},
+                    .is_from_client = message->is_from_client()};
   try {
     copy.body = system().core().peer_types().with_former_names(*message, cell().decode_context());
     if (copy.body.empty()) {

@@ -46,7 +46,8 @@ class TopicNumbers {
 /// kept its first messages for them. So nobody misses anything if the earlier one ended in order.
 class TopicActor final : public Actor {
  public:
-  using Protocol = actors::Protocol<TopicRelayHere, TopicBefore>;
+  using Protocol = actors::Protocol<>;
+  using Internal = actors::Protocol<TopicRelayHere, TopicBefore>;
   ~TopicActor() override;
   void on_start() override;
   void on_stop(ExitReason) override;

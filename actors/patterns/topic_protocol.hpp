@@ -23,7 +23,8 @@ struct TopicMessage {
   TopicNumber number;
   std::uint32_t shape = 0;
   base::Bytes body;
-  TROUPE_MESSAGE(TopicMessage, topic, series, number, shape, body)
+  bool is_from_client = false;
+  TROUPE_MESSAGE(TopicMessage, topic, series, number, shape, body, is_from_client)
 };
 /// From a relay: it has subscribers from now on, or none any more.
 struct TopicRelayHere {

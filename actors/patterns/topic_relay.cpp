@@ -333,7 +333,11 @@ void TopicRelay::on(const TopicMessage& m) {
   if (namesakes_) {
     namesakes_->inspect(m, cell().decode_context());
   }
-  give(m.topic, *topic, *message_for_subscribers(m));
+  if (m.is_from_client) {
+    give_from_client(m.topic, *topic, *message_for_subscribers(m));
+  } else {
+    give(m.topic, *topic, *message_for_subscribers(m));
+  }
   // With the turns of one actor, the relay would fall behind thousands of topics.
   const auto keeps_up = [](const Subscriber& one) {
     const ActorCell* const cell = one.actor.sink()->local_cell();
@@ -368,6 +372,25 @@ void TopicRelay::give(const std::string& name, Topic& topic, const MessageBlock&
     if (subscriber.wants(message.type_id)) {
       give(name, subscriber, message);
     }
+  }
+}
+
+/// A subscriber for which the message is private has not missed it, so it gets no notice.
+void TopicRelay::give_from_client(const std::string& name, Topic& topic,
+                                  const MessageBlock& message) {
+  for (Subscriber& subscriber : topic.subscribers) {
+    if (!subscriber.wants(message.type_id)) {
+      continue;
+    }
+    const ActorCell* const cell = subscriber.actor.sink()->local_cell();
+    if (cell == nullptr || !cell->is_private(message.type_id)) {
+      give(name, subscriber, message);
+      continue;
+    }
+    Envelope refused = copy_message(message, Answerable::no);
+    refused->target = subscriber.actor.id();
+    system().core().count_sent();
+    system().core().dead_letter(std::move(refused), Inbox::private_message_error(message.type_id));
   }
 }
 

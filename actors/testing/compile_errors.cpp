@@ -359,6 +359,27 @@ void use(Counting counter, ReplyTo<std::int64_t> reply) {
 }
 #endif
 
+#ifdef MESSAGE_IN_BOTH_LISTS
+// error: MessageIsPublicAndPrivate Increment Twice
+struct Twice : Actor {
+  using Protocol = actors::Protocol<Increment>;
+  using Internal = actors::Protocol<Increment>;
+  void on(const Increment&) {}
+};
+template void spawn<Twice>(ActorSystem&);
+#endif
+
+#ifdef INTERNAL_BELOW_A_REFERENCE
+// error: MessagesAreListedTooLate Late
+struct Late : Actor {
+  using Protocol = actors::Protocol<>;
+  ActorRef<Late> next;
+  using Internal = actors::Protocol<Increment>;
+  void on(const Increment&) {}
+};
+template void spawn<Late>(ActorSystem&);
+#endif
+
 #ifdef RECEIVER_NEEDS_STATE
 // error: ReceiverNeedsState Increment Protocol<Increment> Counter
 struct Counter : Actor {

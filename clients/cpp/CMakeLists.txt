@@ -13,3 +13,12 @@ troupe_module(client
     schedule_link.cpp node_check.cpp node_link.cpp pool_link.cpp carried_trace.cpp
   TESTS batch_keep_alive.test.cpp batch_parts.test.cpp carried_trace.test.cpp exchange.test.cpp node_check.test.cpp node_link.test.cpp signal_mask.test.cpp
   LINKS troupe::actors troupe::transport)
+
+if(TROUPE_TESTS AND NOT TROUPE_SANITIZE)
+  foreach(case ASK_IS_PRIVATE JOB_IS_PRIVATE)
+    add_test(NAME compile-error.client.${case}
+      COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_compile_error.py
+        ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors.cpp ${case} ${CMAKE_CXX_COMPILER})
+    set_tests_properties(compile-error.client.${case} PROPERTIES LABELS "house;long" TIMEOUT 300)
+  endforeach()
+endif()

@@ -14,13 +14,15 @@ namespace troupe {
 
 namespace clients {
 
-/// Fails to compile if M cannot travel, or if T is known and does not handle it.
+/// Fails to compile if M cannot travel, or if T is known and takes no M from clients.
 template <class T, class M>
 constexpr void check_receiver() {
   static_assert(actors::detail::check_message<M, T>());
   if constexpr (requires { sizeof(T); }) {
     if constexpr (!actors::ProtocolOf<T>::template contains<M>) {
       (void)mistake::ProtocolLacksMessage<M, actors::ProtocolOf<T>>{};
+    } else if constexpr (!actors::PublicProtocolOf<T>::template contains<M>) {
+      (void)mistake::MessageIsPrivate<M, T>{};
     }
   }
 }

@@ -10,10 +10,14 @@ endforeach()
 target_link_libraries(till-node PRIVATE troupe::troupe)
 target_link_libraries(till-client PRIVATE troupe::client)
 
+add_executable(private-messages-node private_messages_node.cpp)
+troupe_warnings(private-messages-node)
+target_link_libraries(private-messages-node PRIVATE troupe::troupe)
+
 set(folders cluster-tests/stores cluster-tests/gateway clients/python)
 list(TRANSFORM folders PREPEND ${PROJECT_SOURCE_DIR}/)
 list(JOIN folders : path)
-foreach(name deployment differences draining gaps namesakes rights sizes stalls)
+foreach(name deployment differences draining gaps namesakes private_messages rights sizes stalls)
   add_test(NAME clients.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
   set_tests_properties(clients.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600

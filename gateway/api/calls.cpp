@@ -151,6 +151,7 @@ void Calls::send(std::uint64_t number) {
   auto message =
       open.make ? open.make()
                 : actors::Envelope::encoded(actors::BlockKind::message, call.type, 0, call.body);
+  message->sender = actors::MessageBlock::client_sender;
   message->by_name = true;
   message->wants_receipt = call.wants_receipt;
   message->deadline = call.deadline;

@@ -126,8 +126,8 @@ WorkerNews news_of_answer(const actors::Envelope& answer) {
 }
 
 /// Its items would have to come from an actor of the node.
-bool replies_with_stream(const control::KindRow& kind, std::uint32_t type_id) {
-  return std::ranges::any_of(kind.messages, [&](const control::MessageRow& message) {
+bool replies_with_stream(const actors::ProtocolInfo& kind, std::uint32_t type_id) {
+  return std::ranges::any_of(kind.messages, [&](const actors::MessageInfo& message) {
     return base::fnv1a(message.name) == type_id &&
            base::json::is_stream(kind.structs, message.reply);
   });
@@ -180,7 +180,7 @@ void WorkerLoop::serve(const Kind& kind, const std::string& node) {
 }
 
 WorkerLoop::WorkerLoop(const Kind& kind, const std::string& node)
-    : kind_(kind),
+    : protocol_(kind.type->protocol()),
       bell_(::eventfd(0, EFD_CLOEXEC)),
       channel_(Descriptor{OwnProgram::channel}),
       system_({.node = {node, 0}, .seed = seed_of_worker(clock_)}, clock_, workers_) {
@@ -266,7 +266,7 @@ void WorkerLoop::begin(const WorkerRequest& request) {
     }
     wake();
   });
-  if (replies_with_stream(kind_.description, request.type_id)) {
+  if (replies_with_stream(protocol_, request.type_id)) {
     actors::ReplyRight{{&requests, number}, true, base::time_never}.fail(
         actors::Refusal{std::string{actors::process_rule::no_stream}, base::Errc::invalid_argument}
             .error());

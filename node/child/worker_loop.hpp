@@ -52,7 +52,7 @@ class WorkerLoop final : private actors::Scheduler {
   void wake() const;
   [[noreturn]] void end();
 
-  const Kind& kind_;
+  const actors::ProtocolInfo protocol_;
   const std::thread::id thread_ = std::this_thread::get_id();
   const Descriptor bell_;
   base::Mutex mutex_;

@@ -49,7 +49,8 @@ std::vector<control::LostMessage> lost_messages(NodeCore& core, base::ActorId ta
   std::vector<control::LostMessage> lost;
   for (const actors::DeadLetter& letter : core.system().recent_dead_letters()) {
     if (letter.target == target) {
-      lost.push_back({letter.message, letter.sender.value,
+      const bool is_from_client = letter.sender == actors::MessageBlock::client_sender;
+      lost.push_back({letter.message, is_from_client ? 0 : letter.sender.value,
                       std::string{base::to_string(letter.reason)}, letter.cause});
     }
   }

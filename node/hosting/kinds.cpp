@@ -37,7 +37,7 @@ void describe_repeating(control::KindRow& row, std::initializer_list<Repeating> 
 }  // namespace detail
 
 Kind Kinds::describe(const std::string& kind, Class of, bool is_pool) {
-  actors::ProtocolInfo protocol = of.type->protocol();
+  actors::ProtocolInfo protocol = actors::public_part_of(of.type->protocol);
   if (is_pool) {
     actors::detail::add_message_info<actors::Resize>(protocol);
   }

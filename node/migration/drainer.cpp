@@ -84,8 +84,8 @@ std::set<std::string> stored_kinds_of_leavers(const Kinds& kinds,
 }  // namespace
 
 bool Drainer::Admission::admits(const actors::MessageBlock& message) const {
-  return is_wide ? static_cast<bool>(message.sender)
-                 : message.reply() && open_actors.contains(message.sender.value);
+  return is_wide ? static_cast<bool>(message.sending_actor())
+                 : message.reply() && open_actors.contains(message.sending_actor().value);
 }
 
 void Drainer::start(base::Duration time, std::function<void()> leave) {

@@ -44,7 +44,7 @@ std::optional<std::uint64_t> sender_of_mail(const actors::MessageBlock& message)
   }
   const bool is_published =
       actors::is_from_topic(message) || actors::MessagePair::in(message) != nullptr;
-  return is_published ? MailPass::relayed : message.sender.value;
+  return is_published ? MailPass::relayed : message.sending_actor().value;
 }
 
 MailLook admit_mail(actors::ActorCell& cell, const MailPass& pass) {

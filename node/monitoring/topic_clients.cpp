@@ -112,9 +112,10 @@ void TopicClients::publish(const control::Publish& request,
   const base::Duration timeout =
       std::min<base::Duration>(reply.deadline() - system_.clock().now(), unused_max);
   const auto asker = std::make_shared<actors::ReplyTo<control::Published>>(std::move(reply));
-  actors::send_request(topics_.actor_of(request.topic),
-                       actors::Envelope::encoded(actors::BlockKind::message, type, 0, body),
-                       timeout, [asker, topic = request.topic](actors::Envelope&& end) {
+  actors::Envelope message = actors::Envelope::encoded(actors::BlockKind::message, type, 0, body);
+  message->sender = actors::MessageBlock::client_sender;
+  actors::send_request(topics_.actor_of(request.topic), std::move(message), timeout,
+                       [asker, topic = request.topic](actors::Envelope&& end) {
                          if (end->kind == actors::BlockKind::reply) {
                            asker->send({topic});
                          } else {

@@ -33,9 +33,11 @@ class SenderNumbers {
   explicit SenderNumbers(const base::NodeId& peer)
       : bits_((0x8000U | (std::hash<base::NodeId>{}(peer)&0x7FFFU)) << 48U) {}
 
-  /// 0 stays 0.
+  /// 0 stays 0, and so does MessageBlock::client_sender, also if a node of 0.6.0 has passed it on
+  /// with its own bits.
   [[nodiscard]] base::ActorId of(base::ActorId theirs) const {
-    return theirs ? base::ActorId{bits_ | (theirs.value & ~(std::uint64_t{0xFFFF} << 48U))} : theirs;
+    const std::uint64_t actor = theirs.value & ~(std::uint64_t{0xFFFF} << 48U);
+    return {actor != 0 ? bits_ | actor : theirs.value & actors::MessageBlock::client_sender.value};
   }
 
  private:

@@ -373,8 +373,9 @@ bool Router::on_message(const Source& from, const Recipient& recipient, const ba
   if (recipient.trace) [[unlikely]] {
     actors::add_trace(envelope, recipient.trace, system_.clock());
   }
-  envelope->sender =
-      from.sink != nullptr ? from.sink->number_of_sender(envelope->sender) : base::ActorId{};
+  // The mark stays with the message, so the mailbox that gets it in the end can refuse a private one.
+  envelope->sender = from.sink != nullptr ? from.sink->number_of_sender(envelope->sender)
+                                          : actors::MessageBlock::client_sender;
   envelope->set_reply(reply_address(from, recipient, number, *envelope));
   if (number != 0) {
     envelope->note_arrival(envelope->deadline - system_.clock().coarse_now());
