@@ -20,7 +20,8 @@ struct Count {
 /// Counts how often a person was outbid.
 class Bidder : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Outbid, Count>;
+  using Protocol = troupe::Protocol<Count>;
+  using Internal = troupe::Protocol<Outbid>;
   void on(const Outbid&) { ++notices_; }
   std::int64_t on(const Count&) const { return notices_; }
 
@@ -65,7 +66,8 @@ struct Close {
 
 class Lot : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Open, Bid, Show, Close>;
+  using Protocol = troupe::Protocol<Open, Bid, Show>;
+  using Internal = troupe::Protocol<Close>;
 
   void on(const Open& m) {
     require(!view_.is_open && view_.bids == 0, "the lot is open or sold");

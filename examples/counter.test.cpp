@@ -29,7 +29,8 @@ struct Report {
 /// Counts, and reports a changed total to an observer once a second.
 class Counter : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Increment, Get, Report>;
+  using Protocol = troupe::Protocol<Increment, Get>;
+  using Internal = troupe::Protocol<Report>;
   explicit Counter(troupe::ActorRef<troupe::Protocol<Total>> observer) : observer_(observer) {}
 
   void on_start() override { every(1s, Report{}); }

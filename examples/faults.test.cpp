@@ -29,7 +29,8 @@ struct ChargeFee {
 
 class Account : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Deposit, GetBalance, ChargeFee>;
+  using Protocol = troupe::Protocol<Deposit, GetBalance>;
+  using Internal = troupe::Protocol<ChargeFee>;
 
   void on_start() override { remind(troupe::CronSchedule{"0 3 * * *"}, ChargeFee{}); }
   void on(const ChargeFee& /*unused*/) { --cents_; }
@@ -50,6 +51,7 @@ class Account : public troupe::Actor {
 class NextAccount : public troupe::Actor {
  public:
   using Protocol = Account::Protocol;
+  using Internal = Account::Internal;
   static constexpr int state_version = 2;
 
   void on_upgrade(const troupe::OldState& old) { balance_ = old.get<int>("cents"); }

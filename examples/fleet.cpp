@@ -54,7 +54,8 @@ std::string date_of(troupe::WallTime time) {
 /// The readings of one device on one day.
 class Day : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Reading, History, Expire>;
+  using Protocol = troupe::Protocol<History>;
+  using Internal = troupe::Protocol<Reading, Expire>;
 
   void on(const Reading& m) {
     if (readings_.empty()) {
@@ -72,7 +73,8 @@ class Day : public troupe::Actor {
 
 class Device : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Report, History, Silence>;
+  using Protocol = troupe::Protocol<Report, History>;
+  using Internal = troupe::Protocol<Silence>;
 
   void on(const Report& m) {
     const troupe::WallTime now = wall_now();

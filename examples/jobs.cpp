@@ -53,7 +53,8 @@ struct Forget {
 
 class Job : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Submit, Fetch, Cancel, Forget>;
+  using Protocol = troupe::Protocol<Submit, Fetch, Cancel>;
+  using Internal = troupe::Protocol<Forget>;
 
   std::string on(const Submit& m) {
     if (step_ == "unknown") {

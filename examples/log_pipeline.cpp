@@ -29,7 +29,8 @@ struct Tail {
 
 class File : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Tail>;
+  using Protocol = troupe::Protocol<>;
+  using Internal = troupe::Protocol<Tail>;
   static constexpr bool reentrant = true;
   static constexpr troupe::Duration stream_drain_time = 0s;  // no wait would see its end
 
@@ -65,7 +66,8 @@ struct Alert {
 
 class Stats : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Hit, GetHits>;
+  using Protocol = troupe::Protocol<GetHits>;
+  using Internal = troupe::Protocol<Hit>;
 
   void on(const Hit& m) {
     ++hits_;
@@ -86,7 +88,8 @@ struct Follow {
 
 class Parser : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Follow>;
+  using Protocol = troupe::Protocol<>;
+  using Internal = troupe::Protocol<Follow>;
 
   // Follow returns only if the file's node has gone. The next tick then opens the stream again.
   void on_start() override { every(1s, Follow{}); }
@@ -136,7 +139,8 @@ struct GetSeen {
 /// A topic stores nothing, so a board may lose alerts when a node goes.
 class Board : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Alert, troupe::Missed, GetSeen>;
+  using Protocol = troupe::Protocol<GetSeen>;
+  using Internal = troupe::Protocol<Alert, troupe::Missed>;
 
   void on_start() override { subscribe<Alert>("alerts"); }
   void on(const Alert& /*unused*/) { ++seen_.alerts; }

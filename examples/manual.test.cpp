@@ -105,7 +105,8 @@ struct Tick {
 
 class Game : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Tick>;
+  using Protocol = troupe::Protocol<>;
+  using Internal = troupe::Protocol<Tick>;
 
   void on_start() override {
     every(1s, Tick{});
@@ -170,7 +171,8 @@ struct Night {
 /// Pays ada each night at three.
 class Shop : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Night>;
+  using Protocol = troupe::Protocol<>;
+  using Internal = troupe::Protocol<Night>;
   explicit Shop(int* refused) : refused_(refused) {}
 
   void on_start() override { remind(troupe::CronSchedule{"0 3 * * *", "UTC"}, Night{}); }

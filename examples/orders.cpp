@@ -21,7 +21,8 @@ struct Give {
 /// The pieces of an item, or the cents of a buyer.
 class Supply : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Take, Give>;
+  using Protocol = troupe::Protocol<Give>;
+  using Internal = troupe::Protocol<Take>;
   void on(const Take& m) {
     if (m.amount > left_) {
       throw troupe::Refusal{"not enough"};
@@ -54,7 +55,8 @@ struct Expire {
 
 class Order : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Place, Pay, Expire>;
+  using Protocol = troupe::Protocol<Place, Pay>;
+  using Internal = troupe::Protocol<Expire>;
 
   std::string on(const Place& m) {
     if (step_ == "new") {

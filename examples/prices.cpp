@@ -56,7 +56,8 @@ class Exchange : public troupe::Actor {
 
 class Board : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Begin, Price, troupe::Missed, GetPrices>;
+  using Protocol = troupe::Protocol<GetPrices>;
+  using Internal = troupe::Protocol<Begin, Price, troupe::Missed>;
 
   void on_start() override { troupe::handle_first(*this, Begin{}); }
   troupe::Task<> on(Begin /*start*/) {

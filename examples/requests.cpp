@@ -41,7 +41,8 @@ class Kitchen : public troupe::Actor {
 
 class Waiter : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Open, Cook, Order, Party>;
+  using Protocol = troupe::Protocol<Cook, Order, Party>;
+  using Internal = troupe::Protocol<Open>;
   explicit Waiter(troupe::ActorRef<Kitchen> kitchen) : kitchen_(kitchen) {}
 
   void on_start() override { after(5ms, Open{}); }  // every() repeats; timers end with the actor

@@ -56,7 +56,8 @@ struct Rejoin {
 // Knows who is present, and publishes that to the topic of its name.
 class Room : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Join, Leave, Tick>;
+  using Protocol = troupe::Protocol<>;
+  using Internal = troupe::Protocol<Join, Leave, Tick>;
   static constexpr bool restores_on_start = true;
 
   void on_start() override {

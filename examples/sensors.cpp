@@ -27,7 +27,8 @@ struct GetReadings {
 
 class Sensor : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Read>;
+  using Protocol = troupe::Protocol<>;
+  using Internal = troupe::Protocol<Read>;
   explicit Sensor(std::filesystem::path folder) : folder_(std::move(folder)) {}
 
   void on_start() override { every(20ms, Read{}); }
@@ -45,7 +46,8 @@ class Sensor : public troupe::Actor {
 
 class Plant : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Reading, GetReadings>;
+  using Protocol = troupe::Protocol<GetReadings>;
+  using Internal = troupe::Protocol<Reading>;
   explicit Plant(std::filesystem::path folder) : folder_(std::move(folder)) {}
 
   void on_start() override {

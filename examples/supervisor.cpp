@@ -34,7 +34,8 @@ class Check : public troupe::Actor {
 
 class Witness : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Started, GivenUp, GetStarts>;
+  using Protocol = troupe::Protocol<GetStarts>;
+  using Internal = troupe::Protocol<Started, GivenUp>;
   void on_start() override { watch(spawn<Check>({}).value()); }
   void on(const troupe::Terminated&) { std::cout << "the check is over\n"; }
   void on(const Started& m) { ++starts_[m.who]; }

@@ -38,7 +38,10 @@ inBrowser("The auction's page", {
     await bid(page, "Ada L", "15");
     await shows(page.getByRole("alert"), "too low");
     await review(page, "auction");
-    await ask(`lot/${key}`, "Close");
+    // Close is private, so an operator runs its reminder now.
+    const filter = { kind: "reminder", sender: `lot/${key}` };
+    const { rows } = await ask("system/control", "ListWork", { filter });
+    await ask("system/control", "RetryWork", { filter: { ids: [rows[0].id] }, runs_now: true });
     await shows(leader, "Sold to Cy.");
   },
 

@@ -95,7 +95,8 @@ struct GetTurnover {
 
 class Monitor : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Ordered, troupe::Missed, Report, GetTurnover>;
+  using Protocol = troupe::Protocol<GetTurnover>;
+  using Internal = troupe::Protocol<Ordered, troupe::Missed, Report>;
 
   void on_start() override {
     subscribe<Ordered>("transfers");

@@ -32,7 +32,8 @@ struct Load {
 
 class Database : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Insert, GetOwner>;
+  using Protocol = troupe::Protocol<GetOwner>;
+  using Internal = troupe::Protocol<Insert>;
 
   explicit Database(const std::string& file) {
     sqlite3* opened = nullptr;
@@ -72,7 +73,8 @@ class Database : public troupe::Actor {
 
 class Twin : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Load, Report, Desire, GetDesired>;
+  using Protocol = troupe::Protocol<Report, Desire, GetDesired>;
+  using Internal = troupe::Protocol<Load>;
   static constexpr bool restores_on_start = true;
 
   void on_start() override { troupe::handle_first(*this, Load{}); }
