@@ -2,12 +2,15 @@
 
 #include <utility>
 
+#include "actors/cell/blocking_calls.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/observer.hpp"
+#include "actors/cell/simulated_blocking.hpp"
 #include "actors/cell/simulation.hpp"
 #include "actors/cell/turn_clock.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/rules/process_rule.hpp"
+#include "actors/scheduler/blocking_threads.hpp"
 #include "actors/scheduler/own_thread.hpp"
 #include "base/log.hpp"
 
@@ -37,19 +40,29 @@ void note_simulated(ActorCell& child, bool lacks_thread, ActorCell* parent) {
   }
 }
 
+std::unique_ptr<BlockingRunner> blocking_runner(SystemCore& system, bool has_threads) {
+  if (has_threads) {
+    return std::make_unique<BlockingThreads>();
+  }
+  return std::make_unique<SimulatedBlocking>(system);
+}
+
 }  // namespace
 
 ActorSystem::ActorSystem(ActorSystemOptions options, const base::Clock& clock, Scheduler& scheduler)
     : has_own_threads_(options.own_threads),
       own_threads_(std::make_unique<OwnThreads>(scheduler)),
       core_(*this, {std::move(options.node), options.seed, [this] { root_ended(); }}, clock,
-            scheduler) {
+            scheduler),
+      blocking_calls_(
+          std::make_unique<BlockingCalls>(core_, blocking_runner(core_, has_own_threads_))) {
   core_.start_root(actor_type<Root>(), make_maker<Root>());
 }
 
 void ActorSystem::abandon() {
   is_stopping_.store(true, std::memory_order_release);
-  own_threads_->stop();  // first, because they may wait for actors on other threads
+  blocking_calls_->close();  // an actor with its own thread may wait for one in get()
+  own_threads_->stop();  // before the scheduler, because they may wait for actors on other threads
   core_.scheduler().stop();
   core_.abandon();
 }
@@ -153,6 +166,7 @@ Scheduler* ActorSystem::scheduler_for(SpawnOptions& options) {
 }
 
 void ActorSystem::root_ended() {
+  blocking_calls_->close();
   std::vector<std::function<void()>> stopped;
   {
     base::MutexLock lock{mutex_};

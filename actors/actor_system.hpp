@@ -17,13 +17,14 @@
 
 namespace troupe::actors {
 
+class BlockingCalls;
 class OwnThreads;
 
 struct ActorSystemOptions {
   /// The name of this process in references.
   base::NodeId node{"local", 0};
   std::uint64_t seed = 1;
-  /// Whether SpawnOptions::own_thread starts threads. Off in a simulation.
+  /// Whether SpawnOptions::own_thread and blocking() start threads. Off in a simulation.
   bool own_threads = true;
 };
 
@@ -34,7 +35,7 @@ struct ActorSystemOptions {
 ///
 /// To end all actors in order, call stop_all() first. The destructor then:
 ///
-/// - stops the scheduler and waits for handlers that run
+/// - stops the scheduler and waits for handlers that run, but for no function of blocking()
 /// - ends the remaining actors without telling their watchers; queued requests end as not_run
 /// - checks that the ledger adds up, if all actors had ended in order. If it does not, a release
 ///   build logs an error, and any other build aborts
@@ -129,6 +130,7 @@ class ActorSystem {
   /// The threads of actors with SpawnOptions::own_thread.
   [[nodiscard]] const OwnThreads& own_threads() const { return *own_threads_; }
   [[nodiscard]] OwnThreads& own_threads() { return *own_threads_; }
+  [[nodiscard]] BlockingCalls& blocking_calls() const { return *blocking_calls_; }
   [[nodiscard]] PendingRequests& requests() { return core_.requests(); }
   [[nodiscard]] const PendingRequests& requests() const { return core_.requests(); }
   /// For sinks that carry messages to other nodes.
@@ -159,6 +161,7 @@ class ActorSystem {
   const bool has_own_threads_;
   std::unique_ptr<OwnThreads> own_threads_;
   SystemCore core_;
+  std::unique_ptr<BlockingCalls> blocking_calls_;
   std::atomic<bool> is_stopping_{false};
   base::Mutex mutex_;
   /// Set by stop_all(), not by abandon().

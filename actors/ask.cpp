@@ -70,8 +70,15 @@ void OpenAsk::notice_end_of_system() {
 void OpenAsk::give_up() {
   if (is_open()) {
     requests_->close(request_);
+    withdraw();
   }
   request_ = {};
+}
+
+void OpenAsk::withdraw() {
+  if (to_ != nullptr && to_->exists()) {
+    to_->withdraw(request_);
+  }
 }
 
 /// Whether anything runs the receiver, so that a plain thread may wait for it.
@@ -171,6 +178,8 @@ void OpenAsk::cancel() {
   if (requests_->deliver(std::move(end)) != base::Outcome::accepted) {
     give_up();
     failure_ = std::make_unique<AskError>(std::move(error));
+  } else {
+    withdraw();
   }
 }
 

@@ -41,12 +41,22 @@ struct AnyReady;
                                 std::uint32_t (*shape)(), base::detail::ReadValue read, void* value,
                                 std::string& why);
 
+/// For the value of blocking(), which never leaves the process.
 template <class Value>
+AskResult<Value> read_reply(Envelope reply, const void* /*context*/) {
+  if (reply->kind != BlockKind::reply) {
+    return error_of(reply);
+  }
+  TROUPE_CHECK(reply->type == &local_type<Value>, "only a local value has no wire format");
+  return std::move(reply->as<Value>());
+}
+
+template <base::Serialisable Value>
 AskResult<Value> read_reply(Envelope reply, const void* context) {
   if (reply->kind != BlockKind::reply) {
     return error_of(reply);
   }
-  if (reply->type == &message_type<Value>) {
+  if (reply->type == &message_type<Value> || reply->type == &local_type<Value>) {
     return std::move(reply->as<Value>());
   }
   static_cast<void>(&readable_type<Value>);
@@ -131,6 +141,7 @@ class OpenAsk {
   [[nodiscard]] bool is_receiver_running() const;
   [[nodiscard]] bool is_open() const { return request_ && requests_->exists(); }
   void notice_end_of_system();
+  void withdraw();
 
   SinkPointer to_;  ///< null once the result was taken or moved to another ask
   base::ActorId target_;

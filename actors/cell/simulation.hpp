@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -13,6 +14,12 @@ namespace troupe::actors {
 
 class PendingRequests;
 class SystemCore;
+
+/// The simulated time that a call of blocking() takes before and after its function runs.
+struct BlockingDelays {
+  base::Duration before{};
+  base::Duration after{};
+};
 
 /// What the runtime knows of a test kit. The kit's actors run only on the test's thread, so a call
 /// that would block that thread runs the simulation instead.
@@ -35,6 +42,13 @@ class Simulation {
   virtual void warn(const std::string& text) = 0;
   /// Whether the warnings of the log reach the test's author as they happen.
   [[nodiscard]] virtual bool shows_log() const { return false; }
+
+  /// Whether the test has asked for faults.
+  [[nodiscard]] virtual bool has_faults() const { return false; }
+
+  /// Empty if the seed chooses them.
+  [[nodiscard]] std::optional<BlockingDelays> blocking_delays() const { return blocking_delays_; }
+  void set_blocking_delays(std::optional<BlockingDelays> delays) { blocking_delays_ = delays; }
 
   /// Why the call `what` cannot wait now. Empty if it can.
   [[nodiscard]] std::string why_no_wait(std::string_view what) const;
@@ -66,6 +80,7 @@ class Simulation {
   const std::thread::id thread_ = std::this_thread::get_id();
   /// They stand for their systems, because a sink can tell that it has ended.
   std::vector<const PendingRequests*> systems_;
+  std::optional<BlockingDelays> blocking_delays_;
 };
 
 }  // namespace troupe::actors

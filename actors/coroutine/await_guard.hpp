@@ -23,7 +23,7 @@ class NamedToAwait : public Awaitable {
     }
   }
   // clang-format off
-  void operator co_await() && = delete;  // GCC 12 would destroy the message twice. Write ask<Order>(fields…), or name it in the line before.
+  void operator co_await() && = delete;  // GCC 12 would destroy the message or lambda twice. Write ask<Order>(fields…), or name the call in the line before: auto call = blocking(…); co_await call;
   // clang-format on
 
  private:

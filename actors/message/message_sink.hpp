@@ -55,6 +55,9 @@ class MessageSink {
     return base::Outcome::accepted;
   }
 
+  /// The asker has cancelled this request, which it had sent here.
+  virtual void withdraw(base::ActorId request) { (void)request; }
+
   /// Whether deliver_value() may succeed.
   [[nodiscard]] bool takes_values() const { return (system_ & flag_bits) == values_bit; }
   /// Encodes a message for another node, without an envelope. Returns false if it could not leave

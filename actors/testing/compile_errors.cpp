@@ -2,6 +2,7 @@
 // error. `ctest -R compile-error` tries them all, by cmake/check_compile_error.py.
 
 #include "actors/actor_system.hpp"
+#include "actors/blocking.hpp"
 #include "actors/codec/codec.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/patterns/circuit_breaker.hpp"
@@ -37,6 +38,39 @@ template <class A>
 void spawn(ActorSystem& system) {
   (void)system.spawn<A>({});
 }
+
+// Blocking calls.
+
+#ifdef BLOCKING_CAPTURES_THIS
+// error: BlockingFunctionCapturesReference
+struct Fetcher : Actor {
+  void fetch() {
+    (void)actors::blocking([this] { return url; });
+  }
+  std::string url;
+};
+#endif
+
+#ifdef BLOCKING_CAPTURES_REFERENCES
+// error: BlockingFunctionCapturesReference
+Task<> use(std::string url, std::string body) {
+  (void)co_await blocking([&] { return url + body; });
+}
+#endif
+
+#ifdef BLOCKING_TAKES_ARGUMENTS
+// error: BlockingFunctionTakesArguments
+Task<> use() {
+  (void)co_await blocking([](int number) { return number; });
+}
+#endif
+
+#ifdef BLOCKING_IS_COROUTINE
+// error: BlockingFunctionIsCoroutine
+Task<> use() {
+  (void)co_await blocking([]() -> Task<int> { co_return 1; });
+}
+#endif
 
 // Messages.
 
@@ -476,6 +510,15 @@ template void spawn<Counter>(ActorSystem&);
 #endif
 
 // Later versions destroy once what an awaited line makes.
+
+#ifdef AWAITED_LINE_MAKES_LAMBDA
+// error of GNU 12: use of deleted function operator co_await() Captures
+// shows: auto call = blocking(
+Task<> use(std::string url, std::string body) {
+  (void)co_await blocking([url, body] { return url + body; }, std::chrono::seconds{5});  // refused
+  (void)co_await gather(blocking([url] { return url; }));                                // refused
+}
+#endif
 
 #ifdef AWAITED_LINE_MAKES_MESSAGE
 // error of GNU 12: use of deleted function operator co_await() Order

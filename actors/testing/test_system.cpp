@@ -121,6 +121,14 @@ void TestSystem::advance(base::Duration by) {
   run_until_idle();
 }
 
+void TestSystem::set_blocking_delays(const BlockingDelays& delays) {
+  waits_->set_blocking_delays(delays);
+}
+
+void TestSystem::set_blocking_delays() {
+  waits_->set_blocking_delays(std::nullopt);
+}
+
 void TestSystem::finish() {
   if (std::exchange(is_finished_, true)) {
     return;

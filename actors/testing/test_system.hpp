@@ -8,12 +8,15 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/scheduler/step_scheduler.hpp"
 #include "actors/testing/failure.hpp"
 #include "actors/testing/test_names.hpp"
 #include "base/clock.hpp"
 
 namespace troupe::testing {
+
+using actors::BlockingDelays;
 
 class Probe;
 namespace detail {
@@ -109,6 +112,12 @@ class TestSystem {
   void advance(base::Duration by);
   /// Advances the clock to the next timer, and runs. Returns false if no timer is due by `end`.
   bool advance_to_next_timer(base::TimePoint end);
+
+  /// Sets how long later calls of blocking() take before and after their function runs:
+  /// `set_blocking_delays({.after = 1min})`. Without an argument, the seed chooses again: a few
+  /// milliseconds, and no timeout.
+  void set_blocking_delays(const BlockingDelays& delays);
+  void set_blocking_delays();
 
   [[nodiscard]] base::TimePoint now() const { return clock_.now(); }
   [[nodiscard]] std::uint64_t seed() const { return options_.seed; }

@@ -286,6 +286,7 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   snapshot.conditions = present.by_code();
   snapshot.actors = system_.actor_count();
   snapshot.open_asks = system_.requests().open_count();
+  snapshot.blocking = system_.blocking_calls().counts();
   snapshot.ledger = system_.quick_ledger();
   snapshot.transport = transport_.counters();
   const base::StateStore::Health store = store_health();

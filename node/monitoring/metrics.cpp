@@ -111,6 +111,11 @@ void add_actors(Families& to, const MetricsSnapshot& from) {
   to.value(from.actors);
   to.gauge("troupe_asks_open", "Requests from this node that wait for their reply.");
   to.value(from.open_asks);
+  to.gauge("troupe_blocking_calls",
+           "Calls of blocking(). An abandoned one keeps its thread, although nobody waits for it.");
+  to.value(from.blocking.running, {{"state", "running"}});
+  to.value(from.blocking.queued, {{"state", "queued"}});
+  to.value(from.blocking.abandoned, {{"state", "abandoned"}});
   to.counter("troupe_messages_sent_total", "Messages that were sent on this node.");
   to.value(from.ledger.sent);
   to.counter("troupe_messages_delivered_total",

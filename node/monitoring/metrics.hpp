@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/blocking_calls.hpp"
 #include "actors/jobs/pool_rules.hpp"
 #include "actors/observe/kind_figures.hpp"
 #include "actors/observe/own_metrics.hpp"
@@ -112,6 +113,7 @@ struct MetricsSnapshot {
   actors::PoolRules::All rules{};
   MarkFigures marks{};
   std::uint64_t store_losses = 0;  ///< see registry::LostCommits
+  actors::BlockingCalls::Counts blocking{};
 };
 
 /// Writes the figures in Prometheus' text format. Uses base units, and counters end in `_total`. No

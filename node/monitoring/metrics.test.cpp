@@ -52,6 +52,7 @@ MetricsSnapshot snapshot() {
   s.is_ready = true;
   s.actors = 412;
   s.open_asks = 2;
+  s.blocking = {.running = 3, .queued = 4, .abandoned = 5};
   s.names_held = 7;
   s.ledger.sent = 100;
   s.ledger.delivered = 90;
@@ -87,6 +88,9 @@ TEST(Metrics, ContainTheSnapshot) {
       {"troupe_names_held", 7},
       {"troupe_actors", 412},
       {"troupe_asks_open", 2},
+      {"troupe_blocking_calls{state=\"running\"}", 3},
+      {"troupe_blocking_calls{state=\"queued\"}", 4},
+      {"troupe_blocking_calls{state=\"abandoned\"}", 5},
       {"troupe_messages_sent_total", 100},
       {"troupe_messages_delivered_total", 90},
       {"troupe_messages_in_flight", 4},

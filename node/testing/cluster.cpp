@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/scheduler/no_waiting.hpp"
 #include "actors/testing/failure.hpp"
 #include "actors/testing/post_mortem.hpp"
 #include "actors/testing/warning.hpp"
@@ -137,6 +138,14 @@ void Cluster::allow_exception(std::string text) {
   allowed_exceptions_.push_back(std::move(text));
 }
 
+void Cluster::set_blocking_delays(const BlockingDelays& delays) {
+  simulation_->set_blocking_delays(delays);
+}
+
+void Cluster::set_blocking_delays() {
+  simulation_->set_blocking_delays(std::nullopt);
+}
+
 bool Cluster::is_allowed(std::string_view exception) const {
   return std::ranges::any_of(allowed_exceptions_, [exception](const std::string& part) {
     return exception.find(part) != std::string_view::npos;
@@ -264,6 +273,10 @@ void Cluster::kill(const std::string& name) {
   if (actors::ActorCell::current() != nullptr) {
     fail("a handler cannot kill a node, because all nodes run on its thread: let it set a flag, and "
          "call kill() after run_until() has seen that");
+  }
+  if (actors::NoWaiting::is_active()) {
+    fail("a blocking function or a callback cannot kill a node, because a node's timers run it: let "
+         "it set a flag, and call kill() after run_until() has seen that");
   }
   note_fault(name, "is killed");
   world_->crash(name);

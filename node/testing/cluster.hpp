@@ -83,6 +83,7 @@ class Cluster {
     return own_node().find<A>(name, key...);
   }
   /// From now on the seed kills, freezes, drains and cuts off nodes just when they have run a handler.
+  /// It also lets some calls of blocking() time out, before or after their function has run.
   void begin_faults();
   /// Ends those faults, and kills and restarts each node once more, so that each actor has to come
   /// back from its stored state. Then runs for 30 s, in which the remaining work ends.
@@ -93,6 +94,11 @@ class Cluster {
   /// Handlers may throw exceptions whose what() contains this text. A Refusal or RetryAfter needs no
   /// such call.
   void allow_exception(std::string text);
+
+  /// Sets how long later calls of blocking() take before and after their function runs:
+  /// `set_blocking_delays({.after = 1min})`. Without an argument, the seed chooses again.
+  void set_blocking_delays(const BlockingDelays& delays);
+  void set_blocking_delays();
 
   /// A running node.
   [[nodiscard]] node::Node& node(const std::string& name);
@@ -154,6 +160,7 @@ class Cluster {
   [[nodiscard]] base::Random& random();
 
  private:
+  friend class ClusterSimulation;
   [[nodiscard]] node::Node& own_node();
   void check_reference(const actors::AnyRef& actor);
   [[nodiscard]] bool is_allowed(std::string_view exception) const;

@@ -5,6 +5,7 @@
 #include "actors/testing/own_process.hpp"
 #include "actors/testing/warning.hpp"
 #include "node/testing/cluster.hpp"
+#include "node/testing/fault_injector.hpp"
 
 namespace troupe::testing {
 
@@ -44,6 +45,10 @@ void ClusterSimulation::prepare(node::Node& node,
     throw;
   }
   is_preparing_ = false;
+}
+
+bool ClusterSimulation::has_faults() const {
+  return cluster_.faults_->is_aiming();
 }
 
 void ClusterSimulation::warn(const std::string& text) {

@@ -19,6 +19,7 @@ class ClusterSimulation final : public actors::Simulation {
   /// For each node before it starts. Calls the test's function, which may be empty.
   void prepare(node::Node& node, const std::function<void(node::Node&)>& function);
   void warn(const std::string& text) override;
+  [[nodiscard]] bool has_faults() const override;
 
  private:
   bool run_until(const std::function<bool()>& is_over, base::Duration limit) override;
