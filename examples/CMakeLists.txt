@@ -55,10 +55,18 @@ if(TARGET troupe)
     /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/log_pipeline.test.py)
 endif()
 
+find_package(CURL QUIET)  # the example is left out where libcurl is missing
+if(TARGET CURL::libcurl)
+  example(payment)
+  target_link_libraries(example-payment PRIVATE CURL::libcurl)
+  example_test(payment ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/payment.test.py
+    $<TARGET_FILE:example-payment>)
+endif()
+
 add_subdirectory(twins)
 
 # Tests as a user writes them.
-foreach(name counter.test account.test faults.test manual.test encoder.test)
+foreach(name counter.test account.test faults.test manual.test encoder.test payment.test)
   example(${name})
   target_link_libraries(example-${name} PRIVATE troupe::testing GTest::gtest_main)
   example_test(${name} $<TARGET_FILE:example-${name}>)
