@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "actors/blocking.hpp"
 #include "actors/calendar/cron_schedule.hpp"
 #include "actors/cell/control.hpp"
 #include "actors/coroutine/pause.hpp"
@@ -84,7 +85,7 @@ enum class Handled : std::uint8_t {
   suspended,
   not_understood,
   undecodable,
-  banned,
+  banned,   ///< or rejected by the runtime for another reason
   renamed,  ///< a field of a stored message seems to be; see FormerField
 };
 
@@ -147,7 +148,8 @@ struct ActorType {
 
 /// The base class of every actor. An actor has private state and handles one message at a time.
 ///
-/// An actor class lists its messages in a public `using Protocol = troupe::Protocol<…>`. It handles
+/// An actor class lists its messages in a public `using Protocol = troupe::Protocol<…>`, and those
+/// that only actors may send in `using Internal = troupe::Protocol<…>`. It handles
 /// each of them in a public member function `on`, in one of these forms:
 ///
 ///   void on(const M&)              handles a message; an ask is answered when the function returns
@@ -159,6 +161,7 @@ struct ActorType {
 ///                                  `static constexpr bool reentrant = true`
 ///   void on(const M&, ReplyTo<R>)  replies later, or forwards the request; also as a coroutine:
 ///                                  Task<> on(M, ReplyTo<R>)
+///   … on(M, StoredReplyTo<R>)      the same for a message with `once`, also after a failover
 ///   … on(M, JobContext)            one of the first three, for a job that may be stopped
 ///   … on(M, StreamWriter<T>)       replies with many values; see reply_stream.hpp
 ///
@@ -185,6 +188,8 @@ struct ActorType {
 /// - RetryAfter: a job, a delivery or a reminder comes again, and the actor continues.
 /// - Any other exception: the ask fails, and so does the actor. This includes the WrongResult that
 ///   a Result throws when a handler reads a value that it does not hold.
+///
+/// With TROUPE_STATE, each of these undoes the handler, and so does an error that it returns.
 ///
 /// With GCC 12, write `co_await ref.ask<Order>("tea")`. The form `co_await ref.ask(Order{"tea"})`
 /// does not compile there, because GCC 12 would destroy the message twice. The same bug affects
@@ -310,7 +315,8 @@ class Actor {
   /// no actor: if none runs then, the notice says no_such_actor.
   ///
   /// The notice comes behind the other actor's messages that are in the mailbox already. It comes at
-  /// once if a node is lost, and while this actor takes no messages, as during a co_await.
+  /// once if a node is lost, and while this actor takes no messages, as during a co_await. With
+  /// TROUPE_STATE it waits for the coroutine, unless the class is reentrant.
   void watch(const AnyRef& actor);
   /// No notice comes afterwards. For a name, this also ends the watches of its actors' self().
   void unwatch(const AnyRef& actor);
@@ -332,8 +338,8 @@ class Actor {
   /// - For a pool, or another receiver without TROUPE_STATE, the message must be `idempotent`. Such
   ///   a job runs at least once, and may have a time limit, a priority and a delay. It waits for a name
   ///   that no node has yet, if the reference names the class.
-  /// - A Refusal undoes what the receiver's handler has changed and sent. So does any other error
-  ///   with which it answers, and that counts as a failed attempt.
+  /// - Any error of the receiver's handler but a Refusal counts as a failed attempt.
+  /// - The two notices wait while a coroutine of this actor does, unless the class is reentrant.
   /// - While 10,000 messages or 200,000 jobs of this actor wait, so does its mailbox.
   /// - A message may take nearly 16 MiB, like an ask. A larger one throws std::length_error. Above
   ///   64 KiB it waits in the store, and not in memory.
@@ -371,7 +377,7 @@ class Actor {
   /// - It replaces an earlier one of the same type and key, which is then never handled.
   /// - It is never early, and takes effect once. To repeat it, call remind() in its handler.
   /// - If its handler throws or answers with an error, it is undone, and comes again after 1 to 10 s.
-  ///   A Refusal undoes the handler, and ends the reminder.
+  ///   After a Refusal it does not come again.
   /// - A message may take 64 KiB, and a key 1,024 bytes. More throws std::length_error.
   ///
   /// Throws std::logic_error unless the class has TROUPE_STATE, and M in its Protocol.
@@ -412,8 +418,8 @@ class Actor {
   void erase_state();
 
   /// `co_await saved()` continues when all changes so far are stored. What the actor sends waits by
-  /// itself. So this is only for other effects, such as writing a file. Returns at once if the
-  /// class has no TROUPE_STATE.
+  /// itself. So this is for other effects, such as writing a file, and for changes that are to stay
+  /// although the handler refuses afterwards. Returns at once if the class has no TROUPE_STATE.
   using Saved = detail::Saved;
   [[nodiscard]] static Saved saved() { return {}; }
 
@@ -439,6 +445,12 @@ class Actor {
   using Delay = detail::Pause;
   /// `co_await delay(d)` continues after `duration`.
   [[nodiscard]] static Delay delay(base::WaitTime duration) { return Delay{duration}; }
+  /// `co_await blocking(function, timeout)` runs a function on another thread; see blocking.hpp.
+  template <class Function>
+  [[nodiscard]] static auto blocking(Function&& function,
+                                     base::WaitTime timeout = ask_timeout_default) {
+    return actors::blocking(std::forward<Function>(function), timeout);
+  }
 
   /// Passes the reply to a function or member function of this actor, which runs between messages.
   /// Use it in handlers that are not coroutines. The reply is lost if the actor ends or restarts

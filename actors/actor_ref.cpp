@@ -201,6 +201,11 @@ void encode_ref(base::WireWriter& out, const AnyRef& ref) {
     return;
   }
   const ActorAddress address = ref.address();
+  // An actor that repeats a request after a failover has another self() by then (G15).
+  if (out.is_canonical && !address.name.empty()) {
+    out.text(address.name);
+    return;
+  }
   out.array(4);
   out.text(address.node.name);
   out.unsigned_integer(address.node.incarnation);

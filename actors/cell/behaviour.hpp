@@ -57,23 +57,15 @@ class BehaviourOf final : public BehaviourBase {
   B behaviour_;
 };
 
-/// The braces keep a handler that is a template out.
-template <class B, class Notice>
-concept HasNoticeHandler = requires(B& behaviour, const Notice& notice) { behaviour.on({notice}); };
-void warn_of_unused_notice_handler(ActorCell& cell, std::string_view behaviour);
-
 }  // namespace detail
 
 template <class B, class... Args>
 void Actor::become(typename B::ActorClass& actor, Args&&... args) {
   static_assert(ProtocolOf<B>::template is_part_of<ProtocolOf<typename B::ActorClass>>,
                 "a behaviour's Protocol must be a part of its actor's");
+  static_assert(detail::check_notice_handlers<B>());
   if (&actor != this) {
     throw std::invalid_argument{"become() changes only the actor's own behaviour: pass it *this"};
-  }
-  if constexpr (detail::HasNoticeHandler<B, Terminated> ||
-                detail::HasNoticeHandler<B, ReceiveTimeout>) {
-    detail::warn_of_unused_notice_handler(*cell_, Names::class_name<B>());
   }
   become_any(std::make_unique<detail::BehaviourOf<B>>(actor, std::forward<Args>(args)...));
 }

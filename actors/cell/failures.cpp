@@ -262,7 +262,10 @@ void ActorCell::child_given_up(const Terminated& notice) {
   if (type().terminated == nullptr) {
     throw std::runtime_error{"'" + notice.name + "' failed too often: " + notice.text};
   }
-  type().terminated(*actor_, notice);
+  give_notice([this, notice] {
+    const HandlerScope::Notice scope{"Terminated"};
+    type().terminated(*actor_, notice);
+  });
 }
 
 }  // namespace troupe::actors

@@ -42,7 +42,15 @@ void HandlerScope::call_on_end(const MessageType* type) {
   std::exchange(on_end_, handler_tap != nullptr ? &keep_tapping : nullptr)();
   if (const ActorCell* const cell = ActorCell::current();
       handler_tap != nullptr && cell != nullptr) {
-    handler_tap->on_handled(*cell, type);
+    handler_tap->on_handled(*cell, type != nullptr ? type->name : std::string_view{});
+  }
+}
+
+void HandlerScope::Notice::tell_tap() const {
+  if (const ActorCell* const cell = ActorCell::current();
+      handler_tap != nullptr && cell != nullptr) {
+    const std::string name{name_};
+    handler_tap->on_handled(*cell, about_.empty() ? name : name + '<' + std::string{about_} + '>');
   }
 }
 

@@ -25,13 +25,35 @@ class HandlerScope {
   /// Hears of the handlers that one thread runs. For the test kit.
   class Tap {
    public:
-    /// A handler has returned, thrown or paused. `message` is null for on_start() and callbacks.
-    virtual void on_handled(const ActorCell& cell, const MessageType* message) = 0;
+    /// A handler has returned, thrown or paused. `message` is the name of a message or a notice,
+    /// and empty for on_start() and callbacks.
+    virtual void on_handled(const ActorCell& cell, std::string_view message) = 0;
     /// This exception crashes the actor.
     virtual void on_exception(const ActorCell& cell, std::string_view text) = 0;
 
    protected:
     ~Tap() = default;
+  };
+
+  /// Tells the tap of the handler of a notice. That is no message, and no ban could name it.
+  class Notice {
+   public:
+    /// `about` is the type of the delivered message, if there is one.
+    explicit Notice(std::string_view name, std::string_view about = {})
+        : name_(name), about_(about) {}
+    ~Notice() {
+      if (on_end_ != nullptr) [[unlikely]] {
+        tell_tap();
+      }
+    }
+    Notice(const Notice&) = delete;
+    Notice& operator=(const Notice&) = delete;
+
+   private:
+    [[gnu::cold]] void tell_tap() const;
+
+    const std::string_view name_;
+    const std::string_view about_;
   };
 
   /// Begins a handler, or goes on with one whose current() was kept.

@@ -256,14 +256,14 @@ void ActorCell::mark_open_handlers() {
 }
 
 std::vector<const ActorCell::RunningTask*> ActorCell::Parts::drain_tasks() {
-  std::multiset<SuspendedCoroutines::Handler> idle;
+  std::set<SuspendedCoroutines::Handler> idle;
   if (suspended) {
     suspended->begin_drain();
     idle = suspended->idle_handlers();
   }
   std::vector<const RunningTask*> busy;
   for (const RunningTask& task : tasks) {
-    if (idle.extract({task.asker.to.request, task.message}).empty()) {
+    if (!idle.contains(task.number)) {
       busy.push_back(&task);
     }
   }

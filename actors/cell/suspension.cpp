@@ -30,7 +30,7 @@ Suspension Suspension::of_current_actor(std::coroutine_handle<> waiting) {
   if (!suspended) [[unlikely]] {
     suspended = std::make_unique<SuspendedCoroutines>();
     const auto& tasks = cell->parts().tasks;
-    suspended->begin_task(tasks.empty() ? base::ActorId{} : tasks.back().asker.to.request);
+    suspended->begin_task(tasks.empty() ? 0 : tasks.back().number);
   }
   suspension.token_ = suspended->add(waiting);
   return suspension;

@@ -80,7 +80,7 @@ void SystemCore::note_dead(const MessageBlock& message, base::Outcome reason,
     note_dead(*pair->second, reason, receiver, std::move(cause), is_told);
     return;
   }
-  DeadLetter letter{content_name(message), message.target,       message.sender, reason,
+  DeadLetter letter{content_name(message), message.target,       message.sending_actor(), reason,
                     std::move(cause),      std::string{receiver}};
   observer_->note_dead_letter(letter);
   if (is_told && tells_events() && message.type_id != message_type<MessageLost>.id) {

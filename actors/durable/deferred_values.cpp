@@ -117,13 +117,13 @@ bool DeferredValues::describe_wait(SenderWait& wait) const {
   return reading_.use_count() == 1;
 }
 
-void DeferredValues::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
+void DeferredValues::commit(base::StateStore::State& save) {
   save.entries.merge(changes_);
   changes_.clear();
   had_work_ = has_work_;
 }
 
-bool DeferredValues::roll_back(const std::string& /*reason*/, Savepoint /*savepoint*/) {
+bool DeferredValues::roll_back(const std::string& /*reason*/) {
   changes_.clear();
   has_work_ = had_work_;
   return false;

@@ -80,12 +80,12 @@ class DeferredValues final : public WorkTable {
                                         const base::Bytes& /*entry*/) override {
     return {};
   }
-  void commit(base::StateStore::State& save, Savepoint savepoint) override;
-  bool roll_back(const std::string& reason, Savepoint savepoint) override;
+  void commit(base::StateStore::State& save) override;
+  bool roll_back(const std::string& reason) override;
   [[nodiscard]] WorkNeeds needs() const override {
     return {.due = has_work_ ? base::StateStore::due_at_once : base::StateStore::never_due,
             .is_changed = !changes_.empty() || has_work_ != had_work_,
-            .is_irreversible = !changes_.empty(),
+            .has_orders = !changes_.empty(),
             .only_expires = only_expires_};
   }
   /// The values go on when the outbox or a reminder does.

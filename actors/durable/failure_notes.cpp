@@ -45,10 +45,13 @@ base::Result<void> FailureNotes::load(std::string_view key, const base::Bytes& e
   return {};
 }
 
-void FailureNotes::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
+void FailureNotes::write(base::StateStore::State& save) {
   for (const std::string& key : std::exchange(removed_, {})) {
     save.entries[key] = {};
   }
+}
+
+void FailureNotes::commit(base::StateStore::State& save) {
   for (FailureNote& note : std::exchange(noted_, {})) {
     save.entries[key_of_note(++last_number_)] = base::to_wire(note);
     kept_[last_number_] = {std::move(note), save.version};
@@ -71,7 +74,7 @@ void FailureNotes::make_room(Entries& save) {
   kept_.erase(dropped);
 }
 
-bool FailureNotes::roll_back(const std::string& /*reason*/, Savepoint /*savepoint*/) {
+bool FailureNotes::roll_back(const std::string& /*reason*/) {
   noted_.clear();
   return false;
 }
@@ -80,6 +83,7 @@ WorkNeeds FailureNotes::needs() const {
   const bool has_notes = !kept_.empty() || !noted_.empty();
   return {.due = has_notes ? base::StateStore::due_at_once : base::StateStore::never_due,
           .is_changed = !noted_.empty() || !removed_.empty(),
+          .has_unsaved = !removed_.empty(),
           .has_entries = has_notes};
 }
 

@@ -30,8 +30,9 @@ class FailureNotes final : public WorkTable {
   void add(FailureNote note) { noted_.push_back(std::move(note)); }
 
   [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry) override;
-  void commit(base::StateStore::State& save, Savepoint savepoint) override;
-  bool roll_back(const std::string& reason, Savepoint savepoint) override;
+  void commit(base::StateStore::State& save) override;
+  void write(base::StateStore::State& save) override;
+  bool roll_back(const std::string& reason) override;
   void on_stored(std::uint64_t version) override { stored_version_ = version; }
   [[nodiscard]] WorkNeeds needs() const override;
   void go_on(bool has_room) override;

@@ -42,7 +42,7 @@ void NameOrders::keep(Order order, std::uint64_t version) {
   not_given_[number] = std::move(order);
 }
 
-void NameOrders::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
+void NameOrders::write(base::StateStore::State& save) {
   const std::uint64_t version = save.version;
   Entries& entries = save.entries;
   for (const Order& order : std::exchange(recorded_, {})) {
@@ -59,7 +59,7 @@ void NameOrders::commit(base::StateStore::State& save, Savepoint /*savepoint*/) 
   }
 }
 
-bool NameOrders::roll_back(const std::string& /*reason*/, Savepoint /*savepoint*/) {
+bool NameOrders::roll_back(const std::string& /*reason*/) {
   noted_.clear();
   return false;
 }
@@ -95,7 +95,7 @@ WorkNeeds NameOrders::needs() const {
   return {.due = has_orders ? base::StateStore::due_at_once : base::StateStore::never_due,
           .holds_output_from = awaited_.empty() ? WorkNeeds::no_version : awaited_.begin()->second,
           .is_changed = !noted_.empty(),
-          .is_irreversible = !noted_.empty(),
+          .has_unsaved = !noted_.empty(),
           .has_entries = has_orders,
           .pins_actor = has_orders};
 }

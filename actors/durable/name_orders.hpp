@@ -36,8 +36,9 @@ class NameOrders final : public WorkTable {
   [[nodiscard]] bool has_given(std::uint64_t number) const;
 
   [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry) override;
-  void commit(base::StateStore::State& save, Savepoint savepoint) override;
-  bool roll_back(const std::string& reason, Savepoint savepoint) override;
+  /// Also at a wait of the handler: its later messages must not overtake a start() or a stop().
+  void write(base::StateStore::State& save) override;
+  bool roll_back(const std::string& reason) override;
   /// Gives the orders that are stored now.
   void on_stored(std::uint64_t version) override;
   [[nodiscard]] WorkNeeds needs() const override;

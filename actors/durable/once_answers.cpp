@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "actors/ask.hpp"
+#include "actors/request/coded_reason.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -49,8 +52,23 @@ base::Result<void> OnceAnswers::load(std::string_view key, const base::Bytes& en
     // An earlier release has not noted when it was given. It may be new.
     answer->retained_until_ms = now_ms() + once_retention_default / std::chrono::milliseconds{1};
   }
+  // Any other open request has lost its handler together with the last actor.
+  if (answer->is_open() &&
+      CodedReason::of(detail::error_of(answer->envelope())).code != ReasonCode::answer_to_come) {
+    answer->close(now_ms());
+  }
   keep(std::move(answer).value());
   return {};
+}
+
+std::vector<std::string> OnceAnswers::kept_ids() const {
+  std::vector<std::string> ids;
+  for (const auto& [number, answer] : answers_) {
+    if (answer.is_open()) {
+      ids.push_back(answer.key.text);
+    }
+  }
+  return ids;
 }
 
 base::Result<void> OnceAnswers::check_loaded() const {
@@ -71,6 +89,15 @@ void OnceAnswers::add(StoredAnswer answer) {
   answer.number = last_number_ + 1;
   unsaved_[entry_of(answer)] = answer.bytes();
   keep(std::move(answer));
+}
+
+void OnceAnswers::close(const std::string& id) {
+  if (const auto at = numbers_.find(id);
+      at != numbers_.end() && answers_.at(at->second).is_open()) {
+    StoredAnswer answer = take(at->second);
+    answer.close(now_ms());
+    add(std::move(answer));
+  }
 }
 
 void OnceAnswers::keep(StoredAnswer answer) {
@@ -98,7 +125,7 @@ std::int64_t OnceAnswers::leave_time_of(const StoredAnswer& answer) const {
   return can_archive() ? answer.kept_until_ms : answer.expires_ms();
 }
 
-void OnceAnswers::commit(base::StateStore::State& save) {
+void OnceAnswers::write(base::StateStore::State& save) {
   retire_older();
   if (context_.committer.is_erased()) {
     if (archive_) {
@@ -154,16 +181,24 @@ bool OnceAnswers::keep_bound(base::StateStore::State& save) {
   }
   const std::size_t before = answers_.size();
   // Not one that Troupe itself may still repeat (G7).
-  while (answers_.size() > count_max_ && answers_.begin()->second.kept_until_ms <= now_ms()) {
-    take(answers_.begin()->first);
+  for (auto next = answers_.begin(); answers_.size() > count_max_ && next != answers_.end();) {
+    const StoredAnswer& oldest = next++->second;
+    if (oldest.kept_until_ms <= now_ms()) {
+      take(oldest.number);
+    } else if (!oldest.is_open()) {
+      break;
+    }
   }
   return answers_.size() < before;
 }
 
 base::WallTime OnceAnswers::archive_time() const {
-  return older_.size() >= AnswerArchive::batch_size && can_archive()
-             ? StoredAnswer::time_of(older_.rbegin()->first)
-             : base::StateStore::never_due;
+  if (older_.size() < AnswerArchive::batch_size || !can_archive()) {
+    return base::StateStore::never_due;
+  }
+  const auto first_open = older_.lower_bound({StoredAnswer::open_ms, 0});
+  return first_open == older_.begin() ? base::StateStore::never_due
+                                      : StoredAnswer::time_of(std::prev(first_open)->first);
 }
 
 void OnceAnswers::on_stored(std::uint64_t version) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "actors/durable/answer_archive.hpp"
 #include "actors/durable/stored_answer.hpp"
@@ -17,7 +18,8 @@ namespace troupe::actors {
 
 /// An actor's answers to requests with `once`. The newest ones, and those that Troupe itself may
 /// still ask for, are in memory and have an entry each, where earlier releases find them too. The
-/// others go to an AnswerArchive, or stay in memory if the store defers no entries.
+/// others go to an AnswerArchive, or stay in memory if the store defers no entries. That of an open
+/// request stays, however many newer ones come.
 ///
 /// Belongs to the actor's turn.
 class OnceAnswers {
@@ -34,12 +36,16 @@ class OnceAnswers {
   [[nodiscard]] static bool has_key(std::string_view key);
   [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry);
   [[nodiscard]] base::Result<void> check_loaded() const;
+  /// After the last load(): the ids of the requests that a StoredReplyTo will answer.
+  [[nodiscard]] std::vector<std::string> kept_ids() const;
 
   [[nodiscard]] Found find(const std::string& id);
   [[nodiscard]] bool is_reading() const { return archive_ && archive_->is_reading(); }
   /// Replaces an earlier answer with that id.
   void add(StoredAnswer answer);
-  void commit(base::StateStore::State& save);
+  /// See StoredAnswer::close(). Does nothing unless this request is open.
+  void close(const std::string& id);
+  void write(base::StateStore::State& save);
   void on_stored(std::uint64_t version);
   void stop();
 

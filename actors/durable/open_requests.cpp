@@ -31,11 +31,11 @@ AskError error_of_handler(AskError error, const OpenRequest& request) {
 }
 
 OpenRequest& OpenRequests::open(OpenRequest request) {
-  begun_ = request.number = {(actor_.value >> 32U << 32U) | ++last_};
+  running_ = request.number = {(actor_.value >> 32U << 32U) | ++last_};
   if (request.kind != OpenRequest::Kind::reminder) {
-    numbers_[request.key] = begun_.value;
+    numbers_[request.key] = running_.value;
   }
-  return open_.insert_or_assign(begun_.value, std::move(request)).first->second;
+  return open_.insert_or_assign(running_.value, std::move(request)).first->second;
 }
 
 OpenRequest* OpenRequests::find(base::ActorId number) {
@@ -60,9 +60,19 @@ std::optional<OpenRequest> OpenRequests::close(base::ActorId number) {
   return std::move(request);
 }
 
-base::ActorId OpenRequests::take_begun() {
-  const base::ActorId begun = std::exchange(begun_, {});
-  return open_.contains(begun.value) ? begun : base::ActorId{};
+OpenRequest* OpenRequests::end_step() {
+  const base::ActorId number = std::exchange(running_, {});
+  return open_.empty() ? nullptr : find(number);
+}
+
+std::vector<base::ActorId> OpenRequests::kept() const {
+  std::vector<base::ActorId> numbers;
+  for (const auto& [number, request] : open_) {
+    if (request.is_kept) {
+      numbers.push_back(request.number);
+    }
+  }
+  return numbers;
 }
 
 bool OpenRequests::is_stored_work(base::ActorId number) const {

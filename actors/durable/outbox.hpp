@@ -106,6 +106,8 @@ class Outbox final : public WorkTable {
 
   void describe(WaitingWork& work) const;
   [[nodiscard]] std::size_t size() const { return entries_.items().size(); }
+  /// Without those of a handler that runs or waits.
+  [[nodiscard]] std::size_t committed_size() const { return size() - entries_.added_count(); }
   /// Of the messages in memory.
   [[nodiscard]] std::size_t body_bytes() const { return entries_.body_bytes(); }
   [[nodiscard]] std::size_t running_jobs() const { return jobs_ ? jobs_->running() : 0; }
@@ -118,8 +120,9 @@ class Outbox final : public WorkTable {
 
   [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry) override;
   [[nodiscard]] base::Result<void> on_loaded(const base::StateStore::State& opened) override;
-  void commit(base::StateStore::State& save, Savepoint savepoint) override;
-  bool roll_back(const std::string& reason, Savepoint savepoint) override;
+  void commit(base::StateStore::State& save) override;
+  void write(base::StateStore::State& save) override;
+  bool roll_back(const std::string& reason) override;
   [[nodiscard]] WorkNeeds needs() const override;
   void begin() override;
   void go_on(bool has_room) override;

@@ -337,7 +337,6 @@ void OutboxEntries::commit(WorkTable::Entries& save, const Visit& on_added, cons
     }
   }
   save.merge(added_bodies_);
-  save.merge(unsaved_);
 }
 
 OutboxItem* OutboxEntries::roll_back(const std::string& reason) {

@@ -162,7 +162,7 @@ bool QueueMarks::is_outdated() const {
   return !std::ranges::all_of(saved_, std::bind_front(&QueueMarks::is_wanted, this));
 }
 
-void QueueMarks::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
+void QueueMarks::write(base::StateStore::State& save) {
   if (!std::exchange(is_changed_, false) && !is_outdated()) {
     return;
   }

@@ -79,12 +79,14 @@ class QueueMarks final : public WorkTable {
   }
 
   [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry) override;
-  void commit(base::StateStore::State& save, Savepoint savepoint) override;
+  void write(base::StateStore::State& save) override;
   /// The next object of a batch tells its jobs again.
-  bool roll_back(const std::string& /*reason*/, Savepoint /*savepoint*/) override { return false; }
+  bool roll_back(const std::string& /*reason*/) override { return false; }
   void on_stored(std::uint64_t version) override;
   void erase() override { set_stored_jobs({}, {}); }
-  [[nodiscard]] WorkNeeds needs() const override { return {.is_changed = is_changed_}; }
+  [[nodiscard]] WorkNeeds needs() const override {
+    return {.is_changed = is_changed_, .has_unsaved = is_changed_};
+  }
 
  private:
   struct Saved {

@@ -66,8 +66,9 @@ class Reminders final : public WorkTable {
   void describe(WaitingWork& work, std::size_t count_max) const;
 
   [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry) override;
-  void commit(base::StateStore::State& save, Savepoint savepoint) override;
-  bool roll_back(const std::string& reason, Savepoint savepoint) override;
+  void commit(base::StateStore::State& save) override;
+  void write(base::StateStore::State& save) override;
+  bool roll_back(const std::string& reason) override;
   [[nodiscard]] WorkNeeds needs() const override;
   void take_answer(OpenRequest& request, Envelope answer) override;
   void erase() override;
@@ -99,7 +100,7 @@ class Reminders final : public WorkTable {
   void queue(All::iterator at);
   void log_run(Reminder& reminder, AttemptEnd end, const std::string& why);
   void fail(All::iterator at, const FailedTry& failure);
-  void write(const std::string& key, bool has_row, Entries& save);
+  void write_entry(const std::string& key, bool has_row, Entries& save);
 
   const WorkContext& context_;
   All all_;  ///< by the key of the entry
@@ -112,9 +113,6 @@ class Reminders final : public WorkTable {
   std::string field_key_;
   base::Bytes field_;
   BlockMap<std::string, bool> unsaved_;  ///< whether each has a row
-  /// The reminders as they were before the handler of this savepoint.
-  Savepoint savepoint_;
-  std::map<std::string, std::optional<Reminder>> at_savepoint_;
   // Of the running handler.
   BlockMap<std::string, std::optional<ReminderEntry>> noted_;
   std::vector<std::string> answered_;

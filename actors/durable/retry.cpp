@@ -44,6 +44,11 @@ AfterFailure after_failure(const AskError& error, const OutboxEntry& entry, bool
       (is_final(error, entry.to) || entry.content.is_recalled)) {
     return AfterFailure::give_back;
   }
+  // A cancel of the sender has come too late. Only an operator gives up the reply.
+  if (entry.content.is_recalled && !entry.is_cancelled_by_sender &&
+      CodedReason::of(error).code == ReasonCode::answer_to_come) {
+    return AfterFailure::give_back;
+  }
   const bool cannot_start = error.outcome == base::Outcome::no_such_actor ||
                             (error.is_exception() && entry.content.is_recalled);
   return is_not_run && is_stored && cannot_start ? AfterFailure::check_receiver

@@ -63,13 +63,23 @@ void Senders::add(StoredAnswer answer) {
   keep_last(std::move(answer));
 }
 
-void Senders::keep_last(StoredAnswer answer) {
-  StoredAnswer& last = last_[answer.key.text];
+void Senders::keep_unconfirmed(const std::string& sender) {
+  if (const auto last = last_.find(sender); last != last_.end()) {
+    keep_unconfirmed(last->second);
+  }
+}
+
+void Senders::keep_unconfirmed(const StoredAnswer& last) {
   // Its sender may not have stored that answer yet, and must get the same one again (G19).
   if (!last.body.empty()) {
     unsaved_[refusal_entry(last.key)] = last.bytes();
     unconfirmed_.emplace(last.key, last);
   }
+}
+
+void Senders::keep_last(StoredAnswer answer) {
+  StoredAnswer& last = last_[answer.key.text];
+  keep_unconfirmed(last);
   last = std::move(answer);
   note_quiet_time(last);
 }

@@ -32,7 +32,10 @@ class Senders {
   /// Forgets the refusals and replies that its sender has stored.
   void forget_answers_before(const StoredDelivery& delivery);
   void add(StoredAnswer answer);
-  void commit(Entries& save) { save.merge(unsaved_); }
+  /// Gives the sender's last answer an entry of its own. So add() loses nothing, even in an actor
+  /// that has not read this sender yet.
+  void keep_unconfirmed(const std::string& sender);
+  void write(Entries& save) { save.merge(unsaved_); }
   [[nodiscard]] bool is_empty() const { return last_.empty(); }
 
   // For Sweeper. Only senders with a name have a stored outbox, so only they count.
@@ -46,6 +49,7 @@ class Senders {
   bool forget(const std::vector<RequestKey>& lasts);
 
  private:
+  void keep_unconfirmed(const StoredAnswer& last);
   void keep_last(StoredAnswer answer);
   void note_quiet_time(const StoredAnswer& last);
   void forget_unconfirmed_before(const RequestKey& first);

@@ -49,8 +49,13 @@ base::Result<void> WorkTables::load(base::StateStore::State& opened) {
   return result;
 }
 
-void WorkTables::commit(base::StateStore::State& save, WorkTable::Savepoint savepoint) {
-  for_each([&](WorkTable& table) { table.commit(save, savepoint); });
+void WorkTables::write(base::StateStore::State& save, bool commits_handler) {
+  for_each([&](WorkTable& table) {
+    if (commits_handler) {
+      table.commit(save);
+    }
+    table.write(save);
+  });
   if (const base::StateStore* store = context_.committer.store(); store && store->keeps_packed()) {
     packed_.pack(save.entries);
     save.packed = packed_.bytes();

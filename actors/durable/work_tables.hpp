@@ -46,7 +46,8 @@ class WorkTables {
   /// Gives each entry to its table, and takes the reminder out of the fields. Entries of a later
   /// release stay in the store.
   [[nodiscard]] base::Result<void> load(base::StateStore::State& opened);
-  void commit(base::StateStore::State& save, WorkTable::Savepoint savepoint);
+  /// Adds all changes to the save, or without `commits_handler` only the book-keeping.
+  void write(base::StateStore::State& save, bool commits_handler);
 
   /// The sum over all tables. Most messages touch none, so it is kept from rest() to touch().
   [[nodiscard]] const WorkNeeds& needs() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <type_traits>
 
@@ -32,9 +33,9 @@ inline constexpr bool is_idempotent = [] {
 ///     TROUPE_MESSAGE(Transfer, id, amount)
 ///   };
 ///
-/// Asked again with the same id, the actor gives its first answer again, and the handler does not
-/// run. If the handler still runs, the second request waits for the same answer. So a request may
-/// be repeated after may_have_run.
+/// Asked the same again, the actor gives its first answer again, and the handler does not run. If
+/// the handler still runs, the second request waits for the same answer. So a request may be
+/// repeated after may_have_run. A request with a used id and other fields is refused.
 ///
 /// - The actor needs TROUPE_STATE. The answer is stored in one step with the fields, and outlives
 ///   the actor's node as they do.
@@ -43,8 +44,9 @@ inline constexpr bool is_idempotent = [] {
 ///   forgets the oldest. It always keeps its last 1,000, and each one until the deadline of its
 ///   request, for at most an hour. An answer may take 64 KiB.
 /// - A refusal is an answer. Any other error undoes the handler, which then runs again.
-/// - A coroutine, or a handler that answers later, begins anew if its node dies before the answer.
-/// - An empty id, or 0, is none: the message is handled each time.
+/// - A coroutine is one transaction. To answer in a later handler, take a StoredReplyTo.
+/// - A request whose id is empty or 0 is refused. If a message may lack an id, make the field a
+///   std::optional: without a value, the message is handled each time.
 template <class M>
 concept HandledOnce = requires(const M& message) {
   message.*M::once;
@@ -69,25 +71,45 @@ inline constexpr base::Duration once_retention_of = [] {
   }
 }();
 
+namespace detail {
+
+/// Empty for an empty text, and for 0.
+template <class Id>
+[[nodiscard]] std::string id_text(const Id& id) {
+  static_assert(std::is_same_v<Id, std::string> || std::is_integral_v<Id>,
+                "`once` names a std::string, an integer, or a std::optional of these; send an id of "
+                "another type as its text");
+  if constexpr (std::is_integral_v<Id>) {
+    return id == Id{} ? std::string{} : std::to_string(id);
+  } else if constexpr (std::is_same_v<Id, std::string>) {
+    return id;
+  }
+}
+template <class Id>
+[[nodiscard]] std::string id_text(const std::optional<Id>& id) {
+  return id ? id_text(*id) : std::string{};
+}
+
+}  // namespace detail
+
 /// Identifies a request among all those with `once`. Empty if the message has no id.
 template <class M>
 [[nodiscard]] std::string once_key([[maybe_unused]] const M& message) {
   if constexpr (HandledOnce<M>) {
-    using Id = std::remove_cvref_t<decltype(message.*M::once)>;
-    static_assert(std::is_same_v<Id, std::string> || std::is_integral_v<Id>,
-                  "`once` names a std::string or an integer; send an id of another type as its text");
-    const Id& id = message.*M::once;
-    if (id == Id{}) {
-      return {};
-    }
-    const std::string type = std::string{M::troupe_message_name()} + '/';
-    if constexpr (std::is_integral_v<Id>) {
-      return type + std::to_string(id);
-    } else if constexpr (std::is_same_v<Id, std::string>) {
-      return type + id;
-    }
+    const std::string id = detail::id_text(message.*M::once);
+    return id.empty() ? id : std::string{M::troupe_message_name()} + '/' + id;
   } else {
     return {};
+  }
+}
+
+/// Whether its id is a std::optional without a value.
+template <HandledOnce M>
+[[nodiscard]] bool waives_once([[maybe_unused]] const M& message) {
+  if constexpr (requires { (message.*M::once).has_value(); }) {
+    return !(message.*M::once).has_value();
+  } else {
+    return false;
   }
 }
 

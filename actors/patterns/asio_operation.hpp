@@ -19,8 +19,9 @@
 namespace troupe::actors {
 
 /// An Asio executor that runs functions in an actor, between its messages. The functions never run
-/// at the same time as a handler, but may run while a coroutine handler waits. Use it with
-/// `asio::bind_executor(executor, handler)` or `asio::post(executor, function)`.
+/// at the same time as a handler. They may run while a coroutine handler waits, unless the class
+/// has TROUPE_STATE and is not reentrant. Use it with `asio::bind_executor(executor, handler)` or
+/// `asio::post(executor, function)`.
 ///
 /// Thread-safe; cheap to copy. It may outlive its actor and the actor system, and then drops its
 /// functions. A crash of the actor drops them, too. Must not be used while the actor system is
@@ -52,9 +53,11 @@ class BasicActorExecutor {
     const auto held = std::make_shared<std::decay_t<Function>>(std::forward<Function>(function));
     cell_->push_control(
         control_envelope(Control::call, actor_, Call{[cell = cell_, object = object_, held] {
-                           if (cell->object_number() == object) {
-                             std::move (*held)();
-                           }
+                           cell->give_notice([cell, object, held] {
+                             if (cell->object_number() == object) {
+                               std::move (*held)();
+                             }
+                           });
                          }}));
   }
 

@@ -142,8 +142,12 @@ std::optional<AskError> send_to_reader(const AnyRef& reader, base::ActorId write
 class StreamDoor::Unstored {
  public:
   static void hold(StoredActor& writer, StreamDoor& door, Envelope item) {
-    writer.keeper().call_when_stored(
-        [held = std::make_shared<Unstored>(door, std::move(item))] { held->on_stored(); });
+    // As a message, so that it is undone with its handler.
+    (void)writer.keeper().send_when_stored({}, held_call(call_for(door, std::move(item))));
+  }
+  /// An error holds even so.
+  static void hold_error(StoredActor& writer, StreamDoor& door) {
+    writer.keeper().call_when_stored(call_for(door, {}));
   }
 
   Unstored(StreamDoor& door, Envelope item)
@@ -160,7 +164,9 @@ class StreamDoor::Unstored {
     {
       base::MutexLock lock{door.mutex_};
       --door.unstored_;
-      if (!door.end_ || !door.end_->error.is_exception()) {
+      const bool is_refused =
+          item_ && door.end_ && door.end_->error.kind == AskError::Kind::refusal;
+      if (!door.end_ || !(door.end_->error.is_exception() || is_refused)) {
         door.set_end(false, std::move(error));
       }
     }
@@ -168,6 +174,9 @@ class StreamDoor::Unstored {
   }
 
  private:
+  static BlockFunction<void()> call_for(StreamDoor& door, Envelope item) {
+    return [held = std::make_shared<Unstored>(door, std::move(item))] { held->on_stored(); };
+  }
   void on_stored() {
     const std::shared_ptr<StreamDoor> owner = std::exchange(door_, nullptr);
     StreamDoor& door = *owner;
@@ -372,8 +381,10 @@ void StreamDoor::end(bool is_complete, AskError error) {
             error.kind == AskError::Kind::not_run ? error.passed_on() : std::move(error));
     unstored_ += stored != nullptr ? 1 : 0;
   }
-  if (stored != nullptr) {
+  if (stored != nullptr && is_complete) {
     Unstored::hold(*stored, *this, {});
+  } else if (stored != nullptr) {
+    Unstored::hold_error(*stored, *this);
   }
   send_ready();
 }
@@ -383,6 +394,9 @@ void StreamDoor::end_by_exception() {
     throw;
   } catch (const Refusal& refusal) {
     end(false, refusal.error());
+    if (StoredActor* const stored = ActorCell::current_stored()) {
+      stored->fail_handler({}, refusal.error());
+    }
   } catch (...) {
     end(false, AskError::of_exception(AskError::Kind::may_have_run,
                                       "the actor crashed: " + text_of_exception()));

@@ -18,6 +18,9 @@ std::string_view fixed_sentence(ReasonCode code) {
     case ReasonCode::crew_stays_busy: return "all workers of its node stayed busy";
     case ReasonCode::worker_left: return "its handler ignores the stop token";
     case ReasonCode::no_function: return "the worker has no function for this message";
+    case ReasonCode::answer_to_come: return "its handler has run, and the answer is still to come";
+    case ReasonCode::reply_dropped:
+      return "it was handled, but the receiver has erased its StoredReplyTo without an answer";
     default: return {};
   }
 }
@@ -33,8 +36,9 @@ CodedReason CodedReason::in(std::string_view text) {
     const auto time = base::parse_duration(text.substr(0, text.find(':')));
     return time ? CodedReason{ReasonCode::retry_after, *time} : CodedReason{};
   }
-  for (const ReasonCode each : {ReasonCode::recalled, ReasonCode::crew_stays_busy,
-                                ReasonCode::worker_left, ReasonCode::no_function}) {
+  for (const ReasonCode each :
+       {ReasonCode::recalled, ReasonCode::crew_stays_busy, ReasonCode::worker_left,
+        ReasonCode::no_function, ReasonCode::answer_to_come, ReasonCode::reply_dropped}) {
     if (text == fixed_sentence(each)) {
       return {each};
     }
@@ -50,7 +54,8 @@ CodedReason CodedReason::in(std::string_view text) {
 CodedReason CodedReason::of(const AskError& error) {
   const CodedReason reason = in(error.reason);
   AskError::Kind kind = AskError::Kind::refusal;
-  if (reason.code == ReasonCode::retry_after || reason.code == ReasonCode::worker_left) {
+  if (reason.code == ReasonCode::retry_after || reason.code == ReasonCode::worker_left ||
+      reason.code == ReasonCode::answer_to_come) {
     kind = AskError::Kind::may_have_run;
   } else if (reason.code == ReasonCode::crew_stays_busy) {
     kind = AskError::Kind::not_run;

@@ -19,6 +19,8 @@ enum class ReasonCode : std::uint8_t {
   crew_stays_busy,  ///< a job that was permitted early has found no free worker
   worker_left,      ///< a stopped handler goes on, and has lost its place
   no_function,      ///< a worker that is no actor lacks the message
+  answer_to_come,   ///< a StoredReplyTo will answer the request
+  reply_dropped,    ///< the receiver has handled a delivery, and has erased its StoredReplyTo
 };
 
 /// A reason as a program reads it. A failure is decoded once, where it arrives.

@@ -18,7 +18,7 @@ namespace troupe::actors {
 
 class BlockingThreads::Shared : public std::enable_shared_from_this<Shared> {
  public:
-  explicit Shared(base::Duration idle_max) : idle_max_(idle_max) {}
+  explicit Shared(base::Duration idle_time) : idle_max_(idle_time) {}
 
   bool start(Work& work) {
     const base::MutexLock lock{mutex_};
@@ -127,8 +127,8 @@ class BlockingThreads::Shared : public std::enable_shared_from_this<Shared> {
   bool is_closed_ TROUPE_GUARDED_BY(mutex_) = false;
 };
 
-BlockingThreads::BlockingThreads(base::Duration idle_max)
-    : shared_(std::make_shared<Shared>(idle_max)) {}
+BlockingThreads::BlockingThreads(base::Duration idle_time)
+    : shared_(std::make_shared<Shared>(idle_time)) {}
 
 BlockingThreads::~BlockingThreads() {
   shared_->close();

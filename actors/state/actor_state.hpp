@@ -26,6 +26,9 @@ class ActorState {
   struct Output {
     AnyRef to;
     Envelope message;
+    // See Transaction.
+    bool awaits_commit = false;
+    bool outlasts_undo = false;
   };
   static constexpr std::size_t bytes_max = detail::stored_bytes_max;
   static constexpr std::size_t held_max = 10'000;

@@ -52,8 +52,8 @@ struct DeliveryTerms {
   TROUPE_MESSAGE(DeliveryTerms, timeout, priority, key, tag)
 };
 
-/// The member of a message's map by which the gateway asks that a repeated id has the same body. It
-/// comes first, and its value is a hash of the body.
+/// The member of a message's map in which the gateway gives a hash of the JSON that it got. It comes
+/// first. Unlike OnceRequest::content, it can be compared after the message's type has changed.
 inline constexpr std::string_view body_hash_field = "$body";
 
 /// A message with `once` that an actor is about to handle.
@@ -63,7 +63,9 @@ struct OnceRequest {
   /// Fails if a stored reply cannot be read rightly as the Reply of the message.
   base::Result<void> (*check_reply)(base::ByteView reply, std::uint32_t shape,
                                     const void* context) = nullptr;
-  std::uint64_t body_hash = 0;  ///< 0: only the id counts
+  std::uint64_t body_hash = 0;  ///< see body_hash_field; 0 if there is none
+  std::uint64_t content = 0;    ///< the shape of its type, and in the lower half a hash of its fields
+  std::uint32_t type_id = 0;
 };
 
 /// Orders the messages that one sender gives to Actor::deliver().

@@ -97,6 +97,13 @@ void MapEntries::load(std::string_view key, const base::Bytes& value) {
   good_.set(key, value);
 }
 
+void MapEntries::visit(const std::function<void(base::ByteView value)>& take) const {
+  good_.for_each([&](std::string_view /*key*/, base::ByteView value) {
+    take(value);
+    return true;
+  });
+}
+
 base::Bytes MapEntries::whole() const {
   base::WireWriter out;
   out.map(good_.count());
@@ -111,7 +118,6 @@ base::Bytes MapEntries::whole() const {
 std::string MapEntries::restore(AnyStoredMap& map, base::ByteView whole, ValueReader& reader) {
   partial_.clear();
   watched_.clear();
-  at_mark_.reset();
   map.touched_.clear();
   if (map.has_forms_of_keys()) {
     adopt_keys(map);
@@ -210,6 +216,22 @@ void MapEntries::collect_touched(AnyStoredMap& map) {
   }
 }
 
+/// The good value as this version of the class encodes it.
+base::ByteView MapEntries::known_value(const std::string& key) const {
+  const auto partial = partial_.find(key);
+  return partial != partial_.end() ? partial->second.known : good_.find(key);
+}
+
+void MapEntries::preview(
+    AnyStoredMap& map, const std::function<void(base::ByteView before, base::Bytes after)>& take) {
+  collect_touched(map);
+  for (const std::string& key : map.touched_) {
+    if (base::Bytes value = map.encode_item(key); !std::ranges::equal(value, known_value(key))) {
+      take(good_.find(key), std::move(value));
+    }
+  }
+}
+
 void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context,
                          std::vector<std::string>& inherited) {
   if (is_waiting) {
@@ -269,10 +291,6 @@ void MapEntries::keep(Entries& unsaved) {
     unsaved[std::string{initialised_prefix} + field_] = base::to_wire(true);
   }
   for (Change& change : std::exchange(changes_, {})) {
-    if (at_mark_) {
-      const base::ByteView good = good_.find(change.key);
-      at_mark_->try_emplace(change.key, good.begin(), good.end());
-    }
     if (change.known.empty()) {
       partial_.erase(change.key);
     } else {
@@ -295,19 +313,13 @@ void MapEntries::erase_all(Entries& unsaved) {
   }
 }
 
-void MapEntries::set_mark(bool is_set) {
-  at_mark_ = is_set ? std::optional{Entries{}} : std::nullopt;
-}
-
 void MapEntries::roll_back(AnyStoredMap& map, ValueReader& reader) {
   collect_touched(map);
-  const Entries earlier = std::exchange(at_mark_, std::nullopt).value_or(Entries{});
-  for (const auto& [key, value] : earlier) {
-    map.touched_.insert(key);
-  }
   for (const std::string& key : map.touched_) {
-    const auto marked = earlier.find(key);
-    (void)read_item(map, key, marked != earlier.end() ? marked->second : good_.find(key), reader);
+    // Another coroutine may hold a reference to an item that this handler has left alone.
+    if (!std::ranges::equal(map.encode_item(key), known_value(key))) {
+      (void)read_item(map, key, good_.find(key), reader);
+    }
   }
 }
 

@@ -95,9 +95,9 @@ struct StateOf {
   static void check_field(const T&) {
     if constexpr (is_stored_map<T>) {
       using Values = base::detail::TypeList<typename T::mapped_type>;
-      static_assert((check_fields<typename A::Protocol, A>(Values{}), true));
+      static_assert((check_fields<ProtocolOf<A>, A>(Values{}), true));
     } else {
-      static_assert((check_fields<typename A::Protocol, A>(base::detail::TypeList<T>{}), true));
+      static_assert((check_fields<ProtocolOf<A>, A>(base::detail::TypeList<T>{}), true));
     }
   }
 
@@ -260,9 +260,9 @@ struct StateOf {
 ///   std::int64_t count_ = 0;
 ///   TROUPE_STATE(count_)
 ///
-/// The runtime saves the fields after each handler that changed them, and where a coroutine waits.
-/// What the actor sends leaves when the fields are stored. If a handler throws, its changes are
-/// undone and its messages are dropped.
+/// The runtime saves the fields after each handler that changed them. What the actor sends leaves
+/// when the fields are stored. If a handler ends in an error, its changes are undone and its
+/// messages are dropped. docs/transactions.md has the rules for a handler that waits.
 ///
 /// A field may have any type that a message's field may have, or be a StoredMap. Fields are stored
 /// by name. A new one begins with its initialiser; a removed one stays stored. To rename or retype

@@ -128,6 +128,17 @@ void WireWriter::signed_integer(std::int64_t value) {
   }
 }
 
+void WireWriter::sort_elements(const std::vector<std::size_t>& begins) {
+  std::vector<std::string> elements;
+  for (std::size_t i = begins.size(); i-- > 0; at_ = begin_ + begins[i]) {
+    elements.emplace_back(as_text(written().subspan(begins[i])));
+  }
+  std::ranges::sort(elements);
+  for (const std::string& element : elements) {
+    raw(as_bytes(element));
+  }
+}
+
 void WireWriter::floating(double value) {
   reserve(header_bytes_max);
   const bool may_be_integer = !by_name || is_state || whole_floats != nullptr;

@@ -172,7 +172,6 @@ void BatchActor::create(const control::SubmitBatch& part, const control::BatchPl
   }
 }
 
-/// A refusal undoes nothing, so all checks come before the first change.
 Submission::Step BatchActor::check(const control::SubmitBatch& part,
                                    const control::BatchPlan& plan) const {
   if (!outbox().has_values()) {

@@ -118,7 +118,6 @@ void ScheduleActor::require(const std::string& to, const std::string& message) c
 // Requests.
 
 control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
-  // A refusal undoes nothing, so all checks come before the first change.
   if (key().size() > control::schedule_name_bytes_max) {
     throw actors::Refusal{
         fmt::format("the name of a schedule may take {} bytes", control::schedule_name_bytes_max),

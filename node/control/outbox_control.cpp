@@ -28,6 +28,7 @@ struct OutboxView {
   control::PendingWork pending;
   std::size_t size = 0;
   bool is_full = false;
+  std::string hold{};  ///< see StoredActor::describe_hold()
 };
 
 actors::StateKeeper& own_state() {
@@ -75,7 +76,7 @@ OutboxView own_view(base::WallTime now) {
     reminders->describe(work, rows_shown_max + 1);
   }
   return {.pending = rows_of(work, now),
-          .size = outbox != nullptr ? outbox->size() : 0,
+          .size = outbox != nullptr ? outbox->committed_size() : 0,
           .is_full = tables->needs().is_backed_up};
 }
 
@@ -110,6 +111,10 @@ void explain_outbox(const OutboxView& outbox, control::WhyReply& reply) {
   reply.deliveries = outbox.pending.deliveries;
   reply.reminders = outbox.pending.reminders;
   reply.has_more = outbox.pending.has_more;
+  if (!outbox.hold.empty()) {
+    reply.verdict = reply.state == "idle" ? outbox.hold : reply.verdict + "; " + outbox.hold;
+    reply.state = reply.state == "idle" || reply.state == "busy" ? "waiting" : reply.state;
+  }
   const bool is_held_back = outbox.is_full && (reply.state == "busy" || reply.state == "full");
   if (!reply.deliveries.empty() && (reply.state == "idle" || is_held_back)) {
     reply.state = "delivering";
@@ -183,7 +188,9 @@ actors::Task<control::WhyReply> add_pending(actors::ActorSystem& system,
   if (is_awake) {
     system.run_in_turn(actor, [told, now] {
       if (own_state().status().is_loaded) {
-        (void)told.try_send(own_view(now));
+        OutboxView view = own_view(now);
+        view.hold = actors::ActorCell::current()->parts().stored->describe_hold();
+        (void)told.try_send(std::move(view));
       }
     });
     fallback = system.timers().add(began + turn_wait_max, ask_store);

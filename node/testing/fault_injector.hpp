@@ -55,7 +55,7 @@ class FaultInjector {
     base::TimePoint due;
     std::optional<std::uint64_t> commits{};  ///< it is due as soon as the node has made more
   };
-  /// One message at one kind of actors.
+  /// One message or notice at one kind of actors.
   struct Site {
     std::uint64_t strikes = 0;
     bool is_spared_once = false;
@@ -72,7 +72,7 @@ class FaultInjector {
   std::optional<Aim> aim_;
   base::TimePoint struck_at_{};
   std::set<std::string> actors_;  ///< that have run since the aiming began
-  std::map<std::pair<std::string_view, std::string_view>, Site> sites_;
+  std::map<std::pair<std::string_view, std::string>, Site> sites_;
   /// The node whose fault lasts, and when that ends.
   std::string victim_;
   base::TimePoint repair_time_ = base::time_never;

@@ -39,9 +39,9 @@ bool is_users(const actors::ActorCell& cell) {
   return std::ranges::none_of(own, [&](const char* each) { return mangled.starts_with(each); });
 }
 
-HandlerRun run_of(const actors::ActorCell& cell, const actors::MessageType* message) {
+HandlerRun run_of(const actors::ActorCell& cell, std::string_view message) {
   return {cell.system().node().name, cell.system().observer().label_of(cell),
-          actors::kind_name(cell.kind()), message != nullptr ? message->name : ""};
+          actors::kind_name(cell.kind()), std::string{message}};
 }
 
 /// One line, whatever a user's text contains.
@@ -107,7 +107,7 @@ void Recorder::note_jump() {
   ignores_nodes_until_ = world_.now() + std::chrono::seconds{1};
 }
 
-void Recorder::on_handled(const actors::ActorCell& cell, const actors::MessageType* message) {
+void Recorder::on_handled(const actors::ActorCell& cell, std::string_view message) {
   last_cell_ = &cell;
   last_message_ = message;
   // This handler may have ended what kept its actor awake, so no jump may pass the next look.
@@ -132,7 +132,7 @@ void Recorder::on_exception(const actors::ActorCell& cell, std::string_view text
   if (!is_users(cell)) {
     return;
   }
-  const HandlerRun run = run_of(cell, &cell == last_cell_ ? last_message_ : nullptr);
+  const HandlerRun run = run_of(cell, &cell == last_cell_ ? last_message_ : "");
   const std::string line = fmt::format("{} threw: {}", run.text(), text);
   exceptions_.add(world_.now(), run.node, line, actors::failure_pattern(line));
   if (on_crash) {
@@ -165,7 +165,8 @@ std::string Recorder::report() const {
   }
   // After an abort, the handler has not ended.
   if (const actors::ActorCell* const cell = actors::ActorCell::current()) {
-    const HandlerRun run = run_of(*cell, actors::HandlerScope::current().type);
+    const actors::MessageType* const message = actors::HandlerScope::current().type;
+    const HandlerRun run = run_of(*cell, message != nullptr ? message->name : "");
     all += fmt::format("running now, on {}: {}\n", run.node, as_line(run.text()));
   }
   return all;

@@ -20,7 +20,7 @@ struct HandlerRun {
   std::string node;
   std::string actor;
   std::string_view kind;
-  std::string_view message;  ///< empty for on_start(), and for what that has begun
+  std::string message;  ///< or a notice; empty for on_start(), and for what that has begun
 
   [[nodiscard]] std::string text() const;
 };
@@ -79,14 +79,14 @@ class Recorder final : private actors::HandlerScope::Tap, private base::LogTap {
     std::deque<Line> lines_;
   };
 
-  void on_handled(const actors::ActorCell& cell, const actors::MessageType* message) override;
+  void on_handled(const actors::ActorCell& cell, std::string_view message) override;
   void on_exception(const actors::ActorCell& cell, std::string_view text) override;
   void on_log(base::LogLevel level, std::string_view part, std::string_view text) override;
 
   const World& world_;
   base::TimePoint ignores_nodes_until_{};
   const actors::ActorCell* last_cell_ = nullptr;
-  const actors::MessageType* last_message_ = nullptr;
+  std::string last_message_;
   Section faults_{"faults", 9};
   Section handlers_{"handlers", 8};
   Section exceptions_{"exceptions", 3};

@@ -87,6 +87,7 @@ void IdleTimer::tell_if_idle() {
   }
   timer_ = 0;
   is_told_ = true;
+  const HandlerScope::Notice scope{"ReceiveTimeout"};
   cell_.type().receive_timeout(*actor_);
 }
 

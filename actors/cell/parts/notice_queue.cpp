@@ -23,6 +23,10 @@ void NoticeQueue::add_end(base::ActorId sender, Notice notice) {
   add(ends_, {std::move(notice), sender, end}, is_remote ? remote_replies_due_ : 0);
 }
 
+void NoticeQueue::add_held(Notice notice) {
+  add(ends_, {std::move(notice)}, 0);
+}
+
 void NoticeQueue::add_behind_all(Notice notice) {
   add(replies_, {std::move(notice)}, lane_ != nullptr ? lane_->added() : index_.end());
 }

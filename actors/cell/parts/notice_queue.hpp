@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -14,7 +15,8 @@ namespace troupe::actors {
 /// Piped replies and the ends of watched actors need no room in the mailbox. Here they wait until
 /// the actor has taken the messages that their sender had put there before (G2).
 ///
-/// Belongs to the actor's turn, between two messages. Holds one notice for each pipe() and watch().
+/// Belongs to the actor's turn, between two messages. Holds one notice for each pipe() and watch(),
+/// and those that come while a handler of an actor with TROUPE_STATE waits.
 class NoticeQueue {
  public:
   using Notice = BlockFunction<void()>;
@@ -25,6 +27,8 @@ class NoticeQueue {
   /// `sender` is as in MessageBlock. Without one, the reply waits for no message.
   void add_reply(std::optional<base::ActorId> sender, MailboxEnd before, Notice notice);
   void add_end(base::ActorId sender, Notice notice);
+  /// One that waits only for a handler (G1). It counts as an end.
+  void add_held(Notice notice);
   /// The notice waits for as many messages as the mailbox has now, of any sender.
   void add_behind_all(Notice notice);
   /// The actor will not take the messages of its mailbox, so nothing waits for them from now on.
@@ -36,6 +40,10 @@ class NoticeQueue {
   [[nodiscard]] Notice take_next() { return take_first(first_queue()); }
   /// The first end, also if it is not due. Empty if there is none.
   [[nodiscard]] Notice take_end() { return ends_.empty() ? Notice{} : take_first(ends_); }
+  [[nodiscard]] bool has_end() const { return !ends_.empty(); }
+  [[nodiscard]] bool has_held() const {
+    return std::ranges::any_of(ends_, [](const auto& each) { return !each.second.sender; });
+  }
   [[nodiscard]] bool is_empty() const { return replies_.empty() && ends_.empty(); }
 
  private:

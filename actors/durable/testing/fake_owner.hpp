@@ -228,6 +228,11 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   void give_order(Names::Order, const std::string& name, std::function<void()> recorded) override {
     orders.emplace_back(name, std::move(recorded));
   }
+  [[nodiscard]] bool is_idempotent(std::uint32_t /*type_id*/) const override { return false; }
+  [[nodiscard]] bool holds_notices() const override { return is_waiting; }
+  void hold_notice(BlockFunction<void()> function) override {
+    held_notices.push_back(std::move(function));
+  }
   [[nodiscard]] bool has_replied_handler(std::uint32_t) const override { return wants_replies; }
   [[nodiscard]] base::Result<void> tell_replied(const OutboxEntry&, base::ByteView) override {
     tell("Replied");
@@ -258,11 +263,14 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   void call_when_stored(BlockFunction<void()> function, const AnyRef& /*behind*/ = {}) override {
     when_stored_.push_back(std::move(function));
   }
+  void call_when_committed(BlockFunction<void()> function) override {
+    call_when_stored(std::move(function));
+  }
   void skip_comparison() override {}
   void save_entries() override {
     base::StateStore::State save{.version = disk.state.version + 1,
                                  .fields = base::to_wire(std::map<std::string, int>{})};
-    tables_->commit(save, std::exchange(savepoint, {}));
+    tables_->write(save, !is_waiting);
     store_now(std::move(save));
   }
   void go_on() override {}
@@ -274,6 +282,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   mutable FakeStore disk;
   std::deque<Request> requests;
   std::vector<std::string> notices;  ///< whose handlers have begun
+  std::vector<BlockFunction<void()>> held_notices;
   std::vector<Undelivered::Reason> reasons;
   std::vector<std::string> events;
   std::vector<AttemptEnd> schedule_runs;
@@ -282,7 +291,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   std::string lost;
   std::string throwing;  ///< the handlers of notices that begin with it throw, unless it is empty
   std::size_t throwing_notice = 0;  ///< so does this one, counted from 1
-  WorkTable::Savepoint savepoint;   ///< of the next commit
+  bool is_waiting = false;          ///< the running handler, which is then not committed
   std::int64_t waiting = 0;
   std::uint32_t woken = 0;  ///< senders of its list
   int turns_awaited = 0;
@@ -311,7 +320,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
       tables_->for_each([](const WorkTable& table) { table.validate(); });
     } catch (const std::exception& exception) {
       when_stored_.clear();
-      tables_->for_each([&](WorkTable& table) { table.roll_back(exception.what(), {}); });
+      tables_->for_each([&](WorkTable& table) { table.roll_back(exception.what()); });
     }
     if (tables_->needs().is_changed) {
       save_entries();

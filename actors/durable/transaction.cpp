@@ -1,0 +1,53 @@
+#include "actors/durable/transaction.hpp"
+
+#include <utility>
+
+namespace troupe::actors {
+
+AskError error_after(StoredPart part, AskError error) {
+  // A refusal says that nothing has changed, unless the handler has asked for that (G15).
+  if (error.kind != AskError::Kind::refusal || part != StoredPart::by_wait) {
+    return error;
+  }
+  return AskError::of_exception(
+      AskError::Kind::may_have_run,
+      "its handler has refused after it had stored changes at a wait. Check before the first "
+      "change, give the message `once`, or call `co_await saved()` if the changes are to stay. "
+      "Its reason: " +
+          error.reason);
+}
+
+void Transaction::hold(base::ActorId request, ActorState& state) {
+  held_ = request;
+  for (ActorState::Output& output : state.take_fresh()) {
+    if (output.awaits_commit) {
+      held_output_.push_back(std::move(output));
+    } else {
+      state.put(std::move(output));
+    }
+  }
+}
+
+void Transaction::commit(ActorState& state) {
+  std::vector<ActorState::Output> later = state.take_fresh();
+  for (auto* const outputs : {&held_output_, &later}) {
+    for (ActorState::Output& output : std::exchange(*outputs, {})) {
+      state.put(std::move(output));
+    }
+  }
+}
+
+std::vector<ActorState::Output> Transaction::undo(ActorState& state) {
+  std::vector<ActorState::Output> undone = std::exchange(held_output_, {});
+  for (ActorState::Output& output : state.take_fresh()) {
+    // A coroutine that has refused by its ReplyTo goes on, and may wait for such a call.
+    if (output.outlasts_undo) {
+      state.put(std::move(output));
+    } else {
+      undone.push_back(std::move(output));
+    }
+  }
+  return undone;
+}
+
+}  // namespace troupe::actors
