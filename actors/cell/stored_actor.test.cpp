@@ -24,7 +24,7 @@ struct Charge {
   static constexpr bool idempotent = true;
   std::string how;
   bool waits = false;
-  std::string id{};
+  std::optional<std::string> id{};
   static constexpr auto once = &Charge::id;
   TROUPE_MESSAGE(Charge, how, waits, id)
 };
@@ -169,10 +169,6 @@ class FailingHandler : public StoredWorkTest,
       send(Chore{how, waits});
     }
   }
-  /// G15: an exception undoes only the changes since the last co_await.
-  [[nodiscard]] static Int kept_by_each_failure() {
-    return GetParam() == ParamType{"throw", true} ? 1 : 0;
-  }
   void expect_pauses(base::Duration first) {
     ASSERT_EQ(script_.begun.size(), 3U);
     EXPECT_GE(script_.begun[1] - script_.begun[0], first * 4 / 5);
@@ -187,7 +183,7 @@ TEST_P(FailingHandler, OfADeliveryIsUndoneUntilItSucceeds) {
   system_.advance(10min);
   expect_pauses(1min);
   EXPECT_EQ(script_.notices, std::vector<std::string>{"Replied"});
-  EXPECT_EQ(act("b"), 1 + 2 * kept_by_each_failure());
+  EXPECT_EQ(act("b"), 1);
 }
 
 TEST_P(FailingHandler, OfADeliveryUsesItsAttemptsAndChangesNothing) {
@@ -196,7 +192,7 @@ TEST_P(FailingHandler, OfADeliveryUsesItsAttemptsAndChangesNothing) {
   expect_pauses(1s);
   ASSERT_EQ(script_.notices.size(), 1U);
   EXPECT_TRUE(script_.notices[0].starts_with("all 3 attempts have failed: ")) << script_.notices[0];
-  EXPECT_EQ(act("b"), 3 * kept_by_each_failure());
+  EXPECT_EQ(act("b"), 0);
   EXPECT_EQ(script_.rings, 0);
 }
 
@@ -215,7 +211,7 @@ TEST_P(FailingHandler, OfAReminderIsUndoneUntilItSucceeds) {
       [this](const auto& message) { act("b", [&](Till& till) { till.remind(1s, message); }); });
   system_.advance(10min);
   expect_pauses(1s);
-  EXPECT_EQ(act("b"), 1 + 2 * kept_by_each_failure());
+  EXPECT_EQ(act("b"), 1);
   EXPECT_TRUE(has_event("reminder", ""));
 }
 
@@ -257,9 +253,9 @@ TEST_F(StoredWorkTest, ACoroutineErasesWhenItHasEnded) {
   EXPECT_EQ(act("b"), 0);
 }
 
-TEST_F(StoredWorkTest, ANoticeErasesAtOnceAndTheWaitingDeliveryComesAgain) {
-  script_.on_notice = [this](Till& till) {
-    if (script_.notices.size() % 2 == 0) {
+TEST_F(StoredWorkTest, ANoticeErasesOnlyAfterTheWaitingDelivery) {
+  script_.on_notice = [](Till& till) {
+    if (till.charges >= 100) {
       till.erase_state();
     }
   };
@@ -271,7 +267,8 @@ TEST_F(StoredWorkTest, ANoticeErasesAtOnceAndTheWaitingDeliveryComesAgain) {
     deliver(Charge{refuses ? "refuse" : "", true});
     system_.advance(1min);
     EXPECT_EQ(script_.notices.back(), refuses ? "no" : "Replied");
-    EXPECT_EQ(act("b"), refuses ? 0 : 1);
+    EXPECT_EQ(std::exchange(script_.begun, {}).size(), 2U) << "neither delivery has come again";
+    EXPECT_EQ(act("b"), 0);
   }
 }
 

@@ -96,17 +96,25 @@ TEST_F(DeduplicatorTest, GivesARepeatTheAnswerOfTheHandlerThatRuns) {
 TEST_F(DeduplicatorTest, RefusesAnotherBodyOnlyIfBothHaveAHash) {
   EXPECT_EQ(ask({.id = "Pay/1", .body_hash = 1}), Verdict::run);
   const base::ActorId request = verdict_.request;
-  EXPECT_EQ(ask({.id = "Pay/1", .body_hash = 2}), Verdict::answered);
-  EXPECT_EQ(last_error().code, base::Errc::already_exists) << "while the first one runs";
+  EXPECT_EQ(ask({.id = "Pay/1", .body_hash = 2}), Verdict::reject) << "while the first one runs";
   verdict_.request = request;
   reply();
   owner_.restart();
-  EXPECT_EQ(ask({.id = "Pay/1", .body_hash = 2}), Verdict::answered);
-  EXPECT_EQ(last_error().kind, AskError::Kind::refusal);
+  EXPECT_EQ(ask({.id = "Pay/1", .body_hash = 2}), Verdict::reject);
   for (const std::uint64_t hash : {0, 1}) {
     EXPECT_EQ(ask({.id = "Pay/1", .body_hash = hash}), Verdict::answered);
     EXPECT_EQ(last_reply(), 7);
   }
+}
+
+TEST_F(DeduplicatorTest, ComparesContentsOnlyWithinOneShape) {
+  EXPECT_EQ(ask({.id = "Pay/1", .body_hash = 1, .content = 0x5'0000'0001}), Verdict::run);
+  reply();
+  owner_.restart();
+  EXPECT_EQ(ask({.id = "Pay/1", .content = 0x5'0000'0002}), Verdict::reject);
+  EXPECT_EQ(ask({.id = "Pay/1", .body_hash = 2, .content = 0x5'0000'0001}), Verdict::answered);
+  EXPECT_EQ(ask({.id = "Pay/1", .content = 0x6'0000'0002}), Verdict::answered);
+  EXPECT_EQ(ask({.id = "Pay/1", .body_hash = 2, .content = 0x6'0000'0002}), Verdict::reject);
 }
 
 TEST_F(DeduplicatorTest, RepeatsNoAnswerThatWouldBeMisread) {

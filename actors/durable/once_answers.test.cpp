@@ -16,7 +16,7 @@ class OnceAnswersTest : public ::testing::TestWithParam<bool> {
 
   void commit() {
     base::StateStore::State save{.version = ++version_};
-    answers_.commit(save);
+    answers_.write(save);
     owner_.store_now(std::move(save));
     answers_.on_stored(version_);
   }
@@ -55,6 +55,24 @@ TEST_P(OnceAnswersTest, StayForTheirRetentionTheirDeadlineOrAmongTheNewest) {
   owner_.run_for(2min);
   commit();
   EXPECT_TRUE(!has(2) && has(602));
+}
+
+TEST_P(OnceAnswersTest, OfAnOpenRequestStayUntilItIsClosed) {
+  answers_.add({.key = {std::to_string(next_id_++)},
+                .kept_until_ms = StoredAnswer::open_ms,
+                .retained_until_ms = 7'200'000});
+  add(3'000);
+  owner_.run_for(100h);
+  add(1'500);
+  EXPECT_TRUE(has(0) && !has(1));
+  answers_.close("0");
+  add(1'500, 0s, 0s);
+  owner_.run_for(119min);
+  commit();
+  EXPECT_TRUE(has(0));
+  owner_.run_for(2min);
+  add(2'500);  // until its batch is full, an answer stays longer
+  EXPECT_FALSE(has(0));
 }
 
 TEST_P(OnceAnswersTest, AreBoundedAndSaySo) {

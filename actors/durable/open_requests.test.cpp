@@ -18,7 +18,7 @@ TEST(OpenRequests, AreFoundByNumberAndKeyUntilTheyAreClosed) {
   EXPECT_EQ(once.value >> 32U, 7U);
   EXPECT_TRUE(requests.is_stored_work(reminder) && !requests.is_stored_work(once));
   EXPECT_TRUE(requests.close(reminder).has_value());
-  EXPECT_EQ(requests.take_begun(), base::ActorId{}) << "it has answered";
+  EXPECT_EQ(requests.end_step(), nullptr) << "it has answered";
   EXPECT_EQ(requests.find(RequestKey{"a"}), requests.find(once));
   EXPECT_TRUE(requests.close(once).has_value());
   EXPECT_TRUE(requests.is_empty() && requests.find(RequestKey{"a"}) == nullptr);

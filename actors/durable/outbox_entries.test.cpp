@@ -15,6 +15,7 @@ TEST(OutboxEntries, ARollBackUndoesTheHandlerButNotTheBookKeeping) {
   const auto commit = [&] {
     WorkTable::Entries save;
     entries.commit(save, [](OutboxItem&) {}, [](OutboxItem&) {});
+    entries.write(save);
     return save;
   };
   OutboxItem& first = entries.add({.to = owner.find("b")});

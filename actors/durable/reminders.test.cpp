@@ -102,20 +102,20 @@ TEST_F(RemindersTest, NoCalendarLengthensThePauseAfterAFailure) {
   }
 }
 
-TEST_F(RemindersTest, ASavepointUndoesOnlyItsOwnHandler) {
-  owner_.handle([this] { set(1h, 1); });
-  owner_.savepoint = {7};
+TEST_F(RemindersTest, OfAHandlerThatWaitsStayOutOfASave) {
+  owner_.handle([this] {
+    set(1h, 1);
+    set(1h, 2);
+  });
+  owner_.is_waiting = true;
   owner_.handle([this] {
     table().cancel("Coin", "1");
-    set(2h, 2);
     set(3h, 3);
   });
-  owner_.handle([this] { set(4h, 3); });
-  owner_.handle([this] { table().roll_back("refused", {7}); });
+  owner_.handle([this] { EXPECT_TRUE(table().drop("remind/Coin/2")); });
   const std::vector<ReminderEntry> left = stored();
-  ASSERT_EQ(left.size(), 2U);
+  ASSERT_EQ(left.size(), 1U);
   EXPECT_EQ(left[0].key, "1");
-  EXPECT_EQ(left[1].time, owner_.time.wall_now() + 4h);
 }
 
 TEST_F(RemindersTest, AnOperatorListsRetriesAndDrops) {

@@ -18,7 +18,7 @@ TEST(Senders, KeepARefusalUntilItsSenderHasStoredIt) {
   EXPECT_TRUE(senders.is_early({.key = {"a", 1, 4}, .previous = {1, 3}}));
   senders.forget_answers_before({.key = {"a", 1, 3}, .first = {1, 2}});
   Senders::Entries save;
-  senders.commit(save);
+  senders.write(save);
   EXPECT_TRUE(save.at("refused/1/1/a").empty());
   EXPECT_EQ(senders.find({"a", 1, 1})->key.number, 2U);
 }

@@ -228,6 +228,9 @@ std::shared_ptr<StreamDoor> StreamDoor::open(ActorCell& writer) {
     own.close();
   }
   writer.reply(Envelope::of(BlockKind::reply, message_type<AnyStream>, std::move(stream)));
+  if (StoredActor* const stored = ActorCell::current_stored()) {
+    stored->keeper().let_reply_outlast_undo();  // a refusal comes through the stream
+  }
   return door;
 }
 

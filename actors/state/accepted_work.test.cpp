@@ -80,7 +80,7 @@ class Trader : public Actor {
       throw std::runtime_error{"a bug"};
     }
     if (m.twist == "refuse odd" && m.number % 2 != 0) {
-      EXPECT_EQ(self_as<Trader>().tell(Buy{}), base::Outcome::accepted);
+      EXPECT_EQ(self_as<Trader>().tell(Buy{1}), base::Outcome::accepted);
       if (m.number % 4 == 1) {
         throw Refusal{"odd"};
       }
@@ -115,7 +115,6 @@ class Hesitant : public Actor {
     }
     co_await delay(1s);
     ++totals_.got;
-    co_await saved();
     throw Refusal{"on second thought"};
   }
   void on(const Undelivered&) {}
@@ -248,7 +247,7 @@ TEST_F(AcceptedWork, EachRefusalOfAWindowIsUndoneAndRemembered) {
   EXPECT_EQ(take_over("a").entries.size(), 0U);
 }
 
-TEST_F(AcceptedWork, ARefusalUndoesAWholeCoroutineUnlessItHasDelivered) {
+TEST_F(AcceptedWork, ARefusalUndoesAWholeCoroutineAlsoIfItHasDelivered) {
   names_.bind("c", running_["b"]->spawn<Hesitant>("c", ++epoch_));
   give("a", "c", 2);
   run_for(10s);
@@ -257,14 +256,15 @@ TEST_F(AcceptedWork, ARefusalUndoesAWholeCoroutineUnlessItHasDelivered) {
   EXPECT_EQ(totals("c").got, 0);
   give("a", "c", 1, "pass on");
   run_for(10s);
-  EXPECT_EQ(totals("c").got, 2);
+  EXPECT_EQ(totals("a").returned, (std::vector<Int>{1, 2, 3}));
+  EXPECT_EQ(totals("c").got, 0);
 }
 
-TEST_F(AcceptedWork, ARefusedAskKeepsItsChanges) {
+TEST_F(AcceptedWork, ARefusedAskIsUndoneWithItsTell) {
   auto asked = find("b").ask(Coin{1, "refuse odd"});
   run_for(1s);
   EXPECT_EQ(asked.get().error().kind, AskError::Kind::refusal);
-  EXPECT_EQ(totals("b").got, 2);
+  EXPECT_EQ(totals("b").got, 0);
 }
 
 TEST_F(AcceptedWork, AFullOutboxHoldsNewRequestsBack) {
@@ -410,7 +410,7 @@ TEST_F(AcceptedWork, NoHandlerBeginsAfterTheLeaseHasRunOutInATurn) {
   bool has_run = false;
   system.call(actors_["a"], [this] { processes_.clock.advance(2ms); });
   system.call(actors_["a"], [&] { has_run = true; });
-  ASSERT_EQ(find("a").tell(Buy{}), base::Outcome::accepted);
+  ASSERT_EQ(find("a").tell(Buy{1}), base::Outcome::accepted);
   run_for(1s);
   EXPECT_FALSE(has_run);
   EXPECT_EQ(actors_["a"].sink()->local_cell()->queued(), 1U);

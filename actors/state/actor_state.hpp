@@ -51,6 +51,12 @@ class ActorState {
     held_.push_back({unsettled, std::move(output)});
     ++fresh_;
   }
+  /// For the reply that was put last, if the running handler has sent one.
+  void let_reply_outlast_undo() {
+    if (fresh_ > 0 && held_.back().output.message->kind == BlockKind::reply) {
+      held_.back().output.outlasts_undo = true;
+    }
+  }
   /// The handler has ended. What it sent waits for the present version.
   void settle();
   /// The store has this version.

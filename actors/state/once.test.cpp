@@ -1,11 +1,15 @@
 // Requests with `once`: whatever fails, each is handled once, and always gets the same answer.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -58,6 +62,13 @@ struct Statement {
   static constexpr auto once = &Statement::id;
   TROUPE_MESSAGE(Statement, id, bytes)
 };
+struct Tag {
+  std::optional<std::string> id{};
+  std::unordered_set<std::string> names{};
+  std::unordered_map<int, int> counts{};
+  static constexpr auto once = &Tag::id;
+  TROUPE_MESSAGE(Tag, id, names, counts)
+};
 struct Balance {
   using Reply = std::int64_t;
   TROUPE_MESSAGE(Balance)
@@ -67,7 +78,8 @@ constexpr std::int64_t begin_balance = 10'000;
 
 class Account : public Actor {
  public:
-  using Protocol = actors::Protocol<Pay, PayLater, PayOnRelease, Release, Put, Statement, Balance>;
+  using Protocol =
+      actors::Protocol<Pay, PayLater, PayOnRelease, Release, Put, Statement, Tag, Balance>;
   static constexpr bool reentrant = true;
 
   std::int64_t on(const Pay& m) {
@@ -95,6 +107,7 @@ class Account : public Actor {
     is_released_ = true;
     unstash_all();
   }
+  void on(const Tag&) { --balance_; }
   void on(const Put& m) { balance_ += m.amount; }
   std::string on(const Statement& m) {
     --balance_;
@@ -148,7 +161,6 @@ TEST_F(Once, ARepeatedRequestGetsTheFirstAnswer) {
   EXPECT_EQ(ask(Pay{"a", 7}).value(), 9'993);
   EXPECT_EQ(ask(Pay{"b", 1}).value(), 9'992);
   EXPECT_EQ(ask(Pay{"a", 7}).value(), 9'993);
-  EXPECT_EQ(ask(Pay{"a", 500}).value(), 9'993) << "only the id counts";
   restart();
   EXPECT_EQ(ask(Pay{"a", 7}).value(), 9'993);
   EXPECT_EQ(ask(Statement{"a", 1}).value(), "x") << "another type has ids of its own";
@@ -189,7 +201,7 @@ TEST_F(Once, ARefusalIsAnAnswer) {
 TEST_F(Once, ACrashIsNoAnswer) {
   EXPECT_EQ(ask(Pay{"a", 7, true}).error().kind, AskError::Kind::may_have_run);
   EXPECT_EQ(ask(Pay{"a", 7}).value(), 9'993);
-  EXPECT_EQ(ask(Pay{"a", 7, true}).value(), 9'993);
+  EXPECT_EQ(ask(Pay{"a", 7}).value(), 9'993);
 }
 
 TEST_F(Once, ARepeatedRequestWaitsForTheCoroutineThatHandlesTheFirst) {
@@ -239,11 +251,44 @@ TEST_F(Once, AMessageWithoutAReplyIsHandledOnce) {
   EXPECT_EQ(paid(), -4);
 }
 
-TEST_F(Once, AMessageWithoutAnIdIsHandledEachTime) {
-  EXPECT_EQ(ask(Pay{}).value(), 9'999);
-  EXPECT_EQ(ask(Pay{}).value(), 9'998);
-  EXPECT_EQ(ask(PayLater{}).value(), 9'997);
-  EXPECT_EQ(ask(PayLater{}).value(), 9'996);
+TEST_F(Once, AnotherRequestUnderAUsedIdIsRefused) {
+  EXPECT_EQ(ask(Pay{"a", 7}).value(), 9'993);
+  restart();
+  const AskError error = ask(Pay{"a", 500}).error();
+  EXPECT_EQ(error.code, base::Errc::already_exists);
+  EXPECT_THAT(error.text(), ::testing::HasSubstr("That first request has run"));
+  EXPECT_EQ(account_.tell(Pay{"a", 500}), base::Outcome::accepted);
+  EXPECT_EQ(paid(), 7);
+  EXPECT_EQ(process_->system.recent_dead_letters().size(), 1U);
+}
+
+TEST_F(Once, ARepeatMayHaveItsHashTablesInAnotherOrder) {
+  Tag tag{"a"};
+  Tag same{"a"};
+  same.names.reserve(1'000);
+  same.counts.reserve(1'000);
+  for (int i = 0; i < 50; ++i) {
+    tag.names.insert(std::to_string(i));
+    tag.counts[i] = i;
+    same.names.insert(std::to_string(49 - i));
+    same.counts[49 - i] = 49 - i;
+  }
+  EXPECT_TRUE(ask(tag).ok());
+  EXPECT_TRUE(ask(same).ok());
+  std::swap(same.counts[1], same.counts[2]);
+  EXPECT_FALSE(ask(same).ok());
+  EXPECT_EQ(paid(), 1);
+}
+
+TEST_F(Once, AnEmptyIdIsRefusedAndAnAbsentOneIsHandledEachTime) {
+  EXPECT_EQ(ask(Pay{}).error().code, base::Errc::invalid_argument);
+  EXPECT_EQ(ask(PayLater{}).error().kind, AskError::Kind::refusal);
+  EXPECT_EQ(ask(Tag{""}).error().kind, AskError::Kind::refusal);
+  EXPECT_EQ(account_.tell(Pay{}), base::Outcome::accepted);
+  EXPECT_EQ(paid(), 0);
+  EXPECT_EQ(process_->system.recent_dead_letters().size(), 1U);
+  EXPECT_TRUE(ask(Tag{}).ok() && ask(Tag{}).ok());
+  EXPECT_EQ(paid(), 2);
 }
 
 TEST_F(Once, AnAnswerThatIsTooLargeUndoesTheHandler) {

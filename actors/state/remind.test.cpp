@@ -182,12 +182,14 @@ TEST_F(Remind, ARefusalUndoesItsHandlerAndEndsIt) {
 TEST_F(Remind, OneInTheStashOfAnActorThatEndsComesOnce) {
   script_.on_ring = [this](Bell& bell) {
     if (script_.rings == 1) {
+      bell.heard.clear();  // a handler that stashes a reminder must not change the state
       EXPECT_EQ(bell.stash(Ring{"b"}), base::Outcome::accepted);
       bell.stop();
     }
   };
   act([](Bell& bell) { bell.remind(1s, Ring{"a"}); });
-  EXPECT_EQ(heard_after(1h), "aa");
+  EXPECT_EQ(heard_after(1h), "a");
+  EXPECT_EQ(script_.rings, 2);
 }
 
 TEST_F(Remind, RefusesWhatItCannotKeep) {

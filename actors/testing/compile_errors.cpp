@@ -3,6 +3,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/blocking.hpp"
+#include "actors/cell/behaviour.hpp"
 #include "actors/codec/codec.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/patterns/circuit_breaker.hpp"
@@ -81,6 +82,88 @@ struct Counter : Actor {
   void on(const Plain&) {}
 };
 template void spawn<Counter>(ActorSystem&);
+#endif
+
+#ifdef REPLIED_WITHOUT_CONST
+// error: NoticeHandlerIsNeverCalled Replied Increment Sender
+struct Sender : Actor {
+  using Protocol = actors::Protocol<>;
+  void on(Replied<Increment>&) {}
+  TROUPE_STATE()
+};
+template void spawn<Sender>(ActorSystem&);
+#endif
+
+#ifdef NOTICE_HANDLER_IS_PRIVATE
+// error: NoticeHandlerIsNeverCalled Terminated Watcher
+class Watcher : public Actor {
+  void on(const Terminated&) {}
+
+ public:
+  using Protocol = actors::Protocol<>;
+};
+template void spawn<Watcher>(ActorSystem&);
+#endif
+
+#ifdef NOTICE_HANDLER_IS_HIDDEN
+// error: NoticeHandlerIsNeverCalled Replied Increment Shop
+struct Sender : Actor {
+  void on(const Replied<Increment>&) {}
+  TROUPE_STATE()
+};
+struct Shop : Sender {
+  using Protocol = actors::Protocol<Increment>;
+  void on(const Increment&) {}
+  int count = 0;
+  TROUPE_STATE(count)
+};
+template void spawn<Shop>(ActorSystem&);
+#endif
+
+#ifdef NOTICE_NEEDS_STATE
+// error: NoticeNeedsState Undelivered Sender
+struct Sender : Actor {
+  using Protocol = actors::Protocol<>;
+  void on(const Undelivered&) {}
+};
+template void spawn<Sender>(ActorSystem&);
+#endif
+
+#ifdef BEHAVIOUR_HANDLES_NOTICE
+// error: BehaviourGetsNoNotice Terminated Opened
+struct Door : Actor {
+  using Protocol = actors::Protocol<Increment>;
+  struct Opened : Behaviour<Door> {
+    using Protocol = actors::Protocol<>;
+    using Behaviour::Behaviour;
+    void on(const Terminated&) {}
+  };
+  void on(const Increment&) { become<Opened>(*this); }
+};
+#endif
+
+#ifdef STORED_REPLY_TO_NEEDS_ONCE
+// error: StoredReplyToNeedsOnce Get Counter
+struct Counter : Actor {
+  using Protocol = actors::Protocol<Get>;
+  void on(const Get&, StoredReplyTo<std::int64_t> given) { asker = given; }
+  StoredReplyTo<std::int64_t> asker;
+  TROUPE_STATE(asker)
+};
+template void spawn<Counter>(ActorSystem&);
+#endif
+
+#ifdef MESSAGE_HOLDS_STORED_REPLY_TO
+// error: MessageHoldsStoredReplyTo Answer
+struct Answer {
+  std::vector<StoredReplyTo<int>> askers;
+  TROUPE_MESSAGE(Answer, askers)
+};
+struct Helper : Actor {
+  using Protocol = actors::Protocol<Answer>;
+  void on(const Answer&) {}
+};
+template void spawn<Helper>(ActorSystem&);
 #endif
 
 #ifdef ONCE_NEEDS_STATE

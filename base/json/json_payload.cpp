@@ -549,13 +549,18 @@ std::optional<Value> parse_integer(std::string_view text) {
   return text.starts_with('-') ? read(std::int64_t{}) : read(std::uint64_t{});
 }
 
+bool has_text_id(const Structs& structs, std::string_view name, std::string_view once) {
+  const std::string_view type = field_type(structs, name, once);
+  return type == "string" || type == "optional<string>";
+}
+
 bool has_request_id(const Value& payload, std::string_view once, const Structs& structs,
                     std::string_view name) {
   const Value* id = once.empty() ? nullptr : payload.find(once);
-  if (id != nullptr && id->text() != nullptr && field_type(structs, name, once) != "string") {
+  if (id != nullptr && id->text() != nullptr && !has_text_id(structs, name, once)) {
     return parse_integer(*id->text()).value_or(0) != Value{0};
   }
-  return id != nullptr && *id != Value{0} && *id != Value{0.0} && *id != Value{""};
+  return id != nullptr && *id != Value{} && *id != Value{0} && *id != Value{0.0} && *id != Value{""};
 }
 
 std::string_view field_type(const Structs& structs, std::string_view name, std::string_view field) {

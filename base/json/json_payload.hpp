@@ -56,6 +56,8 @@ struct EncodedPayload {
 [[nodiscard]] std::string_view field_type(const Structs& structs, std::string_view name,
                                           std::string_view field);
 
+/// Whether the field `once` of the message `name` takes a text. Else it takes an integer.
+[[nodiscard]] bool has_text_id(const Structs& structs, std::string_view name, std::string_view once);
 /// Whether a payload of the message `name` sets its field `once`, so that it may be repeated.
 [[nodiscard]] bool has_request_id(const Value& payload, std::string_view once,
                                   const Structs& structs, std::string_view name);

@@ -71,6 +71,12 @@ TEST(JsonPayload, TakesAWholeFloatForAnIntegerUnlessItHasLostDigits) {
   EXPECT_FALSE(has_request_id(parse_json(R"({"qty": 0.0})").value(), "qty", order_structs(), "Order"));
 }
 
+TEST(JsonPayload, AnOptionalIdCountsOnlyWithAValue) {
+  const Structs structs{{"Pay", {{"id", "optional<string>"}}}};
+  EXPECT_TRUE(has_request_id(parse_json(R"({"id": "a"})").value(), "id", structs, "Pay"));
+  EXPECT_FALSE(has_request_id(parse_json(R"({"id": null})").value(), "id", structs, "Pay"));
+}
+
 struct Appointment {
   base::Duration length{};
   base::WallTime begin{};

@@ -72,7 +72,7 @@ std::string fill_once(Value& payload, std::string_view key, const control::Messa
                : message.name + " has no `once` field and is not idempotent, so it could run twice";
   }
   const Value text{std::string{key}};
-  const Value id = json::field_type(structs, message.name, message.once) == "string"
+  const Value id = json::has_text_id(structs, message.name, message.once)
                        ? text
                        : json::parse_integer(key).value_or(0);
   if (id == Value{0}) {

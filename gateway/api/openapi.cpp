@@ -719,8 +719,7 @@ Value::Field path_of(const PathItem& operation, const JsonSchemas& schemas) {
   if (operation.is_pattern()) {
     parameters.push_back(component("parameters/key"));
   }
-  if (!message.once.empty() &&
-      json::field_type(kind.structs, message.name, message.once) != "string") {
+  if (!message.once.empty() && !json::has_text_id(kind.structs, message.name, message.once)) {
     parameters.push_back(component("parameters/onceNumber"));
   } else if (message.is_idempotent || !message.once.empty()) {
     parameters.push_back(component("parameters/once"));

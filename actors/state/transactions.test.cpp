@@ -1,0 +1,284 @@
+// A handler is a transaction, also when it waits or refuses. Nodes die in the model's tests.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <stdexcept>
+#include <string>
+
+#include "actors/cell/cell_parts.hpp"
+#include "actors/patterns/reply_stream.hpp"
+#include "actors/state/testing/booker.hpp"
+#include "actors/testing/warning.hpp"
+
+namespace troupe::actors::testing {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using Answer = Task<AskResult<int>>;
+using Transactions = BookerTest;
+
+void pay_bob(Booker& self) {
+  self.cents -= 900;
+  self.deliver(self.other("bob"), Credit{900});
+  self.remind(1s, Credit{5});
+  (void)self.other("bob").tell(Credit{7});
+}
+
+TEST_F(Transactions, EachErrorUndoesAnAskOrATellWithItsMessages) {
+  const AskError refusal = Refusal{"no"}.error();
+  const auto expect_undone = [&](auto message) {
+    EXPECT_FALSE(system_.ask(booker(), message).ok());
+    EXPECT_EQ(booker().tell(message), base::Outcome::accepted);
+    EXPECT_EQ(stored_cents(), 0);
+    EXPECT_EQ(stored_cents("bob"), 0);
+  };
+  steps_.enter = [](Booker& self) -> Answer {
+    pay_bob(self);
+    throw Refusal{"no"};
+    co_return 0;
+  };
+  expect_undone(Enter{});
+  for (const AskError& error : {refusal, AskError{}}) {
+    steps_.enter = [&error](Booker& self) -> Answer {
+      pay_bob(self);
+      co_return error;
+    };
+    expect_undone(Enter{});
+    steps_.enter_by_reply = [&error](Booker& self, ReplyTo<int> reply) {
+      reply.fail(error);
+      pay_bob(self);
+    };
+    expect_undone(EnterByReply{});
+    expect_undone(EnterByReply{error.text()});
+  }
+}
+
+struct Checker : Actor {
+  using Protocol = actors::Protocol<Credit, Act>;
+  base::Result<void> on(const Credit& m) {
+    cents += m.cents;
+    return cents < 0 ? base::Error{base::Errc::refused, "no"} : base::Result<void>{};
+  }
+  [[nodiscard]] int on(const Act& /*unused*/) const { return cents; }
+  int cents = 0;
+  TROUPE_STATE(cents)
+};
+
+TEST_F(Transactions, AReturnedErrorUndoesATell) {
+  const auto checker = system_.spawn<Checker>();
+  EXPECT_EQ(checker.tell(Credit{5}), base::Outcome::accepted);
+  EXPECT_EQ(checker.tell(Credit{-9}), base::Outcome::accepted);
+  EXPECT_EQ(system_.ask(checker, Act{}).value(), 5);
+}
+
+TEST_F(Transactions, RefusingAnEarlierRequestUndoesNothing) {
+  ReplyTo<int> earlier;
+  steps_.enter_by_reply = [&](Booker& self, ReplyTo<int> reply) {
+    ++self.cents;
+    std::exchange(earlier, std::move(reply)).refuse("replaced");
+  };
+  EXPECT_EQ(booker().tell(EnterByReply{}), base::Outcome::accepted);
+  auto first = booker().ask(EnterByReply{});
+  EXPECT_EQ(booker().tell(EnterByReply{}), base::Outcome::accepted);
+  EXPECT_EQ(first.get().error().text(), "replaced");
+  EXPECT_EQ(stored_cents(), 3);
+}
+
+TEST_F(Transactions, ARefusalAfterAStoredPartSaysSoUnlessThatWasMeant) {
+  for (const bool is_meant : {false, true}) {
+    steps_.enter = [is_meant](Booker& self) -> Answer {
+      self.cents += 100;
+      if (is_meant) {
+        co_await Booker::saved();
+      }
+      co_await Booker::delay(1s);
+      self.cents -= 99;
+      throw Refusal{"no"};
+    };
+    EXPECT_EQ(system_.ask(booker(), Enter{}).error().kind,
+              is_meant ? AskError::Kind::refusal : AskError::Kind::may_have_run);
+  }
+  EXPECT_EQ(stored_cents(), 2) << "the last stretch has made up for the first";
+}
+
+TEST_F(Transactions, ACoroutineWithOnceDeliversOnlyWhenItAnswers) {
+  steps_.enter = [](Booker& self) -> Answer {
+    pay_bob(self);
+    co_await Booker::delay(3s);
+    co_return 1;
+  };
+  auto paying = booker().ask(Enter{"1"});
+  system_.advance(2s);
+  EXPECT_EQ(act([](Booker&) {}, "bob").value(), 7) << "only the tell has left";
+  EXPECT_TRUE(paying.get().ok());
+  EXPECT_EQ(stored_cents("bob"), 907);
+}
+
+TEST_F(Transactions, AStopUndoesACoroutineBeforeOnStopSavesIt) {
+  AnyRef cell;
+  steps_.enter = [&cell](Booker& self) -> Answer {
+    cell = self.cell().ref();
+    self.cents += 100;
+    co_await Booker::delay(3s);
+    co_return self.cents;
+  };
+  auto cut_off = booker().ask(Enter{"1"});
+  system_.advance(1s);
+  system_.stop(cell);
+  EXPECT_FALSE(cut_off.get().ok());
+  EXPECT_EQ(system_.ask(booker(), Enter{"1"}).value(), 100);
+}
+
+TEST_F(Transactions, NoticesAndCallbacksWaitForACoroutineAndKeepTheirOrder) {
+  steps_.on_credited = [](Booker& self) { self.cents += 50; };
+  steps_.enter = [this](Booker& self) -> Answer {
+    self.deliver(self.other("bob"), Credit{});
+    self.watch(AnyRef{});
+    const int rest = self.cents - 30;
+    co_await Booker::delay(1s);
+    for (const char* const name : {"first", "second"}) {
+      self.cell().give_notice([this, name] { steps_.notices.emplace_back(name); });
+    }
+    co_await Booker::delay(1s);
+    steps_.notices.emplace_back("answer");
+    co_return self.cents = rest;
+  };
+  EXPECT_TRUE(system_.ask(booker(), Enter{}).ok());
+  EXPECT_EQ(stored_cents(), 20);
+  EXPECT_THAT(steps_.notices, ElementsAre("answer", "ended", "first", "second"));
+}
+
+TEST_F(Transactions, ACoroutineThatWaitsForANoticeIsNamed) {
+  troupe::testing::detail::forget_warnings();
+  steps_.enter = [](Booker& self) -> Answer {
+    self.deliver(self.other("bob"), Credit{});
+    co_await Booker::delay(15s);
+    co_return 0;
+  };
+  ::testing::internal::CaptureStderr();
+  EXPECT_EQ(booker().tell(Enter{}), base::Outcome::accepted);
+  system_.advance(9s);
+  EXPECT_EQ(::testing::internal::GetCapturedStderr(), "");
+  ::testing::internal::CaptureStderr();
+  system_.advance(1min);
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+              HasSubstr("its coroutine for Enter has held notices back"));
+}
+
+TEST_F(Transactions, ARefusedNoticeIsUndoneAndComesAgain) {
+  int runs = 0;
+  steps_.on_credited = [&runs](Booker& self) {
+    self.cents += 50;
+    if (++runs == 1) {
+      throw Refusal{"not now"};
+    }
+  };
+  EXPECT_TRUE(act([](Booker& self) { self.deliver(self.other("bob"), Credit{}); }).ok());
+  EXPECT_EQ(stored_cents(), 50);
+  EXPECT_TRUE(has_event("handler of Replied fails: not now"));
+}
+
+TEST_F(Transactions, AForwardHoldsItsChangesUntilTheOtherActorAnswers) {
+  steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
+    self.cents += 100;
+    (void)reply.forward(self.other("bob"), Enter{});
+  };
+  for (const bool refuses : {true, false}) {
+    steps_.enter = [refuses](Booker& /*self*/) -> Answer {
+      co_await Booker::delay(1s);
+      co_return refuses ? AskResult<int>{Refusal{"no"}.error()} : AskResult<int>{1};
+    };
+    auto forwarded = booker().ask(EnterByReply{std::to_string(static_cast<int>(refuses))});
+    system_.advance(500ms);
+    EXPECT_EQ(act([](Booker& self) { ++self.cents; }).value(), refuses ? 1 : 102);
+    EXPECT_EQ(forwarded.get().ok(), !refuses);
+  }
+}
+
+TEST_F(Transactions, AForwardWithoutAChangeOrToItselfHoldsNothing) {
+  steps_.enter = [](Booker& self) -> Answer { co_return co_await self.other("a").ask<Act>(); };
+  steps_.act = [](Booker&) {};
+  steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
+    (void)reply.forward(self.other("bob"), Enter{});
+  };
+  EXPECT_TRUE(system_.ask(booker(), EnterByReply{"1"}).ok());
+  steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
+    ++self.cents;
+    (void)reply.forward(self.other("a"), Act{});
+  };
+  EXPECT_EQ(system_.ask(booker(), EnterByReply{"2"}).value_or(-1), 1);
+}
+
+TEST_F(Transactions, ADeliveryThatWouldStoreAPartFailsWithTheRewrite) {
+  steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
+    ++self.cents;
+    (void)self.stash(EnterByReply{}, std::move(reply));
+  };
+  const auto send = [](Booker& self) {
+    self.deliver(self.other("a"), EnterByReply{}, {.attempts = 2});
+  };
+  EXPECT_TRUE(act(send, "bob").ok());
+  EXPECT_EQ(stored_cents(), 0);
+  EXPECT_THAT(steps_.notices, ElementsAre(HasSubstr("take a StoredReplyTo")));
+}
+
+/// Its coroutines wait side by side.
+struct Open : Actor {
+  using Protocol = actors::Protocol<Credit, Act>;
+  static constexpr bool reentrant = true;
+  Task<> on(Credit m) {
+    const std::string& first = names.front();
+    cents += std::max(m.cents, 0);
+    co_await delay(std::chrono::seconds{std::abs(m.cents)});
+    cents += m.cents < 0 ? 100 : static_cast<int>(first.size());
+    if (m.cents < 0) {
+      throw Refusal{"no"};
+    }
+  }
+  [[nodiscard]] int on(const Act& /*unused*/) const { return cents; }
+  int cents = 0;
+  std::vector<std::string> names{std::string(40, 'x')};
+  TROUPE_STATE(cents, names)
+};
+
+TEST_F(Transactions, ARefusalUndoesItsOwnTellBesideAnotherThatHasStoredAPart) {
+  const auto open = system_.spawn<Open>();
+  EXPECT_EQ(open.tell(Credit{2}), base::Outcome::accepted);
+  EXPECT_EQ(open.tell(Credit{-1}), base::Outcome::accepted);
+  system_.advance(3s);
+  EXPECT_EQ(system_.ask(open, Act{}).value(), 42);
+}
+
+struct Draw {
+  using Reply = Stream<int>;
+  TROUPE_MESSAGE(Draw)
+};
+struct Drawer : Actor {
+  using Protocol = actors::Protocol<Draw, Act>;
+  void on(const Draw& /*unused*/, StreamWriter<int> to) {
+    (void)to.try_write(++number);
+    throw Refusal{"no"};
+  }
+  [[nodiscard]] int on(const Act& /*unused*/) const { return number; }
+  int number = 0;
+  TROUPE_STATE(number)
+};
+
+TEST_F(Transactions, ARefusedStreamIsUndoneWithItsItems) {
+  const auto drawer = system_.spawn<Drawer>();
+  steps_.enter = [drawer](Booker& /*self*/) -> Answer {
+    const auto stream = co_await drawer.ask<Draw>();
+    StreamReader<int> reader{stream.value()};
+    auto next = reader.next();
+    const auto item = co_await next;
+    co_return item.ok() ? AskResult<int>{0} : AskResult<int>{item.error()};
+  };
+  EXPECT_EQ(system_.ask(booker(), Enter{}).error().text(), "no");
+  EXPECT_EQ(system_.ask(drawer, Act{}).value(), 0);
+}
+
+}  // namespace
+}  // namespace troupe::actors::testing
