@@ -45,6 +45,7 @@ nav:
       - messages.md
       - sending.md
       - state.md
+      - transactions.md
       - once.md
       - durable-work.md
       - supervision.md
