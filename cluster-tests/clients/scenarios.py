@@ -6,6 +6,7 @@ from case import SOON, Case
 from way import PATIENT_SECONDS as LONG
 
 STOCK = {"prices": {7: 1.5}, "x": 2.0}
+REFUSES = "the actor refuses"
 NO_REPLY = "no reply comes in time, or the actor's node is killed"
 Steps = list[tuple[Any, ...]]
 
@@ -36,6 +37,13 @@ MESSAGES = [
     Case("ask", [("ask", "till/$", "Add", {}, LONG)], 1),
     Case("read a state", [("state", "till/$")], {"sum": 1, "rate": 2.0}),
     Case("repeat with once", [("ask", "till/$", "AddOnce", {"id": "7"}, LONG)] * 2, 2),
+    Case("repeat by another way", [("ask", "till/all", "AddOnce", {"id": "7"}, LONG)], 1),
+    Case(
+        "another request under a used id",
+        [("ask", "till/all", "AddOnce", {"id": "7", "takes": "1ms"}, LONG)],
+        row=REFUSES,
+    ),
+    Case("an empty id", [("ask", "till/all", "AddOnce", {"id": ""}, LONG)], row=REFUSES),
     Case("pipeline", [("pipeline", "till/$", "Add", [{}] * 3, 0, LONG)], [3, 4, 5]),
     Case("send", [("send", "till/$", "Stock", STOCK, LONG)]),
     Case("see what was sent", [("ask", "till/$", "Sum", {}, LONG)], 12),
@@ -45,7 +53,7 @@ MESSAGES = [
         [{"radius": 0.0}, {"radius": 1.0}],
     ),
     differs("ask a message that has no reply", [("ask", "till/$", "Act", {}, LONG)]),
-    differs("the actor refuses", [("ask", "till/$", "Act", {"how": "refuse"}, LONG)]),
+    differs(REFUSES, [("ask", "till/$", "Act", {"how": "refuse"}, LONG)]),
     differs("the handler throws", [("ask", "till/bad-$", "Act", {"how": "throw"}, LONG)]),
     differs("there is no such actor", [("ask", "nobody", "Sum", {}, LONG)]),
     differs("there is no such message", [("ask", "till/$", "Dance", {}, LONG)]),

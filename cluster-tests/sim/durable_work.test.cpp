@@ -262,6 +262,18 @@ TEST_P(ToAnyReceiver, AnOperatorSeesAndRecallsWhatKeepsFailing) {
   EXPECT_EQ(results_after(15s, "desk/1").why, "an operator has recalled it");
 }
 
+TEST_F(DurableWork, AnOperatorSeesTheCoroutineThatHoldsNoticesBack) {
+  ask("desk/1", Submit{"pool", {1, 1s}});
+  ask("desk/2", Submit{"desk/1", {2, 30s}});
+  world.run_for(9s);
+  const auto verdict = [&] { return ask(control::actor_name, control::Why{.name = "desk/1"}).verdict; };
+  EXPECT_EQ(verdict().find("notices"), std::string::npos);
+  world.run_for(3s);
+  EXPECT_NE(verdict().find("its coroutine for Render has held notices back"), std::string::npos);
+  EXPECT_EQ(results_after(20s, "desk/1").replies, 1);
+  EXPECT_EQ(verdict().find("notices"), std::string::npos);
+}
+
 TEST_F(DurableWork, ALongJobGoesOnWhileItsSenderAndItsPoolMoveOrDie) {
   ask("desk/0", Submit{"pool", {100}});
   world.run_for(1s);
