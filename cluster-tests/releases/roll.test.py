@@ -651,4 +651,113 @@ class BetweenReleases(StoreTest):
                 sees(leaves, wanted)
 
 
+class RequestsWithOnce(StoreTest):
+    """One node of each build asks. A third one holds the till, and changes its build."""
+
+    def setUp(self):
+        super().setUp()
+        self.holder, self.clients, self.doors = None, {}, {}
+        self.flags = ["--store", "s"]
+        for name, build in ("n1", OLD), ("n2", NEW):
+            node = start_node(self, name, build, *self.flags, "--http", "127.0.0.1:0")
+            self.flags = ["--store", "s", "--seeds", node.address()]
+            self.clients[build] = self.enterContext(Client(node.address()))
+            self.doors[build] = node.says(r"serving (http://[0-9.:]+)/")[1]
+
+    def hold_by(self, build, end=Node.stop):
+        if self.holder:
+            end(self.holder)
+        self.holder = start_node(self, "n3", build, *self.flags, "--label", "tills=yes")
+
+        def answers(client):
+            with contextlib.suppress(troupe.NotRun, troupe.MayHaveRun):
+                return [client.ask("till/1", "CountRuns")]
+
+        for client in self.clients.values():
+            eventually(lambda c=client: answers(c), "the till")
+
+    def ask(self, message, via=NEW, seconds=WAIT_SECONDS, **fields):
+        return self.clients[via].ask("till/1", message, fields, seconds)
+
+    def assert_open(self, message, runs, **fields):
+        for via in OLD, NEW:
+            with self.assertRaises(troupe.MayHaveRun):
+                self.ask(message, via, seconds=0.5, **fields)
+        self.assertEqual(self.ask("CountRuns"), runs)
+
+    def add_answers(self, count):
+        with ThreadPoolExecutor(16) as pool:
+            list(pool.map(lambda number: self.ask("Charge", id=f"c{number}"), range(count)))
+
+    def reserve_by_delivery(self, build):
+        runs = self.ask("CountRuns")
+        self.clients[build].ask(f"customer-{build}/1", "Reserve", {"id": build}, WAIT_SECONDS)
+        becomes(lambda: self.ask("CountRuns"), runs + 1, earlier=[runs])
+
+    def ends_of(self, build):
+        return self.clients[build].ask(f"customer-{build}/1", "GetEnds", {}, WAIT_SECONDS)
+
+    def test_an_old_holder_runs_no_open_request_again(self):
+        self.hold_by(NEW)
+        self.assert_open("Reserve", 1, id="asked")
+        for build in OLD, NEW:
+            self.reserve_by_delivery(build)
+        self.clients[NEW].send("till/1", "Linger", {"id": "begun"})
+        eventually(Path("lingers").exists, "the stored part")
+
+        newer = 1300  # beyond the 1,000 in memory, and a batch of the archive
+        self.hold_by(OLD, Node.kill)
+        self.add_answers(newer)
+        for build in OLD, NEW:  # each loads what the one before has stored
+            self.hold_by(build)
+            self.assert_open("Reserve", 4 + newer, id="asked")
+            self.assert_open("Linger", 4 + newer, id="begun")
+            self.assertEqual([self.ends_of(OLD), self.ends_of(NEW)], [[], []])
+
+        answers = {"asked": 70, OLD: 71, NEW: 72}
+        for request, answer in answers.items():
+            self.ask("Release", id=request, answer=answer)
+        for build in OLD, NEW:
+            becomes(lambda b=build: self.ends_of(b), [str(answers[build])], earlier=[[]])
+        for build in NEW, OLD:
+            self.hold_by(build)
+            self.assertEqual({key: self.ask("Reserve", id=key) for key in answers}, answers)
+            self.assertEqual(self.ask("CountRuns"), 4 + newer)
+
+    def test_an_old_sender_gets_the_answer_of_a_stored_reply_to(self):
+        self.hold_by(NEW)
+        self.reserve_by_delivery(OLD)
+        self.hold_by(NEW, Node.kill)
+        self.assertEqual(self.ends_of(OLD), [])
+        self.ask("Release", id=OLD, answer=7)
+        becomes(lambda: self.ends_of(OLD), ["7"], earlier=[[]])
+        self.assertEqual(self.ask("CountRuns"), 1)
+
+    def charge_in_each_way(self, prefix, via):
+        body = json.dumps({"cents": 5}).encode()
+        headers = {"Content-Type": "application/json", "Idempotency-Key": f"{prefix}-http"}
+        url = f"{self.doors[via]}/v1/ask/till/1/Charge?timeout=30s"
+        with urlopen(Request(url, body, headers | authorization())) as answer:
+            by_http = json.load(answer)
+        with self.assertRaises(troupe.Refused) as refusal:
+            self.ask("Charge", via, id=f"{prefix}-refused", cents=-1)
+        return by_http, str(refusal.exception), self.ask("Charge", via, id=prefix, cents=5)
+
+    def test_each_release_repeats_the_answers_of_the_other(self):
+        first = {}
+        for holder in OLD, NEW, OLD:
+            self.hold_by(holder)
+            for via in OLD, NEW:
+                answers = self.charge_in_each_way(f"{holder}-{via}", via)
+                first.setdefault(f"{holder}-{via}", answers)
+            for (prefix, answers), via in itertools.product(first.items(), (OLD, NEW)):
+                self.assertEqual(self.charge_in_each_way(prefix, via), answers, (holder, prefix))
+            self.assertEqual(self.ask("CountRuns"), 2 * len(first))
+
+        # The old holder has kept what the new one compares.
+        self.hold_by(NEW)
+        with self.assertRaisesRegex(troupe.Refused, "another body"):
+            self.ask("Charge", id=f"{NEW}-{NEW}", cents=6)
+
+
 unittest.main()

@@ -1,7 +1,7 @@
 // The node of roll.test.py: a bank, workers whose jobs end in every way, a tree, and actors that
-// exchange values and watches. It is compiled with today's library and with the last release, so it
-// uses only what both have.
-//   roll-node --label build=old|new [flags of a node]
+// exchange values and watches. It is compiled with today's library and with the last release, so
+// only Till uses what one of them lacks.
+//   roll-node --label build=old|new [--label tills=yes] [flags of a node]
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
@@ -461,6 +461,100 @@ class Firm : public troupe::Actor {
   }
 };
 
+/// Returns how many handlers of the till have run. A negative amount is refused.
+struct Charge {
+  using Reply = int;
+  std::string id;
+  int cents = 0;
+  static constexpr auto once = &Charge::id;
+  TROUPE_MESSAGE(Charge, id, cents)
+};
+/// Today's handler stores a part, and never ends.
+struct Linger {
+  using Reply = int;
+  std::string id;
+  static constexpr auto once = &Linger::id;
+  static constexpr auto once_retention = 0s;
+  TROUPE_MESSAGE(Linger, id)
+};
+/// Today's handler keeps a StoredReplyTo, which Release answers.
+struct Reserve {
+  using Reply = int;
+  std::string id;
+  static constexpr auto once = &Reserve::id;
+  static constexpr auto once_retention = 0s;
+  TROUPE_MESSAGE(Reserve, id)
+};
+struct Release {
+  std::string id;
+  int answer = 0;
+  TROUPE_MESSAGE(Release, id, answer)
+};
+struct CountRuns {
+  using Reply = int;
+  TROUPE_MESSAGE(CountRuns)
+};
+
+/// A program that gains a StoredReplyTo together with the upgrade.
+class Till : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Charge, Linger, Reserve, Release, CountRuns>;
+
+  int on(const Charge& m) {
+    return m.cents < 0 ? throw troupe::Refusal{"refused after " + std::to_string(runs_)} : ++runs_;
+  }
+  [[nodiscard]] int on(const CountRuns& /*unused*/) const { return runs_; }
+
+#if __has_include("actors/state/stored_reply_to.hpp")
+  troupe::Task<int> on(Linger /*unused*/) {
+    ++runs_;
+    co_await saved();
+    std::ofstream{"lingers"} << '\n';
+    co_await delay(1h);
+    co_return runs_;
+  }
+  void on(const Reserve& m, troupe::StoredReplyTo<int> asker) {
+    ++runs_;
+    askers_[m.id] = std::move(asker);
+  }
+  void on(const Release& m) {
+    askers_.at(m.id).send(m.answer);
+    askers_.erase(m.id);
+  }
+
+ private:
+  int runs_ = 0;
+  troupe::StoredMap<std::string, troupe::StoredReplyTo<int>> askers_;
+  TROUPE_STATE(runs_, askers_)
+#else
+  int on(const Linger& /*unused*/) { return ++runs_; }
+  int on(const Reserve& /*unused*/) { return ++runs_; }
+  void on(const Release& /*unused*/) {}
+
+ private:
+  int runs_ = 0;
+  TROUPE_STATE(runs_)
+#endif
+};
+
+/// Delivers each Reserve to the till, and notes how it has ended.
+class Customer : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Reserve, GetEnds>;
+
+  int on(const Reserve& m) {
+    deliver(find<Till>("till", 1), m);
+    return 0;
+  }
+  void on(const troupe::Replied<Reserve>& m) { ends_.push_back(std::to_string(m.reply)); }
+  void on(const troupe::Undelivered& m) { ends_.push_back(m.why); }
+  std::vector<std::string> on(const GetEnds& /*unused*/) { return ends_; }
+
+ private:
+  std::vector<std::string> ends_;
+  TROUPE_STATE(ends_)
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -483,5 +577,9 @@ int main(int argc, char** argv) {
   node.host<Writer>("writer-" + build);
   node.host<Firm>("firm", {.strategy = troupe::Strategy::rest_for_one, .restarts_subtree = true});
   node.host<Department>("firm/*", {.restart = {.restarts_max = 100}});
+  node.host<Customer>("customer-" + build + "/*");
+  if (config.labels.contains("tills")) {
+    node.host<Till>("till/*");
+  }
   return node.run();
 }
