@@ -1,6 +1,6 @@
 add_library(all_features STATIC application.cpp audit.cpp chimes.cpp client.cpp films.cpp history.cpp
   lookout.cpp mills.cpp mishaps.cpp orders.cpp scenario.cpp tabs.cpp albums.cpp chronicle.cpp serials.cpp
-  visits.cpp crawls.cpp leaflets.cpp lounges.cpp ballads.cpp atlases.cpp)
+  visits.cpp crawls.cpp leaflets.cpp lounges.cpp ballads.cpp atlases.cpp purses.cpp)
 target_link_libraries(all_features PUBLIC troupe::node cluster_harness)
 set_target_properties(all_features PROPERTIES UNITY_BUILD "${TROUPE_UNITY}")
 troupe_warnings(all_features)

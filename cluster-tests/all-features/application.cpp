@@ -15,6 +15,7 @@
 #include "cluster-tests/all-features/mills.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
+#include "cluster-tests/all-features/purses.hpp"
 #include "cluster-tests/all-features/serials.hpp"
 #include "cluster-tests/all-features/tabs.hpp"
 #include "cluster-tests/all-features/visits.hpp"
@@ -197,6 +198,7 @@ void host_application(node::Node& node, History& history) {
   host_leaflets(node, history);
   host_lounges(node, history, account);
   host_mills(node, history, account);
+  host_purses(node, history, account);
   host_tabs(node, history, account);
   host_visits(node, history, account);
   host_chimes(node, history, account);

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -45,7 +46,7 @@ struct Book {
 /// Delivers a Credit for each id. Replies with the number of payments so far.
 struct Pay {
   using Reply = Id;
-  Id request = 0;
+  std::optional<Id> request;
   Span ids;
   std::string to;
   Twist twist = Twist::none;

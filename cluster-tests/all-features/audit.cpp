@@ -14,6 +14,7 @@
 #include "cluster-tests/all-features/mills.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
+#include "cluster-tests/all-features/purses.hpp"
 
 namespace troupe::all_features {
 
@@ -42,6 +43,7 @@ class Audit {
     check_orders();
     check_errands();
     check_tabs();
+    check_deeds();
     check_atlases();
     check_visits();
     check_verses();
@@ -180,6 +182,11 @@ class Audit {
         expect(tries <= 1, "a passed-on error is no reason to repeat an ask", *errand);
         expect(count("replied", errand->id) == 0, "a passed-on error is no reply", *errand);
         check_outcome(*errand, tries);
+        // Without `once`, a handler that forwards or drops its ReplyTo ends well, and is committed.
+        const auto mishap = static_cast<Mishap>(std::stoi(first("mishap", errand->id)->text));
+        expect(count("took_effect", errand->id) == 0 ||
+                   mishap == Mishap::forwards_to_missing_name || mishap == Mishap::drops_its_reply,
+               "a passed-on error undoes the handler of an ask", *errand);
         continue;
       }
       const std::size_t engaged = count("engaged", errand->id);
@@ -259,7 +266,92 @@ class Audit {
     }
   }
 
+  void check_deeds() {
+    expect(!all("late_step").empty(), "the run has deeds", {});
+    expect(all("purse_count").size() == 3, "all purses are read", {});
+    for (const Event* purse : all("purse_count")) {
+      expect(purse->id == std::stoll(purse->text),
+             "a coroutine loses no update of a notice, and fields are undone with maps", *purse);
+    }
+    for (const Event* saga : all("saga_open")) {
+      expect(false, "each StoredReplyTo is answered", *saga);
+    }
+    for (const Event* forgery : all("forgery")) {
+      expect(count("forged", forgery->id) == 0 && forgery->text != "replied" &&
+                 forgery->text != "refused",
+             "a used id with other contents is rejected", *forgery);
+    }
+    for (const Event* event : all("deed")) {
+      const Deed deed = Deed::of(*event);
+      check_steps(deed, *event);
+      check_answers(deed, *event);
+      if (deed.way == Deed::Way::delivery || deed.way == Deed::Way::reminder) {
+        check_entrusted(deed, *event);
+      }
+    }
+  }
+
+  void check_steps(const Deed& deed, const Event& event) {
+    const std::size_t early = count("early_step", deed.id);
+    const std::size_t late = count("late_step", deed.id);
+    const bool refuses = deed.end == Deed::End::refuses;
+    expect(early <= 1 && late <= 1, "no step of a handler takes effect twice", event);
+    expect(count("early_received", deed.id) == early && count("late_received", deed.id) == late &&
+               count("step_confirmed", deed.id) == early + late,
+           "a delivery is stored and undone with the changes of its step", event);
+    if (deed.shape == Deed::Shape::saga) {
+      expect(late == early && count("pledged", deed.id) == (refuses ? 0 : early),
+             "a saga that has begun ends, with nobody asking", event);
+    } else if (deed.stores_a_part()) {
+      expect(late == early ||
+                 (late < early && (!options_.is_gentle || deed.end == Deed::End::throws_at_times)),
+             "only a death or an exception cuts off a handler that has stored a part", event);
+    } else {
+      expect(!deed.is_one_transaction() || late == early,
+             "a handler is one transaction across its waits", event);
+      expect(!refuses || late == 0, "a refusal undoes its handler", event);
+    }
+  }
+
+  /// The answers that an asker has got, or the notices of a delivery.
+  void check_answers(const Deed& deed, const Event& event) {
+    const std::size_t late = count("late_step", deed.id);
+    const bool refuses = deed.end == Deed::End::refuses;
+    expect(count("deed_replied", deed.id) == 0 || (late == 1 && !refuses),
+           "a reply means that the whole handler has taken effect", event);
+    expect(count("deed_not_run", deed.id) + count("deed_attempts_used", deed.id) == 0 ||
+               count("early_step", deed.id) + late == 0,
+           "not_run and attempts_used mean no effect", event);
+    expect(count("deed_refused", deed.id) == 0 ||
+               (refuses &&
+                (!deed.stores_a_part() || (late == 1 && deed.shape != Deed::Shape::reentrant))),
+           "a refusal hides no part that a wait has stored", event);
+  }
+
+  void check_entrusted(const Deed& deed, const Event& event) {
+    const std::size_t entrusted = count("entrusted", deed.id);
+    const std::size_t given_up = count("deed_attempts_used", deed.id);
+    expect(entrusted <= 1 && count("entrust_replied", deed.id) <= entrusted &&
+               count("entrust_not_run", deed.id) + entrusted <= 1,
+           "a request with `once` is handled once", event);
+    const bool is_undone = deed.end == Deed::End::refuses && deed.shape != Deed::Shape::saga;
+    expect(count("late_step", deed.id) + given_up == entrusted || is_undone,
+           "a delivery or a reminder takes effect exactly once, whatever its handler's shape",
+           event);
+    if (deed.way == Deed::Way::delivery) {
+      expect(
+          count("deed_replied", deed.id) + count("deed_refused", deed.id) + given_up == entrusted,
+          "a delivery to a handler of any shape ends with one notice", event);
+      expect(given_up == 0 || (deed.attempts > 0 &&
+                               (!options_.is_gentle || deed.end == Deed::End::throws_at_times)),
+             "neither a wait nor a move costs a delivery its attempt", event);
+    }
+  }
+
   void check_tabs() {
+    for (const Event* notice : all("erases_while_waiting")) {
+      expect(false, "a notice waits for a coroutine", *notice);
+    }
     for (const Event* tab : all("tab")) {
       const std::size_t opened = count("opened", tab->id);
       const std::size_t taken = tab->text == "refused" ? 0 : opened;
@@ -269,7 +361,7 @@ class Audit {
              "an erasure is stored with the notice that asked for it", *tab);
       expect(count("charge_taken", tab->id) == taken &&
                  count("charge_returned", tab->id) == opened - taken,
-             "a delivery that an erasure cuts off ends with one true notice", *tab);
+             "a delivery beside an erasure ends with one true notice", *tab);
       expect(count("charged", tab->id) == taken, "an erasure wipes no later delivery", *tab);
     }
   }

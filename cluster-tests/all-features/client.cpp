@@ -17,6 +17,7 @@
 #include "cluster-tests/all-features/lounges.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
+#include "cluster-tests/all-features/purses.hpp"
 #include "cluster-tests/all-features/serials.hpp"
 #include "cluster-tests/all-features/tabs.hpp"
 #include "cluster-tests/all-features/visits.hpp"
@@ -84,6 +85,9 @@ class Client final : public actors::Actor {
         co_await show<ShowFilms>("director/2");
         co_await show<ShowAtlas>("atlas/1");
         co_await show<ShowAtlas>("atlas/2");
+        for (const char* name : keepers_of_deeds) {
+          co_await show<ShowDeeds>(name);
+        }
         co_await show_chimes();
       }
       co_await read(receivers, is_auditor());
@@ -308,7 +312,7 @@ class Client final : public actors::Actor {
     for (int life = 0; life < 2 && history_.phase() == Phase::load; ++life) {
       const Span ids = begin("pay_as_guest", 1, from, "vault");
       actors::Ask<Id> paying =
-          find<Accounts>(from).ask(Pay{0, ids, "vault", Twist::none}, ask_time);
+          find<Accounts>(from).ask(Pay{std::nullopt, ids, "vault", Twist::none}, ask_time);
       const auto payments = co_await std::move(paying);
       report(ids.id, payments);
       if (payments.ok() && payments.value() != 1) {
@@ -427,6 +431,7 @@ void spawn_client(node::Node& node, History& history, ClientOptions options) {
   spawn_crawler(node, history, options);
   spawn_leafleter(node, history, options);
   spawn_minstrel(node, history, options.number);
+  spawn_purser(node, history, options.number);
   spawn_usher(node, history);
   spawn_lookout(node, history);
 }

@@ -52,9 +52,9 @@ class Tab final : public actors::Actor {
   }
   actors::Task<> on(Charge m) {
     is_charging_ = true;
+    ++state_.charges;
     co_await delay(150ms);
     is_charging_ = false;
-    ++state_.charges;
     if (m.plan.is_charge_refused) {
       throw actors::Refusal{"no credit"};
     }

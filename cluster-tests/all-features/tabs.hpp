@@ -3,9 +3,9 @@
 #include "cluster-tests/all-features/history.hpp"
 #include "node/node.hpp"
 
-/// Notices that erase their actor while one of its coroutines waits. A tab is opened and charged by
-/// deliveries. While the charge waits, the notice of the tab's own delivery comes. Its handler
-/// sends a statement of the charges so far, and erases the tab.
+/// Notices that wait for a coroutine, and then erase their actor. A tab is opened and charged by
+/// deliveries. While the charge waits, the answer to the tab's own delivery comes. The handler of
+/// that notice sends a statement of the charges so far, and erases the tab.
 namespace troupe::all_features {
 
 /// For "barkeeper/1".
