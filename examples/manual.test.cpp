@@ -207,6 +207,130 @@ TEST(Manual, ASeriesArrivesBeforeItsEnd) {
   journal.expect<End>();
 }
 
+struct Pay {
+  std::string to;
+  int cents = 0;
+  TROUPE_MESSAGE(Pay, to, cents)
+};
+struct Buy {
+  using Reply = int;
+  std::string id;
+  int cents = 0;
+  static constexpr auto once = &Buy::id;
+  TROUPE_MESSAGE(Buy, id, cents)
+};
+struct Approve {
+  using Reply = bool;
+  static constexpr bool idempotent = true;
+  int cents = 0;
+  TROUPE_MESSAGE(Approve, cents)
+};
+
+struct Risk : troupe::Actor {
+  using Protocol = troupe::Protocol<Approve>;
+  bool on(const Approve& m) const { return m.cents <= 50; }
+};
+
+class Wallet : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Pay, Buy, GetBalance>;
+
+  void on(const Pay& m) {
+    cents_ -= m.cents;
+    deliver(find<Account>("account", m.to), Deposit{m.cents});
+    if (cents_ < 0) {
+      throw troupe::Refusal{"the amount is not covered"};  // undoes both lines above
+    }
+  }
+  troupe::Task<int> on(Buy m) {  // Buy has `once`
+    cents_ -= m.cents;
+    const auto approved = co_await find<Risk>("risk").ask<Approve>(m.cents);
+    if (cents_ < 0 || !approved.value()) {
+      throw troupe::Refusal{"declined"};  // also undoes the line before the wait
+    }
+    co_return cents_;
+  }
+  int on(const GetBalance&) const { return cents_; }
+  void on(const troupe::Undelivered& m) { cents_ += m.message<Deposit>()->cents; }
+
+ private:
+  int cents_ = 100;
+  TROUPE_STATE(cents_)
+};
+
+TEST(Manual, ARefusalUndoesChangesAndDeliveries) {
+  TestSystem system;
+  system.host<Wallet>("wallet/*");
+  system.host<Account>("account/*");
+  const auto ada = system.find<Wallet>("wallet", "ada");
+  const auto bob = system.find<Account>("account", "bob");
+
+  EXPECT_FALSE(system.ask(ada, Pay{"bob", 500}).ok());  // Ada has 100
+  system.run_until_idle();
+  EXPECT_EQ(system.ask(ada, GetBalance{}).value(), 100);
+  EXPECT_EQ(system.ask(bob, GetBalance{}).value(), 0);
+
+  EXPECT_TRUE(system.ask(ada, Pay{"bob", 30}).ok());
+  system.run_until_idle();
+  EXPECT_EQ(system.ask(bob, GetBalance{}).value(), 30);
+}
+
+TEST(Manual, ACoroutineWithOnceIsOneTransaction) {
+  troupe::testing::for_each_seed(5, [](std::uint64_t seed) {
+    Cluster cluster{seed, [](troupe::Node& node) {
+                      node.host<Wallet>("wallet/*");
+                      node.host<Risk>("risk");
+                    }};
+    const auto ada = cluster.find<Wallet>("wallet", "ada");
+    cluster.begin_faults();
+    for (int i = 1; i <= 5; ++i) {
+      auto large = ada.ask(Buy{"large " + std::to_string(i), 60}, 1min);
+      auto small = ada.ask(Buy{"small " + std::to_string(i), 5}, 1min);
+      EXPECT_EQ(large.get().error().reason, "declined");
+      EXPECT_EQ(small.get().value(), 100 - 5 * i);
+    }
+    cluster.end_faults();
+    EXPECT_EQ(cluster.ask(ada, GetBalance{}).value(), 75);
+  });
+}
+
+struct LogIn {
+  int code = 0;
+  TROUPE_MESSAGE(LogIn, code)
+};
+struct GetFailures {
+  using Reply = int;
+  TROUPE_MESSAGE(GetFailures)
+};
+
+class User : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<LogIn, GetFailures>;
+
+  troupe::Task<> on(LogIn m) {
+    if (m.code != code_) {
+      ++failures_;
+      co_await saved();  // the refusal does not undo what is stored
+      throw troupe::Refusal{"wrong code"};
+    }
+  }
+  int on(const GetFailures&) const { return failures_; }
+
+ private:
+  int code_ = 4711;
+  int failures_ = 0;
+  TROUPE_STATE(code_, failures_)
+};
+
+TEST(Manual, AFailedLoginIsCountedAlthoughItIsRefused) {
+  TestSystem system;
+  system.host<User>("user/*");
+  const auto ada = system.find<User>("user", "ada");
+  EXPECT_EQ(system.ask(ada, LogIn{1234}).error().kind, troupe::AskError::Kind::refusal);
+  EXPECT_TRUE(system.ask(ada, LogIn{4711}).ok());
+  EXPECT_EQ(system.ask(ada, GetFailures{}).value(), 1);
+}
+
 struct Header {
   int tenant = 0;
   TROUPE_MESSAGE(Header, tenant)

@@ -1,9 +1,11 @@
 // Chapter 4: transfers, and a printer that asks accounts.
+#include <map>
 #include <troupe/troupe.hpp>
 
 struct Deposit {
   std::int64_t cents = 0;
-  TROUPE_MESSAGE(Deposit, cents)
+  std::string transfer{};  // its id, if a transfer sends it
+  TROUPE_MESSAGE(Deposit, cents, transfer)
 };
 struct GetBalance {
   using Reply = std::int64_t;
@@ -27,13 +29,27 @@ class Account : public troupe::Actor {
   using Protocol = troupe::Protocol<Deposit, GetBalance, Transfer, Close>;
 
   std::int64_t on(const GetBalance&) const { return cents_; }
-  std::int64_t on(const Transfer& m) {
+  void on(const Transfer& m, troupe::StoredReplyTo<std::int64_t> asker) {
     if (m.cents <= 0 || m.cents > cents_) {
       throw troupe::Refusal{"the amount is not covered"};
     }
     cents_ -= m.cents;
-    deliver(find<Account>("account", m.to), Deposit{m.cents});
-    return cents_;
+    askers_[m.id] = asker;
+    deliver(find<Account>("account", m.to), Deposit{m.cents, m.id});
+  }
+  void on(const troupe::Replied<Deposit>& r) {
+    askers_[r.message.transfer].send(cents_);
+    askers_.erase(r.message.transfer);
+  }
+  void on(const troupe::Undelivered& u) {
+    const Deposit deposit = u.message<Deposit>().value();
+    if (u.reason == troupe::Undelivered::Reason::reply_dropped) {
+      askers_[deposit.transfer].send(cents_);  // the money has arrived
+    } else {
+      cents_ += deposit.cents;
+      askers_[deposit.transfer].refuse(u.why);
+    }
+    askers_.erase(deposit.transfer);
   }
   void on(const Close&) { is_closed_ = true; }
   void on(const Deposit& m) {
@@ -42,12 +58,12 @@ class Account : public troupe::Actor {
     }
     cents_ += m.cents;
   }
-  void on(const troupe::Undelivered& m) { cents_ += m.message<Deposit>()->cents; }
 
  private:
   std::int64_t cents_ = 0;
   bool is_closed_ = false;
-  TROUPE_STATE(cents_, is_closed_)
+  std::map<std::string, troupe::StoredReplyTo<std::int64_t>> askers_;
+  TROUPE_STATE(cents_, is_closed_, askers_)
 };
 
 struct Print {
