@@ -58,8 +58,11 @@ std::int64_t balance_after_faults(std::uint64_t seed) {
   Cluster cluster{seed, [](troupe::Node& node) { node.host<A>("account/*"); }};
   const auto account = cluster.find<A>("account", 7);
   cluster.begin_faults();
-  for (int i = 1; i <= 30; ++i) {
-    EXPECT_TRUE(cluster.ask(account, Deposit{std::to_string(i), 10}, 1min).ok());
+  for (int i = 1; i <= 15; ++i) {
+    auto one = account.ask(Deposit{"cash " + std::to_string(i), 10}, 1min);
+    auto rival = account.ask(Deposit{"card " + std::to_string(i), 10}, 1min);
+    EXPECT_TRUE(one.get().ok());
+    EXPECT_TRUE(rival.get().ok());
   }
   cluster.end_faults();
   return cluster.ask(account, GetBalance{}).value();

@@ -181,6 +181,7 @@ if(TARGET node-tests)
       sleep/waker.test.cpp sleep/page_pacer.test.cpp
       testing/cluster.test.cpp testing/fault_injector.test.cpp testing/recorder.test.cpp
       testing/simulated_clients.test.cpp testing/private_messages.test.cpp
+      testing/planted_bugs.test.cpp
     LINKS troupe::cluster_test_kit)
   target_link_libraries(node-tests PRIVATE troupe::test_kit)
   add_library(greeter MODULE ${PROJECT_SOURCE_DIR}/examples/plugin.cpp)

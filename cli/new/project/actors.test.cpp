@@ -33,10 +33,16 @@ void cart_keeps_each_item_once(std::uint64_t seed) {
   const auto cart = cluster.find<Cart>("cart", "ada");
 
   cluster.begin_faults();  // nodes fail just when they have run a handler
-  for (int items = 1; items <= 10; ++items) {
-    const Add tea{.id = std::to_string(items), .item = "tea", .cents = 500};
-    expect(cluster.ask(cart, tea, 1min), items);  // simulated time passes at once
-    expect(cluster.ask(cart, tea, 1min), items);  // a repeated request adds nothing
+  for (int items = 2; items <= 10; items += 2) {
+    const Add tea{.id = "tea " + std::to_string(items), .item = "tea", .cents = 500};
+    const Add jam{.id = "jam " + std::to_string(items), .item = "jam", .cents = 500};
+    // Some bugs show only if a request comes while another one is under way.
+    auto adding_tea = cart.ask(tea, 1min);
+    auto adding_jam = cart.ask(jam, 1min);
+    const auto with_jam = adding_jam.get();  // simulated time passes at once
+    const int with_tea = with_jam.value() == items ? items - 1 : items;
+    expect(adding_tea.get(), with_tea);
+    expect(cluster.ask(cart, tea, 1min), with_tea);  // a repeated request adds nothing
   }
   cluster.end_faults();
   expect(cluster.ask(cart, GetTotal{}), 6000);
