@@ -119,7 +119,8 @@ class Account : public Actor {
     return whole;
   }
   Task<AskResult<int>> on(PayInTask m) {
-    if (const std::optional<AskError> error = co_await perform_with_waits(m)) {
+    const std::optional<AskError> error = co_await perform_with_waits(m);
+    if (error) {
       co_return *error;
     }
     co_return whole;

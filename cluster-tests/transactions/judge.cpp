@@ -49,8 +49,10 @@ Expected after_part(const Run& run) {
   if (run.mishap != Mishap::throws_bug || run.shape == Shape::forward) {
     return {answer, cents_after(run.at + 1)};
   }
-  // An exception undoes all since the last wait.
-  return {answer, cents_after(run.shape == Shape::stash ? 1 : run.at)};
+  // An exception undoes all since the last commit. With `once`, no wait after saved() commits.
+  const bool commits_once =
+      run.shape == Shape::stash || (run.shape == Shape::checkpoint && run.has_id());
+  return {answer, cents_after(commits_once ? 1 : run.at)};
 }
 
 /// The end of a run that nothing disturbs, if its sender could hear the answer.

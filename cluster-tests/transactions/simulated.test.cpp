@@ -117,7 +117,9 @@ TEST(Transactions, AreUndoneByErrors) {
 /// The seed chooses the mishaps, the moment of the fault, and its node.
 void test_fault(const std::function<void(Simulation&, const Round&, const std::string&)>& fault) {
   for_seeds([&](Simulation& simulation) {
-    base::Random& random = simulation.cluster.random();
+    // So that the tests of one seed differ in more than their fault.
+    const std::string name = ::testing::UnitTest::GetInstance()->current_test_info()->name();
+    base::Random random{simulation.cluster.random().next() + std::hash<std::string>{}(name)};
     Round round{simulation.caller(), "fault", all_pairs_with_mishaps(random, 30), true};
     round.begin();
     // Half of the faults come near the end of a wait, where the commits are.
