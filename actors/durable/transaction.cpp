@@ -11,9 +11,8 @@ AskError error_after(StoredPart part, AskError error) {
   }
   return AskError::of_exception(
       AskError::Kind::may_have_run,
-      "its handler has refused after it had stored changes at a wait. Check before the first "
-      "change, give the message `once`, or call `co_await saved()` if the changes are to stay. "
-      "Its reason: " +
+      "it was refused after its handler had stored changes. Give the message `once`, so that "
+      "they are undone, or call `co_await saved()` if they are to stay. The reason: " +
           error.reason);
 }
 

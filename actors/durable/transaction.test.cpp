@@ -64,7 +64,7 @@ TEST(StoredPart, ThatWasNotMeantLeavesARefusalOpen) {
   EXPECT_EQ(error_after(StoredPart::by_saved, refusal).text(), "no");
   const AskError open = error_after(StoredPart::by_wait, refusal);
   EXPECT_TRUE(open.kind == AskError::Kind::may_have_run && open.is_exception());
-  EXPECT_TRUE(open.reason.ends_with("Its reason: no")) << open.reason;
+  EXPECT_TRUE(open.reason.ends_with("The reason: no")) << open.reason;
 }
 
 }  // namespace

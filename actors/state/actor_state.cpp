@@ -14,6 +14,18 @@ void ActorState::settle() {
   }
 }
 
+MessageBlock* ActorState::find_fresh(ReplyAddress asker) {
+  auto at = held_.rbegin();
+  for (std::uint32_t left = fresh_; left > 0; --left) {
+    MessageBlock& message = *at++->output.message;
+    if (message.kind == BlockKind::message && message.reply().sink == asker.sink &&
+        message.reply().request == asker.request) {
+      return &message;
+    }
+  }
+  return nullptr;
+}
+
 std::vector<ActorState::Output> ActorState::take_fresh() {
   std::vector<Output> fresh(fresh_);
   for (; fresh_ > 0; held_.pop_back()) {

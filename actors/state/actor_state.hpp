@@ -57,6 +57,8 @@ class ActorState {
       held_.back().output.outlasts_undo = true;
     }
   }
+  /// The message of the running handler that has this asker, or null.
+  [[nodiscard]] MessageBlock* find_fresh(ReplyAddress asker);
   /// The handler has ended. What it sent waits for the present version.
   void settle();
   /// The store has this version.

@@ -198,6 +198,20 @@ TEST_F(Transactions, AForwardHoldsItsChangesUntilTheOtherActorAnswers) {
   }
 }
 
+TEST_F(Transactions, APlainAskThatIsForwardedAfterAChangeIsNotSaidToBeRefused) {
+  steps_.act = [](Booker&) { throw Refusal{"no"}; };
+  for (const int change : {0, 1}) {
+    steps_.enter_by_reply = [change](Booker& self, ReplyTo<int> reply) {
+      (void)reply.forward(self.other("bob"), Act{});
+      self.cents += change;
+    };
+    EXPECT_EQ(system_.ask(booker(), EnterByReply{}).error().kind,
+              change == 0 ? AskError::Kind::refusal : AskError::Kind::may_have_run);
+  }
+  steps_.act = [](Booker&) {};
+  EXPECT_TRUE(system_.ask(booker(), EnterByReply{}).ok());
+}
+
 TEST_F(Transactions, AForwardWithoutAChangeOrToItselfHoldsNothing) {
   steps_.enter = [](Booker& self) -> Answer { co_return co_await self.other("a").ask<Act>(); };
   steps_.act = [](Booker&) {};
