@@ -202,7 +202,7 @@ void encode_ref(base::WireWriter& out, const AnyRef& ref) {
   }
   const ActorAddress address = ref.address();
   // An actor that repeats a request after a failover has another self() by then (G15).
-  if (out.is_canonical && !address.name.empty()) {
+  if (out.is_canonical && !out.is_state && !address.name.empty()) {
     out.text(address.name);
     return;
   }

@@ -52,6 +52,9 @@ class Transaction {
 
   void fail(Failure failure) { failure_ = std::move(failure); }
   [[nodiscard]] bool has_failed() const { return failure_.has_value(); }
+  [[nodiscard]] bool fails(base::ActorId request) const {
+    return failure_ && failure_->request == request;
+  }
   [[nodiscard]] std::optional<Failure> take_failure() { return std::exchange(failure_, {}); }
   /// The handler is undone, and its object lives on. Returns the output that must not leave.
   [[nodiscard]] std::vector<ActorState::Output> undo(ActorState& state);

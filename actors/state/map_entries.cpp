@@ -216,17 +216,22 @@ void MapEntries::collect_touched(AnyStoredMap& map) {
   }
 }
 
-/// The good value as this version of the class encodes it.
-base::ByteView MapEntries::known_value(const std::string& key) const {
+/// `value` is the item's present encoding. The stored one differs from it without any change if the
+/// item's struct has gained a field, or has a hash table. A read must not pass for a change (G15).
+bool MapEntries::is_unchanged(const AnyStoredMap& map, const std::string& key, base::ByteView value,
+                              const void* context) const {
   const auto partial = partial_.find(key);
-  return partial != partial_.end() ? partial->second.known : good_.find(key);
+  const base::ByteView good = partial != partial_.end() ? partial->second.known : good_.find(key);
+  base::WireReader in{good, context, detail::stored_limits};
+  return std::ranges::equal(value, good) || (!good.empty() && map.has_item(key, in));
 }
 
 void MapEntries::preview(
-    AnyStoredMap& map, const std::function<void(base::ByteView before, base::Bytes after)>& take) {
+    AnyStoredMap& map, const void* context,
+    const std::function<void(base::ByteView before, base::Bytes after)>& take) {
   collect_touched(map);
   for (const std::string& key : map.touched_) {
-    if (base::Bytes value = map.encode_item(key); !std::ranges::equal(value, known_value(key))) {
+    if (base::Bytes value = map.encode_item(key); !is_unchanged(map, key, value, context)) {
       take(good_.find(key), std::move(value));
     }
   }
@@ -245,6 +250,9 @@ void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context
   std::size_t bytes = good_.bytes();
   for (const std::string& key : std::exchange(map.touched_, {})) {
     Change change{key, map.encode_item(key), {}};
+    if (is_waiting && is_unchanged(map, key, change.value, context)) {
+      continue;  // a later save brings its form up to date
+    }
     if (const auto old = partial_.find(key); old != partial_.end() && !change.value.empty()) {
       change.known = std::move(change.value);
       change.value = keep_unknown_fields(
@@ -317,7 +325,7 @@ void MapEntries::roll_back(AnyStoredMap& map, ValueReader& reader) {
   collect_touched(map);
   for (const std::string& key : map.touched_) {
     // Another coroutine may hold a reference to an item that this handler has left alone.
-    if (!std::ranges::equal(map.encode_item(key), known_value(key))) {
+    if (!is_unchanged(map, key, map.encode_item(key), reader.context())) {
       (void)read_item(map, key, good_.find(key), reader);
     }
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/message/protocol.hpp"
+#include "actors/state/in_place.hpp"
 #include "actors/state/old_state.hpp"
 #include "actors/state/stored_map.hpp"
 #include "base/wire/message.hpp"
@@ -42,6 +43,8 @@ struct StateFields {
   ListFormerFields list_former_fields = nullptr;
   /// `count` names, as they are listed.
   const std::string_view* names = nullptr;
+  /// As decode(), for what encode() has written of the same object; see read_in_place().
+  Read (*undo)(Actor& actor, std::string_view name, base::WireReader& in) = nullptr;
 };
 
 namespace detail {
@@ -120,14 +123,18 @@ struct StateOf {
     });
   }
 
-  template <class A>
+  template <class A, bool is_in_place = false>
   static StateFields::Read decode(Actor& actor, std::string_view wanted, base::WireReader& in) {
     using Read = StateFields::Read;
     Read result = Read::unknown;
     for_each(static_cast<A&>(actor), [&]<class T>([[maybe_unused]] std::string_view name, T& field) {
       if constexpr (!is_stored_map<T>) {
         if (result == Read::unknown && name == wanted) {
-          result = base::wire_decode(in, field) ? Read::done : Read::failed;
+          if constexpr (is_in_place && base::Serialisable<T>) {
+            result = read_in_place(in, field) ? Read::done : Read::failed;
+          } else {
+            result = base::wire_decode(in, field) ? Read::done : Read::failed;
+          }
         }
       }
     });
@@ -236,7 +243,7 @@ struct StateOf {
       }
       static constexpr StateFields all{listed.size(), &encode<A>, &decode<A>,
                                        &trial<A>, &visit_maps<A>, &has<A>, version<A>(), &upgrade<A>,
-                                       former_fields<A>(), listed.data()};
+                                       former_fields<A>(), listed.data(), &decode<A, true>};
       return &all;
     } else {
       // Two bases have the macro, or a private one. Such a class has always run without a store,

@@ -39,6 +39,8 @@ class AnyStoredMap {
   [[nodiscard]] virtual base::Bytes own_form_of_key(base::WireReader& key) const = 0;
   /// Empty if the map lacks the key.
   [[nodiscard]] virtual base::Bytes encode_item(std::string_view key) const = 0;
+  /// Whether it has the item that reading `value` would give. The bytes may differ even so.
+  [[nodiscard]] virtual bool has_item(std::string_view key, base::WireReader& value) const = 0;
   /// An empty value erases the item.
   [[nodiscard]] virtual bool decode_item(std::string_view key, base::WireReader& value) = 0;
   /// Reads what a std::map has stored.
@@ -227,6 +229,19 @@ class StoredMap final : public AnyStoredMap {
     const auto item = read.ok() ? find(read.value()) : end();
     const bool is_there = item != end() && base::as_text(encoded_key(item->first)) == key;
     return is_there ? encoded(item->second) : base::Bytes{};
+  }
+  [[nodiscard]] bool has_item(std::string_view key, base::WireReader& value) const override {
+    const auto canonical = [](const V& one) {
+      return detail::stored_bytes([&](base::WireWriter& out) {
+        out.is_canonical = true;
+        base::wire_encode(out, one);
+      });
+    };
+    const auto read = base::from_wire<K>(base::as_bytes(key));
+    const auto item = read.ok() ? find(read.value()) : end();
+    V other{};
+    return item != end() && base::wire_decode(value, other) &&
+           canonical(other) == canonical(item->second);
   }
   bool decode_item(std::string_view key, base::WireReader& value) override {
     const auto read = base::from_wire<K>(base::as_bytes(key));

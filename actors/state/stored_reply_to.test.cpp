@@ -98,6 +98,7 @@ TEST_F(StoredReplyToTest, ItsFirstHandlerMayRefuseThrowOrAnswer) {
     }
     if (how == "refuse") {
       asker.refuse("no");
+      asker.send(1);
     } else if (how == "answer") {
       asker.send(5);
     } else if (how == "Refusal") {
@@ -113,6 +114,25 @@ TEST_F(StoredReplyToTest, ItsFirstHandlerMayRefuseThrowOrAnswer) {
   EXPECT_THAT(system_.ask(booker(), EnterLater{}).error().reason, HasSubstr("needs an id"));
   EXPECT_EQ(system_.ask(booker(), EnterLater{"answer"}).value(), 5);
   EXPECT_EQ(stored_cents(), 1);
+}
+
+struct Saver : Actor {
+  using Protocol = actors::Protocol<EnterLater>;
+  Task<> on(EnterLater /*unused*/, const StoredReplyTo<int>& given) {
+    co_await delay(1s);
+    asker = given;
+    co_await saved();
+    throw Refusal{"no stock"};
+  }
+  StoredReplyTo<int> asker;
+  TROUPE_STATE(asker)
+};
+
+TEST_F(StoredReplyToTest, ACoroutineMayRefuseAfterItHasStoredIt) {
+  const auto saver = system_.spawn<Saver>();
+  for (int repeat = 0; repeat < 2; ++repeat) {
+    EXPECT_EQ(system_.ask(saver, EnterLater{"1"}).error().text(), "no stock");
+  }
 }
 
 TEST_F(StoredReplyToTest, TheLastCopyThatIsErasedEndsTheRequest) {

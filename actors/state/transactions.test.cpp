@@ -104,6 +104,73 @@ TEST_F(Transactions, ARefusalAfterAStoredPartSaysSoUnlessThatWasMeant) {
   EXPECT_EQ(stored_cents(), 2) << "the last stretch has made up for the first";
 }
 
+TEST_F(Transactions, ARefusalAfterAStashWithAChangeSaysSo) {
+  steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
+    if (++self.cents > 1) {
+      throw Refusal{"no"};
+    }
+    (void)self.stash(EnterByReply{}, std::move(reply));
+    self.unstash_all();
+  };
+  EXPECT_EQ(system_.ask(booker(), EnterByReply{}).error().kind, AskError::Kind::may_have_run);
+  EXPECT_EQ(system_.ask(booker(), EnterByReply{}).error().kind, AskError::Kind::refusal);
+  EXPECT_EQ(stored_cents(), 2);
+}
+
+struct Latecomer : Actor {
+  using Protocol = actors::Protocol<Enter, Act>;
+  Task<> on(Enter /*unused*/, ReplyTo<int> reply) {
+    cents -= 100;
+    co_await delay(1s);
+    reply.refuse("no");
+    co_await delay(1s);
+    cents += 100;
+  }
+  [[nodiscard]] int on(const Act& /*unused*/) const { return cents; }
+  int cents = 0;
+  TROUPE_STATE(cents)
+};
+
+TEST_F(Transactions, ACoroutineThatGoesOnAfterItsRefusalIsUndoneWhole) {
+  const auto late = system_.spawn<Latecomer>();
+  EXPECT_EQ(system_.ask(late, Enter{"1"}).error().text(), "no");
+  EXPECT_EQ(system_.ask(late, Act{}).value(), 0);
+}
+
+struct Item {
+  int price = 5;
+  TROUPE_MESSAGE(Item, price)
+};
+struct LaterItem {
+  int price = 5;
+  int stock = 0;
+  TROUPE_MESSAGE(Item, price, stock)
+};
+template <class Value>
+struct Shop : Actor {
+  using Protocol = actors::Protocol<Credit>;
+  Task<> on(Credit m) {
+    const int price = items[1].price;
+    co_await delay(1s);
+    if (m.cents < price) {
+      throw Refusal{"too dear"};
+    }
+  }
+  StoredMap<int, Value> items;
+  TROUPE_STATE(items)
+};
+
+TEST(TransactionsOfALaterVersion, ReadingAnItemIsNoStoredPart) {
+  troupe::testing::MemoryStore store;
+  const auto buy = [&store]<class Value>(Value /*unused*/, int cents) {
+    troupe::testing::TestSystem system;
+    system.host<Shop<Value>>("shop", {.store = &store});
+    return system.ask(system.find<Shop<Value>>("shop"), Credit{cents});
+  };
+  EXPECT_TRUE(buy(Item{}, 5).ok());
+  EXPECT_EQ(buy(LaterItem{}, 1).error().text(), "too dear");
+}
+
 TEST_F(Transactions, ACoroutineWithOnceDeliversOnlyWhenItAnswers) {
   steps_.enter = [](Booker& self) -> Answer {
     pay_bob(self);
