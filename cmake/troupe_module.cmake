@@ -177,7 +177,7 @@ function(troupe_tests name)
   set(options ${prefix} DISCOVERY_TIMEOUT 120 PROPERTIES TIMEOUT 900)
   if(name MATCHES "process-tests$")
     list(APPEND options LABELS cluster ${troupe_busy_cluster})
-  elseif(name MATCHES "^(sim|lifecycle|durable|all-features|hosting|registry|model)-tests$")
+  elseif(name MATCHES "^(sim|lifecycle|durable|all-features|hosting|registry|model|transactions)-tests$")
     list(APPEND options LABELS simulated)  # with AddressSanitizer, they are a part of CI of their own
   endif()
   if(quick)

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <memory>
 #include <stdexcept>
 #include <string>
 
@@ -304,6 +305,21 @@ TEST_F(Transactions, ADeliveryThatWouldStoreAPartFailsWithTheRewrite) {
   EXPECT_TRUE(act(send, "bob").ok());
   EXPECT_EQ(stored_cents(), 0);
   EXPECT_THAT(steps_.notices, ElementsAre(HasSubstr("take a StoredReplyTo")));
+}
+
+TEST_F(Transactions, APipedReplyBelongsToTheHandlerOfADelivery) {
+  int runs = 0;
+  steps_.enter_by_reply = [&runs](Booker& self, ReplyTo<int> reply) {
+    const auto held = std::make_shared<ReplyTo<int>>(std::move(reply));
+    self.pipe(self.other("c").ask(Credit{}), [&self, &runs, held](const AskResult<void>&) {
+      self.cents += 100;
+      ++runs < 3 ? held->fail({}) : held->send(0);
+    });
+  };
+  const auto send = [](Booker& self) { self.deliver(self.other("a"), EnterByReply{}); };
+  EXPECT_TRUE(act(send, "bob").ok());
+  EXPECT_EQ(stored_cents(), 100);
+  EXPECT_EQ(runs, 3);
 }
 
 /// Its coroutines wait side by side.

@@ -6,6 +6,7 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/control.hpp"
 #include "actors/cell/parts/notice_queue.hpp"
+#include "actors/cell/stored_actor.hpp"
 #include "actors/message/trace_scope.hpp"
 
 namespace troupe::actors {
@@ -14,6 +15,13 @@ void PipedReplies::add(const AnyRef& self, OpenAsk& ask, Function function) {
   if (const base::TraceContext& trace = TraceScope::current()) [[unlikely]] {
     function = [trace, inner = std::move(function)](Envelope&& reply) {
       const TraceScope scope{trace};
+      inner(std::move(reply));
+    };
+  }
+  StoredActor* const stored = ActorCell::current_stored();
+  if (std::function<void()> go_on = stored != nullptr ? stored->continuation() : nullptr) {
+    function = [go_on = std::move(go_on), inner = std::move(function)](Envelope&& reply) {
+      go_on();
       inner(std::move(reply));
     };
   }
