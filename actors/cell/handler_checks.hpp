@@ -15,11 +15,6 @@ struct NoticeHandlerIsNeverCalled {
   NoticeHandlerIsNeverCalled() = delete;  // Write a public `void on(const Notice&)`. If it is in a base class, add `using Base::on;` to the actor.
 };
 
-template <class Notice, class Actor>
-struct NoticeNeedsState {
-  NoticeNeedsState() = delete;  // Put TROUPE_STATE(fields…) at the end of the actor, or delete this handler: only such an actor can call deliver().
-};
-
 template <class Notice, class Behaviour>
 struct BehaviourGetsNoNotice {
   BehaviourGetsNoNotice() = delete;  // Move this handler into the actor itself, which gets all notices.
@@ -41,12 +36,10 @@ struct MessageHoldsStoredReplyTo {
 namespace troupe::actors::detail {
 
 template <class T>
-inline constexpr bool ends_delivery = std::is_same_v<T, Undelivered>;
+inline constexpr bool is_notice = std::is_same_v<T, Undelivered> || std::is_same_v<T, Terminated> ||
+                                  std::is_same_v<T, ReceiveTimeout>;
 template <class M>
-inline constexpr bool ends_delivery<Replied<M>> = true;
-template <class T>
-inline constexpr bool is_notice =
-    ends_delivery<T> || std::is_same_v<T, Terminated> || std::is_same_v<T, ReceiveTimeout>;
+inline constexpr bool is_notice<Replied<M>> = true;
 
 /// As the runtime passes it.
 template <class Notice>
@@ -66,8 +59,6 @@ struct NoticeProbe {
       (void)mistake::BehaviourGetsNoNotice<Notice, A>{};
     } else if constexpr (!TakesNotice<A, Notice>) {
       (void)mistake::NoticeHandlerIsNeverCalled<Notice, A>{};
-    } else if constexpr (ends_delivery<Notice> && !StateOf::is_named<A>) {
-      (void)mistake::NoticeNeedsState<Notice, A>{};
     }
   }
   template <class T, class Notice = std::remove_const_t<T>,

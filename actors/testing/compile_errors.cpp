@@ -120,15 +120,6 @@ struct Shop : Sender {
 template void spawn<Shop>(ActorSystem&);
 #endif
 
-#ifdef NOTICE_NEEDS_STATE
-// error: NoticeNeedsState Undelivered Sender
-struct Sender : Actor {
-  using Protocol = actors::Protocol<>;
-  void on(const Undelivered&) {}
-};
-template void spawn<Sender>(ActorSystem&);
-#endif
-
 #ifdef BEHAVIOUR_HANDLES_NOTICE
 // error: BehaviourGetsNoNotice Terminated Opened
 struct Door : Actor {

@@ -26,9 +26,6 @@ inline constexpr Difference watch_wakes_nobody{"A watch does not wake an actor."
 inline constexpr Difference notice_of_old_children{
     "After a restart, the new object hears of the children of the old one.",
     "programs clean up a stored list of children"};
-inline constexpr Difference behaviour_gets_no_notices{
-    "A behaviour gets neither `Terminated` nor `ReceiveTimeout`.",
-    "programs count on the actor's own handler"};
 inline constexpr Difference cancel_keeps_tick{
     "`cancel` does not take a timer's message out of the mailbox.", "the header promises it"};
 inline constexpr Difference tick_needs_room{"A timer's message needs room in the mailbox.",
@@ -87,16 +84,14 @@ inline constexpr Difference json_needs_utf8{"JSON replaces the bytes of a text t
                                             "JSON cannot hold them"};
 
 inline constexpr std::array all{
-    self_is_not_find,      self_ends_with_stop,    child_name_is_label,
-    watch_wakes_nobody,    notice_of_old_children, behaviour_gets_no_notices,
-    cancel_keeps_tick,     tick_needs_room,        stop_cuts_coroutine,
-    stop_passes_mail,      stop_is_local,          name_outlives_actor,
-    permanent_stops_first, worker_is_not_pool,     worker_takes_one,
-    abandoned_ask,         reply_waits_for_store,  delivery_waits_for_stash,
-    deliver_needs_name,    refusal_keeps_timers,   private_reentrant,
-    parent_restarts_alone, children_start_at_once, group_stays_whole,
-    started_child_returns, strategy_needs_names,   hanging_child_stays,
-    some_types_lose_data,  namesakes_share_topic,  json_needs_utf8};
+    self_is_not_find,         self_ends_with_stop,    child_name_is_label,  watch_wakes_nobody,
+    notice_of_old_children,   cancel_keeps_tick,      tick_needs_room,      stop_cuts_coroutine,
+    stop_passes_mail,         stop_is_local,          name_outlives_actor,  permanent_stops_first,
+    worker_is_not_pool,       worker_takes_one,       abandoned_ask,        reply_waits_for_store,
+    delivery_waits_for_stash, deliver_needs_name,     refusal_keeps_timers, private_reentrant,
+    parent_restarts_alone,    children_start_at_once, group_stays_whole,    started_child_returns,
+    strategy_needs_names,     hanging_child_stays,    some_types_lose_data, namesakes_share_topic,
+    json_needs_utf8};
 
 }  // namespace differs
 

@@ -16,13 +16,6 @@ void watch_other(Stage& s) {
 
 const Exception no_end_of_pool{pool, "", differs::worker_is_not_pool};
 
-struct Listening : Masked {
-  using Masked::Masked;
-  using Masked::on;
-  void on(const actors::Terminated& /*notice*/) { actor().note("masked"); }
-  void on(const actors::ReceiveTimeout& /*notice*/) { actor().note("masked"); }
-};
-
 TEST(WatchesAnywhere, GiveOneNoticeWithTheReferenceAsGiven) {
   check({"yes", anywhere, {no_end_of_pool}}, [](Stage& s) {
     s.on_terminated = [&s](Puppet&, const actors::Terminated& end) {
@@ -293,14 +286,10 @@ TEST(WatchesAnywhere, ReportAnEarlierEndAtOnce) {
   });
 }
 
-TEST(WatchesAnywhere, ReachABehaviour) {
-  const Row row{"masked masked",
-                actor,
-                {{actor, "warned end:stopped idle", differs::behaviour_gets_no_notices}}};
-  check(row, [](Stage& s) {
+TEST(WatchesAnywhere, ReachTheActorBehindABehaviour) {
+  check({"end:stopped idle", actor}, [](Stage& s) {
     watch_other(s);
-    s.note_warning("Listening",
-                   [&s] { s.in(s.observer, [](Puppet& p) { p.become<Listening>(p); }); });
+    s.in(s.observer, [](Puppet& p) { p.become<Masked>(p); });
     s.tell(s.other, s.step(quit));
     s.run(1s);
     s.in(s.observer, [](Puppet& p) { p.set_receive_timeout(100ms); });
