@@ -49,7 +49,7 @@ struct Open {
 };
 struct Bid {
   using Reply = LotView;
-  std::string id;
+  std::optional<std::string> id;
   std::string who;
   std::int64_t cents = 0;
   static constexpr auto once = &Bid::id;  // the header Idempotency-Key fills it

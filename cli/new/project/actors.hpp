@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <troupe/actor.hpp>
 #include <vector>
@@ -22,7 +23,7 @@ class Pricer : public troupe::Actor {
 
 struct Add {
   using Reply = std::int64_t;  // the number of items
-  std::string id;
+  std::optional<std::string> id;  // without one, each request adds an item
   std::string item;
   std::int64_t cents = 0;
   static constexpr auto once = &Add::id;  // the same id again: the same reply, no second item

@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <fstream>
+#include <optional>
 #include <string>
 #include <troupe/troupe.hpp>
 
@@ -67,7 +68,7 @@ class Diligent : public troupe::Actor {
 
 struct Next {
   using Reply = std::int64_t;
-  std::string id;
+  std::optional<std::string> id;
   static constexpr auto once = &Next::id;
   TROUPE_MESSAGE(Next, id)
 };
