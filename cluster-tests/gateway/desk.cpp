@@ -22,7 +22,7 @@ struct Note {
 };
 struct Step {
   using Reply = std::int64_t;
-  std::int64_t id = 0;
+  std::optional<std::int64_t> id;
   std::int64_t to = 0;
   std::chrono::milliseconds takes{};
   static constexpr auto once = &Step::id;
