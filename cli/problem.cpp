@@ -156,10 +156,8 @@ Problem problem_of_failure(const Failure& failure, std::string_view actor) {
     return {text.code, "the request to " + quoted(actor) + " was not run", std::move(why),
             text.todo};
   }
-  // The actor itself may have answered so, as for a request whose handler was cut off.
-  const char* const silence = failure.code == Errc::internal ? "" : "; no reply came";
   return {failure.outcome == Outcome::undecodable ? ExitCode::internal : ExitCode::try_again,
-          "the request to " + quoted(actor) + " may have run" + silence, std::move(why),
+          "the request to " + quoted(actor) + " may have run", std::move(why),
           "check the result before you send it again", true};
 }
 
