@@ -5,8 +5,10 @@ SOURCE does not compile with the macro CASE. Its lines from `#ifdef CASE` to `#e
 all words, in this order, are part of the first line of the compiler's output that is an error; blanks do not count,
 because compilers differ in them. Where that names something deleted, the output also shows the comment behind
 `= delete;`, which says what to do. Each line that ends in `// refused` has an error of its own. An ignored result is
-an error. After a line `// shows: TEXT`, the output has that text.
+an error. After a line `// shows: TEXT`, the output has that text. If the compilers differ, there is one line
+`// error of GNU: WORDS` and one `// error of Clang: WORDS`.
 """
+import itertools
 import os
 import re
 import subprocess
@@ -19,7 +21,11 @@ def main():
         lines = file.read().splitlines()
     begin = lines.index(f"#ifdef {case}")
     end = lines.index("#endif", begin)
-    said = re.fullmatch(r"// error(?: of [^:]*)?: (.*)", lines[begin + 1])
+    expected = list(itertools.takewhile(lambda line: line.startswith("// error"), lines[begin + 1:]))
+    if len(expected) > 1:
+        version = subprocess.run([compiler[0], "--version"], capture_output=True, text=True, check=True).stdout
+        expected = [line for line in expected if ("of Clang" in line) == ("clang" in version)]
+    said = re.fullmatch(r"// error(?: of [^:]*)?: (.*)", "".join(expected))
     if not said:
         sys.exit(f"{source}:{begin + 2}: no '// error: WORDS'")
     run = subprocess.run([*compiler, "-std=c++20", "-fsyntax-only", "-Werror=unused-result", f"-D{case}", "-I", root,

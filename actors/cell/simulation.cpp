@@ -11,7 +11,6 @@
 #include "actors/scheduler/no_waiting.hpp"
 #include "actors/scheduler/step_scheduler.hpp"
 #include "base/mutex.hpp"
-#include "base/wire/loss_listener.hpp"
 
 namespace troupe::actors {
 
@@ -38,19 +37,9 @@ bool is_only_thread() {
   return ::stat("/proc/self/task", &tasks) == 0 && tasks.st_nlink == 3;
 }
 
-bool warn_of_loss_in_simulation(const std::string& text) {
-  Simulation* const simulation = Simulation::current();
-  if (simulation == nullptr || simulation->shows_log()) {
-    return false;
-  }
-  simulation->warn(text);
-  return true;
-}
-
 }  // namespace
 
 Simulation::Simulation() {
-  base::detail::loss_listener = &warn_of_loss_in_simulation;
   LivingSimulations& living = living_simulations();
   const base::MutexLock lock{living.mutex};
   living.all.push_back(this);

@@ -92,11 +92,6 @@ constexpr std::string_view bare_name(std::string_view type) {
 
 // NOLINTBEGIN(*-avoid-c-arrays): the structs of C libraries have them
 
-template <class T>
-inline constexpr std::size_t flat_size = 1;
-template <class T, std::size_t size>
-inline constexpr std::size_t flat_size<T[size]> = size * flat_size<T>;
-
 /// A C array travels as a std::array does.
 template <WritablePart T, std::size_t size>
 struct DefaultCodec<T[size]> {
@@ -232,24 +227,26 @@ struct DefaultCodec<T>
   static std::size_t held_bytes(const T& map) { return held_by_entries(map); }
 };
 
-/// False for a class with constructors, where this cannot be known.
-template <class T, class... Fields>
-constexpr bool has_fields_beyond(TypeList<Fields...> /*listed*/) {
-  // Each element of a C array takes an initialiser. Very many would cost the compiler seconds.
-  constexpr std::size_t listed = (flat_size<Fields> + ...);
-  if constexpr (std::is_aggregate_v<T> && listed <= 1'024) {
-    return holds_more_fields_than<T>(std::make_index_sequence<listed>{});
-  } else {
-    return false;
+/// What has_unlisted_field() needs to know of a struct with TROUPE_FIELDS.
+template <class T>
+struct ForeignListing {
+  using Macro = ForeignListing;
+  using All = OwnFieldTypes<FieldsView<T>>;
+  using Own = All;
+
+  static constexpr auto visit(const T& object, const auto& take) {
+    return FieldList<T>::visit(std::addressof(object), take);
   }
-}
+  static constexpr bool names_members() { return are_whole_members(FieldList<T>::names); }
+  static constexpr void check_bases() {}
+};
 
 template <class T>
   requires requires { FieldList<T>::name; }
 struct DefaultCodec<T> {
   using TroupeForm = FieldsView<T>;
   using TroupeParts = TypeList<FieldsView<T>>;
-  static_assert(!has_fields_beyond<T>(OwnFieldTypes<TroupeForm>{}),
+  static_assert(!has_unlisted_field<T, ForeignListing<T>>(),
                 "name all fields in TROUPE_FIELDS; to leave one out, write a codec with EncodedAs");
 
   static std::string_view schema() { return "map"; }
@@ -374,7 +371,7 @@ struct DefaultCodec<std::variant<Held...>> {
   struct troupe::base::detail::FieldList<Type> {                                        \
     static constexpr std::string_view name = bare_name(#Type);                          \
     static constexpr auto names = split_names<count_names(#__VA_ARGS__)>(#__VA_ARGS__); \
-    static decltype(auto) visit(auto* object, auto& take) {                             \
+    static constexpr decltype(auto) visit(auto* object, auto& take) {                   \
       return take(TROUPE_DETAIL_SCAN(TROUPE_DETAIL_MEMBERS(__VA_ARGS__, )));            \
     }                                                                                   \
   };

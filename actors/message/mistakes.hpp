@@ -40,9 +40,14 @@ struct MessageLacksDefault {
   MessageLacksDefault() = delete;  // Give the message a constructor without arguments: it is made empty, then read from the wire.
 };
 
-template <class Message, class Protocol>
-struct MessageLeavesFieldOut {
-  MessageLeavesFieldOut() = delete;  // Name all fields: TROUPE_MESSAGE(Name, fields…). Another node would not get the others.
+template <class Actor>
+struct StateOfBasesIsAmbiguous {
+  StateOfBasesIsAmbiguous() = delete;  // Put TROUPE_STATE() at the end of the actor. It has several bases with state, or a private one, and would store nothing.
+};
+
+template <class Actor>
+struct StateVersionHidesThatOfBase {
+  StateVersionHidesThatOfBase() = delete;  // Give the actor a higher state_version than each of its bases, and call their on_upgrade() from its own; see docs/new-versions.md.
 };
 
 template <class Message, class Protocol>

@@ -19,7 +19,7 @@ void OldState::read(std::string_view field, void* value, Decode decode, bool is_
     // The number cannot have meant nanoseconds, and the next save would destroy it.
     problem = "it has a number without a unit. Read it with its old type, and convert that";
   } else if (notes.has(Note::cut_time)) {
-    base::detail::warn_once<OldState, base::detail::Loss::coarse_time>(field);
+    problem = "its unit or range would cut the time. Read it with its old type, and convert that";
   }
   if (!problem.empty()) {
     throw std::runtime_error{"on_upgrade() cannot read the field '" + std::string{field} +

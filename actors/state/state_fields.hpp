@@ -109,6 +109,7 @@ struct StateOf {
                      [[maybe_unused]] StateFields::OpaqueFields& opaque) {
     const A& own = static_cast<const A&>(actor);
     visit(own, [](const auto&... fields) { (check_field<A>(fields), ...); });
+    Listed<A>::check_hidden(own);
     for_each(own, [&]<class T>(std::string_view, const T&) { more += is_stored_map<T> ? 0 : 1; });
     out.map(more);
     for_each(own, [&]<class T>([[maybe_unused]] std::string_view name, const T& field) {
@@ -236,21 +237,21 @@ struct StateOf {
     namespace wire = base::detail;
     if constexpr (is_named<A>) {
       constexpr auto& listed = Listed<A>::names;
-      constexpr bool repeats = wire::repeats_a_name<StateOf>(listed);
-      wire::warn_once<A, repeats ? wire::Loss::repeated_field : Listed<A>::loss>();
-      if constexpr (hides_version<A>(typename Listed<A>::Bases{})) {
-        wire::warn_once<A, wire::Loss::hidden_version>();
+      if constexpr (wire::repeats_a_name<StateOf>(listed)) {
+        (void)mistake::FieldIsListedTwice<A>{};
+      } else if constexpr (hides_version<A>(typename Listed<A>::Bases{})) {
+        (void)mistake::StateVersionHidesThatOfBase<A>{};
       }
+      static_assert(Listed<A>::check_bases());
       static constexpr StateFields all{listed.size(), &encode<A>, &decode<A>,
                                        &trial<A>, &visit_maps<A>, &has<A>, version<A>(), &upgrade<A>,
                                        former_fields<A>(), listed.data(), &decode<A, true>};
       return &all;
     } else {
-      // Two bases have the macro, or a private one. Such a class has always run without a store,
-      // perhaps in a pool, so it must go on doing that.
+      // Two bases have the macro, or a private one.
       if constexpr (!std::is_same_v<decltype(wire::BaseSearch<StateOf>::find<A, ~0U>()),
                                     wire::TypeList<>>) {
-        wire::warn_once<A, wire::Loss::ambiguous_state>();
+        (void)mistake::StateOfBasesIsAmbiguous<A>{};
       }
       return nullptr;
     }

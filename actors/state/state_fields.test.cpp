@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <memory>
-
 #include "actors/testing/memory_store.hpp"
 #include "actors/testing/test_system.hpp"
 
@@ -71,31 +69,20 @@ TEST(StateFields, IncludeThoseOfBaseClassesThroughAnUpgradeAndBack) {
   EXPECT_EQ(count_in_new_life<Meter>(store), (Counts{4, 4, 2, 2}));
 }
 
-struct Undecided : Device, Audited {};
-struct Handle : Actor {
-  using Protocol = actors::Protocol<>;
-  std::unique_ptr<int> pointer;
-  TROUPE_STATE(pointer)
-};
-struct Slip : Device {
-  using Protocol = actors::Protocol<>;
-  int first = 0;
-  int second = 0;
-  TROUPE_STATE(first, first)
+struct Shadow : Device {
+  using Protocol = actors::Protocol<Count>;
+  Counts on(const Count&) { return {++seen}; }
+  int seen = 0;
+  TROUPE_STATE(seen)
 };
 
-template <class A>
-void expect_warning(const char* text) {
-  ::testing::internal::CaptureStderr();
-  (void)detail::StateOf::fields<A>();
-  const std::string log = ::testing::internal::GetCapturedStderr();
-  EXPECT_NE(log.find(text), std::string::npos) << log;
-}
-
-TEST(StateFields, WarnOfWhatIsNotStored) {
-  expect_warning<Undecided>("Undecided stores nothing");
-  expect_warning<Metered<Handle>>("its type cannot travel");
-  expect_warning<Slip>("Slip lists one name twice");
+TEST(StateFields, DoNotStartIfOneHidesThatOfABase) {
+  troupe::testing::MemoryStore store;
+  troupe::testing::TestSystem system;
+  system.host<Shadow>("a", {.store = &store});
+  const std::string reason = system.ask(system.find<Shadow>("a"), Count{}).error().reason;
+  EXPECT_NE(reason.find("Shadow has two fields with the name 'seen_'"), std::string::npos)
+      << reason;
 }
 
 }  // namespace

@@ -186,7 +186,7 @@ template void spawn<Piece>(ActorSystem&);
 #endif
 
 #ifdef MESSAGE_LEAVES_FIELD_OUT
-// error: MessageLeavesFieldOut Forgetful Protocol<Forgetful>
+// error: MessageLeavesFieldOut Forgetful
 struct Forgetful {
   std::string item;
   std::optional<int> count;
@@ -195,6 +195,189 @@ struct Forgetful {
 void use(ActorRef<Protocol<Forgetful>> shop) {
   (void)shop.tell(Forgetful{"tea", 2});
 }
+#endif
+
+#ifdef DERIVED_MESSAGE_LEAVES_FIELD_OUT
+// error: MessageLeavesFieldOut Tip
+struct Tip : Increment {
+  int cents = 0;
+  int tip = 0;
+  TROUPE_MESSAGE(Tip, cents)
+};
+const auto bytes = base::to_wire(Tip{});
+#endif
+
+#ifdef VIRTUAL_MESSAGE_LEAVES_FIELD_OUT
+// error of Clang: MessageLeavesFieldOut Tip
+// error of GNU: structured binding
+// shows: MessageLeavesFieldOut
+// shows: Tip
+struct Tip {
+  virtual ~Tip() = default;
+  int cents = 0;
+  int tip = 0;
+  TROUPE_MESSAGE(Tip, cents)
+};
+const auto bytes = base::to_wire(Tip{});
+#endif
+
+#ifdef BASE_LEAVES_PRIVATE_FIELD_OUT
+// error of Clang: MessageLeavesFieldOut Money
+// error of GNU: structured binding
+// shows: MessageLeavesFieldOut
+// shows: Money
+class Money {
+  bool is_gross_ = false;
+  bool is_paid_ = false;
+  std::int64_t cents_ = 0;
+
+ public:
+  TROUPE_MESSAGE(Money, is_gross_, cents_)
+};
+struct Tip : Money {
+  int table = 0;
+  TROUPE_MESSAGE(Tip, table)
+};
+const auto bytes = base::to_wire(Tip{});
+#endif
+
+#ifdef FIELD_IS_LISTED_TWICE
+// error: FieldIsListedTwice Slip
+struct Slip {
+  int a = 0;
+  int b = 0;
+  TROUPE_MESSAGE(Slip, a, a)
+};
+const auto bytes = base::to_wire(Slip{});
+#endif
+
+#ifdef BASE_IS_THERE_TWICE
+// error: BaseCannotBeReached Twice
+struct Left : Increment {};
+struct Right : Increment {};
+struct Twice : Left, Right {
+  TROUPE_MESSAGE(Twice)
+};
+const auto bytes = base::to_wire(Twice{});
+#endif
+
+#ifdef BASE_IS_PRIVATE
+// error: BaseCannotBeReached Outer
+class Shut : Increment {};
+struct Outer : Shut {
+  TROUPE_MESSAGE(Outer)
+};
+const auto bytes = base::to_wire(Outer{});
+#endif
+
+#ifdef BASE_LISTS_BIT_FIELD
+// error: BaseCannotBeReached Outer
+struct Bits {
+  unsigned flags : 3 = 0;
+  TROUPE_MESSAGE(Bits, flags)
+};
+struct Outer : Bits {
+  TROUPE_MESSAGE(Outer)
+};
+const auto bytes = base::to_wire(Outer{});
+#endif
+
+#ifdef INHERITED_FIELD_IS_CONST
+// error: InheritedFieldCannotTravel Outer
+struct Fixed {
+  const int kind = 0;
+  TROUPE_MESSAGE(Fixed, kind)
+};
+struct Outer : Fixed {
+  TROUPE_MESSAGE(Outer)
+};
+const auto bytes = base::to_wire(Outer{});
+#endif
+
+#ifdef CONTAINER_HAS_OWN_FIELDS
+// error: ContainerHasOwnFields Path
+struct Path : std::vector<int> {
+  std::string label;
+  TROUPE_MESSAGE(Path, label)
+};
+const auto bytes = base::to_wire(Path{});
+#endif
+
+#ifdef CONTAINER_WITHOUT_MACRO_HAS_OWN_FIELDS
+// error: ContainerHasOwnFields Path
+struct Path : std::vector<int> {
+  std::string label;
+};
+const auto bytes = base::to_wire(Path{});
+#endif
+
+#ifdef COMPARATOR_HAS_FIELDS
+// error: ComparatorHasFields Direction
+struct Direction {
+  bool is_down = false;
+  bool operator()(int a, int b) const { return is_down ? a > b : a < b; }
+};
+const auto bytes = base::to_wire(std::map<int, int, Direction>{});
+#endif
+
+#ifdef NUMBER_IS_TOO_WIDE
+// error: NumberIsTooWide long double
+const auto bytes = base::to_wire(std::vector<long double>{});
+#endif
+
+#ifdef STATE_OF_BASES_IS_AMBIGUOUS
+// error: StateOfBasesIsAmbiguous Waiter
+struct Wallet {
+  int tips = 0;
+  TROUPE_STATE(tips)
+};
+struct Audit {
+  int calls = 0;
+  TROUPE_STATE(calls)
+};
+struct Waiter : Actor, Wallet, Audit {
+  using Protocol = actors::Protocol<>;
+};
+template void spawn<Waiter>(ActorSystem&);
+#endif
+
+#ifdef STATE_LISTS_FIELD_TWICE
+// error: FieldIsListedTwice Slip
+struct Slip : Actor {
+  using Protocol = actors::Protocol<>;
+  int first = 0;
+  int second = 0;
+  TROUPE_STATE(first, first)
+};
+template void spawn<Slip>(ActorSystem&);
+#endif
+
+#ifdef INHERITED_STATE_CANNOT_BE_STORED
+// error: InheritedFieldCannotTravel Keeper
+struct Handle {
+  std::unique_ptr<int> pointer;
+  TROUPE_STATE(pointer)
+};
+struct Keeper : Actor, Handle {
+  using Protocol = actors::Protocol<>;
+  TROUPE_STATE()
+};
+template void spawn<Keeper>(ActorSystem&);
+#endif
+
+#ifdef STATE_VERSION_HIDES_THAT_OF_BASE
+// error: StateVersionHidesThatOfBase Waiter
+struct Wallet {
+  static constexpr int state_version = 2;
+  int tips = 0;
+  TROUPE_STATE(tips)
+};
+struct Waiter : Actor, Wallet {
+  using Protocol = actors::Protocol<>;
+  static constexpr int state_version = 2;
+  TROUPE_STATE()
+};
+template void spawn<Waiter>(ActorSystem&);
 #endif
 
 #ifdef FIELD_CANNOT_TRAVEL
@@ -293,6 +476,18 @@ static_assert(sizeof(Protocol<Basket>) > 0);
 // error: name all fields in TROUPE_FIELDS
 struct Item : Plain {
   int count = 0;
+};
+TROUPE_FIELDS(Item, count)
+static_assert(base::Serialisable<Item>);
+#endif
+
+#ifdef FOREIGN_CLASS_LEAVES_FIELD_OUT
+// error of Clang: name all fields in TROUPE_FIELDS
+// error of GNU: structured binding
+struct Item {
+  Item() {}
+  int count = 0;
+  bool is_sold = false;
 };
 TROUPE_FIELDS(Item, count)
 static_assert(base::Serialisable<Item>);

@@ -1,13 +1,12 @@
 #include "base/wire/field_types.hpp"
 
 #include <cxxabi.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>
 #include <memory>
 
-#include "base/log.hpp"
-#include "base/wire/loss_listener.hpp"
 #include "base/wire/read_notes.hpp"
 #include "base/wire/wire.hpp"
 
@@ -64,50 +63,6 @@ std::size_t shared_scope(std::string_view a, std::string_view b) {
   const auto equal = static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
   const std::size_t last = a.substr(0, std::min(equal, a.find('<'))).rfind("::");
   return last == std::string_view::npos ? 0 : last + 2;
-}
-
-std::string_view explanation(Loss loss) {
-  switch (loss) {
-    case Loss::none: break;
-    case Loss::unlisted_field:
-      return "has a field that is neither sent to other nodes nor stored. List all fields, under "
-             "different names, in a TROUPE_MESSAGE of this class, or give it a WireCodec";
-    case Loss::repeated_field:
-      return "lists one name twice, so another field may be lost. List each field once";
-    case Loss::hidden_field:
-      return "has two fields with one name, and that of a base class is neither sent to other "
-             "nodes nor stored. Rename one of them";
-    case Loss::unreachable_base:
-      return "has a base class whose list of fields is ignored, because that base is there twice, "
-             "is private to a class without the macro, or lists a bit field. Make the base "
-             "virtual, public or a field, and list no bit field";
-    case Loss::base_field_type:
-      return "inherits a listed field that is neither sent to other nodes nor stored, because its "
-             "type cannot travel. Give that type a WireCodec, and do not make the field const";
-    case Loss::ambiguous_state:
-      return "stores nothing, although its base classes have TROUPE_STATE. Add TROUPE_STATE() to "
-             "this class";
-    case Loss::fields_of_container:
-      return "is sent and stored as a container, without the fields of its TROUPE_MESSAGE. Make "
-             "the container a field instead of a base class, or give the class a WireCodec";
-    case Loss::comparator_state:
-      return "is sent and stored without the state of its comparator, so the reader may get "
-             "another order. Use a comparator without fields, or a std::vector";
-    case Loss::wide_number:
-      return "is sent and stored with 64 bits, which has changed a value. Use a type of 64 bits, "
-             "or give this one a WireCodec";
-    case Loss::empty_in_optional:
-      return "holds an empty value, such as an empty reference, and is read as an empty optional. "
-             "Use the inner type alone, or put it into a struct";
-    case Loss::coarse_time:
-      return "cannot hold a value that has arrived, so that was cut to its unit and range. A plain "
-             "number counts as nanoseconds. Give the field the same type in sender and receiver";
-    case Loss::hidden_version:
-      return "hides the state_version of a base class, so raising that converts no state. Give "
-             "this class a higher state_version than its bases, raise it whenever they raise "
-             "theirs, and call their on_upgrade() from its own";
-  }
-  return "loses nothing";
 }
 
 }  // namespace
@@ -260,14 +215,6 @@ bool read_tuple(WireReader& in, std::initializer_list<TupleElement> elements) {
   }
   in.leave();
   return true;
-}
-
-void warn_of_loss(const std::type_info& type, Loss loss, std::string_view field) {
-  const std::string text = fmt::format("{} {}{}{}", qualified_name(type), explanation(loss),
-                                       field.empty() ? "" : ": ", field);
-  if (const auto listener = loss_listener.load(); listener == nullptr || !listener(text)) {
-    log(LogLevel::warn, "wire", "{}", text);
-  }
 }
 
 }  // namespace troupe::base::detail

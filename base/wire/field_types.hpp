@@ -270,44 +270,6 @@ struct TupleElement {
 /// Reads a list with exactly these elements, or a map of them by TuplePlaces.
 [[nodiscard]] bool read_tuple(WireReader& in, std::initializer_list<TupleElement> elements);
 
-/// Why a part of a value does not reach its reader. Released programs do these things, so each is
-/// a warning in the log, and no error.
-enum class Loss : std::uint8_t {
-  none,
-  unlisted_field,
-  repeated_field,
-  hidden_field,
-  unreachable_base,
-  base_field_type,
-  ambiguous_state,
-  fields_of_container,
-  comparator_state,
-  wide_number,
-  empty_in_optional,
-  coarse_time,
-  hidden_version,
-};
-
-/// Logs the type, what it loses, and the cure.
-[[gnu::cold]] void warn_of_loss(const std::type_info& type, Loss loss, std::string_view field);
-
-template <class T, Loss loss>
-void warn_once([[maybe_unused]] std::string_view field = {}) {
-  if constexpr (loss != Loss::none) {
-    [[maybe_unused]] static const bool has_warned = (warn_of_loss(typeid(T), loss, field), true);
-  }
-}
-
-/// Numbers have 64 bits on the wire.
-template <class T>
-void check_wide_number(T value) {
-  using Whole = std::conditional_t<std::is_signed_v<T>, std::int64_t, std::uint64_t>;
-  const T sent = static_cast<std::conditional_t<std::is_floating_point_v<T>, double, Whole>>(value);
-  if (sent < value || sent > value) {
-    warn_once<T, Loss::wide_number>();
-  }
-}
-
 }  // namespace detail
 
 }  // namespace troupe::base

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/wire/field_types.hpp"
+#include "base/wire/losses.hpp"
 
 // Finds the fields that a class and its base classes list in TROUPE_MESSAGE or TROUPE_STATE.
 //
@@ -32,13 +33,13 @@ namespace troupe::base::detail {
 inline constexpr unsigned key_digits = 5;
 inline constexpr unsigned key_digit_bits = 5;
 
-/// The keys of two macros are equal once in 33 million cases.
-constexpr std::uint32_t macro_key(const char* text, std::uint32_t line) {
+/// The keys of two macros are equal once in 16 million cases. That of one with fields is odd.
+constexpr std::uint32_t macro_key(const char* text, std::uint32_t line, bool has_fields) {
   std::uint32_t hash = line;
   for (; *text != '\0'; ++text) {
     hash = hash * 16777619U + static_cast<std::uint8_t>(*text);
   }
-  return hash % (1U << (key_digits * key_digit_bits));
+  return (2 * hash + (has_fields ? 1 : 0)) % (1U << (key_digits * key_digit_bits));
 }
 
 /// Complete, because a class's own conversion template may apply type traits to it.
@@ -59,9 +60,20 @@ void expect_no_mark(AnyObject, long);
 template <class T, class M>
 concept LacksMark = requires(T& object) { detail::expect_no_mark<M>(object, 0); };
 
-/// Stands for a base class that is there twice, is private to a class without the macro, or lists
-/// a bit field.
+/// Stands for a base class with listed fields that is there twice, is private to a class without
+/// the macro, or lists a bit field.
 struct UnreachableBase {};
+
+struct MadeOfAnything {
+  template <class T>
+  explicit MadeOfAnything(T);
+};
+template <class T>
+concept HasConversionTemplate = requires(T& object) { object.operator MadeOfAnything(); } ||
+                                requires(T& object) { object.operator char32_t(); };
+
+template <class Member, class Class>
+Class* class_of(Member Class::*);
 
 /// A call fails if no reference can bind to a field.
 struct TieCheck {
@@ -89,14 +101,15 @@ class BaseSearch {
  private:
   using Digits = std::make_integer_sequence<std::uint32_t, 1U << key_digit_bits>;
 
-  template <class Function, class Base>
-  static Base* class_of(Function Base::*);
-  template <class T, class M, class Pointer = decltype(class_of(&T::operator M&)),
+  template <class T, class M, bool, class Pointer = decltype(class_of(&T::operator M&)),
             class = decltype(Pointer(std::declval<T*>())),
             class = decltype(std::declval<Pointer>()->troupe_tie_check(M{})(TieCheck{}))>
   static TypeList<std::remove_pointer_t<Pointer>> declarer(int);
-  template <class T, class M>
-  static TypeList<UnreachableBase> declarer(long);
+  /// With GCC, a conversion template hides the bases. Such a class lists their fields again.
+  template <class T, class M, bool has_fields>
+  static std::conditional_t<has_fields && !HasConversionTemplate<T>, TypeList<UnreachableBase>,
+                            TypeList<>>
+  declarer(long);
 
   template <class T, std::uint32_t own, unsigned digits, std::uint32_t first,
             std::uint32_t... digit>
@@ -120,7 +133,7 @@ class BaseSearch {
       } else if constexpr (prefix == own) {
         return Others{};
       } else {
-        return decltype(declarer<T, Mark<Macro, digits, prefix>>(0) + Others{}){};
+        return decltype(declarer<T, Mark<Macro, digits, prefix>, prefix % 2 == 1>(0) + Others{}){};
       }
     }
   }
@@ -133,6 +146,26 @@ constexpr std::string_view member_name(std::string_view listed) {
     --at;
   }
   return listed.substr(at);
+}
+
+/// Whether each name is that of a member, and none is a part of one or a call, as "a.b" is.
+constexpr bool are_whole_members(std::span<const std::string_view> names) {
+  return std::all_of(names.begin(), names.end(), [](std::string_view name) {
+    return std::none_of(name.begin(), name.end(),
+                        [](char c) { return c == '.' || c == '(' || c == '[' || c == '*'; });
+  });
+}
+
+/// Whether two names are those of one member in two bases, as "Left::id" and "Right::id" are.
+constexpr bool names_twins(std::span<const std::string_view> names) {
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    for (std::size_t j = 0; j < i && member_name(names[i]) != names[i]; ++j) {
+      if (member_name(names[i]) == member_name(names[j])) {
+        return true;
+      }
+    }
+  }
+  return false;
 }
 
 /// Comparing all pairs of names would exceed the compiler's limit of steps in a large struct.
@@ -213,7 +246,8 @@ class ListedFields<Macro, T, TypeList<>> {
  public:
   using Bases = TypeList<>;
   static constexpr auto names = Macro::template names<T>();
-  static constexpr Loss loss = Loss::none;
+  static constexpr bool check_bases() { return true; }
+  static void check_hidden(const T&) {}
 
   template <class Object, class Visit>
   static decltype(auto) visit(Object& object, Visit&& visit_all) {
@@ -293,7 +327,7 @@ class ListedFields<Macro, T, TypeList<Base...>> {
       for (std::size_t i = 0; i < list.listed.size(); ++i) {
         const Entry entry{list.listed[i], list.first + i, taken[list.first + i]};
         const bool is_new = seen.insert(Macro::wire_name(member_name(entry.name)));
-        // Released programs compile with any field in a base's macro, so that must be no error.
+        // Leaving it out here lets check_bases() give the only error.
         const bool is_chosen = &list == &lists.front() || (is_new && entry.is_taken);
         made.are_all_taken = made.are_all_taken && (is_chosen || !is_new);
         made.entries[is_chosen ? made.chosen++ : --left] = entry;
@@ -303,15 +337,14 @@ class ListedFields<Macro, T, TypeList<Base...>> {
   }
   static constexpr Plan plan = make_plan(Tied{});
 
-  /// Only the addresses tell a field that is listed again from another one with the same name.
   template <class Fields, std::size_t... i>
-  static void check_hidden(const Fields& fields, std::index_sequence<i...>) {
+  static void compare_addresses(const Fields& fields, std::index_sequence<i...>) {
     const std::array<const volatile void*, tied_count> at{
         std::addressof(detail::tied_at<plan.entries[i].place>(fields))...};
     for (std::size_t left = plan.chosen; left < tied_count; ++left) {
       if (plan.entries[left].is_taken &&
           std::count(at.begin(), at.begin() + plan.chosen, at[left]) == 0) [[unlikely]] {
-        warn_once<T, Loss::hidden_field>(plan.entries[left].name);
+        refuse_hidden_field(typeid(T), plan.entries[left].name);
       }
     }
   }
@@ -319,9 +352,6 @@ class ListedFields<Macro, T, TypeList<Base...>> {
   template <class Fields, class Visit, std::size_t... i>
   static decltype(auto) visit_chosen([[maybe_unused]] const Fields& fields, Visit& visit_all,
                                      std::index_sequence<i...>) {
-    if constexpr (plan.chosen < tied_count) {
-      check_hidden(fields, std::make_index_sequence<tied_count>{});
-    }
     return visit_all(detail::tied_at<plan.entries[i].place>(fields)...);
   }
 
@@ -334,10 +364,27 @@ class ListedFields<Macro, T, TypeList<Base...>> {
     }
     return chosen;
   }();
-  static constexpr Loss loss = (std::is_same_v<Base, UnreachableBase> || ...)
-                                   ? Loss::unreachable_base
-                               : plan.are_all_taken ? Loss::none
-                                                    : Loss::base_field_type;
+
+  /// Fails to compile if a field that a base class lists would be lost.
+  static constexpr bool check_bases() {
+    // A class may list the fields of a base that it has twice by itself.
+    if constexpr ((std::is_same_v<Base, UnreachableBase> || ...) && !names_twins(names_in<T>)) {
+      (void)mistake::BaseCannotBeReached<T>{};
+    } else if constexpr (!plan.are_all_taken) {
+      (void)mistake::InheritedFieldCannotTravel<T>{};
+    }
+    return true;
+  }
+
+  /// Throws if a field hides a base's. Only the addresses tell that from one that is listed again.
+  static void check_hidden([[maybe_unused]] const T& object) {
+    if constexpr (plan.chosen < tied_count) {
+      gather(Parts{}, object, [](auto&&... all) {
+        constexpr std::make_index_sequence<tied_count> places;
+        compare_addresses(detail::tie_fields(places, all...), places);
+      });
+    }
+  }
 
   /// Calls `visit_all` once, with the fields in the order of `names`.
   template <class Object, class Visit>
@@ -357,16 +404,17 @@ class ListedFields<Macro, T, TypeList<Base...>> {
   }
 
 /// Lets ListedFields find this class from the classes that derive from it.
-#define TROUPE_DETAIL_MARKS(Macro, Key, text, ...)                                         \
-  friend Macro;                                                                            \
-  friend ::troupe::base::detail::BaseSearch<Macro>;                                        \
-  using Key = ::std::integral_constant<::std::uint32_t,                                    \
-                                       ::troupe::base::detail::macro_key(text, __LINE__)>; \
-  auto troupe_tie_check(::troupe::base::detail::MarkOf<Macro, 5, Key>) {                   \
-    return [&](auto troupe_visit) -> decltype(troupe_visit(__VA_ARGS__)) {};               \
-  }                                                                                        \
-  TROUPE_DETAIL_MARK(Macro, Key, 1)                                                        \
-  TROUPE_DETAIL_MARK(Macro, Key, 2)                                                        \
-  TROUPE_DETAIL_MARK(Macro, Key, 3)                                                        \
-  TROUPE_DETAIL_MARK(Macro, Key, 4)                                                        \
+#define TROUPE_DETAIL_MARKS(Macro, Key, text, ...)                                                 \
+  friend Macro;                                                                                    \
+  friend ::troupe::base::detail::BaseSearch<Macro>;                                                \
+  using Key =                                                                                      \
+      ::std::integral_constant<::std::uint32_t, ::troupe::base::detail::macro_key(                 \
+                                                    text, __LINE__, sizeof("" #__VA_ARGS__) > 1)>; \
+  auto troupe_tie_check(::troupe::base::detail::MarkOf<Macro, 5, Key>) {                           \
+    return [&](auto troupe_visit) -> decltype(troupe_visit(__VA_ARGS__)) {};                       \
+  }                                                                                                \
+  TROUPE_DETAIL_MARK(Macro, Key, 1)                                                                \
+  TROUPE_DETAIL_MARK(Macro, Key, 2)                                                                \
+  TROUPE_DETAIL_MARK(Macro, Key, 3)                                                                \
+  TROUPE_DETAIL_MARK(Macro, Key, 4)                                                                \
   TROUPE_DETAIL_MARK(Macro, Key, 5)

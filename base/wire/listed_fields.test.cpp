@@ -2,15 +2,13 @@
 
 #include <gtest/gtest.h>
 
-#include <memory>
+#include <stdexcept>
 
 #include "base/wire/message.hpp"
 
 namespace troupe::base {
 namespace {
 
-using detail::Loss;
-using detail::type_loss;
 using Numbers = std::map<std::string, int>;
 
 /// Reads the numbers into a T by name, sends that by position, and returns all of its fields.
@@ -68,7 +66,6 @@ template <class T>
 void expect_whole() {
   const Numbers all{{"a", 1}, {"b", 2}, {"c", 3}};
   EXPECT_EQ(through<T>(all), all) << typeid(T).name();
-  EXPECT_EQ(type_loss<T>, Loss::none) << typeid(T).name();
 }
 
 TEST(ListedFields, IncludeThoseOfEveryKindOfBase) {
@@ -76,13 +73,11 @@ TEST(ListedFields, IncludeThoseOfEveryKindOfBase) {
     int b = 0;
     TROUPE_MESSAGE(LocalBase, b)
   };
-  ::testing::internal::CaptureStderr();
   expect_whole<Bottom>();
   expect_whole<Both>();
   expect_whole<Diamond>();
   expect_whole<Mixin<LocalBase>>();
   expect_whole<Again>();
-  EXPECT_EQ(::testing::internal::GetCapturedStderr(), "");
 }
 
 template <class Base>
@@ -111,83 +106,54 @@ TEST(ListedFields, FollowTheFormerFieldsOfABase) {
   EXPECT_EQ(through<RenamedToo>({{"x", 1}, {"y", 2}}), (Numbers{{"a", 1}, {"b", 2}}));
 }
 
-struct Hiding : Top {
-  int a = 0;
+class Hiding : Top {
+  short a = 0;
+
+ public:
+  virtual ~Hiding() = default;
   TROUPE_MESSAGE(Hiding, a)
 };
 
-TEST(ListedFields, WarnOnceOfAHiddenField) {
-  ::testing::internal::CaptureStderr();
-  EXPECT_EQ(to_wire(Hiding{{1}, 2}), to_wire(std::vector{2}));
-  const std::string log = ::testing::internal::GetCapturedStderr();
-  EXPECT_NE(log.find("Hiding has two fields with one name"), std::string::npos) << log;
-  ::testing::internal::CaptureStderr();
-  (void)to_wire(Hiding{});
-  EXPECT_EQ(::testing::internal::GetCapturedStderr(), "");
+TEST(ListedFields, RefuseToWriteAHiddenField) {
+  try {
+    (void)to_wire(Hiding{});
+    ADD_FAILURE();
+  } catch (const std::invalid_argument& error) {
+    EXPECT_NE(std::string{error.what()}.find("Hiding has two fields with the name 'a'"),
+              std::string::npos);
+  }
 }
 
-struct Unsendable {
-  int a = 0;
-  std::shared_ptr<int> pointer;
-  const int constant = 0;
-  TROUPE_MESSAGE(Unsendable, a, pointer, constant)
+struct Marker {
+  TROUPE_MESSAGE(Marker)
+};
+struct Marked : Marker {};
+struct MarkedTwice : Marked, Mixin<Marker> {
+  TROUPE_MESSAGE(MarkedTwice)
 };
 struct Twice : Middle, Mixin<Top> {
-  TROUPE_MESSAGE(Twice)
+  TROUPE_MESSAGE(Twice, Middle::a, Mixin::a)
 };
-class Shut : Top {};
-struct Bits {
-  unsigned a : 3 = 0;
-  TROUPE_MESSAGE(Bits, a)
-};
+
+TEST(ListedFields, AllowABaseTwiceIfNoFieldIsLost) {
+  EXPECT_EQ(through<MarkedTwice>({{"c", 3}}), (Numbers{{"c", 3}}));
+  const Numbers all{{"Middle::a", 1}, {"Mixin::a", 2}, {"b", 3}, {"c", 4}};
+  EXPECT_EQ(through<Twice>(all), all);
+}
+
 struct Anything : Top {
   template <class T>
   operator T&() const;
   TROUPE_MESSAGE(Anything, a)
 };
-
-TEST(ListedFields, LeaveOutWhatWouldNotCompile) {
-  EXPECT_EQ(to_wire(Mixin<Unsendable>{{1, {}, 2}, 3}), to_wire(std::vector{3, 1}));
-  EXPECT_EQ(type_loss<Mixin<Unsendable>>, Loss::base_field_type);
-  EXPECT_EQ(through<Twice>({{"a", 1}, {"b", 2}}), (Numbers{{"b", 2}, {"c", 0}}));
-  EXPECT_EQ(type_loss<Twice>, Loss::unreachable_base);
-  EXPECT_EQ(type_loss<Mixin<Shut>>, Loss::unreachable_base);
-  EXPECT_EQ(type_loss<Mixin<Bits>>, Loss::unreachable_base);
-  EXPECT_EQ(to_wire(Mixin<Bits>{{1}, 3}), to_wire(std::vector{3}));
-  EXPECT_EQ(to_wire(Anything{{1}}), to_wire(std::vector{1}));
-}
-
-struct Tag {};
-struct NoMacro {
-  char letter = 0;
-};
-struct Tagged : Tag, Top {
-  char listed = 0;
-  char forgotten = 0;
-  TROUPE_MESSAGE(Tagged, listed)
-};
-struct Constructed {
-  explicit Constructed(int number = 0) : a(number) {}
-  int a;
-  std::string forgotten;
-  TROUPE_MESSAGE(Constructed, a)
-};
-
-TEST(ListedFields, ShowThatAFieldIsMissing) {
-  EXPECT_EQ(type_loss<Mixin<NoMacro>>, Loss::unlisted_field);
-  EXPECT_EQ(type_loss<Tagged>, Loss::unlisted_field);
-  EXPECT_EQ(type_loss<Constructed>, Loss::unlisted_field);
-  EXPECT_EQ(type_loss<Mixin<Tag>>, Loss::none);
-  EXPECT_EQ(type_loss<Bare>, Loss::none);
-}
-
 struct Line : Middle {
   Middle end;
   TROUPE_MESSAGE(Line, end)
 };
 
-TEST(ListedFields, DoNotWarnOfAFieldWithTheTypeOfABase) {
-  EXPECT_EQ(type_loss<Line>, Loss::none);
+TEST(ListedFields, AllowAConversionToAnythingAndAFieldWithTheTypeOfABase) {
+  EXPECT_EQ(to_wire(Anything{{1}}), to_wire(std::vector{1}));
+  EXPECT_EQ(to_wire(Line{{{1}, 2}, {{3}, 4}}), to_wire(std::tuple{std::vector{4, 3}, 2, 1}));
 }
 
 struct Convertible : Top {

@@ -164,23 +164,6 @@ bool read_count_text(WireReader& in, TimeCount& time, const TimeType& type) {
                                : "duration within the range of the field's type");
 }
 
-/// As count_in(), but the owner of the notes decides what follows from a loss.
-long double noted_count(const WireReader& in, const TimeType& type, const TimeCount& time) {
-  const FittedCount fitted = fit_count(type, time);
-  // A floating type writes nanoseconds that it can hold, and gets its count back from these.
-  const long double ns = time.ns();
-  const bool holds_ns = type.float_digits == std::numeric_limits<float>::digits
-                            ? static_cast<float>(ns) == ns
-                            : static_cast<double>(ns) == ns;
-  if (fitted.is_cut) {
-    in.note(WireReader::Note::cut_time, in.position());
-  } else if (type.float_digits != 0 && !holds_ns &&
-             std::abs(TimeCount{fitted.count, type.num, type.den}.ns() - ns) >= 1) {
-    in.note(WireReader::Note::rounded_time, in.position());
-  }
-  return fitted.count;
-}
-
 }  // namespace
 
 std::string FarTime::text() const {
@@ -306,16 +289,31 @@ bool detail::read_count(WireReader& in, long double& count, const TimeType& type
       return true;
     }
   }
-  count = in.notes == nullptr ? count_in(type, time) : noted_count(in, type, time);
-  return true;
+  return fit_time(in, count, type, time);
 }
 
-long double detail::count_in(const TimeType& type, const TimeCount& time) {
+bool detail::fit_time(WireReader& in, long double& count, const TimeType& type,
+                      const TimeCount& time) {
   const FittedCount fitted = fit_count(type, time);
-  if (fitted.is_cut) {
-    type.warn_of_cut({});
+  count = fitted.count;
+  if (in.notes == nullptr) {
+    return !fitted.is_cut ||
+           in.fail("a value that the field's unit and range hold, got " +
+                   FarTime{time, type.is_point}.text() +
+                   ". Round it before you send it, or give the field a finer unit");
   }
-  return fitted.count;
+  // A floating type writes nanoseconds that it can hold, and gets its count back from these.
+  const long double ns = time.ns();
+  const bool holds_ns = type.float_digits == std::numeric_limits<float>::digits
+                            ? static_cast<float>(ns) == ns
+                            : static_cast<double>(ns) == ns;
+  if (fitted.is_cut) {
+    in.note(WireReader::Note::cut_time, in.position());
+  } else if (type.float_digits != 0 && !holds_ns &&
+             std::abs(TimeCount{fitted.count, type.num, type.den}.ns() - ns) >= 1) {
+    in.note(WireReader::Note::rounded_time, in.position());
+  }
+  return true;
 }
 
 void write_duration(WireWriter& out, Duration value) {

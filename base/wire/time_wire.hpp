@@ -10,6 +10,7 @@
 #include "base/clock.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/field_types.hpp"
+#include "base/wire/losses.hpp"
 #include "base/wire/wire.hpp"
 
 namespace troupe::base {
@@ -44,15 +45,15 @@ struct TimeType {
   long double max = 0;
   int float_digits = 0;  ///< 0 for an integer
   bool is_point = false;
-  void (*warn_of_cut)(std::string_view) = nullptr;
 };
 
 /// For a count that a cast to nanoseconds may change.
 void write_count(WireWriter& out, long double count, const TimeType& type);
-/// Reads any form, and any unit.
+/// Reads any form, and any unit. Without WireReader::notes, it fails if the type would cut the value.
 [[nodiscard]] bool read_count(WireReader& in, long double& count, const TimeType& type);
-/// Cuts the time to the unit and range of the type, and warns if that changes it.
-[[nodiscard]] long double count_in(const TimeType& type, const TimeCount& time);
+/// The second half of read_count(), for a time that was read already.
+[[nodiscard]] bool fit_time(WireReader& in, long double& count, const TimeType& type,
+                            const TimeCount& time);
 
 /// The arithmetic that chooses the form of a floating count. The library has the code, because a
 /// program with -ffast-math would round in another way than its reader.
@@ -103,7 +104,9 @@ class TimeCodec : public FarTimeCodec<!std::is_same_v<D, Duration>> {
       if (!ok || to_ns(length) == ns) {
         return ok;
       }
-      count = count_in(type, {static_cast<long double>(ns.count()), 1, std::nano::den});
+      if (!fit_time(in, count, type, {static_cast<long double>(ns.count()), 1, std::nano::den})) {
+        return false;
+      }
     } else if (!read_count(in, count, type)) {
       return false;
     }
@@ -141,8 +144,7 @@ class TimeCodec : public FarTimeCodec<!std::is_same_v<D, Duration>> {
                                  static_cast<long double>(Limits::lowest()),
                                  static_cast<long double>(Limits::max()),
                                  Limits::is_integer ? 0 : Limits::digits,
-                                 is_point,
-                                 &warn_once<Value, Loss::coarse_time>};
+                                 is_point};
 };
 
 }  // namespace detail

@@ -30,7 +30,6 @@ void expect_exact() {
 }
 
 TEST(TimeWire, IsExactInEveryUnit) {
-  ::testing::internal::CaptureStderr();
   expect_exact<Duration>();
   expect_exact<Frames>();
   expect_exact<Real>();
@@ -39,7 +38,6 @@ TEST(TimeWire, IsExactInEveryUnit) {
   expect_exact<chrono::duration<std::int64_t, std::pico>>();
   expect_exact<chrono::sys_days>();
   expect_exact<chrono::sys_time<Real>>();
-  EXPECT_EQ(::testing::internal::GetCapturedStderr(), "");
 }
 
 TEST(TimeWire, KeepsNanosecondsAndTextsWhereTheyAreExact) {
@@ -77,20 +75,12 @@ TEST(TimeWire, ReadsAFarTimeInAnotherUnit) {
   EXPECT_FALSE(from_wire<WallTime>(text).ok());
 }
 
-/// What the log says when a T reads this value as `count`.
-template <class T>
-std::string log_of_reading(const auto& sent, int count) {
-  ::testing::internal::CaptureStderr();
-  EXPECT_EQ(from_wire<T>(to_wire_by_name(sent)).value().count(), count);
-  return ::testing::internal::GetCapturedStderr();
-}
-
-TEST(TimeWire, WarnsOnceIfAFieldCutsAValue) {
+TEST(TimeWire, RefusesAValueThatAFieldWouldCut) {
   using Seconds = chrono::duration<int>;
-  EXPECT_EQ(log_of_reading<Seconds>(2'000ms, 2), "");
-  EXPECT_NE(log_of_reading<Seconds>(1'500ms, 1).find("was cut"), std::string::npos);
-  EXPECT_EQ(log_of_reading<Seconds>(1'500ms, 1), "");
-  EXPECT_NE(log_of_reading<chrono::duration<short>>(30, 0).find("nanoseconds"), std::string::npos);
+  EXPECT_EQ(from_wire<Seconds>(to_wire(2'000ms)).value().count(), 2);
+  for (const Bytes& sent : {to_wire(1'500ms), to_wire_by_name(1'500ms), to_wire(1'000'000h)}) {
+    EXPECT_NE(from_wire<Seconds>(sent).error().context.find("finer unit"), std::string::npos);
+  }
 }
 
 TEST(TimeFields, TakeADateAlone) {

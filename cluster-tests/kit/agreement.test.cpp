@@ -6,7 +6,6 @@
 #include <functional>
 #include <optional>
 #include <ostream>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -89,20 +88,6 @@ struct Count {
   using Reply = actors::Stream<int>;
   TROUPE_MESSAGE(Count)
 };
-struct Header {
-  int forgotten = 0;
-};
-struct Forgetful : Header {
-  int sent = 0;
-  TROUPE_MESSAGE(Forgetful, sent)
-};
-
-class Reader : public actors::Actor {
- public:
-  using Protocol = actors::Protocol<Forgetful>;
-  void on(const Forgetful&) {}
-};
-
 class Echo : public actors::Actor {
  public:
   using Protocol = actors::Protocol<Say, News>;
@@ -205,11 +190,10 @@ class Parent : public actors::Actor {
 };
 
 enum class Expect : std::uint8_t {
-  result,         ///< each place gives the text, and the kit does not warn
-  refusal,        ///< a node says the text in an error or in its log, and the kit in an error or a
-                  ///< warning
-  first_warning,  ///< the same, but only once in a process
-  kit_limit,      ///< a node gives the text, and the kit fails with an error that names it
+  result,     ///< each place gives the text, and the kit does not warn
+  refusal,    ///< a node says the text in an error or in its log, and the kit in an error or a
+              ///< warning
+  kit_limit,  ///< a node gives the text, and the kit fails with an error that names it
 };
 
 struct Scenario {
@@ -366,8 +350,6 @@ std::vector<Scenario> refusals() {
          stage.host<Echo>("late");
        },
        nothing, Place::system},
-      {"UnlistedField", first_warning, "Forgetful has a field that is neither sent",
-       [](const Stage& stage) { stage.host<Reader>("reader"); }},
       {"FindInOwnProcess", refusal, "does not work in a worker with .own_process", host_processes,
        says("pool", "find"), Place::node},
       {"PublishInOwnProcess", refusal, "does not work in a worker with .own_process",
@@ -431,21 +413,10 @@ std::string play(const Scenario& scenario, Place place) {
   return scenario.act(stage_of(node));
 }
 
-[[noreturn]] void play_and_exit(const Row& row) {
-  (void)play(row.scenario, row.place);
-  base::LogHook::flush_all();
-  std::_Exit(0);
-}
-
 class Agreement : public ::testing::TestWithParam<Row> {};
 
 TEST_P(Agreement, Holds) {
   const auto& [scenario, place] = GetParam();
-  if (scenario.expect == Expect::first_warning) {
-    GTEST_FLAG_SET(death_test_style, "threadsafe");  // a new process, not a fork
-    EXPECT_EXIT(play_and_exit(GetParam()), ::testing::ExitedWithCode(0), scenario.text);
-    return;
-  }
   detail::forget_warnings();
   ::testing::internal::CaptureStderr();
   std::string result;
@@ -463,13 +434,7 @@ TEST_P(Agreement, Holds) {
     EXPECT_NE(result.find("cannot wait in the test kit"), std::string::npos) << result;
   } else {
     EXPECT_EQ(result, scenario.text) << printed;
-    // The first node of a process warns of all its types, whatever it hosts.
-    std::istringstream lines{printed};
-    for (std::string line; std::getline(lines, line);) {
-      EXPECT_TRUE(!line.starts_with("warning of the test kit") ||
-                  line.find("Forgetful") != std::string::npos)
-          << line;
-    }
+    EXPECT_EQ(printed.find("warning of the test kit"), std::string::npos) << printed;
   }
 }
 

@@ -75,8 +75,8 @@ inline constexpr Difference strategy_needs_names{"A strategy does not cover spaw
 inline constexpr Difference hanging_child_stays{"A child that hangs is not killed.",
                                                 "a handler cannot be interrupted"};
 inline constexpr Difference some_types_lose_data{
-    "A few types arrive whole only on their own node.",
-    "such programs compile, and have stored such bytes"};
+    "A few values travel only within their node.",
+    "within a node, a message is moved and not encoded"};
 inline constexpr Difference namesakes_share_topic{
     "A topic takes two types of one name for one type.",
     "a plugin may have its own copy of a struct"};

@@ -12,7 +12,6 @@
 
 #include "actors/codec/codec.hpp"
 #include "actors/codec/json.hpp"
-#include "base/log.hpp"
 #include "cluster-tests/places/value_ways.hpp"
 #include "node/child/own_program.hpp"
 
@@ -101,26 +100,6 @@ struct Order : Pair<int, int>, Stamped<int> {
 };
 static_assert(std::is_empty_v<actors::Protocol<Stamped<Document>>>, "a codec wins in a protocol");
 
-struct WithoutMacro : Stamped<int> {
-  int own = 0;
-  bool operator==(const WithoutMacro&) const = default;
-};
-struct Path : std::vector<int> {
-  std::string label;
-  bool operator==(const Path&) const = default;
-  TROUPE_MESSAGE(Path, label)
-};
-struct Slip {
-  int a = 0;
-  int b = 0;
-  bool operator==(const Slip&) const = default;
-  TROUPE_MESSAGE(Slip, a, a)
-};
-struct Direction {
-  bool is_down = false;
-  bool operator()(int a, int b) const { return is_down ? a > b : a < b; }
-};
-
 using Make = std::function<AnyValue(base::Random&)>;
 struct Values {
   Make make;
@@ -204,7 +183,10 @@ void check(const Row& row, const AnyValue& sent, const std::string& way, const A
   if (error != row.errors.end() && !error->second.empty()) {
     EXPECT_NE(arrival.error.find(error->second), std::string::npos) << arrival.error;
   } else if (way == "JSON" && !row.json_lacks.empty()) {
-    EXPECT_TRUE(arrival.value.has_value()) << arrival.error;
+    // The nearest time that JSON shows is no whole day, so a field of days refuses it.
+    const bool is_cut =
+        row.name == "times" && arrival.error.find("finer unit") != std::string::npos;
+    EXPECT_TRUE(arrival.value.has_value() || is_cut) << arrival.error;
   } else {
     EXPECT_TRUE(arrival.value == sent) << arrival.error;
   }
@@ -320,33 +302,23 @@ TEST(ValuesByWays, ThatCannotBeEncodedFailWithTheReason) {
   });
 }
 
-/// These differences stay, because released programs have stored such bytes, and their nodes could
-/// read no others. Each value is equal only on its own node.
-TEST(ValuesByWays, ChangeOnlyWithAWarning) {
-  const std::pair<AnyValue, std::string> differences[] = {
+TEST(ValuesByWays, ThatWouldChangeAreRefusedUnlessTheyStayOnTheirNode) {
+  const std::pair<AnyValue, std::string> refused[] = {
       // MessagePack has no wider number.
-      {AnyValue::of(0.1L), "long double is sent and stored with 64 bits"},
-      // Troupe cannot reach a field that no macro names.
-      {AnyValue::of(WithoutMacro{{1}, 2}), "WithoutMacro has a field that is neither sent"},
-      {AnyValue::of(Slip{1, 2}), "Slip lists one name twice"},
-      // A list has no place for anything but its elements.
-      {AnyValue::of(Path{{1}, "home"}), "Path is sent and stored as a container"},
-      {AnyValue::of(std::set<int, Direction>{{1, 2}, Direction{true}}), "its comparator"},
+      {AnyValue::of(chrono::duration<long double, std::ratio<1, 30>>{0.1L}), "more than 64 bits"},
       // An empty reference and an empty optional are both nil.
-      {AnyValue::of(std::make_optional(actors::AnyRef{})), "is read as an empty optional"}};
-  for (const auto& [value, warning] : differences) {
-    base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "");
-    ::testing::internal::CaptureStderr();
-    (void)base::to_wire(std::vector{value, value});
-    const std::string log = ::testing::internal::GetCapturedStderr();
-    EXPECT_NE(log.find(warning), std::string::npos) << log;
-    EXPECT_EQ(std::ranges::count(log, '\n'), 1) << log;
-  }
+      {AnyValue::of(std::make_optional(actors::AnyRef{})), "would be read as an empty optional"}};
   SimulatedWays ways{1};
-  for (const auto& difference : differences) {
-    ways.send(difference.first, [&](const std::string& way, const Arrival& arrival) {
-      EXPECT_TRUE(arrival.value.has_value()) << difference.second << way << arrival.error;
-      EXPECT_EQ(arrival.value == difference.first, way == "local") << difference.second << way;
+  for (const auto& one : refused) {
+    try {
+      (void)base::to_wire(one.first);
+      ADD_FAILURE() << one.second;
+    } catch (const std::invalid_argument& error) {
+      EXPECT_NE(std::string{error.what()}.find(one.second), std::string::npos) << error.what();
+    }
+    ways.send(one.first, [&](const std::string& way, const Arrival& arrival) {
+      EXPECT_EQ(arrival.error.empty(), way == "local") << one.second << way;
+      EXPECT_EQ(arrival.value == one.first, way == "local") << one.second << way;
     });
   }
 }

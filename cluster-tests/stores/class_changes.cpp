@@ -236,7 +236,6 @@ void add_rows(Table& table) {
   table.add_in_class<Plain, Upgraded>("upgrade");
   table.add_in_class<Plain, WronglyUpgraded>("wrong-upgrade");
   table.add<InList<Two>, InClass<DroppingUpgrade>>("to-time.dropped");
-  table.add<InBase<Plain, 2>, InBase<Upgraded, 2>>("hidden-upgrade");
   table.add_in_class<Plain, Timed<nanoseconds>>("to-nanoseconds");
   table.add_in_class<Timed<milliseconds>, Timed<seconds>>("coarser");
   table.add<InHashMap<Two>, InStoredMap<Plain>>("to-stored-map");

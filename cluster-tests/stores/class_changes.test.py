@@ -34,7 +34,6 @@ TABLE = {
     "coarser": ("refused ok refused", "refused", "/n: expected a time"),
     "upgrade": ("ok refused ok", "converted", ""),
     "wrong-upgrade": ("refused ok refused", "refused", "a number without a unit"),
-    "hidden-upgrade": ("reset reset reset", "start", "/n is stored but unknown"),
     "to-stored-map": ("ok refused ok", "converted", "/value becomes a StoredMap"),
     "narrower": ("ok ok ok", "converted", "/list/*/n is rounded"),
     "to-set": ("ok ok ok", "converted", "/list loses its duplicates"),
@@ -46,7 +45,6 @@ TABLE = {
 WARNINGS = {
     "rename": "/n is stored but unknown",
     "rename-map": "/value is stored but unknown",
-    "hidden-upgrade": "/n is stored but unknown",
     "narrower": "/list/*/n is rounded",
     "to-set": "/list loses its duplicates",
     "remove.struct": "/value/x is unknown to this program",
@@ -118,7 +116,6 @@ class ClassChanges(StoreTest):
                         is_risky = outcome in ("reset", "fails") or row in ("narrower", "to-set")
                         self.assertEqual("  risk" in report, is_risky)
         self.assertEqual(rollout.wrong_rows(), {})
-        self.assertEqual(rollout.log.count("hides the state_version of a base class"), 2)
 
     def test_in_a_folder(self) -> None:
         rollout = Rollout("store")
