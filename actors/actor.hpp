@@ -113,9 +113,8 @@ struct ActorType {
   KindId kind = other_kind;
   /// Null if the class has no TROUPE_STATE.
   const StateFields* state = nullptr;
-  /// Whether the body of an encoded message can be decoded. `context` resolves the references in
-  /// it. Thread-safe.
-  bool (*can_read)(const MessageBlock& message, const void* context) = nullptr;
+  /// How to read a message of the protocol, and its reply, by its number.
+  detail::Decoders (*decoders_of)(std::uint32_t type_id) = nullptr;
   /// Whether the protocol has a message type, by its number.
   bool (*understands)(std::uint32_t type_id) = nullptr;
   void (*terminated)(Actor& actor, const Terminated& notice) = nullptr;
@@ -128,7 +127,7 @@ struct ActorType {
   /// `context` resolves the references in the message.
   JobTraits (*job_traits)(const MessageBlock& message, const void* context) = nullptr;
   /// The handler of Replied for a message type, by its number. Returns null if there is none.
-  detail::RepliedHandler::Function (*replied)(std::uint32_t type_id) = nullptr;
+  const detail::RepliedHandler* (*replied)(std::uint32_t type_id) = nullptr;
   /// `unhandled` gets each JobOffer at once, also while it holds its mailbox, and passes it on to a
   /// worker.
   bool passes_jobs_on = false;

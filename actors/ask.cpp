@@ -46,7 +46,8 @@ bool detail::decode_reply(const MessageBlock& reply, const void* context, std::u
     encode_body(reply, encoded, true);
   }
   base::WireReader reader{reply.type != nullptr ? encoded : reply.body(), context};
-  if (reply.type == nullptr && reply.shape() != 0 && reply.shape() != shape() &&
+  reader.is_stored_message = reply.type != nullptr || reply.shape() != shape();
+  if (reader.is_stored_message && reply.type == nullptr && reply.shape() != 0 &&
       reader.peek() != base::WireReader::Kind::map) {
     why = "its fields differ from those expected here";
     return false;

@@ -52,7 +52,6 @@ struct Subscription {
   bool wants_missed = false;
   std::function<void()> ready;  ///< called when the actor gets all later messages
   bool has_gap = false;         ///< an earlier actor of its name may have been a subscriber
-  const MessageType* message = nullptr;  ///< that of `type`, if it is known
   /// As `ready`, but never while the topic cannot be reached. May be empty.
   std::function<void()> joined{};
 };

@@ -30,7 +30,8 @@ inline void unsubscribe(const actors::Actor& actor, const std::string& topic) {
 /// The same for the messages M only.
 template <base::Message M>
 void unsubscribe(const actors::Actor& actor, const std::string& topic) {
-  actors::detail::leave_topic(actor, topic, actors::message_type<M>.id);
+  actors::message_type<M>.visit_names(
+      [&](std::string_view name) { actors::detail::leave_topic(actor, topic, base::fnv1a(name)); });
 }
 
 /// Has the actor handle a message before all that wait in its mailbox or its stash. With it,

@@ -7,7 +7,7 @@ troupe_module(base
     text/characters.hpp text/percent_encoding.hpp text/suggest.hpp text/time_text.hpp
     histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp traceparent.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
-    wire/former_fields.hpp wire/listed_fields.hpp wire/losses.hpp wire/field_count.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
+    wire/former_fields.hpp wire/former_names.hpp wire/listed_fields.hpp wire/losses.hpp wire/field_count.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
     cluster_release.hpp expiry_list.hpp queue_mark.hpp thread_name.hpp waiting_list.hpp wake_signal.hpp
     expiry_store.hpp cgroup.hpp log_journal.hpp wire/whole_floats.hpp wire/read_notes.hpp
     wire/same_value.hpp text/classic_locale.hpp
@@ -23,7 +23,8 @@ troupe_module(base
     backoff.test.cpp clock.test.cpp cluster_release.test.cpp either.test.cpp errors.test.cpp
     line_writer.test.cpp log.test.cpp log_hook.test.cpp mutex.test.cpp
     number_map.test.cpp packed_entries.test.cpp text/suggest.test.cpp text/time_text.test.cpp
-    wire/former_fields.test.cpp wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
+    wire/former_fields.test.cpp wire/former_names.test.cpp
+    wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
     wire/field_types.test.cpp wire/listed_fields.test.cpp wire/field_count.test.cpp wire/schema.test.cpp wire/time_wire.test.cpp
     queue_mark.test.cpp thread_name.test.cpp transit_budget.test.cpp wake_signal.test.cpp
     cgroup.test.cpp text/characters.test.cpp wire/whole_floats.test.cpp wire/struct_codec.test.cpp

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/dispatch.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/control.hpp"
 #include "actors/cell/name_watch.hpp"
@@ -319,7 +320,8 @@ bool Inbox::can_read(const MessageBlock& message) const {
     return true;
   }
   try {
-    return type->can_read(message, system().resolver());
+    const detail::Decoder* const decoder = type->decoders_of(message.type_id).message;
+    return decoder == nullptr || detail::can_read(message, system().resolver(), *decoder);
   } catch (...) {
     return true;  // it will throw again in the actor's turn, and fail the actor
   }

@@ -46,6 +46,14 @@ class Simulation {
   /// Whether the test has asked for faults.
   [[nodiscard]] virtual bool has_faults() const { return false; }
 
+  /// Whether the test on this thread has begun to roll to another version of its program. Types of
+  /// one name are versions of one type then, as they would be in two programs.
+  [[nodiscard]] static bool has_two_versions() {
+    const Simulation* const simulation = current();
+    return simulation != nullptr && simulation->has_rolled_;
+  }
+  void note_roll() { has_rolled_ = true; }
+
   /// Empty if the seed chooses them.
   [[nodiscard]] std::optional<BlockingDelays> blocking_delays() const { return blocking_delays_; }
   void set_blocking_delays(std::optional<BlockingDelays> delays) { blocking_delays_ = delays; }
@@ -81,6 +89,7 @@ class Simulation {
   /// They stand for their systems, because a sink can tell that it has ended.
   std::vector<const PendingRequests*> systems_;
   std::optional<BlockingDelays> blocking_delays_;
+  bool has_rolled_ = false;
 };
 
 }  // namespace troupe::actors

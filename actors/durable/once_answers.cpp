@@ -82,6 +82,24 @@ OnceAnswers::Found OnceAnswers::find(const std::string& id) {
   return archive_ && !context_.committer.is_erased() ? archive_->find(id) : Found{};
 }
 
+std::vector<std::string> OnceAnswers::under_other_names(std::string_view id) const {
+  std::vector<std::string> others;
+  const std::string_view own = id.substr(0, id.find('/') + 1);
+  if (numbers_.empty() ||
+      (numbers_.begin()->first.starts_with(own) && numbers_.rbegin()->first.starts_with(own))) {
+    return others;
+  }
+  for (auto at = numbers_.begin(); at != numbers_.end();) {
+    const std::string name = at->first.substr(0, at->first.find('/'));
+    if (std::string other = (name + '/').append(id.substr(own.size()));
+        other != id && numbers_.contains(other)) {
+      others.push_back(std::move(other));
+    }
+    at = numbers_.lower_bound(name + char{'/' + 1});  // the next name
+  }
+  return others;
+}
+
 void OnceAnswers::add(StoredAnswer answer) {
   if (const auto earlier = numbers_.find(answer.key.text); earlier != numbers_.end()) {
     take(earlier->second);

@@ -40,6 +40,8 @@ class OnceAnswers {
   [[nodiscard]] std::vector<std::string> kept_ids() const;
 
   [[nodiscard]] Found find(const std::string& id);
+  /// The ids in memory that differ from this one only in the name of their message.
+  [[nodiscard]] std::vector<std::string> under_other_names(std::string_view id) const;
   [[nodiscard]] bool is_reading() const { return archive_ && archive_->is_reading(); }
   /// Replaces an earlier answer with that id.
   void add(StoredAnswer answer);

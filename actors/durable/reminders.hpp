@@ -89,7 +89,8 @@ class Reminders final : public WorkTable {
   /// The texts are keys of all_.
   using ByTime = std::set<std::pair<base::WallTime, std::string_view>>;
 
-  [[nodiscard]] std::string checked_key(const MessageBlock& message, std::string_view key) const;
+  [[nodiscard]] std::string_view name_for(const MessageType& type, std::string_view key) const;
+  [[nodiscard]] std::string checked_key(std::string_view type, std::string_view key) const;
   [[nodiscard]] base::TraceContext trace_for(const std::string& key) const;
   [[nodiscard]] std::optional<Reminder> after_handler(const std::string& key,
                                                       std::optional<ReminderEntry> entry,

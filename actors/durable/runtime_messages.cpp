@@ -36,7 +36,7 @@ Envelope stored_message(std::uint32_t type_id, std::uint32_t shape, base::ByteVi
 }
 
 Envelope message_of_job(const StoredDelivery& job, const DeliveryTerms& terms) {
-  // A client may have written any keys into the job of a batch. It is read as an ask would be.
+  // A client may have written any keys into the job of a batch, so it fails instead of waiting.
   if (terms.tag != 0 && !job.is_expected) {
     return Envelope::encoded(BlockKind::message, job.type_id, job.shape, job.body);
   }

@@ -1,13 +1,16 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <new>
+#include <span>
 #include <string_view>
 #include <type_traits>
 #include <typeinfo>
 #include <utility>
 
 #include "actors/message/repeatable.hpp"
+#include "base/wire/former_names.hpp"
 #include "base/wire/message.hpp"
 #include "base/wire/schema.hpp"
 
@@ -36,6 +39,23 @@ struct MessageType {
   /// Whether a value may be nested more deeply than a reader allows. Null if it stays here.
   bool (*may_be_too_deep)() = nullptr;
   const std::type_info* identity = nullptr;  ///< tells namesakes apart
+  std::span<const std::string_view> former_names{};
+
+  /// Whether this is the number of its name, or of a former one.
+  [[nodiscard, gnu::always_inline]] constexpr bool has_id(std::uint32_t other) const {
+    return other == id || (!former_names.empty() && had_id(other));
+  }
+  [[nodiscard]] constexpr bool had_id(std::uint32_t other) const {
+    return std::ranges::find(former_names, other, base::fnv1a) != former_names.end();
+  }
+  /// Calls `visit` with each former name, and then with the present one.
+  template <class Visit>
+  void visit_names(const Visit& visit) const {
+    for (const std::string_view former : former_names) {
+      visit(former);
+    }
+    visit(name);
+  }
 
   /// Whether a value of this size may exceed base::WireLimits. Each element takes a byte.
   [[nodiscard]] bool may_exceed_limits(std::size_t size) const {
@@ -167,7 +187,8 @@ inline constexpr MessageType message_type{
     [](void* to, void* from) { new (detail::place_in<T>(to)) T(std::move(*detail::value_in<T>(from))); },
     HandledOnce<T>,
     &detail::may_be_too_deep<T>,
-    &typeid(T)};
+    &typeid(T),
+    base::former_names_of<T>};
 
 /// The type of a value that never leaves the process.
 template <class T>

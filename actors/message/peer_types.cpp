@@ -8,6 +8,20 @@
 
 namespace troupe::actors {
 
+namespace {
+
+/// 0 unless the list has a former name of the type.
+std::uint32_t former_id_in(const std::vector<std::uint64_t>& types, const MessageType& type) {
+  for (const std::string_view name : type.former_names) {
+    if (const std::uint32_t id = base::fnv1a(name); lists_other_version(types, id, type.shape())) {
+      return id;
+    }
+  }
+  return 0;
+}
+
+}  // namespace
+
 void PeerTypes::set_own(std::vector<std::uint64_t> types) {
   const base::MutexLock lock{mutex_};
   own_ = std::move(types);
@@ -35,8 +49,26 @@ bool PeerTypes::find_other_version(const MessageType& type) const {
   }
   const std::uint32_t shape = type.shape();
   const base::MutexLock lock{mutex_};
-  return std::ranges::any_of(
-      foreign_, [&](const auto& peer) { return lists_other_version(peer.second, type.id, shape); });
+  return std::ranges::any_of(foreign_, [&](const auto& peer) {
+    return lists_other_version(peer.second, type.id, shape) || former_id_in(peer.second, type) != 0;
+  });
+}
+
+std::uint32_t PeerTypes::find_id(const MessageBlock& message) const {
+  const MessageType* type = message.type;
+  if (type == nullptr) {  // it came from a client or from another node
+    const auto& namesakes = readable_namesakes({.name = {}, .id = message.type_id});
+    type = namesakes.empty() ? nullptr : &namesakes.front()->type();
+  }
+  if (type != nullptr && !type->former_names.empty()) {
+    const base::MutexLock lock{mutex_};
+    for (const auto& [peer, types] : foreign_) {
+      if (const std::uint32_t former = former_id_in(types, *type)) {
+        return former;
+      }
+    }
+  }
+  return message.type_id;
 }
 
 base::Bytes PeerTypes::encode(const MessageBlock& message, const void* context) const {

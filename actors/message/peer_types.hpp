@@ -26,6 +26,11 @@ class PeerTypes {
   [[nodiscard]] bool has_other_version(const MessageType& type) const {
     return are_any_different() && find_other_version(type);
   }
+  /// The number under which all nodes understand the message: that of a former name, while a node
+  /// has only that.
+  [[nodiscard]] std::uint32_t id_for_all(const MessageBlock& message) const {
+    return are_any_different() ? find_id(message) : message.type_id;
+  }
   /// The message or reply as a map with both names. Empty if it needs no former name. `context`
   /// resolves the references in it. Throws what a field's own codec throws.
   [[nodiscard]] base::Bytes with_former_names(const MessageBlock& message,
@@ -38,6 +43,7 @@ class PeerTypes {
     return are_any_different_.load(std::memory_order_acquire);
   }
   [[nodiscard]] bool find_other_version(const MessageType& type) const;
+  [[nodiscard]] std::uint32_t find_id(const MessageBlock& message) const;
   [[nodiscard]] base::Bytes encode(const MessageBlock& message, const void* context) const;
 
   mutable base::Mutex mutex_;

@@ -14,10 +14,10 @@ constinit std::atomic<const PrivateMessages*> latest_private_messages{nullptr};
 }  // namespace
 
 PrivateMessages::PrivateMessages(Describe whole, Describe public_part,
-                                 std::span<const std::uint32_t> type_ids)
+                                 std::span<const MessageType* const> types)
     : whole_(whole),
       public_part_(public_part),
-      type_ids_(type_ids),
+      types_(types),
       next_(latest_private_messages.load()) {
   while (!latest_private_messages.compare_exchange_weak(next_, this)) {
   }
@@ -32,7 +32,8 @@ const PrivateMessages* PrivateMessages::of(Describe whole) {
 }
 
 bool PrivateMessages::contains(std::uint32_t type_id) const {
-  return std::ranges::find(type_ids_, type_id) != type_ids_.end();
+  return std::ranges::any_of(types_,
+                             [type_id](const MessageType* one) { return one->has_id(type_id); });
 }
 
 ProtocolInfo public_part_of(PrivateMessages::Describe whole) {

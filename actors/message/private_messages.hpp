@@ -5,6 +5,7 @@
 
 namespace troupe::actors {
 
+struct MessageType;
 struct ProtocolInfo;
 
 /// The messages in the `using Internal` of an actor class, which only actors may send.
@@ -16,8 +17,8 @@ class PrivateMessages {
   /// Stands for a class. A pool and a worker process have that of their actors; see ActorType.
   using Describe = ProtocolInfo (*)();
 
-  /// `type_ids` must outlive it.
-  PrivateMessages(Describe whole, Describe public_part, std::span<const std::uint32_t> type_ids);
+  /// `types` must outlive it.
+  PrivateMessages(Describe whole, Describe public_part, std::span<const MessageType* const> types);
 
   /// Null if the class has no private message.
   [[nodiscard]] static const PrivateMessages* of(Describe whole);
@@ -29,7 +30,7 @@ class PrivateMessages {
 
   const Describe whole_;
   const Describe public_part_;
-  const std::span<const std::uint32_t> type_ids_;
+  const std::span<const MessageType* const> types_;
   const PrivateMessages* next_;
 };
 

@@ -5,7 +5,6 @@
 #include <unordered_map>
 
 #include "base/wire/read_notes.hpp"
-#include "base/wire/same_value.hpp"
 
 namespace troupe::actors {
 
@@ -86,13 +85,6 @@ bool ReadableType::write_by_name(base::ByteView body, base::Bytes& out, const vo
   });
 }
 
-bool ReadableType::could_write(base::ByteView body, const void* context) const try {
-  base::Bytes again;
-  return write_by_name(body, again, context) && base::are_same_values(again, body);
-} catch (...) {  // a field's own codec
-  return false;
-}
-
 base::Bytes ReadableType::add_former_names(base::ByteView body, const void* context) const {
   if (decoder_.make == nullptr) {
     return {};
@@ -102,8 +94,12 @@ base::Bytes ReadableType::add_former_names(base::ByteView body, const void* cont
     base::ReadNotes notes;
     base::WireReader reader{body, context};
     reader.notes = &notes;
-    const bool needs_them = decoder_.read(reader, value) && reader.at_end() &&
-                            !notes.has(Note::renamed_field) && !notes.has(Note::superseded_field);
+    // Its receiver must see what is doubtful in it, and not the defaults that would replace that.
+    base::WireReader guarded{body, context};
+    guarded.is_stored_message = true;
+    const bool needs_them = decoder_.read(guarded, value) && decoder_.read(reader, value) &&
+                            reader.at_end() && !notes.has(Note::renamed_field) &&
+                            !notes.has(Note::superseded_field);
     return needs_them ? encode_with_former_names(*decoder_.type, value) : base::Bytes{};
   });
   return both.empty() ? both : with_other_members(both, body);
@@ -147,6 +143,11 @@ const std::vector<const ReadableType*>& readable_namesakes(const MessageType& ty
 std::string message_name(std::uint32_t type_id) {
   for (const ReadableType* one = latest.load(); one != nullptr; one = one->next_) {
     if (one->type_.id == type_id) {
+      return std::string{one->type_.name};
+    }
+  }
+  for (const ReadableType* one = latest.load(); one != nullptr; one = one->next_) {
+    if (one->type_.had_id(type_id)) {
       return std::string{one->type_.name};
     }
   }

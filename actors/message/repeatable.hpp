@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "base/clock.hpp"
+#include "base/wire/former_names.hpp"
 
 namespace troupe::actors {
 
@@ -92,12 +93,18 @@ template <class Id>
 
 }  // namespace detail
 
+/// The name under which the answers to an M are stored. It is the first one that M had, so that
+/// each version of the program finds them, also after a rollback.
+template <class M>
+inline constexpr std::string_view once_name_of =
+    base::former_names_of<M>.empty() ? M::troupe_message_name() : base::former_names_of<M>.front();
+
 /// Identifies a request among all those with `once`. Empty if the message has no id.
 template <class M>
 [[nodiscard]] std::string once_key([[maybe_unused]] const M& message) {
   if constexpr (HandledOnce<M>) {
     const std::string id = detail::id_text(message.*M::once);
-    return id.empty() ? id : std::string{M::troupe_message_name()} + '/' + id;
+    return id.empty() ? id : std::string{once_name_of<M>} + '/' + id;
   } else {
     return {};
   }

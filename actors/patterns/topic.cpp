@@ -7,7 +7,8 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/message/peer_types.hpp"
-#include "actors/patterns/topic_namesakes.hpp"
+#include "actors/cell/simulation.hpp"
+#include "actors/message/type_mark.hpp"
 #include "actors/patterns/topic_relay.hpp"
 #include "base/log.hpp"
 #include "base/transit_budget.hpp"
@@ -248,7 +249,7 @@ void TopicActor::on(const ReceiveTimeout&) {
 void TopicActor::on_unhandled(Envelope&& message) {
   TopicMessage copy{.topic = topic_,
                     .series = series_,
-                    .number = {message->type_id, 0},
+                    .number = {system().core().peer_types().id_for_all(*message), 0},
                     .shape = message->type != nullptr ? 0 : message->shape(),
                     .body = {},
                     .is_from_client = message->is_from_client()};
@@ -262,7 +263,7 @@ void TopicActor::on_unhandled(Envelope&& message) {
   } catch (...) {  // a field's own codec: the end of the message, not of the topic
     throw Refusal{"the message could not be encoded: " + detail::text_of_exception()};
   }
-  copy.number.last = ++numbers_[message->type_id];
+  copy.number.last = ++numbers_[copy.number.type];
   const bool has_room = backlog_.size() == 0;
   for (const AnyRef& relay : relays_) {
     if (!has_room || !relay.post_value(message_type<TopicMessage>, &copy)) {
@@ -277,7 +278,7 @@ void TopicActor::on_unhandled(Envelope&& message) {
 }
 
 Topics::Topics(ActorSystem& system, Find find)
-    : system_(system), find_(std::move(find)), namesakes_(std::make_shared<TopicNamesakes>()) {}
+    : system_(system), find_(std::move(find)) {}
 
 AnyRef Topics::relay() {
   base::MutexLock lock{mutex_};
@@ -296,9 +297,6 @@ Send Topics::publish(const std::string& topic, Envelope&& message, base::Duratio
 }
 
 std::pair<AnyRef, base::Outcome> Topics::route(const std::string& topic, Envelope& message) {
-  if (message->type != nullptr) {
-    namesakes_->note(topic, *message->type);
-  }
   if (!is_here(topic)) {
     if (const std::string limit = limit_for_subscribers(*message); !limit.empty()) {
       base::log(base::LogLevel::error, "actors",
@@ -306,6 +304,9 @@ std::pair<AnyRef, base::Outcome> Topics::route(const std::string& topic, Envelop
                 message->type->name, topic, limit);
       system_.core().reject(message, base::Outcome::refused);
       return {{}, base::Outcome::refused};
+    }
+    if (message->type != nullptr && has_namesake(*message->type) && !Simulation::has_two_versions()) {
+      message = with_type_mark(*message);
     }
     message->by_name = true;  // a listener does not know its fields
     return {find_(topic), base::Outcome::no_such_actor};
@@ -316,15 +317,12 @@ std::pair<AnyRef, base::Outcome> Topics::route(const std::string& topic, Envelop
 }
 
 void Topics::subscribe(const std::string& topic, Subscription subscription) {
-  if (subscription.message != nullptr) {
-    namesakes_->note(topic, *subscription.message);
-  }
   AnyRef to;
   {
     base::MutexLock lock{mutex_};
     if (!relay_) {
       const SpawnOptions options{.name = "system/topics", .mailbox_messages_max = relay_messages_max};
-      relay_ = system_.spawn<TopicRelay>(options, find_, place_, namesakes_).value_or({});
+      relay_ = system_.spawn<TopicRelay>(options, find_, place_).value_or({});
     }
     to = relay_;
   }

@@ -91,7 +91,6 @@ class TopicActor final : public Actor {
   std::function<void()> release_mailbox_;
 };
 
-class TopicNamesakes;
 class TopicRelay;
 
 /// The topics as one node sees them. Thread-safe.
@@ -124,7 +123,6 @@ class Topics {
   ActorSystem& system_;
   const Find find_;
   const std::shared_ptr<TopicRelay*> place_ = std::make_shared<TopicRelay*>();
-  const std::shared_ptr<TopicNamesakes> namesakes_;  ///< shared with the relay
   base::Mutex mutex_;
   AnyRef relay_ TROUPE_GUARDED_BY(mutex_);  ///< made for the first subscriber
 };

@@ -4,7 +4,6 @@
 
 #include "actors/cell/turn_clock.hpp"
 #include "actors/message/topic_label.hpp"
-#include "actors/patterns/topic_namesakes.hpp"
 
 namespace troupe::actors {
 
@@ -25,9 +24,8 @@ Envelope message_for_subscribers(const TopicMessage& m) {
 
 }  // namespace
 
-TopicRelay::TopicRelay(Topics::Find find, const std::shared_ptr<TopicRelay*>& place,
-                       std::shared_ptr<TopicNamesakes> namesakes)
-    : find_(std::move(find)), namesakes_(std::move(namesakes)) {
+TopicRelay::TopicRelay(Topics::Find find, const std::shared_ptr<TopicRelay*>& place)
+    : find_(std::move(find)) {
   *place = this;
   system().core().set_relay(self().id());
 }
@@ -329,9 +327,6 @@ void TopicRelay::on(const TopicMessage& m) {
   Topic* const topic = topic_of(m);
   if (topic == nullptr || !advance(*topic, m.number, 1)) {
     return;
-  }
-  if (namesakes_) {
-    namesakes_->inspect(m, cell().decode_context());
   }
   if (m.is_from_client) {
     give_from_client(m.topic, *topic, *message_for_subscribers(m));

@@ -33,8 +33,7 @@ class TopicRelay final : public Actor {
     Envelope message;
   };
   /// `place` gets this object's address, for calls in this actor's turn.
-  TopicRelay(Topics::Find find, const std::shared_ptr<TopicRelay*>& place,
-             std::shared_ptr<TopicNamesakes> namesakes = {});
+  TopicRelay(Topics::Find find, const std::shared_ptr<TopicRelay*>& place);
 
   void subscribe(const std::string& name, const Subscription& order);
   void unsubscribe(const std::string& name, const Subscription& order);
@@ -106,7 +105,6 @@ class TopicRelay final : public Actor {
   void give(const std::string& name, Subscriber& to, const MessageBlock& message);
 
   const Topics::Find find_;
-  const std::shared_ptr<TopicNamesakes> namesakes_;  ///< may be null
   std::unordered_map<std::string, Topic> topics_;
   base::NumberMap<Known> by_series_;
   /// By subscriber, topic and type: the place among the topic's subscribers.

@@ -1117,7 +1117,7 @@ const ActorType& pool_type(const ActorType& worker) {
     known->second.name = "Pool";
     known->second.kind = kind_id("Pool");
     known->second.protocol = worker.protocol;
-    known->second.can_read = worker.can_read;
+    known->second.decoders_of = worker.decoders_of;
     known->second.priority_of = worker.priority_of;
   }
   return known->second;

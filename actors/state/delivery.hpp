@@ -167,16 +167,16 @@ class Undelivered {
   const base::Errc code;  ///< of the Refusal
   const std::string key;  ///< see DeliveryOptions
 
-  /// The message. Fails if it is no M, so ask for each type that the actor delivers. Throws if one
-  /// of its fields seems to be renamed, so that the notice waits; see FormerField.
+  /// The message. Fails if it is no M, so ask for each type that the actor delivers. Throws if it
+  /// is an M that this version cannot read, so that the notice waits.
   template <base::Message M>
   [[nodiscard]] base::Result<M> message() const {
-    if (delivery_.type_id != message_type<M>.id) {
+    if (!message_type<M>.has_id(delivery_.type_id)) {
       return base::Error{base::Errc::not_found,
                          "the message that came back is no " + std::string{message_type<M>.name}};
     }
     auto read = base::from_stored<M>(delivery_.body, context_);
-    if (!read.ok() && read.error().code == base::Errc::version_mismatch) {
+    if (!read.ok()) {
       throw std::runtime_error{"the message that came back cannot be read: " + read.error().context};
     }
     return read;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/message/protocol.hpp"
+#include "actors/message/readable_types.hpp"
 #include "actors/state/delivery.hpp"
 #include "actors/state/stored_value.hpp"
 
@@ -29,7 +30,6 @@ struct EncodedReply {
   base::ByteView message;
   base::ByteView reply;
   const void* context = nullptr;
-  bool is_reply_from_struct = true;  ///< and not from a worker in another language
 };
 
 /// One handler of Replied, in the list of its class.
@@ -38,13 +38,13 @@ struct RepliedHandler {
   /// Fails, without calling the handler, if the reply or the message does not fit its type.
   using Function = base::Result<void> (*)(Actor& actor, const EncodedReply& encoded);
 
-  RepliedHandler(List& list, std::uint32_t type, Function function) noexcept
-      : type_id(type), call(function), next(list.load()) {
+  RepliedHandler(List& list, Decoders its_decoders, Function function) noexcept
+      : decoders(its_decoders), call(function), next(list.load()) {
     while (!list.compare_exchange_weak(next, this)) {
     }
   }
 
-  const std::uint32_t type_id;
+  const Decoders decoders;
   const Function call;
   const RepliedHandler* next;
 };
@@ -63,8 +63,7 @@ struct RepliedHandlers {
     Replied<M> notice{.from = encoded.from};
     base::WireReader message{encoded.message, encoded.context, stored_limits};
     base::WireReader reply{encoded.reply, encoded.context, stored_limits};
-    message.is_stored_message = true;
-    reply.is_stored_message = encoded.is_reply_from_struct;
+    message.is_stored_message = reply.is_stored_message = true;
     if (!base::wire_decode(message, notice.message)) {
       return message.error();
     }
@@ -78,7 +77,8 @@ struct RepliedHandlers {
   static inline constinit RepliedHandler::List list{nullptr};
   template <class M>
   struct Entry {
-    static inline const RepliedHandler handler{list, message_type<M>.id, &call<M>};
+    static inline const RepliedHandler handler{
+        list, {&DecoderOf<M>::decoder, &DecoderOf<ReplyValue<M>>::decoder}, &call<M>};
   };
   template <class M>
   static auto enrol() {
@@ -90,13 +90,13 @@ struct RepliedHandlers {
   };
 
   /// Null if the class has no handler for replies to this message.
-  static RepliedHandler::Function find(std::uint32_t type_id) {
+  static const RepliedHandler* find(std::uint32_t type_id) {
     [[maybe_unused]] constexpr bool has_just_one = requires(A& actor) { actor.on(Probe{}); };
     const RepliedHandler* handler = list.load();
-    while (handler != nullptr && handler->type_id != type_id) {
+    while (handler != nullptr && !handler->decoders.message->type->has_id(type_id)) {
       handler = handler->next;
     }
-    return handler != nullptr ? handler->call : nullptr;
+    return handler;
   }
 };
 

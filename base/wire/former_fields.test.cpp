@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -14,12 +15,14 @@ namespace {
 template <class T>
 struct Before {
   T cents{};
-  TROUPE_MESSAGE(Credit, cents)
+  bool is_urgent = false;
+  TROUPE_MESSAGE(Credit, cents, is_urgent)
 };
 template <class T>
 struct After {
   T amount{};
-  TROUPE_MESSAGE(Credit, amount)
+  bool is_urgent = false;
+  TROUPE_MESSAGE(Credit, amount, is_urgent)
 };
 struct Renamed {
   int amount = 0;
@@ -43,14 +46,16 @@ Result<New> reread(const Old& old) {
 }
 template <class New, class Old>
 bool waits(Old value = {}) {
-  const auto read = reread<After<New>>(Before<Old>{std::move(value)});
+  const auto read = reread<After<New>>(Before<Old>{.cents = std::move(value)});
   return !read.ok() && read.error().code == Errc::version_mismatch;
 }
 
 TEST(FormerFields, AnUndeclaredRenameIsAnErrorThatNamesBothFields) {
-  EXPECT_EQ(reread<After<int>>(Before<int>{7}).error().context,
-            "/amount: expected this field, got the unknown field 'cents' of the same type. If that "
-            "was renamed or dropped, list it in former_fields of Credit");
+  EXPECT_EQ(
+      reread<After<int>>(Before<int>{7}).error().context,
+      "/amount: expected this field, got the unknown field 'cents' of the same type. Send "
+      "'amount', or add to former_fields of Credit: {.name = \"cents\", .now = \"amount\"} if "
+      "it was renamed, or {.name = \"cents\"} if it was dropped");
 }
 
 TEST(FormerFields, OnlyAFieldOfTheSameTypeIsSuspected) {
@@ -88,9 +93,31 @@ TEST(FormerFields, ADeclaredFieldIsReadOrSkipped) {
   EXPECT_EQ(reread<Dropped>(Before<int>{7})->amount, 0);
 }
 
-TEST(FormerFields, AMessageThatIsNotStoredIsReadAsBefore) {
-  EXPECT_EQ(from_wire<After<int>>(to_wire_by_name(Before<int>{7}))->amount, 0);
-  EXPECT_EQ(from_wire<Renamed>(to_wire_by_name(Before<int>{7}))->amount, 7);
+TEST(FormerFields, AStructWithoutAKnownFieldIsRefused) {
+  const std::map<std::string, std::string> user{{"name", "ada"}};
+  EXPECT_NE(reread<Both>(user).error().context.find("'name' and no known one"), std::string::npos);
+  EXPECT_TRUE(reread<Both>(std::map<std::string, int>{}).ok());
+  EXPECT_TRUE(reread<Both>(std::map<std::string, int>{{"$body", 7}}).ok()) << "it is no field";
+}
+
+TEST(FormerFields, AWriterNamesItsDroppedFieldsForAnOlderReader) {
+  EXPECT_FALSE(reread<Before<int>>(Dropped{7}).ok());
+  std::size_t added = 0;
+  WireWriter out;
+  out.by_name = true;
+  out.former_names = &added;
+  wire_encode(out, Dropped{7});
+  EXPECT_EQ(added, 1U);
+  EXPECT_EQ(from_stored<Before<int>>(out.written()).value().cents, 0);
+}
+
+TEST(FloatFields, RefuseAWholeNumberThatTheyWouldChange) {
+  EXPECT_FALSE(reread<float>(16'777'217).ok());
+  EXPECT_FALSE(reread<float>(16'777'217.0).ok());
+  EXPECT_FALSE(reread<double>((std::int64_t{1} << 53) + 1).ok());
+  EXPECT_EQ(reread<double>(std::int64_t{1} << 60).value(), 0x1p60);
+  EXPECT_EQ(reread<float>(1e11).value(), 1e11F);
+  EXPECT_EQ(reread<float>(0.1).value(), 0.1F);
 }
 
 }  // namespace

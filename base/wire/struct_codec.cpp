@@ -185,20 +185,32 @@ struct StructCodec::ShortForms {
     table.list_former_fields(formers);
     const std::span names{table.names, table.count};
     std::map<std::string_view, std::size_t> fields_by_former_name;
+    std::vector<std::string_view> dropped;
     for (const FormerField& former : formers) {
-      const auto now = std::ranges::find(names, former.now);
       // A derived class may have taken the former name of its base for a field of its own.
-      if (!former.now.empty() && now != names.end() &&
-          std::ranges::find(names, former.name) == names.end()) {
+      if (std::ranges::find(names, former.name) != names.end()) {
+        continue;
+      }
+      if (former.now.empty()) {
+        dropped.push_back(former.name);
+      } else if (const auto now = std::ranges::find(names, former.now); now != names.end()) {
         fields_by_former_name.emplace(former.name, now - names.begin());
       }
     }
-    *out.former_names += fields_by_former_name.size();
-    out.map(table.count + fields_by_former_name.size());
+    const std::size_t added = fields_by_former_name.size() + (dropped.empty() ? 0 : 1);
+    *out.former_names += added;
+    out.map(table.count + added);
     write_entries(out, table, fields);
     for (const auto& [name, field] : fields_by_former_name) {
       out.text(name);
       table.writers[field](out, fields[field]);
+    }
+    if (!dropped.empty()) {
+      out.text(dropped_fields_key);
+      out.array(dropped.size());
+      for (const std::string_view name : dropped) {
+        out.text(name);
+      }
     }
   }
 
@@ -309,7 +321,6 @@ struct StructCodec::ShortForms {
       if (in.notes != nullptr) {
         in.note(WireReader::Note::unknown_field, in.position());
       }
-      // A stored message must wait rather than lose the value of a field that was renamed.
       if (in.is_stored_message && !is_former) {
         unknown.push_back({key, in});
       }
@@ -321,7 +332,7 @@ struct StructCodec::ShortForms {
     if (in.notes != nullptr) {
       in.note_missing(rest.header, table.names, were_given, table.count);
     }
-    return unknown.empty() || check_unknown_fields(in, unknown, table, were_given);
+    return unknown.empty() || check_unknown_fields(in, std::move(unknown), table, were_given);
   }
 };
 

@@ -83,6 +83,13 @@ TEST(TimeWire, RefusesAValueThatAFieldWouldCut) {
   }
 }
 
+TEST(TimeWire, RefusesABareNumberOfAnotherVersion) {
+  EXPECT_NE(from_stored<Duration>(to_wire(30)).error().context.find("without a unit"),
+            std::string::npos);
+  EXPECT_FALSE(from_stored<std::vector<WallTime>>(to_wire(std::vector{30})).ok());
+  EXPECT_EQ(from_stored<chrono::seconds>(to_wire(0)).value(), 0s);
+}
+
 TEST(TimeFields, TakeADateAlone) {
   const std::chrono::sys_days day{std::chrono::year{2026} / 12 / 3};
   const Bytes date = to_wire(std::string{"2026-12-03"});

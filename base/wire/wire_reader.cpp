@@ -1,5 +1,7 @@
 #include "base/wire/wire.hpp"
 
+#include <fmt/format.h>
+
 #include <bit>
 #include <cmath>
 #include <cstddef>
@@ -166,12 +168,22 @@ template <class Number>
   return std::pair{real < 0 ? 0 - size : size, real < 0};
 }
 
-/// For an integer that was read as a double. Returns true.
-[[gnu::noinline]] bool note_rounding(const WireReader& in, std::uint64_t size) {
-  if (static_cast<double>(size) != static_cast<long double>(size)) {
-    in.note(WireReader::Note::rounded_to_double, in.position());
+/// For an integer that was read as a double. The owner of the notes decides what follows from a loss.
+[[gnu::noinline]] bool note_rounding(WireReader& in, std::uint64_t size) {
+  if (static_cast<double>(size) == static_cast<long double>(size)) {
+    return true;
   }
-  return true;
+  in.note(WireReader::Note::rounded_to_double, in.position());
+  return in.notes != nullptr || in.fail("a number that a double holds. Make the field an integer");
+}
+
+/// A fraction stands for the nearest float, because JSON and Python have no other way to write
+/// that. So does 1e11, which is the shortest text of its float. But 16777217 is not 16777216.
+[[gnu::cold, gnu::noinline]] bool note_rounding(WireReader& in, double number, float value) {
+  in.note(WireReader::Note::rounded_to_float, in.position());
+  return in.notes != nullptr || std::abs(number) > 0x1p53 || number != std::trunc(number) ||
+         fmt::format("{}", number) == fmt::format("{}", value) ||
+         in.fail(fmt::format("a number that a float holds, got {}. Make the field a double", number));
 }
 
 [[gnu::cold, gnu::noinline]] bool fail_limit(WireReader& in, std::uint32_t max,
@@ -340,7 +352,7 @@ bool WireReader::unsigned_integer(std::uint64_t& value, std::uint64_t max) {
     }
     value = is_negative ? static_cast<double>(static_cast<std::int64_t>(bits))
                         : static_cast<double>(bits);
-    return notes == nullptr || note_rounding(*this, is_negative ? 0 - bits : bits);
+    return std::abs(value) < 0x1p53 || note_rounding(*this, is_negative ? 0 - bits : bits);
   }
   const std::uint8_t first = source.first();
   if (!source.number(0xC8, first, bits)) {
@@ -365,10 +377,7 @@ bool WireReader::floating32(float& value) {
     return fail("float of 32 bits");
   }
   value = static_cast<float>(number);
-  if (notes != nullptr && __builtin_islessgreater(double{value}, number)) [[unlikely]] {
-    note(Note::rounded_to_float, at_);
-  }
-  return true;
+  return !__builtin_islessgreater(double{value}, number) || note_rounding(*this, number, value);
 }
 
 bool WireReader::text(std::string_view& value) {

@@ -110,13 +110,14 @@ BatchLink::BatchLink(Session session, const BatchStatus& status, std::uint64_t p
       warning_(session_) {}
 
 std::shared_ptr<BatchLink> BatchLink::find(const Session& session, const std::string& id,
-                                           std::string_view message, std::uint64_t position) {
+                                           const actors::MessageType& message,
+                                           std::uint64_t position) {
   const std::string failure = batch_failure(id, "follow");
   const auto status = PatientAsk{session, batch_request(id, control::ShowBatch{}), failure, false}
                           .get<BatchStatus>();
-  if (status.message != message) {
+  if (!message.has_id(base::fnv1a(status.message))) {
     throw ClientError{failure, base::Errc::invalid_argument,
-                      fmt::format("its messages are {}, not {}", status.message, message)};
+                      fmt::format("its messages are {}, not {}", status.message, message.name)};
   }
   return std::make_shared<BatchLink>(session, status, position);
 }

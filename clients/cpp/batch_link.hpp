@@ -79,7 +79,7 @@ class BatchLink {
   /// Blocks. Refuses a batch whose messages have another name than `message`.
   [[nodiscard]] static std::shared_ptr<BatchLink> find(const Session& session,
                                                        const std::string& id,
-                                                       std::string_view message,
+                                                       const actors::MessageType& message,
                                                        std::uint64_t position);
 
   /// Blocks. Empty if the batch is over, or after `timeout`.

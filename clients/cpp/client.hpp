@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "actors/api/actor.hpp"
+#include "actors/message/type_mark.hpp"
 #include "clients/cpp/client_batch.hpp"
 #include "clients/cpp/client_ref.hpp"
 #include "clients/cpp/state_scan.hpp"
@@ -117,8 +118,7 @@ class Client {
   template <base::Message M>
   void publish(const std::string& topic, const M& message) const {
     static_assert(actors::detail::check_message<M, Client>());
-    clients::publish_to(session_, {topic, std::string{M::troupe_message_name()}},
-                        base::to_wire_by_name(message));
+    clients::publish_to(session_, {topic, actors::message_type<M>}, base::to_wire_by_name(message));
   }
 
   /// Calls back for each M that is published after this returns, in order, on a thread of its own.
@@ -128,7 +128,11 @@ class Client {
   ClientSubscription subscribe(const std::string& topic, std::function<void(M)> callback,
                                std::function<void(Missed)> on_missed = {}) const {
     auto take = [callback = std::move(callback)](base::ByteView body) -> Result<void> {
-      auto message = base::from_wire<M>(body);
+      if (std::string why = actors::why_of_other_type(body, actors::message_type<M>);
+          !why.empty()) {
+        return base::Error{base::Errc::malformed, std::move(why)};
+      }
+      auto message = base::from_stored<M>(body);
       if (!message.ok()) {
         return message.error();
       }
@@ -140,7 +144,7 @@ class Client {
         on_missed({topic, count});
       }
     };
-    return clients::listen_to(session_, {topic, std::string{M::troupe_message_name()}},
+    return clients::listen_to(session_, {topic, actors::message_type<M>},
                               {std::move(take), std::move(miss)});
   }
 
@@ -195,7 +199,7 @@ class Client {
   template <base::Message M>
   [[nodiscard]] ClientBatch<M> batch(const std::string& id, std::uint64_t position = 0) const {
     return ClientBatch<M>{
-        clients::BatchLink::find(session_, id, M::troupe_message_name(), position)};
+        clients::BatchLink::find(session_, id, actors::message_type<M>, position)};
   }
 
   /// The stored batches whose ids begin with `prefix`, by id. Their `running` is always 0.

@@ -16,22 +16,27 @@ namespace {
 
 constexpr std::uint32_t listen_wait_ms = 10'000;
 
+/// A node whose program lacks the type knows only its number.
+std::uint32_t id_of_heard(std::string_view name) {
+  std::uint32_t id = 0;
+  return name.starts_with('#') && base::detail::read_key(name.substr(1), id) ? id
+                                                                             : base::fnv1a(name);
+}
+
 void give_heard(const node::control::ListenReply& reply, const TopicAddress& to,
                 const TopicCallbacks& callbacks, const std::stop_token& stop) {
   if (reply.missed != 0) {
     const auto count = static_cast<std::uint64_t>(std::max<std::int64_t>(reply.missed, 0));
     call_back([&] { callbacks.miss(count); });
   }
-  // A node whose program lacks the type knows only its number.
-  const std::string number = "#" + std::to_string(base::fnv1a(to.message));
   for (const node::control::HeardMessage& heard : reply.messages) {
-    if (stop.stop_requested() || (heard.message != to.message && heard.message != number)) {
+    if (stop.stop_requested() || !to.message.has_id(id_of_heard(heard.message))) {
       continue;
     }
     call_back([&] {
       if (const auto taken = callbacks.take(heard.body); !taken.ok()) {
         base::log(base::LogLevel::warn, "client", "a {} of the topic '{}' cannot be read: {}",
-                  to.message, to.topic, taken.error().context);
+                  to.message.name, to.topic, taken.error().context);
         callbacks.miss(1);
       }
     });
@@ -41,9 +46,10 @@ void give_heard(const node::control::ListenReply& reply, const TopicAddress& to,
 }  // namespace
 
 void publish_to(const Session& session, const TopicAddress& to, base::Bytes body) {
-  Request request = request_of(node::control::actor_name,
-                               node::control::Publish{to.topic, to.message, std::move(body)},
-                               session.timeout, Repeat::if_not_run);
+  Request request =
+      request_of(node::control::actor_name,
+                 node::control::Publish{to.topic, std::string{to.message.name}, std::move(body)},
+                 session.timeout, Repeat::if_not_run);
   session.mark(request);
   const Answer answer = session.connection->ask(std::move(request));
   if (answer.error) {

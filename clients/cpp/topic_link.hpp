@@ -10,10 +10,9 @@
 
 namespace troupe::clients {
 
-/// A topic, and the name of a message's type.
 struct TopicAddress {
   std::string topic;
-  std::string message;
+  const actors::MessageType& message;
 };
 
 struct TopicCallbacks {

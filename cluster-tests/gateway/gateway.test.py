@@ -200,7 +200,9 @@ class GatewayTest(StoreTest):
         other = door.ask("desk/a/Step", {"to": 2}, Idempotency_Key="7")
         self.assert_problem(other, 422, "another body", "refusal")
         self.assertEqual(door.ask("desk/a/Step", {"id": 7, "to": 1}, Idempotency_Key="7").value, 1)
-        self.assertEqual(door.ask("desk/a/Step", {"id": 7, "to": 2}).status, 422, "also without the header")
+        self.assertEqual(
+            door.ask("desk/a/Step", {"id": 7, "to": 2}).status, 422, "also without the header"
+        )
 
     def test_a_worker_in_python_takes_any_json(self):
         door = Door(self, "n1")

@@ -77,9 +77,6 @@ inline constexpr Difference hanging_child_stays{"A child that hangs is not kille
 inline constexpr Difference some_types_lose_data{
     "A few values travel only within their node.",
     "within a node, a message is moved and not encoded"};
-inline constexpr Difference namesakes_share_topic{
-    "A topic takes two types of one name for one type.",
-    "a plugin may have its own copy of a struct"};
 inline constexpr Difference json_needs_utf8{"JSON replaces the bytes of a text that are no UTF-8.",
                                             "JSON cannot hold them"};
 
@@ -90,8 +87,7 @@ inline constexpr std::array all{
     worker_is_not_pool,       worker_takes_one,       abandoned_ask,        reply_waits_for_store,
     delivery_waits_for_stash, deliver_needs_name,     refusal_keeps_timers, private_reentrant,
     parent_restarts_alone,    children_start_at_once, group_stays_whole,    started_child_returns,
-    strategy_needs_names,     hanging_child_stays,    some_types_lose_data, namesakes_share_topic,
-    json_needs_utf8};
+    strategy_needs_names,     hanging_child_stays,    some_types_lose_data, json_needs_utf8};
 
 }  // namespace differs
 

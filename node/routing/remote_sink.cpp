@@ -82,6 +82,9 @@ Outcome encode_and_send(const actors::MessageBlock& message, EncodeOptions optio
   }
   transport::Outgoing out = outgoing(message, options, bytes);
   out.name = name;
+  if (out.to.shape == 0) {  // as is each message whose type the peer lacks
+    out.to.type = peers.id_for_all(message);
+  }
   return link.put(out);
 }
 

@@ -1,0 +1,55 @@
+#include "actors/message/type_mark.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+
+#include "actors/message/readable_types.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+constexpr std::string_view type_mark_field = "$type";
+
+}  // namespace
+
+bool has_namesake(const MessageType& type) {
+  // A plugin has its own copy of a type, so addresses do not tell.
+  return std::ranges::any_of(readable_namesakes(type), [&type](const ReadableType* one) {
+    return &one->type() != &type &&
+           std::string_view{one->type().identity->name()} != type.identity->name();
+  });
+}
+
+Envelope with_type_mark(const MessageBlock& message) {
+  base::Bytes body;
+  encode_body(message, body, true);
+  base::WireReader in{body};
+  if (std::uint32_t count = 0; in.enter_map(count)) {  // a codec may write anything
+    base::WireWriter out;
+    out.map(count + 1);
+    out.text(type_mark_field);
+    out.text(base::detail::qualified_name(*message.type->identity));
+    out.raw(in.remaining());
+    body = out.take();
+  }
+  return Envelope::encoded(BlockKind::message, message.type_id, 0, body);
+}
+
+std::string why_of_other_type(base::ByteView body, const MessageType& type) {
+  base::WireReader in{body};
+  std::uint32_t count = 0;
+  std::string_view key;
+  std::string_view mark;
+  if (!in.enter_map(count) || count == 0 || !in.text(key) || key != type_mark_field ||
+      !in.text(mark)) {
+    return {};
+  }
+  const std::string own = base::detail::qualified_name(*type.identity);
+  return mark == own ? std::string{}
+                     : "it is a " + std::string{mark} + ", and no " + own +
+                           ". Give them different topics, or different names in TROUPE_MESSAGE";
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,167 @@
+// A program renames its messages, and another has two messages of one name.
+
+#include <gtest/gtest.h>
+
+#include <array>
+#include <chrono>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/testing/cluster.hpp"
+
+namespace troupe::renames {
+namespace {
+
+using namespace std::chrono_literals;
+using actors::Protocol;
+using Notes = std::vector<std::string>;
+
+struct Withdraw {
+  using Reply = int;
+  int id = 0;
+  static constexpr auto once = &Withdraw::id;
+  TROUPE_MESSAGE(Withdraw, id)
+};
+struct Debit {
+  using Reply = int;
+  int id = 0;
+  static constexpr auto once = &Debit::id;
+  static constexpr std::array former_names{"Withdraw"};
+  TROUPE_MESSAGE(Debit, id)
+};
+struct UndeclaredDebit {
+  using Reply = int;
+  int id = 0;
+  static constexpr auto once = &UndeclaredDebit::id;
+  TROUPE_MESSAGE(UndeclaredDebit, id)
+};
+struct Close {
+  std::string why;
+  TROUPE_MESSAGE(Close, why)
+};
+struct EndBidding {
+  std::string why;
+  static constexpr std::array former_names{"Close"};
+  TROUPE_MESSAGE(EndBidding, why)
+};
+struct Plan {
+  std::string key;
+  std::string why;  ///< empty cancels it
+  TROUPE_MESSAGE(Plan, key, why)
+};
+struct Announce {
+  std::string why;
+  TROUPE_MESSAGE(Announce, why)
+};
+struct GetNotes {
+  using Reply = Notes;
+  TROUPE_MESSAGE(GetNotes)
+};
+
+template <class Take, class End>
+class Lot : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Take, End, Plan, Announce, GetNotes>;
+  void on_start() override { subscribe<End>("ends"); }
+  int on(const Take& /*unused*/) { return ++taken_; }
+  void on(const End& m) { notes_.push_back(m.why); }
+  void on(const Plan& m) {
+    m.why.empty() ? cancel_reminder<End>(m.key) : remind(1h, End{m.why}, m.key);
+  }
+  void on(const Announce& m) { (void)publish("ends", End{m.why}); }
+  [[nodiscard]] Notes on(const GetNotes& /*unused*/) const { return notes_; }
+
+ private:
+  int taken_ = 0;
+  Notes notes_;
+  TROUPE_STATE(taken_, notes_)
+};
+
+template <class Take, class End>
+void host_lots(node::Node& node) {
+  node.host<Lot<Take, End>>("lot/*");
+}
+
+template <class M>
+auto ask(testing::Cluster& cluster, const M& message, const std::string& name = "lot/1") {
+  return cluster.ask(cluster.find<Protocol<M>>(name), message, 60s);
+}
+
+TEST(RenamedMessages, KeepTheirAnswersInBothDirections) {
+  testing::Cluster cluster{1, host_lots<Withdraw, Close>};
+  EXPECT_EQ(ask(cluster, Withdraw{7}).value(), 1);
+  cluster.roll(host_lots<Debit, EndBidding>);
+  EXPECT_EQ(ask(cluster, Debit{7}).value(), 1);
+  EXPECT_EQ(ask(cluster, Debit{8}).value(), 2);
+  EXPECT_EQ(ask(cluster, Withdraw{8}).value(), 2) << "an old client";
+  cluster.roll(host_lots<Withdraw, Close>);
+  EXPECT_EQ(ask(cluster, Withdraw{8}).value(), 2);
+}
+
+TEST(RenamedMessages, DoNotRunAgainIfTheRenameIsNotDeclared) {
+  testing::Cluster cluster{1, host_lots<Withdraw, Close>};
+  EXPECT_EQ(ask(cluster, Withdraw{7}).value(), 1);
+  cluster.roll(host_lots<UndeclaredDebit, Close>);
+  const std::string why = ask(cluster, UndeclaredDebit{7}).error().reason;
+  EXPECT_NE(why.find(R"(former_names[] = {"Withdraw"})"), std::string::npos) << why;
+  EXPECT_EQ(ask(cluster, UndeclaredDebit{8}).value(), 2);
+}
+
+TEST(RenamedMessages, RunReplaceAndCancelTheRemindersOfTheirFormerName) {
+  testing::Cluster cluster{1, host_lots<Withdraw, Close>};
+  for (const char* key : {"kept", "replaced", "cancelled"}) {
+    ASSERT_TRUE(ask(cluster, Plan{key, key}).ok());
+  }
+  cluster.roll(host_lots<Debit, EndBidding>);
+  ASSERT_TRUE(ask(cluster, Plan{"replaced", "anew"}).ok());
+  ASSERT_TRUE(ask(cluster, Plan{"cancelled", ""}).ok());
+  cluster.advance(2h);
+  EXPECT_EQ(ask(cluster, GetNotes{}).value(), (Notes{"kept", "anew"}));
+}
+
+TEST(RenamedMessages, ReachSubscribersUnderBothNames) {
+  testing::Cluster cluster{1, [](node::Node& node) {
+                             host_lots<Debit, EndBidding>(node);
+                             node.host<Lot<Withdraw, Close>>("old/*");
+                           }};
+  ASSERT_TRUE(ask(cluster, GetNotes{}).ok());
+  ASSERT_TRUE(ask(cluster, Announce{"old"}, "old/1").ok());
+  cluster.run_for(1s);
+  ASSERT_TRUE(ask(cluster, Announce{"new"}).ok());
+  cluster.run_for(1s);
+  EXPECT_EQ(ask(cluster, GetNotes{}).value(), (Notes{"old", "new"}));
+}
+
+namespace users {
+struct Created {
+  std::string why;
+  TROUPE_MESSAGE(Created, why)
+};
+}  // namespace users
+namespace orders {
+struct Created {
+  std::string why;
+  TROUPE_MESSAGE(Created, why)
+};
+}  // namespace orders
+
+TEST(NamesakesOnATopic, ReachOnlyTheSubscribersOfTheirOwnType) {
+  testing::Cluster cluster{1, [](node::Node& node) {
+                             host_lots<Withdraw, orders::Created>(node);
+                             node.host<Lot<Withdraw, users::Created>>("user/*");
+                           }};
+  const Notes names{"lot/1", "lot/2", "lot/3", "user/1", "user/2", "user/3"};
+  for (const std::string& name : names) {
+    ASSERT_TRUE(ask(cluster, GetNotes{}, name).ok());
+  }
+  ASSERT_TRUE(ask(cluster, Announce{"lot"}).ok());
+  ASSERT_TRUE(ask(cluster, Announce{"user"}, "user/1").ok());
+  cluster.run_for(1s);
+  for (const std::string& name : names) {
+    EXPECT_EQ(ask(cluster, GetNotes{}, name).value(), Notes{name.substr(0, name.find('/'))});
+  }
+}
+
+}  // namespace
+}  // namespace troupe::renames
