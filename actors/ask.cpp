@@ -43,11 +43,16 @@ bool detail::decode_reply(const MessageBlock& reply, const void* context, std::u
                           base::detail::ReadValue read, void* value, std::string& why) {
   base::Bytes encoded;
   if (reply.type != nullptr) {
-    encode_body(reply, encoded, true);
+    try {
+      encode_body(reply, encoded, true);
+    } catch (const std::exception& error) {  // a field's codec
+      why = std::string{"it could not be encoded: "} + error.what();
+      return false;
+    }
   }
   base::WireReader reader{reply.type != nullptr ? encoded : reply.body(), context};
-  reader.is_stored_message = reply.type != nullptr || reply.shape() != shape();
-  if (reader.is_stored_message && reply.type == nullptr && reply.shape() != 0 &&
+  reader.is_guarded = reply.type != nullptr || reply.shape() != shape();
+  if (reader.is_guarded && reply.type == nullptr && reply.shape() != 0 &&
       reader.peek() != base::WireReader::Kind::map) {
     why = "its fields differ from those expected here";
     return false;

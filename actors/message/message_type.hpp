@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "actors/message/repeatable.hpp"
-#include "base/wire/former_names.hpp"
 #include "base/wire/message.hpp"
 #include "base/wire/schema.hpp"
 

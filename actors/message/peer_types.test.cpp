@@ -49,7 +49,8 @@ struct Renamed : Noted {
 struct Scripted {
   int amount = 0;
   std::string extra;
-  TROUPE_MESSAGE(Scripted, amount, extra)
+  std::string note{};
+  TROUPE_MESSAGE(Scripted, amount, extra, note)
 };
 }  // namespace after
 
@@ -109,6 +110,11 @@ TEST_F(PeerTypesTest, KeepsWhatItDoesNotKnowOfAMessageThatItPassesOn) {
   EXPECT_EQ(old.cents, 5);
   EXPECT_EQ(old.extra, "kept");
   EXPECT_TRUE(passed_on(base::to_wire_by_name(old)).empty()) << "it has the old names already";
+}
+
+TEST_F(PeerTypesTest, DoesNotFillInTheDefaultsOfADoubtfulMessage) {
+  add_old_peer();
+  EXPECT_TRUE(passed_on(base::to_wire_by_name(std::map<std::string, int>{{"sum", 5}})).empty());
 }
 
 }  // namespace

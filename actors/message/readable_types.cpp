@@ -96,7 +96,7 @@ base::Bytes ReadableType::add_former_names(base::ByteView body, const void* cont
     reader.notes = &notes;
     // Its receiver must see what is doubtful in it, and not the defaults that would replace that.
     base::WireReader guarded{body, context};
-    guarded.is_stored_message = true;
+    guarded.is_guarded = true;
     const bool needs_them = decoder_.read(guarded, value) && decoder_.read(reader, value) &&
                             reader.at_end() && !notes.has(Note::renamed_field) &&
                             !notes.has(Note::superseded_field);

@@ -5,7 +5,7 @@
 #include <type_traits>
 
 #include "base/clock.hpp"
-#include "base/wire/former_names.hpp"
+#include "base/wire/message.hpp"
 
 namespace troupe::actors {
 

@@ -27,7 +27,7 @@ TEST(TypeMark, TellsNamesakesWithEqualFieldsApart) {
   const Envelope marked =
       with_type_mark(*Envelope::of(BlockKind::message, message_type<Small>, Small{7}));
   EXPECT_EQ(why_of_other_type(marked->body(), message_type<Small>), "");
-  EXPECT_EQ(base::from_stored<Small>(marked->body()).value().value, 7);
+  EXPECT_EQ(base::from_any_version<Small>(marked->body()).value().value, 7);
   const std::string why = why_of_other_type(marked->body(), message_type<PriceChanged<int>>);
   EXPECT_NE(why.find("PriceChanged<short>, and no "), std::string::npos) << why;
 }

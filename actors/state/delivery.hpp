@@ -175,7 +175,7 @@ class Undelivered {
       return base::Error{base::Errc::not_found,
                          "the message that came back is no " + std::string{message_type<M>.name}};
     }
-    auto read = base::from_stored<M>(delivery_.body, context_);
+    auto read = base::from_any_version<M>(delivery_.body, context_);
     if (!read.ok()) {
       throw std::runtime_error{"the message that came back cannot be read: " + read.error().context};
     }

@@ -159,7 +159,7 @@ class JobContext {
   [[nodiscard]] std::optional<T> last_checkpoint() const {
     const base::Bytes bytes = state_ ? state_->checkpoint().value : base::Bytes{};
     base::WireReader in{bytes, nullptr, detail::stored_limits};  // it may be deeper than a message
-    in.is_stored_message = true;
+    in.is_guarded = true;
     auto value = base::detail::read_whole<T>(in);
     return value.ok() ? std::optional<T>{std::move(value).value()} : std::nullopt;
   }

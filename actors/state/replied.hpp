@@ -63,7 +63,7 @@ struct RepliedHandlers {
     Replied<M> notice{.from = encoded.from};
     base::WireReader message{encoded.message, encoded.context, stored_limits};
     base::WireReader reply{encoded.reply, encoded.context, stored_limits};
-    message.is_stored_message = reply.is_stored_message = true;
+    message.is_guarded = reply.is_guarded = true;
     if (!base::wire_decode(message, notice.message)) {
       return message.error();
     }

@@ -43,7 +43,7 @@ class Probe {
     }
     base::Bytes encoded;
     actors::encode_body(*envelope, encoded, true);
-    auto decoded = base::from_stored<M>(encoded, system_->system().core().resolver());
+    auto decoded = base::from_any_version<M>(encoded, system_->system().core().resolver());
     if (!decoded.ok()) {
       system_->fail("the message cannot be decoded: " + decoded.error().text());
     }

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "base/wire/message.hpp"
@@ -31,8 +32,9 @@ struct Renamed {
 };
 struct Dropped {
   int amount = 0;
+  bool is_urgent = false;
   static constexpr std::array former_fields{FormerField{.name = "cents"}};
-  TROUPE_MESSAGE(Credit, amount)
+  TROUPE_MESSAGE(Credit, amount, is_urgent)
 };
 struct Both {
   int amount = 0;
@@ -42,7 +44,7 @@ struct Both {
 
 template <class New, class Old>
 Result<New> reread(const Old& old) {
-  return from_stored<New>(to_wire_by_name(old));
+  return from_any_version<New>(to_wire_by_name(old));
 }
 template <class New, class Old>
 bool waits(Old value = {}) {
@@ -108,7 +110,12 @@ TEST(FormerFields, AWriterNamesItsDroppedFieldsForAnOlderReader) {
   out.former_names = &added;
   wire_encode(out, Dropped{7});
   EXPECT_EQ(added, 1U);
-  EXPECT_EQ(from_stored<Before<int>>(out.written()).value().cents, 0);
+  EXPECT_EQ(from_any_version<Before<int>>(out.written()).value().cents, 0);
+}
+
+TEST(SetFields, RefuseDuplicates) {
+  EXPECT_FALSE(reread<std::set<int>>(std::vector{1, 1, 2}).ok());
+  EXPECT_EQ(reread<std::set<int>>(std::vector{2, 1}).value().size(), 2U);
 }
 
 TEST(FloatFields, RefuseAWholeNumberThatTheyWouldChange) {

@@ -2,15 +2,14 @@
 
 #include <algorithm>
 #include <array>
-#include <span>
 #include <string_view>
 #include <type_traits>
 
-#include "base/wire/message.hpp"
+#include "base/wire/field_types.hpp"
 
-namespace troupe::base {
+// The parts of former_names_of, in message.hpp.
 
-namespace detail {
+namespace troupe::base::detail {
 
 /// A field of that name is the program's own.
 template <class T>
@@ -42,21 +41,4 @@ struct [[gnu::visibility("hidden")]] FormerNamesOf {
   }();
 };
 
-}  // namespace detail
-
-/// The names that earlier versions of a message had in TROUPE_MESSAGE, the oldest first:
-///
-///   struct EndBidding {
-///     static constexpr std::string_view former_names[] = {"Close"};
-///     TROUPE_MESSAGE(EndBidding)
-///   };
-template <class T>
-inline constexpr std::span<const std::string_view> former_names_of{};
-template <Message T>
-  requires detail::ListsFormerNames<T>
-inline constexpr std::span<const std::string_view> former_names_of<T> =
-    detail::inherits_former_names<T>(typename detail::MessageFields<T>::Bases{})
-        ? std::span<const std::string_view>{}
-        : detail::FormerNamesOf<T>::all;
-
-}  // namespace troupe::base
+}  // namespace troupe::base::detail

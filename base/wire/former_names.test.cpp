@@ -3,7 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <variant>
 #include <vector>
+
+#include "base/wire/message.hpp"
 
 namespace troupe::base {
 namespace {
@@ -37,6 +40,12 @@ TEST(FormerNames, AreListedInTheirOrder) {
 TEST(FormerNames, AreNotInherited) {
   EXPECT_TRUE(names_before<EndEarly>().empty());
   EXPECT_EQ(names_before<EndLate>(), std::vector<std::string_view>{"Overtime"});
+}
+
+TEST(FormerNames, AreFollowedInAVariant) {
+  const Bytes old = to_wire(std::map<std::string, EndBidding>{{"Finish", {}}});
+  EXPECT_EQ((from_wire<std::variant<Citizen, EndBidding>>(old).value().index()), 1U);
+  EXPECT_FALSE((from_wire<std::variant<Citizen, EndEarly>>(old).ok()));
 }
 
 TEST(FormerNames, AreNoFieldOfThatName) {

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/wire/wire.hpp"
@@ -18,6 +19,10 @@ struct ReadNotes {
     /// about.
     const std::byte* at;
     std::string name{};
+    /// Of an unknown or missing field, unless the bytes have its struct as a list.
+    std::string_view struct_name{};
+    const detail::FieldKind* field_kind = nullptr;  ///< of such a missing field
+    bool is_dropped = false;                        ///< an unknown field that `former_fields` lists
   };
 
   [[nodiscard]] bool has(WireReader::Note kind) const;

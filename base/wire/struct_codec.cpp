@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/wire/former_fields.hpp"
+#include "base/wire/read_notes.hpp"
 #include "base/wire/wire.hpp"
 
 namespace troupe::base::detail {
@@ -319,9 +320,12 @@ struct StructCodec::ShortForms {
       }
       in.has_unknown_fields = true;
       if (in.notes != nullptr) {
-        in.note(WireReader::Note::unknown_field, in.position());
+        in.notes->all.push_back({.kind = WireReader::Note::unknown_field,
+                                 .at = in.position(),
+                                 .struct_name = table.struct_name,
+                                 .is_dropped = is_former});
       }
-      if (in.is_stored_message && !is_former) {
+      if (in.is_guarded && !is_former) {
         unknown.push_back({key, in});
       }
       if (!in.skip()) {
@@ -330,7 +334,7 @@ struct StructCodec::ShortForms {
     }
     in.leave();
     if (in.notes != nullptr) {
-      in.note_missing(rest.header, table.names, were_given, table.count);
+      in.note_missing(rest.header, table, were_given);
     }
     return unknown.empty() || check_unknown_fields(in, std::move(unknown), table, were_given);
   }

@@ -268,7 +268,7 @@ bool detail::read_count(WireReader& in, long double& count, const TimeType& type
     }
     time = of_ns(static_cast<long double>(ns.count()));
     if (ns != Duration{}) {  // zero is the same in each unit
-      if (in.is_stored_message && in.notes == nullptr) {
+      if (in.is_guarded && in.notes == nullptr) {
         return in.fail(std::string{type.is_point ? a_time : a_duration} +
                        ", got a number without a unit. If the field was a number, give it back "
                        "its type, and add a new field");

@@ -96,7 +96,7 @@ class TimeCodec : public FarTimeCodec<!std::is_same_v<D, Duration>> {
   static bool decode(WireReader& in, Value& value) {
     long double count = 0;
     if (has_whole_ns && type.float_digits == 0 && in.peek() == WireReader::Kind::integer &&
-        in.notes == nullptr && !in.is_stored_message) {
+        in.notes == nullptr && !in.is_guarded) {
       Duration ns{};  // the usual case between nodes needs no floating point
       const bool ok = read_duration(in, ns);
       const auto length = std::chrono::duration_cast<D>(ns);

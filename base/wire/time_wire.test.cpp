@@ -84,10 +84,10 @@ TEST(TimeWire, RefusesAValueThatAFieldWouldCut) {
 }
 
 TEST(TimeWire, RefusesABareNumberOfAnotherVersion) {
-  EXPECT_NE(from_stored<Duration>(to_wire(30)).error().context.find("without a unit"),
+  EXPECT_NE(from_any_version<Duration>(to_wire(30)).error().context.find("without a unit"),
             std::string::npos);
-  EXPECT_FALSE(from_stored<std::vector<WallTime>>(to_wire(std::vector{30})).ok());
-  EXPECT_EQ(from_stored<chrono::seconds>(to_wire(0)).value(), 0s);
+  EXPECT_FALSE(from_any_version<std::vector<WallTime>>(to_wire(std::vector{30})).ok());
+  EXPECT_EQ(from_any_version<chrono::seconds>(to_wire(0)).value(), 0s);
 }
 
 TEST(TimeFields, TakeADateAlone) {

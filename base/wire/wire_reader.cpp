@@ -253,11 +253,12 @@ void WireReader::note(Note kind, const std::byte* at, std::string_view name) con
   }
 }
 
-void WireReader::note_missing(const std::byte* at, const std::string_view* names,
-                              const bool* were_given, std::size_t count) const {
-  for (std::size_t i = 0; i < count; ++i) {
+void WireReader::note_missing(const std::byte* at, const detail::ReadTable& table,
+                              const bool* were_given) const {
+  for (std::size_t i = 0; i < table.count; ++i) {
     if (!were_given[i]) {
-      note(Note::missing_field, at, names[i]);
+      notes->all.push_back({Note::missing_field, at, std::string{table.names[i]},
+                            table.struct_name, table.kinds[i]});
     }
   }
 }

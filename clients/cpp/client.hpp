@@ -132,7 +132,7 @@ class Client {
           !why.empty()) {
         return base::Error{base::Errc::malformed, std::move(why)};
       }
-      auto message = base::from_stored<M>(body);
+      auto message = base::from_any_version<M>(body);
       if (!message.ok()) {
         return message.error();
       }

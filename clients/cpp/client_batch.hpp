@@ -218,7 +218,7 @@ class ClientBatch {
     Job found{link_->job(index)};
     const node::control::JobStatus& status = found.status;
     if (!status.input.empty() && !status.is_input_cut) {
-      if (auto message = base::from_stored<M>(status.input); message.ok()) {
+      if (auto message = base::from_any_version<M>(status.input); message.ok()) {
         found.message.emplace(std::move(*message));
       }
     }

@@ -34,7 +34,7 @@ namespace clients {
 /// Reads a reply, an item of a stream, or the result of a job.
 template <class T>
 [[nodiscard]] base::Result<T, actors::AskError> read_value(base::ByteView body) {
-  auto value = base::from_stored<T>(body);
+  auto value = base::from_any_version<T>(body);
   if (value.ok()) {
     return std::move(*value);
   }
