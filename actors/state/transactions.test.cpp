@@ -118,6 +118,18 @@ TEST_F(Transactions, ARefusalAfterAStashWithAChangeSaysSo) {
   EXPECT_EQ(stored_cents(), 2);
 }
 
+TEST_F(Transactions, AStashedRequestWithAChangeSaysSoWhenItsActorStops) {
+  steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
+    if (++self.cents > 1) {
+      throw Refusal{"no"};
+    }
+    (void)self.stash(EnterByReply{}, std::move(reply));
+    self.stop();
+  };
+  EXPECT_EQ(system_.ask(booker(), EnterByReply{}).error().kind, AskError::Kind::may_have_run);
+  EXPECT_EQ(stored_cents(), 1);
+}
+
 struct Latecomer : Actor {
   using Protocol = actors::Protocol<Enter, Act>;
   Task<> on(Enter /*unused*/, ReplyTo<int> reply) {
