@@ -59,7 +59,8 @@ struct Steps {
 struct Booker : Actor {
   using Protocol = actors::Protocol<Act, Enter, EnterByReply, EnterLater, Credit>;
   using Actor::cancel, Actor::delay, Actor::deliver, Actor::erase_state, Actor::remind,
-      Actor::saved, Actor::stash, Actor::unstash_all, Actor::watch, Actor::pipe, Actor::cell;
+      Actor::saved, Actor::stash, Actor::stop, Actor::unstash_all, Actor::watch, Actor::pipe,
+      Actor::cell;
   explicit Booker(Steps* given) : steps(*given) {}
 
   [[nodiscard]] ActorRef<Booker> other(const std::string& key) const {
