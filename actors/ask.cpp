@@ -5,6 +5,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/observer.hpp"
+#include "actors/message/readable_types.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/parts/ask_rings.hpp"
 #include "actors/cell/simulation.hpp"
@@ -44,7 +45,7 @@ bool detail::decode_reply(const MessageBlock& reply, const void* context, std::u
   base::Bytes encoded;
   if (reply.type != nullptr) {
     try {
-      encode_body(reply, encoded, true);
+      encoded = encode_for_other_version(reply);
     } catch (const std::exception& error) {  // a field's codec
       why = std::string{"it could not be encoded: "} + error.what();
       return false;

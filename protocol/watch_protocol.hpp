@@ -61,7 +61,8 @@ struct Top {
 struct EventRow {
   std::string node{};
   std::uint64_t id = 0;
-  /// failure, given_up, dead_letter, slow_handler, delivery, reminder, once, condition or node
+  /// failure, given_up, dead_letter, slow_handler, delivery, reminder, unreadable, once, condition
+  /// or node
   std::string what{};
   std::string actor{};  ///< empty if it is about none
   std::string kind{};

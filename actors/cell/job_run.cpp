@@ -15,6 +15,7 @@
 #include "actors/jobs/offer_queue.hpp"
 #include "actors/jobs/prefetch.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/message/readable_types.hpp"
 #include "actors/names.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/request/work_caller.hpp"
@@ -115,6 +116,9 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     if (system.runs().rules().is_paused(offer_.receiver)) {
       end({RunReport::State::not_begun, text_of(ReasonCode::crew_stays_busy)});
       return;
+    }
+    if (!cell_.type().understands(offer_.job.type_id)) [[unlikely]] {
+      note_message_name(offer_.message);
     }
     Envelope content = message_of_job(offer_.job, offer_.terms);
     offer_.job.body = base::Bytes{};

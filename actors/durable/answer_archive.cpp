@@ -13,7 +13,7 @@ constexpr std::string_view runs_key = "answers";
 constexpr std::size_t segment_bytes = std::size_t{32} << 10U;
 
 std::string segment_key(std::uint64_t segment) {
-  return "~answers/" + std::to_string(segment);
+  return std::string{AnswerArchive::segment_prefix} + std::to_string(segment);
 }
 
 base::Error missing_part(const std::string& key) {

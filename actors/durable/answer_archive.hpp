@@ -23,6 +23,7 @@ namespace troupe::actors {
 class AnswerArchive {
  public:
   using Entries = base::StateStore::Entries;
+  static constexpr std::string_view segment_prefix = "~answers/";
   static constexpr std::size_t batch_size = 256;
   static constexpr std::size_t run_size = 64 * batch_size;
 

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <unordered_map>
 
+#include "base/mutex.hpp"
 #include "base/wire/read_notes.hpp"
 
 namespace troupe::actors {
@@ -19,6 +20,16 @@ struct NamesakeCache {
   std::unordered_map<std::uint32_t, std::vector<const ReadableType*>> by_id;
   ~NamesakeCache() { are_namesakes_gone = true; }
 };
+
+struct StoredNames {
+  base::Mutex mutex;
+  std::unordered_map<std::uint32_t, std::string> by_id TROUPE_GUARDED_BY(mutex);
+};
+/// Never destroyed, because the destructor of a static object may send.
+StoredNames& stored_names() {
+  static auto* const names = new StoredNames;
+  return *names;
+}
 
 /// The members of a map with their keys, in order. Empty for any other value.
 std::vector<std::pair<std::string_view, base::ByteView>> members_of(base::ByteView map) {
@@ -151,7 +162,33 @@ std::string message_name(std::uint32_t type_id) {
       return std::string{one->type_.name};
     }
   }
-  return "#" + std::to_string(type_id);
+  StoredNames& stored = stored_names();
+  const base::MutexLock lock{stored.mutex};
+  const auto found = stored.by_id.find(type_id);
+  return found != stored.by_id.end() ? found->second : "#" + std::to_string(type_id);
+}
+
+void note_message_name(std::string_view name) {
+  constexpr std::size_t names_max = 1'000;
+  StoredNames& stored = stored_names();
+  const base::MutexLock lock{stored.mutex};
+  if (stored.by_id.size() < names_max) {
+    stored.by_id.try_emplace(base::fnv1a(name), name);
+  }
+}
+
+std::string advice_for_missing_message(std::string_view name) {
+  return name.empty() ? "If it was renamed, list its old name in former_names of the new struct"
+                      : "If it was renamed, give the new struct `static constexpr std::string_view "
+                        "former_names[] = {\"" + std::string{name} + "\"};`";
+}
+
+base::Bytes encode_for_other_version(const MessageBlock& message) {
+  base::Bytes body = encode_with_former_names(*message.type, message.value());
+  if (body.empty()) {
+    encode_body(message, body, true);
+  }
+  return body;
 }
 
 bool encode_by_name(const MessageBlock& message, base::Bytes& out, const void* context) {

@@ -77,6 +77,7 @@ void EventRing::add(Incident incident) {
   if (const auto known = index_.find(&incident); known != index_.end()) {
     groups.splice(groups.begin(), groups, known->second);
     groups.front().incident.text = std::move(incident.text);
+    groups.front().incident.type_id = incident.type_id;
     groups.front().incident.job = std::move(incident.job);
   } else {
     if (index_.size() == groups_max) {

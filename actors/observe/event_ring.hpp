@@ -23,6 +23,7 @@ struct Incident {
   std::string text{};     ///< may differ within a group; see `pattern`
   std::string job{};      ///< its id. A group has that of its last incident
   std::string pattern{};  ///< set by the ring: errors with different ones form different groups
+  std::uint32_t type_id = 0;  ///< of stored work that is "unreadable"
 };
 
 /// The text with "#" in place of each word that has a digit, and cut short.
