@@ -43,6 +43,7 @@ nav:
   - Actors:
       - actor-life.md
       - messages.md
+      - enums.md
       - sending.md
       - state.md
       - transactions.md

@@ -15,6 +15,7 @@
 
 #include "actors/actor_ref.hpp"
 #include "actors/message/protocol.hpp"
+#include "actors/message/used_enums.hpp"
 
 namespace troupe::actors {
 
@@ -94,6 +95,7 @@ class Names {
   template <class A, class... Key>
   [[nodiscard]] ActorRef<A> find(const std::string& name, const Key&... key) {
     static constexpr Expected as{class_name<A>(), &protocol_info<A>};
+    static_cast<void>(&detail::UseOf<A, UsedType::As::sent>::entry);
     if constexpr (sizeof...(Key) == 0) {
       return ActorRef<A>{find_as(name, as)};
     } else {
@@ -129,6 +131,7 @@ class Names {
   [[nodiscard]] base::Outcome publish(const std::string& topic, M message) {
     static_assert(std::is_void_v<ReplyOf<M>>, "what is published has no Reply: who would give it?");
     static_cast<void>(&readable_type<M>);  // so that `troupe sub` learns its name
+    static_cast<void>(&detail::UseOf<M, UsedType::As::published>::entry);
     return publish_any(topic,
                        Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
   }
@@ -141,6 +144,7 @@ class Names {
     static_assert(std::is_void_v<ReplyOf<Plain>>,
                   "what is published has no Reply: who would give it?");
     static_cast<void>(&readable_type<Plain>);
+    static_cast<void>(&detail::UseOf<Plain, UsedType::As::published>::entry);
     return publish_any_when_room(
         topic, Envelope::of(BlockKind::message, message_type<Plain>, std::forward<M>(message)),
         timeout);

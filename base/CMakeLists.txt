@@ -10,11 +10,13 @@ troupe_module(base
     wire/former_fields.hpp wire/former_names.hpp wire/listed_fields.hpp wire/losses.hpp wire/field_count.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
     cluster_release.hpp expiry_list.hpp queue_mark.hpp thread_name.hpp waiting_list.hpp wake_signal.hpp
     expiry_store.hpp cgroup.hpp log_journal.hpp wire/whole_floats.hpp wire/read_notes.hpp
+    wire/enum_names.hpp wire/enum_record.hpp wire/enumerators.hpp
     wire/same_value.hpp text/classic_locale.hpp
   SOURCES
     backoff.cpp check.cpp clock.cpp errors.cpp line_writer.cpp log.cpp log_hook.cpp mutex.cpp name_hash.cpp
     packed_entries.cpp queue_mark.cpp state_store.cpp thread_name.cpp transit_budget.cpp wake_signal.cpp
     text/characters.cpp text/suggest.cpp text/time_text.cpp histogram.cpp trace_context.cpp
+    wire/enum_names.cpp wire/enum_record.cpp wire/enumerators.cpp
     wire/field_types.cpp wire/struct_codec.cpp
     wire/former_fields.cpp wire/losses.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
@@ -28,6 +30,7 @@ troupe_module(base
     wire/field_types.test.cpp wire/listed_fields.test.cpp wire/field_count.test.cpp wire/schema.test.cpp wire/time_wire.test.cpp
     queue_mark.test.cpp thread_name.test.cpp transit_budget.test.cpp wake_signal.test.cpp
     cgroup.test.cpp text/characters.test.cpp wire/whole_floats.test.cpp wire/struct_codec.test.cpp
+    wire/enum_names.test.cpp wire/enum_record.test.cpp wire/enumerators.test.cpp
     wire/same_value.test.cpp text/classic_locale.test.cpp
   LINKS fmt::fmt Threads::Threads
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog $<BUILD_INTERFACE:troupe_json>

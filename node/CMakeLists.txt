@@ -9,8 +9,10 @@ troupe_module(node
     child/worker_loop.hpp child/worker_numbers.hpp
     config/config.hpp config/config_sources.hpp config/pool_settings.hpp
     control/conditions.hpp control/control_actor.hpp control/outbox_control.hpp control/overload.hpp
+    control/named_values.hpp
     control/pool_why.hpp control/pool_workers.hpp control/stash_why.hpp control/why.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/crews.hpp
+    hosting/enum_book.hpp
     hosting/hosted_kinds.hpp hosting/kinds.hpp hosting/locator.hpp hosting/name_options.hpp
     hosting/orders.hpp hosting/past_ends.hpp hosting/pools.hpp hosting/run_after.hpp
     hosting/supervision.hpp hosting/tree_supervisor.hpp
@@ -59,10 +61,11 @@ troupe_module(node
     config/config.cpp config/config_file.cpp config/config_flags.cpp config/config_settings.cpp
     config/pool_settings.cpp
     control/conditions.cpp control/control_actor.cpp control/health.cpp control/outbox_control.cpp
-    control/overload.cpp control/pool_why.cpp control/pool_workers.cpp control/stash_why.cpp
+    control/overload.cpp control/named_values.cpp control/pool_why.cpp control/pool_workers.cpp control/stash_why.cpp
     control/state_control.cpp control/stream_relay.cpp control/tree_control.cpp control/why.cpp
     control/work.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/crews.cpp
+    hosting/enum_book.cpp
     hosting/hosted_kinds.cpp hosting/kinds.cpp hosting/locator.cpp hosting/orders.cpp
     hosting/pools.cpp hosting/tree_supervisor.cpp
     hosting/child_lists.cpp hosting/down_names.cpp hosting/kind_changes.cpp
@@ -104,7 +107,7 @@ troupe_module(node
     child/child_process.test.cpp child/command_template.test.cpp child/worker_channel.test.cpp
     config/config.test.cpp config/pool_settings.test.cpp config/config_flags.test.cpp
     control/conditions.test.cpp control/overload.test.cpp control/why.test.cpp
-    hosting/hosted_kinds.test.cpp
+    hosting/enum_book.test.cpp hosting/hosted_kinds.test.cpp
     loop/cluster_thread.test.cpp
     migration/failing_slots.test.cpp migration/pinned_slots.test.cpp
     migration/rebalancer.test.cpp migration/relief_plan.test.cpp

@@ -106,6 +106,13 @@ void log_bound_of_memory(const MemoryMeter* memory, const Config& config) {
                                             "program itself needs that");
 }
 
+/// Returns the exit code of the program.
+int report_failed_start(const Error& error) {
+  const StartFailure failure = failure_of_start(error);
+  std::cerr << failure.report(program_invocation_short_name);
+  return failure.exit_code;
+}
+
 /// Calls the user's function on a worker, not on the cluster thread.
 template <class T>
 std::function<void(T)> on_worker(actors::ActorSystem& system, std::function<void(T)> function) {
@@ -411,9 +418,7 @@ void Node::check_states_and_exit() {
   if (const auto loaded = incomplete_ ? *incomplete_ : load_plugins(); loaded.ok()) {
     exit_code = check_stored_states(core_->config(), kinds());
   } else {
-    const StartFailure failure = failure_of_start(loaded.error());
-    std::cerr << failure.report(program_invocation_short_name);
-    exit_code = failure.exit_code;
+    exit_code = report_failed_start(loaded.error());
   }
   base::LogHook::flush_all();
   (void)std::fflush(nullptr);
@@ -596,9 +601,7 @@ int Node::run() {
     real_->catch_signals();  // before start(), so that no signal is lost
   }
   if (auto started = start(); !started.ok()) {
-    const StartFailure failure = failure_of_start(started.error());
-    std::cerr << failure.report(program_invocation_short_name);
-    return failure.exit_code;
+    return report_failed_start(started.error());
   }
   if (real_ == nullptr) {
     throw std::logic_error{"run() cannot wait for a simulated node: use Cluster::run_for()"};
@@ -611,6 +614,10 @@ int Node::run() {
     when_left([drain] { drain->set(true); });
     drain->wait();
     real_->end_reason.set("drained");
+  }
+  if (const std::optional<Error> refusal = core_->refusal()) {
+    end(false);
+    return report_failed_start(*refusal);
   }
   if (const auto reason = real_->end_reason.wait_for(base::Duration{0})) {
     base::log(LogLevel::info, "node", "ending: {}", *reason);
@@ -683,7 +690,7 @@ base::Result<void> Node::wait_until_ready(base::WaitTime timeout) {
     return Error{Errc::timed_out, health().reason};
   }
   if (!core_->wait_ready(timeout)) {
-    return Error{Errc::timed_out, health().reason};
+    return core_->refusal().value_or(Error{Errc::timed_out, health().reason});
   }
   return {};
 }
@@ -740,8 +747,18 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
   }
   const std::string name = options.name;
   auto done = std::make_shared<Arrival<base::Result<control::NameRow>>>();
-  core_->hosting().spawn({&type, std::move(factory), std::move(options)}, may_respawn,
-                         [done](auto result) { done->set(std::move(result)); });
+  const EnumBook::Done claim = [core = core_.get(), may_respawn, done,
+                                own = OwnActor{&type, std::move(factory), std::move(options)}](
+                                   const base::Result<void>& recorded) {
+    if (recorded.ok()) {
+      core->hosting().spawn(own, may_respawn, [done](auto result) { done->set(std::move(result)); });
+    } else {
+      done->set(recorded.error());
+    }
+  };
+  core_->loop().post([core = core_.get(), name, &type, claim] {
+    core->enums().add_spawned(name, type, claim);
+  });
   const base::Duration limit = Claims::grant_wait_max + std::chrono::seconds{5};
   if (simulation != nullptr) {
     const auto is_over = [&done] { return done->is_set(); };

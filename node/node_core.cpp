@@ -309,6 +309,7 @@ base::Result<void> NodeCore::start() {
   mark_repair_ = make_mark_repair();
   system_.core().set_keeps_history();
   kinds_.note_announced();
+  enums_.begin(kinds_);
   cluster_.emplace(self(), cluster_options_, base::Random{system_.core().seed() ^ 0x5EED});
   return {};
 }
@@ -577,9 +578,16 @@ void NodeCore::apply(registry::Effects effects) {
     return;  // an outer call continues with the rest
   }
   while (!effects_.empty()) {
-    system_.core().lease().renew(cluster_->acts_until());
+    // No named actor may store a number before the store knows its meaning.
+    if (enums_.is_recorded()) {
+      system_.core().lease().renew(cluster_->acts_until());
+    }
     registry::Effects next = std::move(effects_.front());
     effects_.pop_front();
+    if (is_refused_) {
+      next.store.reset();  // it only tells the members that it has left
+      next.events.clear();
+    }
     if (next.have_members_changed && has_joined_) {
       hosting_.follow_release(cluster_->members());
     }
@@ -604,12 +612,36 @@ void NodeCore::apply(registry::Effects effects) {
   }
   applying_ = false;
   note_refused_store();
-  if (has_joined_ && !knows_names_ && cluster_->has_table()) {
+  if (has_joined_ && !knows_names_ && cluster_->has_table() && enums_.is_recorded()) {
     become_ready();
   }
 }
 
+/// A refused node leaves at once. It has run no named actor, so it has nothing to hand over.
+bool NodeCore::is_admitted_by(const registry::StoreAnswer& answer) {
+  if (is_refused_ || answer.life != id()) {
+    return !is_refused_;  // the registry ignores a late answer to an earlier life
+  }
+  const base::Result<void> admitted = enums_.on_answer(answer);
+  if (admitted.ok()) {
+    return true;
+  }
+  is_refused_ = true;
+  base::log(LogLevel::error, "node", "cannot start: {}", admitted.error().context);
+  {
+    base::MutexLock lock{mutex_};
+    refusal_ = admitted.error();
+    changed_.notify_all();
+  }
+  drain_.begin([this](const control::DrainReply&) { request_end("it cannot start"); });
+  drain_.finish();
+  return false;
+}
+
 void NodeCore::on_store(const registry::StoreAnswer& answer) {
+  if (!is_admitted_by(answer)) {
+    return;
+  }
   deaths_.on_answer(answer);
   // Before the actors of this life start.
   if (answer.life == id()) {
@@ -627,7 +659,7 @@ void NodeCore::look_at_store(registry::StoreRequest look) {
     look.presence.callbacks = transport_.callbacks();
   }
   names_access_.look(own_store_, id(), std::move(look), [this](const registry::StoreAnswer& answer) {
-    if (!ending_) {
+    if (!ending_ && is_admitted_by(answer)) {
       apply(cluster_->on_store(answer, clock_.now()));
     }
   });
@@ -854,10 +886,16 @@ void NodeCore::cut_departed(const base::NodeId& peer) {
 
 // Queries.
 
+std::optional<Error> NodeCore::refusal() const {
+  const base::MutexLock lock{mutex_};
+  return refusal_;
+}
+
 bool NodeCore::wait_ready(base::Duration timeout) {
   base::MutexLock lock{mutex_};
   return changed_.wait_for(mutex_, std::min(timeout, thread_wait_max),
-                           [this]() TROUPE_REQUIRES(mutex_) { return ready_; });
+                           [this]() TROUPE_REQUIRES(mutex_) { return ready_ || refusal_; }) &&
+         ready_;
 }
 
 bool NodeCore::wait_for_nodes(std::size_t count, base::Duration timeout) {

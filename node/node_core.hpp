@@ -21,6 +21,7 @@
 #include "node/control/conditions.hpp"
 #include "node/control/overload.hpp"
 #include "node/hosting/crews.hpp"
+#include "node/hosting/enum_book.hpp"
 #include "node/hosting.hpp"
 #include "node/hosting/kinds.hpp"
 #include "node/names/death_book.hpp"
@@ -90,7 +91,9 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] control::HealthReply health() const { return conditions().health(); }
   /// Whether the node has joined, knows the names and does not leave.
   [[nodiscard]] bool is_member() const;
-  /// Waits until the node is ready. Returns false after `timeout`.
+  /// Why the node has ended before it was ready: the store does not admit its program.
+  [[nodiscard]] std::optional<base::Error> refusal() const;
+  /// Waits until the node is ready. Returns false after `timeout`, or after a refusal().
   bool wait_ready(base::Duration timeout);
   /// Waits until the cluster has this many nodes. Returns false after `timeout`.
   bool wait_for_nodes(std::size_t count, base::Duration timeout);
@@ -133,6 +136,7 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] Crews& crews() { return crews_; }
   [[nodiscard]] NamesAccess& names_access() { return names_access_; }
   [[nodiscard]] DeathBook& deaths() { return deaths_; }
+  [[nodiscard]] EnumBook& enums() { return enums_; }
   void take_report(const control::ReportDeath& report);
   /// Whether this node gets no new names.
   void cordon(bool is_cordoned) { apply(cluster_->cordon(is_cordoned, clock_.now())); }
@@ -176,6 +180,7 @@ class NodeCore final : public RouterListener {
   void take_seeds(std::vector<std::string> seeds);
   void apply(registry::Effects effects);
   void look_at_store(registry::StoreRequest look);
+  [[nodiscard]] bool is_admitted_by(const registry::StoreAnswer& answer);
   void on_store(const registry::StoreAnswer& answer);
   void on_ready(const registry::Ready& ready);
   void host_only_what_can_start();
@@ -261,6 +266,8 @@ class NodeCore final : public RouterListener {
   NamesAccess names_access_;
   DeathBook deaths_{system_.core().suspects(),
                     [this] { apply(cluster_->refresh_all(clock_.now())); }};
+  EnumBook enums_{config_.forget_enums,
+                  [this](registry::Settings change) { hosting_.set(std::move(change)); }};
   const std::function<std::uint64_t(std::uint64_t)> next_incarnation_;
   /// Created in start(), when the address is known.
   std::optional<registry::Cluster> cluster_;
@@ -291,6 +298,7 @@ class NodeCore final : public RouterListener {
   std::uint64_t delivered_before_ = 0;
   std::uint64_t view_version_ = 0;
   bool ending_ = false;
+  bool is_refused_ = false;
   std::function<void()> ready_hook_;
   std::string build_;
   const actors::Watchdog* watchdog_ = nullptr;
@@ -298,7 +306,8 @@ class NodeCore final : public RouterListener {
   mutable base::Mutex mutex_;
   std::vector<registry::Member> members_ TROUPE_GUARDED_BY(mutex_);
   bool ready_ TROUPE_GUARDED_BY(mutex_) = false;
-  std::condition_variable_any changed_;  ///< members_ or ready_
+  std::optional<base::Error> refusal_ TROUPE_GUARDED_BY(mutex_);
+  std::condition_variable_any changed_;  ///< members_, ready_ or refusal_
   std::string not_ready_because_ TROUPE_GUARDED_BY(mutex_) = "not joined yet";
   std::uint32_t names_held_ TROUPE_GUARDED_BY(mutex_) = 0;
   Symptoms symptoms_ TROUPE_GUARDED_BY(mutex_);  ///< of the last note_conditions()

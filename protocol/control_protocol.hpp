@@ -8,6 +8,7 @@
 #include "base/bytes.hpp"
 #include "base/clock.hpp"
 #include "base/ids.hpp"
+#include "base/wire/enum_record.hpp"
 #include "base/wire/message.hpp"
 #include "base/wire/schema.hpp"
 
@@ -158,7 +159,8 @@ struct KindRow {
   std::string args;  ///< the struct of its arguments, or empty
   std::vector<MessageRow> messages;
   std::vector<base::StructSchema> structs;  ///< the messages and all structs inside them
-  TROUPE_MESSAGE(KindRow, kind, args, messages, structs)
+  base::EnumUses enums{};                   ///< of its messages, its replies and its state
+  TROUPE_MESSAGE(KindRow, kind, args, messages, structs, enums)
 };
 struct TypesReply {
   std::vector<KindRow> kinds;
@@ -264,6 +266,17 @@ struct Describe {
   using Reply = DescribeReply;
   std::string name;
   TROUPE_MESSAGE(Describe, name)
+};
+
+struct EnumsReply {
+  base::EnumRecord record;
+  TROUPE_MESSAGE(EnumsReply, record)
+};
+/// The enums that the nodes have recorded in the store. Refused with unavailable until the node has
+/// read that.
+struct Enums {
+  using Reply = EnumsReply;
+  TROUPE_MESSAGE(Enums)
 };
 
 struct ReasonCount {

@@ -161,7 +161,7 @@ const std::vector<Permission>& control_permissions() {
     using namespace control;
     std::vector<Permission> all;
     add<Status, NodeStats, Health, List, control::Tree>(all, Role::observe);
-    add<Types, Describe, Why, Ledger>(all, Role::observe);
+    add<Types, Describe, Enums, Why, Ledger>(all, Role::observe);
     add<Top, Events, History, Spans>(all, Role::observe);
     add<ListBlockedBatches>(all, Role::observe);
     add<SteerFailedJobs>(all, Role::operate);

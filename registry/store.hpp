@@ -139,7 +139,8 @@ struct StoreAnswer {
   bool more = false;            ///< there are later changes; the next answer has them
   std::vector<bool> written;    ///< for each put
   std::vector<Life> lives;      ///< all
-  std::vector<Record> changed;  ///< the names that changed since `seen`, the oldest change first
+  /// The names that changed since `seen`, the oldest change first. A look gets only the settings.
+  std::vector<Record> changed;
   /// All, the oldest first. Only in the first answer, and if they have changed since `seen`.
   std::optional<std::vector<base::ProcessDeath>> deaths{};
   /// The last revision at which a life without StoreRequest::keeps_marks may have acted. 0: none

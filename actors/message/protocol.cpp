@@ -13,6 +13,7 @@ void detail::add_messages(ProtocolInfo& info, std::initializer_list<DraftMessage
   std::vector<MessageInfo> drafts;
   for (const DraftMessage& draft : messages) {
     MessageInfo& message = drafts.emplace_back();
+    message.types = draft;
     message.name = (builder.*draft.message)();
     if (draft.reply != nullptr) {
       message.reply = (builder.*draft.reply)();

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/message/used_enums.hpp"
 #include "actors/state/stored_value.hpp"
 #include "base/clock.hpp"
 #include "base/mutex.hpp"
@@ -149,6 +150,7 @@ class JobContext {
   /// Throws std::length_error if the encoded value takes more than 64 KiB.
   template <base::Serialisable T>
   void checkpoint(const T& value) const {
+    static_cast<void>(&detail::UseOf<T, UsedType::As::checkpoint>::entry);
     if (state_) {
       state_->set_checkpoint(base::to_wire_by_name(value));
     }
@@ -157,6 +159,7 @@ class JobContext {
   /// no T, as after a change of the program.
   template <base::Serialisable T>
   [[nodiscard]] std::optional<T> last_checkpoint() const {
+    static_cast<void>(&detail::UseOf<T, UsedType::As::checkpoint>::entry);
     const base::Bytes bytes = state_ ? state_->checkpoint().value : base::Bytes{};
     base::WireReader in{bytes, nullptr, detail::stored_limits};  // it may be deeper than a message
     in.is_guarded = true;

@@ -45,6 +45,8 @@ struct StateFields {
   const std::string_view* names = nullptr;
   /// As decode(), for what encode() has written of the same object; see read_in_place().
   Read (*undo)(Actor& actor, std::string_view name, base::WireReader& in) = nullptr;
+  /// Adds the fields as the struct "state"; see base::structs_of().
+  void (*describe)(base::SchemaBuilder& builder) = nullptr;
 };
 
 namespace detail {
@@ -169,6 +171,16 @@ struct StateOf {
     });
   }
 
+  struct StateNames {
+    const std::string_view* listed;
+    std::string_view operator[](std::size_t i) const { return state_name(listed[i]); }
+  };
+  template <class A>
+  static void describe(base::SchemaBuilder& builder) {
+    using Types = decltype(Listed<A>::visit(std::declval<A&>(), base::detail::ListTypes{}));
+    builder.add_struct(typeid(A), "state", StateNames{Listed<A>::names.data()}, stored_forms(Types{}));
+  }
+
   template <class A>
   static bool has(std::string_view wanted) {
     bool is_found = false;
@@ -245,7 +257,8 @@ struct StateOf {
       static_assert(Listed<A>::check_bases());
       static constexpr StateFields all{listed.size(), &encode<A>, &decode<A>,
                                        &trial<A>, &visit_maps<A>, &has<A>, version<A>(), &upgrade<A>,
-                                       former_fields<A>(), listed.data(), &decode<A, true>};
+                                       former_fields<A>(), listed.data(), &decode<A, true>,
+                                       &describe<A>};
       return &all;
     } else {
       // Two bases have the macro, or a private one.

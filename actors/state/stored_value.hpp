@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -16,6 +17,11 @@
 #include "base/wire/message.hpp"
 
 // How a value is written into an actor's state, so that it can be read back.
+
+namespace troupe::actors {
+template <class K, class V>
+class StoredMap;
+}  // namespace troupe::actors
 
 namespace troupe::actors::detail {
 
@@ -168,6 +174,18 @@ constexpr bool find_former_fields([[maybe_unused]] FormerFieldSink* sink) {
     }
     return find_former_fields<T, Outer...>(sink, decltype(inner_types<T>()){}) || is_found;
   }
+}
+
+/// The type as which a schema describes a stored field. One that cannot be stored has a compile
+/// error of its own, which must come first.
+template <class T>
+struct StoredForm : std::conditional<base::detail::can_travel<T>(), T, bool> {};
+template <class K, class V>
+struct StoredForm<StoredMap<K, V>>
+    : StoredForm<std::map<std::conditional_t<base::HasCodec<K>, std::string, K>, V>> {};
+template <class... T>
+base::detail::TypeList<typename StoredForm<T>::type...> stored_forms(base::detail::TypeList<T...>) {
+  return {};
 }
 
 /// Reads a value only to see that it can be read.

@@ -14,6 +14,7 @@
 #include "base/text/characters.hpp"
 #include "base/text/suggest.hpp"
 #include "base/text/time_text.hpp"
+#include "base/wire/enum_names.hpp"
 
 namespace troupe::base::json {
 
@@ -122,7 +123,10 @@ class Encoder {
       return broken(type.error().context);
     }
     is_far_ = field.is_far;
-    return value(*type, given) || inside(field.name);
+    const EnumPlace outer = std::exchange(enums_, {&field, 0});
+    const bool fits = value(*type, given) || inside(field.name);
+    enums_ = outer;
+    return fits;
   }
   /// Also takes an object with the keys "0", "1", and so on, which is all that 0.3.0 takes.
   bool tuple(const base::StructSchema& schema, const Value& given) {
@@ -142,8 +146,9 @@ class Encoder {
   }
   bool value(const TypeText& type, const Value& given) {
     switch (type.kind) {
-      case Kind::boolean: return boolean(given);
-      case Kind::integer: return integer(type, given);
+      case Kind::boolean: return is_name(given) ? enumerator(type, *given.text()) : boolean(given);
+      case Kind::integer:
+        return is_name(given) ? enumerator(type, *given.text()) : integer(type, given);
       case Kind::floating: return floating(type, given);
       case Kind::text: return text(given);
       case Kind::bytes: return bytes(given);
@@ -201,6 +206,18 @@ class Encoder {
     return misfit(
         is_time ? "time between the years 1678 and 2261" : "time, such as \"2026-12-03T12:25:35Z\"",
         given);
+  }
+  /// An integer of 64 bits may be a text too.
+  [[nodiscard]] bool is_name(const Value& given) const {
+    return given.text() != nullptr && enums_.field->enum_at(0) != nullptr &&
+           !parse_integer(*given.text());
+  }
+  bool enumerator(const TypeText& type, const std::string& name) {
+    const auto number = base::number_of(*enums_.field->enum_at(0), name);
+    if (!number.ok()) {
+      return unknown_name(number.error());
+    }
+    return type.kind == Kind::boolean ? boolean(Value{*number != 0}) : integer(type, Value{*number});
   }
   bool boolean(const Value& given) {
     const auto* flag = std::get_if<bool>(&given.data);
@@ -295,12 +312,18 @@ class Encoder {
       return misfit(to_string(type), given);
     }
     writer_.map(fields->size());
+    const base::EnumSchema* const keys = enums_.field->enum_at(++enums_.maps);
     for (const auto& field : *fields) {
-      writer_.text(field.name);
+      const auto key = base::key_of(keys, field.name);
+      if (!key.ok()) {
+        return unknown_name(key.error());
+      }
+      writer_.text(*key);
       if (!value(type.inner.at(0), field.value)) {
         return inside(field.name);
       }
     }
+    --enums_.maps;
     return true;
   }
 
@@ -312,6 +335,10 @@ class Encoder {
     const std::string hint = base::did_you_mean(abridged(name), names);
     problem_ = schema.name + " has no such field" + (hint.empty() ? "" : "; " + hint);
     return inside(name);
+  }
+  bool unknown_name(const base::Error& error) {
+    problem_ = error.context;
+    return false;
   }
   bool misfit(std::string_view expected, const Value& got) {
     problem_ = "expected ";
@@ -329,7 +356,13 @@ class Encoder {
     return false;
   }
 
+  struct EnumPlace {
+    const base::FieldSchema* field = nullptr;  ///< the innermost one
+    std::uint32_t maps = 0;                    ///< of that field, around the value
+  };
+
   const Structs& structs_;
+  EnumPlace enums_;
   EncodedPayload encoded_;
   base::WireWriter writer_;
   std::string_view field_;  ///< the name of the innermost one
@@ -491,6 +524,16 @@ base::Result<Value> decode_whole(base::ByteView body, MapKeys keys) {
   return value;
 }
 
+/// With the name of an enum in place of the type of its numbers.
+std::string shown_type(const base::FieldSchema& field) {
+  std::string type = field.type;
+  if (const base::EnumSchema* const values = field.enum_at(0)) {
+    const std::string numbers = base::innermost_type(type);
+    type.replace(type.rfind(numbers), numbers.size(), base::short_name(values->name));
+  }
+  return type;
+}
+
 std::string described(const Structs& structs, std::string_view name, int depth) {
   const auto* schema = find_struct(structs, name);
   if (const std::size_t open = name.find('<'); !schema && open != name.npos) {  // list<Item>
@@ -503,7 +546,7 @@ std::string described(const Structs& structs, std::string_view name, int depth) 
   if (base::detail::is_tuple_name(name)) {
     std::string list;
     for (const auto& field : schema->fields) {
-      list.append(list.empty() ? "" : ", ").append(described(structs, field.type, depth - 1));
+      list.append(list.empty() ? "" : ", ").append(described(structs, shown_type(field), depth - 1));
     }
     return fmt::format("[{}]", list);
   }
@@ -511,7 +554,7 @@ std::string described(const Structs& structs, std::string_view name, int depth) 
   std::string out = "{";
   for (const auto& field : schema->fields) {
     out += out.size() == 1 ? "\"" : is_variant ? "} or {\"" : ", \"";
-    out += field.name + "\": " + described(structs, field.type, depth - 1);
+    out += field.name + "\": " + described(structs, shown_type(field), depth - 1);
   }
   return out + "}";
 }

@@ -17,7 +17,7 @@ using Structs = std::vector<base::StructSchema>;
 
 /// Encodes a payload as the body of a message, a MessagePack map by field name. Fields may be
 /// missing. Bytes are base64 text, and floats may be "NaN", "Infinity" and "-Infinity". Integers
-/// of 64 bits may be texts.
+/// of 64 bits may be texts, and an enumerator its name.
 ///
 /// Fails with invalid_argument if the payload does not fit, such as "/qty: expected int, got
 /// \"two\"", and with internal if the schema is wrong.

@@ -322,6 +322,10 @@ Done run_command(const TypesCommand& command, Context& context) {
       report.rows.push_back(
           {kind.kind, message.name, message.reply, describe_struct(kind.structs, message.name)});
     }
+    for (const base::EnumUse& use : kind.enums) {
+      report.rows.push_back(
+          {kind.kind, "(enum)", {}, use.type + ": " + base::numbers_text(use.enumerators)});
+    }
   }
   report.value = *to_value(*types).find("kinds");
   context.output.report(report);

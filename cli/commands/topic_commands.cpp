@@ -26,17 +26,28 @@ void print_heard(const control::HeardMessage& heard, Output& output) {
 Checked<base::Bytes> encode_published(const control::TypesReply& types, const std::string& message,
                                       const Value& fields, Output& output) {
   std::optional<Problem> misfit;
+  std::optional<base::Bytes> encoded;
   for (const control::KindRow& kind : types.kinds) {
     if (std::ranges::count(kind.messages, message, &control::MessageRow::name) > 0) {
       auto body = encode_compact(kind.structs, message, fields);
       if (body.ok()) {
         output.warn_once(body->warnings);
-        return std::move(*body).body();
+        base::Bytes bytes = std::move(*body).body();
+        if (!encoded) {
+          encoded = std::move(bytes);
+        } else if (!kind.enums.empty() && bytes != *encoded) {
+          return Problem{ExitCode::payload, "several messages are named " + message,
+                         "they read these fields differently", "give each enumerator by its number"};
+        }
+        continue;
       }
       misfit = Problem{ExitCode::payload, body.error().context,
                        message + " is " + describe_struct(kind.structs, message),
                        "nothing was published"};
     }
+  }
+  if (encoded) {
+    return std::move(*encoded);
   }
   if (misfit) {
     return *misfit;

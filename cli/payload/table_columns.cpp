@@ -72,7 +72,7 @@ Checked<TableColumns> TableColumns::bind(const Cells& header, const KnownFields&
       continue;
     }
     if (const auto* field = fields ? field_of_column(title.name, *fields) : nullptr) {
-      column = {field->name, parse_type(field->type).value_or(text)};
+      column = {field->name, parse_type(field->type).value_or(text), field->enum_at(0) != nullptr};
     } else if (!key.empty() && folded_name(title.name) == folded_name(key)) {
       column.field = key;
     } else if (fields) {
@@ -144,6 +144,10 @@ Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) co
       continue;
     }
     auto value = parser.parse(row[at], column.type);
+    if (const std::string_view name = without_blanks(row[at]);
+        !value.ok() && column.is_enum && name.find_first_of("[{") != 0) {
+      value = Value{std::string{name}};  // encode_payload() knows the names
+    }
     if (!value.ok()) {
       Problem problem = value.error();
       problem.what = column.field + ": " + problem.what;

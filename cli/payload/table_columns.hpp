@@ -43,6 +43,7 @@ class TableColumns {
   struct Column {
     std::string field;  ///< empty if the column has no title
     TypeText type;
+    bool is_enum = false;
     bool is_unused = false;
     bool has_warned = false;
   };

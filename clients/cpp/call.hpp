@@ -15,6 +15,7 @@
 #include "base/bytes.hpp"
 #include "base/clock.hpp"
 #include "base/trace_context.hpp"
+#include "base/wire/enum_record.hpp"
 
 namespace troupe::clients {
 
@@ -38,6 +39,9 @@ struct Request {
   /// In place of `body`, for a node that has the type with another shape than `shape`.
   base::Bytes body_with_former_names{};
   std::uint32_t shape = 0;
+  /// Those of the user's values that it carries or fetches; see EnumCheck. Never destroyed.
+  const base::EnumUses* enums = nullptr;
+  std::string receiver{};  ///< of these values, if that is not `target`
 };
 
 template <base::Message M>

@@ -122,10 +122,11 @@ std::vector<std::string> Client::cancel_batches(const std::string& prefix) const
   return ids;
 }
 
-Client::ScheduleChanged Client::store_schedule(const std::string& name, const std::string& cron,
+Client::ScheduleChanged Client::store_schedule(const clients::Session& session,
+                                               const std::string& name, const std::string& cron,
                                                node::control::SubmitBatch jobs,
-                                               const ScheduleOptions& options) const {
-  return clients::ScheduleLink{session_, name}.set(
+                                               const ScheduleOptions& options) {
+  return clients::ScheduleLink{session, name}.set(
       {.to = std::move(jobs.to),
        .message = std::move(jobs.message),
        .cron = cron,

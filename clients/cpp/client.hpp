@@ -118,7 +118,8 @@ class Client {
   template <base::Message M>
   void publish(const std::string& topic, const M& message) const {
     static_assert(actors::detail::check_message<M, Client>());
-    clients::publish_to(session_, {topic, actors::message_type<M>}, base::to_wire_by_name(message));
+    clients::publish_to(session_for<M>(), {topic, actors::message_type<M>},
+                        base::to_wire_by_name(message));
   }
 
   /// Calls back for each M that is published after this returns, in order, on a thread of its own.
@@ -144,7 +145,7 @@ class Client {
         on_missed({topic, count});
       }
     };
-    return clients::listen_to(session_, {topic, actors::message_type<M>},
+    return clients::listen_to(session_for<M>(), {topic, actors::message_type<M>},
                               {std::move(take), std::move(miss)});
   }
 
@@ -199,7 +200,7 @@ class Client {
   template <base::Message M>
   [[nodiscard]] ClientBatch<M> batch(const std::string& id, std::uint64_t position = 0) const {
     return ClientBatch<M>{
-        clients::BatchLink::find(session_, id, actors::message_type<M>, position)};
+        clients::BatchLink::find(session_for<M>(), id, actors::message_type<M>, position)};
   }
 
   /// The stored batches whose ids begin with `prefix`, by id. Their `running` is always 0.
@@ -241,7 +242,7 @@ class Client {
       base::wire_encode<M>(out, message);
       jobs.messages.push_back(out.take());
     }
-    return store_schedule(name, cron, std::move(jobs), options);
+    return store_schedule(session_for<M>(pool), name, cron, std::move(jobs), options);
   }
   /// The same for one message.
   template <class Worker, base::Message M>
@@ -270,7 +271,9 @@ class Client {
   template <base::Message State>
   [[nodiscard]] StateScan<State> states(std::string_view pattern, std::string after = {}) const {
     static_assert(actors::detail::check_message<State, Client>());
-    return StateScan<State>{{session_, pattern, std::move(after)}};
+    return StateScan<State>{
+        {session_.with_enums(clients::enums_of_state<State>(), std::string{pattern}), pattern,
+         std::move(after)}};
   }
 
   /// No job of the pool, or of each pool of a pattern such as "render/*", begins until it is
@@ -293,10 +296,14 @@ class Client {
   static std::string_view text_of(std::string_view key) { return key; }
   static std::string text_of(std::integral auto key) { return std::to_string(key); }
 
+  template <class M>
+  [[nodiscard]] clients::Session session_for(const std::string& receiver = {}) const {
+    return session_.with_enums(clients::enums_of_message<M>(), receiver);
+  }
   template <class Worker, class M>
   [[nodiscard]] clients::BatchWriter writer_for(const std::string& pool,
                                                 const BatchOptions& options) const {
-    return {session_, terms_for<Worker, M>(pool), options};
+    return {session_for<M>(pool), terms_for<Worker, M>(pool), options};
   }
   template <class Worker, class M>
   [[nodiscard]] static node::control::SubmitBatch terms_for(const std::string& pool) {
@@ -310,9 +317,11 @@ class Client {
             .message = std::string{M::troupe_message_name()},
             .priority = actors::detail::priority<M>()};
   }
-  [[nodiscard]] ScheduleChanged store_schedule(const std::string& name, const std::string& cron,
-                                               node::control::SubmitBatch jobs,
-                                               const ScheduleOptions& options) const;
+  [[nodiscard]] static ScheduleChanged store_schedule(const clients::Session& session,
+                                                      const std::string& name,
+                                                      const std::string& cron,
+                                                      node::control::SubmitBatch jobs,
+                                                      const ScheduleOptions& options);
 
   clients::Session session_;
 };

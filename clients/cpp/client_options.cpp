@@ -79,7 +79,18 @@ Session simulated_session(std::shared_ptr<Connection> connection, ClientOptions 
   return {std::move(connection), timeout_of(options), options.patience};
 }
 
+Session Session::with_enums(const base::EnumUses* uses, std::string name) const {
+  Session copy = *this;
+  copy.enums = uses;
+  copy.receiver = std::move(name);
+  return copy;
+}
+
 void Session::mark(Request& request) const {
+  if (enums != nullptr) {
+    request.enums = enums;
+    request.receiver = receiver;
+  }
   request.stop = stop;
   carry_trace(trace, request);
 }

@@ -8,6 +8,7 @@
 
 #include "base/clock.hpp"
 #include "base/trace_context.hpp"
+#include "base/wire/enum_record.hpp"
 
 namespace troupe {
 
@@ -38,8 +39,12 @@ struct Session {
   std::stop_token stop{};      ///< of that job
   bool is_lent = false;        ///< others use the connection too, so the Client does not close it
   base::TraceContext trace{};  ///< of that job
+  const base::EnumUses* enums = nullptr;  ///< as in Request
+  std::string receiver{};                 ///< the same
 
-  /// Gives a request the stop and the trace of the job.
+  /// A copy for requests with these enums.
+  [[nodiscard]] Session with_enums(const base::EnumUses* uses, std::string name = {}) const;
+  /// Gives a request its enums, and the stop and the trace of the job.
   void mark(Request& request) const;
 };
 

@@ -9,6 +9,7 @@
 #include "actors/state/stored_value.hpp"
 #include "clients/cpp/client_ask.hpp"
 #include "clients/cpp/client_options.hpp"
+#include "clients/cpp/enum_check.hpp"
 
 namespace troupe {
 
@@ -67,6 +68,7 @@ class ClientRef {
         name_, message, timeout.value_or(session_.timeout),
         actors::may_repeat(message) ? clients::Repeat::always : clients::Repeat::if_not_run);
     session_.mark(request);
+    request.enums = clients::enums_of_message<M>();
     if constexpr (actors::detail::find_former_fields(nullptr, base::detail::TypeList<M>{})) {
       request.body_with_former_names =
           actors::encode_with_former_names(actors::message_type<M>, &message);

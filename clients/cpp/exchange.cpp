@@ -69,14 +69,14 @@ bool asks_about_node(const SharedCall& call) {
           request.type == base::fnv1a(node::control::NodeStats::troupe_message_name()));
 }
 
-base::Bytes health_question() {
+template <class Question>
+base::Bytes frame_of(std::uint64_t number) {
   base::Bytes frame;
-  base::append_record(
-      frame, base::RecordKind::to_name, base::as_bytes(std::string_view{node::control::actor_name}),
-      base::ToName{.type = base::fnv1a(node::control::Health::troupe_message_name())});
-  base::append_record(frame, base::RecordKind::request,
-                      base::to_wire_by_name(node::control::Health{}),
-                      base::Request{Exchange::check_number, 0});
+  base::append_record(frame, base::RecordKind::to_name,
+                      base::as_bytes(std::string_view{node::control::actor_name}),
+                      base::ToName{.type = base::fnv1a(Question::troupe_message_name())});
+  base::append_record(frame, base::RecordKind::request, base::to_wire_by_name(Question{}),
+                      base::Request{number, 0});
   return frame;
 }
 
@@ -132,6 +132,7 @@ void Exchange::add(SharedCall call) {
     return;
   }
   call->order = ++last_order_;
+  enums_.note(request, call->started);
   if (request.delay > base::Duration{}) {
     call->not_before = call->started;
     expire_at_ = std::min(expire_at_, call->not_before);
@@ -173,6 +174,12 @@ void Exchange::send(base::TimePoint now) {
   if (!std::exchange(is_waiting_sorted_, true)) {
     std::ranges::sort(waiting_, {}, [](const SharedCall& call) { return call->order; });
   }
+  if (link_ && !waiting_.empty() && enums_.wants_record()) {
+    if (link_->transport().has_room() && enums_.take_question(now)) {
+      (void)link_->transport().send(frame_of<node::control::Enums>(enums_number), now);
+    }
+    return;
+  }
   for (const auto& old : parting_) {
     if (!send_behind_earlier(*old, now)) {
       return;
@@ -208,7 +215,7 @@ bool Exchange::send_behind_earlier(NodeLink& old, base::TimePoint now) {
   auto count = std::stable_partition(waiting_.begin(), waiting_.end(), follows) - waiting_.begin();
   while (count > 0 && old.transport().has_room()) {
     for (; count > 0 && old.fits_frame(*waiting_.front()); --count) {
-      old.add_to_frame(std::move(waiting_.front()), ++last_number_, now);
+      put_in_frame(old, std::move(waiting_.front()), now);
       waiting_.pop_front();
     }
     if (!write_frame(old, now)) {
@@ -226,7 +233,8 @@ bool Exchange::has_next(base::TimePoint now) const {
 void Exchange::check_node(base::TimePoint now) {
   if (link_->transport().has_room() &&
       check_->take_question(!std::ranges::all_of(waiting_, asks_about_node), now)) {
-    (void)link_->transport().send(health_question(), now);  // receive() notices a break
+    // receive() notices a break.
+    (void)link_->transport().send(frame_of<node::control::Health>(check_number), now);
   }
   // All nodes may be waiting for the store, and this one would answer afterwards. So a move must
   // cost no request its answer.
@@ -254,7 +262,15 @@ void Exchange::fill_frame(base::TimePoint now) {
     if (connection != 0) {
       check_->note_stream(now);
     }
-    link_->add_to_frame(std::move(call), ++last_number_, now);
+    put_in_frame(*link_, std::move(call), now);
+  }
+}
+
+void Exchange::put_in_frame(NodeLink& link, SharedCall call, base::TimePoint now) {
+  if (std::string why = enums_.why_refused(call->request); !why.empty()) {
+    end(std::move(call), not_sent({Errc::invalid_argument, std::move(why)}));
+  } else {
+    link.add_to_frame(std::move(call), ++last_number_, now);
   }
 }
 
@@ -312,9 +328,12 @@ void Exchange::take_answers(NodeLink& from, base::TimePoint now) {
       take_answer(from, std::move(arrival->call), std::move(answer), now);
     } else if (arrival->number == node::all_unanswered_requests && answer.error &&
                node::is_turned_away(*answer.error)) {
+      enums_.note_new_link();  // an open question gets no answer either
       for (SharedCall& call : from.take(is_any_call)) {
         take_answer(from, std::move(call), Answer{answer}, now);
       }
+    } else if (arrival->number == enums_number) {
+      enums_.take_answer(answer, now);
     } else if (arrival->number == check_number && &from == link_.get()) {
       const bool is_leaving = has_condition(answer, "leaving");
       check_->note_answer(
@@ -429,6 +448,7 @@ void Exchange::expire(base::TimePoint now) {
   std::erase_if(paused_, [&](const SharedCall& call) {
     const bool is_over = is_due(call->not_before);
     if (is_over) {
+      enums_.note(call->request, now);
       requeue(call);
     }
     return is_over;
@@ -463,6 +483,7 @@ void Exchange::take_link(base::Result<std::unique_ptr<transport::Client>> link,
   if (link.ok()) {
     link_ = std::make_unique<NodeLink>(std::move(*link), ++connections_);
     check_->begin(link_->transport().node().address, now);
+    enums_.note_new_link();
     dial_error_.reset();
     return;
   }

@@ -13,6 +13,7 @@
 
 #include "base/wire/record.hpp"
 #include "clients/cpp/call.hpp"
+#include "clients/cpp/enum_check.hpp"
 
 namespace troupe::transport {
 class Client;
@@ -47,6 +48,8 @@ class Exchange {
   static constexpr base::Duration silence_max = std::chrono::milliseconds{1'500};
   /// Of each question for a node's health. No call gets this number.
   static constexpr std::uint64_t check_number = std::uint64_t{1} << 62U;
+  /// The same for the record of enums.
+  static constexpr std::uint64_t enums_number = check_number + 1;
 
   explicit Exchange(ExchangeOptions options);
   ~Exchange();
@@ -77,6 +80,7 @@ class Exchange {
 
  private:
   bool send_behind_earlier(NodeLink& old, base::TimePoint now);
+  void put_in_frame(NodeLink& link, SharedCall call, base::TimePoint now);
   void fill_frame(base::TimePoint now);
   bool write_frame(NodeLink& link, base::TimePoint now);
   void check_node(base::TimePoint now);
@@ -94,6 +98,7 @@ class Exchange {
 
   ExchangeOptions options_;
   const std::unique_ptr<NodeCheck> check_;
+  EnumCheck enums_;
   std::unique_ptr<NodeLink> link_;
   std::vector<std::unique_ptr<NodeLink>> parting_;  ///< to nodes that leave, the oldest first
   std::uint64_t connections_ = 0;

@@ -14,10 +14,17 @@ add_executable(private-messages-node private_messages_node.cpp)
 troupe_warnings(private-messages-node)
 target_link_libraries(private-messages-node PRIVATE troupe::troupe)
 
+foreach(version old new)
+  add_executable(enums-${version} enums_program.cpp)
+  troupe_warnings(enums-${version})
+  target_link_libraries(enums-${version} PRIVATE troupe::troupe troupe::client)
+endforeach()
+target_compile_definitions(enums-new PRIVATE ENUMS_CHANGED)
+
 set(folders cluster-tests/stores cluster-tests/gateway clients/python)
 list(TRANSFORM folders PREPEND ${PROJECT_SOURCE_DIR}/)
 list(JOIN folders : path)
-foreach(name deployment differences draining gaps namesakes private_messages rights sizes stalls)
+foreach(name deployment differences draining enums gaps namesakes private_messages rights sizes stalls)
   add_test(NAME clients.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
   set_tests_properties(clients.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600

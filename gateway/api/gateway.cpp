@@ -425,11 +425,17 @@ void Gateway::publish(const Request& request, const control::TypesReply& types) 
     text.is_published = true;
     // Any kind that takes this message may be the subscriber. So may an actor of no kind.
     auto body = encode_message({}, text);
+    bool fits = false;
     for (const control::KindRow& kind : kinds) {
       if (std::ranges::count(kind.messages, text.message, &control::MessageRow::name) > 0) {
-        body = encode_message(kind, text);
-        if (body.ok()) {
-          break;
+        auto own = encode_message(kind, text);
+        if (!fits) {
+          fits = own.ok();
+          body = std::move(own);
+        } else if (own.ok() && !kind.enums.empty() && own->bytes != body->bytes) {
+          return Checked<MessageBody>{Problem{400, "invalid_argument",
+                                              "several messages of this name read these fields "
+                                              "differently: give each enumerator by its number"}};
         }
       }
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/json/json_payload.hpp"
+#include "base/wire/enum_names.hpp"
 
 namespace troupe::node::gateway {
 
@@ -49,6 +50,38 @@ Value integer_schema(const json::TypeText& type, bool is_request) {
                               : Object{{"type", "integer"}, {"format", "uint64"}, {"minimum", 0}};
   const Object text{{"type", "string"}, {"pattern", type.min < 0 ? "^-?[0-9]+$" : "^[0-9]+$"}};
   return is_request ? Value{Object{{"anyOf", List{number, text}}}} : number;
+}
+
+/// "Step: open = 0, paid = 1"
+std::string enum_text(const base::EnumSchema& schema) {
+  return std::string{base::short_name(schema.name)} + ": " + base::numbers_text(schema.enumerators);
+}
+
+/// A request may give a name. Any number stays valid, because a later version may know it.
+Value with_names(Value number, const base::EnumSchema* schema, bool is_request) {
+  if (schema == nullptr) {
+    return number;
+  }
+  if (!is_request) {
+    Object described = *number.object();
+    described.push_back({"description", enum_text(*schema)});
+    return described;
+  }
+  List names;
+  for (const base::Enumerator& one : schema->enumerators) {
+    names.emplace_back(one.name);
+  }
+  return Object{
+      {"description", enum_text(*schema)},
+      {"anyOf", List{Object{{"type", "string"}, {"enum", std::move(names)}}, std::move(number)}}};
+}
+
+Value map_schema(Value values, const base::EnumSchema* keys) {
+  Object map{{"type", "object"}, {"additionalProperties", std::move(values)}};
+  if (keys != nullptr) {
+    map.push_back({"description", "By " + enum_text(*keys)});
+  }
+  return map;
 }
 
 Value duration_schema(bool is_request) {
@@ -112,16 +145,25 @@ void JsonSchemas::collect(const control::KindRow& kind, std::string_view type, W
 }
 
 Value JsonSchemas::of(const control::KindRow& kind, const std::string& type, Way way) const {
-  const auto parsed = json::parse_type(type);
-  return parsed.ok() ? of(kind, *parsed, way) : Value{Object{}};
+  return of(kind, base::FieldSchema{{}, type}, way);
 }
 
-Value JsonSchemas::of(const control::KindRow& kind, const json::TypeText& type, Way way) const {
+Value JsonSchemas::of(const control::KindRow& kind, const base::FieldSchema& field, Way way) const {
+  const auto parsed = json::parse_type(field.type);
+  return parsed.ok() ? of(kind, field, *parsed, 0, way) : Value{Object{}};
+}
+
+Value JsonSchemas::of(const control::KindRow& kind, const base::FieldSchema& field,
+                      const json::TypeText& type, std::uint32_t maps, Way way) const {
   using Is = json::TypeText::Kind;
-  const auto inner = [&] { return of(kind, type.inner.at(0), way); };
+  const bool is_request = way == Way::request;
+  const auto inner = [&] {
+    return of(kind, field, type.inner.at(0), maps + (type.kind == Is::map ? 1 : 0), way);
+  };
   switch (type.kind) {
-    case Is::boolean: return Object{{"type", "boolean"}};
-    case Is::integer: return integer_schema(type, way == Way::request);
+    case Is::boolean: return with_names(Object{{"type", "boolean"}}, field.enum_at(0), is_request);
+    case Is::integer:
+      return with_names(integer_schema(type, is_request), field.enum_at(0), is_request);
     case Is::floating: return float_schema(type);
     case Is::text: return Object{{"type", "string"}};
     case Is::bytes: return Object{{"type", "string"}, {"contentEncoding", "base64"}};
@@ -131,7 +173,7 @@ Value JsonSchemas::of(const control::KindRow& kind, const json::TypeText& type, 
                                  : Object{{"type", "string"}, {"format", "date-time"}};
     case Is::ref: return Object{{"description", "An actor"}, {"readOnly", true}};
     case Is::list: return Object{{"type", "array"}, {"items", inner()}};
-    case Is::map: return Object{{"type", "object"}, {"additionalProperties", inner()}};
+    case Is::map: return map_schema(inner(), field.enum_at(maps + 1));
     case Is::optional: return Object{{"anyOf", List{inner(), Object{{"type", "null"}}}}};
     case Is::structure: break;
   }
@@ -149,9 +191,9 @@ Value JsonSchemas::of(const control::KindRow& kind, const json::TypeText& type, 
   // A request may also give a tuple as an object with the keys "0", "1", and so on.
   Object properties;
   List keys;
-  for (const base::FieldSchema& field : schema->fields) {
-    properties.push_back({field.name, of(kind, field.type, way)});
-    keys.emplace_back(field.name);
+  for (const base::FieldSchema& element : schema->fields) {
+    properties.push_back({element.name, of(kind, element, way)});
+    keys.emplace_back(element.name);
   }
   const Object by_key{{"type", "object"},
                       {"properties", std::move(properties)},
@@ -177,7 +219,7 @@ Value JsonSchemas::define(const Struct& one, Way way) const {
   if (base::detail::is_tuple_name(one.schema->name)) {
     List items;
     for (const base::FieldSchema& field : one.schema->fields) {
-      items.push_back(of(*one.kind, field.type, way));
+      items.push_back(of(*one.kind, field, way));
     }
     const std::uint64_t count = items.size();
     Object tuple{{"type", "array"}, {"minItems", count}, {"maxItems", count}};
@@ -190,7 +232,7 @@ Value JsonSchemas::define(const Struct& one, Way way) const {
   List names;
   for (const base::FieldSchema& field : one.schema->fields) {
     if (way == Way::reply || field.type != "ref") {  // only an actor can send one
-      properties.push_back({field.name, of(*one.kind, field.type, way)});
+      properties.push_back({field.name, of(*one.kind, field, way)});
       names.emplace_back(field.name);
     }
   }

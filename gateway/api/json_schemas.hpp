@@ -42,7 +42,11 @@ class JsonSchemas {
   };
 
   void collect(const control::KindRow& kind, std::string_view type, Way way);
-  [[nodiscard]] base::json::Value of(const control::KindRow& kind, const base::json::TypeText& type,
+  [[nodiscard]] base::json::Value of(const control::KindRow& kind, const base::FieldSchema& field,
+                                     Way way) const;
+  /// `type` is a part of the field's type, inside so many maps.
+  [[nodiscard]] base::json::Value of(const control::KindRow& kind, const base::FieldSchema& field,
+                                     const base::json::TypeText& type, std::uint32_t maps,
                                      Way way) const;
   [[nodiscard]] base::json::Value define(const Struct& one, Way way) const;
 

@@ -11,7 +11,9 @@
 
 #include "actors/state/map_entries.hpp"
 #include "node/check/check_report.hpp"
+#include "node/hosting/enum_book.hpp"
 #include "node/names/store_identity.hpp"
+#include "registry/names/log_entry.hpp"
 #include "store/copy/folder_export.hpp"
 #include "store/copy/postgres_export.hpp"
 #include "store/local_folder.hpp"
@@ -22,13 +24,22 @@ namespace {
 
 constexpr base::Duration check_progress_interval = std::chrono::seconds{2};
 
-/// The check needs no names, and they would take memory for each started actor.
-class IgnoredNames final : public store::StateMachine {
+/// The settings of the cluster lie among its names.
+class CheckedNames final : public store::StateMachine {
  public:
-  void apply(base::ByteView /*entry*/) override {}
+  void apply(base::ByteView entry) override { (void)registry::apply_log_entry(state_, entry); }
   [[nodiscard]] base::Bytes snapshot() const override { return {}; }
-  [[nodiscard]] bool restore(base::ByteView /*snapshot*/) override { return true; }
-  void reboot() override {}
+  [[nodiscard]] bool restore(base::ByteView snapshot) override { return state_.restore(snapshot); }
+  void reboot() override { state_.reboot(0); }
+
+  /// Null if there are none.
+  [[nodiscard]] const registry::Record* settings() const {
+    const auto found = state_.records().find(registry::settings_record);
+    return found == state_.records().end() ? nullptr : &found->second;
+  }
+
+ private:
+  registry::StoreState state_;
 };
 
 /// Gives one state after the other to a StateTrial.
@@ -131,11 +142,11 @@ base::Result<std::string> folder_to_check(const Config& config) {
   return folder;
 }
 
-base::Result<void> visit_store(const Config& config, store::StoreVisitor& visitor) {
+base::Result<void> visit_store(const Config& config, CheckedNames& names,
+                               store::StoreVisitor& visitor) {
   if (auto checked = store::check_store_text(config.store); !checked) {
     return checked;
   }
-  IgnoredNames names;
   if (store::is_database_url(config.store)) {
     const auto warn = [](const std::string& text) { std::cerr << "warning: " << text << '\n'; };
     return store::export_postgres({config.store, config.cluster}, names, visitor, warn);
@@ -149,7 +160,8 @@ base::Result<void> visit_store(const Config& config, store::StoreVisitor& visito
 int check_stored_states(const Config& config, const Kinds& kinds) {
   constexpr int exit_unreadable = 69;
   CheckingVisitor visitor{kinds, config.check_states};
-  if (const auto read = visit_store(config, visitor); !read) {
+  CheckedNames names;
+  if (const auto read = visit_store(config, names, visitor); !read) {
     const std::string& why = read.error().context;
     std::cerr << fmt::format(
         "{}: the stored states cannot be read\n  why: {}\n  try: give the same --store or --data, "
@@ -159,6 +171,10 @@ int check_stored_states(const Config& config, const Kinds& kinds) {
   }
   const CheckReport& report = visitor.finish();
   std::cout << report.text() << std::flush;
+  if (const auto enums = EnumBook::check(kinds, config.forget_enums, names.settings()); !enums) {
+    std::cout << "a node would not start: " << enums.error().context << std::endl;
+    return 1;
+  }
   return report.exit_code();
 }
 

@@ -123,6 +123,9 @@ struct Config {
   /// The store of a node that hosts a pool or a class with stored fields, and neither has a store
   /// nor joins one. from_command_line() sets it to "troupe-data". Empty: none.
   std::string default_store{};
+  /// The ids, with commas, that a refusal for a changed enum has named. The store forgets those
+  /// numbers, and no others; see docs/enums.md.
+  std::string forget_enums{};
 
   /// What kind of program reads its command line.
   enum Program {

@@ -145,6 +145,7 @@ Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "discovery") return take_word(discoveries, config.discovers_by_store, value);
   if (key == "data") return take_checked({}, config.data, value);
   if (key == "store") return take_checked({}, config.store, value);
+  if (key == "forget-enums") return take_checked({}, config.forget_enums, value);
   if (key == "keys") return take_checked({}, config.keys, value);
   if (key == "insecure") return take_word(booleans, config.insecure, value);
   if (key == "workers") return take_number(config.workers, value, workers_max);
@@ -235,6 +236,8 @@ const std::vector<Setting>& settings() {
       {"discovery", Kind::text, "BY", "store or seeds", "seeds",
        "store: nodes find each other through their store and their seeds, and form no second "
        "cluster on one store; seeds: only the seeds count [store]"},
+      {"forget-enums", Kind::text, "IDS", "the ids that a refused start has named", "5d0c9a41",
+       "let the store forget the old numbers of the enums for which a start was refused [none]"},
       {"data", Kind::place, "DIR", "a folder", "/var/lib/troupe",
        "this node's own folder, which remembers its store. Without --store, a new cluster keeps "
        "its jobs and state here [none]"},

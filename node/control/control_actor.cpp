@@ -1,3 +1,4 @@
+#include "node/control/named_values.hpp"
 #include "node/control/control_actor.hpp"
 
 #include <algorithm>
@@ -333,6 +334,11 @@ Task<control::DescribeReply> ControlActor::on(control::Describe message) {
   co_return reply;
 }
 
+control::EnumsReply ControlActor::on(const control::Enums& /*message*/) const {
+  check_joined();
+  return {core_->enums().record()};
+}
+
 void ControlActor::on(const control::Spawn& message, actors::ReplyTo<control::NameRow> reply) {
   // Only a member can ask the cluster about a name.
   if (!core_->has_joined() && !core_->is_forming() &&
@@ -622,9 +628,11 @@ void ControlActor::on(const control::SetState& message, actors::ReplyTo<control:
     answer(reply, Result{good.error()});
   } else if (const std::string holder = other_holder(message.name); !holder.empty()) {
     (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(holder), message); });
+  } else if (const auto fields = state_with_numbers(core_->kinds(), message); !fields) {
+    answer(reply, Result{fields.error()});
   } else {
     core_->hosting().replace_state(
-        message.name, message.fields,
+        message.name, *fields,
         [done = answering(std::move(reply)), told = reply_to_new_state(*core_, message)](
             const auto& set) { done(set ? Result{told} : Result{set.error()}); });
   }
@@ -747,7 +755,11 @@ void ControlActor::on(const control::Listen& message, actors::ReplyTo<control::L
 void ControlActor::on(const control::Publish& message, actors::ReplyTo<control::Published> reply) {
   (void)is_refused(reply, [&] {
     check_joined();
-    core_->watch().topic_clients().publish(message, reply);
+    auto body = published_body(core_->kinds(), message);
+    if (!body.ok()) {
+      refuse(body.error().code, body.error().context);
+    }
+    core_->watch().topic_clients().publish({message.topic, message.message, std::move(*body)}, reply);
   });
 }
 

@@ -58,7 +58,7 @@ class ControlActor final : public actors::Actor {
                        control::ListBatches, control::ReportDeath, control::ListEndedJobs,
                        control::OutlineWork, control::SteerPool, AwaitRules, control::ListSchedules, FenceBatches,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames,
-                       LimitedRequest, HasStreamGrant>;
+                       LimitedRequest, HasStreamGrant, control::Enums>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;
 
@@ -69,6 +69,7 @@ class ControlActor final : public actors::Actor {
   actors::Task<control::ListReply> on(control::List message);
   actors::Task<control::TypesReply> on(control::Types message);
   actors::Task<control::DescribeReply> on(control::Describe message);
+  control::EnumsReply on(const control::Enums& message) const;
   void on(const control::Spawn& message, actors::ReplyTo<control::NameRow> reply);
   void on(const control::Stop& message, actors::ReplyTo<control::NameRow> reply);
   void on(const control::Start& message, actors::ReplyTo<control::StartReply> reply);

@@ -1,6 +1,7 @@
 #include "node/hosting/kinds.hpp"
 
 #include "actors/host_rules.hpp"
+#include "actors/message/used_enums.hpp"
 #include "base/log.hpp"
 #include "registry/slots.hpp"
 
@@ -22,6 +23,7 @@ control::KindRow describe(std::string kind, const actors::ProtocolInfo& protocol
     row.messages.push_back({.name = message.name, .reply = message.reply});
   }
   row.structs = protocol.structs;
+  actors::add_enum_uses(row.enums, protocol);
   return row;
 }
 
@@ -46,6 +48,10 @@ Kind Kinds::describe(const std::string& kind, Class of, bool is_pool) {
   entry.type = of.type;
   entry.description = detail::describe(kind, protocol);
   of.describe_repeating(entry.description);
+  if (of.type->state != nullptr) {
+    base::add_enum_uses(entry.description.enums, {"state", "state"},
+                        base::structs_of(of.type->state->describe));
+  }
   return entry;
 }
 

@@ -373,6 +373,9 @@ void Cluster::step(base::TimePoint end, bool may_jump) {
   if (clients_) {
     clients_->call_back();
   }
+  if (const std::string refusal = world_->take_refusal(); !refusal.empty()) {
+    fail(refusal);
+  }
   if (const std::string exception = take_unexpected_exception(); !exception.empty()) {
     fail(exception);
   }

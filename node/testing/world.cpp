@@ -140,7 +140,12 @@ node::Node& World::start(const std::string& name, StartOptions options) {
   life.node = std::make_unique<node::Node>(std::move(config), parts_of(name, life, options));
   life.node->set_waker([&life] { life.is_woken = true; });
   life.node->core().set_end_request(
-      [&life](const std::string& reason) { life.end_reason = reason; });
+      [this, &life, name](const std::string& reason) {
+        life.end_reason = reason;
+        if (const auto refusal = life.node->core().refusal()) {
+          refusal_ = name + " cannot start: " + refusal->context;
+        }
+      });
   life.node->core().set_witness(
       [&life](node::control::WitnessNote note) { life.witness_note = std::move(note); });
   const auto turns = [this, &life] {

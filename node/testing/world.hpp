@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/ask.hpp"
@@ -199,6 +200,8 @@ class World {
 
   void problem(const std::string& text);
   [[nodiscard]] const std::vector<std::string>& problems() const { return journal_.problems(); }
+  /// Why the store has not admitted a node since the last call. Empty if it has admitted all.
+  [[nodiscard]] std::string take_refusal() { return std::exchange(refusal_, {}); }
   /// A hash of all events. Equal runs have equal hashes.
   [[nodiscard]] std::uint64_t trace() const { return trace_; }
   void note(std::uint64_t value) { trace_ = (trace_ ^ value) * 0x100000001B3U; }
@@ -248,6 +251,7 @@ class World {
   std::map<base::NodeId, std::string> ended_;
   std::map<base::NodeId, std::uint64_t> dead_of_ended_;
   std::map<std::string, std::unique_ptr<Life>> lives_;
+  std::string refusal_;
 };
 
 }  // namespace troupe::harness

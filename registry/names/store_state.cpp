@@ -223,6 +223,10 @@ StoreAnswer StoreState::answer_look(const base::NodeId& life) const {
   answer.boot = boot_;
   answer.waiting = waiting_;
   answer.was_used = !lives_.empty() || !ended_.empty();
+  // So a node that they refuse writes nothing.
+  if (const auto settings = names_.find(settings_record); settings != names_.end()) {
+    answer.changed.push_back(settings->second);
+  }
   for (const auto& [id, entry] : lives_) {
     answer.lives.push_back(entry.life);
     if (entry.is_cut_off) {

@@ -10,6 +10,7 @@ from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
 from troupe.conversions import Convert, contains, unchanged, with_floats, with_text_keys
+from troupe.enumerators import Enumerators
 from troupe.errors import Mistyped, UnknownFieldWarning, ValueWarning
 from troupe.loose_forms import by_name, in_wanted_form, is_day, other_names
 from troupe.repeats import is_never_safe, safety_of
@@ -98,6 +99,7 @@ class Kind:
             struct["name"]: {field["name"]: field["type"] for field in struct["fields"]}
             for struct in row.get("structs", ())
         }
+        self._enums = Enumerators(row.get("structs", []), self._structs)
         self._loose_places: dict[str, list[tuple[int, str, str]]] = {}
 
     def conversion(self, message: str, has_loose_forms: bool = False) -> Conversion:
@@ -109,7 +111,7 @@ class Kind:
         if message not in self._conversions and message in self._messages:
             row = self._messages[message]
             self._conversions[message] = Conversion(
-                with_text_keys(self._structs, message),
+                self._to_wire(message),
                 with_floats(self._structs, row.get("reply", "")),
                 safety_of(row, list(self._structs.get(message, ()))),
                 self._is_stream(row.get("reply", "")),
@@ -122,11 +124,21 @@ class Kind:
         Adds to `remarks` each unknown field that is no typo, and each doubtful value.
         """
         if message in self._messages:
+            try:
+                fields = self._enums.numbered(message, fields)
+            except Mistyped as mistyped:
+                return str(mistyped)
             mistake = self._misfit(message, fields, remarks) if fields else ""
             return mistake and message + mistake
         if self._messages:
             return f"'{actor}' has no message '{message}'; {hint(message, self._messages)}"
         return ""
+
+    def _to_wire(self, message: str) -> Convert:
+        convert = with_text_keys(self._structs, message)
+        if self._enums.are_in(message):
+            return lambda fields: convert(self._enums.numbered(message, fields))
+        return convert
 
     def _is_stream(self, reply: str) -> bool:
         has_source = self._structs.get(reply, {}).get("source") == "ref"
