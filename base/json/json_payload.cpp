@@ -99,11 +99,9 @@ class Encoder {
         return unknown_field(*schema, field.name);
       }
       writer_.text(field.name);
-      const std::string_view outer = std::exchange(field_, known->name);
       if (!member(*known, field.value)) {
         return false;
       }
-      field_ = outer;
     }
     return true;
   }
@@ -167,20 +165,9 @@ class Encoder {
     return true;
   }
 
-  void warn_of_bare_number() {
-    std::string warning = fmt::format(
-        "the field '{}' has a duration without a unit, which counts as seconds; add the unit, as "
-        "in 90s or 1500ms",
-        field_);
-    if (std::ranges::count(encoded_.warnings, warning) == 0) {
-      encoded_.warnings.push_back(std::move(warning));
-    }
-  }
   bool duration(const Value& given) {
-    if (const std::string* bare = given.text();
-        bare != nullptr && bare->find_first_not_of("-.0123456789") == bare->npos &&
-        bare->find_first_of("123456789") != bare->npos) {
-      warn_of_bare_number();
+    if (given.text() != nullptr && lacks_unit(*given.text())) {
+      return misfit("duration with a unit, such as \"90s\" or \"1500ms\"", given);
     }
     const auto read = given.text() != nullptr ? base::parse_duration(*given.text()) : std::nullopt;
     if (!read && is_far_ && given.text() != nullptr && base::parse_far_duration(*given.text())) {
@@ -365,7 +352,6 @@ class Encoder {
   EnumPlace enums_;
   EncodedPayload encoded_;
   base::WireWriter writer_;
-  std::string_view field_;  ///< the name of the innermost one
   bool is_far_ = false;  ///< of the innermost field
   base::Errc code_ = base::Errc::invalid_argument;
   std::string place_;
@@ -590,6 +576,11 @@ std::optional<Value> parse_integer(std::string_view text) {
                                                         : std::nullopt;
   };
   return text.starts_with('-') ? read(std::int64_t{}) : read(std::uint64_t{});
+}
+
+bool lacks_unit(std::string_view duration) {
+  return duration.find_first_not_of("-.0123456789") == duration.npos &&
+         duration.find_first_of("123456789") != duration.npos;
 }
 
 bool has_text_id(const Structs& structs, std::string_view name, std::string_view once) {

@@ -26,14 +26,11 @@ using Structs = std::vector<base::StructSchema>;
 
 struct EncodedPayload {
   base::CompactValue value{};
-  /// For a person: the values that may not mean what their writer thinks. One for each field, with
-  /// the same text for any value.
-  std::vector<std::string> warnings{};
 
   /// The body of a message.
   [[nodiscard]] base::Bytes body() &&;
 };
-/// The same with warnings, and in the form for a batch.
+/// The same in the form for a batch.
 [[nodiscard]] base::Result<EncodedPayload> encode_compact(const Structs& structs,
                                                           std::string_view name,
                                                           const Value& payload);
@@ -51,6 +48,9 @@ struct EncodedPayload {
 
 /// Empty unless the text is a decimal integer of at most 64 bits.
 [[nodiscard]] std::optional<Value> parse_integer(std::string_view text);
+
+/// Whether the text is a number other than 0, which each reader may take for another unit.
+[[nodiscard]] bool lacks_unit(std::string_view duration);
 
 /// The type of a field of the struct `name`. Empty if there is no such field.
 [[nodiscard]] std::string_view field_type(const Structs& structs, std::string_view name,

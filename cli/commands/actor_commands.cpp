@@ -133,7 +133,7 @@ std::string kind_hint(const control::TypesReply& types, const std::string& kind)
 /// Encodes the arguments for the kind. Without a description of the kind they are not checked.
 /// They are compact, because the cluster compares their bytes with those of an earlier spawn.
 Checked<base::Bytes> encode_args(const SpawnCommand& command, const control::KindRow* kind,
-                                 const std::string& text, Output& output) {
+                                 const std::string& text) {
   if (!command.args) {
     return base::Bytes{};
   }
@@ -163,7 +163,6 @@ Checked<base::Bytes> encode_args(const SpawnCommand& command, const control::Kin
                    "--args: " + bytes.error().context, fits,
                    broken ? "report this with the actor's kind" : "nothing was spawned"};
   }
-  output.warn_once(bytes->warnings);
   return std::move(bytes->value.bytes);
 }
 
@@ -200,7 +199,7 @@ Done run_command(const SpawnCommand& command, Context& context) {
   }
   // The node where the actor will run may know a kind that this node does not know.
   const auto* kind = find_kind(*types, command.kind);
-  auto args = encode_args(command, kind, *text, context.output);
+  auto args = encode_args(command, kind, *text);
   if (!args.ok()) {
     return args.error();
   }

@@ -136,7 +136,6 @@ Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
     input.seekg(start);
   }
   const auto add = [&](EncodedPayload job) {
-    context.output.warn_once(job.warnings);
     bar.show(++count, "jobs submitted");
     return taker.add(std::move(job.value));
   };
@@ -279,7 +278,6 @@ Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
   if (!body.ok()) {
     return body.error();
   }
-  context.output.warn_once(body->warnings);
   return taker.add(std::move(body->value));
 }
 

@@ -106,7 +106,6 @@ class LetterWriter {
       return Problem{broken ? ExitCode::internal : ExitCode::payload, body.error().context,
                      receiver.fits, broken ? "report this with the actor's kind" : not_sent()};
     }
-    context_.output.warn_once(body->warnings);
     if (receiver.is_described) {
       body->value.leave_types_to_receiver();
     }

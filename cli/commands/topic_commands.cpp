@@ -24,20 +24,20 @@ void print_heard(const control::HeardMessage& heard, Output& output) {
 
 /// Checks the fields if a kind of the cluster has such a message. Several may have one of its name.
 Checked<base::Bytes> encode_published(const control::TypesReply& types, const std::string& message,
-                                      const Value& fields, Output& output) {
+                                      const Value& fields) {
   std::optional<Problem> misfit;
   std::optional<base::Bytes> encoded;
   for (const control::KindRow& kind : types.kinds) {
     if (std::ranges::count(kind.messages, message, &control::MessageRow::name) > 0) {
       auto body = encode_compact(kind.structs, message, fields);
       if (body.ok()) {
-        output.warn_once(body->warnings);
         base::Bytes bytes = std::move(*body).body();
         if (!encoded) {
           encoded = std::move(bytes);
         } else if (!kind.enums.empty() && bytes != *encoded) {
           return Problem{ExitCode::payload, "several messages are named " + message,
-                         "they read these fields differently", "give each enumerator by its number"};
+                         "they read these fields differently",
+                         "give each enumerator by its number"};
         }
         continue;
       }
@@ -111,7 +111,7 @@ Done run_command(const PubCommand& command, Context& context) {
     return fields.error();
   }
   const auto types = ask_control(context.asking(), control::Types{});
-  auto body = types.ok() ? encode_published(*types, command.message, *fields, context.output)
+  auto body = types.ok() ? encode_published(*types, command.message, *fields)
                          : Checked<base::Bytes>{types.error()};
   if (!body.ok()) {
     return body.error();

@@ -434,14 +434,15 @@ TEST(Base64, FollowsItsSpecification) {
   }
 }
 
-TEST(JsonPayload, WarnsOnceOfADurationWithoutAUnitAndTakesADate) {
+TEST(JsonPayload, RefusesADurationWithoutAUnitAndTakesADate) {
   const Structs structs{{"Plan", {{"laps", "list<duration>"}, {"gap", "duration"}, {"day", "time"}}}};
-  const auto given = parse_json(R"({"laps": ["1500", "2"], "gap": "0", "day": "2026-12-03"})");
-  const EncodedPayload encoded = encode_compact(structs, "Plan", given.value()).value();
-  ASSERT_EQ(encoded.warnings.size(), 1U);
-  EXPECT_TRUE(encoded.warnings[0].starts_with("the field 'laps'"));
-  EXPECT_EQ(to_json(decode_value(encoded.value.bytes).value()),
-            R"({"laps":["1500","2"],"gap":"0","day":"2026-12-03T00:00:00Z"})");
+  const auto encode = [&](const char* text) {
+    return encode_payload(structs, "Plan", parse_json(text).value());
+  };
+  EXPECT_EQ(encode(R"({"laps": ["2s", "1500"]})").error().context,
+            R"(/laps/1: expected duration with a unit, such as "90s" or "1500ms", got "1500")");
+  EXPECT_EQ(to_json(decode_value(encode(R"({"gap": "0", "day": "2026-12-03"})").value()).value()),
+            R"({"gap":"0","day":"2026-12-03T00:00:00Z"})");
 }
 
 }  // namespace

@@ -349,11 +349,6 @@ Checked<Value> PayloadReader::payload_of_row(const Cells& row) {
   if (!had_doubt && !cells_.doubtful_number().empty()) {
     note(cells_.doubtful_number() + " is read as a fraction, not as thousands");
   }
-  if (payload.ok() && !terms_.fields) {  // otherwise the check against the fields warns
-    for (const std::string& warning : columns_->take_warnings(*payload)) {
-      note_loss("warning: " + warning);
-    }
-  }
   return payload;
 }
 

@@ -101,23 +101,6 @@ Checked<TableColumns> TableColumns::bind(const Cells& header, const KnownFields&
   return table;
 }
 
-std::vector<std::string> TableColumns::take_warnings(const Value& payload) {
-  std::vector<std::string> warnings;
-  for (Column& column : columns_) {
-    const TypeText& type = column.type.inner.empty() ? column.type : column.type.inner.front();
-    const bool may_warn = type.kind == TypeText::Kind::duration && !column.has_warned;
-    if (const Value* cell = may_warn ? payload.find(column.field) : nullptr) {
-      const Structs row{{"Row", {{column.field, to_string(column.type)}}}};
-      const auto encoded = encode_compact(row, "Row", Value::Object{{column.field, *cell}});
-      column.has_warned = encoded.ok() && !encoded->warnings.empty();
-      if (column.has_warned) {
-        warnings.push_back(encoded->warnings.front());
-      }
-    }
-  }
-  return warnings;
-}
-
 Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) const {
   if (row.size() < columns_.size()) {
     return Problem{ExitCode::payload,
@@ -142,6 +125,15 @@ Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) co
     const Column& column = columns_[at];
     if (column.is_unused || (is_empty && column.type.kind != TypeText::Kind::text)) {
       continue;
+    }
+    // A pool without a schema has no check but this one.
+    const TypeText& scalar = column.type.inner.empty() ? column.type : column.type.inner.front();
+    if (scalar.kind == TypeText::Kind::duration && lacks_unit(without_blanks(row[at]))) {
+      return Problem{
+          ExitCode::payload,
+          column.field + ": the duration " + base::abridged(row[at], 40) + " has no unit",
+          {},
+          "write it like 90s or 1500ms"};
     }
     auto value = parser.parse(row[at], column.type);
     if (const std::string_view name = without_blanks(row[at]);

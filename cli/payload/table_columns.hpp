@@ -32,8 +32,6 @@ class TableColumns {
 
   /// An empty cell is an empty text for a string. Any other field is left out for it.
   [[nodiscard]] Checked<Value> payload_of(const Cells& row, CellParser& parser) const;
-  /// The warnings for the durations of a payload, by the types of the columns. Each comes once.
-  [[nodiscard]] std::vector<std::string> take_warnings(const Value& payload);
   /// The columns that are text only because nothing tells their type, with commas between them.
   [[nodiscard]] const std::string& untyped_names() const { return untyped_names_; }
   /// The columns that are left out because they are no field, in the same form.
@@ -45,7 +43,6 @@ class TableColumns {
     TypeText type;
     bool is_enum = false;
     bool is_unused = false;
-    bool has_warned = false;
   };
 
   std::vector<Column> columns_;  ///< up to the last one with a title

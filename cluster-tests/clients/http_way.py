@@ -39,7 +39,6 @@ class HttpWay(Way):
             with connection.getresponse() as response:
                 if response.status >= 300:
                     raise Failed(str(response.status), response.read().decode(errors="replace"))
-                self.warnings += response.headers.get_all("Troupe-Warning", [])
                 yield response
 
     def _fetch(self, path: str, body: Fields | None = None, query: str = "") -> Any:

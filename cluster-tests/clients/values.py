@@ -20,7 +20,7 @@ ALIKE: Entries = [
     ("uint64", 18446744073709551615),
     ("float64", -0.0),
     ("float64", 5e-324),
-    ("float64", 1e+308),
+    ("float64", 1e308),
     ("float32", 0.1, 0.10000000149011612),
     ("text", "\xe9\U0001f600\x00\u2028"),
     ("text", ""),
@@ -63,7 +63,7 @@ ALIKE: Entries = [
 
 WHOLE_FLOATS: Entries = [
     ("float64", 2.0),
-    ("float64", 1e+19),
+    ("float64", 1e19),
     ("float64", 9007199254740993, 9007199254740992.0),
     ("float32", 1e-50, 0.0),
     ("float32", 16777217, 16777216.0),
@@ -87,8 +87,8 @@ REJECTED: Entries = [
     ("int32", 2147483648),
     ("int32", "3"),
     ("float64", "1.5"),
-    ("float32", 1e+39),
-    ("float32", 3.4028235e+38),
+    ("float32", 1e39),
+    ("float32", 3.4028235e38),
     ("flag", 1),
     ("flag", "true"),
     ("text", 5),
@@ -126,11 +126,11 @@ BY_ROW: dict[str, Entries] = {
     "`NaN` without quotes": [("float64", math.nan)],
     "an integer beyond 64 bits": [("uint64", 2**64)],
     "a text that is not Unicode": [("text", "\udce9")],
-    "a number for a time or a duration, as nanoseconds": [
-        ("time", 1790000000, "1970-01-01T00:00:01.79Z"),
-        ("milliseconds", 1500, "0s"),
+    "a number without a unit for a time or a duration": [
+        ("time", 1790000000),
+        ("milliseconds", 1500),
+        ("milliseconds", "1500"),
     ],
-    '`"1500"` for a duration, as seconds': [("milliseconds", "1500", "1500s")],
     "a list or a named tuple for a struct": [
         ("place", [1, 2], {"lat": 1.0, "lon": 2.0}),
         ("place", Swapped(lon=13.4, lat=52.5), {"lat": 52.5, "lon": 13.4}),

@@ -122,7 +122,8 @@ class BatchesTest(StoreTest):
         for target, more in [(BATCHES, {"id": "a"}), (SCHEDULES, schedule)]:
             self.assertIn("allow_unhosted", door.fetch(target, batch | more).value["detail"])
             answer = door.fetch(target, batch | more | {"allow_unhosted": True, "timeout": "1500"})
-            self.assertIn("'timeout' has a duration without", answer.headers["Troupe-Warning"])
+            self.assertIn("expected duration with a unit", answer.value["detail"])
+            self.assertLess(door.fetch(target, batch | more | {"allow_unhosted": True}).status, 300)
         self.assertEqual(door.fetch(BATCHES, squares(["x"], allow_unhosted=True)).status, 400)
         self.start_worker(door)
         run = door.fetch(f"/v1/schedules/a/run{PATIENT}", {}).value["status"]["runs"][0]

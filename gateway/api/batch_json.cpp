@@ -222,8 +222,7 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
   auto messages = take_list(*payload, "messages");
   // As a text, `after` names the part before this one. As a list, it names other batches.
   const Value::List awaited = take_list(*payload, "after").value_or(Value::List{});
-  HttpHeaders warnings;
-  const auto fields = messages ? read_body_fields<NewBatch>(*payload, &warnings) : NewBatch{};
+  const auto fields = messages ? read_body_fields<NewBatch>(*payload) : NewBatch{};
   if (!fields.ok()) {
     return fields.error();
   }
@@ -246,8 +245,7 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
   PostedBatch batch{.id = std::move(*id),
                     .messages = std::move(*messages),
                     .plan = std::move(*plan),
-                    .allows_unhosted = fields->allow_unhosted,
-                    .warnings = std::move(warnings)};
+                    .allows_unhosted = fields->allow_unhosted};
   batch.terms = {.to = fields->pool,
                  .message = fields->message,
                  .after = fields->after,
@@ -267,7 +265,6 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
   if (const auto checked = check_job_message(pool, part.message); !checked.ok()) {
     return checked.error();
   }
-  HttpHeaders warnings = batch.warnings;
   std::list<base::Bytes> parts;
   std::size_t bytes = 0;
   part.is_last = false;
@@ -276,7 +273,6 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
     if (!job.ok()) {
       return job.error();
     }
-    add_warnings(warnings, job->warnings);
     base::CompactValue& value = job->value;
     if (part.messages.size() == control::batch_part_messages ||
         (!part.messages.empty() && bytes + value.full_bytes() > control::batch_part_bytes)) {
@@ -288,7 +284,7 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
     control::add_to_part(part, std::move(value));
   }
   part.is_last = batch.terms.is_last;
-  return PostedParts{std::move(parts), std::move(part), std::move(warnings)};
+  return PostedParts{std::move(parts), std::move(part)};
 }
 
 // Each submitted job is answered with it, so it builds no tree of values.

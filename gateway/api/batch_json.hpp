@@ -35,7 +35,6 @@ struct PostedBatch {
   base::json::Value::List messages{};
   control::BatchPlan plan{};
   bool allows_unhosted = false;
-  HttpHeaders warnings{};
 };
 
 /// Takes the elements out of the list with this name. Empty if the payload has no such list.
@@ -60,7 +59,6 @@ struct PostedParts {
   /// Encoded, because many small messages take far more memory in a vector.
   std::list<base::Bytes> earlier{};
   control::SubmitBatch last{};
-  HttpHeaders warnings{};
 };
 
 [[nodiscard]] Checked<PostedParts> encode_batch(const control::KindRow& pool,

@@ -184,8 +184,7 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
     if (!reply.ok()) {
       answer_batch(upload->request, problem_of_upload(reply.error(), *upload));
     } else if (is_last) {
-      HttpResponse accepted{202, batch_json(*reply) + "\n", "application/json",
-                            upload->parts.warnings};
+      HttpResponse accepted{202, batch_json(*reply) + "\n", "application/json"};
       accepted.headers.emplace_back("Location", batch_path(upload->id));
       answer_batch(upload->request, accepted);
     } else {

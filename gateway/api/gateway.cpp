@@ -312,7 +312,6 @@ void Gateway::encode(Request&& request, bool is_schema_fresh) {
   auto then = [this, request = std::move(request),
                is_schema_fresh](Checked<MessageBody> body) mutable {
     if (body.ok()) {
-      request.warnings = std::move(body->warnings);
       call(std::move(request), std::move(*body));
     } else if (is_schema_fresh) {
       answer(request, body.error());
@@ -446,12 +445,10 @@ void Gateway::publish(const Request& request, const control::TypesReply& types) 
       answer(request, body.error());
       return;
     }
-    Request warned = request;
-    warned.warnings = std::move(body->warnings);
     const Route& route = request.route;
     calls_.ask_control(control::Publish{route.name, route.message, std::move(body->bytes)},
-                       route.timeout, [this, warned](const auto& done) {
-                         answer(warned,
+                       route.timeout, [this, request](const auto& done) {
+                         answer(request,
                                 done.ok() ? accepted_response() : response_of(done.error()));
                        });
   };
@@ -528,11 +525,7 @@ void Gateway::describe_routes(const Request& request, const control::TypesReply&
 
 void Gateway::answer(const Request& request, const Checked<HttpResponse>& response) {
   count(request.schema, response.ok() ? response->status : response.error().status);
-  if (!request.warnings.empty()) {
-    HttpResponse warned = response.ok() ? *response : response_for(*request.http, response.error());
-    warned.headers.insert(warned.headers.end(), request.warnings.begin(), request.warnings.end());
-    request.http->respond(warned);
-  } else if (response.ok()) {
+  if (response.ok()) {
     request.http->respond(*response);
   } else {
     request.http->respond(response_for(*request.http, response.error()));

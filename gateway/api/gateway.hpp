@@ -68,7 +68,6 @@ class Gateway {
     base::TimePoint deadline{};
     Schemas::Schema schema{};       ///< of the receiver, once it is known
     AnswerRoom::Booking booking{};  ///< for a reply that is known to be large
-    HttpHeaders warnings{};
   };
 
   void handle(const std::shared_ptr<HttpExchange>& http);

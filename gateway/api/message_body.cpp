@@ -19,8 +19,6 @@ using json::Value;
 namespace {
 
 constexpr std::size_t idempotency_key_bytes_max = 255;
-/// nginx has 4 KiB for all headers of an answer.
-constexpr std::size_t warning_headers_max = 8;
 
 Problem unknown_message(const control::KindRow& kind, std::string_view message) {
   std::vector<std::string> names(kind.messages.size());
@@ -124,15 +122,6 @@ Checked<Value> parse_body(std::string_view text) {
   return std::move(*payload);
 }
 
-void add_warnings(HttpHeaders& headers, const std::vector<std::string>& warnings) {
-  for (const std::string& warning : warnings) {
-    HttpHeaders::value_type header{"Troupe-Warning", warning};
-    if (headers.size() < warning_headers_max && std::ranges::count(headers, header) == 0) {
-      headers.push_back(std::move(header));
-    }
-  }
-}
-
 Checked<const control::MessageRow*> find_message(const control::KindRow& kind,
                                                  std::string_view message) {
   const auto found = std::ranges::find(kind.messages, message, &control::MessageRow::name);
@@ -186,8 +175,6 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
   if (!is_described) {
     return MessageBody{.bytes = std::move(*encoded).body()};
   }
-  HttpHeaders warnings;
-  add_warnings(warnings, encoded->warnings);
   base::Bytes bytes =
       text.is_published ? std::move(*encoded).body() : std::move(encoded->value.bytes);
   const bool has_key = text.idempotency_key && !found->once.empty();
@@ -196,8 +183,7 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
       .may_repeat = found->is_idempotent ||
                     json::has_request_id(*payload, found->once, kind.structs, text.message),
       .has_reply = !found->reply.empty(),
-      .is_stream = json::is_stream(kind.structs, found->reply),
-      .warnings = std::move(warnings)};
+      .is_stream = json::is_stream(kind.structs, found->reply)};
 }
 
 Checked<std::string> reply_json(base::ByteView reply, bool has_states) {

@@ -20,7 +20,6 @@ struct MessageBody {
   bool may_repeat = false;  ///< it is idempotent, or has its `once` field
   bool has_reply = true;
   bool is_stream = false;
-  HttpHeaders warnings{};  ///< for the answer
 };
 
 struct MessageText {
@@ -35,12 +34,9 @@ struct MessageText {
 /// The header Idempotency-Key may have quotes.
 [[nodiscard]] std::string_view unquoted_key(std::string_view key);
 [[nodiscard]] Checked<base::json::Value> parse_body(std::string_view text);
-/// Adds a header Troupe-Warning for each of the first few warnings that `headers` lacks.
-void add_warnings(HttpHeaders& headers, const std::vector<std::string>& warnings);
 /// The body of one of the gateway's own routes. An unknown field is an error.
 template <class Fields>
-[[nodiscard]] Checked<Fields> read_body_fields(const base::json::Value& payload,
-                                               HttpHeaders* warnings = nullptr) {
+[[nodiscard]] Checked<Fields> read_body_fields(const base::json::Value& payload) {
   static const base::json::Structs structs = [] {
     base::json::Structs all;
     (void)base::schema_of<Fields>(all);
@@ -50,9 +46,6 @@ template <class Fields>
   auto fields = encoded.ok() ? base::from_wire<Fields>(encoded->value.bytes) : encoded.error();
   if (!fields.ok()) {
     return Problem{400, "invalid_argument", fields.error().context};
-  }
-  if (warnings != nullptr) {
-    add_warnings(*warnings, encoded->warnings);
   }
   return std::move(*fields);
 }

@@ -100,8 +100,7 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
     return payload.error();
   }
   Value::List messages = take_list(*payload, "messages").value_or(Value::List{});
-  HttpHeaders warnings;
-  const auto fields = read_body_fields<NewSchedule>(*payload, &warnings);
+  const auto fields = read_body_fields<NewSchedule>(*payload);
   if (!fields.ok()) {
     return fields.error();
   }
@@ -126,8 +125,7 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
   }
   PostedSchedule schedule{.name = fields->name,
                           .messages = std::move(messages),
-                          .allows_unhosted = fields->allow_unhosted,
-                          .warnings = std::move(warnings)};
+                          .allows_unhosted = fields->allow_unhosted};
   schedule.terms = {
       .to = fields->pool, .message = fields->message, .cron = fields->cron, .zone = fields->zone};
   schedule.terms.options = {.attempts = fields->attempts,
@@ -154,7 +152,6 @@ Checked<PostedSchedule> encode_schedule(const control::KindRow& pool, PostedSche
     if (!job.ok()) {
       return job.error();
     }
-    add_warnings(schedule.warnings, job->warnings);
     bytes += job->value.bytes.size();
     order.messages.push_back(std::move(*job).body());
     // The refusal of the schedule would become 429, which tells a client to try again.

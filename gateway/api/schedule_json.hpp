@@ -18,7 +18,6 @@ struct PostedSchedule {
   control::SetSchedule terms{};  ///< without messages
   base::json::Value::List messages{};
   bool allows_unhosted = false;
-  HttpHeaders warnings{};
 };
 
 [[nodiscard]] Checked<PostedSchedule> parse_schedule(std::string_view body);

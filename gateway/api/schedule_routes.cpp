@@ -76,8 +76,7 @@ void ScheduleRoutes::set(const Request& request, const Schemas::Schema& pool) {
       answer(request, order.error());
       return;
     }
-    HttpHeaders headers = std::move(order->warnings);
-    headers.emplace_back("Location", schedule_path(order->name));
+    const HttpHeaders headers{{"Location", schedule_path(order->name)}};
     calls_.ask(call_to(request, order->name, true), std::move(order->terms),
                [this, request, headers](const Checked<control::ScheduleChanged>& done) {
                  if (done.ok()) {

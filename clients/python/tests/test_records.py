@@ -75,18 +75,17 @@ class Records:
 
         self.assertEqual(self.ask("Note", Model())["inner"][0]["large"], 7)
 
-    def test_a_bare_number_keeps_its_meaning_and_warns_once(self):
-        with self.assertWarnsRegex(troupe.ValueWarning, "Note.when means nanoseconds since 1970"):
-            self.assertEqual(self.ask("Note", {"when": 10**9})["when"], "1970-01-01T00:00:01Z")
-        self.enterContext(warnings.catch_warnings(action="error", category=troupe.ValueWarning))
-        self.ask("Note", {"when": 5})
-        for fields, text in (
-            ({"takes": 1500}, "Step.takes means nanoseconds"),
-            ([0, 1, 1500], "Step.takes means nanoseconds"),
-            ({"takes": "1.50"}, "Step.takes means seconds"),
-            ([0, 1, "0s", 4], "further elements"),
+    def test_a_bare_number_is_no_time_and_no_duration(self):
+        for message, fields, text in (
+            ("Note", {"when": 10**9}, "Note.when needs a unit"),
+            ("Step", {"takes": 1500}, "Step.takes needs a unit"),
+            ("Step", [0, 1, 1500], "Step.takes needs a unit"),
+            ("Step", {"takes": "1.50"}, "Step.takes needs a unit"),
         ):
-            self.assertRaisesRegex(troupe.ValueWarning, text, self.ask, "Step", fields)
+            self.assertRaisesRegex(troupe.Mistyped, text, self.ask, message, fields)
+        self.enterContext(warnings.catch_warnings(action="error", category=troupe.ValueWarning))
+        with self.assertRaisesRegex(troupe.ValueWarning, "further elements"):
+            self.ask("Step", [0, 1, "0s", 4])
         for to, takes in enumerate((0, "0", "1ms", timedelta(0)), start=1):
             self.ask("Step", {"to": to, "takes": takes})
 

@@ -36,7 +36,7 @@ class SchemasTest(unittest.TestCase):
     def test_takes_what_a_node_takes_for_all_names_of_the_pattern(self):
         self.check(None)
         for fields in (
-            {"lines": ({"count": 255, "price": 1, "within": "2s"}, [1, 2.5, 1000])},
+            {"lines": ({"count": 255, "price": 1, "within": "2s"}, [1, 2.5, "1us"])},
             {"note": None, "tags": {"a": True}, "own": b"anything"},
         ):
             self.assertTrue(self.schemas.known_fit("shop/eu/2", "Order", fields))

@@ -125,7 +125,7 @@ class WireFormsTest(unittest.TestCase):
         def sent(fields):
             return travelled(schemas.Schemas().check(kind, "a", "Move", fields).fields(fields))
 
-        self.assertEqual(sent(Point({Array(1): Array([2])}, Array(3))), {"x": {"1": [2]}, "y": 3})
+        self.assertEqual(sent(Point({Array(1): Array([2])}, Array(0))), {"x": {"1": [2]}, "y": 0})
         for fields, error, text in (
             (Point({"a": Array([256])}), Mistyped, "must be uint8"),
             (Point({}, datetime(2026, 1, 2)), TypeError, "time zone"),

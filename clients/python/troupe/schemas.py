@@ -34,23 +34,19 @@ CLASSES: dict[str, tuple[type, ...]] = {
     "time": (str, int, datetime),
 }
 FORMS = {
-    "duration": "; give a timedelta, a text such as '10m', or an int of nanoseconds",
-    "time": "; give an aware datetime, '2026-12-03T12:25:35Z', or an int of nanoseconds since 1970",
+    "duration": "; give a timedelta, or a text such as '10m' or '1500ms'",
+    "time": "; give an aware datetime, or '2026-12-03T12:25:35Z'",
 }
+NO_UNIT = " needs a unit"
 # A value of exactly such a class needs no closer look.
 PLAIN = {name: classes for name, classes in CLASSES.items() if name not in FORMS}
 
 
-def bare_meaning(wanted: str, value: object) -> str:
-    """What a number without a unit means as a time or duration. Empty for other values, and 0."""
-    if isinstance(value, int) and value:
-        if wanted == "time":
-            return "nanoseconds since 1970; give an aware datetime"
-        return "nanoseconds; give a timedelta, or a text with a unit such as '1500ms'"
-    if wanted == "duration" and isinstance(value, str):
-        if value.strip("-.0").replace(".", "").isdigit():
-            return "seconds if it is a text; add a unit, as in '1500ms'"
-    return ""
+def lacks_unit(value: object) -> bool:
+    """Whether a time or duration is a number other than 0."""
+    if isinstance(value, str):
+        return value.strip("-.0").replace(".", "").isdigit()
+    return isinstance(value, int) and value != 0
 
 
 def closest(word: object, choices: Collection[str], likeness_min: float = 0.6) -> str:
@@ -82,11 +78,6 @@ class Remarks(dict[str, type[Warning]]):
     """The warnings about a message that fits, by their texts."""
 
     has_loose_forms = False  # only then does it pay for their conversion
-    bare_meaning = ""  # of a number inside the field that is being checked
-
-    def name_bare_number(self, struct: str, field: str) -> None:
-        self[f"a bare number in {struct}.{field} means {self.bare_meaning}"] = ValueWarning
-        self.bare_meaning = ""
 
 
 class Kind:
@@ -157,8 +148,8 @@ class Kind:
 
     def _misfit_of_any(self, wanted: str, given: Any, remarks: Remarks) -> str:
         value = unwrapped(given)
-        if wanted in FORMS and (meaning := bare_meaning(wanted, value)):
-            remarks.bare_meaning = meaning
+        if wanted in FORMS and lacks_unit(value):
+            return f"{NO_UNIT}, which {reprlib.repr(given)} lacks{FORMS[wanted]}"
         if wanted == "time":
             if is_day(value):
                 remarks.has_loose_forms = True
@@ -213,12 +204,12 @@ class Kind:
                 for place, (name, wanted) in enumerate(types.items())
                 if contains(self._structs, wanted, {*FORMS, *self._structs})
             ]
-        # Only the node refuses fields by position, but they may hold loose forms.
+        # Only the node refuses fields by position. But they may hold loose forms, and the node
+        # would take a number there for nanoseconds.
         for place, name, wanted in self._loose_places[struct]:
             with contextlib.suppress(IndexError, TypeError):
-                self._misfit(wanted, value[place], remarks)
-            if remarks.bare_meaning:
-                remarks.name_bare_number(struct, name)
+                if NO_UNIT in (misfit := self._misfit(wanted, value[place], remarks)):
+                    return f".{name}{misfit}"
         return ""
 
     def _misfit_of_fields(self, struct: str, fields: dict[str, Any], remarks: Remarks) -> str:
@@ -235,8 +226,6 @@ class Kind:
                 remarks[text] = UnknownFieldWarning
             elif misfit := self._misfit(types[name], value, remarks):
                 return f".{name}{misfit}"
-            elif remarks.bare_meaning:
-                remarks.name_bare_number(struct, name)
         return ""
 
 
