@@ -155,6 +155,7 @@ AskError error_of(const Envelope& reply) {
     }
     auto decoded = base::from_wire<AskError>(reply->body());
     if (decoded.ok()) {
+      name_missing_message(decoded->reason);
       return std::move(decoded).value();
     }
   }

@@ -183,6 +183,17 @@ std::string advice_for_missing_message(std::string_view name) {
                         "former_names[] = {\"" + std::string{name} + "\"};`";
 }
 
+void name_missing_message(std::string& reason) {
+  constexpr std::string_view lack = "the actor's protocol has no message '";
+  std::uint32_t id = 0;
+  if (reason.starts_with(lack) && reason.ends_with('\'') && reason[lack.size()] == '#' &&
+      base::detail::read_key(reason.substr(lack.size() + 1, reason.size() - lack.size() - 2), id)) {
+    if (const std::string name = message_name(id); !name.starts_with('#')) {
+      reason = std::string{lack} + name + "'. " + advice_for_missing_message(name);
+    }
+  }
+}
+
 base::Bytes encode_for_other_version(const MessageBlock& message) {
   base::Bytes body = encode_with_former_names(*message.type, message.value());
   if (body.empty()) {

@@ -42,6 +42,7 @@ Answer answer_in(base::Record record) {
   if (error->kind < Fate::not_run || error->kind > Fate::refusal) {
     return unreadable("failure of kind " + std::to_string(static_cast<int>(error->kind)));
   }
+  actors::name_missing_message(error->reason);
   return {.error = std::move(*error)};
 }
 
