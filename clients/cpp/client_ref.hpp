@@ -69,6 +69,8 @@ class ClientRef {
         actors::may_repeat(message) ? clients::Repeat::always : clients::Repeat::if_not_run);
     session_.mark(request);
     request.enums = clients::enums_of_message<M>();
+    [[maybe_unused]] static const bool is_noted =
+        (actors::note_message_name(M::troupe_message_name()), true);
     if constexpr (actors::detail::find_former_fields(nullptr, base::detail::TypeList<M>{})) {
       request.body_with_former_names =
           actors::encode_with_former_names(actors::message_type<M>, &message);

@@ -84,6 +84,9 @@ Outcome encode_and_send(const actors::MessageBlock& message, EncodeOptions optio
   out.name = name;
   if (out.to.shape == 0) {  // as is each message whose type the peer lacks
     out.to.type = peers.id_for_all(message);
+    if (message.type != nullptr && options.request != 0 && !known.contains(*message.type)) {
+      actors::note_message_name(message.type->name);
+    }
   }
   return link.put(out);
 }
