@@ -71,6 +71,31 @@ TEST(Manual, AFailedHandlerIsUndoneAndAnErasedStateIsGone) {
   EXPECT_EQ(system.ask(ada, GetBalance{}).value(), 0);
 }
 
+class RenamedAccount : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<GetBalance>;
+  int on(const GetBalance&) const { return balance_; }
+
+ private:
+  static constexpr troupe::FormerField former_fields[] = {
+      {.name = "cents", .now = "balance"},  // renamed
+      {.name = "fee"}};                     // removed
+  int balance_ = 0;
+  TROUPE_STATE(balance_)
+};
+
+TEST(Manual, ARenamedFieldKeepsItsValue) {
+  troupe::testing::MemoryStore store;
+  {
+    TestSystem old;
+    old.host<Account>("ada", {.store = &store});
+    EXPECT_TRUE(old.ask(old.find<Account>("ada"), Deposit{500}).ok());
+  }
+  TestSystem system;
+  system.host<RenamedAccount>("ada", {.store = &store});
+  EXPECT_EQ(system.ask(system.find<RenamedAccount>("ada"), GetBalance{}).value(), 500);
+}
+
 void host_accounts(troupe::Node& node) {
   node.host<Account>("account/*", {.idle = 1min});
 }

@@ -46,6 +46,11 @@ struct StateOfBasesIsAmbiguous {
 };
 
 template <class Actor>
+struct FormerFieldDoesNotFit {
+  FormerFieldDoesNotFit() = delete;  // In former_fields, `name` must be no field in TROUPE_STATE of the actor or its bases any more, and `now` must be one.
+};
+
+template <class Actor>
 struct StateVersionHidesThatOfBase {
   StateVersionHidesThatOfBase() = delete;  // Give the actor a higher state_version than each of its bases, and call their on_upgrade() from its own; see docs/new-versions.md.
 };

@@ -115,7 +115,10 @@ base::Bytes MapEntries::whole() const {
   return out.take();
 }
 
-std::string MapEntries::restore(AnyStoredMap& map, base::ByteView whole, ValueReader& reader) {
+std::string MapEntries::restore(AnyStoredMap& map, std::string_view listed, base::ByteView whole,
+                                ValueReader& reader) {
+  listed_ = listed;
+  is_lenient_ = reader.is_lenient();
   partial_.clear();
   watched_.clear();
   map.touched_.clear();
@@ -143,7 +146,7 @@ std::string MapEntries::read_item(AnyStoredMap& map, std::string_view key, base:
                                   ValueReader& reader) {
   ValueReader::Result read =
       reader.read({.stored = value,
-                   .field = field_,
+                   .field = listed_,
                    .is_item = true,
                    .decode = [&](base::WireReader& in) { return map.decode_item(key, in); },
                    .encode = [&] { return map.encode_item(key); }});
@@ -237,8 +240,7 @@ void MapEntries::preview(
   }
 }
 
-void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context,
-                         std::vector<std::string>& inherited) {
+void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context) {
   if (is_waiting) {
     watched_.insert(watched_.end(), map.touched_.begin(), map.touched_.end());
   }
@@ -256,7 +258,7 @@ void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context
     if (const auto old = partial_.find(key); old != partial_.end() && !change.value.empty()) {
       change.known = std::move(change.value);
       change.value = keep_unknown_fields(
-          {old->second.stored, old->second.known, change.known, &old->second.lists, &inherited},
+          {old->second.stored, old->second.known, change.known, &old->second.lists, is_lenient_},
           "/" + field_ + "/" + item_key_text(key));
     }
     if (const base::ByteView good = good_.find(key); !std::ranges::equal(good, change.value)) {

@@ -1,25 +1,21 @@
 #include "actors/state/old_state.hpp"
 
-#include "base/wire/read_notes.hpp"
+#include "actors/state/value_reader.hpp"
 
 namespace troupe::actors {
 
-void OldState::read(std::string_view field, void* value, Decode decode, bool is_map) const {
-  using Note = base::WireReader::Note;
+void OldState::read(std::string_view field, void* value, Decode decode, Encode encode,
+                    bool is_map) const {
   const base::Bytes bytes = find_(detail::state_name(field));
-  base::ReadNotes notes;
-  base::WireReader in{bytes, context_, detail::stored_limits};
-  in.notes = &notes;
-  std::string problem;
-  if (bytes.empty()) {
-    problem = is_map ? "" : "it is not stored";  // an empty StoredMap has no entries
-  } else if (!decode(in, value)) {
-    problem = in.error().context;
-  } else if (notes.has(Note::number_as_time) && notes.has(Note::cut_time)) {
-    // The number cannot have meant nanoseconds, and the next save would destroy it.
-    problem = "it has a number without a unit. Read it with its old type, and convert that";
-  } else if (notes.has(Note::cut_time)) {
-    problem = "its unit or range would cut the time. Read it with its old type, and convert that";
+  std::string problem = is_map ? "" : "it is not stored";  // an empty StoredMap has no entries
+  if (!bytes.empty()) {
+    const auto write = [&](base::WireWriter& out) { encode(out, value); };
+    ValueReader reader{context_, {}, false};
+    problem = read_or_refuse(reader, {.stored = bytes,
+                                      .field = detail::state_name(field),
+                                      .decode = [&](auto& in) { return decode(in, value); },
+                                      .encode = [&] { return detail::stored_bytes(write); }});
+    problem += problem.empty() ? "" : ". Read it with its old type, and convert that";
   }
   if (!problem.empty()) {
     throw std::runtime_error{"on_upgrade() cannot read the field '" + std::string{field} +

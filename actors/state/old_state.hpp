@@ -22,11 +22,11 @@ constexpr std::string_view state_name(std::string_view field) {
 
 }  // namespace detail
 
-/// A state that an earlier version of the class has stored. To rename or retype a field, raise the
+/// A state that an earlier version of the class has stored. To retype or move a field, raise the
 /// version, which is 1 unless the class says otherwise:
 ///
 ///   static constexpr int state_version = 2;
-///   void on_upgrade(const troupe::OldState& old) { owner_ = old.get<std::string>("seller"); }
+///   void on_upgrade(const troupe::OldState& old) { id_ = std::to_string(old.get<int>("id")); }
 ///
 /// on_upgrade() runs before on_start(), when the fields that still fit have their stored values.
 /// The result is stored with the next change. From then on, older programs do not start the actor.
@@ -44,14 +44,17 @@ class OldState {
     return !find_(detail::state_name(field)).empty();
   }
   /// Reads a field with its old type, and a StoredMap as a std::map. The old value leaves the
-  /// state. Throws std::runtime_error if the field is not stored, or is no T.
+  /// state. Throws std::runtime_error if the field is not stored, or a T would not hold it whole.
   template <base::Serialisable T>
   [[nodiscard]] T get(std::string_view field) const {
     T value{};
     const Decode decode = [](base::WireReader& in, void* into) {
       return base::wire_decode(in, *static_cast<T*>(into));
     };
-    read(field, std::addressof(value), decode, base::detail::MapLike<T>);
+    const Encode encode = [](base::WireWriter& out, const void* from) {
+      base::wire_encode(out, *static_cast<const T*>(from));
+    };
+    read(field, std::addressof(value), decode, encode, base::detail::MapLike<T>);
     return value;
   }
   /// Gives up what the class cannot read of this field.
@@ -59,7 +62,8 @@ class OldState {
 
  private:
   using Decode = bool (*)(base::WireReader& in, void* value);
-  void read(std::string_view field, void* value, Decode decode, bool is_map) const;
+  using Encode = void (*)(base::WireWriter& out, const void* value);
+  void read(std::string_view field, void* value, Decode decode, Encode encode, bool is_map) const;
 
   int version_;
   Find find_;

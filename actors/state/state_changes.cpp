@@ -1,12 +1,13 @@
 #include "actors/state/state_changes.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <map>
 #include <utility>
 #include <vector>
 
-#include "base/log.hpp"
-#include "base/mutex.hpp"
+#include "actors/state/unknown_fields.hpp"
+#include "base/wire/former_fields.hpp"
 
 namespace troupe::actors {
 
@@ -16,91 +17,82 @@ bool lies_in_field(std::string_view place, std::string_view field) {
   return place.substr(1, place.find('/', 1) - 1) == field;
 }
 
-/// Whether they are fields of one struct, or have one name in two structs.
-bool may_be_one_field(std::string_view a, std::string_view b) {
-  return a.substr(0, a.rfind('/')) == b.substr(0, b.rfind('/')) ||
-         a.substr(a.rfind('/')) == b.substr(b.rfind('/'));
+std::string_view last_name_of(std::string_view place) {
+  return place.substr(place.rfind('/') + 1);
 }
 
-/// The place of an inherited field has the keys of maps, and each key must not get a warning.
-FieldChange without_keys(FieldChange change) {
-  if (change.kind == FieldChange::Kind::inherited) {
-    const std::size_t inner = change.place.find('/', 1);
-    change.place.erase(inner, change.place.rfind('/') - inner);
+/// Whether the value is a struct with a field of this name.
+bool has_inner_field(base::ByteView value, std::string_view name) {
+  if (base::WireReader{value}.peek() != base::WireReader::Kind::map) {
+    return false;
   }
-  return change;
+  const std::vector<base::ByteView> members = split_members(value);
+  for (std::size_t i = 0; i < members.size(); i += 2) {
+    if (std::string_view key; base::WireReader{members[i]}.text(key) && key == name) {
+      return true;
+    }
+  }
+  return false;
 }
 
-/// Counts how often each class has met each change. Thread-safe.
-class ChangeCounts {
- public:
-  /// Returns 0 if there is no room for another change.
-  std::uint64_t add(const void* type, const FieldChange& change) {
-    const base::MutexLock lock{mutex_};
-    auto& counts = counts_[type];
-    return counts.size() < StateChanges::count_max || counts.contains(change) ? ++counts[change]
-                                                                              : 0;
-  }
-
- private:
-  base::Mutex mutex_;
-  std::map<const void*, std::map<FieldChange, std::uint64_t>> counts_ TROUPE_GUARDED_BY(mutex_);
-};
-
-bool is_power_of_ten(std::uint64_t number) {
-  while (number >= 10 && number % 10 == 0) {
-    number /= 10;
-  }
-  return number == 1;
+/// What to write if the unknown field was dropped, or was renamed to `now`.
+std::string former_line(const FieldChange& change, std::string_view now = {}) {
+  return fmt::format(
+      "write in {}: static constexpr troupe::FormerField former_fields[] = {{{{.name = "
+      "\"{}\"{}}}}};",
+      change.owner.empty() ? "the actor's class" : change.owner, last_name_of(change.place),
+      now.empty() ? "" : fmt::format(", .now = \"{}\"", now));
 }
 
 }  // namespace
 
-bool FieldChange::is_risky() const {
-  return kind == Kind::unknown_in_list || kind == Kind::maybe_renamed || kind == Kind::superseded ||
-         kind == Kind::rounded || kind == Kind::deduplicated || kind == Kind::inherited;
+std::string shortened_place(const std::string& text) {
+  constexpr std::size_t half = 100;
+  return text.size() <= 3 * half ? text
+                                 : text.substr(0, half) + " ... " + text.substr(text.size() - half);
 }
 
 std::string FieldChange::text() const {
+  constexpr std::string_view convert =
+      "raise state_version, and convert it in on_upgrade(), where get() reads it with its old type";
   switch (kind) {
     case Kind::missing: return place + " begins with its default";
-    case Kind::unknown:
-    case Kind::retired: return place + " is dropped from the class, and stays in the store";
-    case Kind::unknown_in_list:
-      return place +
-             " is unknown inside a list, so a handler that changes such an item fails. If you have "
-             "removed the field, raise state_version, and call drop() for the list in on_upgrade()";
-    case Kind::maybe_renamed:
-      return place + " is stored but unknown, and " + other +
-             " begins with its default. If the field was renamed, also in a base class, raise the "
-             "state_version of the actor's own class, and read it in on_upgrade()";
-    case Kind::former_name:
-      return place + " is read as '" + other +
-             "' because of former_fields. A program with the old name loses its value if it was "
-             "built with Troupe 0.4.0 or earlier: raise state_version if one may still run";
+    case Kind::unknown: return place + " is unknown to the class, and stays in the store";
+    case Kind::retired: return place + " is dropped by former_fields";
+    case Kind::unknown_inside:
+      return fmt::format(
+          "{} is unknown, so a handler that changes its struct fails. If it was dropped, {}", place,
+          former_line(*this));
     case Kind::other_name: return place + " is read as '" + other + "'";
-    case Kind::superseded:
-      return place + " is stored under its new name '" + other +
-             "' too, and only that counts. If an old program has changed it, mend the state with "
-             "`troupe state set`";
-    case Kind::rounded:
-      return place + " is rounded to its new type. Use a wider type to keep the stored value";
-    case Kind::deduplicated:
-      return place + " loses its duplicates, because it is a set now. Use a list to keep them";
     case Kind::made_stored_map: return place + " becomes a StoredMap";
     case Kind::taken: return place + " is converted or dropped by on_upgrade()";
     case Kind::dropped: return place + " is dropped by on_upgrade()";
-    case Kind::inherited:
-      return place +
-             " is unknown to this program, and keeps its stored value although a handler has "
-             "changed the struct around it. If that was replaced, the value belongs to the earlier "
-             "one. Raise state_version when you add or remove a field of such a struct";
+    case Kind::maybe_renamed:
+      return fmt::format(
+          "{} is stored but unknown, and {} is missing. If it was renamed, {} If it was dropped, "
+          "leave .now out",
+          place, other, former_line(*this, last_name_of(other)));
+    case Kind::maybe_moved:
+      return fmt::format(
+          "{} is stored but unknown, and {} is missing. If it has moved, {}. If it was dropped, {}",
+          place, other, convert, former_line(*this));
+    case Kind::superseded:
+      return fmt::format(
+          "{} is stored under the name '{}' too. Keep the right one with `troupe state set`. If "
+          "that is always '{}', {}",
+          place, other, other, former_line(*this));
+    case Kind::rounded:
+      return fmt::format("{} would be rounded to its new type. Use a wider type, or {}", place,
+                         convert);
+    case Kind::deduplicated:
+      return fmt::format("{} would lose its duplicates as a set. Use a list, or {}", place,
+                         convert);
   }
   return place;
 }
 
 void StateChanges::add(FieldChange change) {
-  if (all_.size() < (change.is_risky() ? 2 : 1) * count_max) {
+  if (all_.size() < (change.is_doubt() ? 3 : change.is_risky() ? 2 : 1) * count_max) {
     all_.insert(std::move(change));
   }
 }
@@ -111,14 +103,42 @@ void StateChanges::add(const StateChanges& others) {
   }
 }
 
-void StateChanges::note_upgrade() {
-  is_upgraded_ = true;
-  for (FieldChange change : std::exchange(all_, {})) {
-    // The higher version keeps the programs with the old name away.
-    if (change.kind == FieldChange::Kind::former_name) {
-      change.kind = FieldChange::Kind::other_name;
+void StateChanges::find_renames(const UnmatchedFields& fields) {
+  using enum FieldChange::Kind;
+  const auto place_of = [&](std::string_view name) {
+    return fmt::format("{}/{}", fields.place, name);
+  };
+  std::size_t next = 0;  // several renamed fields usually keep their order
+  for (const UnmatchedFields::Unknown& stored : fields.unknown) {
+    for (std::size_t tried = 0; tried < fields.missing.size(); ++tried) {
+      const UnmatchedFields::Missing& wanted = fields.missing[next++ % fields.missing.size()];
+      // Fields may also have been gathered into a struct, or taken out of one.
+      const bool has_moved = has_inner_field(stored.value, wanted.name) ||
+                             has_inner_field(wanted.initial, stored.name);
+      const bool is_alike = base::detail::could_be(*wanted.kind, base::WireReader{stored.value});
+      if (is_alike || has_moved) {
+        add({place_of(stored.name), is_alike ? maybe_renamed : maybe_moved, place_of(wanted.name),
+             std::string{fields.owner}});
+        break;
+      }
     }
-    add(std::move(change));
+  }
+}
+
+void StateChanges::find_moves() {
+  using enum FieldChange::Kind;
+  for (const FieldChange& stored : all_) {
+    if (stored.kind != unknown) {
+      continue;
+    }
+    const auto other = std::ranges::find_if(all_, [&](const FieldChange& change) {
+      // The elements of a tuple share a place, and one may have a field that the other lacks.
+      return change.kind == missing && change.place != stored.place &&
+             last_name_of(change.place) == last_name_of(stored.place);
+    });
+    if (other != all_.end()) {
+      add({stored.place, maybe_moved, other->place, stored.owner});
+    }
   }
 }
 
@@ -141,45 +161,27 @@ void StateChanges::note_assigned(std::string_view field) {
   });
 }
 
-void StateChanges::find_renames() {
-  using enum FieldChange::Kind;
-  for (const FieldChange& stored : all_) {
-    if (stored.kind != unknown) {
-      continue;
-    }
-    const auto other = std::ranges::find_if(all_, [&](const FieldChange& change) {
-      return change.kind == missing && may_be_one_field(stored.place, change.place);
-    });
-    if (other != all_.end()) {
-      add({stored.place, maybe_renamed, other->place});
-    }
-  }
-}
-
-void StateChanges::warn(const void* type, std::string_view actor) const {
+std::string StateChanges::doubts() const {
+  constexpr int shown_max = 4;
+  std::string text;
+  int shown = 0;
   for (const FieldChange& change : all_) {
-    // The handler that would lose an unknown field of a list fails, and says so itself.
-    const bool is_silent_risk =
-        change.is_risky() && change.kind != FieldChange::Kind::unknown_in_list;
-    if (!is_silent_risk && change.kind != FieldChange::Kind::former_name) {
-      continue;
-    }
-    // Never destroyed, because a static node may still run while the program ends.
-    static auto* const counts = new ChangeCounts;
-    if (const std::uint64_t count = counts->add(type, without_keys(change));
-        is_power_of_ten(count)) {
-      base::log(base::LogLevel::warn, "actors", "in the state of '{}'{}, {}", actor,
-                count == 1 ? "" : fmt::format(" (case {} in its class)", count), change.text());
+    if (change.is_doubt() && shown++ < shown_max) {
+      const FieldChange shorter{shortened_place(change.place), change.kind,
+                                shortened_place(change.other), change.owner};
+      if (!text.empty()) {
+        text += text.ends_with(';') ? " " : ". ";
+      }
+      text += shorter.text();
     }
   }
+  return text;
 }
 
 bool StateChanges::is_converted() const {
   using enum FieldChange::Kind;
   return is_upgraded_ || std::ranges::any_of(all_, [](const FieldChange& change) {
-           return change.kind == former_name || change.kind == other_name ||
-                  change.kind == rounded || change.kind == deduplicated ||
-                  change.kind == made_stored_map;
+           return change.kind == other_name || change.kind == made_stored_map;
          });
 }
 

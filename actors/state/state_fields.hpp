@@ -1,8 +1,10 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string_view>
 #include <type_traits>
 #include <vector>
@@ -47,12 +49,47 @@ struct StateFields {
   Read (*undo)(Actor& actor, std::string_view name, base::WireReader& in) = nullptr;
   /// Adds the fields as the struct "state"; see base::structs_of().
   void (*describe)(base::SchemaBuilder& builder) = nullptr;
+  /// `count` kinds, in the order of `names`.
+  const base::detail::FieldKind* const* kinds = nullptr;
+  static constexpr std::string_view stored_map_kind = "map<stored>";
+  /// Appends the `former_fields` of the class itself and of its bases. Null if there are none.
+  base::detail::WriteTable::ListFormerFields list_former_fields_of_class = nullptr;
 };
 
 namespace detail {
 
 template <class T>
 inline constexpr bool is_stored_map = std::is_base_of_v<AnyStoredMap, std::remove_cvref_t<T>>;
+
+/// Whether no former name is that of a listed field, and each present one is.
+constexpr bool fit_state(std::span<const base::FormerField> former,
+                         std::span<const std::string_view> listed) {
+  const auto is_listed = [&](std::string_view name) {
+    return std::any_of(listed.begin(), listed.end(), [&](std::string_view other) {
+      return base::detail::member_name(state_name(other)) ==
+             base::detail::member_name(state_name(name));
+    });
+  };
+  return std::all_of(former.begin(), former.end(), [&](const base::FormerField& field) {
+    return !is_listed(field.name) && (field.now.empty() || is_listed(field.now));
+  });
+}
+
+template <class T, bool = is_stored_map<T>>
+struct [[gnu::visibility("hidden")]] KindOfStateField : base::detail::KindOfField<T> {};
+template <class T>
+struct [[gnu::visibility("hidden")]] KindOfStateField<T, true> {
+  static constexpr base::detail::FieldKind kind{.name = StateFields::stored_map_kind.data()};
+};
+
+template <class Types>
+struct KindsOfState;
+template <class... Fields>
+struct [[gnu::visibility("hidden")]] KindsOfState<base::detail::TypeList<Fields...>> {
+  // NOLINTNEXTLINE(*-avoid-c-arrays): a std::array of each size would slow the compiler down
+  static constexpr const base::detail::FieldKind* all[sizeof...(Fields) + 1]{
+      &KindOfStateField<std::remove_cv_t<Fields>>::kind...};
+};
 
 /// A friend of each class with TROUPE_STATE, and that macro as base::detail::ListedFields sees it.
 struct StateOf {
@@ -215,9 +252,45 @@ struct StateOf {
   struct Address;
 
   template <class A>
+  using TypesOf = decltype(Listed<A>::visit(std::declval<A&>(), base::detail::ListQualifiedTypes{}));
+
+  template <class Class>
+  static constexpr std::span<const base::FormerField> former_fields_in() {
+    if constexpr (requires { std::span<const base::FormerField>{Class::former_fields}; }) {
+      return Class::former_fields;
+    } else {
+      return {};
+    }
+  }
+  template <class A, class... Base>
+  static constexpr bool has_former_fields(base::detail::TypeList<Base...>) {
+    return (!former_fields_in<A>().empty() || ... || !former_fields_in<Base>().empty());
+  }
+  template <class A, class... Class>
+  static void list_former_fields(std::vector<base::FormerField>& all) {
+    if constexpr (!(fit_state(former_fields_in<Class>(), Listed<A>::names) && ...)) {
+      (void)mistake::FormerFieldDoesNotFit<A>{};
+    }
+    for (const auto former : {former_fields_in<Class>()...}) {
+      all.insert(all.end(), former.begin(), former.end());
+    }
+  }
+  template <class A>
+  static constexpr base::detail::WriteTable::ListFormerFields former_fields_of_class() {
+    namespace wire = base::detail;
+    if constexpr (has_former_fields<A>(typename Listed<A>::Bases{})) {
+      // These are the classes with the macro, also the one from which A inherits its own.
+      return []<class... Class>(wire::TypeList<Class...>) {
+        return &list_former_fields<A, Class..., A>;
+      }(decltype(wire::BaseSearch<StateOf>::find<A, ~0U>()){});
+    } else {
+      return nullptr;
+    }
+  }
+
+  template <class A>
   static constexpr StateFields::ListFormerFields former_fields() {
-    using Types =
-        decltype(Listed<A>::visit(std::declval<A&>(), base::detail::ListQualifiedTypes{}));
+    using Types = TypesOf<A>;
     if constexpr (find_former_fields(nullptr, Types{})) {
       return [](FormerFieldSink& sink) { find_former_fields(&sink, Types{}); };
     } else {
@@ -258,7 +331,8 @@ struct StateOf {
       static constexpr StateFields all{listed.size(), &encode<A>, &decode<A>,
                                        &trial<A>, &visit_maps<A>, &has<A>, version<A>(), &upgrade<A>,
                                        former_fields<A>(), listed.data(), &decode<A, true>,
-                                       &describe<A>};
+                                       &describe<A>,
+                                       KindsOfState<TypesOf<A>>::all, former_fields_of_class<A>()};
       return &all;
     } else {
       // Two bases have the macro, or a private one.
@@ -286,8 +360,9 @@ struct StateOf {
 /// messages are dropped. docs/transactions.md has the rules for a handler that waits.
 ///
 /// A field may have any type that a message's field may have, or be a StoredMap. Fields are stored
-/// by name. A new one begins with its initialiser; a removed one stays stored. To rename or retype
-/// one, see OldState. The fields that base classes list are stored too.
+/// by name. A new one begins with its initialiser; a removed one stays stored. To rename one, give
+/// the class `former_fields`, as a message has them; to retype one, see OldState. The fields that
+/// base classes list are stored too.
 #define TROUPE_STATE(...)                                                            \
   TROUPE_DETAIL_MARKS(::troupe::actors::detail::StateOf, TroupeStateKey,             \
                       "" #__VA_ARGS__, __VA_ARGS__)                                  \

@@ -239,15 +239,15 @@ TEST_F(StoredValues, AnOlderProgramKeepsUnknownFieldsAtEveryDepth) {
   write(NewTeam{
       NewPerson{"a", "a@"}, {{1, {"b", "b@"}}, {2, {"c", "c@"}}}, {{"d", "d@"}, {"e", "e@"}}});
   EXPECT_EQ(with<OldTeam>([](OldTeam& team) {
-              team.head->name = "A";
-              team.by_room[1].name = "B";
+              team.by_room[3].name = "g";
               team.by_room.erase(2);
               team.queue.insert(team.queue.begin(), {"f"});
             }),
             "");
   EXPECT_EQ(with<OldTeam>([](OldTeam& team) { team.queue.erase(team.queue.begin() + 1); }), "");
-  EXPECT_EQ(read<NewTeam>(),
-            (NewTeam{NewPerson{"A", "a@"}, {{1, {"B", "b@"}}}, {{"f", ""}, {"e", "e@"}}}));
+  EXPECT_EQ(read<NewTeam>(), (NewTeam{NewPerson{"a", "a@"},
+                                      {{1, {"b", "b@"}}, {3, {"g", ""}}},
+                                      {{"f", ""}, {"e", "e@"}}}));
 }
 
 TEST_F(StoredValues, AnOlderProgramDoesNotGuessWhichElementHasChanged) {
@@ -404,8 +404,9 @@ TEST_F(StoredValues, AStoredMapKeepsUnknownFieldsOfItsValues) {
   using OldPeople = StoredMap<base::WallTime, OldPerson>;
   constexpr auto key = base::WallTime::max();
   write(NewPeople{{key, {"a", "a@"}}});
-  EXPECT_EQ(with<OldPeople>([&](OldPeople& people) { people[key].name = "b"; }), "");
-  EXPECT_EQ(read<NewPeople>().at(key), (NewPerson{"b", "a@"}));
+  EXPECT_EQ(with<OldPeople>([&](OldPeople& people) { people[{}] = people[key]; }), "");
+  EXPECT_PRED2(has, with<OldPeople>([&](auto& people) { people[key].name = "b"; }), "/email");
+  EXPECT_EQ(read<NewPeople>().at(key), (NewPerson{"a", "a@"}));
 }
 
 template <class T>

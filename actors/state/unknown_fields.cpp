@@ -31,6 +31,10 @@ std::string comparable_text(base::ByteView value) {
   return std::string{base::as_text(base::comparable_form(value))};
 }
 
+std::string name_in(std::string_view encoded_key) {
+  return base::from_wire<std::string>(base::as_bytes(encoded_key)).value_or("?");
+}
+
 bool is_container(base::ByteView value) {
   return kind_of_value(value) == ValueKind::map || kind_of_value(value) == ValueKind::array;
 }
@@ -204,7 +208,7 @@ std::vector<base::ByteView> in_order_of(const std::vector<base::ByteView>& read,
 class FieldMerger {
  public:
   FieldMerger(const ValueChange& whole, std::string_view place)
-      : lists_(whole.lists), inherited_(whole.inherited), place_(place) {}
+      : lists_(whole.lists), are_structs_edited_(whole.are_structs_edited), place_(place) {}
 
   base::Bytes merged(const ValueChange& change) {
     base::WireWriter out;
@@ -217,6 +221,7 @@ class FieldMerger {
   struct Equals {
     std::vector<base::ByteView> stored;
     std::size_t kept = 0;
+    std::size_t left = 0;  ///< how many the list has after the change
   };
 
   void write(const ValueChange& change, base::WireWriter& out) {
@@ -246,13 +251,26 @@ class FieldMerger {
     for (std::size_t i = 0; i < after.size(); i += 2) {
       unknown.erase(base::as_text(after[i]));
     }
+    // The fields of the actor itself are no struct that a handler could replace.
+    const bool is_changed = !place_.empty() && !have_same_bytes(change.before, change.after) &&
+                            !base::are_same_values(change.before, change.after);
+    if (is_changed || !keeps_dropped_) {
+      std::erase_if(unknown, [&](const auto& field) {
+        return lists_ != nullptr &&
+               lists_->is_dropped(PartialLists::member_of(path_, name_in(field.first)));
+      });
+    }
+    // If the struct was replaced, the unknown value would belong to the earlier one.
+    if (is_changed && !unknown.empty() && !are_structs_edited_) {
+      refuse(place_ + '/' + name_in(unknown.begin()->first) + " is a stored field");
+    }
     out.map(after.size() / 2 + unknown.size());
     for (std::size_t i = 0; i < after.size(); i += 2) {
       const std::string_view key = base::as_text(after[i]);
       out.raw(after[i]);
       if (stored.contains(key) && before.contains(key)) {
         const std::size_t outer = place_.size();
-        const std::string name = base::from_wire<std::string>(after[i]).value_or("?");
+        const std::string name = name_in(key);
         const PartialLists::Path map = std::exchange(path_, PartialLists::member_of(path_, name));
         place_.append("/").append(name);
         write({stored.at(key), before.at(key), after[i + 1]}, out);
@@ -265,12 +283,6 @@ class FieldMerger {
     for (const auto& [key, value] : unknown) {
       out.raw(base::as_bytes(key));
       out.raw(value);
-      // The bytes do not show whether the handler has changed this struct, or replaced it.
-      if (inherited_ != nullptr && !place_.empty() &&
-          !have_same_bytes(change.before, change.after)) {
-        inherited_->push_back(place_ + '/' +
-                              base::from_wire<std::string>(base::as_bytes(key)).value_or("?"));
-      }
     }
   }
 
@@ -318,7 +330,7 @@ class FieldMerger {
       if (have_same_bytes(change.before, change.after)) {
         out.raw(change.stored);
       } else {
-        refuse();
+        refuse_elements();
       }
       return;
     }
@@ -326,13 +338,21 @@ class FieldMerger {
     for (std::size_t i = 0; i < before.size(); ++i) {
       groups[base::as_text(before[i])].stored.push_back(i < stored.size() ? stored[i] : before[i]);
     }
+    for (const base::ByteView element : after) {
+      ++groups[base::as_text(element)].left;
+    }
     bool has_new = false;
     out.array(after.size());
     for (const base::ByteView element : after) {
       Equals& group = groups[base::as_text(element)];
       const bool is_new = group.kept == group.stored.size();
       has_new = has_new || is_new;
+      // Of equal elements that are fewer now, any may be left. None must get another's dropped
+      // field.
+      const bool are_all_left = group.left >= group.stored.size();
+      const bool kept_dropped = std::exchange(keeps_dropped_, keeps_dropped_ && are_all_left);
       write({is_new ? element : group.stored[group.kept++], element, element}, out);
+      keeps_dropped_ = kept_dropped;
     }
     for (const auto& [known, group] : groups) {
       check_vanished(base::as_bytes(known), group, has_new);
@@ -343,23 +363,32 @@ class FieldMerger {
     if (group.kept == group.stored.size() || (group.kept == 0 && !has_new)) {
       return;
     }
+    // Nobody misses a dropped field, so only the others forbid the change.
+    const bool kept_dropped = std::exchange(keeps_dropped_, false);
+    const base::Bytes first = merged({group.stored.front(), known, known});
     for (const base::ByteView stored : group.stored) {
-      if (has_new ? !base::are_same_values(merged({stored, known, known}), known)
-                  : !base::are_same_values(stored, group.stored.front())) {
-        refuse();
+      if (!base::are_same_values(merged({stored, known, known}), has_new ? known : first)) {
+        refuse_elements();
       }
     }
+    keeps_dropped_ = kept_dropped;
   }
 
-  [[noreturn]] void refuse() const {
+  [[noreturn]] void refuse_elements() const {
+    refuse("an element of " + place_ + " has a stored field");
+  }
+
+  [[noreturn]] static void refuse(const std::string& field) {
     throw std::runtime_error{
-        "the elements of " + place_ +
-        " have stored fields that this program does not know, and the change would lose them. Run "
-        "the program that wrote them, or give them up with old.drop() in on_upgrade()"};
+        field +
+        " that this program does not know, so a change of its struct could lose it, or give it to "
+        "another one. Run the program that wrote it. If the field was dropped, list it in "
+        "former_fields of that struct; --troupe-check-states names the line"};
   }
 
   const PartialLists* lists_;
-  std::vector<std::string>* inherited_;
+  bool are_structs_edited_;
+  bool keeps_dropped_ = true;
   std::string place_;
   PartialLists::Path path_ = 0;
 };

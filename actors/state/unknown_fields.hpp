@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,7 +29,7 @@ struct EncodedField {
 [[nodiscard]] base::Bytes with_field(base::ByteView map, const EncodedField& field);
 
 /// The lists inside a value that have unknown fields. The bytes alone do not tell that, nor that a
-/// list holds the entries of a map.
+/// list holds the entries of a map, nor which of these fields `former_fields` has dropped.
 class PartialLists {
  public:
   /// A hash of the way to a part. That of the whole value is 0. All elements of a list share one.
@@ -37,12 +38,18 @@ class PartialLists {
   [[nodiscard]] static Path element_of(Path list);
 
   void add(Path list, bool has_keys);
-  void add(PartialLists&& others) { is_keyed_.merge(std::move(others).is_keyed_); }
+  void add_dropped(Path field) { dropped_.insert(field); }
+  void add(PartialLists others) {
+    is_keyed_.merge(others.is_keyed_);
+    dropped_.merge(others.dropped_);
+  }
+  [[nodiscard]] bool is_dropped(Path field) const { return dropped_.contains(field); }
   [[nodiscard]] bool contains(Path list) const { return is_keyed_.contains(list); }
   [[nodiscard]] bool is_keyed(Path list) const { return contains(list) && is_keyed_.at(list); }
 
  private:
   std::map<Path, bool> is_keyed_;
+  std::set<Path> dropped_;
 };
 
 /// One value in three encodings.
@@ -51,13 +58,15 @@ struct ValueChange {
   base::ByteView before;                ///< as this version writes what it has read of that
   base::ByteView after;                 ///< the same, after a handler
   const PartialLists* lists = nullptr;  ///< null: any list may have unknown fields
-  /// Not null: gets the places of the unknown fields in the inner structs that have changed.
-  std::vector<std::string>* inherited = nullptr;
+  /// For Troupe's own actors, which never replace a struct by another one.
+  bool are_structs_edited = false;
 };
 /// `after`, with the fields of `stored` that this version does not know, at every depth.
 ///
-/// An element of a list is known only by its value. So this throws std::runtime_error if one with
-/// unknown fields has vanished while a new one has appeared: it may be the same one, or not.
+/// The bytes do not show whether a changed struct was edited or replaced. So it loses its dropped
+/// fields, and this throws std::runtime_error if it has other unknown ones. An element of a list is
+/// known only by its value, so it counts as changed if it has vanished while a new one has
+/// appeared.
 [[nodiscard]] base::Bytes keep_unknown_fields(const ValueChange& change,
                                               std::string_view place = {});
 

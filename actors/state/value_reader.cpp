@@ -76,7 +76,6 @@ class NoteWalk {
                   Parent parent) {
     const bool is_keyed = has(own, Noted::keyed_list);
     const bool is_entry = parent == Parent::keyed_list;
-    const bool was_in_list = std::exchange(is_in_list_, is_in_list_ || (!is_keyed && !is_entry));
     const std::size_t outer = place_.size();
     place_ += is_entry ? "" : "/*";
     bool has_unknown = false;
@@ -85,7 +84,6 @@ class NoteWalk {
                            is_keyed ? Parent::keyed_list : Parent::other);
     }
     place_.resize(outer);
-    is_in_list_ = was_in_list;
     if (has_unknown) {
       lists.add(path, is_keyed);
     }
@@ -95,15 +93,21 @@ class NoteWalk {
   bool visit_map(const Members& members, std::span<const Note> own, PartialLists::Path path) {
     const std::size_t outer = place_.size();
     bool has_unknown = false;
+    std::vector<UnmatchedFields::Unknown> unknown;
     for (std::size_t i = 0; i < members.size(); i += 2) {
       std::string_view name = text_in(members[i]);
       place_.append("/").append(has(own, Noted::map) ? "*" : name);
       const Member member = judge_key(members, members[i], own, name);
-      has_unknown |= member == Member::read
-                         ? visit(members[i + 1], PartialLists::member_of(path, name), Parent::other)
-                         : member == Member::kept;
+      const PartialLists::Path inner = PartialLists::member_of(path, name);
+      if (member == Member::unknown) {
+        unknown.push_back({name, members[i + 1]});
+      } else if (member == Member::dropped) {
+        lists.add_dropped(inner);
+      }
+      has_unknown |= member != Member::read || visit(members[i + 1], inner, Parent::other);
       place_.resize(outer);
     }
+    find_renames(unknown, own);
     return has_unknown;
   }
   // NOLINTEND(misc-no-recursion)
@@ -112,7 +116,7 @@ class NoteWalk {
     return base::WireReader{value}.peek() == base::WireReader::Kind::map;
   }
 
-  enum class Member : std::uint8_t { read, kept, ignored };
+  enum class Member : std::uint8_t { read, unknown, dropped, set_aside };
   /// Sets `name` to the one that this class writes.
   Member judge_key(const Members& members, base::ByteView key, std::span<const Note> of_struct,
                    std::string_view& name) {
@@ -122,8 +126,7 @@ class NoteWalk {
     }
     const Note& note = notes.front();
     if (note.kind == Noted::unknown_field) {
-      judge_unknown(key, of_struct);
-      return Member::kept;
+      return judge_unknown(key, note, of_struct);
     }
     if (note.kind == Noted::other_sign_of_key) {
       name = note.name;  // or else it would pass for an unknown field, and outlive its erasure
@@ -131,16 +134,16 @@ class NoteWalk {
       return Member::read;
     }
     if (note.kind == Noted::superseded_field || has_key(members, note.name)) {
-      changes.add({place_, Change::superseded, note.name});
-      // It may hold updates of an old program. But in a list it would forbid changes of its item.
-      return is_in_list_ ? Member::ignored : Member::kept;
+      // It may hold updates of an old program.
+      const std::string owner{notes.back().struct_name};
+      changes.add({place_, Change::superseded, note.name, owner.empty() ? "its struct" : owner});
+      return Member::set_aside;
     }
     if (note.kind == Noted::renamed_field || note.kind == Noted::renamed_tag) {
       // Under its stored name it would pass for an unknown field, and be stored twice.
       name = note.name;
       edits_[key.data()] = {key.size(), base::to_wire(note.name)};
-      const bool is_tag = note.kind == Noted::renamed_tag;
-      changes.add({place_, is_tag ? Change::other_name : Change::former_name, note.name});
+      changes.add({place_, Change::other_name, note.name});
     }
     return Member::read;
   }
@@ -154,8 +157,15 @@ class NoteWalk {
     return false;
   }
 
-  void judge_unknown(base::ByteView key, std::span<const Note> of_struct) {
+  Member judge_unknown(base::ByteView key, const Note& unknown, std::span<const Note> of_struct) {
     const std::string_view name = text_in(key);
+    if (name.starts_with('$')) {
+      return Member::set_aside;  // such as $version
+    }
+    if (unknown.is_dropped) {
+      changes.add({place_, Change::retired});
+      return Member::dropped;
+    }
     const auto wanted = std::ranges::find_if(of_struct, [&](const Note& note) {
       return note.kind == Noted::missing_field && note.name != name &&
              (names_.is_renamed(note.name, name) || is_same_member(note.name, name));
@@ -164,20 +174,39 @@ class NoteWalk {
       found_keys_[key.data()] = {key.size(), base::to_wire(wanted->name)};
       found_names.add({place_, Change::other_name, wanted->name});
     }
-    changes.add({place_, names_.is_dropped(name) ? Change::retired : Change::unknown});
-    if (is_in_list_) {
-      changes.add({place_, Change::unknown_in_list});
+    changes.add({place_, Change::unknown, {}, std::string{unknown.struct_name}});
+    changes.add({place_, Change::unknown_inside, {}, std::string{unknown.struct_name}});
+    return Member::unknown;
+  }
+
+  /// Whether the writer has said why the struct at `place_` lacks this field.
+  [[nodiscard]] bool is_explained(std::string_view missing) const {
+    return names_.is_dropped(missing) || (place_.empty() && names_.had_stored_map(missing));
+  }
+
+  void find_renames(std::span<const UnmatchedFields::Unknown> unknown, std::span<const Note> own) {
+    std::vector<UnmatchedFields::Missing> missing;
+    std::string_view owner;
+    for (const Note& note : own) {
+      if (!unknown.empty() && note.field_kind != nullptr && !is_explained(note.name)) {
+        missing.push_back({note.name, note.field_kind});
+        owner = note.struct_name;
+      }
     }
+    changes.find_renames({place_, owner, unknown, missing});
   }
 
   void judge(const Note& note, base::ByteView value) {
     switch (note.kind) {
-      case Noted::missing_field: changes.add({place_ + "/" + note.name, Change::missing}); break;
-      // The manual allows these changes of a type, so the actor starts.
+      case Noted::missing_field:
+        if (!is_explained(note.name)) {
+          changes.add({place_ + "/" + note.name, Change::missing});
+        }
+        break;
       case Noted::merged_elements: changes.add({place_, Change::deduplicated}); break;
-      case Noted::rounded_time: changes.add({place_, Change::rounded}); break;
-      case Noted::rounded_to_double: round<double>(value); break;
-      case Noted::rounded_to_float: round<float>(value); break;
+      case Noted::rounded_time:
+      case Noted::rounded_to_double:
+      case Noted::rounded_to_float: changes.add({place_, Change::rounded}); break;
       // Only the type tells that -28 and 228 are one char, so a comparison needs this build's.
       case Noted::other_sign:
         edits_[value.data()] = {value.size(), base::to_wire(std::stoll(note.name))};
@@ -189,13 +218,6 @@ class NoteWalk {
       case Noted::merged_keys: refuse("keys that differ in their new type too"); break;
       default: break;
     }
-  }
-
-  /// The items of a list are matched by their known values, so these must have the new bytes.
-  template <class Float>
-  void round(base::ByteView value) {
-    edits_[value.data()] = {value.size(), base::to_wire(base::from_wire<Float>(value).value_or(0))};
-    changes.add({place_, Change::rounded});
   }
 
   void refuse(std::string_view expected) {
@@ -220,7 +242,6 @@ class NoteWalk {
   const FormerNames& names_;
   std::string place_;
   std::size_t outer_bytes_;
-  bool is_in_list_ = false;
   Edits edits_;
   Edits found_keys_;               ///< unknown keys that are other names of missing fields
   std::set<const Note*> claimed_;  ///< those missing fields
@@ -241,6 +262,11 @@ void erase_own_misfits(std::set<std::string>& misfits, const ValueReader::Value&
   NoteWalk walk{written, std::move(notes), no_names, {}};
   walk.run(0);
   std::erase_if(misfits, [&](const std::string& misfit) { return walk.misfits.contains(misfit); });
+}
+
+bool changes_value(const FieldChange& change) {
+  return change.kind == FieldChange::Kind::rounded ||
+         change.kind == FieldChange::Kind::deduplicated;
 }
 
 bool only_lacks_fields(const base::ReadNotes& notes) {
@@ -265,23 +291,28 @@ std::string misfit_inside(std::string_view name, std::string_view misfit) {
 
 void FormerNames::add(std::span<const base::FormerField> fields) {
   for (const base::FormerField& field : fields) {
-    if (field.now.empty()) {
-      dropped_.insert(field.name);
-    } else {
-      renamed_.emplace(field.name, field.now);
-      declared_.emplace(field.name, field.now);
-    }
+    renamed_.emplace(field.name, field.now);
+    declared_.emplace(field.name, field.now);
   }
 }
 
 void FormerNames::add_encoded(base::ByteView renames) {
-  if (!renames.empty()) {
-    renamed_.merge(base::from_wire<decltype(renamed_)>(renames).value_or({}));
+  if (renames.empty()) {
+    return;
+  }
+  for (const auto& pair : base::from_wire<Pairs>(renames).value_or({})) {
+    (pair.first == pair.second ? maps_of_writer_ : renamed_).insert(pair);
   }
 }
 
 base::Bytes FormerNames::encoded() const {
-  return renamed_.empty() ? base::Bytes{} : base::to_wire(renamed_);
+  Pairs all = renamed_;
+  all.insert(own_maps_.begin(), own_maps_.end());
+  return all.empty() ? base::Bytes{} : base::to_wire(all);
+}
+
+bool FormerNames::had_stored_map(std::string_view name) const {
+  return maps_of_writer_.contains({std::string{name}, std::string{name}});
 }
 
 bool FormerNames::is_renamed(std::string_view former, std::string_view now) const {
@@ -301,13 +332,14 @@ ValueReader::Result ValueReader::read(const Value& value) {
       in.fail("another value");  // if a program's codec has not said more
       return {.misfit = in.error().context};
     }
-    // A batch leaves its empty fields out, and nobody is warned about Troupe's own actors. To give
+    // A batch leaves its empty fields out, and Troupe's own actors have no doubts. To give
     // each missing field its place would cost more than the rest of the batch's start.
     if (notes.all.empty() || (is_lenient_ && only_lacks_fields(notes))) {
       return {};
     }
-    NoteWalk walk{bytes, std::move(notes), names_,
-                  std::string{"/"}.append(value.field).append(value.is_item ? "/*" : "")};
+    std::string place = value.field.empty() ? "" : "/";
+    place.append(value.field).append(value.is_item ? "/*" : "");
+    NoteWalk walk{bytes, std::move(notes), names_, std::move(place)};
     const bool has_unknown = walk.run(value.is_item ? 0 : PartialLists::member_of(0, value.field));
     if (walk.has_found_keys() && round < detail::stored_limits.depth_max) {
       changes_.add(walk.found_names);
@@ -320,14 +352,25 @@ ValueReader::Result ValueReader::read(const Value& value) {
     }
     if (!walk.misfits.empty() && !is_lenient_) {
       if (has_unknown) {
-        cut_and_partial_.emplace(value.field);
+        must_be_read_.emplace(value.field);
       }
       return {.misfit = *walk.misfits.begin()};
+    }
+    if (std::ranges::any_of(walk.changes.all(), changes_value)) {
+      must_be_read_.emplace(value.field);
     }
     changes_.add(walk.changes);
     return {.partial = has_unknown ? walk.as_read() : base::Bytes{},
             .lists = std::move(walk.lists)};
   }
+}
+
+std::string read_or_refuse(ValueReader& reader, const ValueReader::Value& value) {
+  if (std::string misfit = reader.read(value).misfit; !misfit.empty()) {
+    return misfit;
+  }
+  reader.changes().find_moves();
+  return reader.changes().doubts();
 }
 
 }  // namespace troupe::actors

@@ -98,11 +98,11 @@ TEST_F(ValueReaders, ApplyTheirOwnRenameToNoOtherStruct) {
   EXPECT_EQ(fee.cents, 0);
 }
 
-TEST_F(ValueReaders, KeepAFormerFieldBesideThePresentOne) {
+TEST_F(ValueReaders, DoubtAFormerFieldBesideThePresentOne) {
   AmountRow row;
   EXPECT_FALSE(read(AnyRow{{"amount", 501}, {"cents", 10}}, row).partial.empty());
   EXPECT_EQ(row.amount, 501);
-  EXPECT_TRUE(has({"/f/*/cents", FieldChange::Kind::superseded, "amount"}));
+  EXPECT_TRUE(has({"/f/*/cents", FieldChange::Kind::superseded, "amount", "AmountRow"}));
 }
 
 TEST_F(ValueReaders, LetUnknownFieldsFollowTheirPairKeys) {
@@ -110,9 +110,9 @@ TEST_F(ValueReaders, LetUnknownFieldsFollowTheirPairKeys) {
   std::map<std::pair<int, int>, CentsRow> rows;
   const auto result = read(Rows{{{1, 2}, {{"x", 7}}}, {{2, 1}, {{"x", 8}}}}, rows);
   const base::Bytes before = bytes_of(rows);
-  rows = {{{2, 1}, {5}}, {{3, 3}, {6}}};
+  rows = {{{2, 1}, {0}}, {{3, 3}, {6}}};
   EXPECT_TRUE(keep_unknown_fields({result.partial, before, bytes_of(rows), &result.lists}) ==
-              bytes_of(Rows{{{2, 1}, {{"cents", 5}, {"x", 8}}}, {{3, 3}, {{"cents", 6}}}}));
+              bytes_of(Rows{{{2, 1}, {{"cents", 0}, {"x", 8}}}, {{3, 3}, {{"cents", 6}}}}));
 }
 
 }  // namespace

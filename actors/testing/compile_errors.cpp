@@ -365,6 +365,17 @@ struct Keeper : Actor, Handle {
 template void spawn<Keeper>(ActorSystem&);
 #endif
 
+#ifdef FORMER_FIELD_DOES_NOT_FIT
+// error: FormerFieldDoesNotFit Waiter
+struct Waiter : Actor {
+  using Protocol = actors::Protocol<>;
+  static constexpr base::FormerField former_fields[] = {{.name = "cents", .now = "tip"}};
+  int tips = 0;
+  TROUPE_STATE(tips)
+};
+template void spawn<Waiter>(ActorSystem&);
+#endif
+
 #ifdef STATE_VERSION_HIDES_THAT_OF_BASE
 // error: StateVersionHidesThatOfBase Waiter
 struct Wallet {

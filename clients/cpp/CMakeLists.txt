@@ -14,6 +14,7 @@ troupe_module(client
     enum_check.cpp
     schedule_link.cpp node_check.cpp node_link.cpp pool_link.cpp carried_trace.cpp
   TESTS batch_keep_alive.test.cpp batch_parts.test.cpp carried_trace.test.cpp enum_check.test.cpp exchange.test.cpp node_check.test.cpp node_link.test.cpp signal_mask.test.cpp
+    state_pages.test.cpp
   LINKS troupe::actors troupe::transport)
 
 if(TROUPE_TESTS AND NOT TROUPE_SANITIZE)

@@ -3,10 +3,27 @@
 #include <utility>
 
 #include "actors/state/stored_value.hpp"
+#include "actors/state/value_reader.hpp"
 #include "base/log.hpp"
+#include "base/wire/read_notes.hpp"
 #include "clients/cpp/patient_ask.hpp"
 
 namespace troupe::clients {
+
+namespace {
+
+/// Empty if all are optionals, which can show that they have no value.
+std::string first_lacking_field(const base::ReadNotes& notes) {
+  for (const base::ReadNotes::Note& note : notes.all) {
+    const base::detail::FieldKind* const kind = note.field_kind;
+    if (kind != nullptr && (kind->name != nullptr || !kind->describe().starts_with('?'))) {
+      return note.name;
+    }
+  }
+  return {};
+}
+
+}  // namespace
 
 StatePages::StatePages(Session session, std::string_view pattern, std::string after)
     : session_(std::move(session)),
@@ -43,13 +60,36 @@ void StatePages::report(const std::string& name, const std::string& problem) {
   }
 }
 
-void StatePages::report_unconverted(const node::control::StateRow& row) {
-  if (!std::exchange(has_reported_unconverted_, true)) {
-    base::log(base::LogLevel::warn, "client",
-              "the state of '{}' has version {}, and is not converted to {} yet, so it may lack "
-              "fields; see `is_converted` in each row of this scan",
-              row.name, version_of(row), row.hosted_version);
+std::string StatePages::read(const node::control::StateRow& row,
+                             const std::function<bool(base::WireReader&)>& decode,
+                             const std::function<void(base::WireWriter&)>& encode) {
+  base::Bytes fields = row.fields;
+  actors::FormerNames names;
+  names.add_encoded(actors::take_field(fields, actors::FormerNames::stored_field));
+  actors::ValueReader reader{nullptr, std::move(names), false};
+  std::string lacking;
+  bool is_written = false;
+  const auto decode_and_look = [&](base::WireReader& in) {
+    const bool ok = decode(in);
+    if (!is_written) {
+      lacking = first_lacking_field(*in.notes);
+    }
+    return ok;
+  };
+  const auto write = [&] {
+    is_written = true;  // the reader goes on with these bytes, which lack nothing
+    return actors::detail::stored_bytes(encode);
+  };
+  std::string problem = actors::read_or_refuse(
+      reader, {.stored = fields, .field = {}, .decode = decode_and_look, .encode = write});
+  // on_upgrade() would give such a field a value, which the scan cannot know.
+  if (problem.empty() && !lacking.empty() && version_of(row) < row.hosted_version) {
+    problem = fmt::format(
+        "it has version {}, is not converted to {} yet, and lacks the field '{}'. To read such "
+        "rows too, make that field a std::optional",
+        version_of(row), row.hosted_version, lacking);
   }
+  return problem;
 }
 
 int StatePages::version_of(const node::control::StateRow& row) {

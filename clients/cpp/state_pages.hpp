@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,8 +23,11 @@ class StatePages {
   [[nodiscard]] std::optional<node::control::StateRow> next();
   /// Logs that a row has a problem, for the first one only.
   void report(const std::string& name, const std::string& problem);
-  /// The same for a row that on_upgrade() has still to convert.
-  void report_unconverted(const node::control::StateRow& row);
+  /// Gives the fields of a row to `decode`. Returns why the result may be wrong, if it may be.
+  /// `encode` writes that result.
+  [[nodiscard]] static std::string read(const node::control::StateRow& row,
+                                        const std::function<bool(base::WireReader&)>& decode,
+                                        const std::function<void(base::WireWriter&)>& encode);
   /// The state_version with which it was stored.
   [[nodiscard]] static int version_of(const node::control::StateRow& row);
 
@@ -37,7 +41,6 @@ class StatePages {
   std::size_t taken_ = 0;
   bool is_last_ = false;
   bool has_reported_ = false;
-  bool has_reported_unconverted_ = false;
 };
 
 }  // namespace troupe::clients

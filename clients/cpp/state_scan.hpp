@@ -17,7 +17,7 @@ struct ScannedState {
   std::string name{};  ///< "account/ada"
   std::string key{};   ///< "ada"
   State state{};
-  /// Not empty: the state is damaged or does not fit, and `state` has only its defaults.
+  /// Not empty: the state is damaged, or would be read wrongly. `state` has only its defaults.
   std::string problem{};
   int version = 1;  ///< the state_version with which it was stored
   /// False: a node has a higher state_version, and its on_upgrade() has not changed this state yet.
@@ -48,18 +48,16 @@ class StateScan {
     ScannedState<State> row{.name = stored->name,
                             .key = stored->name.substr(pages_.prefix().size()),
                             .problem = std::move(stored->damage)};
-    base::WireReader in{stored->fields, nullptr, actors::detail::stored_limits};
-    if (row.problem.empty() && !base::wire_decode(in, row.state)) {
-      row.problem = in.error().context;
-      row.state = State{};
-    }
-    if (!row.problem.empty()) {
-      pages_.report(row.name, row.problem);
-    }
     row.version = clients::StatePages::version_of(*stored);
     row.is_converted = row.version >= stored->hosted_version;
-    if (!row.is_converted) {
-      pages_.report_unconverted(*stored);
+    if (row.problem.empty()) {
+      row.problem = clients::StatePages::read(
+          *stored, [&](base::WireReader& in) { return base::wire_decode(in, row.state); },
+          [&](base::WireWriter& out) { base::wire_encode(out, row.state); });
+    }
+    if (!row.problem.empty()) {
+      row.state = State{};
+      pages_.report(row.name, row.problem);
     }
     return row;
   }

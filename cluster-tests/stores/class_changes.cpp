@@ -50,6 +50,9 @@ struct Renamed {
 struct Declared : Renamed {
   static constexpr std::array former_fields{troupe::FormerField{.name = "n", .now = "m"}};
 };
+struct Dropped : Plain {
+  static constexpr std::array former_fields{troupe::FormerField{.name = "x"}};
+};
 struct Spelled {
   int n = 0;
   Values step() { return {{"n", ++n}}; }
@@ -133,6 +136,9 @@ struct RenamedMap {
   Values step() { return other[0].step(); }
   TROUPE_STATE(other)
 };
+struct DeclaredMap : RenamedMap {
+  static constexpr std::array former_fields{troupe::FormerField{.name = "value", .now = "other"}};
+};
 /// Appends to a list, beside the fields of Item.
 template <class Item, class List>
 struct Appending : Item {
@@ -177,7 +183,7 @@ class Table {
   void add_in_class(const std::string& row) {
     add<InClass<Old>, InClass<New>>(row);
   }
-  template <template <class> class In, bool is_struct = true>
+  template <template <class> class In>
   void add_place(const std::string& place) {
     add<In<Plain>, In<Two>>("add." + place);
     add<In<Two>, In<Plain>>("remove." + place);
@@ -185,9 +191,7 @@ class Table {
     add<In<Spelled>, In<Plain>>("respell." + place);
     add<In<Plain>, In<One<double>>>("to-float." + place);
     add<In<Plain>, In<Timed<std::chrono::sys_seconds>>>("to-time." + place);
-    if constexpr (is_struct) {
-      add<In<Plain>, In<Declared>>("former." + place);
-    }
+    add<In<Plain>, In<Declared>>("former." + place);
   }
 
   void step() {
@@ -225,8 +229,8 @@ class Table {
 
 void add_rows(Table& table) {
   using namespace std::chrono;
-  table.add_place<InClass, false>("class");
-  table.add_place<InPlainBase, false>("base");
+  table.add_place<InClass>("class");
+  table.add_place<InPlainBase>("base");
   table.add_place<InStruct>("struct");
   table.add_place<InList>("list");
   table.add_place<InMap>("map");
@@ -238,12 +242,13 @@ void add_rows(Table& table) {
   table.add<InList<Two>, InClass<DroppingUpgrade>>("to-time.dropped");
   table.add_in_class<Plain, Timed<nanoseconds>>("to-nanoseconds");
   table.add_in_class<Timed<milliseconds>, Timed<seconds>>("coarser");
-  table.add<InHashMap<Two>, InStoredMap<Plain>>("to-stored-map");
+  table.add<InHashMap<Two>, InStoredMap<Dropped>>("to-stored-map");
   table.add<InClass<SpelledMap>, InStoredMap<Plain>>("respell-map");
   table.add<InClass<SpelledMap>, InBase<Field<troupe::StoredMap<int, Plain>>, 2>>(
       "upgrade.respelled-map");
   table.add<InClass<Spelled>, InBase<Plain, 2>>("upgrade.respelled");
   table.add<InStoredMap<Plain>, InClass<RenamedMap>>("rename-map");
+  table.add<InStoredMap<Plain>, InClass<DeclaredMap>>("former-map");
   table.add_in_class<Appending<Two, std::vector<One<double>>>,
                      Appending<Plain, std::vector<One<float>>>>("narrower");
   table.add_in_class<Appending<Two, std::vector<std::pair<int, int>>>,

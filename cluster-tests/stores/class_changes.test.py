@@ -1,6 +1,6 @@
 """Each ordinary change of a class goes through old, new, old and new, with a write at each step.
 
-Each confirmed value survives, or the actor does not start, or the log names the actor and field.
+Each confirmed value survives, or the actor does not start, or its handler fails.
 Before each step, --check-states must predict it. class_changes.cpp has the classes.
 """
 
@@ -16,14 +16,18 @@ from servers import Server, from_manual
 # By row, or by its change: the outcomes of new, old and new; what the check says of the first of
 # these; and a part of its report.
 TABLE = {
-    "add": ("ok ok ok", "start", "/x begins with its default"),
-    "add.list": ("ok fails ok", "start", "/value/*/x begins with its default"),
-    "remove": ("ok ok ok", "start", "/x is dropped"),
-    "remove.list": ("fails ok fails", "start", "/value/*/x is unknown inside a list"),
-    "rename": ("reset reset reset", "start", "/n is stored but unknown"),
-    "rename.list": ("fails ok fails", "start", "/value/*/n is stored but unknown"),
-    "rename-map": ("reset reset reset", "start", "/value is stored but unknown"),
+    "add": ("ok fails ok", "start", "/x begins with its default"),
+    "add.class": ("ok ok ok", "start", "/x begins with its default"),
+    "add.base": ("ok ok ok", "start", "/x begins with its default"),
+    "remove": ("fails ok fails", "start", 'former_fields[] = {{.name = "x"}};'),
+    "remove.class": ("ok ok ok", "start", "/x is unknown to the class"),
+    "remove.base": ("ok ok ok", "start", "/x is unknown to the class"),
+    "rename": ("refused ok refused", "refused", '{{.name = "n", .now = "m"}};'),
+    "rename-map": ("refused ok refused", "refused", '{{.name = "value", .now = "other"}};'),
     "former": ("ok ok ok", "converted", "/n is read as 'm'"),
+    "former.class": ("ok ok ok", "start", ""),
+    "former.base": ("ok ok ok", "start", ""),
+    "former-map": ("ok ok ok", "start", ""),
     "respell": ("ok ok ok", "converted", "/this->n is read as 'n'"),
     "respell.class": ("ok ok ok", "start", ""),
     "respell.base": ("ok ok ok", "start", ""),
@@ -35,19 +39,11 @@ TABLE = {
     "upgrade": ("ok refused ok", "converted", ""),
     "wrong-upgrade": ("refused ok refused", "refused", "a number without a unit"),
     "to-stored-map": ("ok refused ok", "converted", "/value becomes a StoredMap"),
-    "narrower": ("ok ok ok", "converted", "/list/*/n is rounded"),
-    "to-set": ("ok ok ok", "converted", "/list loses its duplicates"),
+    "narrower": ("refused ok refused", "refused", "/list/*/n would be rounded"),
+    "to-set": ("refused ok refused", "refused", "/list would lose its duplicates"),
     "alternative": ("ok refused ok", "converted", "/choice/int is read as 'float'"),
     "lost-namesake": ("ok refused ok", "converted", "/choice/double is read as 'float'"),
     "new-namesake": ("ok ok ok", "converted", "/choice/Item is read as"),
-}
-# The rows that lose or mix up values in a way that the manual allows, and their warnings.
-WARNINGS = {
-    "rename": "/n is stored but unknown",
-    "rename-map": "/value is stored but unknown",
-    "narrower": "/list/*/n is rounded",
-    "to-set": "/list loses its duplicates",
-    "remove.struct": "/value/x is unknown to this program",
 }
 COUNTS = {
     "start": "1 would start, 0 would be converted, 0 would be refused",
@@ -72,13 +68,11 @@ class Rollout:
         self.store = store
         self.confirmed: dict[str, Counter[str]] = defaultdict(Counter)
         self.outcomes: dict[str, list[str]] = defaultdict(list)
-        self.log = ""
 
     def step(self, version: str) -> None:
         flags = ["--listen", "tcp://127.0.0.1:0", "--lease", "60s", "--store", self.store]
         ran = run("class-changes", version, *flags)
         assert ran.returncode == 0, ran.stderr
-        self.log += ran.stderr
         for row, outcome, *fields in map(str.split, ran.stdout.splitlines()):
             values = {field[0]: int(field[2:]) for field in fields}
             self.confirmed[row].update(values.keys())
@@ -86,14 +80,8 @@ class Rollout:
             self.outcomes[row].append(outcome if is_whole else "reset")
 
     def wrong_rows(self) -> dict[str, str]:
-        wrong = {}
-        for row, outcomes in self.outcomes.items():
-            warning = WARNINGS.get(row) or WARNINGS.get(row.split(".")[0])
-            if " ".join(outcomes) != "ok " + expected(row)[0]:
-                wrong[row] = " ".join(outcomes)
-            elif warning and not re.search(f"'{row}/1'.*{re.escape(warning)}", self.log):
-                wrong[row] = "no warning"
-        return wrong
+        found = {row: " ".join(outcomes) for row, outcomes in self.outcomes.items()}
+        return {row: text for row, text in found.items() if text != "ok " + expected(row)[0]}
 
 
 class ClassChanges(StoreTest):
@@ -108,13 +96,12 @@ class ClassChanges(StoreTest):
                 with self.subTest(row=row, step=step, report=report):
                     outcome = rollout.outcomes[row][-1]
                     self.assertEqual(COUNTS["refused"] in report, outcome == "refused")
-                    self.assertEqual("such an item fails" in report, outcome == "fails")
+                    self.assertEqual("changes its struct fails" in report, outcome == "fails")
                     if step == 0:
                         _, verdict, finding = expected(row)
                         self.assertIn(COUNTS[verdict], report)
                         self.assertIn(finding, report)
-                        is_risky = outcome in ("reset", "fails") or row in ("narrower", "to-set")
-                        self.assertEqual("  risk" in report, is_risky)
+                        self.assertEqual("  risk" in report, outcome == "fails")
         self.assertEqual(rollout.wrong_rows(), {})
 
     def test_in_a_folder(self) -> None:

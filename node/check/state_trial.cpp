@@ -147,7 +147,7 @@ StateTrial::Verdict StateTrial::run(const Kind& kind, const std::string& name,
       values.load(actors::without_stored_work(std::move(state.fields)));
       object = kind.prepare({}).value()();
       if (object) {
-        actors::StateChanges changes = values.restore_quietly(*object, name);
+        actors::StateChanges changes = values.restore(*object, name);
         // A start ends with this too, and fails if a converted map cannot be stored.
         (void)values.note_changes(*object, false);
         verdict = {.changes = std::move(changes)};

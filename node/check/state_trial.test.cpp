@@ -61,7 +61,7 @@ class StateTrials : public ::testing::Test {
 TEST_F(StateTrials, RunTheUpgradeButNoHandler) {
   const std::string large(500'000, 'x');  // so that the sandbox is renewed
   for (int i = 0; i < 40; ++i) {
-    const auto verdict = run("a/" + std::to_string(i), {{"cents", i}, {large, 0}});
+    const auto verdict = run("a/" + std::to_string(i), {{"cents", i + 1}, {large, 0}});
     ASSERT_EQ(verdict.refusal.value_or(""), "");
     ASSERT_TRUE(verdict.changes.is_converted());
   }
