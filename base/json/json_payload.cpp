@@ -258,6 +258,14 @@ class Encoder {
     } else {
       return misfit(to_string(type), given);
     }
+    // As a node does for an integer. The limits are powers of two, so a double holds them exactly.
+    const bool is_kept =
+        std::holds_alternative<double>(given.data) ||
+        (number < 0x1p63 ? Value{static_cast<std::int64_t>(number)}
+                         : Value{number < 0x1p64 ? static_cast<std::uint64_t>(number) : 0}) == given;
+    if (!is_kept) {
+      return misfit("a number that a double holds", given);
+    }
     if (std::abs(number) > type.float_max) {
       return misfit(fmt::format("float between {:.9g} and {:.9g}", -type.float_max, type.float_max),
                     given);

@@ -434,6 +434,20 @@ TEST(Base64, FollowsItsSpecification) {
   }
 }
 
+TEST(JsonPayload, RefusesAnIntegerThatADoubleWouldChange) {
+  const auto fits = [](const std::string& number) {
+    return encode_payload({{"Fix", {{"x", "float"}}}}, "Fix", parse_json("{\"x\":" + number + "}").value())
+        .ok();
+  };
+  for (const char* kept : {"0", "-3", "0.1", "9007199254740992", "9223372036854775808"}) {
+    EXPECT_TRUE(fits(kept)) << kept;
+  }
+  for (const char* lost : {"9007199254740993", "-9007199254740993", "9223372036854775807",
+                           "18446744073709551615"}) {
+    EXPECT_FALSE(fits(lost)) << lost;
+  }
+}
+
 TEST(JsonPayload, RefusesADurationWithoutAUnitAndTakesADate) {
   const Structs structs{{"Plan", {{"laps", "list<duration>"}, {"gap", "duration"}, {"day", "time"}}}};
   const auto encode = [&](const char* text) {

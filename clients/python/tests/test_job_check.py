@@ -9,7 +9,8 @@ from troupe.job_check import JobCheck
 ZONES = ["Z", "z", "", "+01", "+0100", "-05:00", "+24:00", "+01:", ".123456789012Z", ",5Z", "Z "]
 TIMES = [f"2026-12-03T12:25:35{zone}" for zone in ZONES] + ["soon", "2016-12-31T23:59:60Z", 2**63]
 TIMES += [f"{day} 00:00:00Z" for day in ("2026-02-30", "2024-02-29", "9999-12-31", "0000-01-01")]
-DURATIONS = ["", "-", *"PT1S -1m30s -1.5s -1ms -1m1ms -1h30 -5s5s -1s1m -.5d -7 1µs 1e3s".split()]
+DURATIONS = ["", "-", *"PT1S -1m30s -1.5s -1ms -1m1ms -1h30 -5s5s -1s1m -.5d -7 1e3s".split()]
+DURATIONS += ["1000µs"]
 SHAPES = [{}, {"Square": {}}, {"Circle": {}, "Label": {}}, [{}], {"Circle": ["a"]}]
 SHAPES += [{"Circle": [2]}, {"::Label": {}}]
 
