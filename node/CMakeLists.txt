@@ -3,6 +3,7 @@ troupe_module(node
     asio.hpp demo_actors.hpp hosting.hpp name_pages.hpp node.hpp node_core.hpp program.hpp
     node_drain.hpp rule_keeper.hpp store_choice.hpp troupe.hpp
     check/check_report.hpp check/state_check.hpp check/state_trial.hpp
+    check/batch_jobs.hpp check/work_trial.hpp
     child/child_process.hpp child/command_template.hpp child/command_worker.hpp child/descriptor.hpp
     child/environment.hpp child/group_keeper.hpp child/launch.hpp child/output_end.hpp
     child/own_program.hpp child/process_tree.hpp child/process_worker.hpp child/worker_channel.hpp
@@ -54,6 +55,7 @@ troupe_module(node
     demo_actors.cpp hosting.cpp name_pages.cpp node.cpp node_core.cpp program.cpp
     node_drain.cpp rejoining.cpp rule_keeper.cpp store_choice.cpp
     check/check_report.cpp check/state_check.cpp check/state_trial.cpp
+    check/batch_jobs.cpp check/work_trial.cpp
     child/child_process.cpp child/command_template.cpp child/command_worker.cpp
     child/environment.cpp child/group_keeper.cpp child/launch.cpp child/output_end.cpp
     child/own_program.cpp child/process_tree.cpp child/process_worker.cpp child/worker_channel.cpp
@@ -104,6 +106,7 @@ troupe_module(node
     demo_actors.test.cpp embedding.test.cpp node.test.cpp node_core.test.cpp store_choice.test.cpp program.test.cpp
     saturation.test.cpp
     check/check_report.test.cpp check/state_trial.test.cpp
+    check/batch_jobs.test.cpp check/work_trial.test.cpp
     child/child_process.test.cpp child/command_template.test.cpp child/worker_channel.test.cpp
     config/config.test.cpp config/pool_settings.test.cpp config/config_flags.test.cpp
     control/conditions.test.cpp control/overload.test.cpp control/why.test.cpp

@@ -11,6 +11,7 @@
 
 #include "actors/state/map_entries.hpp"
 #include "node/check/check_report.hpp"
+#include "node/check/work_trial.hpp"
 #include "node/hosting/enum_book.hpp"
 #include "node/names/store_identity.hpp"
 #include "registry/names/log_entry.hpp"
@@ -42,12 +43,12 @@ class CheckedNames final : public store::StateMachine {
   registry::StoreState state_;
 };
 
-/// Gives one state after the other to a StateTrial.
+/// Gives one state after the other to a StateTrial, and all their work to a WorkTrial.
 class CheckingVisitor final : public store::StoreVisitor {
  public:
   CheckingVisitor(const Kinds& kinds, std::uint64_t sample) : kinds_(kinds), sample_(sample) {
     for (const auto& kind : kinds.all()) {
-      if (is_stored(kind.get())) {
+      if (has_stored_actors(kind.get())) {
         report_.add_pattern(kind->name);
       }
     }
@@ -64,11 +65,12 @@ class CheckingVisitor final : public store::StoreVisitor {
       show_progress();
     }
     ++read_;
+    work_.add_state(state.name, state.state.fields);
     if (state.name.starts_with("system/") || state.state.fields.empty()) {  // empty: erased
       return;
     }
     auto kind = kinds_.host_of(state.name);
-    if (!is_stored(kind.get())) {
+    if (!has_stored_actors(kind.get())) {
       report_.add_unhosted(state.name);
     } else if (seen_[kind->name]++ % stride_ != 0) {  // so a sample has each pattern
       report_.add_skipped(kind->name);
@@ -78,6 +80,7 @@ class CheckingVisitor final : public store::StoreVisitor {
     }
   }
   void on_entry(const std::string& key, base::ByteView value) override {
+    work_.add_entry(key, value);
     // An actor may have millions of other entries, such as jobs.
     if (pending_kind_ && !actors::MapEntries::field_of(key).empty()) {
       pending_.state.entries[key].assign(value.begin(), value.end());
@@ -87,13 +90,11 @@ class CheckingVisitor final : public store::StoreVisitor {
 
   [[nodiscard]] const CheckReport& finish() {
     try_pending();
+    work_.finish();
     return report_;
   }
 
  private:
-  static bool is_stored(const Kind* kind) {
-    return kind != nullptr && kind->type->state != nullptr && kind->options.workers == 0;
-  }
   void try_pending() {
     if (const auto kind = std::exchange(pending_kind_, nullptr)) {
       report_.add(kind->name, pending_.name,
@@ -116,6 +117,7 @@ class CheckingVisitor final : public store::StoreVisitor {
   std::uint64_t total_ = 0;
   std::uint64_t read_ = 0;
   base::SteadyClock clock_;
+  WorkTrial work_{kinds_, trial_, report_, clock_.wall_now()};
   base::TimePoint next_progress_{};
 };
 

@@ -127,16 +127,38 @@ StateTrial::StateTrial(const Kinds& kinds) : kinds_(kinds) {}
 
 StateTrial::~StateTrial() = default;
 
-StateTrial::Verdict StateTrial::run(const Kind& kind, const std::string& name,
-                                    base::StateStore::State state) {
+StateTrial::Sandbox& StateTrial::sandbox_for(std::size_t bytes) {
   if (!sandbox_ || sandbox_bytes_ > sandbox_bytes_max) {
     sandbox_bytes_ = 0;
     sandbox_.reset();
     sandbox_ = std::make_unique<Sandbox>(kinds_);
   }
-  sandbox_bytes_ += bytes_per_trial + state.fields.size();
+  sandbox_bytes_ += bytes;
+  return *sandbox_;
+}
+
+base::Result<void> StateTrial::read(const actors::detail::Decoder& decoder,
+                                    base::ByteView body) try {
+  if (decoder.make == nullptr) {
+    return {};  // a reply without a default constructor is never decoded
+  }
+  const actors::RefResolver* const references = &sandbox_for(body.size());
+  return decoder.with_value([&](void* value) -> base::Result<void> {
+    base::WireReader reader{body, references};
+    reader.is_guarded = true;
+    if (!decoder.read(reader, value)) {
+      return reader.error();
+    }
+    return {};
+  });
+} catch (const std::exception& error) {  // a field's own codec
+  return base::Error{base::Errc::malformed, error.what()};
+}
+
+StateTrial::Verdict StateTrial::run(const Kind& kind, const std::string& name,
+                                    base::StateStore::State state) {
   Verdict verdict{.refusal = "its object was not made"};
-  sandbox_->construct(kind, name, [&] {
+  sandbox_for(bytes_per_trial + state.fields.size()).construct(kind, name, [&] {
     std::unique_ptr<actors::Actor> object;
     try {
       actors::FieldValues values{*kind.type->state, actors::ActorCell::current()->decode_context()};

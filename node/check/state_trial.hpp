@@ -5,11 +5,17 @@
 #include <optional>
 #include <string>
 
+#include "actors/message/readable_types.hpp"
 #include "actors/state/state_changes.hpp"
 #include "base/state_store.hpp"
 #include "node/hosting/kinds.hpp"
 
 namespace troupe::node {
+
+/// Whether its actors have states in the store. `kind` may be null.
+[[nodiscard]] inline bool has_stored_actors(const Kind* kind) {
+  return kind != nullptr && kind->type->state != nullptr && kind->options.workers == 0;
+}
 
 /// Loads stored states into objects of a program's classes, as the start of an actor does.
 ///
@@ -31,9 +37,15 @@ class StateTrial {
   /// The kind has a state. Of the entries, only those of maps are needed.
   [[nodiscard]] Verdict run(const Kind& kind, const std::string& name,
                             base::StateStore::State state);
+  /// Decodes a stored message or reply, as is done for its handler.
+  [[nodiscard]] base::Result<void> read(const actors::detail::Decoder& decoder,
+                                        base::ByteView body);
 
  private:
   class Sandbox;
+
+  /// `bytes` is an estimate of what the caller leaves there.
+  Sandbox& sandbox_for(std::size_t bytes);
 
   const Kinds& kinds_;
   std::unique_ptr<Sandbox> sandbox_;
