@@ -3,7 +3,7 @@ troupe_module(node
     asio.hpp demo_actors.hpp hosting.hpp name_pages.hpp node.hpp node_core.hpp program.hpp
     node_drain.hpp rule_keeper.hpp store_choice.hpp troupe.hpp
     check/check_report.hpp check/state_check.hpp check/state_trial.hpp
-    check/batch_jobs.hpp check/work_trial.hpp
+    check/batch_jobs.hpp check/work_trial.hpp monitoring/unreadable_watch.hpp
     child/child_process.hpp child/command_template.hpp child/command_worker.hpp child/descriptor.hpp
     child/environment.hpp child/group_keeper.hpp child/launch.hpp child/output_end.hpp
     child/own_program.hpp child/process_tree.hpp child/process_worker.hpp child/worker_channel.hpp
@@ -83,7 +83,7 @@ troupe_module(node
     monitoring/otlp_settings.cpp monitoring/otlp_verdict.cpp monitoring/pool_health.cpp
     monitoring/queues.cpp monitoring/span_exporter.cpp monitoring/topic_clients.cpp
     monitoring/topic_listener.cpp monitoring/topic_ring.cpp monitoring/watch_actor.cpp
-    monitoring/worker_load.cpp monitoring/crash_watch.cpp
+    monitoring/worker_load.cpp monitoring/crash_watch.cpp monitoring/unreadable_watch.cpp
     names/cluster_store.cpp names/death_book.cpp names/death_note.cpp names/join_report.cpp
     names/loss_watch.cpp
     names/names_access.cpp names/shared_names.cpp names/steadiness.cpp names/store_identity.cpp
@@ -106,7 +106,7 @@ troupe_module(node
     demo_actors.test.cpp embedding.test.cpp node.test.cpp node_core.test.cpp store_choice.test.cpp program.test.cpp
     saturation.test.cpp
     check/check_report.test.cpp check/state_trial.test.cpp
-    check/batch_jobs.test.cpp check/work_trial.test.cpp
+    check/batch_jobs.test.cpp check/work_trial.test.cpp monitoring/unreadable_watch.test.cpp
     child/child_process.test.cpp child/command_template.test.cpp child/worker_channel.test.cpp
     config/config.test.cpp config/pool_settings.test.cpp config/config_flags.test.cpp
     control/conditions.test.cpp control/overload.test.cpp control/why.test.cpp

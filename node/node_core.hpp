@@ -32,6 +32,7 @@
 #include "node/monitoring/crash_watch.hpp"
 #include "node/node_drain.hpp"
 #include "node/monitoring/metrics.hpp"
+#include "node/monitoring/unreadable_watch.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/router.hpp"
 #include "node/monitoring/busy_sampler.hpp"
@@ -276,6 +277,7 @@ class NodeCore final : public RouterListener {
   // Cluster thread.
   WorkerGauge workers_;
   CrashWatch crashes_;
+  UnreadableWatch unreadable_;
   registry::LostCommits lost_commits_;
   std::unique_ptr<NodeWatch> watch_;
   std::unique_ptr<ScheduleSweep> schedule_sweep_;  ///< null unless this node hosts schedules

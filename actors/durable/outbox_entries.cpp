@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/durable/deferred_values.hpp"
+#include "actors/message/readable_types.hpp"
 #include "actors/message/trace_scope.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/state/job_id.hpp"
@@ -297,15 +298,38 @@ OutboxEntries::Told OutboxEntries::tell(OutboxItem& item, const OutboxEntry& ent
     const bool may_give_back =
         entry.content.is_recalled || (entry.is_job && told.error().code == base::Errc::malformed);
     if (!may_give_back) {
-      fail_notice(*std::exchange(ended_, nullptr), why);
-      return Told::needs_program;
+      return await_program(why + (told.error().code == base::Errc::not_found
+                                      ? ". " + advice_for_missing_message(entry.type)
+                                      : ""));
     }
   }
   notice_ = Notice::undelivered;
+  if (is_of_unknown_type(entry)) {
+    return await_program("it has come back, but this program has no such message any more. " +
+                         advice_for_missing_message(entry.type));
+  }
   why = cut_reason(why);
   ending.reason = ending.is_reply ? Undelivered::Reason::reply_dropped : ending.reason;
   owner_.tell_undelivered(entry, ending);
   return Told::yes;
+}
+
+/// The handler of Undelivered would not recognise it, and so not undo what its sender has done
+/// (G19). An operator recalls such a message to get rid of it.
+bool OutboxEntries::is_of_unknown_type(const OutboxEntry& entry) const {
+  const bool is_recalled_by_operator = entry.content.is_recalled && !entry.is_cancelled_by_sender;
+  return entry.content.is_expected && entry.terms.tag == 0 && !is_recalled_by_operator &&
+         owner_.hosts_message(entry.to.address().name, entry.content.type_id) == false;
+}
+
+OutboxEntries::Told OutboxEntries::await_program(const std::string& why) {
+  OutboxItem& item = *std::exchange(ended_, nullptr);
+  owner_.note_event({.what = "unreadable",
+                     .message = item.entry.type,
+                     .text = why,
+                     .type_id = item.entry.content.type_id});
+  fail_notice(item, why);
+  return Told::needs_program;
 }
 
 void OutboxEntries::fail_notice(OutboxItem& item, const std::string& reason) {

@@ -96,6 +96,16 @@ tests:
         eval_time: 3m
         exp_samples:
           - { labels: '{alertname="TroupeLinkBreaking",instance="a"}', value: 1 }
+  - name: stored work stays unreadable
+    interval: 1m
+    input_series:
+      - { series: 'troupe_condition{code="work_unreadable",instance="a"}', values: 0 1 1 1 }
+      - { series: 'troupe_condition{code="work_unreadable",instance="b"}', values: 0 1 1 0 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="TroupeWorkUnreadable",instance="a"}', value: 1 }
   - name: healthy work raises no alert
     interval: 1m
     input_series:

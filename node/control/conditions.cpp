@@ -17,12 +17,13 @@ namespace troupe::node {
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 25> condition_codes{
-    "hanging",       "leaving",          "joining",      "paused",       "store_failing",
-    "workers_stuck", "store_damaged",    "names_down",   "store_slow",   "pinned",
-    "jobs_stuck",    "overloaded",       "old_snapshot", "quarantine",   "starts_failing",
-    "crashing",      "process_shortage", "old_member",   "split",        "foreign_seed",
-    "store_distant", "unsteady",         "commits_lost", "keys_ignored", "link_breaking"};
+constexpr std::array<std::string_view, 26> condition_codes{
+    "hanging",        "leaving",          "joining",      "paused",       "store_failing",
+    "workers_stuck",  "store_damaged",    "names_down",   "store_slow",   "pinned",
+    "jobs_stuck",     "overloaded",       "old_snapshot", "quarantine",   "starts_failing",
+    "crashing",       "process_shortage", "old_member",   "split",        "foreign_seed",
+    "store_distant",  "unsteady",         "commits_lost", "keys_ignored", "link_breaking",
+    "work_unreadable"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));
@@ -108,6 +109,8 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   add(Code::keys_ignored, {now, symptoms.ignored_keys});
   // It stays ready, because a bad network gives this to all nodes at once.
   add(Code::link_breaking, {now, symptoms.link_breaks});
+  // It stays ready, because all nodes run that program, and its other work goes on.
+  add(Code::work_unreadable, {now, symptoms.unreadable_work});
   add(Code::pinned, {now, symptoms.pins});
   // It stays ready: a balancer would only send the same requests by way of another node. But a
   // node that stays stuck at its bound should take on no clients. It stays live, because a restart

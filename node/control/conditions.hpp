@@ -39,12 +39,13 @@ struct Symptoms {
   std::string old_member{};      ///< see old_nodes_text()
   std::string split{};           ///< see JoinReport
   std::string foreign_seed{};
-  std::string store_distant{};  ///< see Cluster::store_lag()
-  std::string unsteady{};       ///< see Steadiness
-  std::string crashes{};        ///< see CrashWatch
-  std::string lost_commits{};   ///< see lost_commits_text()
-  std::string ignored_keys{};   ///< see NodeKeys::ignored()
-  std::string link_breaks{};    ///< see LinkBreaks
+  std::string store_distant{};    ///< see Cluster::store_lag()
+  std::string unsteady{};         ///< see Steadiness
+  std::string crashes{};          ///< see CrashWatch
+  std::string lost_commits{};     ///< see lost_commits_text()
+  std::string ignored_keys{};     ///< see NodeKeys::ignored()
+  std::string link_breaks{};      ///< see LinkBreaks
+  std::string unreadable_work{};  ///< see UnreadableWatch
 };
 
 /// Empty once the loss is a day old, which is long enough for every shift to see it.
@@ -80,6 +81,7 @@ class Conditions {
     commits_lost,
     keys_ignored,
     link_breaking,
+    work_unreadable,
   };
   struct Condition {
     base::TimePoint since{};

@@ -27,6 +27,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{.lost_commits = "went back"}, "live ready commits_lost"},
       {{.ignored_keys = "the old keys stay"}, "live ready keys_ignored"},
       {{.link_breaks = "to n2 5 times"}, "live ready link_breaking"},
+      {{.unreadable_work = "a reminder"}, "live ready work_unreadable"},
       {{.left_threads = 31}, "live ready jobs_stuck"},
       {{.quarantined = {{"renderers", {"n2"}}}}, "live ready quarantine"},
       {{.left_threads = 32}, " hanging jobs_stuck"},

@@ -217,6 +217,8 @@ void NodeCore::note_conditions() {
   crashes_.look(system_.core().observer().events(), clock_.now());
   // Slots whose starts fail may have moved on already, and then a drain is the wrong advice.
   symptoms.crashes = crashes_.text(id().name, !symptoms.failing_starts.empty());
+  unreadable_.look(system_.core().observer().events(), system_.core().peer_types(), clock_.now());
+  symptoms.unreadable_work = unreadable_.text();
   symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());
   symptoms.ignored_keys = ignored_keys_ ? ignored_keys_() : "";
   symptoms.link_breaks = router_.link_breaks().text(clock_.now());

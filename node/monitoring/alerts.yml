@@ -67,6 +67,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} loses its connection to another node again and again"
           description: "Messages between the two are late or do not arrive. 'troupe status' names the node and the reason."
+      - alert: TroupeWorkUnreadable
+        expr: troupe_condition{code="work_unreadable"} == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has stored work that no node can read"
+          description: "Deliveries, jobs or reminders wait for another program. 'troupe status' names the message and the cure."
       - alert: TroupeStoreDistant
         expr: troupe_condition{code="store_distant"} == 1
         for: 2m
