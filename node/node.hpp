@@ -60,9 +60,9 @@ struct NodeParts {
   /// Called when the node has become a member of a cluster with this store. `open_names` may be
   /// called earlier, only to look.
   std::function<void(const registry::StoreId&)> remember_store = [](const registry::StoreId&) {};
-  /// Those of actors::readable_types() that it does not announce. A simulation of a rollout has both
-  /// versions of a message in one process.
-  std::vector<std::uint64_t> hidden_types{};
+  /// What it announces in place of actors::readable_types(), unless this is empty. A simulation of a
+  /// rollout has both versions of a message in one process.
+  std::vector<std::uint64_t> types{};
 };
 
 /// One process of a cluster. It runs actors and connects them with other nodes.

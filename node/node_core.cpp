@@ -55,9 +55,8 @@ constexpr std::size_t types_max = 16'384;
 /// A condition variable adds its timeout to the clock, and returns at once if that overflows.
 constexpr base::Duration thread_wait_max = std::chrono::years{100};
 
-std::vector<std::uint64_t> types_for_hello(const std::vector<std::uint64_t>& hidden) {
-  std::vector<std::uint64_t> types = actors::readable_types();
-  std::erase_if(types, [&](std::uint64_t type) { return std::ranges::count(hidden, type) > 0; });
+std::vector<std::uint64_t> types_for_hello(const std::vector<std::uint64_t>& given) {
+  std::vector<std::uint64_t> types = given.empty() ? actors::readable_types() : given;
   types.insert(types.begin(), transport::exact_values_type);
   types.resize(std::min(types.size(), types_max));
   return types;
@@ -105,7 +104,7 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       cluster_options_(std::move(parts.cluster)),
       own_store_(std::move(parts.own_store)),
       keeps_store_(parts.keeps_store),
-      hidden_types_(std::move(parts.hidden_types)),
+      given_types_(std::move(parts.types)),
       remember_store_(std::move(parts.remember_store)),
       names_access_({loop_, std::move(parts.open_names), [this] { return other_controls(); },
                      [this](const registry::StoreAnswer& answer) { on_store(answer); }}),
@@ -292,7 +291,7 @@ base::Result<void> NodeCore::start() {
       sample_rate();
     }
   });
-  std::vector<std::uint64_t> types = types_for_hello(hidden_types_);
+  std::vector<std::uint64_t> types = types_for_hello(given_types_);
   system_.core().peer_types().set_own(types);
   std::map<std::string, std::string> labels = config_.labels;
   labels[transport::hello_release_label] = base::version;

@@ -257,7 +257,7 @@ class NodeCore final : public RouterListener {
   registry::StoreId own_store_;
   std::string store_memory_ = config_.data;  ///< the folder that remembers the store
   const bool keeps_store_;
-  const std::vector<std::uint64_t> hidden_types_;
+  const std::vector<std::uint64_t> given_types_;
   std::string store_refusal_;  ///< not empty: why its store keeps this node from joining
   bool has_met_other_store_ = false;  ///< that is the cause of store_refusal_
   std::string last_end_;              ///< why the last life has ended

@@ -13,6 +13,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "actors/cell/simulation.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 #include "protocol/control_protocol.hpp"
 
@@ -144,6 +145,18 @@ std::vector<std::uint64_t> types_of() {
           actors::message_type<Messages>.shape()...};
 }
 
+/// Tells the runtime that messages of one name are versions of one type, as Cluster::roll() does.
+class TwoVersions final : public actors::Simulation {
+ public:
+  TwoVersions() { note_roll(); }
+  void warn(const std::string& /*text*/) override {}
+
+ private:
+  bool run_until(const std::function<bool()>& is_over, base::Duration /*limit*/) override {
+    return is_over();
+  }
+};
+
 /// Nodes of several versions, and the sums that their purses should have.
 class Rollout {
  public:
@@ -168,6 +181,10 @@ class Rollout {
       ADD_FAILURE() << problem;
     }
     EXPECT_EQ(std::ranges::count(heard, 0), 0) << "a subscriber has read a default";
+    for (const std::string& name : world.running()) {
+      const auto dead = world.node(name).system().ledger().dead;
+      EXPECT_EQ(dead[static_cast<std::size_t>(base::Outcome::undecodable)], 0U) << name;
+    }
   }
 
   std::string new_name() { return "n" + std::to_string(++names_); }
@@ -244,6 +261,7 @@ class Rollout {
     }
   }
 
+  TwoVersions two_versions;
   bool is_paying = true;
   std::vector<int> heard;
   World world;

@@ -52,8 +52,10 @@ Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare,
     : seed_(seed),
       simulation_(std::make_unique<ClusterSimulation>(*this)),
       world_(std::make_unique<harness::World>(
-          seed, harness::WorldOptions{
-                    .seeds = names_of(options.nodes), .demo = false, .calendar = options.calendar})),
+          seed, harness::WorldOptions{.seeds = names_of(options.nodes),
+                                      .demo = false,
+                                      .calendar = options.calendar,
+                                      .may_roll = true})),
       recorder_(std::make_unique<Recorder>(*world_)),
       faults_(std::make_unique<harness::FaultInjector>(*world_, *recorder_)),
       prepare_(std::move(prepare)),
@@ -233,6 +235,7 @@ void Cluster::roll(std::function<void(node::Node&)> prepare, const std::function
     await_one_cluster("a step of roll()");
   };
   calm_down();
+  simulation_->note_roll();
   for (const std::string& name : nodes()) {
     unrolled_.try_emplace(name, prepare_);
   }

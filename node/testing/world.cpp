@@ -5,10 +5,12 @@
 #include <numeric>
 #include <utility>
 
+#include "actors/message/readable_types.hpp"
 #include "base/check.hpp"
 #include "base/log.hpp"
 #include "node/sleep/memory_meter.hpp"
 #include "node/node_core.hpp"
+#include "node/testing/announced_types.hpp"
 #include "registry/cluster.hpp"
 #include "registry/member.hpp"
 #include "store/testing/simulated_store.hpp"
@@ -223,7 +225,14 @@ node::NodeParts World::parts_of(const std::string& name, Life& life, const Start
                             },
                         .seed = random_.next()};
   parts.own_threads = false;
-  parts.hidden_types = options.hidden_types;
+  if (options_.may_roll) {
+    parts.types = types_of_any_version(static_cast<std::uint32_t>(parts.incarnation));
+  } else if (!options.hidden_types.empty()) {
+    parts.types = actors::readable_types();
+    std::erase_if(parts.types, [&options](std::uint64_t type) {
+      return std::ranges::count(options.hidden_types, type) > 0;
+    });
+  }
   if (options_.skips_time) {
     parts.cluster.names.lease = std::chrono::hours{1};
     parts.cluster.names.takeover_after = std::chrono::minutes{66};

@@ -43,6 +43,8 @@ struct WorldOptions {
   base::WallTime calendar{};
   /// A lease lasts an hour, so that skip() ends no node. Only a proven death frees its names.
   bool skips_time = false;
+  /// The process may hold two versions of the program; see types_of_any_version().
+  bool may_roll = false;
 };
 
 /// Options for one node.
@@ -61,7 +63,7 @@ struct StartOptions {
   /// In place of WorldOptions::allowed.
   std::optional<transport::Keys> keys{};
   bool discovers_by_store = true;
-  std::vector<std::uint64_t> hidden_types{};  ///< see NodeParts
+  std::vector<std::uint64_t> hidden_types{};  ///< readable ones that it does not announce
 };
 
 /// An ask. Its asker may die before it ends.
