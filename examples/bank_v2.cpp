@@ -17,8 +17,7 @@ class Account : public troupe::Actor {
  public:
   using Protocol = troupe::Protocol<Deposit, GetBalance>;
 
-  static constexpr int state_version = 2;  // 1 if the class does not say
-  void on_upgrade(const troupe::OldState& old) { balance_ = old.get<std::int64_t>("cents"); }
+  static constexpr troupe::FormerField former_fields[] = {{.name = "cents", .now = "balance"}};
 
   void on(const Deposit& m) {
     if (m.amount == 0) {
