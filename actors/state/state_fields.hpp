@@ -54,12 +54,19 @@ struct StateFields {
   static constexpr std::string_view stored_map_kind = "map<stored>";
   /// Appends the `former_fields` of the class itself and of its bases. Null if there are none.
   base::detail::WriteTable::ListFormerFields list_former_fields_of_class = nullptr;
+
+  /// Whether the class reads a field that is stored under this name, which may be a former one.
+  [[nodiscard]] bool reads(std::string_view stored) const;
 };
 
 namespace detail {
 
 template <class T>
 inline constexpr bool is_stored_map = std::is_base_of_v<AnyStoredMap, std::remove_cvref_t<T>>;
+
+/// The first former name of a listed field, or else its own. `list_former_fields` may be null.
+[[nodiscard]] std::string_view name_in_new_state(
+    std::string_view listed, base::detail::WriteTable::ListFormerFields list_former_fields);
 
 /// Whether no former name is that of a listed field, and each present one is.
 constexpr bool fit_state(std::span<const base::FormerField> former,
@@ -210,12 +217,16 @@ struct StateOf {
 
   struct StateNames {
     const std::string_view* listed;
-    std::string_view operator[](std::size_t i) const { return state_name(listed[i]); }
+    base::detail::WriteTable::ListFormerFields list_former_fields;
+    std::string_view operator[](std::size_t i) const {
+      return name_in_new_state(listed[i], list_former_fields);
+    }
   };
   template <class A>
   static void describe(base::SchemaBuilder& builder) {
     using Types = decltype(Listed<A>::visit(std::declval<A&>(), base::detail::ListTypes{}));
-    builder.add_struct(typeid(A), "state", StateNames{Listed<A>::names.data()}, stored_forms(Types{}));
+    const StateNames names{Listed<A>::names.data(), former_fields_of_class<A>()};
+    builder.add_struct(typeid(A), "state", names, stored_forms(Types{}));
   }
 
   template <class A>

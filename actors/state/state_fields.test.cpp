@@ -69,6 +69,21 @@ TEST(StateFields, IncludeThoseOfBaseClassesThroughAnUpgradeAndBack) {
   EXPECT_EQ(count_in_new_life<Meter>(store), (Counts{4, 4, 2, 2}));
 }
 
+struct Tally : Actor {
+  using Protocol = actors::Protocol<>;
+  static constexpr std::array former_fields{base::FormerField{.name = "n_", .now = "count"},
+                                            base::FormerField{.name = "gone"}};
+  int count = 0;
+  TROUPE_STATE(count)
+};
+
+TEST(StateFields, GiveToolsTheNameUnderWhichAFieldIsStored) {
+  const StateFields& fields = *detail::StateOf::fields<Tally>();
+  EXPECT_TRUE(fields.reads("n") && fields.reads("count"));
+  EXPECT_FALSE(fields.reads("gone"));
+  EXPECT_EQ(detail::name_in_new_state("count", fields.list_former_fields_of_class), "n");
+}
+
 struct Shadow : Device {
   using Protocol = actors::Protocol<Count>;
   Counts on(const Count&) { return {++seen}; }

@@ -67,7 +67,10 @@ class NoteWalk {
     const auto own =
         notes_in({value.data(), members.empty() ? end_of(value) : members.front().data()});
     for (const Note& note : own) {
-      judge(note, value);
+      // A number is cut because it passes for nanoseconds, so the refusal names that cause.
+      if (note.kind != Noted::cut_time || !has(own, Noted::number_as_time)) {
+        judge(note, value);
+      }
     }
     return is_map(value) ? visit_map(members, own, path) : visit_list(members, own, path, parent);
   }

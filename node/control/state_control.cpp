@@ -264,7 +264,7 @@ control::StateSet reply_to_new_state(NodeCore& core, const control::SetState& re
   const actors::StateFields* const state = kind->type->state;
   for (const std::string_view name : *names) {
     // The runtime's own fields, such as $version, are in no class.
-    const bool is_known = name.starts_with('$') || (state != nullptr && state->has(name));
+    const bool is_known = name.starts_with('$') || (state != nullptr && state->reads(name));
     if (!is_known && reply.unknown_fields.size() < fields_max) {
       reply.unknown_fields.emplace_back(name);
     }
