@@ -72,6 +72,8 @@ TEST(FormerFields, OnlyAFieldOfTheSameTypeIsSuspected) {
   EXPECT_TRUE((waits<std::optional<int>, std::optional<int>>()));
   EXPECT_TRUE((waits<std::vector<int>, std::vector<int>>()));
   EXPECT_TRUE((waits<Both, Both>()));
+  EXPECT_TRUE((waits<int, double>(2.5)));
+  EXPECT_TRUE((waits<seconds, int>(30)));
   EXPECT_FALSE((waits<int, std::string>()));
   EXPECT_FALSE((waits<bool, int>()));
   EXPECT_FALSE((waits<seconds, std::string>("tea")));
