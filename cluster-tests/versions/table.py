@@ -11,6 +11,7 @@ CLIENTS = ("client-ask", "client-reply", "client-topic")
 SCRIPTS = tuple(f"{way}-{use}" for way in ("python", "command", "http") for use in ("ask", "topic"))
 EVERYWHERE = STATES + WORK + NODES + CLIENTS + SCRIPTS
 MESSAGES = WORK + NODES + CLIENTS + SCRIPTS
+NUMBER = re.compile(r"(?<!\w)#\d{5}")  # of a type, and not the incarnation of a node
 
 
 @dataclass(frozen=True)
@@ -160,7 +161,10 @@ class Cell:
         if self.is_damaged:
             return "Wrong: lost by the refusal"
         if self.values:
-            return "Refused by the check alone" if self.finding and must_read else "read"
+            # The value is read, but a handler could not change a struct that has a field of the
+            # other version. The check is right to say so.
+            findings = re.sub(r"  risk .* is unknown, so a handler .*\n", "", self.finding or "")
+            return "Refused by the check alone" if findings and must_read else "read"
         if self.refusal is None:
             # A subscriber gets only the types that it has asked for.
             may_pass = self.change.new_message and self.place.endswith("topic") and not must_read
@@ -170,9 +174,7 @@ class Cell:
         if must_read:
             return "Refused without need"
         texts = [self.refusal, self.finding or self.refusal]
-        is_clear = all(
-            re.search(self._cure(), text) and not re.search(r"#\d{5}", text) for text in texts
-        )
+        is_clear = all(re.search(self._cure(), text) and not NUMBER.search(text) for text in texts)
         return "refused" if is_clear else "Refused without the cure"
 
     def _cure(self) -> str:
