@@ -153,8 +153,11 @@ TEST(ForeignFields, MayBeArraysOfC) {
   ASSERT_TRUE(wire_decode(in, used.tag));
   EXPECT_STREQ(used.tag, "c");
   static_assert(detail::can_travel<Frame>());
-  static_assert(detail::has_fields_beyond<Frame>(
-      detail::TypeList<decltype(Frame::tag), decltype(Frame::pose)>{}));
+  struct TwoOfThree : detail::ForeignListing<Frame> {
+    using All = detail::TypeList<decltype(Frame::tag), decltype(Frame::pose)>;
+    using Own = All;
+  };
+  static_assert(detail::has_unlisted_field<Frame, TwoOfThree>());
 }
 
 TEST(TupleCodec, MakesKeysOfMapsAndSets) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <memory>
 #include <type_traits>
@@ -35,22 +36,19 @@ constexpr std::size_t data_count_of(TypeList<Fields...> /*fields*/) {
 
 // The layout.
 
-template <class T>
+template <class T, std::size_t bytes>
 struct Followed {
   [[no_unique_address]] T value;
-  char next;
+  std::array<char, bytes> next;
 };
 
-/// The size without the padding at the end, as far as the compiler lets others use that.
-template <class T>
-constexpr std::size_t used_size() {
-  if constexpr (std::is_abstract_v<T>) {
-    return sizeof(T);
+/// Whether all behind the first `bytes` is padding, as far as the compiler lets others use that.
+template <class T, std::size_t bytes>
+constexpr bool is_padding_from() {
+  if constexpr (std::is_abstract_v<T> || bytes > sizeof(T)) {
+    return false;
   } else {
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Winvalid-offsetof"
-    return offsetof(Followed<T>, next);
-#pragma GCC diagnostic pop
+    return sizeof(Followed<T, sizeof(T) - bytes>) == sizeof(T);
   }
 }
 
@@ -364,7 +362,7 @@ constexpr bool is_filled_by(TypeList<Fields...> /*listed*/) {
   if constexpr (std::is_empty_v<T> || bytes == sizeof(T)) {
     return true;
   } else {
-    return !std::is_aggregate_v<T> && bytes == used_size<T>();
+    return !std::is_aggregate_v<T> && is_padding_from<T, bytes>();
   }
 }
 

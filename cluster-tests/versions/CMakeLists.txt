@@ -11,7 +11,7 @@ foreach(version old new renumbered)
 endforeach()
 
 set(path ${PROJECT_SOURCE_DIR}/cluster-tests/stores:${PROJECT_SOURCE_DIR}/clients/python)
-foreach(name stranded)
+foreach(name table stranded)
   add_test(NAME versions.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
   set_tests_properties(versions.${name} PROPERTIES TIMEOUT 600

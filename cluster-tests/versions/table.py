@@ -61,25 +61,27 @@ FITTING = read(
 )
 # The old program has no declaration. It knows only what the new one has written for it.
 TOLD = (*STATES, *NODES, "client-ask")
-# The command line and HTTP take a field that the message never had for a typing error.
+# The command line and HTTP take a field that the message lacks for a typing error.
 WITH_SURPLUS = (*STATES, *WORK, *NODES, *CLIENTS, "python-ask", "python-topic")
+# A script asks only for the messages that `troupe types` lists.
+BUT_ASKS_OF_SCRIPTS = tuple(one for one in EVERYWHERE if one not in SCRIPTS or "topic" in one)
 
 CHANGES = (
     Change("Add", read(CENTS, "500;0;"), Direction(WITH_TIP, "500;", WITH_SURPLUS), "tip"),
     Change("Drop", Direction(WITH_TIP, "500;", WITH_SURPLUS), read(CENTS, "500;0;"), "tip"),
-    Change("DropDeclared", read(WITH_TIP, "500;"), read(CENTS, "500;0;")),
+    Change("DropDeclared", Direction(WITH_TIP, "500;", WITH_SURPLUS), read(CENTS, "500;0;"), "tip"),
     Change(
         "ReplaceDeclared",
-        read(WITH_TIP, "500;0;"),
+        Direction(WITH_TIP, "500;0;", WITH_SURPLUS),
         Direction({"cents": 500, "fee": 9}, "500;0;", TOLD),
-        cure_of_script="fee",
+        cure_of_script="fee|tip",
     ),
     Change(
         "Rename", Direction(CENTS, "500;"), Direction(AMOUNT, "500;"), cure_of_script="cents|amount"
     ),
     Change(
         "RenameDeclared",
-        read(CENTS, "500;"),
+        Direction(CENTS, "500;", WITH_SURPLUS),
         Direction(AMOUNT, "500;", TOLD),
         cure_of_script="cents|amount",
     ),
@@ -113,7 +115,7 @@ CHANGES = (
     ),
     Change(
         "RenameMessageDeclared",
-        read(CENTS, "500;"),
+        Direction(CENTS, "500;", BUT_ASKS_OF_SCRIPTS),
         Direction(CENTS, "500;", STATES),
         "former_names",
         cure_of_script="DebitDeclared",
