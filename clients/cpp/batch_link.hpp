@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/message/message_type.hpp"
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "protocol/batch_protocol.hpp"
