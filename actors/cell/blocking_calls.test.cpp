@@ -43,7 +43,7 @@ class BlockingCallsTest : public ::testing::Test {
   void SetUp() override { pool.start(); }
 
   template <class Function>
-  Ask<int> call(Function function, base::Duration timeout = 1h) {
+  Ask<int> call(const Function& function, base::Duration timeout = 1h) {
     const auto started = std::make_shared<std::promise<Ask<int>>>();
     EXPECT_TRUE(system->call(
         caller, [started, function, timeout] { started->set_value(blocking(function, timeout)); }));
