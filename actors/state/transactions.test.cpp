@@ -30,7 +30,7 @@ void pay_bob(Booker& self) {
 
 TEST_F(Transactions, EachErrorUndoesAnAskOrATellWithItsMessages) {
   const AskError refusal = Refusal{"no"}.error();
-  const auto expect_undone = [&](auto message) {
+  const auto expect_undone = [&](const auto& message) {
     EXPECT_FALSE(system_.ask(booker(), message).ok());
     EXPECT_EQ(booker().tell(message), base::Outcome::accepted);
     EXPECT_EQ(stored_cents(), 0);

@@ -266,7 +266,9 @@ TEST_F(DurableWork, AnOperatorSeesTheCoroutineThatHoldsNoticesBack) {
   ask("desk/1", Submit{"pool", {1, 1s}});
   ask("desk/2", Submit{"desk/1", {2, 30s}});
   world.run_for(9s);
-  const auto verdict = [&] { return ask(control::actor_name, control::Why{.name = "desk/1"}).verdict; };
+  const auto verdict = [&] {
+    return ask(control::actor_name, control::Why{.name = "desk/1"}).verdict;
+  };
   EXPECT_EQ(verdict().find("notices"), std::string::npos);
   world.run_for(3s);
   EXPECT_NE(verdict().find("its coroutine for Render has held notices back"), std::string::npos);

@@ -154,7 +154,7 @@ class Account : public Actor {
     unstash_all();
   }
 
-  void on(const PayByStored& m, StoredReplyTo<int> asker) {
+  void on(const PayByStored& m, const StoredReplyTo<int>& asker) {
     if (begin_saga(m.run, asker)) {
       stored_["asker"] = asker;
       go_on_after(Pause{m.wait, m.run, 1});

@@ -44,7 +44,7 @@ class Account : public troupe::Actor {
   using Protocol = troupe::Protocol<Deposit, GetBalance, Transfer, Close, Schedule>;
 
   std::int64_t on(const GetBalance&) const { return cents_; }
-  void on(const Transfer& m, troupe::StoredReplyTo<std::int64_t> asker) {
+  void on(const Transfer& m, const troupe::StoredReplyTo<std::int64_t>& asker) {
     if (m.cents <= 0 || m.cents > cents_) {
       throw troupe::Refusal{"the amount is not covered"};
     }

@@ -174,7 +174,7 @@ int check_stored_states(const Config& config, const Kinds& kinds) {
   const CheckReport& report = visitor.finish();
   std::cout << report.text() << std::flush;
   if (const auto enums = EnumBook::check(kinds, config.forget_enums, names.settings()); !enums) {
-    std::cout << "a node would not start: " << enums.error().context << std::endl;
+    std::cout << "a node would not start: " << enums.error().context << '\n' << std::flush;
     return 1;
   }
   return report.exit_code();

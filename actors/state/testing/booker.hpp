@@ -70,6 +70,7 @@ struct Booker : Actor {
     steps.act(*this);
     return cents;
   }
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): a handler with a Task owns its message
   Task<AskResult<int>> on(Enter /*unused*/) { return steps.enter(*this); }
   void on(const EnterByReply& /*unused*/, ReplyTo<int> reply) {
     steps.enter_by_reply(*this, std::move(reply));

@@ -22,7 +22,7 @@ class Pricer : public troupe::Actor {
 };
 
 struct Add {
-  using Reply = std::int64_t;  // the number of items
+  using Reply = std::int64_t;     // the number of items
   std::optional<std::string> id;  // without one, each request adds an item
   std::string item;
   std::int64_t cents = 0;
