@@ -92,7 +92,7 @@ template <class T>
 }
 
 template <class T>
-constexpr std::string_view value_name() {
+constexpr std::string_view value_name() noexcept {
   if constexpr (base::Message<T>) {
     return T::troupe_message_name();
   } else {

@@ -35,11 +35,11 @@ void add_enum_uses(base::EnumUses& uses, const ProtocolInfo& protocol) {
   }
 }
 
-UsedType::UsedType(ProtocolInfo (*protocol)()) : protocol_(protocol) {
+UsedType::UsedType(ProtocolInfo (*protocol)()) noexcept : protocol_(protocol) {
   enlist();
 }
 
-UsedType::UsedType(As as, std::string_view name, base::SchemaBuilder::Add add)
+UsedType::UsedType(As as, std::string_view name, base::SchemaBuilder::Add add) noexcept
     : as_(as), name_(name), add_(add) {
   enlist();
 }

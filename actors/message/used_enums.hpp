@@ -21,8 +21,8 @@ class UsedType {
   enum class As : std::uint8_t { sent, published, checkpoint };
 
   /// The protocol of a class that the program finds by its name.
-  explicit UsedType(ProtocolInfo (*protocol)());
-  UsedType(As as, std::string_view name, base::SchemaBuilder::Add add);
+  explicit UsedType(ProtocolInfo (*protocol)()) noexcept;
+  UsedType(As as, std::string_view name, base::SchemaBuilder::Add add) noexcept;
 
   /// Of all such types in this process. Thread-safe.
   [[nodiscard]] static base::EnumUses enums(As as);

@@ -19,10 +19,10 @@ struct Incident {
   std::string_view kind{};  ///< from kind_name()
   std::string message{};
   std::string sender{};
-  std::string reason{};   ///< one of a few words
-  std::string text{};     ///< may differ within a group; see `pattern`
-  std::string job{};      ///< its id. A group has that of its last incident
-  std::string pattern{};  ///< set by the ring: errors with different ones form different groups
+  std::string reason{};       ///< one of a few words
+  std::string text{};         ///< may differ within a group; see `pattern`
+  std::string job{};          ///< its id. A group has that of its last incident
+  std::string pattern{};      ///< set by the ring: errors with different ones form different groups
   std::uint32_t type_id = 0;  ///< of stored work that is "unreadable"
 };
 

@@ -141,7 +141,7 @@ class [[gnu::visibility("hidden")]] EnumScan {
   }
   template <std::size_t... i>
   static void add_listed(Enumerators& found, std::index_sequence<i...>) {
-    constexpr auto listed = troupe_enumerators(E{});
+    constexpr auto listed = troupe_enumerators(static_cast<E*>(nullptr));
     (add_run<static_cast<std::int64_t>(listed[i].value)>(found), ...);
     for (const auto& one : listed) {
       add_enumerator(found, one.name, static_cast<std::int64_t>(one.value));
@@ -162,8 +162,9 @@ class [[gnu::visibility("hidden")]] EnumScan {
         add_run_if_any<-1'000>(found);
       }
     }
-    if constexpr (requires { troupe_enumerators(E{}); }) {
-      add_listed(found, std::make_index_sequence<troupe_enumerators(E{}).size()>{});
+    if constexpr (requires { troupe_enumerators(static_cast<E*>(nullptr)); }) {
+      add_listed(found,
+                 std::make_index_sequence<troupe_enumerators(static_cast<E*>(nullptr)).size()>{});
     }
     return found;
   }
@@ -185,6 +186,6 @@ template <class E>
 ///
 ///   TROUPE_ENUMERATORS(Step, {"paid", Step::settled})
 #define TROUPE_ENUMERATORS(Enum, ...)                                                    \
-  constexpr auto troupe_enumerators(Enum) {                                              \
+  constexpr auto troupe_enumerators(Enum*) {                                             \
     return std::to_array<::troupe::base::detail::ListedEnumerator<Enum>>({__VA_ARGS__}); \
   }

@@ -45,6 +45,7 @@ struct Followed {
 /// Whether all behind the first `bytes` is padding, as far as the compiler lets others use that.
 template <class T, std::size_t bytes>
 constexpr bool is_padding_from() {
+  // NOLINTNEXTLINE(bugprone-sizeof-expression): `bytes` may be 0
   if constexpr (std::is_abstract_v<T> || bytes > sizeof(T)) {
     return false;
   } else {
@@ -97,13 +98,11 @@ template <class T>
 constexpr std::size_t table_pointers() {
   if constexpr (std::is_standard_layout_v<T> || std::is_trivially_copyable_v<T>) {
     return 0;
+#ifndef __clang__
   } else if constexpr (std::is_polymorphic_v<T>) {
-#ifdef __clang__
-    return unknown_count;
-#else
     return table_pointers_of<T>(typename DirectBases<T>::Types{});
 #endif
-  } else if constexpr (std::is_final_v<T> || std::is_union_v<T>) {
+  } else if constexpr (std::is_polymorphic_v<T> || std::is_final_v<T> || std::is_union_v<T>) {
     return unknown_count;
   } else {
     // A class with a virtual base has the pointer already, so a virtual function adds nothing.
@@ -298,15 +297,14 @@ enum class Unlisted : unsigned char { none, some, unknown };
 template <class T, class Listing>
 constexpr Unlisted unlisted_by_binding() {
   // The binding of a class that is used like a tuple says nothing about its fields.
-  if constexpr (std::is_union_v<T> || requires { std::tuple_size<T>::value; }) {
-    return Unlisted::unknown;
-  } else if constexpr (constexpr std::size_t count = fields_to_bind<T, Listing>();
-                       count == 0 || count > FieldBinder::names_max) {
-    return Unlisted::unknown;
-  } else {
-    return bound_data<T, count> > data_count_of(typename Listing::All{}) ? Unlisted::some
-                                                                         : Unlisted::none;
+  if constexpr (!std::is_union_v<T> && !requires { std::tuple_size<T>::value; }) {
+    constexpr std::size_t count = fields_to_bind<T, Listing>();
+    if constexpr (count > 0 && count <= FieldBinder::names_max) {
+      return bound_data<T, count> > data_count_of(typename Listing::All{}) ? Unlisted::some
+                                                                           : Unlisted::none;
+    }
   }
+  return Unlisted::unknown;
 }
 
 template <class T, class Listing, class... Fields>
