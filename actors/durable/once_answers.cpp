@@ -85,7 +85,7 @@ OnceAnswers::Found OnceAnswers::find(const std::string& id) {
 std::vector<std::string> OnceAnswers::under_other_names(std::string_view id) const {
   std::vector<std::string> others;
   const std::string_view own = id.substr(0, id.find('/') + 1);
-  if (numbers_.empty() ||
+  if (numbers_.empty() || numbers_.contains(std::string{id}) ||
       (numbers_.begin()->first.starts_with(own) && numbers_.rbegin()->first.starts_with(own))) {
     return others;
   }

@@ -96,6 +96,14 @@ bool ReadableType::write_by_name(base::ByteView body, base::Bytes& out, const vo
   });
 }
 
+bool ReadableType::reads(base::ByteView body, const void* context) const {
+  return decoder_.make != nullptr && decoder_.with_value([&](void* value) {
+    base::WireReader reader{body, context};
+    reader.is_guarded = true;
+    return decoder_.read(reader, value) && reader.at_end();
+  });
+}
+
 base::Bytes ReadableType::add_former_names(base::ByteView body, const void* context) const {
   if (decoder_.make == nullptr) {
     return {};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <optional>
@@ -9,6 +10,7 @@
 
 #include "actors/actor_ref.hpp"
 #include "actors/message/message_type.hpp"
+#include "actors/message/readable_types.hpp"
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
 #include "base/trace_context.hpp"
@@ -171,18 +173,28 @@ class Undelivered {
   /// is an M that this version cannot read, so that the notice waits.
   template <base::Message M>
   [[nodiscard]] base::Result<M> message() const {
-    if (!message_type<M>.has_id(delivery_.type_id)) {
-      return base::Error{base::Errc::not_found,
-                         "the message that came back is no " + std::string{message_type<M>.name}};
+    const MessageType& type = readable_type<M>.type();
+    if (type.has_id(delivery_.type_id)) {
+      auto read = base::from_any_version<M>(delivery_.body, context_);
+      if (read.ok()) {
+        return read;
+      }
+      if (!is_namesake_of(type)) {
+        throw std::runtime_error{"the message that came back cannot be read: " + read.error().context};
+      }
     }
-    auto read = base::from_any_version<M>(delivery_.body, context_);
-    if (!read.ok()) {
-      throw std::runtime_error{"the message that came back cannot be read: " + read.error().context};
-    }
-    return read;
+    return base::Error{base::Errc::not_found,
+                       "the message that came back is no " + std::string{type.name}};
   }
 
  private:
+  /// `bank::Reserve` has the name of `stock::Reserve`, and an actor may deliver both.
+  [[nodiscard]] bool is_namesake_of(const MessageType& type) const {
+    return std::ranges::any_of(readable_namesakes(type), [this](const ReadableType* one) {
+      return one->reads(delivery_.body, context_);
+    });
+  }
+
   const StoredDelivery& delivery_;
   const void* context_;
 };

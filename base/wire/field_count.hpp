@@ -53,13 +53,10 @@ constexpr bool is_padding_from() {
   }
 }
 
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"
 template <class T>
-struct MadeVirtual : T {  // NOLINT(*-virtual-class-destructor): only its size is used
-  virtual void troupe_probe() = 0;
+struct MadeVirtual : T {  // NOLINT(*-special-member-functions): only its size is used
+  virtual ~MadeVirtual() = default;
 };
-#pragma GCC diagnostic pop
 
 /// More than any object has.
 inline constexpr std::size_t unknown_count = 1U << 20U;

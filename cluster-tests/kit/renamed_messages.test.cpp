@@ -120,6 +120,35 @@ TEST(RenamedMessages, RunReplaceAndCancelTheRemindersOfTheirFormerName) {
   EXPECT_EQ(ask(cluster, GetNotes{}).value(), (Notes{"kept", "anew"}));
 }
 
+TEST(RenamedMessages, HaveRemindersThatTheOldProgramReplaces) {
+  testing::Cluster cluster{1, host_lots<Debit, EndBidding>};
+  ASSERT_TRUE(ask(cluster, Plan{"end", "new"}).ok());
+  cluster.roll(host_lots<Withdraw, Close>);
+  ASSERT_TRUE(ask(cluster, Plan{"end", "old"}).ok());
+  cluster.roll(host_lots<Debit, EndBidding>);
+  cluster.advance(2h);
+  EXPECT_EQ(ask(cluster, GetNotes{}).value(), Notes{"old"});
+}
+
+class Till : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Withdraw, UndeclaredDebit>;
+  int on(const Withdraw& /*unused*/) { return ++taken_; }
+  int on(const UndeclaredDebit& /*unused*/) { return ++taken_; }
+
+ private:
+  int taken_ = 0;
+  TROUPE_STATE(taken_)
+};
+
+TEST(DroppedMessages, DoNotHideTheAnswerOfAnotherOneWithTheSameId) {
+  testing::Cluster cluster{1, [](node::Node& node) { node.host<Till>("lot/*"); }};
+  EXPECT_EQ(ask(cluster, Withdraw{7}).value(), 1);
+  EXPECT_EQ(ask(cluster, UndeclaredDebit{7}).value(), 2);
+  cluster.roll(host_lots<Withdraw, Close>);
+  EXPECT_EQ(ask(cluster, Withdraw{7}).value(), 1);
+}
+
 TEST(RenamedMessages, ReachSubscribersUnderBothNames) {
   testing::Cluster cluster{1, [](node::Node& node) {
                              host_lots<Debit, EndBidding>(node);
@@ -161,6 +190,44 @@ TEST(NamesakesOnATopic, ReachOnlyTheSubscribersOfTheirOwnType) {
   for (const std::string& name : names) {
     EXPECT_EQ(ask(cluster, GetNotes{}, name).value(), Notes{name.substr(0, name.find('/'))});
   }
+}
+
+template <class What>
+struct Reserve {
+  What what{};
+  TROUPE_MESSAGE(Reserve, what)
+};
+
+class Stock : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Reserve<int>>;
+  void on(const Reserve<int>& /*unused*/) { throw actors::Refusal{"sold out"}; }
+};
+
+class Saga : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Announce, GetNotes>;
+  void on(const Announce& /*unused*/) { deliver(find<Stock>("stock/1"), Reserve<int>{7}); }
+  void on(const actors::Undelivered& back) {
+    const auto text = back.message<Reserve<std::string>>();
+    notes_.push_back(text.ok() ? "a text"
+                               : std::to_string(back.message<Reserve<int>>().value().what));
+  }
+  [[nodiscard]] Notes on(const GetNotes& /*unused*/) const { return notes_; }
+
+ private:
+  Notes notes_;
+  TROUPE_STATE(notes_)
+};
+
+TEST(NamesakesThatComeBack, AreNoMessageOfTheOtherType) {
+  testing::Cluster cluster{1, [](node::Node& node) {
+                             node.host<Saga>("lot/*");
+                             node.host<Stock>("stock/*");
+                           }};
+  ASSERT_TRUE(ask(cluster, Announce{}).ok());
+  cluster.run_for(5s);
+  EXPECT_EQ(ask(cluster, GetNotes{}).value(), Notes{"7"});
 }
 
 }  // namespace
