@@ -47,7 +47,7 @@ struct StateOfBasesIsAmbiguous {
 
 template <class Actor>
 struct FormerFieldDoesNotFit {
-  FormerFieldDoesNotFit() = delete;  // In former_fields, `name` must be no field in TROUPE_STATE of the actor or its bases any more, and `now` must be one.
+  FormerFieldDoesNotFit() = delete;  // In former_fields, `name` must be no field in TROUPE_STATE of the actor or its bases any more, and `now` must be one. A renamed field is still stored under `name`, so give a new field another name.
 };
 
 template <class Actor>

@@ -8,20 +8,6 @@
 
 namespace troupe::actors {
 
-namespace {
-
-/// 0 unless the list has a former name of the type.
-std::uint32_t former_id_in(const std::vector<std::uint64_t>& types, const MessageType& type) {
-  for (const std::string_view name : type.former_names) {
-    if (const std::uint32_t id = base::fnv1a(name); lists_other_version(types, id, type.shape())) {
-      return id;
-    }
-  }
-  return 0;
-}
-
-}  // namespace
-
 void PeerTypes::set_own(std::vector<std::uint64_t> types) {
   const base::MutexLock lock{mutex_};
   own_ = std::move(types);
@@ -31,6 +17,19 @@ void PeerTypes::add(const base::NodeId& peer, const std::vector<std::uint64_t>& 
   const base::MutexLock lock{mutex_};
   std::vector<std::uint64_t> foreign;
   std::ranges::set_difference(types, own_, std::back_inserter(foreign));
+  // This node may have the former type too, for another class.
+  std::vector<std::uint64_t> lacked;
+  std::ranges::set_difference(own_, types, std::back_inserter(lacked));
+  for (const std::uint64_t entry : lacked) {
+    const auto id = static_cast<std::uint32_t>(entry >> 32U);
+    for (const ReadableType* own : readable_namesakes({.name = {}, .id = id})) {
+      if (const std::uint32_t former = former_id_in(types, own->type())) {
+        std::ranges::copy_if(types, std::back_inserter(foreign),
+                             [former](std::uint64_t one) { return one >> 32U == former; });
+      }
+    }
+  }
+  std::ranges::sort(foreign);
   if (!foreign.empty()) {
     foreign_[peer] = std::move(foreign);
   }

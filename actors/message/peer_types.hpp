@@ -48,7 +48,7 @@ class PeerTypes {
 
   mutable base::Mutex mutex_;
   std::vector<std::uint64_t> own_ TROUPE_GUARDED_BY(mutex_);
-  /// The types of each peer that this node lacks. A peer without any is left out.
+  /// The types of each peer that this node lacks or has renamed. A peer without any is left out.
   std::map<base::NodeId, std::vector<std::uint64_t>> foreign_ TROUPE_GUARDED_BY(mutex_);
   std::atomic<bool> are_any_different_{false};
 };

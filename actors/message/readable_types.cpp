@@ -132,6 +132,14 @@ bool lists_other_version(const std::vector<std::uint64_t>& types, std::uint32_t 
          !std::binary_search(found, types.end(), first | shape);
 }
 
+std::uint32_t former_id_in(const std::vector<std::uint64_t>& types, const MessageType& type) {
+  const auto has = [&](std::uint32_t id) {
+    return std::ranges::binary_search(types, id, {}, [](std::uint64_t one) { return one >> 32U; });
+  };
+  const auto former = std::ranges::find_if(type.former_names, has, base::fnv1a);
+  return former == type.former_names.end() || has(type.id) ? 0 : base::fnv1a(*former);
+}
+
 base::Bytes encode_with_former_names(const MessageType& type, const void* value) {
   std::size_t count = 0;
   base::WireWriter writer;

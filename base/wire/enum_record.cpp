@@ -7,6 +7,7 @@
 #include <bit>
 #include <deque>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "base/wire/enum_names.hpp"
@@ -76,7 +77,8 @@ bool agree(const EnumUse& recorded, const EnumUse& own) {
 }
 
 /// The enums of a program that may get the values of a recorded one.
-std::vector<const EnumUse*> heirs_of(const EnumUse& recorded, const EnumUses& own) {
+std::vector<const EnumUse*> heirs_of(const EnumUse& recorded, const EnumUses& all_recorded,
+                                     const EnumUses& own) {
   std::vector<const EnumUse*> by_place;
   std::vector<const EnumUse*> by_name;
   for (const EnumUse& one : own) {
@@ -86,7 +88,20 @@ std::vector<const EnumUse*> heirs_of(const EnumUse& recorded, const EnumUses& ow
       by_name.push_back(&one);  // its field may have been renamed
     }
   }
-  return by_place.empty() ? by_name : by_place;
+  // Several enums may share a place, as the checkpoints of two workers do.
+  const auto is_other = [&](const EnumUse* one) { return one->type != recorded.type; };
+  if (!std::ranges::all_of(by_place, is_other)) {
+    std::erase_if(by_place, is_other);
+  }
+  // One that is recorded at that place under its own name has not taken over from this one.
+  const bool has_place = !by_place.empty();
+  std::erase_if(by_place, [&](const EnumUse* one) {
+    return is_other(one) && std::ranges::any_of(all_recorded, [&](const EnumUse& was) {
+             return was.type == one->type && agree(was, *one) && !agree(recorded, was) &&
+                    !shared_place(was, recorded).empty();
+           });
+  });
+  return has_place ? by_place : by_name;
 }
 
 bool has_all_names(const EnumUse& of, const EnumUse& in) {
@@ -109,17 +124,20 @@ std::int64_t free_number(const Enumerators& taken) {
 
 void add_enum_uses(EnumUses& uses, const FieldSchema& root,
                    const std::vector<StructSchema>& structs) {
-  // A struct may contain itself, so each one counts only at the shortest way to it.
-  std::set<const StructSchema*> reached;
-  for (std::deque open{std::pair{root.name, &root}}; !open.empty(); open.pop_front()) {
-    const auto& [place, field] = open.front();
+  // Each struct that holds another one twice doubles its places, so only the nearest ones count.
+  constexpr int places_max = 16;
+  std::map<const StructSchema*, int> reached;
+  using Outer = std::set<const StructSchema*>;  // a struct may contain itself
+  for (std::deque open{std::tuple{root.name, &root, Outer{}}}; !open.empty(); open.pop_front()) {
+    auto& [place, field, outer] = open.front();
     for (const EnumSchema& schema : field->enums) {
       add_use(uses, schema, place);
     }
     const auto inner = std::ranges::find(structs, innermost_type(field->type), &StructSchema::name);
-    if (inner != structs.end() && reached.insert(&*inner).second) {
+    if (inner != structs.end() && outer.insert(&*inner).second &&
+        ++reached[&*inner] <= places_max) {
       for (const FieldSchema& one : inner->fields) {
-        open.emplace_back(place + "." + one.name, &one);
+        open.emplace_back(place + "." + one.name, &one, outer);
       }
     }
   }
@@ -196,7 +214,7 @@ EnumConflicts conflicts_with_owner(const EnumRecord& record, const std::string& 
   EnumConflicts conflicts;
   if (const auto uses = record.find(owner); uses != record.end()) {
     for (const EnumUse& recorded : uses->second) {
-      const std::vector<const EnumUse*> heirs = heirs_of(recorded, own);
+      const std::vector<const EnumUse*> heirs = heirs_of(recorded, uses->second, own);
       for (const EnumUse* heir : heirs) {
         // Of namesakes at one place, such as two kinds of checkpoints, one is the recorded enum.
         const auto is_right = [&](const EnumUse* other) {
@@ -230,6 +248,19 @@ EnumConflicts conflicts_with_any(const EnumRecord& record, const EnumUses& own) 
     }
     if (!has_match) {
       conflicts.insert(conflicts.end(), found.begin(), found.end());
+    }
+  }
+  return conflicts;
+}
+
+EnumConflicts conflicts_with_former(const EnumRecord& former, const EnumUses& own) {
+  EnumConflicts conflicts;
+  for (const auto& [owner, uses] : former) {
+    for (EnumConflict& one : conflicts_with_owner(former, owner, own)) {
+      if (one.recorded.type == one.own.type || has_all_names(one.recorded, one.own) ||
+          has_all_names(one.own, one.recorded)) {
+        conflicts.push_back(std::move(one));
+      }
     }
   }
   return conflicts;

@@ -58,6 +58,9 @@ using EnumConflicts = std::vector<EnumConflict>;
 /// So this finds a conflict only with what is clearly another version of the same enum, and only if
 /// no owner agrees.
 [[nodiscard]] EnumConflicts conflicts_with_any(const EnumRecord& record, const EnumUses& own);
+/// For enums of a new owner, whose names these owners may have had. They may also be other classes,
+/// so a conflict needs the same name of the enum, or all enumerators of one of the two.
+[[nodiscard]] EnumConflicts conflicts_with_former(const EnumRecord& former, const EnumUses& own);
 /// Whether the owner is this name, or a pattern that it fits.
 [[nodiscard]] bool covers_name(std::string_view owner, std::string_view name);
 

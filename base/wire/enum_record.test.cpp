@@ -105,6 +105,29 @@ TEST(EnumRecord, DoesNotConfuseNamesakes) {
                   .empty());
 }
 
+TEST(EnumRecord, TellsApartTwoEnumsAtOnePlace) {
+  const EnumUse import = counted({"fetch", "write"}, "Import");
+  const EnumUse other = counted({"fetch", "write"}, "Export");
+  EXPECT_NE(cure_for({import, other}, {counted({"fetch", "check", "write"}, "Import"), other}), "");
+  EXPECT_EQ(cure_for({import, counted({"empty", "full"}, "Cart")}, {import}), "");
+}
+
+TEST(EnumRecord, KnowsAnEnumOfAFormerOwnerByItsNameOrItsEnumerators) {
+  const EnumRecord former{{"order/1", {counted({"open", "paid", "sent"})}}};
+  EXPECT_FALSE(conflicts_with_former(former, {counted({"open", "lost", "paid"})}).empty());
+  EXPECT_FALSE(
+      conflicts_with_former(former, {counted({"open", "lost", "paid", "sent"}, "shop::Step")})
+          .empty());
+  EXPECT_TRUE(conflicts_with_former(former, {counted({"shut", "open"}, "Door")}).empty());
+}
+
+TEST(EnumRecord, HasEachPlaceOfAStruct) {
+  using recorded_shop::Item;
+  EnumUses uses;
+  add_enum_uses(uses, "trip", &SchemaBuilder::add<std::pair<Item, Item>>);
+  EXPECT_EQ(uses.at(0).places, (std::vector<std::string>{"trip.0.unit", "trip.1.unit"}));
+}
+
 TEST(EnumRecord, WithoutAnOwnerOnlyRefusesAnotherVersionOfTheSameEnum) {
   EnumRecord record{{"order/*", {counted({"open", "paid"})}}};
   EXPECT_EQ(conflicts_with_any(record, {counted({"open", "lost", "paid"})}).size(), 1U);

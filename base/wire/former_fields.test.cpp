@@ -86,6 +86,36 @@ TEST(FormerFields, ARenameIsFoundAtAnyDepth) {
   EXPECT_TRUE(read.error().context.starts_with("/cents/0/amount:")) << read.error().context;
 }
 
+template <class Price>
+struct Priced {
+  Price price{};
+  bool is_urgent = false;
+  TROUPE_MESSAGE(Credit, price, is_urgent)
+};
+struct Bare {
+  bool is_urgent = false;
+  TROUPE_MESSAGE(Credit, is_urgent)
+};
+struct Outside {
+  Bare price;
+  bool is_urgent = false;
+  int cents = 0;
+  TROUPE_MESSAGE(Credit, price, is_urgent, cents)
+};
+
+TEST(FormerFields, AFieldThatHasMovedToAnotherStructIsRefused) {
+  using Inside = Priced<Before<int>>;
+  const auto is_moved = [](const auto& read) {
+    return !read.ok() && read.error().context.find("'cents' in another one") != std::string::npos;
+  };
+  EXPECT_TRUE(is_moved(reread<Inside>(Before<int>{7})));
+  EXPECT_TRUE(is_moved(reread<Priced<std::optional<Before<int>>>>(Before<int>{7})));
+  EXPECT_TRUE(is_moved(reread<Before<int>>(Inside{{7}})));
+  EXPECT_TRUE(is_moved(reread<Outside>(Inside{{7}})));
+  EXPECT_TRUE(is_moved(reread<Inside>(Outside{{}, false, 7})));
+  EXPECT_TRUE(reread<Priced<Bare>>(Before<int>{7}).ok()) << "dropped, and another one added";
+}
+
 TEST(FormerFields, AddedAndRemovedFieldsAloneAreRead) {
   EXPECT_EQ(reread<Both>(Before<int>{7})->cents, 7);
   EXPECT_EQ(reread<Before<int>>(Both{1, 7})->cents, 7);

@@ -286,7 +286,7 @@ struct StructCodec::ShortForms {
         return in.fail_inside(table.names[at]);
       }
     }
-    if (in.notes != nullptr && given + 1 != std::uint64_t{1} << table.count) {
+    if ((in.notes != nullptr || in.is_guarded) && given + 1 != std::uint64_t{1} << table.count) {
       return read_rest(in, table, fields, {header, 0, given});
     }
     in.leave();
@@ -336,7 +336,16 @@ struct StructCodec::ShortForms {
     if (in.notes != nullptr) {
       in.note_missing(rest.header, table, were_given);
     }
-    return unknown.empty() || check_unknown_fields(in, std::move(unknown), table, were_given);
+    return !in.is_guarded || check_unmatched_fields(in, std::move(unknown), table, were_given);
+  }
+
+  [[gnu::noinline]] static bool read_outermost_map(WireReader& in, const ReadTable& table,
+                                                   void* const* fields) {
+    UnmatchedNames unmatched;
+    in.unmatched = &unmatched;
+    const bool ok = read_map(in, table, fields);
+    in.unmatched = nullptr;
+    return ok;
   }
 };
 
@@ -352,7 +361,9 @@ void StructCodec::write(WireWriter& out, const WriteTable& table, const void* co
 
 bool StructCodec::read(WireReader& in, const ReadTable& table, void* const* fields) {
   if (in.peek() == WireReader::Kind::map) {
-    return ShortForms::read_map(in, table, fields);
+    return in.is_guarded && in.unmatched == nullptr
+               ? ShortForms::read_outermost_map(in, table, fields)
+               : ShortForms::read_map(in, table, fields);
   }
   return ShortForms::enter(in, short_list, table.count)
              ? read_exact_list(in, table, fields)

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "actors/message/message_type.hpp"
 #include "actors/request/ask_error.hpp"
 #include "base/bytes.hpp"
 #include "base/clock.hpp"
@@ -36,9 +37,10 @@ struct Request {
   /// That of the job for which it is made. After a stop it does not leave, and no wait goes on.
   std::stop_token stop{};
   bool is_repeated_by_asker = false;  ///< so the loss of its answer does no harm
-  /// In place of `body`, for a node that has the type with another shape than `shape`.
+  /// In place of `body`, for a node that has an older version of `renamed`. May be empty.
   base::Bytes body_with_former_names{};
-  std::uint32_t shape = 0;
+  const actors::MessageType* renamed =
+      nullptr;  ///< the user's message, if it has former names or fields
   /// Those of the user's values that it carries or fetches; see EnumCheck. Never destroyed.
   const base::EnumUses* enums = nullptr;
   std::string receiver{};  ///< of these values, if that is not `target`

@@ -119,7 +119,8 @@ class Client {
   void publish(const std::string& topic, const M& message) const {
     static_assert(actors::detail::check_message<M, Client>());
     clients::publish_to(session_for<M>(), {topic, actors::message_type<M>},
-                        base::to_wire_by_name(message));
+                        base::to_wire_by_name(message),
+                        actors::encode_with_former_names(actors::message_type<M>, &message));
   }
 
   /// Calls back for each M that is published after this returns, in order, on a thread of its own.

@@ -71,10 +71,11 @@ class ClientRef {
     request.enums = clients::enums_of_message<M>();
     [[maybe_unused]] static const bool is_noted =
         (actors::note_message_name(M::troupe_message_name()), true);
-    if constexpr (actors::detail::find_former_fields(nullptr, base::detail::TypeList<M>{})) {
+    if constexpr (actors::detail::find_former_fields(nullptr, base::detail::TypeList<M>{}) ||
+                  !base::former_names_of<M>.empty()) {
       request.body_with_former_names =
           actors::encode_with_former_names(actors::message_type<M>, &message);
-      request.shape = actors::message_type<M>.shape();
+      request.renamed = &actors::message_type<M>;
     }
     return request;
   }

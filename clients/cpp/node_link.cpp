@@ -55,9 +55,20 @@ bool is_answer(base::Record& record, std::uint64_t& number) {
 
 /// Only an old program gets the former names, because a worker in Python would see them as fields.
 const base::Bytes& body_for(const transport::Client& client, const Request& request) {
-  const bool is_old = !request.body_with_former_names.empty() &&
-                      actors::lists_other_version(client.node().types, request.type, request.shape);
+  if (request.body_with_former_names.empty()) {
+    return request.body;
+  }
+  const actors::MessageType& type = *request.renamed;
+  const bool is_old = actors::lists_other_version(client.node().types, type.id, type.shape()) ||
+                      actors::former_id_in(client.node().types, type) != 0;
   return is_old ? request.body_with_former_names : request.body;
+}
+
+std::uint32_t type_for(const transport::Client& client, const Request& request) {
+  const bool is_renamed = request.renamed != nullptr && request.renamed->id == request.type;
+  const std::uint32_t former =
+      is_renamed ? actors::former_id_in(client.node().types, *request.renamed) : 0;
+  return former != 0 ? former : request.type;
 }
 
 }  // namespace
@@ -79,7 +90,7 @@ void NodeLink::add_to_frame(SharedCall call, std::uint64_t number, base::TimePoi
   first_number_in_frame_ = before == nullptr ? number : first_number_in_frame_;
   if (before == nullptr || before->type != request.type || before->target != request.target) {
     base::append_record(frame_, base::RecordKind::to_name, base::as_bytes(request.target),
-                        base::ToName{.type = request.type});
+                        base::ToName{.type = type_for(*transport_, request)});
     has_had_stream_ = has_had_stream_ || request.type == read_stream;
   }
   if (request.trace) {

@@ -17,6 +17,8 @@ namespace {
 struct PlayedNode {
   std::string letters;
   std::vector<std::uint64_t> numbers;
+  std::vector<std::uint64_t> readable_types;
+  base::ToName last_target{};
   std::deque<base::Result<base::Bytes>> answers;
 
   void fail(std::uint64_t number, const actors::AskError& error) {
@@ -29,7 +31,9 @@ struct PlayedNode {
 
 class PlayedTransport final : public transport::Client {
  public:
-  PlayedTransport(PlayedNode& node, const base::TimePoint& now) : node_(node), now_(now) {}
+  PlayedTransport(PlayedNode& node, const base::TimePoint& now) : node_(node), now_(now) {
+    info_.types = node.readable_types;
+  }
   [[nodiscard]] const transport::PeerInfo& node() const override { return info_; }
   [[nodiscard]] const base::NodeId& id() const override { return info_.id; }
   [[nodiscard]] const std::string& cluster() const override { return info_.address; }
@@ -38,6 +42,8 @@ class PlayedTransport final : public transport::Client {
     for (base::Record record; reader.next(record);) {
       if (record.kind == base::RecordKind::request && record.take(node_.numbers.emplace_back())) {
         node_.letters += static_cast<char>(record.content.back());
+      } else if (record.kind == base::RecordKind::to_name) {
+        EXPECT_TRUE(record.take(node_.last_target));
       }
     }
     return {};
@@ -58,6 +64,26 @@ class PlayedTransport final : public transport::Client {
   const base::TimePoint& now_;
   transport::PeerInfo info_;
 };
+
+struct LinkedEndBidding {
+  static constexpr std::array former_names{"Close"};
+  TROUPE_MESSAGE(EndBidding)
+};
+
+TEST(LinkToAnOldNode, SendsARenamedMessageUnderTheNameThatTheNodeHas) {
+  for (const std::string_view name : {"Close", "EndBidding"}) {
+    PlayedNode node;
+    node.readable_types = {std::uint64_t{base::fnv1a(name)} << 32U};
+    const base::TimePoint now{};
+    NodeLink link{std::make_unique<PlayedTransport>(node, now), 1};
+    const auto call = std::make_shared<Call>();
+    call->request = request_of("lot/1", LinkedEndBidding{}, {}, Repeat::never);
+    call->request.renamed = &actors::message_type<LinkedEndBidding>;
+    link.add_to_frame(call, 1, now);
+    EXPECT_TRUE(link.write_frame(now).empty());
+    EXPECT_EQ(node.last_target.type, base::fnv1a(name));
+  }
+}
 
 class LinkToALeavingNode : public ::testing::Test {
  protected:

@@ -45,11 +45,22 @@ void give_heard(const node::control::ListenReply& reply, const TopicAddress& to,
 
 }  // namespace
 
-void publish_to(const Session& session, const TopicAddress& to, base::Bytes body) {
+void publish_to(const Session& session, const TopicAddress& to, base::Bytes body,
+                base::Bytes with_former_names) {
+  base::Bytes for_old_node;
+  if (const auto& formers = to.message.former_names;
+      !formers.empty() || !with_former_names.empty()) {
+    // Each version of the program knows the first name.
+    for_old_node = base::to_wire_by_name(node::control::Publish{
+        to.topic, std::string{formers.empty() ? to.message.name : formers.front()},
+        with_former_names.empty() ? body : std::move(with_former_names)});
+  }
   Request request =
       request_of(node::control::actor_name,
                  node::control::Publish{to.topic, std::string{to.message.name}, std::move(body)},
                  session.timeout, Repeat::if_not_run);
+  request.body_with_former_names = std::move(for_old_node);
+  request.renamed = &to.message;
   session.mark(request);
   const Answer answer = session.connection->ask(std::move(request));
   if (answer.error) {

@@ -22,7 +22,8 @@ struct TopicCallbacks {
 };
 
 /// Blocks until the topic has numbered the message. Throws ClientError.
-void publish_to(const Session& session, const TopicAddress& to, base::Bytes body);
+void publish_to(const Session& session, const TopicAddress& to, base::Bytes body,
+                base::Bytes with_former_names);
 /// Blocks until the node has subscribed. Throws ClientError.
 [[nodiscard]] ClientSubscription listen_to(Session session, const TopicAddress& to,
                                            TopicCallbacks callbacks);

@@ -61,13 +61,21 @@ base::EnumUses enums_of_class(const actors::ActorType& type) {
   return uses;
 }
 
+/// "order… as Cart" owns the spawned names of that class that begin with "order".
+constexpr std::string_view spawned_as = "… as ";
+
+std::string pattern_of(const std::string& owner) {
+  const std::size_t end = owner.find(spawned_as);
+  return end == owner.npos ? owner : owner.substr(0, end) + '*';
+}
+
 /// The names of a new owner may have had another one, such as "shop/main" before "shop/*".
 base::EnumRecord former_owners(const base::EnumRecord& record, const std::string& owner,
                                const base::EnumRecord& own) {
   base::EnumRecord former;
   for (const auto& [other, uses] : record) {
-    if (!own.contains(other) &&
-        (base::covers_name(owner, other) || base::covers_name(other, owner))) {
+    if (!own.contains(other) && (base::covers_name(pattern_of(owner), other) ||
+                                 base::covers_name(pattern_of(other), owner))) {
       former.emplace(other, uses);
     }
   }
@@ -165,11 +173,11 @@ base::Result<void> EnumBook::on_answer(const registry::StoreAnswer& answer) {
 void EnumBook::add_spawned(const std::string& name, const actors::ActorType& type, Done done) {
   Spawned spawned{{}, std::move(done)};
   if (base::EnumUses uses = enums_of_class(type); !uses.empty()) {
-    // Names with numbers have no end. So those of one class share an owner.
-    const std::size_t digit = name.find_first_of("0123456789");
+    // Names with keys have no end. So those of one class share an owner.
+    const std::size_t key = name.find_first_of("0123456789/-_.:@");
     const std::string_view of_class = base::short_name(type.name);
     spawned.wanted.kept.emplace(
-        digit == name.npos ? name : fmt::format("{}… as {}", name.substr(0, digit), of_class),
+        key == name.npos ? name : fmt::format("{}{}{}", name.substr(0, key), spawned_as, of_class),
         std::move(uses));
   }
   if (is_judged_ || spawned.wanted.kept.empty()) {
@@ -239,7 +247,7 @@ base::Result<registry::Settings> EnumBook::change_for(const Wanted& wanted,
   for (const auto& [owner, uses] : wanted.kept) {
     judge(stored.record.contains(owner)
               ? base::conflicts_with_owner(next, owner, uses)
-              : base::conflicts_with_any(former_owners(next, owner, wanted.kept), uses));
+              : base::conflicts_with_former(former_owners(next, owner, wanted.kept), uses));
     base::merge_enum_uses(next[owner], uses);
   }
   judge(base::conflicts_with_any(next, wanted.sent));

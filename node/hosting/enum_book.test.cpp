@@ -127,6 +127,21 @@ TEST(EnumBook, ForgetsOnlyTheChangeThatTheRefusalHasNamed) {
   EXPECT_FALSE(BookedNode(store, "n5", booked::First{}, id).start().ok());
 }
 
+TEST(EnumBook, RecordsSpawnedNamesOnceAndForTheClassThatHostsThemLater) {
+  registry::StoreState store;
+  BookedNode first{store, "n1", booked::First{}, "", "bill/*"};
+  ASSERT_TRUE(first.start().ok());
+  int recorded = 0;
+  for (const char* name : {"order/ada", "order/bob", "order/1"}) {
+    first.book.add_spawned(name, actors::actor_type<BookedOrder<booked::First>>(),
+                           [&](const auto& done) { recorded += done.ok() ? 1 : 0; });
+    ASSERT_TRUE(first.step().ok());
+  }
+  EXPECT_EQ(recorded, 3);
+  EXPECT_EQ(first.book.record().size(), 2U);
+  EXPECT_FALSE(BookedNode(store, "n2", booked::Swapped{}, "", "order/1").start().ok());
+}
+
 TEST(EnumBook, LetsAnotherPatternHaveOtherNumbers) {
   registry::StoreState store;
   ASSERT_TRUE(BookedNode(store, "n1", booked::First{}).start().ok());
