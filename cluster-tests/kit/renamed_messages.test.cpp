@@ -202,6 +202,10 @@ class Stock : public actors::Actor {
  public:
   using Protocol = actors::Protocol<Reserve<int>>;
   void on(const Reserve<int>& /*unused*/) { throw actors::Refusal{"sold out"}; }
+
+ private:
+  int left_ = 0;
+  TROUPE_STATE(left_)
 };
 
 class Saga : public actors::Actor {
