@@ -396,8 +396,8 @@ TEST(StoredMessages, WithARenamedFieldWaitUntilThatIsDeclared) {
     events.clear();
     for (const EventRing::Group& group : process->system.core().observer().events().since(0)) {
       const std::string& text = group.incident.text;
-      if (group.incident.what != "failure" && text.find("/amount") != std::string::npos &&
-          text.find("'cents'") != std::string::npos) {
+      if (group.incident.what != "failure" && group.incident.what != "unreadable" &&
+          text.find("/amount") != std::string::npos && text.find("'cents'") != std::string::npos) {
         events.push_back(std::string{group.incident.what} + " " + group.incident.actor);
       }
     }

@@ -97,11 +97,20 @@ bool ReadableType::write_by_name(base::ByteView body, base::Bytes& out, const vo
 }
 
 bool ReadableType::reads(base::ByteView body, const void* context) const {
-  return decoder_.make != nullptr && decoder_.with_value([&](void* value) {
+  bool is_read = false;
+  bool is_in_doubt = false;
+  // A copy of the list, because decoding may look too.
+  for (const ReadableType* one : std::vector{readable_namesakes(type_)}) {
     base::WireReader reader{body, context};
     reader.is_guarded = true;
-    return decoder_.read(reader, value) && reader.at_end();
-  });
+    const detail::Decoder& decoder = one->decoder_;
+    const bool ok = decoder.make != nullptr && decoder.with_value([&](void* value) {
+      return decoder.read(reader, value) && reader.at_end();
+    });
+    is_read = is_read || (ok && one == this);
+    is_in_doubt = is_in_doubt || reader.has_renamed_field;  // it may be a version of that one
+  }
+  return is_read && !is_in_doubt;
 }
 
 base::Bytes ReadableType::add_former_names(base::ByteView body, const void* context) const {

@@ -233,14 +233,13 @@ TEST(Message, HoldsTimes) {
                 {"length", "1500ms"}, {"at", "2026-12-03T12:25:35Z"}, {"pause", "250ms"}}));
 }
 
-TEST(Message, BoundsTimesToThoseThatCanTravel) {
+TEST(Message, RefusesATimeBeyondTheRangeOfItsField) {
   using std::chrono::hours;
-  EXPECT_EQ(from_wire<Duration>(to_wire(hours::max())).value(), Duration::max());
-  EXPECT_EQ(from_wire<Duration>(to_wire(hours::min())).value(), Duration::min());
-  EXPECT_EQ(from_wire<Duration>(to_wire(std::chrono::duration<double>{HUGE_VAL})).value(),
-            Duration::max());
-  EXPECT_EQ(from_wire<Duration>(to_wire(std::chrono::duration<double>{std::nan("")})).value(),
-            Duration{});
+  EXPECT_FALSE(from_wire<Duration>(to_wire(hours::max())).ok());
+  EXPECT_FALSE(from_wire<Duration>(to_wire(hours::min())).ok());
+  EXPECT_FALSE(from_wire<Duration>(to_wire(std::chrono::duration<double>{HUGE_VAL})).ok());
+  EXPECT_FALSE(from_wire<Duration>(to_wire(std::chrono::duration<double>{std::nan("")})).ok());
+  EXPECT_EQ(from_wire<hours>(to_wire(hours::max())).value(), hours::max());
 }
 
 template <class T>

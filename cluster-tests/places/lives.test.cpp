@@ -258,8 +258,7 @@ TEST(LivesAnywhere, StopLetsItsHandlerFinish) {
 }
 
 TEST(LivesAnywhere, StopInANoticeLetsACoroutineFinish) {
-  const Row row{"ok", anywhere, {{anywhere, "may_have_run", differs::stop_cuts_coroutine}}};
-  check(row, [](Stage& s) {
+  check({"ok"}, [](Stage& s) {
     s.on_terminated = [](Puppet& p, const actors::Terminated&) { p.stop(); };
     s.note_end(s.other.ask(s.awaiting([](Puppet& p) -> actors::Task<> {
       p.watch({});

@@ -57,9 +57,11 @@ def closest(word: object, choices: Collection[str], likeness_min: float = 0.6) -
 
 
 def hint(word: object, choices: Collection[str]) -> str:
+    known = ", ".join(choices) or "none"
+    # After a rename, the likest name may be that of another message.
     if close := closest(word, choices):
-        return f"did you mean '{close}'?"
-    return f"it has {', '.join(choices) or 'none'}"
+        return f"did you mean '{close}'? It has {known}"
+    return f"it has {known}"
 
 
 class Conversion(NamedTuple):
