@@ -98,8 +98,17 @@ class WithSender(unittest.TestCase):
 
 
 class FurtherKeyTest(WithSender):
-    def test_a_further_key_of_a_reply_is_no_renamed_field(self):
-        self.work(Draw=lambda _: {"url": "cat.png", "worker": "gpu-1"})
+    def test_a_reply_waits_if_a_further_key_may_be_its_missing_field(self):
+        sender = f"sender/{self.name}"
+        self.work(Draw=lambda _: {"link": "cat.png", "error": ""})
+        self.cluster.ask(sender, "OrderDrawing", {"to": self.name}, LONG_S)
+        why = functools.partial(self.cluster.ask, protocol.CONTROL, "Why", {"name": sender})
+        failure = eventually(lambda: "".join(one["failure"] for one in why()["deliveries"]))
+        self.assertIn("got the unknown field 'link'", failure)
+        self.assertEqual(self.cluster.ask(sender, "Ends", timeout=LONG_S), {})
+
+    def test_any_other_further_key_of_a_reply_is_skipped(self):
+        self.work(Draw=lambda _: {"url": "cat.png", "gpu": 1})
         self.cluster.ask(f"sender/{self.name}", "OrderDrawing", {"to": self.name}, LONG_S)
         self.assertEqual(self.end_of("drawing"), "cat.png")
 
