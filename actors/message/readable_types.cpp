@@ -108,7 +108,9 @@ bool ReadableType::reads(base::ByteView body, const void* context) const {
       return decoder.read(reader, value) && reader.at_end();
     });
     is_read = is_read || (ok && one == this);
-    is_in_doubt = is_in_doubt || reader.has_renamed_field;  // it may be a version of that one
+    // It may be an older version of that one, unless the two have nothing in common.
+    is_in_doubt = is_in_doubt || (reader.has_renamed_field &&
+                                  reader.error().context.find("and no known one") == std::string::npos);
   }
   return is_read && !is_in_doubt;
 }

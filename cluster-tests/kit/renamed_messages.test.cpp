@@ -198,6 +198,11 @@ struct Reserve {
   TROUPE_MESSAGE(Reserve, what)
 };
 
+struct ReserveSeat {
+  bool has_window = false;
+  TROUPE_MESSAGE(Reserve, has_window)
+};
+
 class Stock : public actors::Actor {
  public:
   using Protocol = actors::Protocol<Reserve<int>>;
@@ -214,6 +219,7 @@ class Saga : public actors::Actor {
   void on(const Announce& /*unused*/) { deliver(find<Stock>("stock/1"), Reserve<int>{7}); }
   void on(const actors::Undelivered& back) {
     const auto text = back.message<Reserve<std::string>>();
+    EXPECT_FALSE(back.message<ReserveSeat>().ok());
     notes_.push_back(text.ok() ? "a text"
                                : std::to_string(back.message<Reserve<int>>().value().what));
   }

@@ -258,7 +258,10 @@ TEST(LivesAnywhere, StopLetsItsHandlerFinish) {
 }
 
 TEST(LivesAnywhere, StopInANoticeLetsACoroutineFinish) {
-  check({"ok"}, [](Stage& s) {
+  // A stored actor gets no notice while a handler waits.
+  const Row row{
+      "ok", anywhere, {{anywhere & ~stored, "may_have_run", differs::stop_cuts_coroutine}}};
+  check(row, [](Stage& s) {
     s.on_terminated = [](Puppet& p, const actors::Terminated&) { p.stop(); };
     s.note_end(s.other.ask(s.awaiting([](Puppet& p) -> actors::Task<> {
       p.watch({});
