@@ -157,7 +157,7 @@ Problem problem_of_failure(const Failure& failure, std::string_view actor) {
             text.todo};
   }
   return {failure.outcome == Outcome::undecodable ? ExitCode::internal : ExitCode::try_again,
-          "the request to " + quoted(actor) + " may have run", std::move(why),
+          "the request to " + quoted(actor) + " may have run; no reply came", std::move(why),
           "check the result before you send it again", true};
 }
 

@@ -5,6 +5,7 @@
 
 #include "actors/cell/activations.hpp"
 #include "actors/host_rules.hpp"
+#include "actors/patterns/topic.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "actors/testing/own_process.hpp"
@@ -22,9 +23,17 @@ void warn_of_refusal(const std::string& call, const std::string& why) {
 
 }  // namespace
 
-TestNames::TestNames(actors::ActorSystem& system) : system_(system) {}
+TestNames::TestNames(actors::ActorSystem& system) : system_(system), topics_(std::make_unique<actors::Topics>(system)) {}
 
 TestNames::~TestNames() = default;
+
+void TestNames::subscribe_any(const std::string& topic, actors::Subscription subscription) {
+  topics_->subscribe(topic, std::move(subscription));
+}
+
+void TestNames::unsubscribe_any(const std::string& topic, const actors::Subscription& subscription) {
+  topics_->unsubscribe(topic, subscription);
+}
 
 void TestNames::host(const std::string& names, Host host) {
   if (const auto checked = actors::check_host(names, *host.type, host.options); !checked.ok()) {
@@ -187,14 +196,14 @@ void TestNames::stop(const std::string& name) {
 }
 
 base::Outcome TestNames::publish_any(const std::string& topic, actors::Envelope&& message) {
-  return actors::broken_topic_rule(topic).empty() ? topics_.publish(topic, std::move(message))
+  return actors::broken_topic_rule(topic).empty() ? topics_->publish(topic, std::move(message))
                                                   : base::Outcome::refused;
 }
 
 actors::Send TestNames::publish_any_when_room(const std::string& topic, actors::Envelope&& message,
                                               base::Duration timeout) {
   return actors::broken_topic_rule(topic).empty()
-             ? topics_.publish(topic, std::move(message), timeout)
+             ? topics_->publish(topic, std::move(message), timeout)
              : actors::Send{base::Outcome::refused};
 }
 

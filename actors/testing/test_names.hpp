@@ -11,9 +11,12 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/names.hpp"
-#include "actors/patterns/topic.hpp"
 #include "actors/testing/hosted_name.hpp"
 #include "actors/testing/memory_store.hpp"
+
+namespace troupe::actors {
+class Topics;
+}  // namespace troupe::actors
 
 namespace troupe::testing {
 
@@ -53,13 +56,9 @@ class TestNames final : public actors::Names, public actors::RefResolver {
   [[nodiscard]] actors::Send publish_any_when_room(const std::string& topic,
                                                    actors::Envelope&& message,
                                                    base::Duration timeout) override;
-  void subscribe_any(const std::string& topic, actors::Subscription subscription) override {
-    topics_.subscribe(topic, std::move(subscription));
-  }
+  void subscribe_any(const std::string& topic, actors::Subscription subscription) override;
   void unsubscribe_any(const std::string& topic,
-                       const actors::Subscription& subscription) override {
-    topics_.unsubscribe(topic, subscription);
-  }
+                       const actors::Subscription& subscription) override;
   /// For the references in stored states.
   [[nodiscard]] actors::MessageSink* sink_for(const actors::ActorAddress& address) override;
   /// The test ends: no hosted actor starts any more.
@@ -73,7 +72,7 @@ class TestNames final : public actors::Names, public actors::RefResolver {
   [[nodiscard]] std::string host_of(const std::string& name) const;
 
   actors::ActorSystem& system_;
-  actors::Topics topics_{system_};
+  std::unique_ptr<actors::Topics> topics_;
   std::map<std::string, Host> hosts_;
   std::map<std::string, actors::AnyRef> actors_;  ///< spawned ones, and probes
   std::map<std::string, std::unique_ptr<HostedName>> hosted_;

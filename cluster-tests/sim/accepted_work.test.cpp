@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "actors/durable/backlog.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 
 namespace troupe::harness {
