@@ -349,17 +349,17 @@ TEST_F(Batches, LeaveNothingAfterTheirRetention) {
   EXPECT_EQ(ask(control::ShowBatch{}).error().code, base::Errc::not_found);
 }
 
-TEST_F(Batches, TakeAFurtherKeyForARenamedFieldOnlyIfAStructHadIt) {
+TEST_F(Batches, FailTheDoubtfulJobOfAScriptAndKeepThatOfAStruct) {
   control::SubmitBatch rows = tiles("painters", 1);
   rows.messages[0] = base::to_wire(std::map<std::string, int>{{"row_id", 5}});
   ASSERT_TRUE(ask(rows).ok());
-  EXPECT_EQ(follow(0), (Reasons{{"", 1}}));
+  EXPECT_EQ(follow(0), (Reasons{{"refused", 1}}));
   rows.is_typed = true;
   ASSERT_TRUE(ask(rows, "system/batch/typed").ok());
   world.run_for(2s);
   EXPECT_THAT(ask(control::ShowBatch{}, "system/batch/typed").value().failure,
               ContainsRegex("row_id.*former_fields"));
-  EXPECT_EQ(studio_.runs, (std::map<int, int>{{0, 1}}));
+  EXPECT_TRUE(studio_.runs.empty());
 }
 
 TEST_F(Batches, EndTheJobsThatNoWorkerCouldEverRun) {
