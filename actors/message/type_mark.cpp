@@ -15,11 +15,14 @@ constexpr std::string_view type_mark_field = "$type";
 }  // namespace
 
 bool has_namesake(const MessageType& type) {
-  const std::string_view own = type.identity->name();
-  return std::ranges::any_of(readable_namesakes(type), [own](const ReadableType* one) {
+  return std::ranges::any_of(readable_namesakes(type), [&type](const ReadableType* one) {
+    if (&one->type() == &type) [[likely]] {
+      return false;
+    }
     // A plugin has its own copy of a type, so addresses do not tell. Troupe's own `Status` is no
     // namesake of a program's.
     constexpr std::string_view in_troupe = "N6troupe";
+    const std::string_view own = type.identity->name();
     const std::string_view other = one->type().identity->name();
     return other != own && other.starts_with(in_troupe) == own.starts_with(in_troupe);
   });
