@@ -19,6 +19,12 @@ std::uint32_t faded(std::uint32_t time) {
   return time - time / 16;
 }
 
+/// Never 0, which stands in an empty place.
+std::uint32_t hash_of_handler(base::ActorId actor, std::uint32_t type) {
+  constexpr std::uint64_t mixer = 0x9E3779B97F4A7C15U;
+  return static_cast<std::uint32_t>(((actor.value * mixer ^ type) * mixer) >> 32U) | 1U << 31U;
+}
+
 }  // namespace
 
 LoadShedder::Times* LoadShedder::find(KindId kind, std::uint32_t type, bool adds) {
@@ -37,7 +43,14 @@ LoadShedder::Times* LoadShedder::find(KindId kind, std::uint32_t type, bool adds
   return nullptr;
 }
 
-void LoadShedder::note_time(KindId kind, std::uint32_t type, base::Duration time) {
+std::optional<std::uint32_t> LoadShedder::own_time(base::ActorId actor, std::uint32_t type) const {
+  const std::uint32_t hash = hash_of_handler(actor, type);
+  const std::uint64_t found = own_times_[hash % own_times_.size()].load(unordered);
+  return found >> 32U == hash ? std::optional{static_cast<std::uint32_t>(found)} : std::nullopt;
+}
+
+void LoadShedder::note_time(KindId kind, base::ActorId actor, std::uint32_t type,
+                            base::Duration time) {
   Times* const times = find(kind, type, true);
   if (times == nullptr) {
     return;
@@ -50,6 +63,9 @@ void LoadShedder::note_time(KindId kind, std::uint32_t type, base::Duration time
   times->longest.store(std::max(sample, faded(longest)), unordered);
   times->slow.store(std::max(confirmed, faded(times->slow.load(unordered))), unordered);
   times->usual.store(usual - usual / 4 + confirmed / 4, unordered);
+  const std::uint32_t hash = hash_of_handler(actor, type);
+  const std::uint32_t own = std::max(sample, faded(own_time(actor, type).value_or(0)));
+  own_times_[hash % own_times_.size()].store(std::uint64_t{hash} << 32U | own, unordered);
 }
 
 void LoadShedder::note_save(KindId kind, std::uint32_t type, bool has_saved) {
@@ -77,8 +93,17 @@ std::optional<AskError> LoadShedder::judge(const MessageBlock& ask, const Situat
     return std::nullopt;
   }
   const base::Duration left = situation.left - situation.further_wait;
-  const base::Duration usual = std::chrono::microseconds{times->usual.load(unordered)};
-  const base::Duration slow = std::chrono::microseconds{times->slow.load(unordered)};
+  // Slow neighbours shed no ask (G21). They stand in for an actor without times of its own only if
+  // the node has no thread for it. Otherwise it is taken to need no longer than the ask has waited.
+  const std::optional<std::uint32_t> own = own_time(situation.actor, ask.type_id);
+  const base::Duration at_most = own ? base::Duration{std::chrono::microseconds{*own}}
+                                 : situation.further_wait > base::Duration{} ? base::Duration::max()
+                                                                             : waited;
+  const auto for_this_actor = [at_most](const std::atomic<std::uint32_t>& time) {
+    return std::min<base::Duration>(std::chrono::microseconds{time.load(unordered)}, at_most);
+  };
+  const base::Duration usual = for_this_actor(times->usual);
+  const base::Duration slow = for_this_actor(times->slow);
   const base::Duration safe = slow * 3 / 2 + std::max(store.backlog, 2 * store.commit) + reply_time;
   // An ask with most of its time left gets its chance, even if it is only an even one.
   if (left >= usual && (left >= safe || waited < situation.left)) {

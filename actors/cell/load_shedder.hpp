@@ -11,6 +11,7 @@
 #include "actors/message/kind_table.hpp"
 #include "actors/request/ask_error.hpp"
 #include "base/clock.hpp"
+#include "base/ids.hpp"
 #include "base/state_store.hpp"
 
 namespace troupe::actors {
@@ -18,8 +19,9 @@ namespace troupe::actors {
 /// Decides which asks are not begun because their answer would come too late. So an actor above its
 /// capacity works for the askers that still wait, and the others learn that theirs has not run.
 ///
-/// It knows the times of each message at each kind from the sample of handlers. Stored work travels
-/// in messages of the runtime, which have no times, and so is never shed.
+/// It knows the times of each message at each kind from the sample of handlers. But it never takes
+/// an actor for slower than that actor itself has lately been. Stored work travels in messages of
+/// the runtime, which have no times, and so is never shed.
 ///
 /// Thread-safe, without a lock. Two threads may overwrite each other's samples.
 class LoadShedder {
@@ -31,13 +33,14 @@ class LoadShedder {
 
   struct Situation {
     KindId kind = other_kind;
+    base::ActorId actor{};
     base::Duration left{};  ///< until the ask's deadline
-    /// The ask cannot begin before this time has passed.
+    /// The ask cannot begin before this time has passed, because its actor waits for a thread.
     base::Duration further_wait{};
     base::StateStore::Pace store{};
   };
 
-  void note_time(KindId kind, std::uint32_t type, base::Duration time);
+  void note_time(KindId kind, base::ActorId actor, std::uint32_t type, base::Duration time);
   /// Whether the handler that was timed has changed a state.
   void note_save(KindId kind, std::uint32_t type, bool has_saved);
 
@@ -65,8 +68,13 @@ class LoadShedder {
 
   /// Null if there are no times. With `adds` only if the table is full.
   [[nodiscard]] Times* find(KindId kind, std::uint32_t type, bool adds);
+  /// The longest of the actor's last handlers of this message, if it is known.
+  [[nodiscard]] std::optional<std::uint32_t> own_time(base::ActorId actor,
+                                                      std::uint32_t type) const;
 
   std::array<Times, 1'024> times_;
+  /// Half of a hash of an actor and a message, and then own_time(). A newer one takes the place.
+  std::array<std::atomic<std::uint64_t>, 2'048> own_times_{};
   std::array<std::atomic<std::uint64_t>, causes> counts_{};
   std::atomic<KindId> last_kind_{other_kind};
 };

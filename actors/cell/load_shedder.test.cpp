@@ -18,17 +18,19 @@ class LoadShedderTest : public ::testing::Test {
 
   void note_times(base::Duration time, int count = 20) {
     for (int i = 0; i < count; ++i) {
-      shedder.note_time(kind, type, time);
+      shedder.note_time(kind, actor, type, time);
     }
   }
   bool sheds(base::Duration timeout, base::Duration waited, base::StateStore::Pace store = {}) {
     MessageBlock ask;
     ask.type_id = type;
     ask.note_arrival(timeout);
-    return shedder.judge(ask, {kind, timeout - waited, {}, store}).has_value();
+    return shedder.judge(ask, {kind, actor, timeout - waited, further_wait, store}).has_value();
   }
 
   LoadShedder shedder;
+  base::ActorId actor{1};
+  base::Duration further_wait{};
 };
 
 TEST_F(LoadShedderTest, ShedsAnAskThatHasWaitedAndCannotEndInTime) {
@@ -55,6 +57,17 @@ TEST_F(LoadShedderTest, TakesOneHangForNoRuleAndForgetsSlowTimes) {
   EXPECT_TRUE(sheds(1s, 300ms));
   note_times(1ms, 120);
   EXPECT_FALSE(sheds(1s, 900ms));
+}
+
+TEST_F(LoadShedderTest, JudgesAnActorByItsNeighboursOnlyIfItHasNoTimesAndNoThread) {
+  note_times(3s);
+  actor = base::ActorId{2};
+  EXPECT_FALSE(sheds(1s, 400ms));
+  further_wait = 10ms;
+  EXPECT_TRUE(sheds(1s, 400ms));
+  note_times(100ms, 1);
+  EXPECT_FALSE(sheds(1s, 700ms));
+  EXPECT_TRUE(sheds(1s, 900ms));
 }
 
 TEST_F(LoadShedderTest, PushesBackForTheStoreOnlyWhereTheHandlerSaves) {
@@ -112,6 +125,36 @@ TEST_F(OverloadedActor, AnswersWhatItCanAndTellsTheOthers) {
   EXPECT_GE(answered, 250);
   EXPECT_EQ(answered, begun);
   EXPECT_TRUE(ask(grinder, Grind{}, 30ms).ok());
+}
+
+struct Query {
+  int ms = 0;
+  TROUPE_MESSAGE(Query, ms)
+};
+struct Archive : Actor {
+  using Protocol = actors::Protocol<Query>;
+  Task<> on(Query m) { co_await delay(m.ms * 1ms); }
+};
+
+TEST_F(OverloadedActor, IsNotOneWhoseNeighboursAreSlow) {
+  const auto large = spawn<Archive>({});
+  const auto small = spawn<Archive>({});
+  for (int round = 0; round < 5; ++round) {
+    for (int i = 0; i < 10; ++i) {
+      auto slow = large.ask(Query{3'000}, 1min);
+      advance(3s);
+      ASSERT_TRUE(slow.get().ok());
+    }
+    std::vector<Ask<void>> asks;
+    asks.reserve(8);
+    for (int i = 0; i < 8; ++i) {
+      asks.push_back(small.ask(Query{100}, 1s));
+    }
+    advance(1s);
+    for (Ask<void>& each : asks) {
+      EXPECT_TRUE(each.get().ok());
+    }
+  }
 }
 
 TEST_F(OverloadedActor, ShedsNoTell) {

@@ -99,7 +99,7 @@ void TimedHandler::end(const std::string& failure) {
   if (weight_ > 0) {
     const base::Duration time = system.clock().now() - began_;
     system.observer().note_handler(cell_.kind(), type_, time, weight_);
-    system.shedder().note_time(cell_.kind(), type_, time);
+    system.shedder().note_time(cell_.kind(), cell_.id(), type_, time);
   }
   const std::shared_ptr<OpenSpan> open = std::move(open_);
   if (!open) {
