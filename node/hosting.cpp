@@ -416,6 +416,7 @@ void Hosting::on_record(const registry::Record& record) {
     parts_.system.core().absent_receivers().note_found(record.name, true);
   }
   rebalancer_.on_changed(record);
+  failing_.on_changed(record);
   kind_changes_.on_record(record);
 }
 

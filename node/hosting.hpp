@@ -157,8 +157,7 @@ class Hosting {
   [[nodiscard]] control::ListReply list_actors(const control::List& request) const;
   /// See Rebalancer::pins().
   [[nodiscard]] const std::string& pins() const { return rebalancer_.pins(); }
-  /// See FailingSlots::text().
-  [[nodiscard]] std::string failing_starts() const { return failing_.text(); }
+  [[nodiscard]] const FailingSlots& failing_slots() const { return failing_; }
   [[nodiscard]] std::uint64_t moves_by_load() const { return rebalancer_.moves_by_load(); }
   [[nodiscard]] const Evictor& evictor() const { return evictor_; }
   /// See registry::Cluster::set(). The caller sees in the settings whether it has worked.
@@ -215,7 +214,7 @@ class Hosting {
   WakePacer pacer_;
   Waker waker_;
   Rebalancer rebalancer_;
-  FailingSlots failing_{parts_.system, claims_, catalog_, rebalancer_};
+  FailingSlots failing_{parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_};
   LoadBalancer balancer_;
   Drainer drainer_;
   Drainer slot_drainer_;  ///< for Drainer::empty_slot()

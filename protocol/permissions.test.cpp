@@ -6,8 +6,8 @@
 #include <map>
 #include <regex>
 
-#include "protocol/batch_protocol.hpp"
 #include "node/control/control_actor.hpp"
+#include "protocol/batch_protocol.hpp"
 
 namespace troupe::node {
 namespace {
@@ -41,7 +41,8 @@ TEST(Permissions, CoverEveryMessageOfTheControlService) {
         message == "NameMessage" || message == "SyncNames" || message == "ScanWork" ||
         message == "CountJobs" || message == "AwaitRules" || message == "FenceBatches" ||
         message == "CountStashed" || message == "SumMarks" || message == "MarksChanged" ||
-        message == "ReadRunOutputs" || message == "LimitedRequest" || message == "HasStreamGrant";
+        message == "ReadRunOutputs" || message == "LimitedRequest" || message == "HasStreamGrant" ||
+        message == "DoesKindStart" || message == "HasNameStarted";
     EXPECT_EQ(table.contains(message), !is_between_nodes) << message;
   }
 }
@@ -122,9 +123,9 @@ TEST(Permissions, OfAScheduleAreThoseOfItsSubmit) {
 TEST(Permissions, LeaveToALookupOnlyWhatAnAskNamesByIds) {
   PeerInfo client{.is_client = true, .role = Role::operate, .patterns = {"renderers:Render"}};
   const auto verdict = [&]<class M>(const M& message, bool is_ask = true) -> std::string {
-    const Verdict found = verdict_for(client, control::actor_name,
-                                      base::fnv1a(M::troupe_message_name()),
-                                      base::to_wire_by_name(message), is_ask);
+    const Verdict found =
+        verdict_for(client, control::actor_name, base::fnv1a(M::troupe_message_name()),
+                    base::to_wire_by_name(message), is_ask);
     return found.refusal ? "refused" : found.limited ? "lookup" : "allowed";
   };
   const control::CancelWork by_id{{.ids = {"night/7"}}};

@@ -376,9 +376,9 @@ Effects Cluster::stopped(const std::string& name, std::uint64_t epoch, Now now,
 }
 
 Effects Cluster::give_away(const std::string& name, std::uint64_t epoch, Now now,
-                           std::vector<std::string> resumed, NodeId relief) {
+                           std::vector<std::string> resumed, NodeId relief, bool is_failing) {
   return parts_->step(now, [&](Outbox&) {
-    parts_->names.stopped(name, epoch, true, std::move(resumed), std::move(relief));
+    parts_->names.stopped(name, epoch, true, std::move(resumed), std::move(relief), is_failing);
   });
 }
 

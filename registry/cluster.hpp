@@ -140,9 +140,11 @@ class Cluster {
   Effects stopped(const std::string& name, std::uint64_t epoch, Now now,
                   std::vector<std::string> resumed = {});
   /// The named actor, or all actors of a slot, have ended so that the name can move. It goes to the
-  /// member that should hold it, or to `relief`, which takes it for its load.
+  /// member that should hold it, or to `relief`, which takes it for its load, or because it
+  /// `is_failing` to start here; see Record::avoids.
   Effects give_away(const std::string& name, std::uint64_t epoch, Now now,
-                    std::vector<std::string> resumed = {}, base::NodeId relief = {});
+                    std::vector<std::string> resumed = {}, base::NodeId relief = {},
+                    bool is_failing = false);
 
   /// The end of this node's lease. Named actors may begin a turn before it, and never at it or
   /// after it: then another node may run them. Each answer of the store moves it.

@@ -64,8 +64,10 @@ struct Record {
   base::NodeId former{};
   /// Until it is bound: the names of a slot whose actors start at once, to go on after a drain.
   std::vector<std::string> resumed{};
+  /// With was_moved_for_load(): it was moved because its starts failed, and this node should have it.
+  base::NodeId avoids{};
   TROUPE_MESSAGE(Record, name, epoch, holder, actor, state, kind, args, options, respawn, placement,
-                 claim, failures, ran, text, revision, is_started, former, resumed)
+                 claim, failures, ran, text, revision, is_started, former, resumed, avoids)
 };
 
 /// What operators have set for the whole cluster. The registry gives keys and values no meaning.
@@ -75,8 +77,8 @@ inline constexpr const char* settings_record = "system/**";
 /// `record` is that one, or null.
 [[nodiscard]] Settings settings_in(const Record* record);
 
-/// Record::text of a name that was moved for its load. It names the life, so it no longer counts
-/// once any node has placed the name anew.
+/// Record::text of a name that was moved for its load, or for failed starts. It names the life, so
+/// it no longer counts once any node has placed the name anew.
 [[nodiscard]] inline std::string moved_for_load_text(const base::NodeId& to) {
   return "moved for its load to " + to.text();
 }

@@ -102,9 +102,11 @@ void ActorCell::fail(ExitReason reason, std::string text) {
                                             ? detail::state_of_job(parts_->rare().job)
                                             : nullptr;
     const std::string origin = origin_of_crash(*this);  // a job's line names the job instead
-    warn_about_job(job, "actors",
-                   fmt::format("actor '{}' {}: {}{}", system().observer().label_of(*this),
-                               to_string(reason), text, job == nullptr ? origin : ""));
+    if (parts_->failed_starts == 0 || system().observer().has_room_in_log(kind(), "start")) {
+      warn_about_job(job, "actors",
+                     fmt::format("actor '{}' {}: {}{}", system().observer().label_of(*this),
+                                 to_string(reason), text, job == nullptr ? origin : ""));
+    }
     system().observer().note_failure(*this, std::exchange(parts().use_rare().crashed_type, 0), text,
                                      job);
     if (system().tells_events()) {
@@ -248,8 +250,10 @@ void ActorCell::child_failed(const Ending& ending) {
       child.links().parent.load(std::memory_order_acquire) != index()) {
     return;
   }
-  base::log(base::LogLevel::error, "actors", "actor '{}' failed too often and is given up: {}",
-            ending.label, ending.text);
+  if (system().observer().has_room_in_log(child.kind(), "given_up")) {
+    base::log(base::LogLevel::error, "actors", "actor '{}' failed too often and is given up: {}",
+              ending.label, ending.text);
+  }
   system().tell_event(ActorGivenUp{ending.label, ending.actor.id().value, ending.text});
   system().stop(ending.actor, ending.reason, ending.text);
   if (!is_root()) {

@@ -75,6 +75,27 @@ void Observer::note_failure(const ActorCell& cell, std::uint32_t message_type,
   ++figures_[cell.kind()].failures;
 }
 
+void Observer::note_start(KindId kind) {
+  last_starts_[kind].store(system_.clock().coarse_now().time_since_epoch().count() + 1,
+                           std::memory_order_relaxed);
+}
+
+std::optional<base::TimePoint> Observer::last_start(KindId kind) const {
+  const base::Duration::rep ticks = last_starts_[kind].load(std::memory_order_relaxed);
+  return ticks != 0 ? std::optional{base::TimePoint{base::Duration{ticks - 1}}} : std::nullopt;
+}
+
+bool Observer::has_room_in_log(KindId kind, std::string_view what) {
+  constexpr std::uint32_t lines_max = 20;
+  const base::TimePoint now = system_.clock().now();
+  const base::MutexLock lock{mutex_};
+  LoggedLines& lines = logged_[{kind, what}];
+  if (now >= lines.until) {
+    lines = {.until = now + EventRing::log_interval};
+  }
+  return ++lines.count <= lines_max;
+}
+
 void Observer::note_schedule_run(KindId kind, std::size_t end) {
   const base::MutexLock lock{mutex_};
   ++figures_[kind].schedule_runs.at(end);

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -45,6 +46,12 @@ class Observer {
   /// `message_type` is 0 if no handler of a message has failed.
   void note_failure(const ActorCell& cell, std::uint32_t message_type, const std::string& text,
                     const detail::JobState* job = nullptr);
+  /// An actor with a name in the cluster has got through its start. This takes no lock.
+  void note_start(KindId kind);
+  [[nodiscard]] std::optional<base::TimePoint> last_start(KindId kind) const;
+  /// Whether the log takes another such line about this kind now. Callers can make any number of
+  /// names fail, and the events have them all. `what` lives forever.
+  [[nodiscard]] bool has_room_in_log(KindId kind, std::string_view what);
   /// `end` is a place in KindFigures::schedule_runs.
   void note_schedule_run(KindId kind, std::size_t end);
   /// Sets `letter.receiver`, unless it has one.
@@ -96,6 +103,11 @@ class Observer {
     std::atomic<std::int64_t> messages{0};
   };
 
+  struct LoggedLines {
+    base::TimePoint until = base::TimePoint::min();
+    std::uint32_t count = 0;
+  };
+
   [[nodiscard]] const ActorCell* cell_of(base::ActorId actor) const;
   /// Without a number, so that short-lived actors of a class share their events.
   [[nodiscard]] std::string label_of(base::ActorId actor) const;
@@ -107,11 +119,14 @@ class Observer {
   WorkBook work_;
   PerThread<InHand> in_hand_;
   std::array<std::atomic<bool>, kinds_max> is_worker_kind_{};
+  /// The clock's ticks plus 1, or 0 if there was none.
+  std::array<std::atomic<base::Duration::rep>, kinds_max> last_starts_{};
   mutable base::Mutex crews_mutex_;
   std::map<base::ActorId, std::string> crews_ TROUPE_GUARDED_BY(crews_mutex_);
   mutable base::Mutex mutex_;
   FiguresByKind figures_ TROUPE_GUARDED_BY(mutex_);
   std::set<std::pair<std::string_view, std::string_view>> mistakes_ TROUPE_GUARDED_BY(mutex_);
+  std::map<std::pair<KindId, std::string_view>, LoggedLines> logged_ TROUPE_GUARDED_BY(mutex_);
 };
 
 /// Writes a warning to the log, with the id and the attempt of the job unless that is null.

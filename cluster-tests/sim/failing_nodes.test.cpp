@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "base/log.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 #include "node/control/control_actor.hpp"
 #include "registry/slots.hpp"
@@ -53,7 +54,8 @@ class Tenant : public actors::Actor {
   using Protocol = actors::Protocol<Probe>;
   explicit Tenant(const Defects& defects) : defects_(defects) {}
   void on_start() override {
-    if (defects_.starts.contains(system().node().name) || defects_.poison.contains(name())) {
+    if (defects_.starts.contains(system().node().name) || defects_.poison.contains(name()) ||
+        name().starts_with("tenant/unknown")) {
       throw std::runtime_error{"no such file"};
     }
   }
@@ -175,6 +177,30 @@ class Estate {
     }
     return answer;
   }
+  /// Asks so many names that start nowhere, each for the first time.
+  void ask_unknown(int count) {
+    for (int i = 0; i < count; ++i) {
+      (void)ask("tenant/unknown" + std::to_string(++last_number_));
+    }
+  }
+  /// The slots that are not where the deal has them.
+  std::size_t misplaced() {
+    std::size_t count = 0;
+    for (const std::string& node : world.running()) {
+      count += world.node(node).core().cluster().misplaced(world.now(), true).size();
+    }
+    return count;
+  }
+  /// Each start throws on these nodes, until most of their slots have moved.
+  void have_outage(std::set<std::string> nodes) {
+    defects.starts = std::move(nodes);
+    for (int round = 0; round < 3; ++round) {
+      (void)finish(ask_tenants(90));
+      world.run_for(2s);
+    }
+    defects.starts = {};
+    EXPECT_GT(misplaced(), 20U);
+  }
   void start_pool(const std::string& name) {
     (void)finish({ask(name)});
     world.run_for(1s);
@@ -241,6 +267,84 @@ TEST(FailingStarts, KeepNoNodeEmptyThatIsNewOrMended) {
   }
 }
 
+TEST(FailingStarts, LeaveSlotsThatFollowTheNextDealAtOnce) {
+  Estate estate{seed(1), 2};
+  estate.have_outage({"n1", "n2"});
+  estate.world.start("n3");
+  estate.world.run_for(15s);
+  EXPECT_GE(estate.finish(estate.ask_tenants(90))["n3"], 20);
+}
+
+TEST(FailingStarts, LeaveSlotsThatFollowAnOrderAlthoughTheyAreBusy) {
+  Estate estate{seed(1), 2};
+  estate.have_outage({"n1", "n2"});
+  (void)estate.finish(estate.ask_tenants(90));
+  estate.world.set_hot_actors({"tenant/1"});
+  estate.world.run_for(25s);
+  const actors::ActorRef<node::ControlActor> control{estate.world.node("n1").control()};
+  ASSERT_TRUE(estate.world.finish(control.ask(node::control::Rebalance{})).ok());
+  estate.world.run_for(2s);
+  EXPECT_EQ(estate.misplaced(), 0U);
+}
+
+TEST(FailingStarts, LeaveSlotsThatGoHomeByThemselves) {
+  for (const auto& broken : {std::set<std::string>{"n1", "n2"}, {"n2"}}) {
+    Estate estate{seed(1), 2};
+    estate.have_outage(broken);
+    for (int round = 0; round < 20; ++round) {
+      EXPECT_EQ(estate.finish(estate.ask_tenants(90))["failed"], 0);
+      estate.world.run_for(10s);
+    }
+    EXPECT_EQ(estate.misplaced(), 0U) << broken.size();
+  }
+}
+
+TEST(FailingStarts, GiveANodeThatStaysBrokenOneSlotEverMoreRarely) {
+  Estate estate{seed(1), 2};
+  estate.have_outage({"n2"});
+  estate.defects.starts = {"n2"};
+  int failed = 0;
+  for (int round = 0; round < 90; ++round) {
+    failed += estate.finish(estate.ask_tenants(90))["failed"];
+    estate.world.run_for(10s);
+  }
+  EXPECT_GT(failed, 0) << "only a start shows whether it is mended";
+  EXPECT_LE(failed, 12);
+}
+
+TEST(UnknownNames, MoveNoSlotAndRaiseNoConditionWhileOthersStart) {
+  Estate estate{seed(1), 3};
+  for (int round = 1; round <= 15; ++round) {
+    EXPECT_EQ(estate.finish(estate.ask_tenants(20 * round))["failed"], 0);
+    estate.ask_unknown(40);
+    estate.world.run_for(2s);
+    EXPECT_EQ(estate.misplaced(), 0U);
+    for (const std::string& node : estate.world.running()) {
+      EXPECT_EQ(estate.complaint_of(node) + estate.complaint_of(node, "crashing"), "");
+    }
+  }
+}
+
+TEST(UnknownNames, GetNoNodeDrainedAndFillNoLog) {
+  Estate estate{seed(1), 3};
+  (void)estate.finish(estate.ask_tenants(150));
+  estate.world.run_for(20s);
+  base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "");
+  ::testing::internal::CaptureStderr();
+  for (int round = 0; round < 10; ++round) {
+    estate.ask_unknown(60);
+    estate.world.run_for(3s);
+    for (const std::string& node : estate.world.running()) {
+      const std::string text = estate.complaint_of(node) + estate.complaint_of(node, "crashing");
+      EXPECT_EQ(text.find("drain"), std::string::npos) << text;
+    }
+  }
+  const auto lines = std::ranges::count(::testing::internal::GetCapturedStderr(), '\n');
+  base::Log::configure(base::LogLevel::off, base::LogFormat::text, "");
+  EXPECT_GT(lines, 0);
+  EXPECT_LT(lines, 400);
+}
+
 TEST(FailingStarts, MoveASlotInWhichSomeStartIsAlwaysUnderWay) {
   Estate estate{seed(1), 2};
   std::vector<std::string> names;
@@ -280,7 +384,7 @@ TEST(FailingStarts, MoveAChildBeforeItsTreeEnds) {
   }
 }
 
-TEST(FailingStarts, LeaveASlotWithRunningActorsAndAdviseADrain) {
+TEST(FailingStarts, LeaveASlotWithRunningActorsAndSaySo) {
   Estate estate{seed(1), 2};
   const std::string holder = estate.keep_asking("tenant/0", 1);
   const std::uint64_t epoch = estate.record_of("tenant/0").epoch;
@@ -291,10 +395,11 @@ TEST(FailingStarts, LeaveASlotWithRunningActorsAndAdviseADrain) {
         registry::slot_of(name, "tenant/*") == estate.record_of("tenant/0").name ? name : "";
   }
   estate.defects.starts = {holder};
+  estate.world.run_for(node::FailingSlots::without_start_min);
   EXPECT_EQ(estate.keep_asking(neighbour, 5), "failed");
   EXPECT_EQ(estate.record_of("tenant/0").epoch, epoch);
   const std::string complaint = estate.complaint_of(holder);
-  EXPECT_NE(complaint.find("troupe node drain " + holder), std::string::npos) << complaint;
+  EXPECT_EQ(complaint.find("drain"), std::string::npos) << "it may be a bad key: " << complaint;
   EXPECT_NE(complaint.find("troupe why " + neighbour), std::string::npos) << complaint;
   EXPECT_TRUE(estate.world.node(holder).health().ready);
 }

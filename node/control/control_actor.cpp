@@ -706,6 +706,14 @@ bool ControlActor::on(const HasStreamGrant& message) {
   return core_->router().clients().stream_grants().allows(message.key, {.stream = message.stream});
 }
 
+bool ControlActor::on(const DoesKindStart& message) {
+  return core_->hosting().failing_slots().on(message);
+}
+
+void ControlActor::on(const HasNameStarted& message, actors::ReplyTo<bool> reply) {
+  core_->hosting().failing_slots().on(message, std::move(reply));
+}
+
 actors::ActorRef<WatchActor> ControlActor::watch_service() const {
   return actors::ActorRef<WatchActor>{core_->watch().service()};
 }

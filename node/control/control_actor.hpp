@@ -58,7 +58,7 @@ class ControlActor final : public actors::Actor {
                        control::ListBatches, control::ReportDeath, control::ListEndedJobs,
                        control::OutlineWork, control::SteerPool, AwaitRules, control::ListSchedules, FenceBatches,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames,
-                       LimitedRequest, HasStreamGrant, control::Enums>;
+                       LimitedRequest, HasStreamGrant, control::Enums, DoesKindStart, HasNameStarted>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;
 
@@ -90,6 +90,8 @@ class ControlActor final : public actors::Actor {
   /// The reply has the type of the request inside.
   actors::Task<> on(LimitedRequest request, actors::ReplyTo<void> reply);
   bool on(const HasStreamGrant& message);
+  bool on(const DoesKindStart& message);
+  void on(const HasNameStarted& message, actors::ReplyTo<bool> reply);
   void on(const control::Work& message, actors::ReplyTo<control::Job> reply);
   void on(const WorkElsewhere& message, actors::ReplyTo<control::Job> reply);
   void on(const PassMessages& message, actors::ReplyTo<bool> reply);

@@ -211,12 +211,12 @@ void NodeCore::note_conditions() {
                     .left_threads = system_.core().runs().left_threads(),
                     .overload = overload_.text(),
                     .quarantined = system_.core().observer().work().quarantined(clock_.now()),
-                    .failing_starts = hosting_.failing_starts(),
+                    .failing_starts = hosting_.failing_slots().text(),
                     .down_names = hosting_.down_names(),
                     .shortage = system_.core().runs().shortage()};
   crashes_.look(system_.core().observer().events(), clock_.now());
-  // Slots whose starts fail may have moved on already, and then a drain is the wrong advice.
-  symptoms.crashes = crashes_.text(id().name, !symptoms.failing_starts.empty());
+  // A start may have failed for its key, or its slot has moved on. Then a drain is the wrong advice.
+  symptoms.crashes = crashes_.text(id().name, hosting_.failing_slots().has_seen_failure());
   unreadable_.look(system_.core().observer().events(), system_.core().peer_types(), clock_.now());
   symptoms.unreadable_work = unreadable_.text();
   symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());

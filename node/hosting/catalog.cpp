@@ -131,9 +131,10 @@ void Catalog::on_settled(const registry::Record& record) {
   }
 }
 
-void Catalog::begin_move(const std::string& slot, base::NodeId relief) {
+void Catalog::begin_move(const std::string& slot, base::NodeId relief, bool is_failing) {
   TROUPE_CHECK(epoch_of(slot) != 0, "only an open slot begins to move");
   slot_at(slot).relief = std::move(relief);
+  slot_at(slot).is_failing = is_failing;
   shut(slot_at(slot), Slot::State::moving);
   for (const auto& [name, actor] : actors_in(slot)) {
     if (names_.check_start(name) != base::Outcome::accepted) {
@@ -236,7 +237,7 @@ void Catalog::finish_if_empty(const std::string& slot) {
     (bytes <= resumed_bytes_max ? resumed : not_resumed_).push_back(name);
   }
   if (closed.state == Slot::State::moving) {
-    claims_.give_away(slot, closed.epoch, std::move(resumed), closed.relief);
+    claims_.give_away(slot, closed.epoch, std::move(resumed), closed.relief, closed.is_failing);
   } else {
     claims_.report_stopped(slot, closed.epoch, std::move(resumed));
   }

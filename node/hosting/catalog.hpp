@@ -66,6 +66,7 @@ class Catalog {
     std::set<std::string> stopped{};    ///< by name, in a drain or move: not resumed
     std::string why_closed{};
     base::NodeId relief{};     ///< while it moves for its load: the node that gets it
+    bool is_failing = false;   ///< that move is for failed starts instead
     std::uint32_t actors = 0;  ///< how many of `names` have one
     // With one name.
     const actors::ActorType* own_type = nullptr;  ///< of an OwnActor
@@ -131,7 +132,7 @@ class Catalog {
   void on_settled(const registry::Record& record);
   /// Gives the slot away when its actors have ended, each as soon as it loses nothing by that.
   /// For `relief`, see registry::Cluster::give_away().
-  void begin_move(const std::string& slot, base::NodeId relief = {});
+  void begin_move(const std::string& slot, base::NodeId relief = {}, bool is_failing = false);
   void cancel_move(const std::string& slot);
   /// Ends the actors, and then the slot. During a drain, Drainer ends the actors.
   void close(const registry::StopHere& order);

@@ -198,10 +198,10 @@ void Claims::report_stopped(const std::string& slot, std::uint64_t epoch,
 }
 
 void Claims::give_away(const std::string& slot, std::uint64_t epoch,
-                       std::vector<std::string> resumed, base::NodeId relief) {
+                       std::vector<std::string> resumed, base::NodeId relief, bool is_failing) {
   if (!is_closed_) {
-    registry_.carry_out(
-        registry_.cluster().give_away(slot, epoch, now(), std::move(resumed), std::move(relief)));
+    registry_.carry_out(registry_.cluster().give_away(slot, epoch, now(), std::move(resumed),
+                                                      std::move(relief), is_failing));
   }
 }
 

@@ -76,7 +76,8 @@ class Claims {
   /// this life. Returns false if that has been tried too often.
   [[nodiscard]] bool report_outdated(const std::string& name);
   void give_away(const std::string& slot, std::uint64_t epoch,
-                 std::vector<std::string> resumed = {}, base::NodeId relief = {});
+                 std::vector<std::string> resumed = {}, base::NodeId relief = {},
+                 bool is_failing = false);
 
   /// Returns true if a request has taken the name, or has ended before it was granted.
   bool on_granted(const registry::StartHere& order);

@@ -3,8 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
+#include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
+#include "actors/cell/runtime_requests.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/placement.hpp"
 
@@ -16,6 +20,8 @@ namespace {
 constexpr base::Duration decision_interval = std::chrono::seconds{1};
 /// Also a name that gets a message only every few minutes fails twice in this time.
 constexpr base::Duration slot_failures_kept = std::chrono::minutes{10};
+constexpr base::Duration failing_look_interval = std::chrono::seconds{5};
+constexpr std::size_t names_a_look_max = 8;
 
 /// Others were placed by their user, or have the runtime's own actors.
 bool may_run_anywhere(const registry::Record& record) {
@@ -32,10 +38,20 @@ void FailingSlots::on_failed_start(const Catalog::FailedStart& failed) {
   if (record == nullptr || !may_run_anywhere(*record) || catalog_.epoch_of(failed.slot) == 0) {
     return;
   }
+  const base::TimePoint now = system_.clock().now();
+  seen_until_ = now + 2 * rest_time;
+  // Callers choose the keys of a pattern, and bad ones must not make the node look sick.
+  if (const auto started = last_start(record->kind);
+      started && now < *started + without_start_min && !is_single(failed.slot) &&
+      !failed.is_given_up) {
+    return;
+  }
+  kinds_[record->kind].failed_at = now;
   // A singleton is released after each failure, so the count has to outlast the slot.
   Slot& slot = slots_[failed.slot];
+  slot.kind = record->kind;
   slot.name = failed.name;
-  slot.failed_at = system_.clock().now();
+  slot.failed_at = now;
   // The tree has tried several times, and a second round could use up the parent's restarts.
   slot.failures += failed.is_given_up ? failures_to_move : 1;
   if (slot.failures >= failures_to_move && slot.failed_at >= slot.decides_at) {
@@ -43,9 +59,35 @@ void FailingSlots::on_failed_start(const Catalog::FailedStart& failed) {
     slot.decides_at = slot.failed_at + decision_interval;
     decide(*record, slot);
   }
-  if (!std::exchange(will_forget_, true)) {
-    run_after(system_, slot_failures_kept, [this] { forget_old_slots(); });
+  look_soon();
+}
+
+void FailingSlots::on_changed(const registry::Record& record) {
+  if (!record.avoids.name.empty() && record.holder == system_.node()) {
+    look_soon();
   }
+}
+
+void FailingSlots::on(const HasNameStarted& question, actors::ReplyTo<bool> reply) const {
+  const base::ActorId actor = catalog_.actor_of(question.name);
+  if (!actor) {
+    reply.send(false);
+    return;
+  }
+  system_.run_in_turn(actor, [shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply))] {
+    actors::ActorCell& cell = *actors::ActorCell::current();
+    shared->send(cell.has_object() && !cell.parts().is_starting && cell.parts().failed_starts == 0);
+  });
+}
+
+std::optional<base::TimePoint> FailingSlots::last_start(const std::string& kind) const {
+  return system_.core().observer().last_start(actors::kind_of_name(kind));
+}
+
+bool FailingSlots::is_failing(const std::string& kind) const {
+  const auto found = kinds_.find(kind);
+  return found != kinds_.end() &&
+         last_start(kind).value_or(base::TimePoint::min()) <= found->second.failed_at;
 }
 
 void FailingSlots::decide(const registry::Record& record, Slot& slot) {
@@ -98,15 +140,91 @@ std::optional<base::NodeId> FailingSlots::next_host(const registry::Record& slot
   return others[moved_before % others.size()].second;
 }
 
-void FailingSlots::forget_old_slots() {
+void FailingSlots::look_soon() {
+  if (!std::exchange(will_look_, true)) {
+    run_lazily(system_, failing_look_interval, [this] { look(); });
+  }
+}
+
+void FailingSlots::look() {
+  will_look_ = false;
   const base::TimePoint now = system_.clock().now();
   std::erase_if(slots_, [now](const auto& each) {
     return each.second.failed_at + slot_failures_kept <= now;
   });
-  will_forget_ = !slots_.empty();
-  if (will_forget_) {
-    run_after(system_, slot_failures_kept, [this] { forget_old_slots(); });
+  look_for_starts_elsewhere();
+  look_at_homes();
+  if (!slots_.empty() || rebalancer_.has_guests()) {
+    look_soon();
   }
+}
+
+/// No answer is a no. A node of 0.6.0 knows none of these questions.
+template <class Question>
+void FailingSlots::ask(const base::NodeId& node, Question question, std::function<void()> if_so) {
+  actors::send_request(router_.ref(node, control_actor_id), actors::request_of(std::move(question)),
+                       failing_look_interval,
+                       [&loop = loop_, if_so = std::move(if_so)](actors::Envelope&& reply) {
+                         if (reply->kind == actors::BlockKind::reply &&
+                             actors::value_in<bool>(*reply).value_or(false)) {
+                           loop.post(if_so);
+                         }
+                       });
+}
+
+/// Only a name that has failed here and runs elsewhere shows that the fault is this node's.
+void FailingSlots::look_for_starts_elsewhere() {
+  std::vector<std::pair<const Slot*, base::NodeId>> moved;
+  for (const auto& [name, slot] : slots_) {
+    const registry::Record* const record = claims_.cluster().find(name);
+    if (record != nullptr && registry::is_held(record->state) && record->holder != system_.node() &&
+        is_failing(slot.kind)) {
+      moved.emplace_back(&slot, record->holder);
+    }
+  }
+  for (std::size_t left = std::min(moved.size(), names_a_look_max); left > 0; --left) {
+    const auto& [slot, holder] = moved[names_asked_++ % moved.size()];
+    ask(holder, HasNameStarted{slot->name},
+        [this, kind = slot->kind] { kinds_[kind].started_elsewhere_at = system_.clock().now(); });
+  }
+}
+
+void FailingSlots::look_at_homes() {
+  std::map<Home, std::vector<std::string>> guests;
+  for (const registry::Misplaced& each : rebalancer_.avoiding_guests(rest_time)) {
+    guests[{each.wanted, claims_.cluster().find(each.name)->kind}].push_back(each.name);
+  }
+  std::erase_if(trials_, [&guests](const auto& each) { return !guests.contains(each.first); });
+  const base::TimePoint came_at = system_.clock().now() - rest_time;
+  for (const auto& [home, slots] : guests) {
+    ask(home.first, DoesKindStart{home.second}, [this, all = slots] {
+      for (const std::string& slot : all) {
+        rebalancer_.send_home(slot);
+      }
+    });
+    // A trial of a singleton would be an outage of its whole service.
+    if (!is_single(slots.front())) {
+      try_home(trials_.try_emplace(home, Trials{came_at, came_at + trial_pause_min}).first->second,
+               slots);
+    }
+  }
+}
+
+void FailingSlots::try_home(Trials& trials, std::vector<std::string> slots) {
+  const base::TimePoint now = system_.clock().now();
+  if (now < trials.next_at) {
+    return;
+  }
+  trials.next_at = now + std::min(now - trials.since, Rebalancer::guest_idle_max);
+  // One with awake actors is in use, so something will start there soon.
+  const auto is_unused = [this](const std::string& slot) {
+    const Catalog::Slot* const held = catalog_.find_slot(slot);
+    return held == nullptr || held->actors == 0;
+  };
+  if (!std::ranges::all_of(slots, is_unused)) {
+    std::erase_if(slots, is_unused);
+  }
+  rebalancer_.send_home(slots[trials.count++ % slots.size()]);
 }
 
 std::string FailingSlots::text() const {
@@ -114,7 +232,7 @@ std::string FailingSlots::text() const {
   std::map<Fate, std::size_t> counts;
   const Slot* worst = nullptr;
   for (const auto& [name, slot] : slots_) {
-    if (slot.fate != Fate::open && now < slot.failed_at + rest_time) {
+    if (slot.fate != Fate::open && now < slot.failed_at + rest_time && is_failing(slot.kind)) {
       ++counts[slot.fate];
       worst = worst == nullptr || worst->fate < slot.fate ? &slot : worst;
     }
@@ -129,10 +247,12 @@ std::string FailingSlots::text() const {
       "actors fail to start on {}; `troupe why {}` shows the error. ", node, worst->name);
   switch (worst->fate) {
     case Fate::has_actors:
-      return start + fmt::format(
-                         "It keeps {} in which other actors run. If only this node has the fault, "
-                         "mend it, or run `troupe node drain {}`",
-                         slots, node);
+      return start + fmt::format("It keeps {} in which other actors run. ", slots) +
+             (now < kinds_.at(worst->kind).started_elsewhere_at + rest_time
+                  ? fmt::format("The same names start on other nodes, so mend this one, or run "
+                                "`troupe node drain {}`",
+                                node)
+                  : "The fault may be in the name, or in what its start needs");
     case Fate::has_no_other_host:
       return start + fmt::format("No other node can take {}: mend the fault, or add a node", slots);
     case Fate::has_just_come:

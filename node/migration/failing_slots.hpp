@@ -2,34 +2,70 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/migration/rebalancer.hpp"
 
 namespace troupe::node {
 
-/// Gives a slot to another node if its actors fail to start here, and says which slots stay.
+/// Between nodes: whether the last start of this kind that says anything about the node has worked.
+struct DoesKindStart {
+  using Reply = bool;
+  std::string kind{};
+  TROUPE_MESSAGE(DoesKindStart, kind)
+};
+/// Between nodes: whether an actor of this name runs on the node, and has got through its start.
+struct HasNameStarted {
+  using Reply = bool;
+  std::string name{};
+  TROUPE_MESSAGE(HasNameStarted, name)
+};
+
+/// Gives a slot to another node if its actors fail to start here, says which slots stay, and sends
+/// such slots home when their node is mended.
 ///
-/// One node cannot tell whether the fault is its own, the name's or that of all nodes. So each move
-/// must be harmless in all three cases: only a slot moves in which no actor runs, its hash chooses
-/// the next host, and a slot that has just come waits. A poison name then moves one empty slot each
-/// minute, and an outage of all nodes shuffles the empty slots evenly.
+/// While other names of a pattern start here, a failure is the name's own, and nothing follows.
+/// Otherwise one node cannot tell whether the fault is its own, the name's or that of all nodes. So
+/// each move must be harmless in all three cases: only a slot moves in which no actor runs, its
+/// hash chooses the next host, and a slot that has just come waits. A poison name then moves one
+/// empty slot each minute, and an outage of all nodes shuffles the empty slots evenly.
 ///
-/// The slot is a guest of its next host; see Rebalancer. Owned by the cluster thread.
+/// The slot is a guest of its next host; see Rebalancer. That host asks the slot's own node whether
+/// the kind starts there again. A node without slots would never know, so it gets one for a trial.
+///
+/// Owned by the cluster thread.
 class FailingSlots {
  public:
   static constexpr std::uint32_t failures_to_move = 2;
   /// How long a slot that has come stays, and how long text() tells of a slot.
   static constexpr base::Duration rest_time = std::chrono::minutes{1};
 
-  FailingSlots(actors::ActorSystem& system, const Claims& claims, const Catalog& catalog,
-               Rebalancer& rebalancer)
-      : system_(system), claims_(claims), catalog_(catalog), rebalancer_(rebalancer) {}
+  /// A kind fails here only if none of its actors has started for so long.
+  static constexpr base::Duration without_start_min = std::chrono::seconds{10};
+  /// Until the first trial. Then each pause is as long as all before, up to an hour.
+  static constexpr base::Duration trial_pause_min = std::chrono::minutes{3};
+
+  FailingSlots(ClusterLoop& loop, actors::ActorSystem& system, Router& router, const Claims& claims,
+               const Catalog& catalog, Rebalancer& rebalancer)
+      : loop_(loop),
+        system_(system),
+        router_(router),
+        claims_(claims),
+        catalog_(catalog),
+        rebalancer_(rebalancer) {}
 
   void on_failed_start(const Catalog::FailedStart& failed);
+  /// A slot has another holder, or none.
+  void on_changed(const registry::Record& record);
+  [[nodiscard]] bool on(const DoesKindStart& question) const { return !is_failing(question.kind); }
+  void on(const HasNameStarted& question, actors::ReplyTo<bool> reply) const;
+  /// Whether this class has lately judged a failed start, whatever it has found.
+  [[nodiscard]] bool has_seen_failure() const { return system_.clock().now() < seen_until_; }
   /// What fails here, and the cure. Empty if nothing has failed repeatedly within `rest_time`.
   [[nodiscard]] std::string text() const;
 
@@ -43,6 +79,7 @@ class FailingSlots {
   /// Those that need an operator come last.
   enum class Fate : std::uint8_t { open, moves, has_just_come, has_no_other_host, has_actors };
   struct Slot {
+    std::string kind{};
     std::string name{};          ///< that has failed last
     std::uint32_t failures = 0;  ///< since the last decision
     std::uint32_t moves = 0;
@@ -50,16 +87,40 @@ class FailingSlots {
     base::TimePoint decides_at = base::TimePoint::min();  ///< at the earliest
     Fate fate = Fate::open;
   };
+  struct Kind {
+    base::TimePoint failed_at{};
+    base::TimePoint started_elsewhere_at = base::TimePoint::min();  ///< a name that has failed here
+  };
+  struct Trials {
+    base::TimePoint since{};
+    base::TimePoint next_at{};
+    std::size_t count = 0;
+  };
+  using Home = std::pair<base::NodeId, std::string>;  ///< and a kind
 
+  [[nodiscard]] std::optional<base::TimePoint> last_start(const std::string& kind) const;
+  [[nodiscard]] bool is_failing(const std::string& kind) const;
   void decide(const registry::Record& record, Slot& slot);
-  void forget_old_slots();
+  void look_soon();
+  void look();
+  void look_for_starts_elsewhere();
+  void look_at_homes();
+  void try_home(Trials& trials, std::vector<std::string> slots);
+  template <class Question>
+  void ask(const base::NodeId& node, Question question, std::function<void()> if_so);
 
+  ClusterLoop& loop_;
   actors::ActorSystem& system_;
+  Router& router_;
   const Claims& claims_;
   const Catalog& catalog_;
   Rebalancer& rebalancer_;
   std::map<std::string, Slot> slots_;
-  bool will_forget_ = false;
+  std::map<std::string, Kind> kinds_;  ///< that have ever failed here
+  std::map<Home, Trials> trials_;
+  base::TimePoint seen_until_ = base::TimePoint::min();
+  std::size_t names_asked_ = 0;
+  bool will_look_ = false;
 };
 
 }  // namespace troupe::node

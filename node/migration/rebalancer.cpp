@@ -34,8 +34,9 @@ constexpr base::Backoff move_backoff{std::chrono::seconds{10}, std::chrono::minu
 /// Slots of a batch times members, each of which hears of each slot. Messages wait meanwhile.
 constexpr std::size_t batch_notices_max = 256;
 
-/// A guest that was not busy in this time has come because its starts failed, or is not needed.
-constexpr base::Duration guest_trial_time = std::chrono::minutes{1};
+/// An operator's order sends a guest home that has come for its load, and was not busy in this
+/// time.
+constexpr base::Duration guest_ordered_idle_max = std::chrono::minutes{1};
 
 /// A plan takes the next slot beside one whose survey takes longer.
 constexpr base::Duration plan_patience = std::chrono::milliseconds{10};
@@ -127,6 +128,9 @@ void Rebalancer::move_now(bool moves_pinned) {
       }
     }
   }
+  for (const registry::Misplaced& each : avoiding_guests({})) {
+    send_home(each.name);  // the order holds also for one that cannot move at once
+  }
   backoffs_.clear();
   moves_now_ = true;
   move_next();
@@ -149,6 +153,23 @@ bool Rebalancer::has_come_within(const std::string& slot, base::Duration time) c
   return guest != guests_.end() && system_.clock().now() < guest->second.since + time;
 }
 
+std::vector<registry::Misplaced> Rebalancer::avoiding_guests(base::Duration time) const {
+  const base::TimePoint now = system_.clock().now();
+  std::vector<registry::Misplaced> all = claims_.cluster().misplaced(now, true);
+  std::erase_if(all, [&](const registry::Misplaced& each) {
+    const auto guest = guests_.find(each.name);
+    return guest == guests_.end() || guest->second.avoids != each.wanted ||
+           guest->second.is_sent_home || now < guest->second.since + time;
+  });
+  return all;
+}
+
+void Rebalancer::send_home(const std::string& slot) {
+  if (const auto guest = guests_.find(slot); guest != guests_.end()) {
+    guest->second.is_sent_home = true;
+  }
+}
+
 void Rebalancer::note_busy(const std::string& slot) {
   if (const auto guest = guests_.find(slot); guest != guests_.end()) {
     guest->second.busy_at = system_.clock().now();
@@ -164,12 +185,13 @@ std::vector<registry::Misplaced> Rebalancer::misplaced(bool is_quiet) const {
     if (found == guests_.end()) {
       return false;
     }
+    const Guest& guest = found->second;
     // After an outage of all nodes, most slots are guests. They must not keep a new node empty,
     // nor one that was mended, which an operator shows by a restart or by an order.
-    const Guest& guest = found->second;
-    const bool is_unneeded = guest.busy_at == guest.since && now >= guest.since + guest_trial_time;
-    const bool may_start_there = is_quiet || each.wanted.incarnation > guest.last_incarnation;
-    return now < guest.busy_at + guest_idle_max && !(is_unneeded && may_start_there);
+    const bool is_needed = guest.avoids.name.empty()
+                               ? !is_quiet || now < guest.busy_at + guest_ordered_idle_max
+                               : !is_quiet && each.wanted == guest.avoids && !guest.is_sent_home;
+    return is_needed && now < guest.busy_at + guest_idle_max;
   });
   return all;
 }
@@ -373,7 +395,7 @@ void Rebalancer::begin(const Move& move, const Pins& pins) {
     if (!move.is_failing) {
       run_after(system_, move_time_max, [this, move] { give_up(move); });
     }
-    catalog_.begin_move(move.slot, move.relief);
+    catalog_.begin_move(move.slot, move.relief, move.is_failing);
   } else {
     base::log(base::LogLevel::debug, "node", "'{}' stays here: {}", move.slot, pins.first);
     give_up(move);
@@ -384,7 +406,7 @@ void Rebalancer::drain(const Move& move) {
   constexpr base::Duration time = slot_drain_time + slot_drain_grace;
   moves_.at(move.slot).drains_until = system_.clock().now() + time;
   run_after(system_, time, [this, move] { give_up(move); });
-  catalog_.begin_move(move.slot, move.relief);
+  catalog_.begin_move(move.slot, move.relief, move.is_failing);
   empty_slot_(move.slot, slot_drain_time);
 }
 
@@ -422,12 +444,7 @@ void Rebalancer::on_changed(const registry::Record& record) {
   const bool is_here = registry::is_held(record.state) && record.holder == system_.node();
   if (is_here && registry::was_moved_for_load(record)) {
     const base::TimePoint now = system_.clock().now();
-    if (const auto [guest, is_new] = guests_.try_emplace(record.name, Guest{now, now}); is_new) {
-      std::uint64_t& last = guest->second.last_incarnation;
-      for (const registry::Member& member : claims_.cluster().members()) {
-        last = std::max(last, member.id.incarnation);
-      }
-    }
+    guests_.try_emplace(record.name, Guest{now, now, record.avoids});
   } else {
     guests_.erase(record.name);
   }

@@ -32,7 +32,8 @@ namespace troupe::node {
 ///
 /// The LoadBalancer also sends busy slots to a node with less load, the *relief*. Such a slot is a
 /// *guest* there. It stays while it is busy, or the steps above would send it straight back. A slot
-/// that FailingSlots gives away is a guest too.
+/// that FailingSlots gives away is a guest too, but it only avoids the node at which it has failed.
+/// It follows a new deal and an operator's order, busy or not.
 ///
 /// Owned by the cluster thread.
 class Rebalancer {
@@ -73,6 +74,10 @@ class Rebalancer {
   void survey(const std::string& slot, std::function<void(const Pins&)> done);
   [[nodiscard]] bool has_guests() const { return !guests_.empty(); }
   [[nodiscard]] bool has_come_within(const std::string& slot, base::Duration time) const;
+  /// The guests that have come for failed starts at least `time` ago, and wait for their node.
+  [[nodiscard]] std::vector<registry::Misplaced> avoiding_guests(base::Duration time) const;
+  /// Such a guest moves like any other slot from now on.
+  void send_home(const std::string& slot);
   void note_busy(const std::string& slot);
   [[nodiscard]] std::uint64_t moves_by_load() const { return moves_by_load_; }
   /// A slot has another holder, or none.
@@ -93,7 +98,8 @@ class Rebalancer {
   struct Guest {
     base::TimePoint since{};
     base::TimePoint busy_at{};
-    std::uint64_t last_incarnation = 0;  ///< the highest among the members when it came
+    base::NodeId avoids{};  ///< empty if it has come for its load
+    bool is_sent_home = false;
   };
   struct Retry {
     base::TimePoint until{};

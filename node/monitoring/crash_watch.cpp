@@ -11,12 +11,18 @@ void CrashWatch::look(const actors::EventRing& events, base::TimePoint now) {
   for (const actors::EventRing::Group& group : events.since(last_change_)) {
     last_change_ = std::max(last_change_, group.change);
     const actors::Incident& incident = group.incident;
-    if (incident.what == "failure" && incident.job.empty()) {
-      Series& series = by_kind_.try_emplace(incident.kind, Series{.first = now}).first->second;
+    const auto count = [&](bool only_handlers) {
+      Series& series =
+          by_kind_.try_emplace({incident.kind, only_handlers}, Series{.first = now}).first->second;
       series.last = now;
       // A group that has grown by more counts once. That errs only where crashes are plenty.
       ++series.crashes;
-      series.has_handler = series.has_handler || !incident.message.empty();
+    };
+    if (incident.what == "failure" && incident.job.empty()) {
+      count(false);
+      if (!incident.message.empty()) {
+        count(true);
+      }
     }
   }
 }
@@ -25,11 +31,11 @@ std::string CrashWatch::text(const std::string& node, bool only_handlers) const 
   std::string_view worst;
   std::uint64_t most = 0;
   std::size_t kinds = 0;
-  for (const auto& [kind, series] : by_kind_) {
+  for (const auto& [key, series] : by_kind_) {
     if (series.crashes >= crashes_min && series.last - series.first >= reported_after &&
-        (series.has_handler || !only_handlers)) {
+        key.second == only_handlers) {
       ++kinds;
-      worst = series.crashes > most ? kind : worst;
+      worst = series.crashes > most ? key.first : worst;
       most = std::max(most, series.crashes);
     }
   }

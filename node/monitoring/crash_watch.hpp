@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "actors/observe/event_ring.hpp"
 #include "base/clock.hpp"
@@ -28,7 +29,7 @@ class CrashWatch {
   /// Reads the events that are new since the last call.
   void look(const actors::EventRing& events, base::TimePoint now);
   /// The kind with most crashes, and the cure. Empty if no kind keeps crashing.
-  /// With `only_handlers`, a series counts only if the handler of a message has a part in it.
+  /// With `only_handlers`, only the crashes of handlers of messages count.
   [[nodiscard]] std::string text(const std::string& node, bool only_handlers) const;
 
  private:
@@ -36,11 +37,11 @@ class CrashWatch {
     base::TimePoint first{};
     base::TimePoint last{};
     std::uint64_t crashes = 0;
-    bool has_handler = false;
   };
 
   std::uint64_t last_change_ = 0;
-  std::map<std::string_view, Series> by_kind_;
+  /// By kind, and by whether the series has only the crashes of handlers.
+  std::map<std::pair<std::string_view, bool>, Series> by_kind_;
 };
 
 }  // namespace troupe::node

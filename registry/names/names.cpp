@@ -409,7 +409,7 @@ void Names::failed(const std::string& name, std::uint64_t epoch, std::string tex
 }
 
 void Names::stopped(const std::string& name, std::uint64_t epoch, bool moves,
-                    std::vector<std::string> resumed, base::NodeId relief) {
+                    std::vector<std::string> resumed, base::NodeId relief, bool is_failing) {
   const auto hold = holds_.find(name);
   if (hold == holds_.end() || hold->second.epoch != epoch || hold->second.phase >= Phase::stopped) {
     return;
@@ -421,6 +421,7 @@ void Names::stopped(const std::string& name, std::uint64_t epoch, bool moves,
   hold->second.was_started = row != nullptr && row->is_started;
   hold->second.resumed = std::move(resumed);
   hold->second.relief = std::move(relief);
+  hold->second.is_failing = is_failing;
   misplaced_.reset();
   open_.insert(name);
   is_due_ = true;

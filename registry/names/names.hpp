@@ -87,7 +87,8 @@ class Names {
   void failed(const std::string& name, std::uint64_t epoch, std::string text, Now now);
   /// `moves`: it ended only so that the name can move. For `relief`, see Cluster::give_away().
   void stopped(const std::string& name, std::uint64_t epoch, bool moves = false,
-               std::vector<std::string> resumed = {}, base::NodeId relief = {});
+               std::vector<std::string> resumed = {}, base::NodeId relief = {},
+               bool is_failing = false);
   void leave(Outbox& out);
   /// This node's life is over: stops what it holds, answers what waits.
   void stop_all(const std::string& why, Outbox& out);
@@ -132,6 +133,7 @@ class Names {
     bool was_started = false;  ///< Record::is_started when the actor ended
     std::vector<std::string> resumed{};
     base::NodeId relief{};
+    bool is_failing = false;
   };
   /// An open claim, or the wish to end a name.
   struct Waiting {

@@ -80,6 +80,8 @@ std::optional<Record> Names::write_hold(const Record& row) const {
                                               : self_;
         if (next.holder != self_) {
           next.text = next.holder == relief ? moved_for_load_text(relief) : "";
+          // Not the last host: after two broken ones, the name would go straight back to the first.
+          next.avoids = hold->second.is_failing ? better_place(row).value_or(self_) : base::NodeId{};
         }
         next.state = NameState::starting;
         next.actor = {};
