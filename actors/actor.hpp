@@ -215,8 +215,7 @@ class Actor {
  protected:
   [[nodiscard]] ActorSystem& system() const;
   /// If this actor has a name in the cluster, the reference also reaches it after a sleep or a move,
-  /// but not if this activation stops. It equals neither find(name()) nor the self() of another
-  /// activation: compare `address().name` instead.
+  /// but not if this activation stops. It equals find(name()); see also same_activation().
   [[nodiscard]] AnyRef self() const;
   template <class A>
   [[nodiscard]] ActorRef<A> self_as() const {
@@ -248,6 +247,7 @@ class Actor {
   template <class A, class... Key>
   ActorRef<A> start(const std::string& name, const Key&... key) const {
     const std::string full = Names::joined(name, key...);
+    Names::check_start(full);
     const ActorRef<A> started{names().find_any(full)};
     give_order(Names::Order::start, full);
     return started;
@@ -296,13 +296,15 @@ class Actor {
   [[nodiscard]] std::vector<Member> members() const { return names().members(); }
 
   /// Starts a child. This actor supervises its children, and they stop before it does. Fails like
-  /// ActorSystem::spawn(), and with `closed` if this actor is ending.
+  /// ActorSystem::spawn(), with `closed` if this actor is ending, and with invalid_argument if this
+  /// actor has a strategy, or if the child has both a name and TROUPE_STATE.
   template <class A, class... Args>
   base::Result<ActorRef<A>> spawn(SpawnOptions options, Args... args);
   /// Ends this actor when the current handler returns, or a coroutine next waits in co_await. If the
   /// handler throws before that, the actor has failed.
   void stop();
-  /// Stops a child, or any other actor of this process, before the messages in its mailbox.
+  /// Stops the actor that the reference reaches now, on any node, before the messages in its mailbox.
+  /// A started name then begins again: stop(name) ends it for good.
   void stop(const AnyRef& actor);
 
   /// Sends this actor one Terminated when `actor` ends. The notice also comes if the actor has
@@ -332,8 +334,7 @@ class Actor {
   ///   `void on(const Undelivered&)` is called. Without that handler, this function throws.
   /// - The reply goes to `void on(const Replied<M>&)`, if this class has it. Exactly one of the two
   ///   handlers takes effect.
-  /// - This actor needs TROUPE_STATE. To outlive their nodes, both actors need a name, and the
-  ///   reference must be one from find() or self().
+  /// - This actor needs TROUPE_STATE. On a node, both actors need a name in the cluster.
   /// - For a pool, or another receiver without TROUPE_STATE, the message must be `idempotent`. Such
   ///   a job runs at least once, and may have a time limit, a priority and a delay. It waits for a name
   ///   that no node has yet, if the reference names the class.
@@ -424,21 +425,21 @@ class Actor {
 
   using TimerId = std::uint64_t;
   /// Sends this actor a message after `delay`. The timer ends when the actor ends or restarts, also
-  /// if its message is in the mailbox already. If the mailbox is full, it becomes a dead letter.
+  /// if its message is in the mailbox already. A full mailbox takes it too. Throws std::logic_error
+  /// unless the Protocol has M.
   template <base::Message M>
   TimerId after(base::WaitTime delay, M message) {
     return add_timer(delay, message_type<M>, message_maker(std::move(message)));
   }
   /// Sends this actor a message at every multiple of `interval` from now on. While one of them
-  /// waits in the mailbox, further ones are left out. If the mailbox is full, the message becomes a
-  /// dead letter, and the next one comes as usual. Throws std::invalid_argument unless `interval`
-  /// is positive.
+  /// waits in the mailbox, further ones are left out. Throws like after(), and
+  /// std::invalid_argument unless `interval` is positive.
   template <base::Message M>
   TimerId every(base::WaitTime interval, M message) {
     return add_repeated_timer(interval, message_type<M>, message_maker(std::move(message)));
   }
-  /// Stops a timer. A message that is already in the mailbox is still handled. Does nothing if the
-  /// timer has fired, was cancelled, or never existed.
+  /// Stops a timer, also if its message waits in the mailbox or the stash already. Does nothing if
+  /// the timer has ended, or never existed.
   void cancel(TimerId timer);
 
   using Delay = detail::Pause;

@@ -3,6 +3,7 @@
 #include <compare>
 #include <concepts>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -40,9 +41,12 @@ class AnyRef {
 
   /// False if the reference is empty or its actor system has ended.
   explicit operator bool() const { return route() != nullptr && route()->exists(); }
+  /// References with the same name in the cluster are equal, also after a sleep, a move or a stop.
   bool operator==(const AnyRef& other) const noexcept {
-    return id_ == other.id_ && sink() == other.sink();
+    return same_activation(*this, other) || (name_sink() != nullptr && name_sink() == other.name_sink());
   }
+  /// As `==`, but self() of a name differs from find(), and from self() of its other activations.
+  friend bool same_activation(const AnyRef& one, const AnyRef& other) noexcept;
   [[nodiscard]] base::ActorId id() const { return id_; }
   /// Must not be used if operator bool is false.
   [[nodiscard]] MessageSink* sink() const { return sink_.actual(); }
@@ -85,9 +89,21 @@ class AnyRef {
   }
 
  private:
+  friend struct std::hash<AnyRef>;
+  /// Null if the reference has no name.
+  [[nodiscard]] const MessageSink* name_sink() const {
+    return route() != sink() ? static_cast<const StandInSink*>(route())->name()
+           : id_             ? nullptr
+                             : route();
+  }
+
   SinkPointer sink_;
   base::ActorId id_;
 };
+
+inline bool same_activation(const AnyRef& one, const AnyRef& other) noexcept {
+  return one.id_ == other.id_ && one.sink() == other.sink();
+}
 
 /// A reference to an actor that handles the messages of T: an actor class or a Protocol<…>. The
 /// type is the same for local and remote actors. A message outside of the protocol does not
@@ -219,6 +235,17 @@ void encode_ref(base::WireWriter& out, const AnyRef& ref);
 }  // namespace detail
 
 }  // namespace troupe::actors
+
+template <>
+struct std::hash<troupe::actors::AnyRef> {
+  std::size_t operator()(const troupe::actors::AnyRef& ref) const noexcept {
+    const void* const name = ref.name_sink();
+    return name != nullptr ? std::hash<const void*>{}(name) : ref.id().value;
+  }
+};
+
+template <class T>
+struct std::hash<troupe::actors::ActorRef<T>> : std::hash<troupe::actors::AnyRef> {};
 
 template <std::derived_from<troupe::actors::AnyRef> Ref>
 struct std::atomic<Ref> : troupe::actors::detail::AtomicRef<Ref> {

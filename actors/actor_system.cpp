@@ -8,6 +8,7 @@
 #include "actors/cell/simulated_blocking.hpp"
 #include "actors/cell/simulation.hpp"
 #include "actors/cell/turn_clock.hpp"
+#include "actors/host_rules.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/rules/process_rule.hpp"
 #include "actors/scheduler/blocking_threads.hpp"
@@ -79,6 +80,25 @@ ActorSystem::~ActorSystem() {
   }
 }
 
+base::Result<AnyRef> ActorSystem::spawn_checked(const ActorType& type, MakerPtr maker,
+                                                SpawnOptions&& options, ActorCell* parent) {
+  if (auto checked = check_spawn(options); !checked.ok()) [[unlikely]] {
+    return checked.error();
+  }
+  if (parent != nullptr && parent->has_group()) [[unlikely]] {
+    return base::Error{base::Errc::invalid_argument,
+                       "the strategy of '" + std::string{parent->label()} +
+                           "' would not cover a spawned child: host() it below that name, and start() it"};
+  }
+  if (parent != nullptr && type.state != nullptr && !options.name.empty()) [[unlikely]] {
+    return base::Error{base::Errc::invalid_argument,
+                       "nothing of the child '" + options.name +
+                           "' would be stored, because the name of a child is only a label: host() the name, and "
+                           "find() or start() it. Leave the name out if TROUPE_STATE is only to outlive exceptions"};
+  }
+  return spawn_any(type, std::move(maker), std::move(options), parent);
+}
+
 base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, ActorFactory factory,
                                             SpawnOptions options, ActorCell* parent) {
   return spawn_any(type, MakerPtr{new detail::FunctionMaker{std::move(factory)}},
@@ -105,13 +125,6 @@ base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr make
   if (parent != nullptr) {
     if (!parent->is_running()) {
       return base::Error{base::Errc::closed, "the actor that spawns is ending"};
-    }
-    if (type.state != nullptr && !options.name.empty() && options.store == nullptr &&
-        core_.observer().is_new_mistake(type.name, "named child")) {
-      base::log(base::LogLevel::warn, "actors",
-                "nothing of the child '{}' is stored, although {} has TROUPE_STATE: the name of a "
-                "child is only a label. To store it, host() the name, and find() or start() it",
-                options.name, type.name);
     }
     parent->family().collect();
     TurnClock::charge();

@@ -55,11 +55,12 @@ class ActorSystem {
   ///
   /// - limit_exceeded: there are `actors_max` actors, or no thread is left for own_thread.
   /// - closed: after stop_all().
+  /// - invalid_argument: an option has an effect only with Node::host().
   ///
   /// An exception in the constructor or in on_start() is a failure of the actor, not of this call.
   template <class A, class... Args>
   base::Result<ActorRef<A>> spawn(SpawnOptions options, Args... args) {
-    auto spawned = spawn_any(actor_type<A>(), make_maker<A, Args...>(std::move(args)...),
+    auto spawned = spawn_checked(actor_type<A>(), make_maker<A, Args...>(std::move(args)...),
                              std::move(options), nullptr);
     if (!spawned.ok()) {
       return spawned.error();
@@ -67,12 +68,15 @@ class ActorSystem {
     return ActorRef<A>{spawned.value()};
   }
   /// The untyped form of spawn(). `parent` is the actor that runs now, or null.
+  base::Result<AnyRef> spawn_checked(const ActorType& type, MakerPtr maker, SpawnOptions&& options,
+                                     ActorCell* parent);
+  /// The same for the runtime, which also starts hosted actors this way.
   base::Result<AnyRef> spawn_any(const ActorType& type, MakerPtr maker, SpawnOptions&& options,
                                  ActorCell* parent);
   base::Result<AnyRef> spawn_any(const ActorType& type, ActorFactory factory, SpawnOptions options,
                                  ActorCell* parent);
 
-  /// Stops an actor and its children. It does not restart.
+  /// Stops an actor of any node, and its children. It does not restart.
   void stop(const AnyRef& actor, ExitReason reason = ExitReason::stopped, std::string text = {}) {
     SystemCore::stop(actor, reason, std::move(text));
   }
@@ -171,8 +175,7 @@ class ActorSystem {
 
 template <class A, class... Args>
 base::Result<ActorRef<A>> Actor::spawn(SpawnOptions options, Args... args) {
-  cell().warn_of_ignored_strategy();
-  auto spawned = system().spawn_any(actor_type<A>(), make_maker<A, Args...>(std::move(args)...),
+  auto spawned = system().spawn_checked(actor_type<A>(), make_maker<A, Args...>(std::move(args)...),
                                     std::move(options), &cell());
   if (!spawned.ok()) {
     return spawned.error();

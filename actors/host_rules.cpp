@@ -40,6 +40,13 @@ std::string why_no_failover(const std::string& names, const ActorType& type,
                                : "";
 }
 
+constexpr const char* temporary_workers =
+    "the workers of a pool always restart: remove Restart::temporary";
+
+bool has_temporary_workers(const SpawnOptions& options) {
+  return options.workers > 0 && options.restart.restart == Restart::temporary;
+}
+
 }  // namespace
 
 bool is_actor_name(const std::string& name) {
@@ -61,8 +68,25 @@ base::Result<void> check_host(const std::string& names, const ActorType& type,
   if (why.empty()) {
     why = why_no_failover(names, type, options);
   }
+  if (has_temporary_workers(options)) {
+    why = temporary_workers;
+  }
   if (!why.empty()) {
     return base::Error{base::Errc::invalid_argument, "'" + names + "' cannot be hosted: " + why};
+  }
+  return {};
+}
+
+base::Result<void> check_spawn(const SpawnOptions& options) {
+  const char* const why = options.strategy != Strategy::one_for_one || options.restarts_subtree
+                              ? ".strategy and .restarts_subtree have no effect with spawn(): "
+                                "host() the name, and start() it"
+                          : options.fails_over
+                              ? ".fails_over has no effect with spawn(): host() a pattern instead"
+                          : has_temporary_workers(options) ? temporary_workers
+                                                           : nullptr;
+  if (why != nullptr) {
+    return base::Error{base::Errc::invalid_argument, why};
   }
   return {};
 }

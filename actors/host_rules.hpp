@@ -23,6 +23,8 @@ inline constexpr std::string_view actor_name_rule =
 /// options do not fit each other.
 [[nodiscard]] base::Result<void> check_host(const std::string& names, const ActorType& type,
                                             const SpawnOptions& options);
+/// Fails with invalid_argument if an option would have no effect in spawn().
+[[nodiscard]] base::Result<void> check_spawn(const SpawnOptions& options);
 [[nodiscard]] base::Error already_hosted(const std::string& names);
 
 /// Why a name that is hosted with `type` cannot be found as `as`. Empty if it can. `has_besides`

@@ -2,6 +2,18 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/system_core.hpp"
+#include "actors/rules/name_rule.hpp"
+
+namespace troupe::actors {
+
+void Names::check_start(const std::string& name) {
+  if (const std::string rule = broken_key_rule(name);
+      !rule.empty() && !name.starts_with("system/")) {
+    throw Refusal{"start() fails: " + rule, base::Errc::invalid_argument};
+  }
+}
+
+}  // namespace troupe::actors
 
 namespace troupe::actors::detail {
 

@@ -106,12 +106,14 @@ class Names {
   /// another one at once. No effect if it was started before.
   ///
   /// The nearest started name above it is its parent: plant for plant/north. If the actor fails too
-  /// often, it rests: in such a tree until the next start(), else for 10 s or until a message. The
+  /// often, it rests: below a parent until the next start(), else for up to 30 s. The
   /// parent gets Terminated, or fails, too, if it has no handler for that. Its options say which of
-  /// its children restart together (SpawnOptions::strategy).
+  /// its children restart together (SpawnOptions::strategy). Throws Refusal if find() would not reach
+  /// such a name.
   template <class A, class... Key>
   ActorRef<A> start(const std::string& name, const Key&... key) {
     const std::string full = joined(name, key...);
+    check_start(full);
     start_any(full);
     return ActorRef<A>{find_any(full)};
   }
@@ -208,6 +210,7 @@ class Names {
  private:
   friend class Actor;
 
+  static void check_start(const std::string& name);
   template <class... Key>
   static std::string joined(std::string name, const Key&... key) {
     ((name += '/', name += text_of(key)), ...);

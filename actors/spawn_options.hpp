@@ -31,7 +31,7 @@ using LeftHook = std::function<void(Envelope&& message)>;
 /// name only some fields.
 struct SpawnOptions {
   /// The name in logs. With Node::spawn(), it is also the name in the cluster. That of an actor's
-  /// child is only a label: find() does not reach it, and its state is not stored.
+  /// child is only a label: find() does not reach it, and a child with TROUPE_STATE cannot have one.
   std::string name{};
   /// How many messages the mailbox holds, from 1 to 2^30. Values outside are moved to the nearest
   /// bound. MailboxPolicy explains this and the next three fields.
@@ -40,9 +40,9 @@ struct SpawnOptions {
   Overflow overflow = Overflow::wait;
   bool mailbox_by_priority = false;
   /// When this actor restarts after a failure. If it fails too often, its parent fails, too.
-  RestartPolicy restart = restart_default;
-  /// Which actors restart when one fails whose name is below this one's. See Names::start().
-  /// Children from Actor::spawn() are in no such group: each restarts alone.
+  RestartPolicy restart{};
+  /// For Node::host(): which actors restart when one fails whose name is below this one's. See
+  /// Names::start(). With another than the default, Actor::spawn() fails in this actor.
   Strategy strategy = Strategy::one_for_one;
   /// Whether a restart keeps the messages in the mailbox and the stash. Otherwise they become dead
   /// letters. The message that crashed the actor is always dropped, and its asker gets
@@ -67,8 +67,8 @@ struct SpawnOptions {
   bool own_thread = false;
   /// Not 0: the actor is a pool of so many equal workers. A name that is hosted has so many on each
   /// node that hosts it. Messages for which no worker has room wait in the pool's mailbox. The
-  /// other options are for each worker. A worker that fails at a message starts again at once,
-  /// unless `restart` is set. A message that it was handling is begun again, up to 3 times in all, if its
+  /// other options are for each worker. A worker that fails at a message starts again at once;
+  /// see worker_restarts(). A message that it was handling is begun again, up to 3 times in all, if its
   /// type is `idempotent`. Else the asker gets may_have_run. See also Resize.
   std::uint32_t workers = 0;
   Routing routing = Routing::on_demand;
@@ -111,11 +111,9 @@ struct SpawnOptions {
   /// stay asleep. It costs a save at each start and each end. If the class has `restores_on_start`,
   /// watches and a receive timeout do not keep it from moving either; see docs/sessions.md.
   bool fails_over = false;
-  /// For Node::host() of the root of a supervision tree: if it has failed too often, it begins
-  /// again after a backoff of 5 to 30 s. Otherwise it stays down until the next start().
-  bool begins_again = false;
+  /// The actor is a worker of a pool. The pool sets it.
+  bool is_worker = false;
 
-  static constexpr RestartPolicy restart_default{.restart = Restart::transient};
   static constexpr base::Duration stop_timeout_default = std::chrono::seconds{5};
   static constexpr std::uint32_t tasks_max_default = 1'000;
   static constexpr base::Duration idle_default = std::chrono::minutes{10};

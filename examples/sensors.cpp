@@ -83,7 +83,7 @@ int main(int argc, char** argv) {
 
   troupe::Node node{troupe::Config::from_command_line(argc, argv)};
   node.host<Sensor>("plant/*", {}, folder);
-  node.host<Plant>("plant", {.begins_again = true}, folder);
+  node.host<Plant>("plant", {}, folder);
 
   const auto readings = node.start<Plant>("plant").ask(GetReadings{2}, 10s).get();
   if (!readings.ok()) {

@@ -88,12 +88,10 @@ class Services : public troupe::Actor {
 int main(int argc, char** argv) {
   troupe::Node node{troupe::Config::from_command_line(argc, argv)};
   node.host<Witness>("witness");
-  node.host<Services>(
-      "services",
-      {.strategy = troupe::Strategy::rest_for_one, .restarts_subtree = true, .begins_again = true});
+  node.host<Services>("services",
+                      {.strategy = troupe::Strategy::rest_for_one, .restarts_subtree = true});
   // Say `transient`: a policy that leaves it out is `permanent`, and restarts after stop(), too.
-  const troupe::RestartPolicy after_failures{
-      .restart = troupe::Restart::transient, .restarts_max = 3, .backoff_min = 20ms};
+  const troupe::RestartPolicy after_failures{.restarts_max = 3, .backoff_min = 20ms};
   node.host<Service>("services/*", {.restart = after_failures});
   node.start<Services>("services");
 

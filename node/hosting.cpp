@@ -61,16 +61,6 @@ Hosting::Hosting(Parts parts)
 // Requests of programs and of the command line.
 
 void Hosting::spawn(OwnActor own, bool may_respawn, Done done) {
-  if (own.options.restarts_subtree) {
-    base::log(base::LogLevel::warn, "node",
-              "restarts_subtree of '{}' has no effect with spawn(): host() and start() it",
-              own.options.name);
-  }
-  if (std::exchange(own.options.fails_over, false)) {
-    base::log(base::LogLevel::warn, "node",
-              "fails_over of '{}' has no effect with spawn(): host() a pattern instead",
-              own.options.name);
-  }
   registry::Claim claim{.name = own.options.name, .placement = "local"};
   for (const auto& kind : parts_.kinds.all()) {
     if (may_respawn && kind->type == own.type && own.options.workers == 0) {
@@ -121,17 +111,30 @@ void Hosting::start_kind(const std::string& kind, NameOptions options, Done done
 
 void Hosting::give_order(actors::Names::Order order, const std::string& name,
                          std::function<void()> recorded) {
-  const auto verb = order == actors::Names::Order::start ? Orders::Verb::start : Orders::Verb::stop;
-  FreshStarts& fresh = parts_.names.fresh_starts();
-  fresh.remove(name);
-  const std::uint64_t start = verb == Orders::Verb::start ? fresh.add(name) : 0;
   // Only stored actors want to know that an order is recorded.
   const auto origin = recorded ? Claims::Origin{parts_.system.core().lease().boot()} : std::nullopt;
-  const Done done = [this, name, start, recorded = std::move(recorded)](const auto& result) {
-    parts_.names.fresh_starts().note_recorded(name, start, parts_.system.clock().now());
+  const auto verb = order == actors::Names::Order::start ? Orders::Verb::start : Orders::Verb::stop;
+  give(verb, name, origin, [this, name, recorded = std::move(recorded)](const auto& result) {
+    if (!result.ok() && result.error().code == Errc::limit_exceeded) {
+      orders_.note_unstarted(name, result.error().context);  // its caller has returned long ago
+    }
     if (recorded && (result.ok() || result.error().code != Errc::closed)) {
       recorded();
     }
+  });
+}
+
+void Hosting::start(const std::string& name, Done done) {
+  give(Orders::Verb::start, name, parts_.system.core().lease().boot(), std::move(done));
+}
+
+void Hosting::give(Orders::Verb verb, const std::string& name, Claims::Origin origin, Done then) {
+  FreshStarts& fresh = parts_.names.fresh_starts();
+  fresh.remove(name);
+  const std::uint64_t start = verb == Orders::Verb::start ? fresh.add(name) : 0;
+  const Done done = [this, name, start, then = std::move(then)](const auto& result) {
+    parts_.names.fresh_starts().note_recorded(name, start, parts_.system.clock().now());
+    then(result);
   };
   const auto time = verb == Orders::Verb::stop ? orders_.time_of_stop(name, parts_.names) : nullptr;
   parts_.loop.post([=, this] { orders_.give(verb, name, done, time, origin); });

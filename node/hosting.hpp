@@ -68,6 +68,8 @@ class Hosting {
   /// See actors::Names::give_order(). `recorded` may be empty.
   void give_order(actors::Names::Order order, const std::string& name,
                   std::function<void()> recorded);
+  /// As give_order(), but `done` learns whether the name is started.
+  void start(const std::string& name, Done done);
   /// Stops a name on any node; see Orders::Verb::stop_and_wait.
   void stop(const std::string& name, Done done);
   /// Throws std::logic_error if this node hosts the name with a class that lacks a message of `as`.
@@ -189,6 +191,7 @@ class Hosting {
   }
 
  private:
+  void give(Orders::Verb verb, const std::string& name, Claims::Origin origin, Done then);
   void await_start(const std::string& name, int looks, const std::function<void()>& then);
   void on_start_here(const registry::StartHere& order);
   void on_record(const registry::Record& record);

@@ -13,7 +13,9 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/activations.hpp"
 #include "actors/cell/simulation.hpp"
+#include "actors/host_rules.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/patterns/watchdog.hpp"
 #include "actors/scheduler/own_thread.hpp"
@@ -651,13 +653,10 @@ control::DrainReply Node::leave() {
   if (real_ == nullptr) {
     throw std::logic_error{"leave() cannot wait for a simulated node: use Cluster::drain()"};
   }
-  // A handler or a callback would wait for its own thread. The destructor does the rest.
   if (real_->workers.is_current()) {
+    // It would wait for its own thread, and its result would say that nothing was lost.
     if (!has_left()) {
-      base::log(LogLevel::warn, "node",
-                "leave() cannot wait in a handler or a callback, so it only begins the drain: "
-                "call begin_leave() there");
-      begin_leave();
+      throw std::logic_error{"leave() cannot wait in a handler or a callback: call begin_leave() there"};
     }
   } else if (real_->is_running.load(std::memory_order_acquire) && !real_->thread->is_current()) {
     end(true);
@@ -721,9 +720,28 @@ std::vector<actors::Member> Node::members() const {
   return members;
 }
 
+namespace {
+
+/// What self() returns in a named actor of this node, so that all references to it are equal.
+actors::AnyRef self_of(actors::ActorSystem& system, base::ActorId actor, const std::string& name) {
+  // From then on the actor tells such references of its stop. It may have stopped before.
+  system.run_in_turn(actor, [] { (void)actors::ActorCell::current()->lasting_ref(); });
+  const actors::AnyRef by_number = system.ref_of(actor);
+  if (!by_number || by_number.sink()->prospect(actor) != base::Outcome::accepted) {
+    return by_number;
+  }
+  actors::SystemCore& core = system.core();
+  return core.activations().ref(*by_number.sink(), {core.node(), actor, name}, *core.resolver());
+}
+
+}  // namespace
+
 base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
                                                actors::ActorFactory factory,
                                                actors::SpawnOptions options, bool may_respawn) {
+  if (auto checked = actors::check_spawn(options); !checked.ok()) {
+    return checked.error();
+  }
   if (options.name.empty()) {
     if (auto started = start(); !started.ok()) {
       return started.error();
@@ -774,7 +792,7 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
     return result->error();
   }
   const base::ActorId actor{result->value().actor};
-  return result->value().node == id().name ? system().ref_of(actor)
+  return result->value().node == id().name ? self_of(system(), actor, name)
                                            : find_any(name);  // this node leaves
 }
 

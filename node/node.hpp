@@ -93,9 +93,9 @@ class Node : public actors::Names {
   /// A hosted actor may stop() when it has nothing to do. The next message starts it again,
   /// and so do messages that it leaves behind.
   ///
-  /// Call it before start(), and so before the first find() or spawn(): the log warns otherwise.
+  /// Call it before start(), and so before the first find() or spawn().
   /// All nodes that host a name must do so with the same class. Throws
-  /// WrongResult if this node hosts the same name or pattern already, or if A has stored fields and
+  /// WrongResult if it comes later, if this node hosts the same name or pattern already, or if A has stored fields and
   /// the node has no store; see Config::store.
   ///
   /// With SpawnOptions::own_process, each worker runs main() again. There this call serves jobs, and
@@ -123,7 +123,7 @@ class Node : public actors::Names {
   bool wait_for_nodes(std::size_t count, base::WaitTime timeout);
   /// Hands over the names, leaves the cluster and stops all actors. Waits for at most
   /// `drain_timeout` and 15 s. No effect if the node has left or was not started. On a worker,
-  /// as in a handler, it cannot wait, and acts like begin_leave().
+  /// as in a handler, it throws std::logic_error: call begin_leave() there.
   control::DrainReply leave();
   /// Hands over the names and leaves, but does not wait and stops no actors. Calls `done` on a
   /// worker.

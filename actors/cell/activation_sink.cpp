@@ -9,7 +9,7 @@ namespace troupe::actors {
 
 ActivationSink::ActivationSink(std::shared_ptr<Activations> table, MessageSink& actual,
                                ActorAddress address, const AnyRef& by_name)
-    : StandInSink(actual),
+    : StandInSink(actual, by_name.sink()),
       table_(std::move(table)),
       address_(std::move(address)),
       by_name_(by_name),

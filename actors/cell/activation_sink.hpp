@@ -11,8 +11,8 @@ namespace troupe::actors {
 
 class Activations;
 
-/// The route of a named actor's self(). The reference equals those to one activation, but its
-/// messages follow the name, unless that activation has stopped.
+/// The route of a named actor's self(). Its messages follow the name, unless its activation has
+/// stopped.
 ///
 /// Thread-safe. Made by Activations; see docs/decisions/self-follows-the-name.md.
 class ActivationSink final : public StandInSink {

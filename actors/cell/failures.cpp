@@ -66,7 +66,16 @@ void ActorCell::drop_messages() {
   }
 }
 
+/// For an actor that restarts after stop(). As at any end, its children have stopped first.
+void ActorCell::end_stopped_object() {
+  if (actor_ != nullptr) {
+    end_object(ExitReason::stopped);
+    give_up_object("the actor restarts");
+  }
+}
+
 void ActorCell::restart() {
+  end_stopped_object();
   parts_->restart_wanted = true;
   parts_->use_rare().failure_cause = FailureCause::itself;
   family_.reset();
@@ -94,9 +103,14 @@ void ActorCell::fail(ExitReason reason, std::string text) {
   if (state_ != State::running) {
     return;
   }
-  if (reason == ExitReason::stopped) {
-    end_object(reason);
-    give_up_object("the actor restarts");
+  if (reason == ExitReason::stopped && has_children()) {
+    state_ = State::failed;
+    destroy_tasks(base::Outcome::stopped, "the actor restarts");
+    parts_->use_rare().watchers.note_restart(ref(), children());
+    family_->stop();
+    await_children();
+  } else if (reason == ExitReason::stopped) {
+    end_stopped_object();
   } else {
     const detail::JobState* const job = std::exchange(parts().use_rare().has_job_crashed, false)
                                             ? detail::state_of_job(parts_->rare().job)
@@ -145,10 +159,8 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
       rare.quick_restarts = std::min(queued(), quick_restarts_max);
     }
   }
-  // A policy of the program's own keeps its backoff for every failure.
-  const RestartTracker::Decision decision = rare.restarts->on_exit(
-      reason, now, random(),
-      rare.restart == SpawnOptions::restart_default ? rare.failure_cause : FailureCause::itself);
+  const RestartTracker::Decision decision =
+      rare.restarts->on_exit(reason, now, random(), rare.failure_cause);
   switch (decision.action) {
     case RestartTracker::Action::restart:
       (void)system().timers().add(base::later(now, decision.delay), [this, failed = id()] {
@@ -204,14 +216,8 @@ void ActorCell::tell_parent(Control control, Ending ending) {
 
 // For the parent.
 
-void ActorCell::warn_of_ignored_strategy() {
-  if (parts_ && parts_->rare().warns_of_spawn) [[unlikely]] {
-    parts_->use_rare().warns_of_spawn = false;
-    base::log(base::LogLevel::warn, "actors",
-              "the strategy of '{}' does not cover the children that it spawns: each restarts "
-              "alone. To restart them together, host them below its name and start() them",
-              label());
-  }
+bool ActorCell::has_group() const {
+  return parts_ && parts_->rare().has_group;
 }
 
 void ActorCell::children_ended() {
@@ -240,6 +246,8 @@ void ActorCell::await_children() {
     finish_stop();
   } else if (state_ == State::failed && parts_->restart_wanted) {
     restart();
+  } else if (state_ == State::failed) {
+    end_stopped_object();
   }
 }
 

@@ -20,6 +20,11 @@ struct BehaviourGetsNoNotice {
   BehaviourGetsNoNotice() = delete;  // Move this handler into the actor itself, which gets all notices.
 };
 
+template <class Actor>
+struct MemberIsNotPublic {
+  MemberIsNotPublic() = delete;  // Make `reentrant`, `stream_drain_time` and `void on_unhandled(Envelope&&)` public: Troupe cannot see them otherwise.
+};
+
 template <class Message, class Actor>
 struct StoredReplyToNeedsOnce {
   StoredReplyToNeedsOnce() = delete;  // Give the message an id, and `static constexpr auto once = &Message::id`: by that a repeat finds the answer.
@@ -91,6 +96,35 @@ constexpr bool check_notice_handlers() {
     return probe_notice_handlers<A, A>();
   }
 #endif
+}
+
+struct OptionalMembers {
+  int reentrant;
+  int stream_drain_time;
+  int on_unhandled;
+};
+/// One of those names is ambiguous here if A has it, whether it is public or not.
+template <class A>
+struct MemberProbe : A, OptionalMembers {};
+
+template <class A>
+constexpr bool check_public_members() {
+  if constexpr (!std::is_final_v<A>) {
+    using Probe = MemberProbe<A>;
+    if constexpr (!(
+                      requires { &Probe::reentrant; } || requires { A::reentrant; }) ||
+                  !(
+                      requires { &Probe::stream_drain_time; } ||
+                      requires { A::stream_drain_time; }) ||
+                  !(
+                      requires { &Probe::on_unhandled; } ||
+                      requires(A& actor, Envelope&& message) {
+                        actor.on_unhandled(std::move(message));
+                      })) {
+      (void)mistake::MemberIsNotPublic<A>{};
+    }
+  }
+  return true;
 }
 
 /// The braces keep a handler that is a template out.

@@ -388,12 +388,10 @@ base::Outcome Inbox::push_by_policy(Envelope&& envelope, std::optional<std::uint
   const bool is_taken =
       reserved ? lane.push_reserved(block, *reserved, dropped) : lane.push(block, dropped);
   for (MessageBlock* unlucky : dropped) {
-    // Its timer would wait for ever until it is handled.
-    if (ActorTimers::source_of(*unlucky) == ActorTimers::Source::every) {
-      const Call forget{[cell = local_cell(), timer = ActorTimers::take_number(*unlucky)] {
-        cell->parts().use_timers(*cell).note_taken(timer);
-      }};
-      push_control(control_envelope(Control::stored, unlucky->target, forget));
+    if (ActorTimers::source_of(*unlucky) != ActorTimers::Source::none) {
+      system().count_delivered();  // as in the stash
+      ActorTimers::put_aside(*local_cell(), Envelope{unlucky});
+      continue;
     }
     system().dead_letter(Envelope{unlucky},
                          {AskError::Kind::not_run, base::Outcome::mailbox_full,

@@ -10,6 +10,7 @@
 #include "actors/cell/load_shedder.hpp"
 #include "actors/cell/load_sizes.hpp"
 #include "actors/cell/name_watch.hpp"
+#include "actors/cell/name_watch.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/system_events.hpp"
@@ -110,10 +111,37 @@ void SystemCore::dead_letter(std::string_view receiver, Envelope message, AskErr
   ReplyRight{message->reply(), message->by_name, message->deadline}.fail(std::move(error));
 }
 
+namespace {
+
+[[gnu::noinline]] void stop_holder(const AnyRef& name, ExitReason reason, const std::string& text) {
+  if (const base::ActorId here = name.sink()->reached_here({})) {
+    SystemCore::stop({*name.sink()->system().sink_of(here), here}, reason, text);
+    return;
+  }
+  // Only its node knows the present actor of a name. This question starts none.
+  ActorCell::call_outside([&] {
+    ActorRef<Protocol<TroupeNameWatch>>{name}
+        .ask(TroupeNameWatch{})
+        .then([reason, text](const AskResult<AnyRef>& holder) {
+          if (holder.ok() && holder.value().id()) {
+            SystemCore::stop(holder.value(), reason, text);
+          }
+        });
+  });
+}
+
+}  // namespace
+
 void SystemCore::stop(const AnyRef& actor, ExitReason reason, std::string text) {
-  if (actor) {
+  if (!actor) {
+    return;
+  }
+  ActivationSink* const activation = ActivationSink::of(actor);
+  if (actor.id() && (activation == nullptr || !activation->follows_name())) [[likely]] {
     (void)actor.sink()->deliver(
         control_envelope(Control::stop, actor.id(), StopOrder{reason, std::move(text), {}}));
+  } else {
+    stop_holder(activation != nullptr ? activation->by_name() : actor, reason, text);
   }
 }
 

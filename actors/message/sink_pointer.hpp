@@ -30,14 +30,17 @@ class CountedSink : public MessageSink {
   std::atomic<std::uint32_t> count_{1};  ///< with the owner
 };
 
-/// Takes the messages for the actor of another sink. In all else, a reference to it is one to that
-/// sink; see AnyRef::route(). It has no owner: the last pointer deletes it.
+/// Takes the messages for the actor of another sink, which has a name; see AnyRef::route(). It has
+/// no owner: the last pointer deletes it.
 class StandInSink : public CountedSink {
  public:
-  explicit StandInSink(MessageSink& actual) : CountedSink(actual.system()), actual_(actual) {
+  StandInSink(MessageSink& actual, const MessageSink* name)
+      : CountedSink(actual.system()), actual_(actual), name_(name) {
     system_ |= flag_bits;
   }
   [[nodiscard]] MessageSink& actual() const { return actual_; }
+  /// The sink of the name. Only to compare.
+  [[nodiscard]] const MessageSink* name() const { return name_; }
 
  protected:
   /// Counts one more holder, as the constructor does. Fails if the last one is deleting the sink.
@@ -48,6 +51,7 @@ class StandInSink : public CountedSink {
 
  private:
   MessageSink& actual_;
+  const MessageSink* const name_;
 };
 
 /// Points to a sink, and keeps a CountedSink alive. For other sinks a copy costs the test of a bit.

@@ -126,7 +126,9 @@ TEST(OwnMetrics, BoundTheSeriesAndRefuseWhatWouldBreakAScrape) {
     EXPECT_THROW(metrics.add(name, 1, {}), std::invalid_argument) << name;
   }
   EXPECT_THROW(metrics.add("a_total", -1, {}), std::invalid_argument);
-  EXPECT_THROW(metrics.add("a_total", 1, {{"__name__", "b"}}), std::invalid_argument);
+  for (const char* label : {"__name__", "le", "quantile"}) {
+    EXPECT_THROW(metrics.add("a_total", 1, {{label, "b"}}), std::invalid_argument) << label;
+  }
 }
 
 TEST(SpanBook, TellsASlowReaderWhatWasDropped) {

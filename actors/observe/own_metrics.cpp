@@ -24,10 +24,6 @@ void check_metric_word(const std::string& word) {
   }
 }
 
-bool has_reserved_label(const OwnMetrics::Labels& labels) {
-  return labels.contains("le") || labels.contains("quantile");
-}
-
 }  // namespace
 
 void OwnMetrics::add(const std::string& name, double amount, Labels labels) {
@@ -41,33 +37,24 @@ void OwnMetrics::add(const std::string& name, double amount, Labels labels) {
   }
   for (auto& [label, value] : labels) {
     check_metric_word(label);
+    if (label == "le" || label == "quantile") {
+      throw std::invalid_argument{"Prometheus reserves the label '" + label +
+                                  "' for histograms and summaries: give it another name"};
+    }
     value = base::escaped(std::string_view{value}.substr(0, label_bytes_max));
   }
   // For Prometheus an empty label is none.
   std::erase_if(labels, [](const auto& label) { return label.second.empty(); });
-  bool is_first_reserved = false;
-  {
-    const base::MutexLock lock{mutex_};
-    if (all_.size() >= names_max && !all_.contains(name)) {
-      throw std::invalid_argument{"no room for the metric '" + name + "': a program may have " +
-                                  std::to_string(names_max) + "; put what varies into a label"};
-    }
-    auto& series = all_[name];
-    if (series.size() >= series_max && !series.contains(labels)) {
-      labels = {{"overflow", "true"}};
-    }
-    is_first_reserved =
-        has_reserved_label(labels) && !series.contains(labels) &&
-        std::ranges::none_of(series, [](const auto& one) { return has_reserved_label(one.first); });
-    series[std::move(labels)] += amount;
+  const base::MutexLock lock{mutex_};
+  if (all_.size() >= names_max && !all_.contains(name)) {
+    throw std::invalid_argument{"no room for the metric '" + name + "': a program may have " +
+                                std::to_string(names_max) + "; put what varies into a label"};
   }
-  // Only a warning: a released program keeps its series, and its handler must not fail.
-  if (is_first_reserved) {
-    base::log(base::LogLevel::warn, "program",
-              "the metric '{}' has the label le or quantile, which Prometheus reserves for "
-              "histograms and summaries; give it another name",
-              name);
+  auto& series = all_[name];
+  if (series.size() >= series_max && !series.contains(labels)) {
+    labels = {{"overflow", "true"}};
   }
+  series[std::move(labels)] += amount;
 }
 
 OwnMetrics::All OwnMetrics::all() const {

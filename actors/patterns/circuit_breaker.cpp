@@ -1,27 +1,11 @@
 #include "actors/patterns/circuit_breaker.hpp"
 
-#include <stdexcept>
-#include <string>
+#include <fmt/format.h>
 
-#include "actors/cell/actor_cell.hpp"
-#include "actors/cell/observer.hpp"
-#include "actors/cell/system_core.hpp"
-#include "base/log.hpp"
+#include <algorithm>
+#include <stdexcept>
 
 namespace troupe::actors {
-
-namespace {
-
-/// Once for each class of actors, because a million of them may each have a breaker.
-void warn_of_breaker(std::string_view problem, std::string_view option) {
-  ActorCell* const cell = ActorCell::current();
-  if (cell == nullptr || cell->system().observer().is_new_mistake(cell->type().name, option)) {
-    base::log(base::LogLevel::warn, "actors", "a circuit breaker{} {}: set its option {}",
-              cell != nullptr ? " of '" + std::string{cell->label()} + "'" : "", problem, option);
-  }
-}
-
-}  // namespace
 
 CircuitBreaker::CircuitBreaker(CircuitBreakerOptions options) : options_(options) {
   options_.window = base::unwrapped(options.window);
@@ -56,13 +40,11 @@ void CircuitBreaker::succeeded(Permit permit) {
     if (permit.period == period_) {
       count(false);
     }
-  } else if (permit.period == period_ || options_.accepts_late_trial) {
+  } else {
+    // Also a trial that a later one has replaced. Or slow calls would never close the circuit.
     is_closed_ = true;
     is_on_trial_ = false;
     ++period_;
-  } else if (!std::exchange(has_warned_of_trial_, true)) {
-    warn_of_breaker("stays open although its trial has succeeded, because that took longer than .open_for",
-                    ".accepts_late_trial");
   }
 }
 
@@ -81,15 +63,10 @@ void CircuitBreaker::failed(Permit permit, base::TimePoint now) {
          (now - failures_.front() > options_.window || failures_.size() > options_.failures_max)) {
     failures_.pop_front();
   }
-  const bool has_enough = failures_.size() >= options_.failures_max;
-  const std::uint32_t row_max = options_.consecutive_failures_max;
-  if ((has_enough && has_failure_ratio()) || (row_max != 0 && failures_in_row_ >= row_max)) {
+  // Calls that wait for their timeouts one after another do not fit into the window.
+  if (std::max<std::uint64_t>(failures_.size(), failures_in_row_) >= options_.failures_max &&
+      has_failure_ratio()) {
     open(now);
-  } else if (!has_enough && row_max == 0 && failures_in_row_ >= options_.failures_max &&
-             !std::exchange(has_warned_of_failures_, true)) {
-    warn_of_breaker(fmt::format("does not open although its last {} calls have failed, because they "
-                                "did not fit into its .window", failures_in_row_),
-                    ".consecutive_failures_max");
   }
 }
 

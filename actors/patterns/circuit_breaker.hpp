@@ -17,21 +17,15 @@
 namespace troupe::actors {
 
 struct CircuitBreakerOptions {
-  /// The circuit opens after this many failures within `window`. Lower values protect the receiver
-  /// sooner, higher ones tolerate single failures.
+  /// The circuit opens after this many failures in a row, or within `window`. Lower values protect the
+  /// receiver sooner, higher ones tolerate single failures.
   std::uint32_t failures_max = 5;
   base::Duration window = std::chrono::seconds{10};
-  /// How long the circuit stays open before a trial call. Also the timeout of the trial.
+  /// How long the circuit stays open before a trial call, and before the next one if that has not ended.
   base::Duration open_for = std::chrono::seconds{5};
-  /// The circuit also opens after this many failures in a row, however long they take; 0 for never.
-  /// Set it if calls are rare, or wait for their timeouts one after another.
-  std::uint32_t consecutive_failures_max = 0;
   /// `failures_max` failures open the circuit only if at least this share of the calls in `window`
   /// has failed, from 0 to 1. Set it if calls are so many that some always fail.
   double failure_ratio = 0;
-  /// Whether a trial that succeeds after `open_for` still closes the circuit, although the next
-  /// trial has begun. Set it if a good call may take that long.
-  bool accepts_late_trial = false;
 };
 
 /// Keeps calls away from a receiver that fails, so that callers fail fast and the receiver can
@@ -42,8 +36,7 @@ struct CircuitBreakerOptions {
 /// - half-open: one trial call passes. Its result closes or opens the circuit.
 ///
 /// Not thread-safe: a member of an actor. The caller passes the time, which must not go backwards.
-/// Remembers at most `failures_max` failures. Logs a warning, once, if its options cannot open or
-/// close the circuit for the calls that it sees.
+/// Remembers at most `failures_max` failures.
 class CircuitBreaker {
  public:
   enum class State : std::uint8_t { closed, open, half_open };
@@ -124,8 +117,6 @@ class CircuitBreaker {
   std::uint64_t opened_in_ = 0;
   /// The latest time that a caller has passed.
   base::TimePoint now_{};
-  bool has_warned_of_failures_ = false;
-  bool has_warned_of_trial_ = false;
 };
 
 [[nodiscard]] constexpr std::string_view to_string(CircuitBreaker::State state) {

@@ -90,7 +90,7 @@ TEST(CircuitBreaker, IgnoresCallsOfAnEarlierPeriod) {
 }
 
 TEST(CircuitBreaker, OpensAfterFailuresInARowHoweverSlow) {
-  CircuitBreaker breaker{{.consecutive_failures_max = 2}};
+  CircuitBreaker breaker{{.failures_max = 2}};
   fail(breaker, start);
   breaker.succeeded(*breaker.admit(start + 1min));
   fail(breaker, start + 2min);
@@ -112,8 +112,8 @@ TEST(CircuitBreaker, OpensByTheRatioInItsWindow) {
   EXPECT_GT(now, start + 64s);
 }
 
-TEST(CircuitBreaker, MayAcceptALateTrialButNoEarlierCall) {
-  CircuitBreaker breaker{{.failures_max = 1, .accepts_late_trial = true}};
+TEST(CircuitBreaker, AcceptsALateTrialButNoEarlierCall) {
+  CircuitBreaker breaker{{.failures_max = 1}};
   const auto earlier = breaker.admit(start);
   fail(breaker, start);
   const auto late = breaker.admit(start + 5s);
@@ -125,16 +125,12 @@ TEST(CircuitBreaker, MayAcceptALateTrialButNoEarlierCall) {
   EXPECT_EQ(breaker.state(start + 11s), CircuitBreaker::State::closed);
 }
 
-TEST(CircuitBreaker, WarnsOnceIfItCannotOpen) {
-  base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "test");
+TEST(CircuitBreaker, OpensByDefaultForAReceiverThatHangs) {
   CircuitBreaker breaker{CircuitBreakerOptions{}};
-  ::testing::internal::CaptureStderr();
-  for (int call = 0; call < 40; ++call) {
+  for (int call = 0; call < 5; ++call) {
     fail(breaker, start + call * ask_timeout_default);
   }
-  const std::string log = ::testing::internal::GetCapturedStderr();
-  EXPECT_NE(log.find(".consecutive_failures_max"), std::string::npos);
-  EXPECT_EQ(log.find("circuit breaker"), log.rfind("circuit breaker"));
+  EXPECT_FALSE(breaker.admit(start + 4 * ask_timeout_default));
 }
 
 TEST(CircuitBreaker, ThrowsOnBadOptions) {

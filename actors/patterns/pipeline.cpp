@@ -4,7 +4,6 @@
 #include <stdexcept>
 
 #include "actors/cell/simulation.hpp"
-#include "base/log.hpp"
 
 namespace troupe::actors {
 
@@ -53,24 +52,10 @@ PipelineReport::~PipelineReport() {
   end.close();  // a second call of end() must not wait
 }
 
-void PipelineReport::warn_of(const std::optional<std::string>& loss) {
-  if (loss && !std::exchange(has_warned, true)) {
-    base::log(base::LogLevel::warn, "actors",
-              "a pipeline goes on although its sink has lost a value: {}. To end it, throw; to wait "
-              "for room, return tell_when_room()", *loss);
-  }
-}
-
 void throw_if_lost(const std::optional<std::string>& loss) {
   if (loss) {
     throw std::runtime_error{*loss};
   }
-}
-
-void warn_of_single_sink(const StageOptions& options) {
-  base::log(base::LogLevel::warn, "actors",
-            "the sink '{}' gets one worker instead of {}: do parallel work in then()",
-            options.name, options.workers);
 }
 
 void PipelinePlan::check_unused() const {

@@ -74,13 +74,10 @@ struct PipelineReport {
   PipelineReport(const PipelineReport&) = delete;
   PipelineReport& operator=(const PipelineReport&) = delete;
   ~PipelineReport();
-  /// For the sink. Its own code has seen the loss, and may mean to go on.
-  void warn_of(const std::optional<std::string>& loss);
 
   const std::shared_ptr<PipelineState> state;
   Channel<PipelineEnd> end{1};
   std::atomic<std::uint64_t> count{0};
-  bool has_warned = false;
 };
 
 /// A channel between workers. One that waits for it has no work, and the one before it holds a drain.
@@ -152,12 +149,12 @@ void throw_if_lost(const std::optional<std::string>& loss);
 
 /// Calls a sink's function, and awaits what it returns if that can be awaited.
 template <class F, class T>
-Task<> call_sink(F& function, T value, PipelineReport& report) {
+Task<> call_sink(F& function, T value) {
   using Returned = std::invoke_result_t<F&, T>;
   if constexpr (std::is_void_v<Returned>) {
     function(std::move(value));
   } else if constexpr (!IsAwaitable<Returned>) {
-    report.warn_of(loss_in(function(std::move(value))));
+    throw_if_lost(loss_in(function(std::move(value))));
   } else {
     Returned awaited = function(std::move(value));
     if constexpr (requires { { awaited.await_resume() } -> std::same_as<void>; } ||
@@ -165,9 +162,7 @@ Task<> call_sink(F& function, T value, PipelineReport& report) {
       co_await awaited;
     } else {
       const auto result = co_await awaited;
-      if constexpr (IsTask<Returned>::value) {
-        report.warn_of(loss_in(result));
-      } else if constexpr (requires { Returned::troupe_outcome_of(result); }) {
+      if constexpr (requires { Returned::troupe_outcome_of(result); }) {
         throw_if_lost(loss_in(Returned::troupe_outcome_of(result)));
       } else {
         throw_if_lost(loss_in(result));
@@ -390,7 +385,7 @@ class SinkActor final : public Actor {
         if (!value) {
           break;
         }
-        Task<> calling = call_sink(worker_->function, std::move(*value), *worker_->report);
+        Task<> calling = call_sink(worker_->function, std::move(*value));
         co_await std::move(calling);
         worker_->report->count.fetch_add(1, std::memory_order_relaxed);
       }
@@ -405,8 +400,6 @@ class SinkActor final : public Actor {
   std::shared_ptr<SinkWorker<F>> worker_;
   Channel<T> in_;
 };
-
-void warn_of_single_sink(const StageOptions& options);
 
 /// The stages of a pipeline that has not started yet.
 struct PipelinePlan {
@@ -522,18 +515,20 @@ class Pipeline {
     return Pipeline<Out>{std::move(plan_), next};
   }
 
-  /// Adds the sink and starts the pipeline. Fails like ActorSystem::spawn().
+  /// Adds the sink and starts the pipeline. Fails like ActorSystem::spawn(), and with
+  /// invalid_argument if the options ask for several workers.
   ///
   /// `function` takes a value. If it returns something to await, such as a Task, a send or an ask,
-  /// the sink awaits it. A send or an ask that fails there ends the pipeline like an exception. An
-  /// error that the function or its Task returns only gets a warning.
+  /// the sink awaits it. An error, or an outcome other than `accepted`, ends the pipeline like an
+  /// exception. A sink that may lose values returns void.
   template <class F>
   [[nodiscard]] base::Result<PipelineRun> into(F function,
                                                StageOptions options = {.name = "sink"}) && {
     plan_.check_unused();
     const Channel<PipelineEnd> end = plan_.report->end;
     if (options.workers > 1) {
-      detail::warn_of_single_sink(options);
+      return base::Error{base::Errc::invalid_argument,
+ "a sink has one worker: remove its .workers, and do parallel work in then()"};
     }
     plan_.add_sink(std::move(function), options, out_);
     const auto started = plan_.start();

@@ -405,7 +405,9 @@ TEST_F(PipelineTest, AwaitsWhatItsSinkReturnsAndFailsWithIt) {
   const std::string stopped = "the sink: its send has ended as stopped";
   world.stop(table);
   EXPECT_EQ(error_with(1, send), stopped);
-  EXPECT_EQ(error_with(1, [table](int value) { return table.tell(PipedRow{value}); }), "");
+  EXPECT_EQ(error_with(1, [table](int value) { return table.tell(PipedRow{value}); }), stopped);
+  EXPECT_EQ(error_with(1, [table](int value) { (void)table.tell(PipedRow{value}); }), "");
+  EXPECT_EQ(error_with(1, [](int) -> Task<base::Outcome> { co_return base::Outcome::stopped; }), stopped);
   const Channel<int> next{1};
   EXPECT_EQ(error_with(2, [next](int value) { return next.send(value, 1ms); }),
             "the sink: its send has ended as expired");
@@ -413,12 +415,10 @@ TEST_F(PipelineTest, AwaitsWhatItsSinkReturnsAndFailsWithIt) {
   EXPECT_EQ(error_with(1, [next](int value) { return next.send(value); }), stopped);
 }
 
-TEST_F(PipelineTest, SinkKeepsItsOneWorker) {
-  const auto run = pipeline_from(world.system(), count_to(12)).into(uneven, {.workers = 12}).value();
-  world.advance(35ms);
-  EXPECT_GT(world.system().actor_count(), 0U);
-  world.advance(1s);
-  EXPECT_EQ(end_of(run).count, 12U);
+TEST_F(PipelineTest, RefusesSeveralWorkersForItsSink) {
+  const auto run = pipeline_from(world.system(), count_to(12)).into(uneven, {.workers = 12});
+  EXPECT_EQ(run.error().code, base::Errc::invalid_argument);
+  EXPECT_EQ(world.system().actor_count(), 0U);
 }
 
 TEST_F(PipelineTest, ReportsAFailureOnlyAfterItsLastStage) {

@@ -1135,11 +1135,8 @@ PoolSetup pool_setup(const ActorType& worker, MakerPtr maker, SpawnOptions& opti
   setup.worker.scheduler = options.scheduler;
   setup.worker.tasks_max = options.tasks_max;
   setup.worker.stop_timeout = options.stop_timeout;
-  setup.worker.restart = std::exchange(options.restart, SpawnOptions::restart_default);
-  if (setup.worker.restart == SpawnOptions::restart_default) {
-    setup.worker.restart = pool_worker_restarts;
-  }
-  setup.worker.restart.restart = Restart::permanent;
+  setup.worker.restart = worker_restarts(std::exchange(options.restart, {}));
+  setup.worker.is_worker = true;
   if (options.has_plain_mailbox()) {
     setup.waiting_max = std::max(options.mailbox_messages_max / 2, 1U);
     options.mailbox_messages_max -= std::min(options.mailbox_messages_max, setup.waiting_max);

@@ -6,6 +6,21 @@
 
 namespace troupe::actors {
 
+RestartPolicy worker_restarts(RestartPolicy given) {
+  constexpr RestartPolicy usual;
+  given.restart = Restart::permanent;
+  if (given.restarts_max == usual.restarts_max) {
+    given.restarts_max = RestartPolicy::restarts_unlimited;
+  }
+  if (given.backoff_min == usual.backoff_min) {
+    given.backoff_min = std::chrono::milliseconds{10};
+  }
+  if (given.backoff_max == usual.backoff_max) {
+    given.backoff_max = std::max<base::Duration>(std::chrono::seconds{1}, given.backoff_min);
+  }
+  return given;
+}
+
 RestartTracker::Decision RestartTracker::on_exit(ExitReason reason, base::TimePoint now,
                                                  base::Random& random, FailureCause cause) {
   if (!answers_with_restart(policy_.restart, reason)) {

@@ -40,7 +40,7 @@ enum class Strategy : std::uint8_t {
 struct RestartPolicy {
   static constexpr std::uint32_t restarts_unlimited = std::numeric_limits<std::uint32_t>::max();
 
-  Restart restart = Restart::permanent;
+  Restart restart = Restart::transient;
   /// How many restarts are allowed within `window`. After the next failure the parent fails, too.
   /// Higher values survive longer outages, lower ones report them sooner. restarts_unlimited: the
   /// parent never fails.
@@ -61,11 +61,10 @@ struct RestartPolicy {
   bool operator==(const RestartPolicy&) const = default;
 };
 
-/// For the workers of a pool that has no policy of its own. The backoff is for a worker that cannot
-/// start: one that has failed at a message of the pool restarts at once.
-inline constexpr RestartPolicy pool_worker_restarts{.restarts_max = RestartPolicy::restarts_unlimited,
-                                                    .backoff_min = std::chrono::milliseconds{10},
-                                                    .backoff_max = std::chrono::seconds{1}};
+/// The policy of a pool's workers. They are `permanent`. Where `given` has the defaults, they restart
+/// without a limit, after 10 ms to 1 s. That backoff is for a worker that cannot start: one that has
+/// failed at a message of the pool restarts at once.
+[[nodiscard]] RestartPolicy worker_restarts(RestartPolicy given);
 
 /// What has made an actor fail.
 enum class FailureCause : std::uint8_t {

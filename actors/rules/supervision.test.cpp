@@ -180,6 +180,16 @@ TEST(RestartTracker, NeverEscalatesSoonerThanWithTheFullBackoff) {
   EXPECT_GT(escalations, 1'000) << "the limit of restarts still holds";
 }
 
+TEST(WorkerRestarts, KeepTheirDefaultsForTheFieldsThatAPolicyLeavesOut) {
+  RestartPolicy expected = worker_restarts({});
+  EXPECT_EQ(expected.restart, Restart::permanent);
+  EXPECT_EQ(expected.restarts_max, RestartPolicy::restarts_unlimited);
+  expected.backoff_max = 5s;
+  EXPECT_EQ(worker_restarts({.backoff_max = 5s}), expected);
+  EXPECT_EQ(worker_restarts({.restarts_max = 7}).restarts_max, 7U);
+  EXPECT_EQ(worker_restarts({.backoff_min = 2s}).backoff_max, 2s);
+}
+
 TEST(RestartTracker, WaitsVaryAtRandom) {
   base::Random random{3};
   RestartTracker one{{}, start};

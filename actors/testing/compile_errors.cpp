@@ -120,6 +120,17 @@ struct Shop : Sender {
 template void spawn<Shop>(ActorSystem&);
 #endif
 
+#ifdef PRIVATE_REENTRANT
+// error: MemberIsNotPublic Secretive
+class Secretive : public Actor {
+  [[maybe_unused]] static constexpr bool reentrant = true;
+
+ public:
+  using Protocol = actors::Protocol<>;
+};
+void use(ActorSystem& system) { (void)system.spawn<Secretive>({}); }
+#endif
+
 #ifdef BEHAVIOUR_HANDLES_NOTICE
 // error: BehaviourGetsNoNotice Terminated Opened
 struct Door : Actor {

@@ -37,6 +37,7 @@ enum class RecordKind : std::uint8_t {
   given_up = 17,    ///< number of a request whose asker no longer waits
   trace = 18,       ///< TraceContext, of the next message, request or offer
   stopped = 19,     ///< number of a named actor whose self() has ended
+  stop = 20,        ///< number of an actor that is to stop
 };
 
 /// Kinds from here on begin with the number of a request. A node that does not know them answers

@@ -14,13 +14,6 @@ void note_lives(Stage& s) {
   s.on_stop = [](Puppet& p) { p.note("-" + p.tag); };
 }
 
-class Secretive : public Puppet {
-  [[maybe_unused]] static constexpr bool reentrant = true;
-
- public:
-  using Puppet::Puppet;
-};
-
 struct Tallying : actors::Actor {
   using Protocol = actors::Protocol<Knock>;
   int on(const Knock& /*knock*/) const { return ++count; }
@@ -48,7 +41,7 @@ TEST(LivesAnywhere, ChildrenStopBeforeTheirParentRestarts) {
 
 TEST(LivesAnywhere, ChildrenStopBeforeTheirParent) {
   const Row row{
-      "-child -other", anywhere, {{pool, "-other -child +other", differs::permanent_stops_first}}};
+      "-child -other", anywhere, {{pool, "-child -other +other", differs::worker_is_not_pool}}};
   check(row, [](Stage& s) {
     s.in(s.other, [](Puppet& p) { p.child("child"); });
     note_lives(s);
@@ -177,7 +170,7 @@ TEST(LivesAnywhere, AChildsFailuresEscalate) {
 TEST(LivesAnywhere, APermanentChildThatItsParentStopsStaysDown) {
   check({"end:stopped not_run"}, [](Stage& s) {
     s.in(s.other, [&s](Puppet& p) {
-      p.watch(s.ref = p.child("child", {.restart = {}}));
+      p.watch(s.ref = p.child("child", {.restart = {.restart = actors::Restart::permanent}}));
       p.stop(s.ref);
     });
     s.run(500ms);
@@ -196,22 +189,24 @@ TEST(LivesAnywhere, AChildsNameIsUniqueAndCanBeFound) {
   });
 }
 
-TEST(LivesAnywhere, ANamedChildKeepsItsState) {
-  const Row row{"1 2", anywhere, {{anywhere, "warned 1 1", differs::child_name_is_label}}};
-  check(row, [](Stage& s) {
-    for (int i = 0; i < 2; ++i) {
-      s.note_warning("'till'", [&s] {
-        s.in(s.other, [&s](Puppet& p) {
-          s.ref = p.spawn<StoredPuppet>({.name = "till"}, static_cast<Script*>(&s),
-                                        std::string{"child"})
-                      .value();
-        });
-      });
-      s.in(s.ref, [](Puppet& p) {
-        p.note(std::to_string(++p.count));
-        p.stop();
-      });
-    }
+TEST(LivesAnywhere, AChildCannotPassForStored) {
+  check({"no may_have_run"}, [](Stage& s) {
+    s.in(s.other, [&s](Puppet& p) {
+      auto* const script = static_cast<Script*>(&s);
+      s.note_if(p.spawn<StoredPuppet>({.name = "till"}, script, std::string{"child"}).ok());
+      s.ref = p.spawn<StoredPuppet>({}, script, std::string{"child"}).value();
+    });
+    s.note_end(
+        s.ref.ask(s.step([&s](Puppet& p) { p.deliver(s.stored_observer, s.job(nothing)); })));
+  });
+}
+
+TEST(LivesAnywhere, ALimitOfRestartsChangesNothingElse) {
+  check({"not_run"}, [](Stage& s) {
+    s.in(s.other, [&](Puppet& p) { s.ref = p.child("child", {.restart = {.restarts_max = 10}}); });
+    s.tell(s.ref, s.step(quit));
+    s.run(1s);
+    s.note_end(s.ref.ask(s.step(nothing)));
   });
 }
 
@@ -299,20 +294,6 @@ TEST(LivesAnywhere, ARefusedDeliveryChangesNothing) {
     });
     s.run(1s);
     s.in(s.other, [](Puppet& p) { p.note(std::to_string(p.count)); });
-  });
-}
-
-TEST(LivesAnywhere, APrivateReentrantIsNoticed) {
-  const Row row{"told ok", spawned & here, {{spawned, "ok told", differs::private_reentrant}}};
-  check(row, [](Stage& s) {
-    s.in(s.other, [&s](Puppet& p) {
-      s.ref = p.spawn<Secretive>({}, static_cast<Script*>(&s), std::string{"child"}).value();
-    });
-    s.tell(s.ref, s.awaiting([](Puppet& p) -> actors::Task<> {
-      co_await Puppet::delay(50ms);
-      p.note("ok");
-    }));
-    s.tell(s.ref, Say{"told"});
   });
 }
 

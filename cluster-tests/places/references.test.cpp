@@ -8,8 +8,7 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST(ReferencesAnywhere, FromSelfEqualThoseOfOthers) {
-  check({"yes", actor, {{named, "no", differs::self_is_not_find}}},
-        [](Stage& s) { s.note_if(s.self_of(s.other) == s.other); });
+  check({"yes", actor}, [](Stage& s) { s.note_if(s.self_of(s.other) == s.other); });
 }
 
 TEST(ReferencesAnywhere, FromSelfHaveTheName) {
@@ -114,24 +113,39 @@ TEST(ReferencesAnywhere, FindAMemberAfterTheRoomHasSlept) {
 }
 
 TEST(ReferencesAnywhere, FindAMemberThatHasSlept) {
-  check({"yes yes", anywhere, {{stored, "no yes", differs::self_is_not_find}}}, [](Stage& s) {
+  check({"yes yes yes no", stored}, [](Stage& s) {
     s.in(s.stored_observer, [](Puppet& p) { p.kept = p.given; }, s.self_of(s.other));
     s.let_sleep();
     s.in(
         s.stored_observer,
         [&s](Puppet& p) {
           s.note_if(p.kept == p.given);
-          s.note_if(p.kept.address().name == p.given.address().name);
+          s.note_if(p.kept == p.find<PuppetProtocol>(s.other_name));
+          s.note_if(std::hash<Ref>{}(p.kept) == std::hash<Ref>{}(p.given));
+          s.note_if(same_activation(p.kept, p.given));
         },
         s.self_of(s.other));
   });
 }
 
 TEST(ReferencesAnywhere, StopTheirActor) {
-  check({"stopped", actor, {{there, "warned", differs::stop_is_local}}}, [](Stage& s) {
+  for (const bool is_from_self : {false, true}) {
+    check({"stopped", actor}, [is_from_self](Stage& s) {
+      s.ref = s.self_of(s.other);
+      s.let_sleep();
+      s.in(s.other, nothing);
+      s.on_stop = s.saying("stopped");
+      s.in(s.observer, [&](Puppet& p) { p.stop(is_from_self ? s.ref : s.other); });
+    });
+  }
+}
+
+TEST(ReferencesAnywhere, StopWakesNoActor) {
+  check({"", stored}, [](Stage& s) {
     s.in(s.other, nothing);
-    s.on_stop = s.saying("stopped");
-    s.note_warning("stop()", [&s] { s.in(s.observer, [&s](Puppet& p) { p.stop(s.other); }); });
+    s.let_sleep();
+    s.on_start = s.saying("woken");
+    s.in(s.observer, [&s](Puppet& p) { p.stop(s.other); });
   });
 }
 

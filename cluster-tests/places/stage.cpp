@@ -155,17 +155,6 @@ void Stage::note_why() {
   note("why:" + (why.ok() ? why->state : why.error().text()));
 }
 
-void Stage::note_warning(std::string_view text, const std::function<void()>& action) {
-  base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "world");
-  ::testing::internal::CaptureStderr();
-  action();
-  const std::string log = ::testing::internal::GetCapturedStderr();
-  base::Log::configure(base::LogLevel::off, base::LogFormat::text, "world");
-  if (log.find(text) != std::string::npos) {
-    note("warned");
-  }
-}
-
 Ref Stage::find(const std::string& name, const std::string& node) {
   return world.node(node).find<PuppetProtocol>(name);
 }

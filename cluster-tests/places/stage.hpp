@@ -69,8 +69,6 @@ class Stage : public Script {
   void note_if(bool is_true) { note(is_true ? "yes" : "no"); }
   /// The state that `troupe why` gives the other actor.
   void note_why();
-  /// Notes whether a warning with this text is logged while `action` runs.
-  void note_warning(std::string_view text, const std::function<void()>& action);
 
   void run(base::Duration time = std::chrono::milliseconds{100}) { world.run_for(time); }
   void let_sleep() { run(idle + std::chrono::seconds{1}); }

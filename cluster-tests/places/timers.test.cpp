@@ -20,7 +20,7 @@ TEST(TimersAnywhere, RepeatUntilCancelled) {
 }
 
 TEST(TimersAnywhere, DropTheQueuedMessageWhenCancelled) {
-  check({"", anywhere, {{anywhere, "tick", differs::cancel_keeps_tick}}}, [](Stage& s) {
+  check({""}, [](Stage& s) {
     s.tell(s.other, s.awaiting([](Puppet& p) -> actors::Task<> {
       p.timer = p.after(10ms, Say{"tick"});
       co_await Puppet::delay(50ms);
@@ -70,26 +70,42 @@ TEST(TimersAnywhere, GiveTheNextObjectNoTick) {
 
 TEST(TimersAnywhere, QueueOneMessageEach) {
   check({"one two"}, [](Stage& s) {
-    s.tell(s.other, s.awaiting([](Puppet& p) -> actors::Task<> {
-      const auto one = p.every(20ms, Say{"one"});
-      const auto two = p.every(30ms, Say{"two"});
+    s.tell(s.other, s.awaiting([&s](Puppet& p) -> actors::Task<> {
+      p.every(20ms, Say{"one"});
+      p.every(30ms, Say{"two"});
+      p.after(190ms, s.step(quit));
       co_await Puppet::delay(200ms);
-      p.cancel(one);
-      p.cancel(two);
     }));
   });
 }
 
-TEST(TimersAnywhere, GoOnAfterAMailboxHasDroppedTheirMessage) {
-  const Row row{"mail tick",
-                actor,
-                {},
-                {.mailbox_messages_max = 1, .overflow = actors::Overflow::drop_oldest}};
-  check(row, [](Stage& s) {
-    s.in(s.other, [](Puppet& p) { p.every(500ms, Say{"tick"}); });
-    s.tell(s.other, s.nap(700ms));
-    s.run(600ms);
-    s.tell(s.other, Say{"mail"});
+TEST(TimersAnywhere, AreNotDroppedByAMailbox) {
+  for (const auto overflow : {actors::Overflow::drop_oldest, actors::Overflow::drop_newest}) {
+    check({"tick mail", actor, {}, {.mailbox_messages_max = 1, .overflow = overflow}},
+          [](Stage& s) {
+            s.in(s.other, [](Puppet& p) { p.after(500ms, Say{"tick"}); });
+            s.tell(s.other, s.nap(700ms));
+            s.run(600ms);
+            s.tell(s.other, Say{"mail"});
+          });
+  }
+}
+
+TEST(TimersAnywhere, OutliveTheRefusalOfAWaitingHandler) {
+  check({"tick"}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) { p.after(200ms, Say{"tick"}); });
+    s.tell(s.other, s.awaiting([](Puppet& p) -> actors::Task<> {
+      ++p.count;
+      co_await Puppet::delay(400ms);
+      throw actors::Refusal{"no"};
+    }));
+    s.run(1s);
+  });
+}
+
+TEST(TimersAnywhere, RefuseAMessageOutsideOfTheProtocol) {
+  check({"may_have_run"}, [](Stage& s) {
+    s.note_end(s.other.ask(s.step([](Puppet& p) { p.after(1s, actors::Missed{}); })));
   });
 }
 
@@ -158,10 +174,7 @@ TEST(TimersAnywhere, NeverFireFromOnStop) {
 }
 
 TEST(TimersAnywhere, SurviveAFullMailbox) {
-  const Row row{"mail tick",
-                actor,
-                {{spawned | singleton, "mail", differs::tick_needs_room}},
-                {.mailbox_messages_max = 1}};
+  const Row row{"mail tick", actor, {}, {.mailbox_messages_max = 1}};
   check(row, [](Stage& s) {
     s.in(s.other, [](Puppet& p) { p.after(200ms, Say{"tick"}); });
     s.tell(s.other, s.nap(300ms));
@@ -181,9 +194,9 @@ TEST(TimersAnywhere, CountAStashedMessageAsQueued) {
   check({"tick restart"}, [](Stage& s) {
     s.in(s.other, [](Puppet& p) { p.timer = p.every(20ms, Knock{"tick"}); });
     s.run();
-    s.in(s.other, [](Puppet& p) {
-      p.cancel(p.timer);
+    s.in(s.other, [&s](Puppet& p) {
       open_up(p);
+      s.tell(Ref{p.self()}, s.step([](Puppet& same) { same.cancel(same.timer); }));
     });
     s.in(s.other, [](Puppet& p) {
       p.is_open = false;
@@ -193,6 +206,17 @@ TEST(TimersAnywhere, CountAStashedMessageAsQueued) {
     s.note("restart");
     s.on_start = open_up;
     s.tell(s.other, s.step(crash));
+  });
+}
+
+TEST(TimersAnywhere, DropTheStashedMessageWhenCancelled) {
+  check({""}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) { p.timer = p.after(20ms, Knock{"tick"}); });
+    s.run();
+    s.in(s.other, [](Puppet& p) {
+      p.cancel(p.timer);
+      open_up(p);
+    });
   });
 }
 

@@ -287,21 +287,32 @@ struct Leaf : actors::Actor {
   using Protocol = actors::Protocol<>;
 };
 struct Twig : Leaf {
-  void on_start() override { EXPECT_TRUE(spawn<Leaf>({}).ok() && spawn<Leaf>({}).ok()); }
+  explicit Twig(std::string* error) : error_(error) {}
+  void on_start() override {
+    const auto child = spawn<Leaf>({});
+    *error_ = child.ok() ? "none" : child.error().context;
+  }
+  std::string* error_;
 };
 
-TEST(SpawnedChildren, GetOneWarningThatNoGroupRestartsThem) {
+TEST(SpawnedChildren, AreRefusedWhereAnOptionWouldNotHold) {
+  std::string error;
   World world{seed(1), {.seeds = {"n1"}, .demo = false}};
+  world.prepare = [&error](node::Node& node) {
+    node.host<Twig>("group", {.strategy = Strategy::one_for_all}, &error);
+  };
   ASSERT_TRUE(world.start_all());
-  actors::ActorSystem& system = world.node("n1").system();
-  base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "n1");
-  testing::internal::CaptureStderr();
-  EXPECT_TRUE(system.spawn<Twig>({.name = "plain"}).ok());
-  EXPECT_TRUE(system.spawn<Twig>({.name = "group", .strategy = Strategy::one_for_all}).ok());
-  world.run_for(10ms);
-  const std::string log = testing::internal::GetCapturedStderr();
-  EXPECT_NE(log.find("the strategy of 'group' does not cover"), std::string::npos) << log;
-  EXPECT_EQ(log.find("the strategy of"), log.rfind("the strategy of")) << log;
+  node::Node& node = world.node("n1");
+  node.start<Twig>("group");
+  world.run_for(1s);
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "the strategy of 'group' would not cover", error);
+  for (const SpawnOptions& options :
+       {SpawnOptions{.strategy = Strategy::rest_for_one}, SpawnOptions{.restarts_subtree = true},
+        SpawnOptions{.name = "room", .fails_over = true},
+        SpawnOptions{.restart = {.restart = Restart::temporary}, .workers = 2}}) {
+    EXPECT_EQ(node.spawn<Leaf>(options).error().code, base::Errc::invalid_argument);
+    EXPECT_EQ(node.system().spawn<Leaf>(options).error().code, base::Errc::invalid_argument);
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Places, TreeRows,

@@ -87,8 +87,8 @@ TEST_F(BadCaller, DelaysNoOtherCallerAtAnySpacing) {
   }
 }
 
-TEST_F(BadCaller, MeetsTheBackoffOfAnExplicitPolicy) {
-  EXPECT_LE(answered("careful", 3s, 1), 6);
+TEST_F(BadCaller, DelaysNoOtherCallerOfAnActorWithAPolicy) {
+  EXPECT_EQ(answered("careful", 3s, 1), 12);
 }
 
 TEST_F(BadCaller, IsNotTheActorsOwnTimer) {

@@ -325,8 +325,8 @@ const std::vector<SpawnOptions> ordered_roots{
 
 // Outages.
 
-TEST(TreeOutages, EndATreeByDefaultButNotInSilence) {
-  Site site{{}};
+TEST(TreeOutages, EndATemporaryRootButNotInSilence) {
+  Site site{{.root = {.restart = {.restart = actors::Restart::temporary}}}};
   site.diary.cannot_start = {"db"};
   site.crash("db");
   site.run_for(6s);
@@ -344,12 +344,11 @@ TEST(TreeOutages, EndATreeByDefaultButNotInSilence) {
   EXPECT_EQ(site.complaints(), "");
 }
 
-TEST(TreeOutages, PassIfTheRootBeginsAgain) {
+TEST(TreeOutages, PassBecauseTheRootBeginsAgain) {
   std::vector<SpawnOptions> roots = ordered_roots;
   roots.emplace_back();
-  for (SpawnOptions& root : roots) {
+  for (const SpawnOptions& root : roots) {
     SCOPED_TRACE(text_of(root));
-    root.begins_again = true;
     Site site{{.root = root}};
     site.diary.cannot_start = {"db"};
     site.crash("db");
@@ -360,8 +359,46 @@ TEST(TreeOutages, PassIfTheRootBeginsAgain) {
   }
 }
 
+/// What `troupe start` gets.
+std::string start_by_command(Site& site, const std::string& name) {
+  const actors::ActorRef<node::ControlActor> service{site.any_node().control()};
+  const auto reply = site.world.finish(service.ask(control::Start{.name = name}));
+  return reply.ok() ? "started" : reply.error().reason;
+}
+
+TEST(TreeStarts, FailBelowAStoppedName) {
+  Site site{{}};
+  site.any_node().stop("app");
+  site.run_for(2s);
+  EXPECT_THAT(start_by_command(site, "app/db"), HasSubstr("because 'app' is stopped"));
+  EXPECT_EQ(start_by_command(site, "app"), "started");
+  EXPECT_EQ(start_by_command(site, "app/db"), "started");
+}
+
+TEST(TreeStarts, FailForAKeyThatNoNameCanHave) {
+  Site site{{}};
+  EXPECT_THROW(site.any_node().start<Part::Protocol>("app", ""), actors::Refusal);
+  EXPECT_THROW(site.any_node().start<Part::Protocol>("app", std::string(300, 'x')),
+               actors::Refusal);
+}
+
+TEST(TreeStarts, FailOrAreReportedInAFullTree) {
+  Site site{{.kinds = {"db", "cache", "web", "spare"}}, {"n1"}};
+  // The tree takes a name also if no node hosts it.
+  for (std::size_t i = site.stored().size() + 2; i <= registry::Tree::names_max; ++i) {
+    site.any_node().start<Part::Protocol>("app/unhosted", i);
+  }
+  site.any_node().start<Part::Protocol>("app/late");
+  site.run_for(1s);
+  EXPECT_THAT(start_by_command(site, "app/spare"), HasSubstr("its tree has 10000 names"));
+  EXPECT_THAT(site.why("app/late"), HasSubstr("its tree had no room"));
+  site.any_node().stop("app/late");
+  site.run_for(1s);
+  EXPECT_THAT(site.why("app/late"), Not(HasSubstr("its tree had no room")));
+}
+
 TEST(TreeOutages, PassAlsoAtTheFirstStart) {
-  Site site{{.root = {.begins_again = true}, .children = {}}};
+  Site site{{.root = {}, .children = {}}};
   site.stop(site.world.running());
   site.diary.cannot_start = {"db"};
   site.program.children = {"db", "cache", "web"};
@@ -373,7 +410,7 @@ TEST(TreeOutages, PassAlsoAtTheFirstStart) {
 }
 
 TEST(TreeOutages, AreReportedAllTheTimeWhileTheRootBeginsAgain) {
-  Site site{{.root = {.begins_again = true}}};
+  Site site{{.root = {}}};
   site.diary.cannot_start = {"db"};
   site.crash("db");
   site.run_for(70s);
@@ -390,7 +427,7 @@ TEST(TreeOutages, AreReportedAllTheTimeWhileTheRootBeginsAgain) {
 }
 
 TEST(TreeOutages, DoNotUndoAStop) {
-  Site site{{.root = {.restart = {.restarts_max = 0}, .begins_again = true}}};
+  Site site{{.root = {.restart = {.restarts_max = 0}}}};
   site.crash("app");
   EXPECT_THAT(site.why("app"), HasSubstr("it begins again after a backoff"));
   site.any_node().stop("app");
@@ -401,7 +438,7 @@ TEST(TreeOutages, DoNotUndoAStop) {
 
 TEST(TreeOutages, PassWhenABrokenNodeIsRemoved) {
   for (const bool restarts_subtree : {false, true}) {
-    Site site{{.root = {.restarts_subtree = restarts_subtree, .begins_again = true},
+    Site site{{.root = {.restarts_subtree = restarts_subtree},
                .children = {"a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l"},
                .kinds = {"*"},
                .state_version = 1},
@@ -417,9 +454,7 @@ TEST(TreeOutages, PassWhenABrokenNodeIsRemoved) {
 
 TEST(TreeOutages, PassWhenACanaryWithConvertedChildrenRestarts) {
   const Names children{"a", "b", "c", "d", "e", "f", "g", "h"};
-  Site site{
-      {.root = {.begins_again = true}, .children = children, .kinds = {"*"}, .state_version = 1},
-      {"n1", "n2"}};
+  Site site{{.root = {}, .children = children, .kinds = {"*"}, .state_version = 1}, {"n1", "n2"}};
   site.program.state_version = 2;
   site.start("canary");
   site.run_for(20s);
@@ -698,7 +733,7 @@ TEST(ChangedTrees, WaitForAChildThatMainStarts) {
 }
 
 TEST(ChangedTrees, ForgetNoChildForAStartThatThrowsHalfway) {
-  Site site{{.root = {.strategy = Strategy::rest_for_one, .begins_again = true}}, {"n1"}};
+  Site site{{.root = {.strategy = Strategy::rest_for_one}}, {"n1"}};
   site.stop({"n1"});
   site.diary.root_throws_after = 1;
   site.program.kinds = {"db"};

@@ -450,16 +450,16 @@ TEST_F(Rooms, ThatOnlyTheStoreKnowsAreExplainedOnce) {
   EXPECT_PRED_FORMAT2(::testing::IsSubstring, "'hall/3' wait", log);
 }
 
-TEST_F(Rooms, WithAMistypedNameOrALateHostAreExplainedOnce) {
+TEST_F(Rooms, WithAMistypedNameAreExplainedOnceAndALateHostIsRefused) {
   base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "");
   ::testing::internal::CaptureStderr();
   EXPECT_EQ(any_node().find<Hall>("hlal/1").tell(Knock{}), base::Outcome::no_such_actor);
   const actors::AskError error = knock("hlal/2").error();
-  any_node().host<Hall>("late/*", {}, book);
+  const auto late = any_node().kinds().host<Hall>("late/*", {}, book);
   const std::string log = ::testing::internal::GetCapturedStderr();
   base::Log::configure(base::LogLevel::off, base::LogFormat::text, "");
-  EXPECT_EQ(std::ranges::count(log, '\n'), 2) << log;
-  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "'late/*' is hosted too late", log);
+  EXPECT_EQ(std::ranges::count(log, '\n'), 1) << log;
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "'late/*' is hosted too late", late.error().context);
   const auto before_joining = world.finish(world.start("n4").find<Hall>("hlal/3").ask(Knock{}));
   for (const std::string& text : {log, error.reason, before_joining.error().reason}) {
     EXPECT_PRED_FORMAT2(::testing::IsSubstring, "did you mean 'hall/*'?", text);

@@ -193,10 +193,11 @@ WorkerLoop::WorkerLoop(const Kind& kind, const std::string& node)
   workers_.start();
   actor_ = system_
                .spawn_any(actors::as_kind(*kind.type, kind.name), kind.prepare({}).value(),
-                          {.restart = actors::pool_worker_restarts,
+                          {.restart = actors::worker_restarts({}),
                            .tasks_max = kind.options.tasks_max,
                            .stop_timeout = kind.options.stop_timeout,
-                           .scheduler = this},
+                           .scheduler = this,
+                           .is_worker = true},
                           nullptr)
                .value();
 }

@@ -115,8 +115,13 @@ void ControlActor::on(const control::Start& message, actors::ReplyTo<control::St
   }
   core_->deaths().pardon(message.name);
   const auto shared = std::make_shared<actors::ReplyTo<control::StartReply>>(std::move(reply));
-  core_->hosting().give_order(actors::Names::Order::start, message.name,
-                              [shared, name = message.name] { shared->send({name}); });
+  core_->hosting().start(message.name, [shared, name = message.name](const auto& result) {
+    if (result.ok()) {
+      shared->send({name});
+    } else if (result.error().code != base::Errc::closed) {  // else the order may still hold
+      shared->refuse(result.error().context, result.error().code);
+    }
+  });
 }
 
 std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string& name) {
@@ -127,7 +132,8 @@ std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string&
   // explain() has more to say about other names, such as the jobs that wait for a pool.
   const bool may_wait =
       !rests && core.knows_names() &&
-      (found != nullptr || core.hosting().status(name).state == NameStatus::State::unknown);
+      (found != nullptr || (tree != nullptr && tree->names.size() >= registry::Tree::names_max) ||
+       core.hosting().status(name).state == NameStatus::State::unknown);
   const std::string obstacle = may_wait ? core.hosting().obstacle_of(name) : "";
   if (!rests && obstacle.empty()) {
     return std::nullopt;
@@ -145,7 +151,7 @@ std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string&
       is_given_up ? "it failed too often: " + found->failure : "it was stopped, or a name above it";
   reply.verdict += "; 'troupe start' starts it again";
   if (const auto kind = core.kinds().host_of(name); is_given_up && !found->is_stopped &&
-                                                    kind != nullptr && kind->options.begins_again &&
+                                                    kind != nullptr && kind->options.restart.restart != actors::Restart::temporary &&
                                                     tree->parent_of(name) == nullptr) {
     reply.verdict += ", or else it begins again after a backoff";
   }

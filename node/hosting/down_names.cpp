@@ -19,6 +19,8 @@ constexpr base::Duration down_look_interval = std::chrono::seconds{2};
 /// A name that has just moved here gets this time to start.
 constexpr base::Duration arrival_time = std::chrono::seconds{5};
 
+constexpr std::string_view full_tree = "its tree had no room for another name";
+
 /// Empty if the actor has started. Belongs to its turn.
 std::string obstacle_in(actors::ActorCell& cell) {
   const std::string& crash = cell.parts().rare().crash_text;
@@ -100,6 +102,10 @@ void DownNames::look() {
   for (const std::string& name : orders_.unhosted()) {
     note_down(name, before, "no node hosts it", true);  // no other node knows of this start
   }
+  orders_.forget_settled();
+  for (const std::string& name : orders_.unstarted()) {
+    note_down(name, before, std::string{full_tree}, true);
+  }
   const auto thousands = (started.size() + claims_.cluster().records().size() / 10) / 1000;
   looks_at_ = system_.clock().now() +
               down_look_interval * (1 + static_cast<base::Duration::rep>(thousands));
@@ -157,6 +163,9 @@ void DownNames::note_down(const std::string& name, const Downs& before, std::str
 }
 
 std::string DownNames::obstacle_of(const std::string& name) {
+  if (orders_.unstarted().contains(name)) {
+    return std::string{full_tree};
+  }
   const registry::Record* const record = claims_.record_of(name);
   const bool is_started =
       trees_.supervises(name) || orders_.unhosted().contains(name) ||

@@ -19,8 +19,7 @@ class DownNames {
   static constexpr std::size_t named_max = 20;
 
   DownNames(ClusterLoop& loop, actors::ActorSystem& system, const HostedKinds& hosted,
-            const Claims& claims, const Catalog& catalog, TreeSupervisor& trees,
-            const Orders& orders)
+            const Claims& claims, const Catalog& catalog, TreeSupervisor& trees, Orders& orders)
       : loop_(loop),
         system_(system),
         hosted_(hosted),
@@ -58,7 +57,7 @@ class DownNames {
   const Claims& claims_;
   const Catalog& catalog_;
   TreeSupervisor& trees_;
-  const Orders& orders_;
+  Orders& orders_;
   Downs down_;
   std::map<std::string, base::ActorId> probed_;  ///< they have not answered yet
   base::TimePoint looks_at_{};

@@ -2,17 +2,9 @@
 
 #include "actors/host_rules.hpp"
 #include "actors/message/used_enums.hpp"
-#include "base/log.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::node {
-
-namespace {
-
-/// A program may host its names in a loop.
-constexpr int late_warnings_max = 8;
-
-}  // namespace
 
 namespace detail {
 
@@ -75,7 +67,9 @@ base::Result<void> Kinds::add(Kind kind) {
   if (auto checked = check_store_for(kind.name, *kind.type); !checked.ok()) {
     return checked;
   }
-  warn_if_late(kind.name);
+  if (auto checked = check_in_time(kind.name); !checked.ok()) {
+    return checked;
+  }
   if (std::exchange(kind.options.own_process, false)) {
     kind.options.own_thread = true;
     kind.has_own_processes = true;
@@ -118,26 +112,18 @@ base::Result<void> Kinds::check_store_for(const std::string& name,
 
 void Kinds::note_announced() {
   const base::MutexLock lock{mutex_};
-  late_warnings_left_ = late_warnings_max;
+  is_announced_ = true;
 }
 
-void Kinds::warn_if_late(const std::string& kind) {
-  {
-    const base::MutexLock lock{mutex_};
-    if (late_warnings_left_ == 0 || kinds_.contains(kind) || kind.starts_with("system/")) {
-      return;
-    }
-    --late_warnings_left_;
+base::Result<void> Kinds::check_in_time(const std::string& kind) const {
+  const base::MutexLock lock{mutex_};
+  if (!is_announced_ || kinds_.contains(kind) || kind.starts_with("system/")) {
+    return {};
   }
-  const std::string text =
-      "'" + kind +
-      "' is hosted too late, so no message starts its actors here: the node has told the cluster "
-      "what it hosts. Call host() before the first find(), spawn(), publish() or start()";
-  if (late_warning_) {
-    late_warning_(text);
-  } else {
-    base::log(base::LogLevel::warn, "node", "{}", text);
-  }
+  return base::Error{base::Errc::refused,
+                     "'" + kind + "' is hosted too late"
+                     "\n  why: the node has told the cluster what it hosts, so no message would start its actors here"
+                     "\n  try: call host() before the first find(), spawn(), publish() or start()"};
 }
 
 void Kinds::let_all_give_way() {

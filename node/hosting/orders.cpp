@@ -125,7 +125,21 @@ std::set<std::string> Orders::unhosted() const {
   return names;
 }
 
+void Orders::note_unstarted(const std::string& name, const std::string& why) {
+  if (unstarted_.empty()) {  // a loop may start thousands
+    base::log(base::LogLevel::error, "node", "{}", why);
+  }
+  unstarted_.insert(name);
+}
+
+void Orders::forget_settled() {
+  std::erase_if(unstarted_, [this](const std::string& name) {
+    return trees_.supervises(name) || trees_.is_stopped(name);
+  });
+}
+
 void Orders::carry_out(const std::string& name) {
+  unstarted_.erase(name);
   std::list<Order>& line = lines_.at(name);
   // Only the next life learns whether the store went back.
   if (line.front().origin && !claims_.cluster().has_table()) {

@@ -68,6 +68,11 @@ class Orders {
   [[nodiscard]] bool is_busy() const { return !lines_.empty(); }
   /// The started names that wait in this node's memory for a host.
   [[nodiscard]] std::set<std::string> unhosted() const;
+  /// The program has started a name for which its tree has no room.
+  void note_unstarted(const std::string& name, const std::string& why);
+  /// Those names, until their next order, or until their tree has them or is stopped.
+  [[nodiscard]] const std::set<std::string>& unstarted() const { return unstarted_; }
+  void forget_settled();
 
  private:
   struct Order {
@@ -97,6 +102,7 @@ class Orders {
   std::vector<Order> early_;                       ///< before this node knows the names
   std::map<std::string, std::list<Order>> lines_;  ///< the first of each is under way
   std::map<std::string, Order> unhosted_;          ///< started names that wait for a host
+  std::set<std::string> unstarted_;
 };
 
 }  // namespace troupe::node

@@ -12,7 +12,7 @@
 
 namespace troupe::node {
 
-/// Lets roots that were given up begin again; see SpawnOptions::begins_again.
+/// Lets roots that were given up begin again, unless they are Restart::temporary.
 ///
 /// Each host of a root does that, so no crash of a node loses the retry. The tree takes only the
 /// first one. Owned by the cluster thread.

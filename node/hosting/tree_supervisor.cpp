@@ -144,10 +144,6 @@ void TreeSupervisor::on_replaced(const registry::TreeChanged& change) {
   const Tree before = std::exchange(trees_[change.record], change.tree);
   child_lists_.on_changed(before, change.tree);
   start_order_.on_replaced(before, change.tree);
-  if (change.tree.names.size() >= Tree::names_max && before.names.size() < Tree::names_max) {
-    base::log(LogLevel::error, "node", "{} has {} started names: no further ones start",
-              change.record, change.tree.names.size());
-  }
   supervisors_.erase(change.record);
   const bool has_subtrees = std::ranges::any_of(change.tree.names, &TreeName::restarts_subtree);
   for (const TreeName& each : change.tree.names) {
@@ -352,7 +348,6 @@ bool TreeSupervisor::take_over_restarts(const TreeName& name, const actors::Spaw
   }
   Own& own = own_[name.name];
   own.ends_at_failure = true;
-  own.has_own_policy = options.restart != actors::SpawnOptions::restart_default;
   if (!own.restarts) {
     actors::RestartPolicy policy = options.restart;
     policy.restart = actors::Restart::permanent;
@@ -400,7 +395,7 @@ Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const acto
   if (ends_at_failure && own.restarts) {
     base::Random random{system_.core().seed() ^ own.begun};
     const auto decision = own.restarts->on_exit(
-        exit.reason, now, random, own.has_own_policy ? actors::FailureCause::itself : exit.cause);
+        exit.reason, now, random, exit.cause);
     is_given_up = decision.action == actors::RestartTracker::Action::escalate;
     back_off = decision.delay;
   }
@@ -533,7 +528,7 @@ void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
 void TreeSupervisor::reconcile_anywhere(const Tree& tree, const TreeName& name) {
   if (!name.failure.empty() && !name.is_stopped && tree.parent_of(name.name) == nullptr) {
     if (const auto kind = kinds_.host_of(name.name);
-        kind != nullptr && kind->options.begins_again) {
+        kind != nullptr && kind->options.restart.restart != actors::Restart::temporary) {
       root_retries_.on_given_up(name);
     }
   }

@@ -87,7 +87,6 @@ class TreeSupervisor final : public Supervision {
     base::TimePoint backs_off_until{};
     std::optional<Told> told;
     std::optional<actors::RestartTracker> restarts;
-    bool has_own_policy = false;
     bool ends_at_failure = false;  ///< its present actor leaves the restart to the tree
     base::ActorId awaited{};       ///< see note_when_started()
     std::uint64_t awaited_order = 0;

@@ -367,7 +367,13 @@ Outcome RemoteSink::send_control(Envelope&& envelope, transport::Link& link) {
                         ending.restarting_parent);
       return Outcome::accepted;
     }
-    default: return Outcome::refused;  // orders to actors of another node go to its control service
+    case Control::stop: {
+      base::Bytes record;
+      base::append_record(record, RecordKind::stop, {}, target.value);
+      (void)replies_.send_record(std::move(record), link);
+      return Outcome::accepted;
+    }
+    default: return Outcome::refused;  // other orders go to the control service of that node
   }
 }
 

@@ -289,6 +289,15 @@ bool Router::on_record(const Source& from, const base::Record& record) {
       system_.activations().note_stop(from.sink->peer(), actor);
       return is_valid;
     }
+    case RecordKind::stop: {
+      base::ActorId actor;
+      const bool is_valid = base::Record{record}.take(actor.value);
+      if (actors::MessageSink* const sink = system_.sink_of(actor);
+          sink != nullptr && sink->local_cell() != nullptr) {
+        actors::SystemCore::stop({*sink, actor});
+      }
+      return is_valid;
+    }
     case RecordKind::watch:
     case RecordKind::unwatch: return on_watch(from, record);
     case RecordKind::terminated: return on_terminated(from, record);

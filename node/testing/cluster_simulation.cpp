@@ -33,7 +33,6 @@ void ClusterSimulation::prepare(node::Node& node,
                                 const std::function<void(node::Node&)>& function) {
   add(node.system().core());
   node.kinds().set_isolation(&simulate_own_process);
-  node.kinds().set_late_warning(&detail::warn);
   if (!function) {
     return;
   }

@@ -10,6 +10,28 @@
 
 namespace troupe::registry {
 
+namespace {
+
+/// `tree` has the event. A start that it has left out must not pass for done.
+base::Result<Record> outcome_of(const TreeEvent& event, const Tree& tree) {
+  if (event.kind != TreeEvent::Kind::start) {
+    return Record{};
+  }
+  for (const TreeName* above = tree.parent_of(event.name); above != nullptr; above = tree.parent_of(above->name)) {
+    if (above->is_stopped) {
+      return base::Error{base::Errc::refused, "'" + event.name + "' does not start, because '" + above->name + "' is stopped: start that first"};
+    }
+  }
+  if (tree.names.size() >= Tree::names_max && tree.find(event.name) == nullptr) {
+    return base::Error{base::Errc::limit_exceeded,
+                       "'" + event.name + "' does not start, because its tree has " + std::to_string(Tree::names_max) +
+                           " names: spread them over several roots, or let messages wake them"};
+  }
+  return Record{};
+}
+
+}  // namespace
+
 void Names::note(TreeEvent event) {
   std::string tree = tree_of(event.name);
   open_.insert(tree);
@@ -65,7 +87,7 @@ void Names::forget_noted(const StoreRequest& request, const StoreAnswer& answer,
     if (is_done || (!answer.more && !write_tree(name))) {
       for (const NewEvent& each : events) {
         if (each.request <= request.number && each.event.token != 0) {
-          out.event(ClaimDone{each.event.token, Record{}});
+          out.event(ClaimDone{each.event.token, outcome_of(each.event, table_.tree(name))});
         }
       }
       std::erase_if(at->second,

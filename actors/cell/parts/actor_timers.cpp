@@ -1,12 +1,27 @@
 #include "actors/cell/parts/actor_timers.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
+#include "actors/cell/cell_parts.hpp"
 #include "actors/cell/control.hpp"
 #include "actors/cell/system_core.hpp"
 
 namespace troupe::actors {
+
+namespace {
+
+/// Each timer has at most one message, so these may pass the bound of the mailbox.
+void deliver_tick(const AnyRef& actor, Envelope message) {
+  message->is_accepted = true;
+  if (actor.deliver(std::move(message)) == base::Outcome::mailbox_full) {
+    // NOLINTNEXTLINE(bugprone-use-after-move): a refused message stays with the caller
+    ActorTimers::put_aside(*actor.sink()->local_cell(), std::move(message));
+  }
+}
+
+}  // namespace
 
 std::uint64_t ActorTimers::add(base::Duration delay, base::Duration interval, MessageMaker maker) {
   const std::uint64_t number = ++last_;
@@ -15,7 +30,8 @@ std::uint64_t ActorTimers::add(base::Duration delay, base::Duration interval, Me
   return number;
 }
 
-void ActorTimers::mark(MessageBlock& message, InHand timer) const {
+void ActorTimers::queue(MessageBlock& message, InHand timer) {
+  queued_.insert(timer.number);
   message.control = static_cast<std::uint8_t>(timer.source);
   message.set_reply({nullptr, {timer.number}});
   message.target = message.sender = actor_.id();
@@ -36,16 +52,23 @@ void ActorTimers::send(std::uint64_t number) {
     return;
   }
   // Otherwise an actor that is slower than its timer would never reach its other messages.
-  if (!found->second.is_queued) {
+  if (!queued_.contains(number)) {
     Envelope message = found->second.maker();
-    mark(*message,
-         {number, found->second.interval > base::Duration{0} ? Source::every : Source::after});
+    queue(*message,
+          {number, found->second.interval > base::Duration{0} ? Source::every : Source::after});
     // The first tick follows what a stored actor has told itself. Later ones do not wait for its
     // store, which would set their pace.
-    const bool is_delivered = std::exchange(found->second.has_ticked, true) &&
-                              actor_.deliver(std::move(message)) == base::Outcome::accepted;
-    found->second.is_queued =
-        is_delivered || actor_.post(std::move(message)) == base::Outcome::accepted;
+    StoredActor* const stored = ActorCell::current_stored();
+    if (!std::exchange(found->second.has_ticked, true) && stored != nullptr) {
+      // Unlike a message, a call stays if a waiting handler is undone.
+      stored->keeper().call_when_stored(
+          [actor = actor_, tick = std::make_shared<Envelope>(std::move(message))] {
+            deliver_tick(actor, std::move(*tick));
+          },
+          actor_);
+    } else {
+      deliver_tick(actor_, std::move(message));
+    }
   }
   const base::TimePoint due = found->second.due;
   const base::Duration interval = found->second.interval;
@@ -58,24 +81,22 @@ void ActorTimers::send(std::uint64_t number) {
   arm(number, base::later(due + interval * (passed / interval), interval));
 }
 
-bool ActorTimers::note_taken(std::uint64_t number) {
-  if (const auto found = timers_.find(number); found != timers_.end()) {
-    found->second.is_queued = false;
-  }
-  return number > outdated_;
+void ActorTimers::put_aside(ActorCell& cell, Envelope message) {
+  const base::ActorId actor = message->target;
+  const Call put{[&cell, tick = std::make_shared<Envelope>(std::move(message))] {
+    cell.parts().use_stash().put_next(std::move(*tick));
+  }};
+  cell.push_control(control_envelope(Control::call, actor, put));
 }
 
 void ActorTimers::mark_stashed(MessageBlock& message) {
   if (in_hand_.number != 0) {
-    message.control = static_cast<std::uint8_t>(in_hand_.source);
-    message.set_reply({nullptr, {in_hand_.number}});
-  }
-  if (const auto found = timers_.find(in_hand_.number); found != timers_.end()) {
-    found->second.is_queued = true;
+    queue(message, in_hand_);
   }
 }
 
 void ActorTimers::cancel(std::uint64_t number) {
+  queued_.erase(number);
   const auto found = timers_.find(number);
   if (found != timers_.end()) {
     actor_.sink()->system().timers().cancel(found->second.id);

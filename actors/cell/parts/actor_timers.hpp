@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 
 #include "actors/actor_ref.hpp"
 #include "actors/scheduler/timers.hpp"
@@ -23,11 +24,12 @@ class ActorTimers {
   /// The timer's number. An interval of 0: the message is sent once.
   std::uint64_t add(base::Duration delay, base::Duration interval, MessageMaker maker);
   void cancel(std::uint64_t number);
+  /// The object ends. The messages that wait may still go to the next actor of its name.
   void cancel_all();
   /// The actor restarts. The messages of all timers so far must not reach its next object.
-  void outdate_messages() { outdated_ = last_; }
-  /// The message of this timer has left the mailbox. Returns false if it is outdated.
-  bool note_taken(std::uint64_t number);
+  void outdate_messages() { queued_.clear(); }
+  /// The message of this timer has left the mailbox. Returns false if it must not be handled.
+  bool note_taken(std::uint64_t number) { return queued_.erase(number) > 0; }
   /// Removes the timer's number from a message. 0 if it has none.
   [[nodiscard]] static std::uint64_t take_number(MessageBlock& message) {
     const bool may_have_one = source_of(message) != Source::none && !message.reply();
@@ -49,9 +51,11 @@ class ActorTimers {
   void set_in_hand(InHand timer) { in_hand_ = timer; }
   [[nodiscard]] bool has_one_in_hand() const { return in_hand_.number != 0; }
   /// Lets a message of handle_first() end with its object, as a tick does.
-  void mark_as_first(MessageBlock& message) { mark(message, {++last_, Source::first}); }
+  void mark_as_first(MessageBlock& message) { queue(message, {++last_, Source::first}); }
   /// The running handler stashes its message. That of a timer still counts as queued.
   void mark_stashed(MessageBlock& message);
+  /// For the message of a timer that the actor's mailbox refuses or drops. Thread-safe.
+  static void put_aside(ActorCell& cell, Envelope message);
 
  private:
   struct Timer {
@@ -59,18 +63,18 @@ class ActorTimers {
     base::TimePoint due;
     base::Duration interval{0};
     MessageMaker maker;
-    bool is_queued = false;
     bool has_ticked = false;
   };
 
-  void mark(MessageBlock& message, InHand timer) const;
+  void queue(MessageBlock& message, InHand timer);
   void arm(std::uint64_t number, base::TimePoint due);
   void send(std::uint64_t number);
 
   const AnyRef actor_;
   std::map<std::uint64_t, Timer> timers_;
+  /// The timers whose message waits, and is still wanted. Each has at most one.
+  std::set<std::uint64_t> queued_;
   std::uint64_t last_ = 0;
-  std::uint64_t outdated_ = 0;
   InHand in_hand_;
 };
 

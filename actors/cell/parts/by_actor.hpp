@@ -12,7 +12,7 @@
 
 namespace troupe::actors::detail {
 
-/// A map from actors to values that keeps the order of insertion. It searches a few actors one by
+/// A map from activations to values that keeps the order of insertion. It searches a few actors one by
 /// one, and builds an index for many: an actor may watch a hundred thousand.
 ///
 /// Not thread-safe. A result of find() is valid until the next add() or erase().
@@ -75,6 +75,10 @@ class ByActor {
       return std::hash<std::uint64_t>{}(actor.id().value) ^ std::hash<void*>{}(actor.sink());
     }
   };
+  struct Same {
+    bool operator()(const AnyRef& one, const AnyRef& other) const { return same_activation(one, other); }
+  };
+  using Places = std::unordered_map<AnyRef, std::size_t, Hash, Same>;
 
   [[nodiscard]] std::size_t place_of(const AnyRef& actor) const {
     if (places_) {
@@ -82,13 +86,13 @@ class ByActor {
       return found == places_->end() ? entries_.size() : found->second;
     }
     std::size_t place = 0;
-    while (place < entries_.size() && entries_[place].actor != actor) {
+    while (place < entries_.size() && !same_activation(entries_[place].actor, actor)) {
       ++place;
     }
     return place;
   }
   void index() {
-    places_ = std::make_unique<std::unordered_map<AnyRef, std::size_t, Hash>>();
+    places_ = std::make_unique<Places>();
     for (std::size_t place = 0; place < entries_.size(); ++place) {
       places_->emplace(entries_[place].actor, place);
     }
@@ -96,7 +100,7 @@ class ByActor {
 
   std::vector<Entry> entries_;
   /// Only with many actors.
-  std::unique_ptr<std::unordered_map<AnyRef, std::size_t, Hash>> places_;
+  std::unique_ptr<Places> places_;
 };
 
 }  // namespace troupe::actors::detail

@@ -39,7 +39,7 @@ void WatchLookups::begin(Lookup lookup) {
   const std::uint64_t number = ++last_;
   for (auto at = by_name_.lower_bound(key_of(lookup.name, 0));
        !lookup.is_repeat && at != by_name_.end() && *at < key_of(lookup.name, number); ++at) {
-    lookup.is_repeat = open_.at(at->second).lookup.given == lookup.given;
+    lookup.is_repeat = same_activation(open_.at(at->second).lookup.given, lookup.given);
   }
   by_name_.insert(key_of(lookup.name, number));
   Open& open = open_[number] = {lookup, has_living_node(lookup.known)};
@@ -133,7 +133,7 @@ void WatchLookups::cancel(const AnyRef& name, const AnyRef& given) {
   for (auto at = by_name_.lower_bound(key_of(name, 0));
        at != by_name_.end() && *at <= key_of(name, last_);) {
     const std::uint64_t number = at++->second;
-    if (given == name || open_.at(number).lookup.given == given) {
+    if (same_activation(given, name) || same_activation(open_.at(number).lookup.given, given)) {
       close(number);
     }
   }

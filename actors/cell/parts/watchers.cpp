@@ -1,6 +1,7 @@
 #include "actors/cell/parts/watchers.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -20,7 +21,7 @@ AnyRef name_in(const AnyRef& ref) {
 }
 
 bool is_earlier_self(const AnyRef& given, const AnyRef& actual) {
-  return given.id() && given != actual;
+  return given.id() && !same_activation(given, actual);
 }
 
 base::Outcome give_watch_order(Control order, const AnyRef& watcher, const AnyRef& actual) {
@@ -75,7 +76,7 @@ void Watchers::watch_name(const AnyRef& self, const AnyRef& given, const AnyRef&
     begin(self, given, holder);
   } else {
     const bool is_repeat = std::ranges::any_of(actors_of(name), [&](const AnyRef& actual) {
-      return std::ranges::count(watched_.find(actual)->given, given) > 0;
+      return std::ranges::any_of(watched_.find(actual)->given, std::bind_front(&same_activation, given));
     });
     use_named(self).lookups.begin({given, name, known, is_repeat});
   }
@@ -114,7 +115,7 @@ bool Watchers::note(const AnyRef& self, const AnyRef& given, const AnyRef& actua
   Watch& watch = *watched_.find(actual);
   const bool is_new = watch.given.empty();
   if (std::ranges::none_of(watch.given, [&](const AnyRef& other) {
-        return other == given || !(is_earlier_self(other, actual) || is_earlier_self(given, actual));
+        return same_activation(other, given) || !(is_earlier_self(other, actual) || is_earlier_self(given, actual));
       })) {
     watch.given.push_back(given);
   }
@@ -151,7 +152,7 @@ void Watchers::forget(const AnyRef& actual) {
   if (const MessageSink* const name = watched_.find(actual)->name.sink()) {
     const auto [first, end] = named_->actors.equal_range(name);
     named_->actors.erase(
-        std::find_if(first, end, [&](const auto& each) { return each.second == actual; }));
+        std::find_if(first, end, [&](const auto& each) { return same_activation(each.second, actual); }));
   }
   watched_.erase(actual);
 }
@@ -169,7 +170,8 @@ void Watchers::unwatch(const AnyRef& self, const AnyRef& actor) {
       continue;
     }
     std::erase_if(watch->given, [&](const AnyRef& given) {
-      return actor == name || given == actor || (actual == actor && !is_earlier_self(given, actual));
+      return same_activation(actor, name) || same_activation(given, actor) ||
+ (same_activation(actual, actor) && !is_earlier_self(given, actual));
     });
     if (watch->given.empty()) {
       forget(actual);
