@@ -92,6 +92,8 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   /// Messages in the mailbox now.
   [[nodiscard]] std::uint32_t queued() const;
   [[nodiscard]] std::uint32_t queued_max() const { return mailbox_.messages_max(); }
+  /// For later messages, in a mailbox without a policy.
+  void set_queued_max(std::uint32_t messages) { mailbox_.set_messages_max(messages); }
   [[nodiscard]] MailboxEnd mailbox_end();
   /// Whether the mailbox has as many messages as it may hold, or more.
   [[nodiscard]] bool is_full() const;

@@ -174,6 +174,24 @@ TEST_F(PoolTest, TellsTheSenderThatItIsFull) {
   EXPECT_TRUE(world.ask(pool, Who{}).ok());
 }
 
+TEST_F(PoolTest, TakesABurstOfItsWholeBound) {
+  const auto pool = start({.mailbox_messages_max = 40, .workers = 1});
+  const auto fill = [&pool] {
+    int accepted = 0;
+    while (pool.tell(Slow{accepted}) == base::Outcome::accepted) {
+      ++accepted;
+    }
+    return accepted;
+  };
+  for (int round = 0; round < 2; ++round) {
+    world.run_until_idle();
+    EXPECT_EQ(fill(), 40);
+    world.run_until_idle();
+    EXPECT_EQ(fill(), 1) << "the worker has one of them";
+    world.advance(1min);
+  }
+}
+
 TEST_F(PoolTest, DropsWhatExpiresOrIsCancelledWhileItWaits) {
   const auto pool = start({.workers = 1});
   EXPECT_EQ(pool.tell(Slow{0}), base::Outcome::accepted);

@@ -144,6 +144,8 @@ void PoolActor::on_unhandled(Envelope&& message) {
   if (!retries_.empty() ||
       (waiting() > 0 && !(desk_->wants_room.load(std::memory_order_seq_cst) && !is_full()))) {
     go_on();
+  } else if (waiting() > 0) {
+    fit_mailbox();
   }
 }
 
@@ -271,6 +273,18 @@ bool PoolActor::is_full() const {
   return waiting() - std::min(queued_for_keys_, spared) >= setup_->waiting_max;
 }
 
+/// The mailbox has the room that the waiting messages leave, so that a burst can use the whole bound.
+void PoolActor::fit_mailbox() {
+  if (setup_->messages_max == 0) {
+    return;
+  }
+  const auto taken = static_cast<std::uint32_t>(std::min<std::size_t>(waiting(), setup_->waiting_max));
+  if (const std::uint32_t room = std::max(setup_->messages_max - taken, 1U);
+      room != cell().queued_max()) {
+    cell().set_queued_max(room);
+  }
+}
+
 std::size_t PoolActor::open_messages() const {
   std::size_t count = waiting() + unfinished_jobs();
   for (const auto& worker : workers_) {
@@ -290,6 +304,7 @@ void PoolActor::go_on() {
   }
   let_retired_end();
   set_alarm();
+  fit_mailbox();
   if (!is_full()) {
     if (holding_) {
       std::exchange(holding_, {}).resume();
@@ -1139,7 +1154,7 @@ PoolSetup pool_setup(const ActorType& worker, MakerPtr maker, SpawnOptions& opti
   setup.worker.is_worker = true;
   if (options.has_plain_mailbox()) {
     setup.waiting_max = std::max(options.mailbox_messages_max / 2, 1U);
-    options.mailbox_messages_max -= std::min(options.mailbox_messages_max, setup.waiting_max);
+    setup.messages_max = std::clamp(options.mailbox_messages_max, 1U, Mailbox::messages_limit);
   }
   return setup;
 }

@@ -30,6 +30,8 @@ struct PoolSetup {
   Routing routing = Routing::on_demand;
   /// How many messages wait here before the mailbox is left alone.
   std::uint32_t waiting_max = 1;
+  /// Of those and the mailbox together. 0 for a mailbox with a policy.
+  std::uint32_t messages_max = 0;
   /// Its asker is another pool, whose jobs it finishes also after that pool has ended.
   bool is_crew = false;
   std::shared_ptr<PoolDesk> desk = std::make_shared<PoolDesk>();
@@ -133,6 +135,7 @@ class PoolActor : public Actor {
   Task<Envelope> hold_mailbox();
   [[nodiscard]] JobTraits traits_of(MessageBlock& message);
   [[nodiscard]] bool is_full() const;
+  void fit_mailbox();
   bool give_what_waits();
   [[nodiscard]] bool has_room_for_bound(const PoolWorker& worker) const;
   void give_bound(const std::shared_ptr<PoolWorker>& worker);

@@ -61,10 +61,17 @@ Checked<std::vector<control::PoolRule>> ask_pool_rules(const Context& context) {
 void add_pool_rules(Report& report, const Context& context) {
   // The status is shown also if the rules cannot be read.
   const auto rules = ask_pool_rules(context).value_or({});
+  constexpr std::size_t lines_max = 10;
   Value::List values;
   for (const control::PoolRule& rule : rules) {
-    report.remarks.push_back(pool_rule_text(rule, context.clock.wall_now()));
+    if (values.size() < lines_max) {
+      report.remarks.push_back(pool_rule_text(rule, context.clock.wall_now()));
+    }
     values.push_back(to_value(rule));
+  }
+  if (rules.size() > lines_max) {
+    report.remarks.push_back(fmt::format("{} more pools have a pause or a limit; -o json lists all",
+                                         rules.size() - lines_max));
   }
   if (auto* const fields = std::get_if<Value::Object>(&report.value.data)) {
     fields->push_back({"rules", std::move(values)});

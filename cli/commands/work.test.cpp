@@ -326,6 +326,19 @@ TEST(WorkPause, ShowsWhereverThePoolDoes) {
   }
 }
 
+TEST(WorkPause, OfManyPoolsDoesNotFloodTheStatus) {
+  HistorySession session;
+  control::WorkLoadReply load;
+  for (int i = 0; i < 300; ++i) {
+    const control::PoolRule rule{"render/" + std::to_string(i), session.cluster.clock.wall_now()};
+    load.receivers.push_back({.receiver = rule.pool, .rule = rule});
+  }
+  session.answer<control::WorkLoad>(load);
+  EXPECT_EQ(session.type("status"), ExitCode::done);
+  EXPECT_TRUE(shows(session.out, "290 more pools have a pause or a limit"));
+  EXPECT_EQ(session.out.find("render/10 "), std::string::npos);
+}
+
 control::BatchStatus blocked_join() {
   control::BatchStatus batch{.id = "join", .to = "hits", .size = 1, .is_closed = true};
   batch.failure = "retry that batch";

@@ -8,7 +8,8 @@ if(TROUPE_SANITIZE)
   target_compile_options(all_features PRIVATE -O0)
 endif()
 
-troupe_tests(all-features-tests SOURCES simulated.test.cpp census.cpp LINKS all_features cluster_harness)
+troupe_tests(all-features-tests SOURCES simulated.test.cpp census.cpp tenants.cpp
+  LINKS all_features cluster_harness)
 
 if(TARGET process-harness)
   add_executable(all-features-node node_main.cpp)

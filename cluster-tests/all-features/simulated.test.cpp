@@ -8,6 +8,7 @@
 #include "cluster-tests/all-features/census.hpp"
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/scenario.hpp"
+#include "cluster-tests/all-features/tenants.hpp"
 #include "cluster-tests/harness/seeds.hpp"
 #include "node/monitoring/metrics.hpp"
 #include "node/node_core.hpp"
@@ -25,9 +26,12 @@ class SimulatedMachines final : public Machines,
                                 public Witnesses {
  public:
   SimulatedMachines(std::uint64_t seed, MemoryHistory& history)
-      : world(seed, options_of(seed)), history_(history) {
+      : world(seed, options_of(seed)), tenants(world, history), history_(history) {
     history.calendar = [this] { return world.wall_now(); };
-    world.prepare = [&history](node::Node& node) { host_application(node, history); };
+    world.prepare = [this](node::Node& node) {
+      host_application(node, history_);
+      tenants.host(node);
+    };
     world.names().proves_deaths = seed % 4 != 3;
     world.states().round_trip = std::chrono::milliseconds{seed % 7 < 2 ? 12 : 0};
     world.states().old_snapshot = seed % 7 == 1 || seed % 7 == 2 ? "a report" : "";
@@ -47,6 +51,7 @@ class SimulatedMachines final : public Machines,
       tend_freelancers();
       watch_backlogs();
       watch_idle_workers();
+      tenants.disturb();
       if (history_.phase() == Phase::quiet) {
         census.submit();
         census.compare();
@@ -169,6 +174,7 @@ class SimulatedMachines final : public Machines,
 
   harness::World world;
   Census census{world};
+  Tenants tenants;
   std::map<std::string, std::uint64_t> met;  ///< above 0 if a node has had to do this
 
  private:
@@ -321,6 +327,8 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     std::vector<std::string> problems = Scenario{seed, machines, history}.run(0);
     machines.world.check_ledgers();
     machines.census.finish();
+    machines.world.states().failing = machines.world.states().losing_answers = 0;
+    machines.tenants.check_for_scars();
     for (const Event& event : history.events()) {
       machines.met["jobs of external workers"] +=
           event.what == "shot" && event.actor == agency ? 1 : 0;
@@ -333,6 +341,8 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
       machines.met["a slow way to the store"] += event.text == "store distant" ? 1 : 0;
       machines.met["a move of pinned actors"] += event.text == "pinned actors move" ? 1 : 0;
       machines.met["a drain over slow links"] += event.what == "shipped" ? 1 : 0;
+      machines.met["an outage of all starts"] += event.actor == "all" ? 1 : 0;
+      machines.met["a node that joins afterwards"] += event.actor == "n5" ? 1 : 0;
       machines.met["a restart of a subtree"] += event.what == "jammed" ? 1 : 0;
       machines.met["a long outage of the store"] += event.text == "store away for long" ? 1 : 0;
     }
@@ -342,7 +352,6 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     for (const auto& [what, count] : machines.met) {
       runs_with[what] += count > 0 ? 1 : 0;
     }
-    machines.world.states().failing = machines.world.states().losing_answers = 0;
     reach_all_dates(machines.world, history);
     for (const Event& event : history.events()) {
       const bool is_batch = event.what == "leaflet";
