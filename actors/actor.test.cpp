@@ -156,6 +156,7 @@ TEST_F(ActorOptions, RepeatedTimerDoesNotDrift) {
 }
 
 TEST_F(ActorOptions, TimerWithoutAnIntervalFailsTheActor) {
+  world.allow_exception("every() needs an interval");
   auto clockwork = spawn<Clockwork>({}, 0ms);
   const auto asked = ask(clockwork, Begin{});
   ASSERT_FALSE(asked.ok());
@@ -200,6 +201,7 @@ TEST_F(ActorOptions, TimersEndWhenCancelledAndWithTheirActor) {
 }
 
 TEST_F(ActorOptions, TimersDoNotSurviveARestart) {
+  world.allow_exception("alarmed");
   std::int64_t ticks = 0;
   const std::size_t before = system.timers().size();
   auto alarmed = spawn<Alarmed>({}, &ticks);
@@ -234,6 +236,7 @@ class Careless : public Actor {
 };
 
 TEST_F(ActorOptions, ReadingTheValueOfAFailedAskFailsTheActor) {
+  world.allow_exception("value() of a failed result");
   auto gone = spawn<Ticks>({});
   system.stop(gone);
   run();
@@ -247,6 +250,7 @@ TEST_F(ActorOptions, ReadingTheValueOfAFailedAskFailsTheActor) {
 }
 
 TEST_F(ActorOptions, ReceiveTimeoutWithoutAHandlerFailsTheActor) {
+  world.allow_exception("set_receive_timeout() wants a handler");
   auto careless = spawn<Careless>({}, ActorRef<Ticks>{});
   const auto asked = ask(careless, Begin{});
   ASSERT_FALSE(asked.ok());
@@ -256,6 +260,7 @@ TEST_F(ActorOptions, ReceiveTimeoutWithoutAHandlerFailsTheActor) {
 }
 
 TEST_F(ActorOptions, WatchWithoutAHandlerFailsTheActor) {
+  world.allow_exception("watch() wants a handler");
   auto careless = spawn<Careless>({}, spawn<Ticks>({}));
   const auto asked = ask(careless, Tick{});
   ASSERT_FALSE(asked.ok());
@@ -285,6 +290,8 @@ TEST_F(ActorOptions, WatchingAnEmptyReferenceNotifiesAtOnce) {
 }
 
 TEST_F(ActorOptions, ExceptionsInHooksAreContained) {
+  world.allow_exception("not a std::exception");
+  world.allow_exception("at the exit");
   auto slow = spawn<Slow>(
       {.on_exit = [](ExitReason, const auto&) { throw std::runtime_error{"at the exit"}; },
        .on_left = [](Envelope&&) { throw 42; }});

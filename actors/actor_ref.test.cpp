@@ -81,6 +81,7 @@ TEST_F(EmptyHandles, ActorMayWatchAnEmptyReferenceAndStopInOneHandler) {
 }
 
 TEST_F(EmptyHandles, ActorMayUseEmptyHandles) {
+  world.allow_exception("a task is awaited that is empty");
   const auto clumsy = spawn<Clumsy>({});
   EXPECT_EQ(ask(clumsy, Try{"references"}).value(), "nothing happens");
   EXPECT_EQ(ask(clumsy, Try{"send"}).value(), "no_such_actor, cancelled");

@@ -6,7 +6,6 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/simulated_blocking.hpp"
-#include "actors/cell/simulation.hpp"
 #include "actors/cell/turn_clock.hpp"
 #include "actors/host_rules.hpp"
 #include "actors/pool/pool.hpp"
@@ -111,12 +110,7 @@ base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr make
     return base::Error{base::Errc::closed, "the actor system is stopping"};
   }
   if (options.own_process) {
-    if (has_own_threads_) {
-      return base::Error{base::Errc::invalid_argument, std::string{process_rule::no_spawn}};
-    }
-    if (Simulation* const simulation = Simulation::of(core_)) {
-      simulation->warn(std::string{process_rule::no_spawn});
-    }
+    return base::Error{base::Errc::invalid_argument, std::string{process_rule::no_spawn}};
   }
   if (options.workers > 0) {
     maker = detail::pool_maker(type, std::move(maker), options);

@@ -79,6 +79,7 @@ TEST_F(ActorSystemTest, RefusalCarriesItsCode) {
 }
 
 TEST_F(ActorSystemTest, CrashFailsTheRequestAndRestartsTheActor) {
+  world.allow_exception("boom");
   auto counter = spawn<Counter>({.name = "c"});
   EXPECT_EQ(counter.tell(Add{}), base::Outcome::accepted);
   const auto crashed = ask(counter, Crash{"boom"});
@@ -91,6 +92,7 @@ TEST_F(ActorSystemTest, CrashFailsTheRequestAndRestartsTheActor) {
 }
 
 TEST_F(ActorSystemTest, ActorThatFailsTooOftenIsNotRestarted) {
+  world.allow_exception("again");
   auto counter = spawn<Counter>({.restart = {.restarts_max = 3, .window = 100s}});
   for (int i = 0; i < 4; ++i) {
     EXPECT_EQ(counter.tell(Crash{"again"}), base::Outcome::accepted);
@@ -376,6 +378,7 @@ class Parent : public Actor {
 };
 
 TEST_F(ActorSystemTest, ChildThatFailsTooOftenFailsItsParent) {
+  world.allow_exception("child trouble");
   Parent::starts = 0;
   auto parent = spawn<Parent>({.name = "parent"});
   for (int i = 0; i < 2; ++i) {
@@ -395,6 +398,7 @@ class Unbuildable : public Actor {
 };
 
 TEST_F(ActorSystemTest, MessagesToAnActorWhoseConstructorThrowsAreDeadLetters) {
+  world.allow_exception("not a std::exception");
   auto broken = spawn<Unbuildable>({.name = "broken"});
   EXPECT_EQ(broken.tell(Add{}), base::Outcome::accepted);
   advance(30s);
@@ -410,6 +414,7 @@ TEST_F(ActorSystemTest, MessageOutsideTheProtocolIsRefused) {
 }
 
 TEST_F(ActorSystemTest, RandomTrafficBalancesTheLedger) {
+  world.allow_exception("random");
   base::Random random{world.seed()};
   std::vector<ActorRef<Counter>> actors;
   for (int round = 0; round < 5000; ++round) {

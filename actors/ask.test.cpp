@@ -103,6 +103,9 @@ TEST_F(AskTest, MovedFromAskMayHaveRun) {
 }
 
 TEST_F(AskTest, ExceptionsInCallbacksAreContained) {
+  world.allow_exception("at the reply");
+  world.allow_exception("not a std::exception");
+  world.allow_exception("at the end");
   auto counter = spawn<Counter>({}, 3);
   auto silent = spawn<Silent>({});
   counter.ask(Get{}).then([](const auto&) { throw std::runtime_error{"at the reply"}; });
@@ -278,6 +281,7 @@ TEST_F(AskTest, FirstReplyWinsAndTheOthersAreCancelled) {
 }
 
 TEST_F(AskTest, FirstOfNothingFailsTheActor) {
+  world.allow_exception("first_of() of no asks would wait for ever");
   std::vector<ActorRef<Gettable>> nobody;
   EXPECT_EQ(ask(spawn<Gatherer>({}, nobody), First{}).error().reason,
             "the actor crashed: first_of() of no asks would wait for ever");
@@ -337,6 +341,7 @@ class Sharing : public Actor {
 };
 
 TEST_F(AskTest, SecondCoroutineThatAwaitsAnAskFails) {
+  world.allow_exception("this ask is awaited by another coroutine");
   auto sharing = spawn<Sharing>({}, ActorRef<Gettable>{spawn<Silent>({})});
   auto first = sharing.ask(Get{}, 1min);
   auto second = sharing.ask(Get{}, 1min);
@@ -385,6 +390,7 @@ class Crasher : public Actor {
 };
 
 TEST_F(AskTest, ErrorThatIsPassedOnKeepsItsReasonButIsNeverNotRun) {
+  world.allow_exception("power cut");
   using Gettables = Protocol<Get, Refuse>;
   const auto last = spawn<Crasher>({});
   const auto middle = spawn<Broker>({}, ActorRef<Gettables>{last});

@@ -450,10 +450,10 @@ base::Outcome Send::get() {
     waiting_->wait_for_room();
     waiting_->block_in(*simulation);
   } else if (!waiting_->attempt_as_tell()) {
-    if (simulation != nullptr) {
-      simulation->warn(no_wait);
-    }
     waiting_->finish(base::Outcome::mailbox_full);
+    if (simulation != nullptr) {
+      throw std::logic_error{no_wait};  // a node would wait, so the outcome would be wrong
+    }
   }
   return await_resume();
 }

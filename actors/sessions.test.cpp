@@ -129,6 +129,8 @@ TEST_F(SessionTools, RefuseCallsFromOutsideAndForeignMessages) {
 }
 
 TEST_F(SessionTools, FirstMessageIsAwaitedOnceBeforeMailboxAndStash) {
+  test.allow_exception("a bug");
+  test.allow_exception("a failed start");
   int starts = 0;
   script.at_start = [&](Guest& me) {
     handle_first(me, Word{"load ", 1s});
@@ -209,12 +211,14 @@ TEST_F(SessionTools, TimerOutsideOfTheProtocolWarnsOnce) {
 }
 
 TEST_F(SessionTools, CrashNamesAFailedSave) {
+  test.allow_exception("its state would take");
   const ActorRef<Hoarder> hoarder = test.spawn<Hoarder>({});
   EXPECT_PRED_FORMAT2(::testing::IsSubstring, "(saving its state threw std::length_error)",
                       log_of([&](Guest& /*me*/) { (void)hoarder.tell(Cue{}); }));
 }
 
 TEST_F(SessionTools, CrashNamesMessageAndExceptionAndOnceTheCure) {
+  test.allow_exception("map::at");
   const Deed look_up = [](Guest& /*me*/) { (void)std::map<int, int>{}.at(1); };
   EXPECT_PRED_FORMAT2(::testing::IsSubstring, "throw troupe::Refusal", log_of(look_up));
   EXPECT_PRED_FORMAT2(::testing::IsSubstring, "(its handler of Cue threw std::out_of_range)",

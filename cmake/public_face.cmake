@@ -51,4 +51,5 @@ include(headers_hash)
 troupe_face(troupe_asio_face asio node/asio.hpp troupe::node troupe_asio)
 troupe_face(troupe_testing testing actors/testing/testing.hpp troupe::test_kit
   troupe::cluster_test_kit)
-troupe_face_header(troupe_testing cluster_testing node/testing/cluster.hpp)
+troupe_face_header(troupe_testing cluster_testing node/testing/cluster.hpp
+  "#include <troupe/troupe.hpp>\n")

@@ -73,6 +73,7 @@ TEST(Counter, ReportsAChangeOnceASecond) {
 
 TEST(Counter, CrashesOnANegativeNumberAndBeginsAnew) {
   TestSystem system;
+  system.allow_exception("only counts up");
   const auto counter = system.spawn<Counter>({}, system.probe().as<troupe::Protocol<Total>>());
   EXPECT_TRUE(system.ask(counter, Increment{.by = 5}).ok());
   EXPECT_EQ(system.ask(counter, Increment{.by = -1}).error().reason,

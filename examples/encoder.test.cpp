@@ -64,6 +64,7 @@ TEST(Encoder, ResumesAtTheFrameThatFailed) {
   };
   troupe::testing::Cluster cluster{
       1, [&](troupe::Node& node) { node.host<Encoder>("encoders", {.workers = 2}, write); }};
+  cluster.allow_exception("the disk is full");
   const troupe::Client client = cluster.client();
 
   const std::vector<Encode> films{{"cats", 3}, {"void", 0}};

@@ -61,6 +61,7 @@ class Account : public troupe::Actor {
 
 TEST(Manual, AFailedHandlerIsUndoneAndAnErasedStateIsGone) {
   TestSystem system;
+  system.allow_exception("overdrawn");
   system.host<Account>("account/*");
   const auto ada = system.find<Account>("account", "ada");
   EXPECT_TRUE(system.ask(ada, Deposit{500}).ok());

@@ -705,7 +705,7 @@ bool Node::wait_for_nodes(std::size_t count, base::WaitTime timeout) {
   const auto is_over = [this, count] { return core_->wait_for_nodes(count, {}); };
   const auto waited = simulation->wait(system().core(), "wait_for_nodes()", is_over, timeout);
   if (!waited.ok() && waited.error().code == Errc::refused) {
-    simulation->warn(waited.error().context);  // the result has no room for a cause
+    throw std::logic_error{waited.error().context};  // the result has no room for a cause
   }
   return waited.ok();
 }

@@ -53,7 +53,7 @@ struct MemberRow {
   std::int64_t load_percent = -1;
   std::uint32_t workers = 0;
   std::uint32_t weight = 1;
-  bool takes_load = false;  ///< from an overloaded node
+  bool takes_load = false;              ///< from an overloaded node
   std::vector<std::string> commands{};  ///< POOL=HASH for each pool of commands
   TROUPE_MESSAGE(MemberRow, name, incarnation, state, address, actors, messages_per_second,
                  mailbox_messages, uptime_ms, conditions, version, build, labels, load_percent,
@@ -65,7 +65,7 @@ struct StatusReply {
   bool ready = false;
   std::uint64_t epoch = 0;  ///< version of the membership view
   std::vector<MemberRow> members;
-  std::string names;  ///< where the store of names is, as a text
+  std::string names;                      ///< where the store of names is, as a text
   std::vector<std::string> unanswered{};  ///< the nodes that did not answer
   TROUPE_MESSAGE(StatusReply, cluster, node, ready, epoch, members, names, unanswered)
 };
@@ -151,7 +151,7 @@ struct MessageRow {
   std::string name;
   std::string reply;
   bool is_idempotent = false;  ///< may be sent again if nobody knows whether it was handled
-  std::string once{};  ///< yes, if this field is set: it identifies the request
+  std::string once{};          ///< yes, if this field is set: it identifies the request
   TROUPE_MESSAGE(MessageRow, name, reply, is_idempotent, once)
 };
 struct KindRow {
@@ -183,7 +183,7 @@ struct Job {
   bool keeps_place = false;
   /// The job's time limit, so that a worker can stop it while no node answers. 0: none.
   std::int64_t timeout_ms = 0;
-  std::string id{};  ///< see JobContext::id()
+  std::string id{};          ///< see JobContext::id()
   base::Bytes checkpoint{};  ///< the last one of its earlier attempts, as MessagePack. Empty: none
   TROUPE_MESSAGE(Job, number, type, body, place, is_stop_requested, attempt, key, traceparent,
                  ticket, keeps_place, timeout_ms, id, checkpoint)
@@ -318,13 +318,13 @@ struct ReceiverLoad {
   std::vector<ReasonCount> outcomes{};
   std::uint64_t paused = 0;  ///< their batch is. Those of a paused pool count as waiting
   std::optional<PoolRule> rule{};
-  std::uint64_t scheduled = 0;  ///< their delay is not over
-  std::uint64_t blocked = 0;    ///< they wait for other batches
+  std::uint64_t scheduled = 0;       ///< their delay is not over
+  std::uint64_t blocked = 0;         ///< they wait for other batches
   std::uint64_t behind_failure = 0;  ///< of the blocked ones, those that need an operator
   std::uint64_t failed = 0;  ///< for good, in a stored batch, and neither retried nor accepted
   std::int64_t oldest_waiting_ms = 0;
   std::uint64_t workers = 0;
-  std::uint64_t busy_workers = 0;  ///< with jobs
+  std::uint64_t busy_workers = 0;  ///< with a job, an ask or a tell
   double typical_ms = -1;          ///< about the median of the last successful runs. -1: unknown
   std::vector<std::string> quarantined{};  ///< nodes, or processes of workers that are no actors
   // Within about the last 30 s.
@@ -335,9 +335,9 @@ struct ReceiverLoad {
   std::string health{};
   std::vector<HealthCause> causes{};  ///< of that, the worst first
   TROUPE_MESSAGE(ReceiverLoad, receiver, is_pool, waiting, running, failing, oldest_ms,
-                 failed_attempts, outcomes, paused, rule, scheduled, blocked, behind_failure, failed,
-                 oldest_waiting_ms, workers, busy_workers, typical_ms, quarantined, has_recent_end,
-                 has_recent_failure, health, causes)
+                 failed_attempts, outcomes, paused, rule, scheduled, blocked, behind_failure,
+                 failed, oldest_waiting_ms, workers, busy_workers, typical_ms, quarantined,
+                 has_recent_end, has_recent_failure, health, causes)
 };
 /// A job that a worker has begun, as the worker's node sees it.
 struct RunningJob {
@@ -390,7 +390,7 @@ struct DeliveryRow {
   std::string message;  ///< its type; empty if it is not known
   std::int64_t age_ms = 0;
   std::uint32_t failures = 0;
-  std::string failure;         ///< the last one, for a person
+  std::string failure;  ///< the last one, for a person
   bool is_recalled = false;
   std::uint64_t running = 0;  ///< jobs that workers have begun
   TROUPE_MESSAGE(DeliveryRow, to, count, message, age_ms, failures, failure, is_recalled, running)
@@ -399,11 +399,12 @@ struct ReminderRow {
   std::string message;  ///< its type
   std::string key;
   base::WallTime time{};
-  std::int64_t in_ms = 0;      ///< negative if it is overdue
+  std::int64_t in_ms = 0;  ///< negative if it is overdue
   std::uint32_t failures = 0;
-  std::string failure;         ///< the last one, for a person
-  std::string schedule{};      ///< if it repeats: the cron text and its zone
-  /// Of a schedule: how its last run has ended; see JobAttempt::outcome. Empty before the first one.
+  std::string failure;     ///< the last one, for a person
+  std::string schedule{};  ///< if it repeats: the cron text and its zone
+  /// Of a schedule: how its last run has ended; see JobAttempt::outcome. Empty before the first
+  /// one.
   std::string last_outcome{};
   std::string last_why{};
   std::int64_t last_ago_ms = -1;
@@ -444,14 +445,14 @@ struct AwaitedActor {
 ///   stuck     its handler has not returned for at least `held_ms`
 ///   blocking  its handler has been running on its own thread, where it may block, for at least
 ///             `own_thread_ms`
-///   waiting   its handler waits for a reply of `waits_for`
+///   waiting   its handler waits at a co_await, perhaps for a reply of `waits_for`
 ///   starved   it has messages, but handlers of other actors keep all workers
 ///   full      its mailbox is full
-///   unserved  it has messages, and is a name for workers, but none is connected
+///   unserved  it has messages, and is a name for workers, but has none
 ///   delivering  its `deliveries` wait, and it has nothing else to do or its outbox is full
 ///   working   it is a pool, and has work
-///   failing   one of its reminders fails, or a schedule has refused its last run; or it is a pool,
-///             and all its jobs fail
+///   failing   one of its reminders or a delivery to it fails, or a schedule has refused its last
+///             run; or it is a pool, and all its jobs fail
 ///   busy      it has messages to handle
 ///   unknown   it has no messages, but may have other work; see `unknown`
 ///   idle      it has no messages
@@ -472,19 +473,19 @@ struct WhyReply {
   std::optional<PastEnd> last_end;        ///< of a holder before, on the same node
   std::string store_problem;              ///< empty unless the actor's state cannot be stored
   std::int64_t store_failing_ms = -1;
-  std::vector<DeliveryRow> deliveries{};  ///< for at most 20 receivers, the oldest first
-  std::vector<Condition> conditions{};    ///< of the node that explains
-  std::vector<ReminderRow> reminders{};   ///< at most 20, the earliest first
-  std::vector<AwaitedActor> chain{};      ///< `waits_for`, what that waits for, and so on
-  std::optional<ReceiverLoad> work{};     ///< of a pool
+  std::vector<DeliveryRow> deliveries{};   ///< for at most 20 receivers, the oldest first
+  std::vector<Condition> conditions{};     ///< of the node that explains
+  std::vector<ReminderRow> reminders{};    ///< at most 20, the earliest first
+  std::vector<AwaitedActor> chain{};       ///< `waits_for`, what that waits for, and so on
+  std::optional<ReceiverLoad> work{};      ///< of a pool
   std::vector<RunningJob> running_jobs{};  ///< of a pool: at most 20, the longest first
-  std::vector<std::string> unknown{};     ///< what is missing here and why, as sentences
-  bool has_more = false;                  ///< deliveries or reminders than these
-  std::uint64_t jobs_behind_keys = 0;     ///< of a pool: they wait for their routing key
+  std::vector<std::string> unknown{};      ///< what is missing here and why, as sentences
+  bool has_more = false;                   ///< deliveries or reminders than these
+  std::uint64_t jobs_behind_keys = 0;      ///< of a pool: they wait for their routing key
   TROUPE_MESSAGE(WhyReply, where, state, verdict, type, mailbox_messages, mailbox_messages_max,
                  held_ms, own_thread_ms, waits_for, workers, held_workers, dead_letters, last_end,
-                 store_problem, store_failing_ms, deliveries, conditions, reminders, chain,
-                 work, running_jobs, unknown, has_more, jobs_behind_keys)
+                 store_problem, store_failing_ms, deliveries, conditions, reminders, chain, work,
+                 running_jobs, unknown, has_more, jobs_behind_keys)
 };
 /// Why a named actor does not answer. The node of the holder answers. If the name has no holder,
 /// all nodes are asked how the last one ended. Refused with not_found, or with timed_out if the
@@ -492,8 +493,8 @@ struct WhyReply {
 struct Why {
   using Reply = WhyReply;
   std::string name;
-  NameRow where;         ///< set only between nodes
-  bool is_gone = false;  ///< between nodes: ask about an actor that has ended there
+  NameRow where;          ///< set only between nodes
+  bool is_gone = false;   ///< between nodes: ask about an actor that has ended there
   bool is_alone = false;  ///< between nodes: without the chain
   TROUPE_MESSAGE(Why, name, where, is_gone, is_alone)
 };
@@ -546,7 +547,7 @@ struct States {
   TROUPE_MESSAGE(States, prefix, count_max, after, with_fields)
 };
 struct StateReply {
-  base::Bytes fields;  ///< a MessagePack map
+  base::Bytes fields;                     ///< a MessagePack map
   std::vector<std::string> cut_fields{};  ///< each StoredMap of which `fields` has only a part
   PendingWork pending{};
   TROUPE_MESSAGE(StateReply, fields, cut_fields, pending)
@@ -623,7 +624,7 @@ struct MoveRow {
   std::uint32_t actors = 0;     ///< that run in these slots
   std::uint32_t stay = 0;       ///< slots with an actor that would lose something
   std::string why;              ///< what one of these would lose, as a sentence
-  std::string reason{};         ///< of a move by load, as a sentence. Empty: it evens out the shares
+  std::string reason{};  ///< of a move by load, as a sentence. Empty: it evens out the shares
   TROUPE_MESSAGE(MoveRow, names, from, to, slots, slots_all, actors, stay, why, reason)
 };
 struct RebalanceReply {

@@ -87,6 +87,7 @@ TEST_F(DispatchTest, CoroutineMayForwardAfterAnAwait) {
 }
 
 TEST_F(DispatchTest, ExceptionInACoroutineFailsTheAsk) {
+  world.allow_exception("fire");
   EXPECT_EQ(look("diary"), "private");
   EXPECT_EQ(look("torch"), "may_have_run (stopped): the actor crashed: fire");
   EXPECT_EQ(look("nothing"),
@@ -94,6 +95,7 @@ TEST_F(DispatchTest, ExceptionInACoroutineFailsTheAsk) {
 }
 
 TEST_F(DispatchTest, ExceptionInABehavioursCoroutineFailsTheAsk) {
+  world.allow_exception("fire");
   const auto deputy = spawn<Deputy>({});
   EXPECT_EQ(ask(deputy, Look{"atlas"}).value(), "here");
   EXPECT_EQ(ask(deputy, Look{"diary"}).error().text(), "private");
@@ -122,6 +124,7 @@ class Porter : public Actor {
 };
 
 TEST_F(DispatchTest, ExceptionInOnUnhandledFailsTheAsk) {
+  world.allow_exception("fire");
   const ActorRef<Shelf> porter{spawn<Porter>({}, spawn<Shelf>({}))};
   auto refused = porter.ask(Look{"diary"}, 1min);
   auto failed = porter.ask(Look{"torch"}, 1min);

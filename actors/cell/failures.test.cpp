@@ -66,6 +66,7 @@ class Moody : public Actor {
 };
 
 TEST_F(ActorFailures, AnyExceptionIsAFailure) {
+  world.allow_exception("not a std::exception");
   int hits = 0;
   const auto moody = system.spawn<Moody>({}, &hits).value();
   auto failed = moody.ask(Hit{"throw 42"}, 1s);
@@ -78,6 +79,7 @@ TEST_F(ActorFailures, AnyExceptionIsAFailure) {
 }
 
 TEST_F(ActorFailures, MessageThatCrashesItsActorIsDropped) {
+  world.allow_exception("the first time");
   int hits = 0;
   const auto moody = system.spawn<Moody>({}, &hits).value();
   auto failed = moody.ask(Hit{"once"}, 2s);
@@ -103,6 +105,7 @@ class Hesitant : public Actor {
 };
 
 TEST_F(ActorFailures, MessageWhoseCoroutineCrashesIsDropped) {
+  world.allow_exception("trouble");
   int hits = 0;
   const auto hesitant = system.spawn<Hesitant>({}, &hits).value();
   auto failed = hesitant.ask(Hit{"trouble"}, 2s);
@@ -112,6 +115,7 @@ TEST_F(ActorFailures, MessageWhoseCoroutineCrashesIsDropped) {
 }
 
 TEST_F(ActorFailures, RestartWithoutTheMailboxStartsEmpty) {
+  world.allow_exception("as always");
   int hits = 0;
   const auto moody = system.spawn<Moody>({.keep_mailbox = false}, &hits).value();
   EXPECT_EQ(moody.tell(Hit{"always"}), base::Outcome::accepted);
@@ -125,6 +129,7 @@ TEST_F(ActorFailures, RestartWithoutTheMailboxStartsEmpty) {
 }
 
 TEST_F(ActorFailures, RestartWithoutTheMailboxKeepsMessagesSentDuringTheBackoff) {
+  world.allow_exception("the first time");
   int hits = 0;
   int left = 0;
   AnyRef again;
@@ -165,6 +170,7 @@ class BadAtBoth : public Actor {
 };
 
 TEST_F(ActorFailures, OnStartThatThrowsIsAFailure) {
+  world.allow_exception("in on_start");
   const auto bad = system.spawn<BadAtBoth>({.restart = {.restarts_max = 1}}, true).value();
   advance(1s);
   EXPECT_EQ(bad.tell(End{}), base::Outcome::stopped);
@@ -178,6 +184,7 @@ class Reluctant : public Actor {
 };
 
 TEST_F(ActorFailures, RefusalInOnStartIsAFailure) {
+  world.allow_exception("not today");
   const auto reluctant =
       system.spawn<Reluctant>({.restart = {.restart = Restart::temporary}}).value();
   auto asked = reluctant.ask(End{}, 1s);
@@ -187,6 +194,7 @@ TEST_F(ActorFailures, RefusalInOnStartIsAFailure) {
 }
 
 TEST_F(ActorFailures, ActorEndsAlthoughOnStopThrows) {
+  world.allow_exception("not a std::exception");
   const auto bad = system.spawn<BadAtBoth>({}, false).value();
   EXPECT_EQ(bad.tell(End{}), base::Outcome::accepted);
   run();
@@ -260,6 +268,8 @@ class Watcher : public Actor {
 };
 
 TEST_F(ActorFailures, RestartedWatcherGetsMissedTerminatedNotices) {
+  world.allow_exception("trouble");
+  world.allow_exception("as always");
   std::vector<Terminated> heard;
   const auto watcher = system.spawn<Watcher>({}, &heard).value();
   int hits = 0;
@@ -320,6 +330,7 @@ TEST_F(ActorFailures, AbandonsAChildThatDoesNotStopInTime) {
 }
 
 TEST_F(ActorFailures, RestartWaitsForChildrenUntilTheirDeadline) {
+  world.allow_exception("trouble");
   Family::held_back = &held_back;
   const auto family = system.spawn<Family>({}).value();
   run();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/cell/system_core.hpp"
 
 namespace troupe::actors {
@@ -65,6 +66,7 @@ void HandlerScope::note_exception(const ActorCell& cell, std::string_view text) 
   if (handler_tap != nullptr) {
     handler_tap->on_exception(cell, text);
   }
+  Simulation::note_exception(&cell, text);
 }
 
 }  // namespace troupe::actors

@@ -48,7 +48,10 @@ class LeaseTest : public SteppedTest {
   LeaseTest() { lease().renew(now() + 3s); }
   base::TimePoint now() const { return world.now(); }
   Lease& lease() { return system.core().lease(); }
-  ActorRef<Clerk> named_clerk() { return spawn<Clerk>({.name = "clerk", .epoch = 7}, &log); }
+  /// As a node's hosting does, which has checked the name.
+  ActorRef<Clerk> named_clerk() {
+    return system.spawn<Clerk>({.name = "clerk", .epoch = 7}, &log).value();
+  }
   std::string take_log() {
     run();
     return std::exchange(log, {});

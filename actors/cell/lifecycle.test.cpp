@@ -198,6 +198,7 @@ class StopsWhenRestarted : public Actor {
 };
 
 TEST_F(ActorLife, AnActorMayStopWhileItRestarts) {
+  world.allow_exception("trouble");
   const auto actor = system.spawn<StopsWhenRestarted>({}, &tally).value();
   EXPECT_EQ(actor.tell(Hit{}), base::Outcome::accepted);
   advance(1s);
@@ -231,6 +232,7 @@ class Watcher : public Actor {
 };
 
 TEST_F(ActorLife, AHandlerThatStopsTheActorAndThrowsHasFailed) {
+  world.allow_exception("trouble");
   std::vector<Terminated> heard;
   const auto actor =
       system.spawn<StopsAndThrows>({.restart = {.restart = Restart::temporary}}, &tally).value();
@@ -244,6 +246,7 @@ TEST_F(ActorLife, AHandlerThatStopsTheActorAndThrowsHasFailed) {
 }
 
 TEST_F(ActorLife, AHandlerThatStopsTheActorAndThrowsLeavesARestartToItsPolicy) {
+  world.allow_exception("trouble");
   const auto actor =
       system.spawn<StopsAndThrows>({.restart = {.restart = Restart::transient}}, &tally).value();
   EXPECT_EQ(actor.tell(Hit{}), base::Outcome::accepted);
@@ -392,6 +395,7 @@ TEST_F(StopAll, CallsBackLateCallersToo) {
 }
 
 TEST_F(StopAll, ExceptionsInCallbacksAreContained) {
+  world.allow_exception("too late");
   bool is_called = false;
   system.stop_all([] { throw std::runtime_error{"too late"}; });
   system.stop_all([&] { is_called = true; });

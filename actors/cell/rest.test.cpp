@@ -56,7 +56,9 @@ class Sleeper : public Actor {
 class Rest : public troupe::testing::SteppedTest {
  protected:
   ActorRef<Sleeper> sleeper(std::function<void(Sleeper&)> does = {}) {
-    return spawn<Sleeper>({.name = "sleeper", .idle = 10s, .epoch = 1}, std::move(does));
+    // As a node's hosting does, which has checked the name.
+    return system.spawn<Sleeper>({.name = "sleeper", .idle = 10s, .epoch = 1}, std::move(does))
+        .value();
   }
   [[nodiscard]] static bool is_awake(const AnyRef& actor) {
     return actor.sink()->local_cell()->id() == actor.id();

@@ -6,10 +6,12 @@
 #include <atomic>
 #include <stdexcept>
 
+#include "actors/cell/actor_cell.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "actors/scheduler/no_waiting.hpp"
 #include "actors/scheduler/step_scheduler.hpp"
+#include "base/log.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::actors {
@@ -78,6 +80,13 @@ Simulation* Simulation::of(const SystemCore& system) {
   return found != living.all.end() ? *found : nullptr;
 }
 
+void Simulation::note_exception(const ActorCell* cell, std::string_view text) {
+  const Simulation* const simulation = cell != nullptr ? of(cell->system()) : current();
+  if (simulation != nullptr && simulation->on_exception) {
+    simulation->on_exception(cell, text);
+  }
+}
+
 void Simulation::add(SystemCore& system) {
   std::erase_if(systems_, [](const PendingRequests* each) { return !each->exists(); });
   systems_.push_back(&system.requests());
@@ -141,16 +150,21 @@ void Simulation::wait_for_anybody(std::string_view what,
   if (driven.ok()) {
     return;
   }
-  const bool has_limit = limit != base::Duration::max();
-  if (is_alone && !has_limit) {
-    throw std::logic_error{driven.error().context};
+  const bool is_at_deadline =
+      limit != base::Duration::max() && driven.error().code == base::Errc::timed_out;
+  if (is_alone) {
+    if (!is_at_deadline) {
+      throw std::logic_error{driven.error().context};
+    }
+    return;
   }
-  if (!has_limit || driven.error().code != base::Errc::timed_out) {
-    warn(driven.error().context);
+  // The kit cannot know whether another thread will end the wait. If none does, this line explains
+  // why the test hangs.
+  if (!is_at_deadline) {
+    base::log(base::LogLevel::warn, "test", "{}. It now waits for another thread",
+              driven.error().context);
   }
-  if (!is_alone) {
-    (void)block(limit - head_start_of_threads);
-  }
+  (void)block(limit - head_start_of_threads);
 }
 
 }  // namespace troupe::actors

@@ -12,6 +12,7 @@
 
 namespace troupe::actors {
 
+class ActorCell;
 class PendingRequests;
 class SystemCore;
 
@@ -38,10 +39,11 @@ class Simulation {
   /// The one of this thread that runs the system, or null.
   [[nodiscard]] static Simulation* of(const SystemCore& system);
 
-  /// Tells the test's author of something that would go wrong on a real node.
-  virtual void warn(const std::string& text) = 0;
-  /// Whether the warnings of the log reach the test's author as they happen.
-  [[nodiscard]] virtual bool shows_log() const { return false; }
+  /// Hears of each exception that the runtime catches and that no refusal explains. The cell is
+  /// null for a callback. May be empty.
+  std::function<void(const ActorCell* cell, std::string_view text)> on_exception;
+  /// Tells the simulation of this thread, if there is one.
+  static void note_exception(const ActorCell* cell, std::string_view text);
 
   /// Whether the test has asked for faults.
   [[nodiscard]] virtual bool has_faults() const { return false; }
@@ -68,7 +70,8 @@ class Simulation {
   [[nodiscard]] base::Result<void> wait(SystemCore& system, std::string_view what,
                                         const std::function<bool()>& is_over, base::Duration limit);
   /// For a wait that an actor or any other thread may end. `block` waits for at most so much real
-  /// time, and returns whether the wait is over. Throws std::logic_error if it could never end.
+  /// time, and returns whether the wait is over. Throws std::logic_error if it could never end,
+  /// or if it would keep the actors from running and no other thread exists.
   void wait_for_anybody(std::string_view what, const std::function<bool(base::Duration)>& block,
                         base::Duration limit);
 

@@ -178,6 +178,7 @@ class FailingHandler : public StoredWorkTest,
 };
 
 TEST_P(FailingHandler, OfADeliveryIsUndoneUntilItSucceeds) {
+  system_.allow_exception("a bug");
   script_.failures = 2;
   with_message([this](const auto& message) { deliver(message, {.backoff = 1min}); });
   system_.advance(10min);
@@ -187,6 +188,7 @@ TEST_P(FailingHandler, OfADeliveryIsUndoneUntilItSucceeds) {
 }
 
 TEST_P(FailingHandler, OfADeliveryUsesItsAttemptsAndChangesNothing) {
+  system_.allow_exception("a bug");
   with_message([this](const auto& message) { deliver(message, {.attempts = 3}); });
   system_.advance(2h);
   expect_pauses(1s);
@@ -197,6 +199,7 @@ TEST_P(FailingHandler, OfADeliveryUsesItsAttemptsAndChangesNothing) {
 }
 
 TEST_P(FailingHandler, OfAJobUsesItsAttempts) {
+  system_.allow_exception("a bug");
   const auto& [how, waits] = GetParam();
   deliver(Chore{how == "return" ? "fail" : how, waits}, {.attempts = 3, .backoff = 1min}, "pool");
   system_.advance(1h);
@@ -206,6 +209,7 @@ TEST_P(FailingHandler, OfAJobUsesItsAttempts) {
 }
 
 TEST_P(FailingHandler, OfAReminderIsUndoneUntilItSucceeds) {
+  system_.allow_exception("a bug");
   script_.failures = 2;
   with_message(
       [this](const auto& message) { act("b", [&](Till& till) { till.remind(1s, message); }); });
@@ -216,6 +220,7 @@ TEST_P(FailingHandler, OfAReminderIsUndoneUntilItSucceeds) {
 }
 
 TEST_P(FailingHandler, OfAnAskNeverSaysNotRun) {
+  system_.allow_exception("a bug");
   with_message([this](const auto& message) {
     EXPECT_EQ(system_.ask(system_.find<Till>("till/b"), message).error().kind,
               AskError::Kind::may_have_run);
@@ -273,6 +278,7 @@ TEST_F(StoredWorkTest, ANoticeErasesOnlyAfterTheWaitingDelivery) {
 }
 
 TEST_F(StoredWorkTest, RemindersThatThrowHoldUpNeitherAnotherOneNorTheMailbox) {
+  system_.allow_exception("a bug");
   act("b", [](Till& till) {
     for (int i = 0; i < 100; ++i) {
       till.remind(1s, Chore{"throw"}, std::to_string(i));
@@ -288,6 +294,7 @@ TEST_F(StoredWorkTest, RemindersThatThrowHoldUpNeitherAnotherOneNorTheMailbox) {
 }
 
 TEST_F(StoredWorkTest, ANoticeThatThrowsPausesAndHoldsUpNoOtherMessage) {
+  system_.allow_exception("bug ");
   int tries = 0;
   script_.on_notice = [&tries](Till&) {
     throw std::runtime_error{"bug " + std::to_string(++tries)};
@@ -305,6 +312,7 @@ TEST_F(StoredWorkTest, ANoticeThatThrowsPausesAndHoldsUpNoOtherMessage) {
 }
 
 TEST_F(StoredWorkTest, JobsThatThrowHoldUpNoOtherAtAPlainActor) {
+  system_.allow_exception("a bug");
   system_.host<Clerk>("clerk", {}, &script_);
   for (int i = 0; i < 20; ++i) {
     deliver(Chore{"throw", i % 2 == 0}, {}, "clerk");
@@ -315,6 +323,7 @@ TEST_F(StoredWorkTest, JobsThatThrowHoldUpNoOtherAtAPlainActor) {
 }
 
 TEST_F(StoredWorkTest, WorkGoesOnAfterARestartThatTakesItsTime) {
+  system_.allow_exception("a bug");
   act("a", [](Till& till) {
     till.deliver(till.find<Till>("till/b"), Chore{"", true});
     till.deliver(till.find<Clerk>("pool"), Chore{"", true});

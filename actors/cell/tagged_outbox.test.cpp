@@ -48,7 +48,7 @@ class Tagger final : public Actor, public TaggingSender {
   explicit Tagger(Desk* desk) : desk_(*desk) {}
   void on(const UseOutbox& /*unused*/) {
     TaggedOutbox outbox{cell()};
-    desk_.use(outbox, find<actors::Protocol<>>("halvers"));
+    desk_.use(outbox, system().core().names()->find_any("halvers"));
   }
   void on_ended(std::uint64_t tag, base::ByteView /*message*/, const DeliveryEnd& end) override {
     desk_.ends[tag] = end.is_reply ? std::to_string(base::from_wire<int>(end.reply).value())
@@ -89,6 +89,7 @@ class TaggedOutboxTest : public ::testing::Test {
 };
 
 TEST_F(TaggedOutboxTest, EndsJobsByTheirTagsAndNamesOneThatFails) {
+  system_.allow_exception("it is odd");
   host_pool();
   add({3, 8});
   EXPECT_EQ(desk_.ends, (Ends{{8, "4"}}));

@@ -150,6 +150,7 @@ TEST_F(TurnTest, ReplyToAMemberWaitsForTheCoroutineThatHoldsTheMailbox) {
 }
 
 TEST_F(TurnTest, ReplyToAMemberIsLostWithItsActor) {
+  world.allow_exception("a slam");
   auto shop = spawn<Shop>({}, ActorRef<Protocol<Get>>{spawn<Prices>({})});
   (void)shop.tell(Slam{});
   advance(1s);
@@ -170,6 +171,7 @@ class Blocking : public Actor {
 };
 
 TEST_F(TurnTest, AChannelThatWouldBlockAWorkerFailsTheActor) {
+  world.allow_exception("would block a worker");
   auto blocking = spawn<Blocking>({});
   EXPECT_EQ(ask(blocking, Get{}).value(), 42);
   EXPECT_EQ(ask(blocking, Wait{}).error().reason,

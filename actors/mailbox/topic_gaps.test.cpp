@@ -65,6 +65,7 @@ TEST(TopicGaps, AreToldInTheirPlaceWhateverTheMailboxDrops) {
     CountsByTopic heard;
     CountsByTopic published;
     troupe::testing::TestSystem world{{.seed = seed}};
+    world.allow_exception("interrupted");
     base::Random random{seed};
     SpawnOptions options;
     options.mailbox_messages_max = static_cast<std::uint32_t>(1 + random.below(6));

@@ -141,6 +141,7 @@ TEST_F(AsioStepped, ExecutorRunsFunctionsInTheActor) {
 }
 
 TEST_F(AsioStepped, CallbacksForACrashedObjectAreDropped) {
+  world.allow_exception("fails");
   auto sleeper = spawn_sleeper();
   (void)sleeper.tell(Fail{});
   run();

@@ -272,6 +272,7 @@ class Careless : public Actor {
 };
 
 TEST_F(ReplyStreamTest, SecondHandlerThatWritesFailsItsActor) {
+  world.allow_exception("two handlers write to one stream");
   auto careless = spawn<Careless>({});
   testing::Probe reader = world.probe();
   auto opened = careless.ask(Drip{}, 1s);
@@ -307,6 +308,7 @@ TEST_F(ReplyStreamTest, StreamFailsWhenTheWriterIsSilentForTooLong) {
 }
 
 TEST_F(ReplyStreamTest, StreamFailsWhenTheAnsweringActorCrashes) {
+  world.allow_exception("dry");
   auto feed = spawn<Feed>({});
   auto sum = spawn<Reader>({}, feed).ask(ReadDrip{}, 10s);
   run();

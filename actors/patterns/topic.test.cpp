@@ -155,6 +155,7 @@ TEST(TopicSeeds, KnowASubscriberBeforeItsNextHandler) {
 }
 
 TEST_F(TopicTest, RefusesSubscribersThatDoNotUnderstandTheMessage) {
+  world.allow_exception("wants this message in the Protocol");
   struct Deaf : Actor {
     using Protocol = actors::Protocol<Break>;
     void on(const Break&) { subscribe<Price>("prices"); }
@@ -274,12 +275,14 @@ TEST_F(MessageAfterAGap, KeepsItsSize) {
 }
 
 TEST_F(MessageAfterAGap, SurvivesARestart) {
+  world.allow_exception("bad news");
   lagging_reader({}, "bad");
   world.advance(5s);
   EXPECT_EQ(lines, (Lines{1, 2, 3, -2, 6}));
 }
 
 TEST_F(MessageAfterAGap, IsADeadLetterByItsNameAfterARestartWithoutTheMailbox) {
+  world.allow_exception("bad news");
   lagging_reader({.keep_mailbox = false}, "bad");
   world.advance(5s);
   EXPECT_EQ(dead_letters(base::Outcome::stopped), (Texts{"Missed", "Headline"}));
@@ -310,6 +313,7 @@ TEST_F(TopicTest, ForgetsSubscribersThatEnd) {
 }
 
 TEST_F(TopicTest, KeepsASubscriberThatRestarts) {
+  world.allow_exception("broken");
   const auto listener = world.spawn<Listener>({}, seen);
   EXPECT_FALSE(world.ask(listener, Break{}).ok());
   world.advance(1s);
@@ -388,6 +392,7 @@ class Chronicler : public Actor {
 
 TEST(SystemEvents, TellOfFailuresAndLosses) {
   testing::TestSystem world;
+  world.allow_exception("broken");
   const auto lines = std::make_shared<std::vector<std::string>>();
   world.spawn<Chronicler>({}, lines);
   world.run_until_idle();

@@ -9,6 +9,7 @@ using namespace std::chrono_literals;
 using namespace pool_test;
 
 TEST_F(PoolTest, AWorkerGoesOnAtOnceAfterAMessageThatThrew) {
+  world.allow_exception("boom");
   const auto pool = start({.workers = 1});
   for (int i = 0; i < 100; ++i) {
     EXPECT_EQ(pool.tell(Fail{}), base::Outcome::accepted);
@@ -82,6 +83,7 @@ TEST_F(PoolTest, KeepsTheOrderOfAKeyWhileItsSizeChanges) {
 }
 
 TEST_F(PoolTest, GivesABroadcastToEachAndTheFirstAnswerToTheAsker) {
+  world.allow_exception("boom");
   const auto pool = start({.workers = 3, .routing = Routing::broadcast});
   tell_job(pool, "a", 1);
   world.run_until_idle();

@@ -293,6 +293,11 @@ std::size_t PoolActor::open_messages() const {
   return count;
 }
 
+std::size_t PoolActor::busy_workers() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      workers_, [](const auto& worker) { return worker->jobs.load(std::memory_order_seq_cst) > 0; }));
+}
+
 void PoolActor::go_on() {
   apply_size();
   if (!give_what_waits() && !desk_->wants_room.load(std::memory_order_seq_cst)) {

@@ -82,6 +82,8 @@ class PoolActor : public Actor {
   [[nodiscard]] std::size_t waiting() const;
   /// Those, and all messages and jobs that workers have.
   [[nodiscard]] std::size_t open_messages() const;
+  /// Those that have a message or a job.
+  [[nodiscard]] std::size_t busy_workers() const;
   /// The asks and tells that this object has taken from its mailbox, and those of them that have ended.
   [[nodiscard]] std::uint64_t taken_messages() const { return taken_messages_; }
   [[nodiscard]] std::uint64_t finished_messages() const;

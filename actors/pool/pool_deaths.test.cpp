@@ -15,6 +15,8 @@ using namespace std::chrono_literals;
 using namespace pool_test;
 
 TEST_F(PoolTest, BeginsIdempotentWorkAgainAndReportsTheRest) {
+  world.allow_exception("not yet");
+  world.allow_exception("boom");
   const auto pool = start({.workers = 2});
   EXPECT_EQ(world.ask(pool, FailTimes{2}).value(), 3);
   EXPECT_EQ(log->begun, 3);
@@ -38,6 +40,7 @@ TEST_F(PoolTest, BeginsNothingAgainThatWasCancelled) {
 }
 
 TEST_F(PoolTest, RestartsAWorkerThatFailsOrStopsItself) {
+  world.allow_exception("boom");
   const auto pool = start({.workers = 2});
   for (int i = 0; i < 20; ++i) {
     EXPECT_EQ(pool.tell(Fail{}), base::Outcome::accepted);
@@ -72,6 +75,7 @@ TEST(PoolRandom, EveryAskEndsAndNoTellIsLost) {
   for (std::uint64_t seed = first; seed < first + (first == 0 ? 60 : 1); ++seed) {
     SCOPED_TRACE("TROUPE_SEED=" + std::to_string(seed));
     testing::TestSystem world{{.seed = seed}};
+    world.allow_exception("boom");
     const auto log = std::make_shared<Log>();
     constexpr std::array routings{Routing::round_robin, Routing::random, Routing::least_loaded,
                                   Routing::by_key, Routing::on_demand};

@@ -57,14 +57,14 @@ TEST_F(AskChainTest, ActorThatAsksItselfFailsAtOnce) {
 TEST_F(AskChainTest, CycleOfAsksIsFoundAndNamed) {
   auto a = spawn<Link>({.name = "a"});
   auto b = spawn<Link>({.name = "b"});
-  auto c = spawn<Link>({.name = "a name that is longer than the thirty-two bytes that are kept"});
+  auto c = spawn<Link>({.name = "a-name-that-is-longer-than-the-thirty-two-bytes-that-are-kept"});
   auto told = a.ask(Pass{{b, c, a}});
   run();
   const std::string text = told.get().value();
   EXPECT_EQ(
       text,
-      "not_run (refused): ask cycle: a name that is longer than the thirty-two bytes that are kept "
-      "→ a → b → a name that is longer than the thirty-two bytes that are kept");
+      "not_run (refused): ask cycle: a-name-that-is-longer-than-the-thirty-two-bytes-that-are-kept "
+      "→ a → b → a-name-that-is-longer-than-the-thirty-two-bytes-that-are-kept");
 }
 
 TEST_F(AskChainTest, SeparateAsksInBothDirectionsEndAtTheirDeadlines) {

@@ -2,8 +2,8 @@
 
 #include <string_view>
 
-// What does not work with SpawnOptions::own_process. A node fails with these texts, and the test
-// kit warns with them.
+// What does not work with SpawnOptions::own_process. A node and the test kit fail with these
+// texts.
 
 namespace troupe::actors::process_rule {
 

@@ -36,10 +36,14 @@ struct Host : Actor, Fields {
 
 class ChangedClasses : public ::testing::Test {
  protected:
+  void allow_exception(std::string text) { allowed_.push_back(std::move(text)); }
   /// One life of the actor. Returns the error of its handler or its start.
   template <class Fields>
   std::string with(const std::function<void(Fields&)>& use) {
     troupe::testing::TestSystem system;
+    for (const std::string& text : allowed_) {
+      system.allow_exception(text);
+    }
     system.host<Host<Fields>>("a", {.store = &store_}, use);
     const auto result = system.ask(system.find<Host<Fields>>("a"), Use{});
     return result.ok() ? "" : result.error().reason;
@@ -69,6 +73,7 @@ class ChangedClasses : public ::testing::Test {
   }
 
   troupe::testing::MemoryStore store_;
+  std::vector<std::string> allowed_;
 };
 
 template <class T = int>
@@ -91,6 +96,7 @@ struct Replaced : Balance<> {
 using Ledger = StoredMap<int, int>;
 
 TEST_F(ChangedClasses, RefuseARenameAndNameItsLine) {
+  allow_exception("its stored state could be read wrongly");
   change<Cents<>>([](auto& old) { old.cents_ = 500; });
   EXPECT_THAT(refusal<Balance<>>(), HasSubstr(R"({{.name = "cents", .now = "balance"}};)"));
   EXPECT_THAT(refusal<Balance<double>>(), HasSubstr("/cents is stored but unknown"));
@@ -125,6 +131,7 @@ TEST_F(ChangedClasses, FollowTheRenameOfABase) {
 }
 
 TEST_F(ChangedClasses, FollowOrRefuseTheRenameOfAStoredMap) {
+  allow_exception("its stored state could be read wrongly");
   change<Cents<Ledger>>([](auto& old) { old.cents_[1] = 500; });
   EXPECT_THAT(refusal<Balance<Ledger>>(), HasSubstr(R"(.name = "cents", .now = "balance")"));
   change<Renamed<Ledger>>([](auto& now) { now.balance_[2] = now.balance_[1]++; });
@@ -157,6 +164,7 @@ struct Both : Cents<>, Balance<> {
 };
 
 TEST_F(ChangedClasses, RefuseAFieldThatIsStoredUnderBothNames) {
+  allow_exception("its stored state could be read wrongly");
   change<Both>([](Both& both) { both.cents_ = ++both.balance_; });
   EXPECT_THAT(refusal<Renamed<>>(), HasSubstr("/cents is stored under the name 'balance' too"));
   EXPECT_EQ(read<Replaced>().balance_, 1);
@@ -196,6 +204,8 @@ struct Dropping : Cents<New> {
 };
 
 TEST_F(ChangedClasses, RoundOnlyInAnUpgrade) {
+  allow_exception("its stored state could be read wrongly");
+  allow_exception("on_upgrade() cannot read the field");
   change<Cents<double>>([](auto& old) { old.cents_ = 16'777'217; });
   EXPECT_THAT(refusal<Cents<float>>(), HasSubstr("/cents would be rounded"));
   EXPECT_THAT(refusal<Dropping<float>>(), HasSubstr("/cents would be rounded"));
@@ -204,6 +214,7 @@ TEST_F(ChangedClasses, RoundOnlyInAnUpgrade) {
 }
 
 TEST_F(ChangedClasses, RefuseToLoseDuplicates) {
+  allow_exception("its stored state could be read wrongly");
   change<Cents<std::vector<int>>>([](auto& old) { old.cents_ = {2, 1}; });
   EXPECT_EQ(read<Cents<std::set<int>>>().cents_.size(), 2U);
   change<Cents<std::vector<int>>>([](auto& old) { old.cents_ = {1, 1, 2}; });
@@ -211,6 +222,7 @@ TEST_F(ChangedClasses, RefuseToLoseDuplicates) {
 }
 
 TEST_F(ChangedClasses, RefuseToCutATimeInAnUpgrade) {
+  allow_exception("on_upgrade() cannot read the field");
   using std::chrono::seconds;
   change<Cents<base::Duration>>([](auto& old) { old.cents_ = std::chrono::milliseconds{1'500}; });
   EXPECT_THAT((refusal<Converted<seconds, seconds>>()), HasSubstr("Read it with its old type"));
@@ -236,6 +248,7 @@ struct SentNotPaid : SentOrder {
 };
 
 TEST_F(ChangedClasses, RefuseARenameInsideAStruct) {
+  allow_exception("its stored state could be read wrongly");
   change<Cents<StoredMap<int, PaidOrder>>>([](auto& old) { old.cents_[1] = {1, true}; });
   EXPECT_THAT((refusal<Cents<StoredMap<int, SentOrder>>>()),
               ::testing::ContainsRegex(R"(write in Order: .*name = "paid", .now = "sent")"));
@@ -247,16 +260,19 @@ struct LooseId {
 };
 
 TEST_F(ChangedClasses, RefuseAFieldThatHasMovedIntoAStruct) {
+  allow_exception("its stored state could be read wrongly");
   change<LooseId>([](LooseId& old) { old.id = 7; });
   EXPECT_THAT(refusal<Cents<Order>>(), HasSubstr("If it has moved"));
 }
 
 TEST_F(ChangedClasses, RefuseAFieldThatHasMovedOutOfAStruct) {
+  allow_exception("its stored state could be read wrongly");
   change<Cents<Order>>([](auto& old) { old.cents_.id = 7; });
   EXPECT_THAT(refusal<LooseId>(), HasSubstr("If it has moved"));
 }
 
 TEST_F(ChangedClasses, HandNoUnknownFieldOnToAReplacedStruct) {
+  allow_exception("a stored field that this program does not know");
   change<Cents<PaidOrder>>([](auto& now) { now.cents_ = {1, true}; });
   EXPECT_EQ(read<Cents<Order>>().cents_.id, 1);
   EXPECT_THAT(with<Cents<Order>>([](auto& old) { old.cents_ = Order{2}; }),
@@ -265,6 +281,7 @@ TEST_F(ChangedClasses, HandNoUnknownFieldOnToAReplacedStruct) {
 }
 
 TEST_F(ChangedClasses, HandNoUnknownFieldOnToAReplacedItemOfAMap) {
+  allow_exception("a stored field that this program does not know");
   using Old = Cents<StoredMap<int, Order>>;
   change<Cents<StoredMap<int, PaidOrder>>>([](auto& now) { now.cents_[1] = {1, true}; });
   EXPECT_THAT(with<Old>([](Old& old) { old.cents_[1] = Order{2}; }), HasSubstr("/cents/1/paid"));

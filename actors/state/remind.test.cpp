@@ -149,6 +149,7 @@ TEST_F(Remind, RepeatsIfItsHandlerSaysSo) {
 }
 
 TEST_F(Remind, AHandlerThatThrowsNeitherSetsNorCancelsNorErases) {
+  system_.allow_exception("a bug");
   act([](Bell& bell) { bell.remind(1min, Ring{"a"}); });
   act([](Bell& bell) {
     bell.cancel_reminder<Ring>();
@@ -160,6 +161,7 @@ TEST_F(Remind, AHandlerThatThrowsNeitherSetsNorCancelsNorErases) {
 }
 
 TEST_F(Remind, ComesAgainAfterAnException) {
+  system_.allow_exception("a bug");
   script_.on_ring = [this](Bell&) {
     if (script_.rings < 8) {
       throw std::runtime_error{"a bug"};
@@ -219,6 +221,7 @@ TEST_F(Remind, AScheduleFromOnStartWakesItsActorUntilItIsCancelled) {
 }
 
 TEST_F(Remind, AScheduleOutlivesRefusalsAndExceptionsButNotItsState) {
+  system_.allow_exception("a bug");
   script_.on_ring = [this](Bell& bell) {
     if (script_.rings == 1) {
       throw Refusal{"not today"};

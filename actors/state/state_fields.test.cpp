@@ -94,6 +94,7 @@ struct Shadow : Device {
 TEST(StateFields, DoNotStartIfOneHidesThatOfABase) {
   troupe::testing::MemoryStore store;
   troupe::testing::TestSystem system;
+  system.allow_exception("has two fields with the name");
   system.host<Shadow>("a", {.store = &store});
   const std::string reason = system.ask(system.find<Shadow>("a"), Count{}).error().reason;
   EXPECT_NE(reason.find("Shadow has two fields with the name 'seen_'"), std::string::npos)

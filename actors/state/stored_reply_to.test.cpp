@@ -89,6 +89,8 @@ TEST_F(StoredReplyToTest, AnAnswerIsUndoneWithItsHandlerAndItsAskerWaitsOn) {
 }
 
 TEST_F(StoredReplyToTest, ItsFirstHandlerMayRefuseThrowOrAnswer) {
+  system_.allow_exception("has neither answered its StoredReplyTo");
+  system_.allow_exception("a bug");
   const std::map<std::string, std::string> errors{
       {"refuse", "no"}, {"Refusal", "no"}, {"throw", "a bug"}, {"forget", "TROUPE_STATE"}};
   steps_.enter_later = [](Booker& self, const std::string& how, const StoredReplyTo<int>& asker) {

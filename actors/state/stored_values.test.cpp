@@ -58,10 +58,14 @@ struct Holder : Actor {
 
 class StoredValues : public ::testing::Test {
  protected:
+  void allow_exception(std::string text) { allowed_.push_back(std::move(text)); }
   /// One life of the actor. Returns the error of its handler or its start.
   template <class T, class A = Holder<T>>
   std::string with(const typename A::Function& use) {
     troupe::testing::TestSystem system;
+    for (const std::string& text : allowed_) {
+      system.allow_exception(text);
+    }
     system.host<A>("a", {.store = &store_}, use);
     const auto result = system.ask(system.find<A>("a"), Use{});
     return result.ok() ? "" : result.error().reason;
@@ -86,6 +90,7 @@ class StoredValues : public ::testing::Test {
   }
 
   troupe::testing::MemoryStore store_;
+  std::vector<std::string> allowed_;
 };
 
 enum class Level : std::int8_t {};
@@ -203,12 +208,14 @@ Thread thread_of(int depth) {
 }
 
 TEST_F(StoredValues, ADeepTreeIsReadBackOrFailsItsHandler) {
+  allow_exception("its state could not be read back");
   write(thread_of(1'000));
   EXPECT_PRED2(has, with<Thread>([](Thread& all) { all = thread_of(2'100); }), "4096 nested");
   EXPECT_TRUE(read<Thread>() == thread_of(1'000));
 }
 
 TEST_F(StoredValues, WhatACodecCannotReadFailsTheHandler) {
+  allow_exception("its state could not be read back");
   write(LopsidedValue{7});
   EXPECT_PRED2(has, with<LopsidedValue>([](auto& value) { value.number = -1; }), "/value");
   EXPECT_EQ(read<LopsidedValue>().number, 7);
@@ -251,6 +258,7 @@ TEST_F(StoredValues, AnOlderProgramKeepsUnknownFieldsAtEveryDepth) {
 }
 
 TEST_F(StoredValues, AnOlderProgramDoesNotGuessWhichElementHasChanged) {
+  allow_exception("a stored field that this program does not know");
   const NewTeam twins{.queue = {{"a", "1@"}, {"a", "2@"}, {"b", "3@"}}};
   write(twins);
   EXPECT_PRED2(has, with<OldTeam>([](auto& team) { team.queue[2].name = "c"; }), "/value/queue");
@@ -304,6 +312,7 @@ struct Upgraded : Actor {
 };
 
 TEST_F(StoredValues, AnUpgradeRenamesAndRetypesWithTheNextChange) {
+  allow_exception("its stored state has version 2");
   const auto upgraded = [this](const Upgraded::Function& use) { return with<int, Upgraded>(use); };
   write(5.0);
   EXPECT_EQ(upgraded([](Upgraded& a) { EXPECT_EQ(a.value + std::to_string(a.visits), "51"); }), "");
@@ -327,6 +336,7 @@ TEST_F(StoredValues, WholeFloatsBreakNoLimit) {
 }
 
 TEST_F(StoredValues, AFieldOfAnotherTypeIsNamed) {
+  allow_exception("does not fit its class");
   write(5.0);
   EXPECT_PRED2(has, with<Thread>([](Thread&) {}), "/value: expected");
 }
@@ -354,6 +364,7 @@ void change_at_random(Map& map, base::Random random) {
 
 TEST_F(StoredValues, AStoredMapIsAMapThroughThrowsAndSleep) {
   troupe::testing::TestSystem system;
+  system.allow_exception("a bug");
   Holder<Texts>::Function step;
   system.host<Holder<Texts>>("a/*", {.idle = 8s}, [&](Texts& map) { step(map); });
   PlainTexts model;
@@ -376,6 +387,7 @@ TEST_F(StoredValues, AStoredMapIsAMapThroughThrowsAndSleep) {
 }
 
 TEST_F(StoredValues, AStoredMapReadsAStdMapAndIsNeverTakenForAnEmptyOne) {
+  allow_exception("does not fit its class");
   write(PlainTexts{{-1, "a"}, {2, "b"}});
   EXPECT_TRUE((read<Texts>() == Texts{{-1, "a"}, {2, "b"}}));
   EXPECT_EQ(stored().entries.size(), 2U);
@@ -383,6 +395,7 @@ TEST_F(StoredValues, AStoredMapReadsAStdMapAndIsNeverTakenForAnEmptyOne) {
 }
 
 TEST_F(StoredValues, TheLimitOfAStoredMapIsForOneValue) {
+  allow_exception("would take 1800005 bytes");
   const std::string large(900'000, 'x');
   write(Texts{{1, large}, {2, large}, {3, large}});
   EXPECT_PRED2(has, with<Texts>([&](Texts& map) { map[1] += large; }), "may take 1048576");
@@ -400,6 +413,7 @@ TEST(StoredMap, RefusesAnItemBeyondItsBound) {
 }
 
 TEST_F(StoredValues, AStoredMapKeepsUnknownFieldsOfItsValues) {
+  allow_exception("a stored field that this program does not know");
   using NewPeople = StoredMap<base::WallTime, NewPerson>;
   using OldPeople = StoredMap<base::WallTime, OldPerson>;
   constexpr auto key = base::WallTime::max();
@@ -464,6 +478,7 @@ TEST_F(StoredValues, AKeyKeepsTheSignOfTheBuildThatStoredIt) {
 }
 
 TEST_F(StoredValues, TwoKeysDoNotBecomeOneChar) {
+  allow_exception("does not fit its class");
   write(StoredMap<int, int>{{-28, 1}, {228, 2}});
   EXPECT_PRED2(has, (with<StoredMap<char, int>>([](auto&) {})), "keys of another type");
 }
@@ -484,6 +499,8 @@ TEST_F(StoredValues, AKeyOfTimeKeepsItsStoredForm) {
 }
 
 TEST_F(StoredValues, AKeyOfTimeIsSavedOrFailsItsHandler) {
+  allow_exception("needs more than 64 bits");
+  allow_exception("a key of a StoredMap cannot be stored");
   using Key = chrono::duration<long double, std::ratio<1, 30>>;
   using Map = StoredMap<Key, int>;
   write(Map{{Key{0}, 1}});

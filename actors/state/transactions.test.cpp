@@ -10,7 +10,7 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/patterns/reply_stream.hpp"
 #include "actors/state/testing/booker.hpp"
-#include "actors/testing/warning.hpp"
+#include "base/log_tap.hpp"
 
 namespace troupe::actors::testing {
 namespace {
@@ -232,20 +232,25 @@ TEST_F(Transactions, NoticesAndCallbacksWaitForACoroutineAndKeepTheirOrder) {
 }
 
 TEST_F(Transactions, ACoroutineThatWaitsForANoticeIsNamed) {
-  troupe::testing::detail::forget_warnings();
+  struct Lines final : base::LogTap {
+    void on_log(base::LogLevel /*level*/, std::string_view /*part*/,
+                std::string_view text) override {
+      all += text;
+    }
+    std::string all;
+  } lines;
   steps_.enter = [](Booker& self) -> Answer {
     self.deliver(self.other("bob"), Credit{});
     co_await Booker::delay(15s);
     co_return 0;
   };
-  ::testing::internal::CaptureStderr();
+  base::LogTap* const before = base::LogTap::set(&lines);
   EXPECT_EQ(booker().tell(Enter{}), base::Outcome::accepted);
   system_.advance(9s);
-  EXPECT_EQ(::testing::internal::GetCapturedStderr(), "");
-  ::testing::internal::CaptureStderr();
+  EXPECT_EQ(lines.all, "");
   system_.advance(1min);
-  EXPECT_THAT(::testing::internal::GetCapturedStderr(),
-              HasSubstr("its coroutine for Enter has held notices back"));
+  (void)base::LogTap::set(before);
+  EXPECT_THAT(lines.all, HasSubstr("its coroutine for Enter has held notices back"));
 }
 
 TEST_F(Transactions, ARefusedNoticeIsUndoneAndComesAgain) {
@@ -307,6 +312,7 @@ TEST_F(Transactions, AForwardWithoutAChangeOrToItselfHoldsNothing) {
 }
 
 TEST_F(Transactions, ADeliveryThatWouldStoreAPartFailsWithTheRewrite) {
+  system_.allow_exception("would store changes before its answer");
   steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
     ++self.cents;
     (void)self.stash(EnterByReply{}, std::move(reply));

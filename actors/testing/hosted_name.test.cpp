@@ -89,6 +89,7 @@ TEST_F(HostedNameTest, DeliversOnceAlthoughTheSenderStops) {
 }
 
 TEST_F(HostedNameTest, TellsOfAFailedStartAndGivesUpInTheEnd) {
+  system.allow_exception("no power");
   const auto till = system.find<Till>("till", "broken");
   (void)till.tell(Close{});
   EXPECT_EQ(system.ask(till, Put{}).error().reason, "'till/broken' could not start: no power");

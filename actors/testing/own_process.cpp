@@ -7,7 +7,7 @@
 
 #include "actors/cell/cell_parts.hpp"
 #include "actors/rules/process_rule.hpp"
-#include "actors/testing/warning.hpp"
+#include "actors/testing/failure.hpp"
 #include "base/json/json_payload.hpp"
 
 namespace troupe::testing::detail {
@@ -41,10 +41,10 @@ void check_process_messages(const std::string& names, const actors::ActorType& t
   for (const actors::MessageInfo& message : protocol.messages) {
     const std::string where = message.name + " to '" + names + "': ";
     if (std::set<std::string_view> seen; has_reference(protocol.structs, message.name, seen)) {
-      warn(where + std::string{actors::process_rule::no_reference});
+      throw Failure{where + std::string{actors::process_rule::no_reference}};
     }
     if (base::json::is_stream(protocol.structs, message.reply)) {
-      warn(where + std::string{actors::process_rule::no_stream});
+      throw Failure{where + std::string{actors::process_rule::no_stream}};
     }
   }
 }

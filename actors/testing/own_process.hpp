@@ -9,9 +9,9 @@
 
 namespace troupe::testing::detail {
 
-/// Warns of each message of the class that such a worker cannot take or answer.
+/// Throws Failure if the class has a message that such a worker cannot take or answer.
 void check_process_messages(const std::string& names, const actors::ActorType& type);
-/// The actors of the returned factory warn when they use names, and so do their children.
+/// The actors of the returned factory throw when they use names, and so do their children.
 [[nodiscard]] actors::ActorFactory as_process_worker(actors::ActorFactory factory);
 
 }  // namespace troupe::testing::detail

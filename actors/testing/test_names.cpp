@@ -1,6 +1,7 @@
 #include "actors/testing/test_names.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 #include <utility>
 
 #include "actors/cell/activations.hpp"
@@ -10,18 +11,9 @@
 #include "actors/rules/name_rule.hpp"
 #include "actors/testing/own_process.hpp"
 #include "actors/testing/spawned_name.hpp"
-#include "actors/testing/warning.hpp"
 #include "base/wire/record.hpp"
 
 namespace troupe::testing {
-
-namespace {
-
-void warn_of_refusal(const std::string& call, const std::string& why) {
-  detail::warn("a node refuses this " + call + ": " + why);
-}
-
-}  // namespace
 
 TestNames::TestNames(actors::ActorSystem& system) : system_(system), topics_(std::make_unique<actors::Topics>(system)) {}
 
@@ -36,13 +28,10 @@ void TestNames::unsubscribe_any(const std::string& topic, const actors::Subscrip
 }
 
 void TestNames::host(const std::string& names, Host host) {
-  if (const auto checked = actors::check_host(names, *host.type, host.options); !checked.ok()) {
-    warn_of_refusal("host()", checked.error().context);
-  }
+  actors::check_host(names, *host.type, host.options).value();
   if (hosts_.contains(names)) {
-    warn_of_refusal("host()", actors::already_hosted(names).context);
+    base::Result<void>{actors::already_hosted(names)}.value();
   }
-  (void)host.type->protocol();  // warns of the fields that would not reach another node
   if (std::exchange(host.options.own_process, false)) {
     host.options.own_thread = true;
     detail::check_process_messages(names, *host.type);
@@ -52,21 +41,23 @@ void TestNames::host(const std::string& names, Host host) {
   checked_finds_.clear();
 }
 
-void TestNames::check_spawn(const std::string& name, const actors::ActorType& type) const {
+base::Result<void> TestNames::check_spawn(const std::string& name) const {
   if (name.empty()) {
-    return;
+    return {};
   }
-  (void)type.protocol();  // as in host()
-  const std::string call = "spawn() of '" + name + "'";
-  const auto holder = actors_.find(name);
   if (!actors::is_actor_name(name)) {
-    warn_of_refusal(call, std::string{actors::actor_name_rule});
-  } else if (const std::string host = host_of(name); host.ends_with("/*")) {
-    warn_of_refusal(call, "it belongs to '" + host + "'; its first message starts it");
-  } else if (holder != actors_.end() &&
-             holder->second.sink()->prospect(holder->second.id()) == base::Outcome::accepted) {
-    warn_of_refusal(call, "another actor has this name");
+    return base::Error{base::Errc::invalid_argument, std::string{actors::actor_name_rule}};
   }
+  if (const std::string host = host_of(name); host.ends_with("/*")) {
+    return base::Error{base::Errc::invalid_argument,
+                       "'" + name + "' belongs to '" + host + "'; its first message starts it"};
+  }
+  if (const auto holder = actors_.find(name);
+      holder != actors_.end() &&
+      holder->second.sink()->prospect(holder->second.id()) == base::Outcome::accepted) {
+    return base::Error{base::Errc::already_exists, "another actor has the name '" + name + "'"};
+  }
+  return {};
 }
 
 actors::AnyRef TestNames::set_probe(const std::string& name, const actors::AnyRef& probe) {
@@ -92,33 +83,40 @@ actors::AnyRef TestNames::with_name(const std::string& name, const actors::AnyRe
   return named;
 }
 
+void TestNames::check_known(const std::string& name) const {
+  if (actors_.contains(name) || !host_of(name).empty()) {
+    return;
+  }
+  std::vector<std::string> known;
+  for (const auto& [names, host] : hosts_) {
+    known.push_back(names);
+  }
+  // On a node, another member may host the name, now or later. Here its reference would stay empty,
+  // and the test would pass although the messages are lost.
+  throw std::logic_error{actors::explain_unknown_name(name, known) +
+                         ". In a TestSystem, first host() or spawn() it, or give a probe its name"};
+}
+
 void TestNames::check_find(const std::string& name, const Expected& as) {
   if (actors_.contains(name)) {
     return;
   }
+  check_known(name);
   const auto found = hosts_.find(host_of(name));
-  if (found == hosts_.end() || name.size() > base::record_name_bytes_max) {
-    std::vector<std::string> known;
-    for (const auto& [names, host] : hosts_) {
-      known.push_back(names);
-    }
-    // The names of one mistyped pattern share a warning.
-    if (checked_finds_.emplace(name.substr(0, name.find('/')), 0).second) {
-      detail::warn("find() returns an empty reference: " + actors::explain_unknown_name(name, known));
-    }
-    return;
-  }
   const Host& host = found->second;
   const auto is_for_pool = [&host](std::string_view message) {
     return host.options.workers > 0 && message == actors::message_type<actors::Resize>.name;
   };
   // Different Protocols have one name, so their functions tell them apart.
-  if (checked_finds_.emplace(found->first, reinterpret_cast<std::uintptr_t>(as.protocol)).second) {
-    if (const std::string why = actors::why_wrong_class(name, *host.type, as, is_for_pool);
-        !why.empty()) {
-      warn_of_refusal("find()", why);
-    }
+  std::pair checked{found->first, reinterpret_cast<std::uintptr_t>(as.protocol)};
+  if (checked_finds_.contains(checked)) {
+    return;
   }
+  if (const std::string why = actors::why_wrong_class(name, *host.type, as, is_for_pool);
+      !why.empty()) {
+    throw std::logic_error{why};
+  }
+  checked_finds_.insert(std::move(checked));
 }
 
 actors::AnyRef TestNames::find_as(const std::string& name, const Expected& as) {
@@ -182,6 +180,7 @@ HostedName* TestNames::hosted(const std::string& name) {
 }
 
 void TestNames::start_any(const std::string& name) {
+  check_known(name);
   if (HostedName* const sink = actors_.contains(name) ? nullptr : hosted(name)) {
     sink->start();
   }

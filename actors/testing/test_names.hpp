@@ -31,19 +31,20 @@ class TestNames final : public actors::Names, public actors::RefResolver {
   explicit TestNames(actors::ActorSystem& system);
   ~TestNames() override;
 
-  /// `names` is a name or a pattern such as "account/*". Warns of what a node would refuse.
+  /// `names` is a name or a pattern such as "account/*". Throws what a node throws.
   void host(const std::string& names, Host host);
-  /// Warns if a node would not spawn an actor under this name.
-  void check_spawn(const std::string& name, const actors::ActorType& type) const;
+  /// Fails if a node would not spawn an actor under this name.
+  [[nodiscard]] base::Result<void> check_spawn(const std::string& name) const;
   void set(const std::string& name, const actors::AnyRef& actor) { actors_[name] = actor; }
   /// Returns the probe as find() does.
   actors::AnyRef set_probe(const std::string& name, const actors::AnyRef& probe);
 
   [[nodiscard]] actors::AnyRef find_any(const std::string& name) override;
-  /// Warns of a wrong class, and of a name that nothing has or hosts.
+  /// Throws std::logic_error for a wrong class, and for a name that nothing has or hosts.
   [[nodiscard]] actors::AnyRef find_as(const std::string& name, const Expected& as) override;
   [[nodiscard]] std::optional<bool> hosts_message(const std::string& name,
                                                   std::uint32_t type_id) const override;
+  /// Throws std::logic_error for a name that nothing has or hosts.
   void start_any(const std::string& name) override;
   void stop(const std::string& name) override;
   /// One node.
@@ -68,6 +69,7 @@ class TestNames final : public actors::Names, public actors::RefResolver {
   /// Null if nothing hosts the name.
   [[nodiscard]] HostedName* hosted(const std::string& name);
   [[nodiscard]] actors::AnyRef with_name(const std::string& name, const actors::AnyRef& actor);
+  void check_known(const std::string& name) const;
   void check_find(const std::string& name, const Expected& as);
   [[nodiscard]] std::string host_of(const std::string& name) const;
 

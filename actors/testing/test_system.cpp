@@ -5,11 +5,11 @@
 #include <exception>
 #include <memory>
 
+#include "actors/cell/observer.hpp"
 #include "actors/cell/simulation.hpp"
 #include "actors/testing/post_mortem.hpp"
 #include "actors/testing/probe.hpp"
-#include "actors/testing/warning.hpp"
-#include "base/log.hpp"
+#include "actors/testing/unexpected_exceptions.hpp"
 
 namespace troupe::testing {
 
@@ -23,9 +23,6 @@ constexpr std::size_t losses_shown_max = 5;
 class TestSystem::Waits final : public actors::Simulation {
  public:
   explicit Waits(TestSystem& owner) : owner_(owner) { add(owner.system_.core()); }
-
-  void warn(const std::string& text) override { detail::warn(text); }
-  [[nodiscard]] bool shows_log() const override { return base::Log::enabled(base::LogLevel::warn); }
 
  private:
   bool run_until(const std::function<bool()>& is_over, base::Duration limit) override {
@@ -54,10 +51,15 @@ TestSystem::TestSystem(TestSystemOptions options)
       clock_(options.calendar),
       scheduler_(base::Random{options.seed}),
       system_({.seed = options.seed, .own_threads = false}, clock_, scheduler_),
+      unexpected_(std::make_unique<detail::UnexpectedExceptions>()),
       waits_(std::make_unique<Waits>(*this)),
       exceptions_(std::uncaught_exceptions()) {
   system_.set_names(&names_);
   system_.set_resolver(&names_);
+  waits_->on_exception = [this](const actors::ActorCell* cell, std::string_view text) {
+    unexpected_->note(cell != nullptr ? cell->system().observer().label_of(*cell) : "a callback",
+                      text);
+  };
 }
 
 TestSystem::~TestSystem() {
@@ -121,6 +123,10 @@ void TestSystem::advance(base::Duration by) {
   run_until_idle();
 }
 
+void TestSystem::allow_exception(std::string text) {
+  unexpected_->allow(std::move(text));
+}
+
 void TestSystem::set_blocking_delays(const BlockingDelays& delays) {
   waits_->set_blocking_delays(delays);
 }
@@ -146,6 +152,9 @@ void TestSystem::finish() {
   }
   // Only deadlines remain: of asks without a reply, and of sends that wait for room.
   while (system_.requests().open_count() > 0 && advance_to_next_timer(end)) {
+  }
+  if (const std::string thrown = unexpected_->take(); !thrown.empty()) {
+    fail(thrown);
   }
   check_books();
 }

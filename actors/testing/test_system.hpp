@@ -21,7 +21,8 @@ using actors::BlockingDelays;
 class Probe;
 namespace detail {
 class PostMortem;
-}
+class UnexpectedExceptions;
+}  // namespace detail
 
 struct TestSystemOptions {
   /// Decides the order and length of all turns, and seeds the actors' random numbers.
@@ -42,8 +43,9 @@ struct TestSystemOptions {
 /// Not thread-safe. It must outlive all use of its references and probes. A failed expectation
 /// throws Failure.
 ///
-/// The destructor, or finish(), stops all actors. Then it checks that none is left, that no message
-/// and no ask is under way, and that the ledger adds up.
+/// The destructor, or finish(), stops all actors. Then it checks that none is left, that none has
+/// thrown an unexpected exception, that no message and no ask is under way, and that the ledger adds
+/// up.
 class TestSystem {
  public:
   explicit TestSystem(TestSystemOptions options = {});
@@ -57,7 +59,9 @@ class TestSystem {
   template <class A, class... Args>
   actors::ActorRef<A> spawn(actors::SpawnOptions options = {}, Args... args) {
     const std::string name = options.name;
-    names_.check_spawn(name, actors::actor_type<A>());
+    if (const auto checked = names_.check_spawn(name); !checked.ok()) {
+      fail("spawn: " + checked.error().text());
+    }
     auto spawned = system_.spawn<A>(std::move(options), std::move(args)...);
     if (!spawned.ok()) {
       fail("spawn: " + spawned.error().text());
@@ -113,6 +117,10 @@ class TestSystem {
   /// Advances the clock to the next timer, and runs. Returns false if no timer is due by `end`.
   bool advance_to_next_timer(base::TimePoint end);
 
+  /// From now on, actors may throw exceptions whose what() contains this text. Any other one fails
+  /// the test at its end. A Refusal of a message needs no such call.
+  void allow_exception(std::string text);
+
   /// Sets how long later calls of blocking() take before and after their function runs:
   /// `set_blocking_delays({.after = 1min})`. Without an argument, the seed chooses again: a few
   /// milliseconds, and no timeout.
@@ -144,6 +152,7 @@ class TestSystem {
   actors::StepScheduler scheduler_;
   TestNames names_{system_};
   actors::ActorSystem system_;
+  std::unique_ptr<detail::UnexpectedExceptions> unexpected_;
   std::unique_ptr<Waits> waits_;
   int exceptions_;
   mutable bool has_thrown_ = false;

@@ -233,7 +233,8 @@ TEST(TestSystem, LetsActorsFindOthersByName) {
   EXPECT_EQ(probe.expect<Pay>().to, "");
   std::sort(paid.begin(), paid.end());
   EXPECT_EQ(paid, (std::vector<std::string>{"payer/ada ada", "payer/ada ada", "payer/bob bob"}));
-  EXPECT_EQ(system.find<Payer>("nobody").tell(Pay{}), base::Outcome::no_such_actor);
+  EXPECT_THROW((void)system.find<Payer>("nobody"), std::logic_error);
+  EXPECT_THROW(system.system().core().names()->start<Payer>("nobody"), std::logic_error);
 }
 
 TEST(TestSystem, PrintsItsSeedAfterAnyException) {

@@ -72,7 +72,7 @@ Report why_report(const control::WhyReply& why) {
       add("health", cause.state + ": " + cause.text);
     }
     if (work->workers > 0) {
-      add("job workers", fmt::format("{} of {} busy", work->busy_workers, work->workers));
+      add("workers", fmt::format("{} of {} busy", work->busy_workers, work->workers));
     }
     if (work->waiting + work->running + work->failing + work->paused > 0) {
       add("oldest", uptime_text(work->oldest_ms));

@@ -54,6 +54,21 @@ struct WorkSession : Session {
   std::vector<std::string> unknown;
 };
 
+TEST(Ask, AdvisesARepeatOnlyIfThatIsSafe) {
+  Session session;
+  session.cluster.on_message = [](const Request& /*unused*/) {
+    return Answer{Failure{FailureKind::may_have_run, base::Outcome::expired, ""}};
+  };
+  const auto advice = [&](const std::vector<std::string>& words) {
+    EXPECT_EQ(session.run(words), ExitCode::try_again) << session.err;
+    return session.err;
+  };
+  EXPECT_PRED2(contains, advice({"ask", "people", "Create", R"({"email": "ada@example.org"})"}),
+               "send the same request again");
+  EXPECT_PRED2(contains, advice({"ask", "hits", "Get"}), "send the same request again");
+  EXPECT_PRED2(contains, advice({"ask", "hits", "Increment"}), "check the result");
+}
+
 TEST(Work, ListsAllPagesAndSumsThemUp) {
   WorkSession session;
   EXPECT_EQ(session.run({"work", "ls"}), ExitCode::done);

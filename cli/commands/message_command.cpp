@@ -239,7 +239,11 @@ Done print_answer(const Letter& letter, Context& context) {
   const Request& request = letter.posting.request;
   const auto body = body_of(letter.posting.answer, request.target, context);
   if (!body.ok()) {
-    return body.error();
+    Problem problem = body.error();
+    if (problem.may_have_run && letter.posting.may_repeat) {
+      problem.todo = "send the same request again, which is safe for this message";
+    }
+    return problem;
   }
   if (!request.wants_receipt && letter.has_reply) {
     return letter.is_stream ? print_stream(*body, request.target, context)

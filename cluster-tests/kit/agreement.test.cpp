@@ -13,7 +13,6 @@
 #include "actors/patterns/ask_future.hpp"
 #include "actors/patterns/pipeline.hpp"
 #include "actors/patterns/reply_stream.hpp"
-#include "actors/testing/warning.hpp"
 #include "base/log.hpp"
 #include "base/log_hook.hpp"
 #include "node/testing/cluster.hpp"
@@ -190,9 +189,8 @@ class Parent : public actors::Actor {
 };
 
 enum class Expect : std::uint8_t {
-  result,     ///< each place gives the text, and the kit does not warn
-  refusal,    ///< a node says the text in an error or in its log, and the kit in an error or a
-              ///< warning
+  result,     ///< each place gives the text
+  refusal,    ///< a node says the text in an error or in its log, and the kit in an error
   kit_limit,  ///< a node gives the text, and the kit fails with an error that names it
 };
 
@@ -389,10 +387,21 @@ std::vector<Row> table() {
   return rows;
 }
 
+constexpr const char* kit_cannot_wait = "cannot wait in the test kit";
+
+/// What a handler of the scenario may throw.
+std::string exception_of(const Scenario& scenario) {
+  if (scenario.expect == Expect::result) {
+    return "it fails";
+  }
+  return scenario.expect == Expect::refusal ? scenario.text : kit_cannot_wait;
+}
+
 std::string play(const Scenario& scenario, Place place) {
   const Notes notes{100};
   if (place == Place::system) {
     TestSystem system;
+    system.allow_exception(exception_of(scenario));
     const Stage stage{&system, nullptr, notes};
     scenario.prepare(stage);
     return scenario.act(stage);
@@ -400,7 +409,7 @@ std::string play(const Scenario& scenario, Place place) {
   const auto stage_of = [&](node::Node& node) { return Stage{nullptr, &node, notes}; };
   if (place == Place::cluster) {
     Cluster cluster{seed_or(1), [&](node::Node& node) { scenario.prepare(stage_of(node)); }};
-    cluster.allow_exception("it fails");
+    cluster.allow_exception(exception_of(scenario));
     return scenario.act(stage_of(cluster.node("n1")));
   }
   node::Config config;
@@ -417,7 +426,6 @@ class Agreement : public ::testing::TestWithParam<Row> {};
 
 TEST_P(Agreement, Holds) {
   const auto& [scenario, place] = GetParam();
-  detail::forget_warnings();
   ::testing::internal::CaptureStderr();
   std::string result;
   try {
@@ -428,13 +436,12 @@ TEST_P(Agreement, Holds) {
   base::LogHook::flush_all();
   const std::string printed = ::testing::internal::GetCapturedStderr();
   if (scenario.expect == Expect::refusal) {
-    EXPECT_NE((result + printed).find(scenario.text), std::string::npos) << result << "\n"
-                                                                         << printed;
+    const std::string said = place == Place::node ? result + printed : result;
+    EXPECT_NE(said.find(scenario.text), std::string::npos) << result << "\n" << printed;
   } else if (scenario.expect == Expect::kit_limit && place != Place::node) {
-    EXPECT_NE(result.find("cannot wait in the test kit"), std::string::npos) << result;
+    EXPECT_NE(result.find(kit_cannot_wait), std::string::npos) << result;
   } else {
     EXPECT_EQ(result, scenario.text) << printed;
-    EXPECT_EQ(printed.find("warning of the test kit"), std::string::npos) << printed;
   }
 }
 

@@ -11,7 +11,6 @@
 #include "actors/coroutine/channel.hpp"
 #include "actors/patterns/ask_future.hpp"
 #include "actors/patterns/pipeline.hpp"
-#include "actors/testing/warning.hpp"
 #include "node/testing/cluster.hpp"
 
 namespace troupe::testing::waits {
@@ -132,18 +131,21 @@ TEST(Waits, OneThatPreparesANodeFailsAndNamesTheKit) {
   const auto prepare = [](node::Node& node) {
     EXPECT_PRED1(names_the_kit, node.spawn<Napper>({.name = "early"}).error().context);
     EXPECT_PRED1(names_the_kit, node.wait_until_ready(1h).error().context);
+    EXPECT_THROW((void)node.wait_for_nodes(3, 1h), std::logic_error);
   };
   const Cluster cluster{1, prepare};
 }
 
-TEST(Warnings, EachTextIsPrintedOnce) {
-  detail::forget_warnings();
-  ::testing::internal::CaptureStderr();
-  for (const char* text : {"one", "two", "one"}) {
-    detail::warn(text);
-  }
-  EXPECT_EQ(::testing::internal::GetCapturedStderr(),
-            "warning of the test kit: one\nwarning of the test kit: two\n");
+TEST(Waits, OneForRoomInACallbackThrows) {
+  TestSystem system;
+  const auto narrow = system.spawn<Napper>({.mailbox_messages_max = 1});
+  system.spawn<Napper>().ask(Nap{}).then([&](const auto&) {
+    while (narrow.tell(Nap{}) == base::Outcome::accepted) {
+    }
+    (void)narrow.send(Nap{}).get();
+  });
+  system.run_until_idle();
+  EXPECT_THROW(system.finish(), Failure);
 }
 
 }  // namespace

@@ -8,7 +8,7 @@ endif()
 # A program of their own, because a process counts only 256 kinds apart.
 troupe_tests(watching-tests
   SOURCES simulated.test.cpp ../../actors/observe/observe.test.cpp ../../node/monitoring/watch.test.cpp
-    work.test.cpp
+    why.test.cpp work.test.cpp
   LINKS watched_shop troupe_cluster_test_kit)
 
 if(NOT TARGET troupe OR TROUPE_SANITIZE)

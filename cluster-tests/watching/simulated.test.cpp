@@ -52,6 +52,7 @@ class Watching : public ::testing::Test {
 };
 
 TEST_F(Watching, ACrashLoopLeadsTheEventsAndTheFailures) {
+  cluster.allow_exception("bad coupon");
   ASSERT_TRUE(ask("load", Cause{"crash", 777}).ok());
   cluster.run_for(6s);
   const control::EventRow first = look(control::Events{}).events.at(0);
@@ -77,6 +78,7 @@ TEST_F(Watching, DeadLettersKeepBothNamesAndAddNoSeries) {
 }
 
 TEST_F(Watching, EventsWaitForNewsAndNameSilentNodes) {
+  cluster.allow_exception("dead end");
   const std::string hop = hop_on("n2");
   std::string after = look(control::Events{}).next;
   EXPECT_TRUE(look(control::Events{after, "", 2'000}).events.empty());
@@ -92,6 +94,8 @@ TEST_F(Watching, EventsWaitForNewsAndNameSilentNodes) {
 }
 
 TEST_F(Watching, StoredWorkThatFailsOrWaitsIsAnEvent) {
+  cluster.allow_exception("dead end");
+  cluster.allow_exception("no paper");
   const std::string sender = hop_on("n1");
   const std::string receiver = hop_on("n2");
   tell(sender, {{receiver}, "deliver", "crash"});
@@ -194,6 +198,7 @@ TEST_F(Watching, ATraceFollowsEachWayToSend) {
 }
 
 TEST_F(Watching, ATraceShowsFailuresAndEndsInALoop) {
+  cluster.allow_exception("dead end");
   tell("hop/a", {.end = "crash"}, {0, 1, 1});
   tell("hop/b", {std::vector<std::string>(100, "hop/b"), "tell"}, {0, 2, 1});
   cluster.run_for(10s);

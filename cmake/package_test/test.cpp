@@ -1,6 +1,5 @@
 // No framework here: what fails is thrown.
 #define TROUPE_NO_GOOGLETEST
-#include <troupe/actor.hpp>
 #include <troupe/cluster_testing.hpp>
 #include <troupe/testing.hpp>
 

@@ -11,6 +11,7 @@
 #include "actors/observe/work_book.hpp"
 #include "base/text/suggest.hpp"
 #include "node/control/ledger_audit.hpp"
+#include "node/control/handler_why.hpp"
 #include "node/control/outbox_control.hpp"
 #include "node/control/pool_why.hpp"
 #include "node/control/state_control.hpp"
@@ -484,9 +485,6 @@ Task<control::WhyReply> ControlActor::on(control::Why message) {
       auto following = explain_one({.name = next, .is_alone = true});
       const control::WhyReply link = co_await std::move(following);
       reply.chain.push_back({next, link.where.node, link.state, link.verdict});
-      if (link.state == "idle") {
-        reply.chain.back().verdict += ", but has not replied: it may await a delay, or keep a ReplyTo";
-      }
       next = link.waits_for;
     } catch (const Refusal& refusal) {
       reply.chain.push_back({next, {}, "unknown", refusal.what()});
@@ -522,6 +520,11 @@ Task<control::WhyReply> ControlActor::explain_with_jobs(control::Why message) {
   }
   if (no_actor && !reply.work) {
     throw Refusal{*no_actor};
+  }
+  // A node that does not host the class cannot know whether it has a state.
+  if (!no_actor && !reply.work && (kind == nullptr || kind->type->state != nullptr)) {
+    auto adding = add_failing_delivery(self(), std::move(reply));
+    reply = co_await std::move(adding);
   }
   co_return reply;
 }
@@ -592,7 +595,9 @@ Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
     reply = co_await std::move(counted);
     auto with_work = add_own_work(std::move(reply));
     reply = co_await std::move(with_work);
-    auto completed = add_stash(std::move(reply));
+    auto with_stash = add_stash(std::move(reply));
+    reply = co_await std::move(with_stash);
+    auto completed = add_handlers(system(), std::move(reply));
     co_return co_await std::move(completed);
   }
   if (message.where.actor == 0) {

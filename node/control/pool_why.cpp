@@ -91,6 +91,20 @@ void conclude_deadlock(control::WhyReply& reply, const control::RunningJobsReply
       runs.jobs.front().job, reply.verdict);
 }
 
+/// For a pool whose counts are complete.
+void conclude_from_workers(control::WhyReply& reply, control::ReceiverLoad& work) {
+  if (work.workers > 0 || work.running > 0) {
+    return;
+  }
+  const bool has_messages =
+      reply.state == "working" || (reply.state == "unserved" && reply.mailbox_messages > 0);
+  judge_without_workers(work, has_messages);
+  if (reply.state == "working") {
+    reply.state = "unserved";
+    reply.verdict = "it has no worker; " + reply.verdict;
+  }
+}
+
 void qualify_counts(control::WhyReply& reply, const control::WorkLoadReply& load) {
   if (load.age_ms >= control::counts_old_ms) {
     reply.verdict +=
@@ -199,6 +213,7 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
   const auto load = co_await std::move(asking_load);
   const auto runs = co_await std::move(asking_runs);
   std::optional<control::ReceiverLoad> work = load.ok() ? own_counters(*load, name) : std::nullopt;
+  const bool has_counters = work.has_value();  // a list of jobs tells of no workers
   std::vector<std::string> unknown;
   std::set<std::string> silent;
   if (load.ok() && !work && (is_surely_pool || !load->partial.empty())) {
@@ -233,7 +248,11 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
     detail::note_unknown(reply, std::move(sentence));
   }
   if (work) {
-    judge_health(*work, reply.running_jobs, !reply.unknown.empty() || !load->partial.empty());
+    const bool is_partial = !reply.unknown.empty() || !load->partial.empty();
+    judge_health(*work, reply.running_jobs, is_partial);
+    if (has_counters && !is_partial && (is_surely_pool || reply.state == "unserved")) {
+      conclude_from_workers(reply, *work);
+    }
   }
   reply.work = std::move(work);
   detail::conclude_pool(reply);

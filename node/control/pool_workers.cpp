@@ -1,5 +1,6 @@
 #include "node/control/pool_workers.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -7,40 +8,72 @@
 #include "actors/coroutine/channel.hpp"
 #include "actors/observe/pool_names.hpp"
 #include "actors/observe/work_book.hpp"
+#include "actors/pool/pool_actor.hpp"
 #include "jobs/external/job_queue.hpp"
 #include "node/node_core.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::node {
 
-actors::Task<std::map<std::string, std::uint64_t>> count_pool_workers(NodeCore& core) {
-  constexpr base::Duration places_wait_max = std::chrono::milliseconds{100};
-  using Places = std::pair<std::string, std::uint64_t>;
+namespace {
+
+using CountedPool = std::pair<std::string, WorkerCount>;
+
+/// Returns how many will answer.
+std::size_t ask_crews(NodeCore& core, const std::vector<std::string>& pools,
+                      const actors::Channel<CountedPool>& told) {
+  return static_cast<std::size_t>(std::ranges::count_if(pools, [&](const std::string& pool) {
+    return core.system().call(core.system().ref_of(core.crews().actor_of(pool)), [told, pool] {
+      const auto& crew =
+          static_cast<const actors::detail::PoolActor&>(actors::ActorCell::current()->object());
+      (void)told.try_send(CountedPool{pool, {.busy = crew.busy_workers()}});
+    });
+  }));
+}
+
+/// Returns how many will answer.
+std::size_t ask_job_queues(NodeCore& core, const std::vector<std::string>& names,
+                           const actors::Channel<CountedPool>& told) {
   actors::ActorSystem& system = core.system();
-  std::map<std::string, std::uint64_t> workers = core.crews().workers();
+  return static_cast<std::size_t>(std::ranges::count_if(names, [&](const std::string& name) {
+    const registry::Record* const record = core.cluster().find(name);
+    return record != nullptr && record->kind == JobQueue::kind &&
+           record->state == registry::NameState::bound && record->holder == system.node() &&
+           system.call(system.ref_of(record->actor), [told, name] {
+             const auto& queue =
+                 static_cast<const JobQueue&>(actors::ActorCell::current()->object());
+             const std::uint64_t begun = queue.counts().begun;
+             (void)told.try_send(
+                 CountedPool{name, {queue.places(), std::min(begun, queue.places())}});
+           });
+  }));
+}
+
+}  // namespace
+
+actors::Task<WorkerCounts> count_pool_workers(NodeCore& core) {
+  constexpr base::Duration places_wait_max = std::chrono::milliseconds{100};
+  actors::ActorSystem& system = core.system();
+  WorkerCounts workers;
+  for (const auto& [pool, count] : core.crews().workers()) {
+    workers[pool].all = count;
+  }
   if (!core.knows_names()) {
     co_return workers;
   }
+  const std::vector<std::string> pools = core.crews().pools();
   const std::vector<std::string> names = core.hosting().held_names();
-  const actors::Channel<Places> told{names.size() + 1};
-  std::size_t asked = 0;
-  for (const std::string& name : names) {
-    const registry::Record* const record = core.cluster().find(name);
-    if (record != nullptr && record->kind == JobQueue::kind &&
-        record->state == registry::NameState::bound && record->holder == system.node()) {
-      ++asked;
-      (void)system.call(system.ref_of(record->actor), [told, name] {
-        const auto& queue = static_cast<const JobQueue&>(actors::ActorCell::current()->object());
-        (void)told.try_send(Places{name, queue.places()});
-      });
-    }
-  }
+  const actors::Channel<CountedPool> told{pools.size() + names.size() + 1};
+  std::size_t asked = ask_crews(core, pools, told);
+  asked += ask_job_queues(core, names, told);
   const auto timer =
       system.timers().add(system.clock().now() + places_wait_max, [told] { told.close(); });
   for (; asked > 0; --asked) {
-    const auto places = co_await told.receive();
-    if (places && places->second > 0) {
-      workers[actors::WorkBook::group_of(places->first, true)] += places->second;
+    const auto counted = co_await told.receive();
+    if (counted && counted->second.all + counted->second.busy > 0) {
+      WorkerCount& sum = workers[actors::WorkBook::group_of(counted->first, true)];
+      sum.all += counted->second.all;
+      sum.busy += counted->second.busy;
     }
   }
   (void)system.timers().cancel(timer);

@@ -67,6 +67,15 @@ base::Result<Crew> Crews::find(const FindCrew& wanted) {
   return entry.crew;
 }
 
+std::vector<std::string> Crews::pools() const {
+  std::vector<std::string> all;
+  all.reserve(crews_.size());
+  for (const auto& [pool, entry] : crews_) {
+    all.push_back(pool);
+  }
+  return all;
+}
+
 std::map<std::string, std::uint64_t> Crews::workers() const {
   std::map<std::string, std::uint64_t> all;
   for (const auto& [pool, entry] : crews_) {

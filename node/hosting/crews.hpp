@@ -77,6 +77,8 @@ class Crews {
   [[nodiscard]] base::ActorId actor_of(const std::string& pool) const {
     return has(pool) ? crews_.at(pool).crew.ref.id() : base::ActorId{};
   }
+  /// Those that have a crew here.
+  [[nodiscard]] std::vector<std::string> pools() const;
   /// By actors::WorkBook::group_of(). Also for a hosted pool whose crew has not started.
   [[nodiscard]] std::map<std::string, std::uint64_t> workers() const;
   /// Whether a crew still runs.

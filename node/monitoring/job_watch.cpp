@@ -86,8 +86,7 @@ void note_grouped_jobs(control::WorkLoadReply& load, const std::string& pool) {
 
 }  // namespace
 
-control::WorkLoadReply own_work_load(actors::ActorSystem& system,
-                                     const std::map<std::string, std::uint64_t>& workers) {
+control::WorkLoadReply own_work_load(actors::ActorSystem& system, const WorkerCounts& workers) {
   using actors::WorkState;
   const auto now_ms = system.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1};
   control::WorkLoadReply reply;
@@ -127,7 +126,7 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system,
     reply.receivers.push_back(std::move(row));
   }
   for (const auto& [pool, count] : workers) {
-    row_of_pool(reply, pool).workers = count;
+    row_of_pool(reply, pool).workers = count.all;
   }
   for (const actors::RunningJob& job : system.core().runs().running()) {
     if (const std::string pool = actors::WorkBook::group_of(job.receiver, true);
@@ -136,6 +135,11 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system,
       // A handler that ignores its stop has lost its place.
       row.busy_workers = std::min(row.busy_workers + 1, row.workers);
     }
+  }
+  // The running jobs above are known also of a crew that has not answered in time.
+  for (const auto& [pool, count] : workers) {
+    control::ReceiverLoad& row = row_of_pool(reply, pool);
+    row.busy_workers = std::max(row.busy_workers, std::min(count.busy, row.workers));
   }
   for (const auto& [pool, sites] :
        system.core().observer().work().quarantined(system.clock().now())) {

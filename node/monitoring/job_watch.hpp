@@ -13,9 +13,16 @@
 
 namespace troupe::node {
 
+struct WorkerCount {
+  std::uint64_t all = 0;
+  std::uint64_t busy = 0;  ///< with a job, an ask or a tell
+};
+/// By actors::WorkBook::group_of().
+using WorkerCounts = std::map<std::string, WorkerCount>;
+
 /// Of the senders and the workers on this node.
-[[nodiscard]] control::WorkLoadReply own_work_load(
-    actors::ActorSystem& system, const std::map<std::string, std::uint64_t>& workers);
+[[nodiscard]] control::WorkLoadReply own_work_load(actors::ActorSystem& system,
+                                                   const WorkerCounts& workers);
 /// Both shares together, for the receivers that match.
 [[nodiscard]] control::WorkLoadReply whole_work_load(actors::ActorSystem& system,
                                                      const control::WorkLoadReply& awake,

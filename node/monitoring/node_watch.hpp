@@ -10,6 +10,7 @@
 #include "actors/coroutine/task.hpp"
 #include "jobs/admin/queue_counts.hpp"
 #include "node/monitoring/busy_sampler.hpp"
+#include "node/monitoring/job_watch.hpp"
 #include "node/monitoring/load_book.hpp"
 #include "node/monitoring/topic_clients.hpp"
 
@@ -40,7 +41,7 @@ class NodeWatch {
     /// The member that is in charge of the QueueCounts. Empty if none has a store with marks.
     std::function<std::optional<Peer>()> counter;
     /// Of this node, by pool.
-    std::function<actors::Task<std::map<std::string, std::uint64_t>>()> count_workers;
+    std::function<actors::Task<WorkerCounts>()> count_workers;
     /// Called each second; see actors::PoolNames.
     std::function<void()> name_pools = [] {};
   };

@@ -124,7 +124,7 @@ void judge_health(control::ReceiverLoad& load, const std::vector<control::Runnin
   std::ranges::stable_sort(load.causes, {}, [](const control::HealthCause& cause) {
     return std::ranges::find(health_worst_first, cause.state) - health_worst_first.begin();
   });
-  const bool has_work = load.waiting + load.running > 0;
+  const bool has_work = load.waiting + load.running + load.busy_workers > 0;
   // A paused batch does not stop the other jobs of its pool.
   if (is_paused || (load.causes.empty() && load.paused > 0 && !has_work)) {
     load.health = "paused";
@@ -138,6 +138,19 @@ void judge_health(control::ReceiverLoad& load, const std::vector<control::Runnin
   if (is_paused || load.paused > 0) {
     load.causes.push_back({"paused", is_paused ? "Paused by an operator"
                                                : health_count(load.paused) + " of paused batches"});
+  }
+}
+
+void judge_without_workers(control::ReceiverLoad& load, bool has_messages) {
+  if (load.health == "paused" || load.health == "stalled") {
+    return;
+  }
+  if (load.waiting > 0 || has_messages) {
+    load.causes.insert(load.causes.begin(), {"stalled", "Work waits, and there is no worker",
+                                             load.waiting > 0 ? "waiting" : ""});
+    load.health = "stalled";
+  } else if (load.health == "working") {
+    load.health = "idle";  // its last job has ended lately
   }
 }
 

@@ -15,7 +15,10 @@ inline constexpr std::uint32_t running_jobs_judged = 1'000;
 /// With `is_partial`, the figures are lower bounds.
 void judge_health(control::ReceiverLoad& load, const std::vector<control::RunningJob>& runs,
                   bool is_partial);
-/// The same for each receiver.
+/// Corrects the result for a receiver that is known to need workers, and to have none. The figures
+/// alone do not tell it from a single actor that gets jobs. `has_messages`: asks or tells wait.
+void judge_without_workers(control::ReceiverLoad& load, bool has_messages);
+/// Sets `health` and `causes` for each receiver.
 void judge_health(control::WorkLoadReply& load, control::RunningJobsReply runs);
 
 }  // namespace troupe::node

@@ -2,13 +2,15 @@
 
 #include <algorithm>
 #include <exception>
+#include <optional>
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/system_core.hpp"
 #include "actors/scheduler/no_waiting.hpp"
 #include "actors/testing/failure.hpp"
 #include "actors/testing/post_mortem.hpp"
-#include "actors/testing/warning.hpp"
+#include "actors/testing/unexpected_exceptions.hpp"
 #include "node/node_core.hpp"
 #include "node/testing/cluster_simulation.hpp"
 #include "node/testing/fault_injector.hpp"
@@ -32,7 +34,6 @@ constexpr base::Duration restart_pause = std::chrono::milliseconds{500};
 constexpr base::Duration settling_time = seconds{30};
 /// Leases end, nodes suspect each other, and actors are rebalanced only while time passes in steps.
 constexpr base::Duration steps_after_fault = seconds{30};
-constexpr std::size_t exceptions_kept_max = 100;
 
 std::vector<std::string> names_of(std::size_t nodes) {
   std::vector<std::string> names;
@@ -59,10 +60,10 @@ Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare,
       recorder_(std::make_unique<Recorder>(*world_)),
       faults_(std::make_unique<harness::FaultInjector>(*world_, *recorder_)),
       prepare_(std::move(prepare)),
-      post_mortem_(
-          std::make_unique<detail::PostMortem>(seed, [this] { return recorder_->report(); })) {
+      unexpected_(std::make_unique<detail::UnexpectedExceptions>()),
+      post_mortem_(std::make_unique<detail::PostMortem>(
+          seed, [this] { return early_report_.empty() ? recorder_->report() : early_report_; })) {
   recorder_->on_handler = std::bind_front(&harness::FaultInjector::on_handler, faults_.get());
-  recorder_->on_crash = std::bind_front(&Cluster::note_crash, this);
   world_->prepare = [this](node::Node& node) {
     const std::function<void(node::Node&)> nothing;
     const std::string& name = world_->acting_node();
@@ -71,20 +72,27 @@ Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare,
     const bool hosts_nothing = has_own_node_ && name == own_node_name;
     simulation_->prepare(node, hosts_nothing ? nothing : chosen);
   };
+  simulation_->on_exception = std::bind_front(&Cluster::note_exception, this);
   const Recorder::Listening listening{*recorder_};
-  if (!world_->start_all()) {
-    fail("the nodes do not form one cluster: " + world_->differences());
+  try {
+    if (!world_->start_all()) {
+      fail("the nodes do not form one cluster: " + world_->differences());
+    }
+  } catch (...) {
+    simulation_->on_exception = nullptr;  // as in the destructor
+    throw;
   }
 }
 
 Cluster::~Cluster() {
+  simulation_->on_exception = nullptr;  // the nodes are killed after the members that it uses
   world_->check_ledgers();
   for (const std::string& problem : world_->problems()) {
     detail::report(problem);
   }
-  if (const std::string exception = take_unexpected_exception();
-      !exception.empty() && std::uncaught_exceptions() == 0) {
-    detail::report(exception);
+  if (const std::string thrown = unexpected_->take();
+      !thrown.empty() && std::uncaught_exceptions() == 0) {
+    detail::report(thrown + "\n" + detail::replay_text(seed_));
   }
 }
 
@@ -137,7 +145,13 @@ void Cluster::check_reference(const actors::AnyRef& actor) {
 }
 
 void Cluster::allow_exception(std::string text) {
-  allowed_exceptions_.push_back(std::move(text));
+  unexpected_->allow(std::move(text));
+}
+
+void Cluster::check_exceptions() {
+  if (const std::string thrown = unexpected_->take(); !thrown.empty()) {
+    fail(thrown);
+  }
 }
 
 void Cluster::set_blocking_delays(const BlockingDelays& delays) {
@@ -148,36 +162,25 @@ void Cluster::set_blocking_delays() {
   simulation_->set_blocking_delays(std::nullopt);
 }
 
-bool Cluster::is_allowed(std::string_view exception) const {
-  return std::ranges::any_of(allowed_exceptions_, [exception](const std::string& part) {
-    return exception.find(part) != std::string_view::npos;
-  });
-}
-
-void Cluster::note_crash(const harness::HandlerRun& run, std::string_view text) {
-  // A node that was declared down kills its actors one by one. So the asks of the others fail, and
-  // nothing that they do counts any more.
-  if (world_->is_staying(run.node) && !world_->node(run.node).is_ready()) {
-    return;
-  }
-  if (!is_allowed(text) && exceptions_.size() < exceptions_kept_max &&
-      exceptions_.try_emplace(std::string{text}, run.text()).second && !has_own_node_) {
-    detail::warn(run.text() + " threw: " + std::string{text});
-  }
-}
-
-std::string Cluster::take_unexpected_exception() {
-  if (!has_own_node_) {
-    return {};
-  }
-  for (const auto& [text, handler] : std::exchange(exceptions_, {})) {
-    if (!is_allowed(text)) {
-      return handler + " threw: " + text +
-             "\nIf that is meant, throw troupe::Refusal instead, or call cluster.allow_exception() "
-             "with a part of its text.";
+void Cluster::note_exception(const actors::ActorCell* cell, std::string_view text) {
+  std::string thrower = "a callback";
+  if (cell != nullptr) {
+    const std::optional<harness::HandlerRun> run = recorder_->thrower(*cell);
+    if (!run) {
+      return;
     }
+    // A node that was declared down kills its actors one by one. So the asks of the others fail,
+    // and nothing that they do counts until it has joined again.
+    const bool was_declared_down = cell->system().lease().life() != 1;
+    if (was_declared_down && world_->is_staying(run->node) && !world_->node(run->node).is_ready()) {
+      return;
+    }
+    thrower = run->text();
   }
-  return {};
+  unexpected_->note(thrower, text);
+  if (!unexpected_->empty() && early_report_.empty()) {
+    early_report_ = recorder_->report();
+  }
 }
 
 void Cluster::note_fault(const std::string& node, std::string_view text) {
@@ -206,6 +209,7 @@ void Cluster::end_faults(const std::function<void()>& check) {
   const auto settle = [&] {
     await_one_cluster("the faults");
     run_for(settling_time);
+    check_exceptions();
     if (check) {
       check();
     }
@@ -312,9 +316,7 @@ void Cluster::thaw(const std::string& name) {
 
 void Cluster::cut(const std::vector<std::string>& some) {
   for (const std::string& name : some) {
-    if (!is_running(name)) {
-      detail::warn("cut() names " + name + ", but no such node runs");
-    }
+    (void)node(name);
     note_fault(name, "is cut off");
   }
   faults_->partition(some, true);
@@ -331,13 +333,6 @@ void Cluster::heal() {
   world_->network().heal();
   world_->names().down_until = {};
   world_->states().is_away = false;
-}
-
-void Cluster::disturb() {
-  std::vector<std::string> victims = nodes();
-  std::erase_if(victims,
-                [this](const std::string& name) { return name == "n1" || !world_->is_staying(name); });
-  faults_->disturb(victims);
 }
 
 void Cluster::run_for(base::Duration time) {
@@ -378,9 +373,6 @@ void Cluster::step(base::TimePoint end, bool may_jump) {
   }
   if (const std::string refusal = world_->take_refusal(); !refusal.empty()) {
     fail(refusal);
-  }
-  if (const std::string exception = take_unexpected_exception(); !exception.empty()) {
-    fail(exception);
   }
 }
 

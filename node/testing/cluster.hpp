@@ -26,12 +26,12 @@ class FaultInjector;
 class Recorder;
 class SimulatedClients;
 class World;
-struct HandlerRun;
 }  // namespace troupe::harness
 
 namespace troupe::testing::detail {
 class PostMortem;
-}
+class UnexpectedExceptions;
+}  // namespace troupe::testing::detail
 
 namespace troupe::testing {
 
@@ -68,7 +68,7 @@ class Cluster {
   /// node before it starts, also after kill(): host your actors there.
   Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, std::size_t nodes = 3);
   Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, const Options& options);
-  /// Reports what the nodes themselves found wrong, such as a message that got lost.
+  /// Reports unexpected exceptions, and what the nodes found wrong, such as a message that got lost.
   ~Cluster();
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
@@ -76,8 +76,7 @@ class Cluster {
   /// Finds an actor from the node `test`, which hosts nothing and meets no fault. So each request
   /// and each reply is serialised, and the reference outlives the other nodes.
   ///
-  /// The first call of find() or begin_faults() starts that node. From then on, the test fails if
-  /// any handler has thrown an exception that allow_exception() does not cover.
+  /// The first call of find() or begin_faults() starts that node.
   template <class A, class... Key>
   [[nodiscard]] actors::ActorRef<A> find(const std::string& name, const Key&... key) {
     return own_node().find<A>(name, key...);
@@ -91,9 +90,11 @@ class Cluster {
   /// Those restarts also refresh what is stale in memory. So `check`, if given, is called twice: 30 s
   /// after the last fault, and again at the end.
   void end_faults(const std::function<void()>& check = {});
-  /// Handlers may throw exceptions whose what() contains this text. A Refusal or RetryAfter needs no
-  /// such call.
+  /// From now on, actors may throw exceptions whose what() contains this text. Any other one fails
+  /// the test at its end. A Refusal of a message needs no such call.
   void allow_exception(std::string text);
+  /// Throws Failure now if an actor has thrown another exception. end_faults() calls it.
+  void check_exceptions();
 
   /// Sets how long later calls of blocking() take before and after their function runs:
   /// `set_blocking_delays({.after = 1min})`. Without an argument, the seed chooses again.
@@ -115,16 +116,12 @@ class Cluster {
   /// Stops a node until thaw(), as a long pause of its machine does.
   void freeze(const std::string& name);
   void thaw(const std::string& name);
-  /// From now on these nodes do not reach the others.
+  /// From now on these running nodes do not reach the others.
   void cut(const std::vector<std::string>& some);
   /// From now on no node reaches the store.
   void cut_store();
   /// Ends all cuts.
   void heal();
-  /// Lets the seed choose: kills, freezes, drains or cuts off a node for up to 5 s. No effect while
-  /// the last such fault lasts. The first node is spared, so that the test can ask from there.
-  /// begin_faults() finds far more bugs.
-  void disturb();
   /// A rolling upgrade: drains each node in turn, and starts it with the new `prepare`. Calls
   /// `between` after each node, so that the test can use both versions together.
   void roll(std::function<void(node::Node&)> prepare, const std::function<void()>& between = {});
@@ -163,10 +160,7 @@ class Cluster {
   friend class ClusterSimulation;
   [[nodiscard]] node::Node& own_node();
   void check_reference(const actors::AnyRef& actor);
-  [[nodiscard]] bool is_allowed(std::string_view exception) const;
-  void note_crash(const harness::HandlerRun& run, std::string_view text);
-  /// Empty unless an exception fails the test.
-  [[nodiscard]] std::string take_unexpected_exception();
+  void note_exception(const actors::ActorCell* cell, std::string_view text);
   void note_fault(const std::string& node, std::string_view text);
   void await_drain(const std::string& name);
   void await_one_cluster(const std::string& after);
@@ -184,9 +178,9 @@ class Cluster {
   /// During roll(): the nodes that still have the earlier version, and their `prepare`.
   std::map<std::string, std::function<void(node::Node&)>> unrolled_;
   bool has_own_node_ = false;
-  std::vector<std::string> allowed_exceptions_;
-  /// By their what(), with the handler that has first thrown it.
-  std::map<std::string, std::string> exceptions_;
+  std::unique_ptr<detail::UnexpectedExceptions> unexpected_;
+  /// Of the moment of the first unexpected exception. Later handlers would not explain it.
+  std::string early_report_;
   base::TimePoint disturbed_at_{};
   std::unique_ptr<detail::PostMortem> post_mortem_;  ///< ends first, because it reads the recorder
 };

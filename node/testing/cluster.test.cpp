@@ -1,10 +1,12 @@
 #include "node/testing/cluster.hpp"
 
+#include <gtest/gtest-spi.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,16 +33,41 @@ TEST(ClusterKit, FailsAtAnExceptionThatTheTestDoesNotExpect) {
   Outside outside{Bug::throws};
   Cluster strict{1, host_shops(outside)};
   strict.allow_exception("another one");
-  EXPECT_THROW(sell_one(strict), testing::Failure);
+  sell_one(strict);
+  EXPECT_THROW(strict.check_exceptions(), testing::Failure);
 
   Cluster lenient{1, host_shops(outside)};
   lenient.allow_exception("no such");
   sell_one(lenient);
+}
 
-  Cluster of_earlier_release{1, host_shops(outside)};
-  EXPECT_TRUE(
-      of_earlier_release.ask(of_earlier_release.node("n1").find<Shop>("shop", 1), Sell{"1"}).ok());
-  of_earlier_release.run_for(seconds{1});
+TEST(ClusterKit, FailsAtItsEndAlsoWithoutFindAndFaults) {
+  const auto test = [] {
+    Outside outside{Bug::throws};
+    Cluster cluster{1, host_shops(outside)};
+    (void)cluster.ask(cluster.node("n1").find<Shop>("shop", 1), Sell{"1"});
+    cluster.run_for(seconds{1});
+  };
+  EXPECT_NONFATAL_FAILURE(test(), "till/1 on Book threw: ");
+}
+
+class Stillborn : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<>;
+  void on_start() override { throw std::runtime_error{"it cannot start"}; }
+};
+
+TEST(ClusterKit, FailsAtAnExceptionBeforeANodeHasJoined) {
+  Cluster cluster{
+      1, [](node::Node& node) {
+        (void)node.spawn<Stillborn>({.restart = {.restart = actors::Restart::temporary}});
+      }};
+  EXPECT_THROW(cluster.check_exceptions(), testing::Failure);
+}
+
+TEST(ClusterKit, RefusesToCutOffANodeThatDoesNotRun) {
+  Cluster cluster{1, [](node::Node& /*unused*/) {}};
+  EXPECT_THROW(cluster.cut({"n33"}), testing::Failure);
 }
 
 TEST(ClusterKit, ExplainsACheckThatFailsAfterTheClusterHasEnded) {

@@ -1,9 +1,9 @@
 #include "node/testing/cluster_simulation.hpp"
 
+#include <string>
 #include <utility>
 
 #include "actors/testing/own_process.hpp"
-#include "actors/testing/warning.hpp"
 #include "node/testing/cluster.hpp"
 #include "node/testing/fault_injector.hpp"
 
@@ -48,10 +48,6 @@ void ClusterSimulation::prepare(node::Node& node,
 
 bool ClusterSimulation::has_faults() const {
   return cluster_.faults_->is_aiming();
-}
-
-void ClusterSimulation::warn(const std::string& text) {
-  detail::warn(text);
 }
 
 bool ClusterSimulation::run_until(const std::function<bool()>& is_over, base::Duration limit) {

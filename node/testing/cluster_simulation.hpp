@@ -1,7 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <string>
 
 #include "actors/cell/simulation.hpp"
 #include "node/node.hpp"
@@ -10,7 +9,7 @@ namespace troupe::testing {
 
 class Cluster;
 
-/// Lets the waits of a test run its Cluster, and warns of what a real node would refuse. Not
+/// Lets the waits of a test run its Cluster, and refuses what a real node would refuse. Not
 /// thread-safe. Owned by the Cluster.
 class ClusterSimulation final : public actors::Simulation {
  public:
@@ -18,7 +17,6 @@ class ClusterSimulation final : public actors::Simulation {
 
   /// For each node before it starts. Calls the test's function, which may be empty.
   void prepare(node::Node& node, const std::function<void(node::Node&)>& function);
-  void warn(const std::string& text) override;
   [[nodiscard]] bool has_faults() const override;
 
  private:

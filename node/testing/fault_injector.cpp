@@ -38,14 +38,6 @@ struct StoredAttempts {
 
 }  // namespace
 
-void FaultInjector::disturb(const std::vector<std::string>& nodes) {
-  if (!nodes.empty() && victim_.empty()) {
-    const std::string& node = nodes[world_.random().below(nodes.size())];
-    begin(static_cast<Kind>(world_.random().below(static_cast<std::uint64_t>(Kind::count))), node,
-          "");
-  }
-}
-
 void FaultInjector::begin_aiming(std::string spared) {
   spared_ = std::move(spared);
 }

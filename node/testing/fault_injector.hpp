@@ -24,8 +24,6 @@ class FaultInjector {
  public:
   FaultInjector(World& world, Recorder& recorder) : world_(world), recorder_(recorder) {}
 
-  /// One of these nodes meets a fault now. No effect while the last one lasts.
-  void disturb(const std::vector<std::string>& nodes);
   /// From now on, faults are aimed at the handlers of all nodes but this one.
   void begin_aiming(std::string spared);
   void end_aiming();

@@ -128,15 +128,17 @@ void Recorder::on_handled(const actors::ActorCell& cell, std::string_view messag
   }
 }
 
-void Recorder::on_exception(const actors::ActorCell& cell, std::string_view text) {
+std::optional<HandlerRun> Recorder::thrower(const actors::ActorCell& cell) const {
   if (!is_users(cell)) {
-    return;
+    return std::nullopt;
   }
-  const HandlerRun run = run_of(cell, &cell == last_cell_ ? last_message_ : "");
-  const std::string line = fmt::format("{} threw: {}", run.text(), text);
-  exceptions_.add(world_.now(), run.node, line, actors::failure_pattern(line));
-  if (on_crash) {
-    on_crash(run, text);
+  return run_of(cell, &cell == last_cell_ ? last_message_ : "");
+}
+
+void Recorder::on_exception(const actors::ActorCell& cell, std::string_view text) {
+  if (const std::optional<HandlerRun> run = thrower(cell)) {
+    const std::string line = fmt::format("{} threw: {}", run->text(), text);
+    exceptions_.add(world_.now(), run->node, line, actors::failure_pattern(line));
   }
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -45,12 +46,12 @@ class Recorder final : private actors::HandlerScope::Tap, private base::LogTap {
   explicit Recorder(const World& world) : world_(world) {}
 
   std::function<void(const HandlerRun&)> on_handler;
-  /// `text` is what() of the exception.
-  std::function<void(const HandlerRun&, std::string_view text)> on_crash;
 
   void note_fault(const std::string& node, std::string_view text);
   /// The clock has jumped. What the nodes now say about their standstill explains nothing.
   void note_jump();
+  /// The handler whose exception now crashes the actor. Empty for an actor of Troupe's own.
+  [[nodiscard]] std::optional<HandlerRun> thrower(const actors::ActorCell& cell) const;
   /// About one screen.
   [[nodiscard]] std::string report() const;
 

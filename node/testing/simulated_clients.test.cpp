@@ -65,6 +65,7 @@ KitTriple triple_of(std::size_t index) {
 std::string run_batch_with_faults(std::uint64_t seed) {
   Cluster cluster{seed, host_kit_actors};
   const Client client = cluster.client();
+  cluster.begin_faults();
   auto batch = client.submit<KitTripler>("triplers", 60, triple_of);
   std::string story = batch.id();
   std::map<std::uint64_t, int> replies;
@@ -72,7 +73,6 @@ std::string run_batch_with_faults(std::uint64_t seed) {
     EXPECT_TRUE(replies.emplace(result.index, result.reply.value()).second);
     EXPECT_EQ(result.reply.value(), 3 * static_cast<int>(result.index));
     story += " " + std::to_string(result.index);
-    cluster.disturb();
   }
   EXPECT_EQ(replies.size(), 60U);
   return story;

@@ -112,6 +112,7 @@ TEST_F(BehaviourTest, BehaviourIsDestroyedWhileOtherCoroutinesWait) {
 }
 
 TEST_F(BehaviourTest, RestartBeginsWithTheActorsOwnHandlers) {
+  world.allow_exception("slammed");
   auto door = spawn<Door>({});
   EXPECT_TRUE(ask(door, Open{}).ok());
   EXPECT_EQ(ask(door, Slam{}).error().reason, "the actor crashed: slammed");

@@ -102,6 +102,7 @@ TEST_F(StashTest, MessagesMayBeStashedAgain) {
 }
 
 TEST_F(StashTest, StashSurvivesARestart) {
+  world.allow_exception("a slam");
   auto safe = spawn<Safe>({});
   auto waiting = safe.ask(Set{1}, 30s);
   (void)safe.tell(Slam{});
@@ -152,6 +153,7 @@ TEST_F(StashTest, CancelledRequestInTheStashIsDropped) {
 }
 
 TEST_F(StashTest, RestartWithoutTheMailboxDropsTheStash) {
+  world.allow_exception("a slam");
   auto safe = spawn<Safe>({.keep_mailbox = false});
   auto stashed = safe.ask(Set{1}, 5s);
   run();
@@ -199,6 +201,7 @@ class Drawer : public Actor {
 };
 
 TEST_F(StashTest, StashContinuesAfterAMessageThatCrashes) {
+  world.allow_exception("once");
   std::string log;
   auto drawer = spawn<Drawer>({}, &log);
   (void)drawer.tell(Note{"once"});
@@ -276,6 +279,7 @@ TEST_F(StashTest, ByteBoundCountsMessagesStashedEarlier) {
 }
 
 TEST_F(StashTest, RestartWithoutTheStashFreesItsBytes) {
+  world.allow_exception("a slam");
   std::vector<base::Outcome> outcomes;
   auto hoarder = spawn<Hoarder>({.keep_mailbox = false}, &outcomes);
   (void)hoarder.tell(Set{100});

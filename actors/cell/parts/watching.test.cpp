@@ -57,6 +57,7 @@ TEST(WatchingRandom, EachWatchGetsExactlyOneTerminated) {
   for (std::uint64_t seed = first; seed < first + (first == 0 ? 200 : 1); ++seed) {
     SCOPED_TRACE("TROUPE_SEED=" + std::to_string(seed));
     testing::TestSystem world{{.seed = seed}};
+    world.allow_exception("trouble");
     base::Random random{seed};
     std::vector<std::shared_ptr<Awaited>> awaited;
     std::vector<ActorRef<Watcher>> watchers;

@@ -1,0 +1,142 @@
+#include "node/control/handler_why.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
+#include "actors/coroutine/channel.hpp"
+#include "node/control/pool_why.hpp"
+#include "protocol/work_protocol.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr base::Duration handlers_turn_wait_max = std::chrono::milliseconds{100};
+constexpr base::Duration crash_shown_time = std::chrono::minutes{10};
+constexpr base::Duration deliveries_wait_max = std::chrono::seconds{1};
+constexpr std::uint32_t deliveries_store_wait_ms = 500;
+constexpr std::uint32_t sleeping_senders_read_max = 100;
+
+struct HandlersView {
+  std::size_t coroutines = 0;
+  std::string oldest{};  ///< its message. Empty for a coroutine of on_start()
+  std::size_t kept_replies = 0;
+};
+
+bool has_own_handlers(const control::WhyReply& reply) {
+  return !is_pool(reply) && !reply.where.name.starts_with("system/");
+}
+
+/// The other states name a cause themselves.
+bool tells_only_of_mailbox(const control::WhyReply& reply) {
+  return reply.state == "idle" || reply.state == "busy";
+}
+
+void add_finding(control::WhyReply& reply, const char* state, const std::string& text) {
+  reply.verdict = reply.state == "idle" ? text : reply.verdict + "; " + text;
+  reply.state = tells_only_of_mailbox(reply) ? state : reply.state;
+}
+
+HandlersView view_of_handlers(actors::ActorCell& cell) {
+  const auto& parts = cell.parts();
+  HandlersView view{.kept_replies = parts.rare().late_work.pieces().size()};
+  // A loop that waits for input, such as from a channel, has nothing to do.
+  const auto idle = parts.suspended ? parts.suspended->idle_handlers()
+                                    : std::set<actors::SuspendedCoroutines::Handler>{};
+  for (const auto& task : parts.tasks) {
+    if (!idle.contains(task.number) && view.coroutines++ == 0 && task.message != nullptr) {
+      view.oldest = task.message->name;
+    }
+  }
+  return view;
+}
+
+void conclude_from_handlers(control::WhyReply& reply, const HandlersView& view) {
+  if (view.coroutines == 0) {
+    if (view.kept_replies > 0) {
+      reply.verdict += fmt::format("; requests that it keeps in a ReplyTo: {}", view.kept_replies);
+    }
+  } else if (reply.state != "waiting") {
+    const std::string handler =
+        view.oldest.empty() ? "a coroutine" : "its handler of " + view.oldest;
+    const std::string others =
+        view.coroutines > 1 ? fmt::format(", and so do {} more", view.coroutines - 1) : "";
+    add_finding(reply, "waiting", handler + " waits at a co_await" + others);
+  }
+}
+
+void conclude_from_crashes(control::WhyReply& reply, actors::ActorSystem& system) {
+  const base::WallTime now = system.clock().wall_now();
+  std::optional<actors::EventRing::Group> last;
+  for (auto& group : system.core().observer().events().since(0)) {
+    if (group.incident.what == "failure" && group.incident.actor == reply.where.name &&
+        now - group.last < crash_shown_time && (!last || group.change > last->change)) {
+      last = std::move(group);
+    }
+  }
+  if (last) {
+    const std::string& message = last->incident.message;
+    reply.verdict += fmt::format(
+        "; it crashed {} s ago{}{}: {}", (now - last->last) / std::chrono::seconds{1},
+        message.empty() ? "" : " in its handler of " + message,
+        last->count > 1 ? fmt::format(" ({} times so far)", last->count) : "", last->incident.text);
+  }
+}
+
+}  // namespace
+
+actors::Task<control::WhyReply> add_handlers(actors::ActorSystem& system, control::WhyReply reply) {
+  if (!has_own_handlers(reply) || reply.type.empty()) {
+    co_return reply;
+  }
+  // An actor that keeps its thread, or may not act, gets no turn.
+  if (reply.held_ms < 0 && reply.own_thread_ms < 0 && reply.state != "paused") {
+    const actors::Channel<HandlersView> told{1};
+    system.run_in_turn({reply.where.actor}, [told] {
+      (void)told.try_send(view_of_handlers(*actors::ActorCell::current()));
+    });
+    (void)system.timers().add(system.clock().now() + handlers_turn_wait_max,
+                              [told] { told.close(); });
+    const auto view = co_await told.receive();
+    conclude_from_handlers(reply, view.value_or(HandlersView{}));
+  }
+  conclude_from_crashes(reply, system);
+  co_return reply;
+}
+
+actors::Task<control::WhyReply> add_failing_delivery(actors::AnyRef service,
+                                                     control::WhyReply reply) {
+  if (!has_own_handlers(reply)) {
+    co_return reply;
+  }
+  control::ListWork request{
+      .limit = 1, .wait_ms = deliveries_store_wait_ms, .sleeping_max = sleeping_senders_read_max};
+  request.filter.kind = "delivery";
+  request.filter.receiver = reply.where.name;
+  request.filter.failing = true;
+  const actors::ActorRef<actors::Protocol<control::ListWork>> lister{service};
+  auto asking = lister.ask(request, deliveries_wait_max);
+  const auto page = co_await std::move(asking);
+  if (page.ok() && !page->rows.empty()) {
+    const control::WorkRow& row = page->rows.front();
+    const std::string text = fmt::format(
+        "the delivery {} from '{}' has failed {} {} and will be tried again: {}", row.message,
+        row.sender, row.failures, row.failures == 1 ? "time" : "times", row.failure);
+    // What else the holder has said is still true.
+    reply.verdict =
+        tells_only_of_mailbox(reply) ? text + "; " + reply.verdict : reply.verdict + "; " + text;
+    reply.state = tells_only_of_mailbox(reply) ? "failing" : reply.state;
+  }
+  co_return reply;
+}
+
+}  // namespace troupe::node

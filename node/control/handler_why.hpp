@@ -1,0 +1,19 @@
+#pragma once
+
+#include "actors/actor_system.hpp"
+#include "protocol/control_protocol.hpp"
+
+// The part of `troupe why` that tells what an empty mailbox hides: handlers that wait or crash.
+// Neither function changes the reply about a pool or a service of the node.
+
+namespace troupe::node {
+
+/// Adds the open handlers and the recent crashes of an actor of this node.
+[[nodiscard]] actors::Task<control::WhyReply> add_handlers(actors::ActorSystem& system,
+                                                           control::WhyReply reply);
+/// Adds a delivery that fails at the actor. Only its sender knows of it between the attempts, so
+/// `service`, this node's control service, asks all nodes.
+[[nodiscard]] actors::Task<control::WhyReply> add_failing_delivery(actors::AnyRef service,
+                                                                   control::WhyReply reply);
+
+}  // namespace troupe::node
