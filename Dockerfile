@@ -1,5 +1,5 @@
-# Built in one image, run in another. Debian 13: --build-arg BASE=debian:trixie-slim
-ARG BASE=debian:bookworm-slim
+# Built in one image, run in another.
+ARG BASE=debian:trixie-slim
 
 FROM $BASE AS build
 WORKDIR /troupe

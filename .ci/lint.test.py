@@ -173,7 +173,7 @@ class Findings(Project):
         super().setUp()
         self.write(
             "CMakeLists.txt",
-            "cmake_minimum_required(VERSION 3.25)\nproject(p CXX)\nadd_library(p base/old.cpp)\n",
+            "cmake_minimum_required(VERSION 4.4)\nproject(p CXX)\nadd_library(p base/old.cpp)\n",
         )
         if not shutil.which("ruff"):
             (self.root / "build").mkdir()

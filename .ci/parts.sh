@@ -89,6 +89,5 @@ part_endurance() { suite endurance endurance; }
 part_containers() {
   step "suite: compose" cluster-tests/compose/run
   step "suite: Debian packages" cmake/package_test/in_container
-  step "suite: README on Debian 12" cmake/package_test/from_checkout
-  step "suite: README on Debian 13" cmake/package_test/from_checkout --short debian:trixie-slim
+  step "suite: README" cmake/package_test/from_checkout
 }

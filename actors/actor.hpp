@@ -67,7 +67,7 @@ struct ConstantPriority;
 
 template <class M>
 constexpr int priority() {
-  // GCC 12 would take a field of this name for an error in the next condition.
+  // A field of this name is no priority.
   if constexpr (requires { requires std::is_member_pointer_v<decltype(&M::priority)>; }) {
     return 0;
   } else if constexpr (requires { typename ConstantPriority<int{M::priority}>; }) {
@@ -190,10 +190,6 @@ struct ActorType {
 ///
 /// With TROUPE_STATE, each of these undoes the handler, and so does an error that it returns.
 ///
-/// With GCC 12, write `co_await ref.ask<Order>("tea")`. The form `co_await ref.ask(Order{"tea"})`
-/// does not compile there, because GCC 12 would destroy the message twice. The same bug affects
-/// coroutines of your own: give them named variables as arguments.
-///
 /// The protected member functions may be called only from the actor's own handlers.
 class Actor {
  public:
@@ -261,8 +257,8 @@ class Actor {
   }
   /// The same, but `co_await` waits so long for room at the topic.
   template <class M>
-  [[nodiscard]] AwaitGuard<Send, M> publish(const std::string& topic, M&& message,
-                                            base::WaitTime timeout) const {
+  [[nodiscard]] Send publish(const std::string& topic, M&& message,
+                             base::WaitTime timeout) const {
     return names().publish(topic, std::forward<M>(message), timeout);
   }
   /// From its next handler on, and until it ends, this actor gets the messages M that are published

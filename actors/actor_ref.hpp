@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "actors/ask.hpp"
-#include "actors/coroutine/await_guard.hpp"
 #include "actors/message/atomic_ref.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/message/message_of.hpp"
@@ -123,8 +122,7 @@ class ActorRef : public AnyRef {
       : AnyRef(wider) {}
 
   // Each function below takes a message, or its type and its fields: `tell(Order{"tea"})` and
-  // `tell<Order>("tea")` do the same. In a line with co_await, use the second form or a named
-  // message; await_guard.hpp says why.
+  // `tell<Order>("tea")` do the same.
 
   /// Sends a message without waiting. Unless the outcome is `accepted`, the message will not be
   /// handled.
@@ -159,8 +157,7 @@ class ActorRef : public AnyRef {
   /// receiver returns `mailbox_full`. An actor that sends to itself also gets `mailbox_full`,
   /// unless it is reentrant.
   template <class M>
-  [[nodiscard]] AwaitGuard<Send, M> send(M&& message,
-                                         base::WaitTime timeout = ask_timeout_default) const {
+  [[nodiscard]] Send send(M&& message, base::WaitTime timeout = ask_timeout_default) const {
     using Plain = std::remove_cvref_t<M>;
     static_assert(check_understood<Plain>());
     return {route(), id(),
@@ -169,7 +166,7 @@ class ActorRef : public AnyRef {
   }
   template <class M, class... Fields>
   requires FieldsOf<M, Fields...>
-  [[nodiscard]] AwaitGuard<Send, Fields...> send(Fields&&... fields) const {
+  [[nodiscard]] Send send(Fields&&... fields) const {
     return send(message_of<M>(std::forward<Fields>(fields)...));
   }
 
@@ -177,7 +174,7 @@ class ActorRef : public AnyRef {
   /// it waits for no receipt from another node. So it fills a link, but does not learn of a
   /// receiver that has just ended there.
   template <class M>
-  [[nodiscard]] AwaitGuard<Send, M> tell_when_room(
+  [[nodiscard]] Send tell_when_room(
       M&& message, base::WaitTime timeout = ask_timeout_default) const {
     using Plain = std::remove_cvref_t<M>;
     static_assert(check_understood<Plain>());
@@ -187,7 +184,7 @@ class ActorRef : public AnyRef {
   }
   template <class M, class... Fields>
   requires FieldsOf<M, Fields...>
-  [[nodiscard]] AwaitGuard<Send, Fields...> tell_when_room(Fields&&... fields) const {
+  [[nodiscard]] Send tell_when_room(Fields&&... fields) const {
     return tell_when_room(message_of<M>(std::forward<Fields>(fields)...));
   }
 
@@ -195,7 +192,7 @@ class ActorRef : public AnyRef {
   /// type of the message's Reply. For a message without Reply it only confirms that the message was
   /// handled. The deadline travels with the request.
   template <class M>
-  [[nodiscard]] AwaitGuard<Ask<ReplyOf<std::remove_cvref_t<M>>>, M> ask(
+  [[nodiscard]] Ask<ReplyOf<std::remove_cvref_t<M>>> ask(
       M&& message, base::WaitTime timeout = ask_timeout_default) const {
     using Plain = std::remove_cvref_t<M>;
     static_assert(check_understood<Plain>());
@@ -206,7 +203,7 @@ class ActorRef : public AnyRef {
   }
   template <class M, class... Fields>
   requires FieldsOf<M, Fields...>
-  [[nodiscard]] AwaitGuard<Ask<ReplyOf<M>>, Fields...> ask(Fields&&... fields) const {
+  [[nodiscard]] Ask<ReplyOf<M>> ask(Fields&&... fields) const {
     return ask(message_of<M>(std::forward<Fields>(fields)...));
   }
 

@@ -10,7 +10,6 @@
 
 #include "actors/actor_ref.hpp"
 #include "actors/ask.hpp"
-#include "actors/coroutine/await_guard.hpp"
 #include "actors/coroutine/task.hpp"
 #include "actors/message/envelope.hpp"
 #include "base/clock.hpp"
@@ -107,12 +106,6 @@ inline constexpr bool is_coroutine_result = false;
 template <class T>
 inline constexpr bool is_coroutine_result<Task<T>> = true;
 
-/// GCC 12 destroys a lambda twice just where it destroys an aggregate of its captures twice.
-template <class Function>
-struct Captures {
-  Function function;
-};
-
 /// The arguments of an Ask.
 struct StartedCall {
   MessageSink* sink = nullptr;
@@ -126,8 +119,7 @@ struct StartedCall {
 
 /// Runs a function that blocks on another thread, so that the handler can await it:
 ///
-///   auto call = blocking([url = url_, body] { return post(url, body); }, 5s);
-///   const AskResult<int> status = co_await call;
+///   const auto status = co_await blocking([url = url_, body] { return post(url, body); }, 5s);
 ///
 /// The call is an Ask: it leaves when the actor's messages do, and works with pipe() and gather().
 /// The function takes a std::stop_token or nothing, and may return any type that can be moved.
@@ -139,8 +131,7 @@ struct StartedCall {
 /// - may_have_run: it has thrown something else, or still ran at the timeout.
 /// - not_run: the node's queue was full, or the call still waited at the timeout. It never runs.
 ///
-/// GCC 12 would destroy the captures of a lambda twice in a line with co_await. Such a line does
-/// not compile there: name the call, as above. Throws std::logic_error outside of an actor.
+/// Throws std::logic_error outside of an actor.
 template <class Function>
 [[nodiscard]] auto blocking(Function&& function, base::WaitTime timeout = ask_timeout_default) {
   using Plain = std::decay_t<Function>;
@@ -154,8 +145,7 @@ template <class Function>
   const detail::StartedCall call = detail::start_blocking(
       std::make_unique<detail::BlockingFunctionOf<Plain>>(std::forward<Function>(function)),
       timeout);
-  return AwaitGuard<Ask<Reply>, detail::Captures<Function>>{call.sink, base::ActorId{},
-                                                            call.requests, call.request};
+  return Ask<Reply>{call.sink, base::ActorId{}, call.requests, call.request};
 }
 
 }  // namespace troupe::actors

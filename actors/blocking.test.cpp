@@ -114,10 +114,8 @@ TEST_F(BlockingTest, TheFunctionHasCopiesOfItsCaptures) {
     const auto named = [url, body] { return url + body; };
     const auto first = co_await blocking(named, 5s);
     EXPECT_EQ(first.value(), url + body);
-#if defined(__clang__) || __GNUC__ >= 13  // see compile_errors.cpp
     const auto second = co_await blocking([url, body] { return url + body; }, 5s);
     EXPECT_EQ(second.value(), url + body);
-#endif
   });
 }
 

@@ -140,8 +140,8 @@ class Names {
   /// The same, but `co_await` or get() waits so long for room at the topic, like
   /// ActorRef::tell_when_room(). It does not wait for a subscriber.
   template <class M>
-  [[nodiscard]] AwaitGuard<Send, M> publish(const std::string& topic, M&& message,
-                                            base::WaitTime timeout) {
+  [[nodiscard]] Send publish(const std::string& topic, M&& message,
+                             base::WaitTime timeout) {
     using Plain = std::remove_cvref_t<M>;
     static_assert(std::is_void_v<ReplyOf<Plain>>,
                   "what is published has no Reply: who would give it?");

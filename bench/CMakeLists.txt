@@ -51,7 +51,7 @@ endif()
 
 # app/callgrind.py compiles it for itself. The target tells the linter how.
 add_library(bench-slow-clock MODULE EXCLUDE_FROM_ALL app/slow_clock.cpp)
-target_compile_features(bench-slow-clock PRIVATE cxx_std_20)
+target_compile_features(bench-slow-clock PRIVATE cxx_std_23)
 
 # So does app/count.py.
 add_executable(bench-awaits EXCLUDE_FROM_ALL app/awaits.cpp)
@@ -70,7 +70,7 @@ bench_peer(zmq_flood SOURCES zmq_flood.cpp LINKS troupe_zmq)
 bench_peer(zmq_ask SOURCES zmq_ask.cpp LINKS troupe_zmq)
 foreach(name asio_channel nats_topics)
   bench_peer(${name} SOURCES ${name}.cpp LINKS Threads::Threads)
-  target_compile_features(bench-${name} PRIVATE cxx_std_20)
+  target_compile_features(bench-${name} PRIVATE cxx_std_23)
   target_compile_definitions(bench-${name} PRIVATE ASIO_STANDALONE)
 endforeach()
 

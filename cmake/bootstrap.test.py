@@ -23,9 +23,12 @@ TOOLS = {
         for name; do sed -i "/^$name$/d" absent; done""",
     "update-rc.d": 'echo "update-rc.d $*" >>calls',
     "sudo": 'exec "$@"',
-    "c++": "! grep -qFf no-headers",
+    "c++": "[[ $1 != -dumpversion ]] || exec cat gcc-version; ! grep -qFf no-headers",
+    "node": "echo v26.1.0",
     "ninja": "",
-    "cmake": """echo "cmake $*" >>calls
+    "cmake": """[[ $1 != --version ]] || exec cat cmake-version
+        echo "${CXX:-c++}" >compiler
+        echo "cmake $*" >>calls
         [[ $1 == --build ]] || exit 0
         [[ ${*: -1} != old-node ]] || install -D "$2/roll_node.cpp" "$2/bin/old-node"
         for step in {1..40}; do echo "[$step/40] Building"; done
@@ -46,6 +49,8 @@ class Bootstrap(unittest.TestCase):
             (self.root / "tools" / name).chmod(0o755)
         for name in ["absent", "unknown", "no-headers", "calls"]:
             self.write(name, "")
+        self.write("gcc-version", "16.2.0\n")
+        self.write("cmake-version", "cmake version 4.10.1\n")
         self.policy = self.root / "usr/sbin/policy-rc.d"
         self.enabled = self.root / "etc/systemd/system/multi-user.target.wants"
         for folder in [self.policy.parent, self.enabled, self.root / "etc/rc2.d"]:
@@ -104,16 +109,34 @@ class Bootstrap(unittest.TestCase):
         self.write("examples/demo", '#!/bin/sh\necho "demo $*" >>calls')
         (self.root / "examples/demo").chmod(0o755)
         for command, installed in (
-            ("demo", "clang"),
+            ("demo", "clang-22"),
             ("build", "dpkg-dev g++"),
-            ("test", "clang libgtest-dev"),
-            ("sanitize", "clang libgtest-dev"),
-            ("test -R stores", "clang dpkg-dev g++ libgtest-dev postgresql"),
-            ("packages build test", "clang dpkg-dev g++ libgtest-dev postgresql"),
+            ("test", "clang-22 libgtest-dev"),
+            ("sanitize", "clang-22 libgtest-dev"),
+            ("test -R stores", "clang-22 dpkg-dev g++ libgtest-dev postgresql"),
+            ("packages build test", "clang-22 dpkg-dev g++ libgtest-dev postgresql"),
         ):
-            self.write("absent", "clang\ndpkg-dev\ng++\nlibgtest-dev\npostgresql\n")
+            self.write("absent", "clang-22\ndpkg-dev\ng++\nlibgtest-dev\npostgresql\n")
             self.assertIn(f"Installing packages: {installed}\n", self.bootstrap(*command.split()))
         self.assertIn("--target trouped troupe\ndemo build/demo/bin\n", self.calls())
+
+    def test_takes_clang_where_gcc_is_too_old(self):
+        self.write("absent", "clang-22\n")
+        self.bootstrap("build", CXX="")
+        self.assertEqual((self.root / "compiler").read_text(), "c++\n")
+        self.write("gcc-version", "14\n")
+        self.assertIn("Installing packages: clang-22\n", self.bootstrap("build", CXX=""))
+        self.assertEqual((self.root / "compiler").read_text(), "clang++-22\n")
+
+    def test_replaces_an_old_cmake_on_debian_13_and_refuses_it_elsewhere(self):
+        self.write("cmake-version", "cmake version 3.31.6\n")
+        self.assertIn("needs CMake 4.4", self.bootstrap("build", code=1))
+        self.assertEqual(self.calls(), "")
+        self.write("etc/os-release", "VERSION_CODENAME=trixie\n")
+        (self.root / "etc/apt/sources.list.d").mkdir(parents=True)
+        self.write("on-install", "echo cmake version 4.4.5 >cmake-version")
+        self.bootstrap("build")
+        self.assertIn("--target-release trixie-backports cmake\n", self.calls())
 
     def test_fails_if_a_library_is_neither_offered_nor_there(self):
         self.write("absent", "cppzmq-dev\n")

@@ -1,8 +1,5 @@
 # All libraries that building Troupe needs. Those below are headers only, and no installed header
 # includes them: link them as $<BUILD_INTERFACE:…>.
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 NEW)  # Boost's own package, not CMake's old module
-endif()
 include(${CMAKE_CURRENT_LIST_DIR}/dependencies.cmake)
 
 # cppzmq's package stops with an error if it finds neither libzmq's package nor pkg-config.

@@ -82,9 +82,9 @@ troupe_dependency(troupe_sqlite PACKAGES SQLite3 TARGETS SQLite3::SQLite3 SQLite
 troupe_dependency(troupe_postgres PACKAGES PostgreSQL TARGETS PostgreSQL::PostgreSQL
   HEADER libpq-fe.h LIBRARY pq DEBIAN libpq-dev)
 
-# Time zones come from cctz. Where that is missing, the standard library of GCC 14 will do.
+# Time zones come from cctz. Where that is missing, the standard library of GCC will do.
 set(troupe_cctz_need "")
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   set(troupe_cctz_need OPTIONAL)
 endif()
 troupe_dependency(troupe_cctz ${troupe_cctz_need} HEADER cctz/time_zone.h LIBRARY cctz

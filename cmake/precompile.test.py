@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 FILES = {
-    "CMakeLists.txt": f"""cmake_minimum_required(VERSION 3.25)
+    "CMakeLists.txt": f"""cmake_minimum_required(VERSION 4.4)
 project(user CXX)
 include("{Path(__file__).resolve().parent}/precompile.cmake")
 foreach(name first second)
@@ -43,7 +43,7 @@ class Upgrade(unittest.TestCase):
 
     def test_with_each_build_tool_and_compiler(self):
         for generator in "Ninja", "Unix Makefiles":
-            for compiler in "clang++", "g++":
+            for compiler in "clang++-22", "g++":
                 with self.subTest(generator=generator, compiler=compiler):
                     self.check(generator, compiler)
 

@@ -1,6 +1,6 @@
 # cmake -DFOLDER=… -DCONFIG=… -P precompile_stamp.cmake: touches FOLDER/stamp.hpp if a file behind a
 # precompiled header has another date or size than in the last build. See precompile.cmake.
-cmake_policy(VERSION 3.18)
+cmake_policy(VERSION 4.4)
 unset(ENV{SOURCE_DATE_EPOCH})
 set(settings "${FOLDER}/settings-${CONFIG}.cmake")
 set(record "${FOLDER}/record-${CONFIG}.cmake")
@@ -28,10 +28,8 @@ if(EXISTS "${record}" AND EXISTS "${FOLDER}/stamp.hpp")
 endif()
 
 # A changed header may include other files than before, so the compiler lists them anew.
-if(NOT standard MATCHES "^2[1-9]$")
-  set(standard 20)
-elseif(standard EQUAL 23)
-  set(standard 2b)  # Clang 14 knows no other name
+if(NOT standard MATCHES "^2[3-9]$")
+  set(standard 23)
 endif()
 separate_arguments(flags UNIX_COMMAND "${flags}")
 list(FILTER folders INCLUDE REGEX .)

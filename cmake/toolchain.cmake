@@ -1,7 +1,8 @@
 # How everything is compiled: language, sanitizers, and what makes building fast where it is there.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Troupe has none, and ccache cannot keep a scanned source
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
@@ -36,23 +37,11 @@ if(TROUPE_SANITIZE)
   # References ask whether their sink is still there (docs/decisions/references-outlive-their-system.md).
   add_compile_options(-fno-sanitize=vptr)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    # Clang 14 cannot assemble coroutines with this check.
-    add_compile_options(-fno-sanitize=function)
     # The same checks in three quarters of the time of a build. See ASAN_OPTIONS in ./bootstrap.
     if(TROUPE_SANITIZE MATCHES "address,undefined")
       add_compile_options(-fsanitize-trap=undefined
         -fsanitize-ignorelist=${CMAKE_CURRENT_LIST_DIR}/sanitizer_ignores.txt)
-      if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
-        # These versions compile a check that their runtime leaves off.
-        add_compile_options(-fsanitize-address-use-after-return=never)
-      endif()
+      add_compile_options(-fsanitize-address-use-after-return=never)
     endif()
-    # As GCC says it to the sources.
-    foreach(kind address thread)
-      if(TROUPE_SANITIZE MATCHES ${kind})
-        string(TOUPPER ${kind} KIND)
-        add_compile_definitions(__SANITIZE_${KIND}__=1)
-      endif()
-    endforeach()
   endif()
 endif()

@@ -18,8 +18,8 @@ else()
   set(troupe_tests_a_batch 8)
 endif()
 
-# When it optimises, GCC 12 warns of what the standard library does inside std::string (its bug
-# 105651) and std::vector<std::byte>.
+# When it optimises, GCC warns of what the standard library does inside std::string and
+# std::vector<std::byte>.
 function(troupe_warnings target)
   target_compile_options(${target} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor
     -Woverloaded-virtual -Wno-missing-field-initializers
@@ -72,7 +72,7 @@ function(troupe_module name)
     FILES ${ARG_HEADERS})
   target_link_libraries(${target}_headers INTERFACE ${target})
   set_target_properties(${target}_headers PROPERTIES VERIFY_INTERFACE_HEADER_SETS ON)
-  target_compile_features(${target} PUBLIC cxx_std_20)
+  target_compile_features(${target} PUBLIC cxx_std_23)
   target_link_libraries(${target} PUBLIC ${ARG_LINKS} PRIVATE ${ARG_PRIVATE_LINKS})
   troupe_warnings(${target})
   # The flags of a program that builds Troupe along with itself must not change stored numbers.

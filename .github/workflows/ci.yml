@@ -18,16 +18,15 @@ concurrency:
 
 jobs:
   part:
-    name: ${{ matrix.part }} on ${{ matrix.debian }}
+    name: ${{ matrix.part }}
     strategy:
       fail-fast: false
       matrix:
         part: [core, release, simulations, clusters, threads, roll, manual, house, tidy, endurance]
-        debian: ${{ fromJSON(github.event_name == 'schedule' && '["bookworm", "trixie"]' || '["bookworm"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: debian:${{ matrix.debian }}
+      image: debian:trixie
       # Tests make network namespaces and mount small disks, and killed nodes leave orphans.
       options: --privileged --init --volume /dev:/dev
     env:
@@ -39,7 +38,6 @@ jobs:
           apt-get update -qq
           apt-get install -y -qq --no-install-recommends ca-certificates git procps zstd
           git config --global --add safe.directory '*'
-          sysctl vm.mmap_rnd_bits=28  # the sanitizers of Clang 14 cannot run with more
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0  # the roll builds the last release
@@ -47,11 +45,20 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - name: Install GCC 16, CMake 4.4 and Node.js 26
+        run: |
+          micromamba create -y -q -p /opt/tools --override-channels -c conda-forge gxx_impl_linux-64=16 cmake=4.4 nodejs=26
+          for name in c++ g++; do
+            printf '#!/bin/sh\nexec /opt/tools/bin/x86_64-conda-linux-gnu-g++ --sysroot=/ "$@"\n' >/usr/local/bin/$name
+            chmod +x /usr/local/bin/$name
+          done
+          ln -s /opt/tools/bin/{cmake,ctest,cpack,node,npm,npx} /usr/local/bin
+        shell: bash
       - uses: actions/cache@v4
         with:
           path: ${{ env.CCACHE_DIR }}
-          key: ${{ matrix.debian }}-${{ matrix.part }}-${{ github.sha }}
-          restore-keys: ${{ matrix.debian }}-${{ matrix.part }}-
+          key: ${{ matrix.part }}-${{ github.sha }}
+          restore-keys: ${{ matrix.part }}-
       - run: .ci/run ${{ matrix.part }}
 
   containers:

@@ -13,7 +13,6 @@
 #include <utility>
 #include <vector>
 
-#include "actors/coroutine/await_guard.hpp"
 #include "actors/coroutine/pause.hpp"
 #include "actors/coroutine/suspension.hpp"
 #include "base/mutex.hpp"
@@ -71,7 +70,7 @@ class Channel {
   /// the channel is closed.
   template <class Value = T>
   requires std::is_convertible_v<Value, T>
-  [[nodiscard]] AwaitGuard<SendAwaiter, Value> send(Value&& value) const {
+  [[nodiscard]] SendAwaiter send(Value&& value) const {
     return {*state_, static_cast<T>(std::forward<Value>(value))};
   }
   /// `co_await receive()` returns a std::optional<T>. It is empty if the channel is closed and has
@@ -82,7 +81,7 @@ class Channel {
   /// gives its value back, and a receive that expires has taken none.
   template <class Value = T>
   requires std::is_convertible_v<Value, T>
-  [[nodiscard]] AwaitGuard<Timed<SendAwaiter>, Value> send(Value&& value, base::WaitTime timeout) const {
+  [[nodiscard]] Timed<SendAwaiter> send(Value&& value, base::WaitTime timeout) const {
     return {timeout, *state_, static_cast<T>(std::forward<Value>(value))};
   }
   [[nodiscard]] Timed<ReceiveAwaiter> receive(base::WaitTime timeout) const {

@@ -21,7 +21,7 @@ namespace detail {
 class [[nodiscard]] Pause {
  public:
   explicit Pause(base::Duration duration) : duration_(duration) {}
-  /// Copies a pause that has not begun: GCC 12 copies some awaited temporaries.
+  /// Copies a pause that has not begun.
   Pause(const Pause& other) : duration_(other.duration_) {}
   Pause& operator=(const Pause&) = delete;
   ~Pause() {

@@ -11,6 +11,11 @@
 #include "actors/message/block_pool.hpp"
 #include "base/check.hpp"
 
+// Some older compilers destroy a temporary in a line with co_await twice, without a warning.
+#if defined(__clang__) ? __clang_major__ < 22 : __GNUC__ < 16
+#error "Troupe needs GCC 16 or Clang 22, or newer. Choose one, as with CXX=clang++-22 in a new build folder"
+#endif
+
 namespace troupe::actors {
 
 template <class T = void>

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
-#include "actors/coroutine/await_guard.hpp"
 #include "actors/coroutine/pause.hpp"
 #include "actors/coroutine/task.hpp"
 #include "base/clock.hpp"
@@ -69,7 +68,7 @@ class CircuitBreaker {
   template <class T, class M>
   [[nodiscard]] auto call(ActorRef<T> ref, M&& message,
                           base::WaitTime timeout = ask_timeout_default)
-      -> AwaitGuard<Task<AskResult<ReplyOf<std::remove_cvref_t<M>>>>, M> {
+      -> Task<AskResult<ReplyOf<std::remove_cvref_t<M>>>> {
     return ask<T, std::remove_cvref_t<M>>(ref, std::forward<M>(message), timeout);
   }
 

@@ -12,7 +12,6 @@
 
 #include "actors/actor_ref.hpp"
 #include "actors/ask.hpp"
-#include "actors/coroutine/await_guard.hpp"
 #include "actors/coroutine/task.hpp"
 
 namespace troupe::actors {
@@ -78,7 +77,7 @@ template <class T>
 /// The same for asks with different replies: `auto [price, stock] = co_await gather(…, …)`.
 template <class... Asks>
 requires(std::is_base_of_v<OpenAsk, Asks>&&...)
-    [[nodiscard]] AwaitGuard<Task<std::tuple<typename Asks::Result...>>, Asks...> gather(
+    [[nodiscard]] Task<std::tuple<typename Asks::Result...>> gather(
         Asks&&... asks) {
   return detail::gather_tuple(std::tuple<Ask<typename Asks::Reply>...>{std::move(asks)...});
 }
@@ -154,7 +153,7 @@ Task<std::vector<AskResult<ReplyOf<M>>>> ask_all(std::vector<ActorRef<A>> actors
 /// Sends the same request to many actors, and returns the results in the order of the actors.
 template <class A, class M>
 [[nodiscard]] auto ask_all(std::vector<ActorRef<A>> actors, M&& message, AskAllOptions options = {})
-    -> AwaitGuard<Task<std::vector<AskResult<ReplyOf<std::remove_cvref_t<M>>>>>, M> {
+    -> Task<std::vector<AskResult<ReplyOf<std::remove_cvref_t<M>>>>> {
   return detail::ask_all<A, std::remove_cvref_t<M>>(std::move(actors), std::forward<M>(message),
                                                     options);
 }

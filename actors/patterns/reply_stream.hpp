@@ -100,7 +100,7 @@ class StreamWriter {
   /// gone. Only one handler may write at a time; a second one gets a std::logic_error.
   template <class Value = T>
   requires std::is_convertible_v<Value, T>
-  [[nodiscard]] AwaitGuard<Write, Value> write(Value&& value) {
+  [[nodiscard]] Write write(Value&& value) {
     return {*this, std::forward<Value>(value)};
   }
 

@@ -802,27 +802,3 @@ template void spawn<Counter>(ActorSystem&);
 
 // Later versions destroy once what an awaited line makes.
 
-#ifdef AWAITED_LINE_MAKES_LAMBDA
-// error of GNU 12: use of deleted function operator co_await() Captures
-// shows: auto call = blocking(
-Task<> use(std::string url, std::string body) {
-  (void)co_await blocking([url, body] { return url + body; }, std::chrono::seconds{5});  // refused
-  (void)co_await gather(blocking([url] { return url; }));                                // refused
-}
-#endif
-
-#ifdef AWAITED_LINE_MAKES_MESSAGE
-// error of GNU 12: use of deleted function operator co_await() Order
-Task<> use(Cooking cook, Channel<Order> orders, StreamWriter<Order>& written,
-           CircuitBreaker& breaker) {
-  const std::vector<Cooking> cooks{cook};
-  (void)co_await cook.ask(Order{"tea"});                           // refused
-  (void)co_await cook.ask(Order{"tea"}, std::chrono::seconds{1});  // refused
-  (void)co_await cook.send(Order{"tea"});                          // refused
-  (void)co_await gather(cook.ask(Order{"tea"}));                   // refused
-  (void)co_await ask_all(cooks, Order{"tea"});                     // refused
-  (void)co_await breaker.call(cook, Order{"tea"});                 // refused
-  (void)co_await orders.send(Order{"tea"});                        // refused
-  (void)co_await written.write(Order{"tea"});                      // refused
-}
-#endif

@@ -1,10 +1,10 @@
 # Clang compiles what reads foreign bytes once more, because GCC has no libFuzzer.
-find_program(TROUPE_CLANG clang++)
+find_program(TROUPE_CLANG clang++-22)
 mark_as_advanced(TROUPE_CLANG)
 if(NOT TROUPE_CLANG OR TROUPE_SANITIZE)
   return()
 endif()
-set(flags -std=c++20 -O1 -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined
+set(flags -std=c++23 -O1 -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined
   -I${PROJECT_SOURCE_DIR} -DMSGPACK_NO_BOOST -DFMT_SHARED
   -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL -DSPDLOG_SHARED_LIB)
 

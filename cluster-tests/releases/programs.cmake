@@ -1,7 +1,8 @@
 # programs.test.py puts this file in the place of the last release's top CMakeLists.txt. That
 # release's own files then define its programs and their tests, against an installed Troupe.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(released LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the search takes time
 enable_testing()
 find_package(troupe REQUIRED)
 find_package(GTest REQUIRED)

@@ -1,7 +1,8 @@
 # A user's project. It takes Troupe by FetchContent from TROUPE_GIT, by add_subdirectory from
 # TROUPE_SOURCE, or else by find_package. BANK is the path of a copy of examples/bank.cpp.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(troupe_user LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the search takes time
 include_directories(own)
 if(TROUPE_GIT)
   include(FetchContent)

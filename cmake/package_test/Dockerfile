@@ -8,7 +8,11 @@ RUN ./bootstrap build && cpack --config build/release/CPackConfig.cmake -B /pack
 
 FROM $BASE
 COPY --from=packages /packages/*.deb /packages/
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends /packages/*.deb g++ cmake make python3 libgtest-dev
+RUN echo "deb http://deb.debian.org/debian trixie-backports main" >/etc/apt/sources.list.d/backports.list \
+    && apt-get update -qq \
+    && apt-get install -y -qq --no-install-recommends --target-release trixie-backports cmake \
+    && apt-get install -y -qq --no-install-recommends /packages/*.deb clang-22 make python3 libgtest-dev
+ENV CXX=clang++-22
 RUN troupe --version && trouped --version
 COPY . /user
 RUN cmake -S /user -B /build -DBANK=/user/bank.cpp && cmake --build /build

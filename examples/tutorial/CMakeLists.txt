@@ -1,6 +1,7 @@
 # The programs of the tutorials. This folder also builds alone, against an installed Troupe.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(bank LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the search takes time
 if(PROJECT_IS_TOP_LEVEL)
   find_package(troupe REQUIRED)
   find_package(GTest)

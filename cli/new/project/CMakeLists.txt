@@ -1,5 +1,6 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(@NAME@ LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the search takes time
 
 # Debug information, for gdb and for the stack of a crash. A release keeps only the line numbers.
 if(NOT CMAKE_BUILD_TYPE)

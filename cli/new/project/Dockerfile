@@ -1,5 +1,5 @@
 # ./prepare puts Troupe's two packages into packages/, and names their system in .env.
-ARG BASE=debian:bookworm-slim
+ARG BASE=debian:trixie-slim
 
 # The command line `troupe`, and the shared libraries that a node needs.
 FROM $BASE AS runtime
@@ -14,8 +14,13 @@ RUN apt-get update -qq \
 
 FROM runtime AS build
 COPY packages/libtroupe-dev.deb /packages/
-RUN apt-get update -qq \
-    && apt-get install -y -qq --no-install-recommends /packages/libtroupe-dev.deb g++ cmake make
+# Debian's GCC and its stable CMake are too old.
+RUN . /etc/os-release \
+    && echo "deb http://deb.debian.org/debian $VERSION_CODENAME-backports main" >/etc/apt/sources.list.d/backports.list \
+    && apt-get update -qq \
+    && apt-get install -y -qq --no-install-recommends --target-release "$VERSION_CODENAME-backports" cmake \
+    && apt-get install -y -qq --no-install-recommends /packages/libtroupe-dev.deb clang-22 make
+ENV CXX=clang++-22
 # Docker keeps the layers above when a source or TROUPE_BUILD changes.
 COPY . /source
 # release is optimised, and keeps line numbers. demo has none, compiles faster, and runs slower.

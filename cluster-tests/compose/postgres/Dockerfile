@@ -1,5 +1,5 @@
 # Stands in for the image postgres:17, with the variables and the volume that a new project uses.
-ARG BASE=debian:bookworm-slim
+ARG BASE=debian:trixie-slim
 FROM $BASE
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends postgresql \
     && ln -s /usr/lib/postgresql/*/bin/initdb /usr/lib/postgresql/*/bin/postgres /usr/local/bin/ \
