@@ -1,6 +1,6 @@
 # `docs/build` installs the tools and runs `mkdocs build --strict`.
 site_name: Troupe
-site_description: Durable virtual actors and background jobs for C++23
+site_description: Durable virtual actors and background jobs for C++
 site_dir: build/site
 use_directory_urls: false  # so that the site also works from a folder
 hooks: [docs/tools/hooks.py]

@@ -51,7 +51,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=5)
     options = parser.parse_args()
     trees = [options.other.resolve(), Path(__file__).resolve().parents[1]]
-    command = [*shlex.split(options.compiler), "-std=c++23", "-I.", "-c", "main.cpp"]
+    command = [*shlex.split(options.compiler), "-std=c++20", "-I.", "-c", "main.cpp"]
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "main.cpp").write_text(PROGRAM)
         Path(folder, "troupe").mkdir()

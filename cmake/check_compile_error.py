@@ -28,7 +28,7 @@ def main():
     said = re.fullmatch(r"// error(?: of [^:]*)?: (.*)", "".join(expected))
     if not said:
         sys.exit(f"{source}:{begin + 2}: no '// error: WORDS'")
-    run = subprocess.run([*compiler, "-std=c++23", "-fsyntax-only", "-Werror=unused-result", f"-D{case}", "-I", root,
+    run = subprocess.run([*compiler, "-std=c++20", "-fsyntax-only", "-Werror=unused-result", f"-D{case}", "-I", root,
                           source], capture_output=True, text=True, check=False, env={**os.environ, "LC_ALL": "C"})
     if run.returncode == 0:
         sys.exit(f"{case}: it compiles")

@@ -23,7 +23,7 @@ set(CPACK_DEBIAN_PROGRAMS_DESCRIPTION
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libtroupe-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
-  "The static C++23 libraries, headers, test kit, CMake package and pkg-config\nfile for programs that run their own actors.")
+  "The static C++ libraries, headers, test kit, CMake package and pkg-config\nfile for programs that run their own actors.")
 # What dependencies.cmake looks for.
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS libzmq3-dev libasio-dev libfmt-dev libspdlog-dev
   libtomlplusplus-dev libsqlite3-dev libpq-dev libcctz-dev tzdata)

@@ -28,8 +28,8 @@ if(EXISTS "${record}" AND EXISTS "${FOLDER}/stamp.hpp")
 endif()
 
 # A changed header may include other files than before, so the compiler lists them anew.
-if(NOT standard MATCHES "^2[3-9]$")
-  set(standard 23)
+if(NOT standard MATCHES "^2[1-9]$")
+  set(standard 20)
 endif()
 separate_arguments(flags UNIX_COMMAND "${flags}")
 list(FILTER folders INCLUDE REGEX .)

@@ -72,7 +72,8 @@ function(troupe_module name)
     FILES ${ARG_HEADERS})
   target_link_libraries(${target}_headers INTERFACE ${target})
   set_target_properties(${target}_headers PROPERTIES VERIFY_INTERFACE_HEADER_SETS ON)
-  target_compile_features(${target} PUBLIC cxx_std_23)
+  # Not 23, in which GCC 16.2 crashes at a program's `for (auto& each : co_await task)`.
+  target_compile_features(${target} PUBLIC cxx_std_20)
   target_link_libraries(${target} PUBLIC ${ARG_LINKS} PRIVATE ${ARG_PRIVATE_LINKS})
   troupe_warnings(${target})
   # The flags of a program that builds Troupe along with itself must not change stored numbers.

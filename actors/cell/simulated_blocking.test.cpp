@@ -18,7 +18,6 @@ using namespace std::chrono_literals;
 class BlockingSimulation final : public Simulation {
  public:
   explicit BlockingSimulation(SystemCore& system) { add(system); }
-  void warn(const std::string& text) override { ADD_FAILURE() << text; }
   [[nodiscard]] bool has_faults() const override { return is_faulty; }
 
   bool is_faulty = false;

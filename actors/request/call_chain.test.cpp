@@ -229,9 +229,9 @@ class Patient : public Actor {
     for (const AnyRef& next : m.along) {
       asks.push_back(Passing{next}.ask(Pass{{self()}}, 10s));
     }
-    auto asking = gather(std::move(asks));
+    const auto answers = co_await gather(std::move(asks));
     std::string texts;
-    for (const auto& answer : co_await std::move(asking)) {
+    for (const auto& answer : answers) {
       texts += answer.ok() ? answer.value() + ";" : answer.error().text() + ";";
     }
     co_return texts;

@@ -55,7 +55,7 @@ def awaits(counter: Counter, count: int) -> Counts:
     build, made = counter.programs.parent, counter.folder / "bench-awaits"
     cache = dict(re.findall(r"(?m)^(\w+):\w+=(.*)$", (build / "CMakeCache.txt").read_text()))
     source = Path(__file__).with_name("awaits.cpp")
-    line = [cache["CMAKE_CXX_COMPILER"], "-std=c++23", "-O3", source]
+    line = [cache["CMAKE_CXX_COMPILER"], "-std=c++20", "-O3", source]
     line += [f"-I{cache['troupe_SOURCE_DIR']}", f"-I{build}/include", "-o", made]
     line += [build / name / f"libtroupe_{name}.a" for name in ("actors", "base")]
     output(*line, "-lspdlog", "-lfmt", "-lcctz")

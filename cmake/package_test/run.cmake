@@ -104,10 +104,10 @@ must_be_client("${flags}" ${WORK}/client-by-pkg-config)
 
 # With a plain -I the compiler shows warnings in the headers. There is none.
 file(GLOB headers ${prefix}/include/troupe-*)
-must_run(${CXX} -std=c++23 -fsyntax-only -Wall -Wextra -Wconversion -Wshadow -Werror
+must_run(${CXX} -std=c++20 -fsyntax-only -Wall -Wextra -Wconversion -Wshadow -Werror
   -I${user}/own -I${headers} ${user}/main.cpp)
 
-must_run(${CXX} -std=c++23 -M -I${user}/own -I${headers} ${user}/main.cpp)
+must_run(${CXX} -std=c++20 -M -I${user}/own -I${headers} ${user}/main.cpp)
 must_say("/troupe/actors/actor\\.hpp")
 if(output MATCHES "${optional}")
   message(FATAL_ERROR "<troupe/troupe.hpp> reaches the optional header ${CMAKE_MATCH_0}")
