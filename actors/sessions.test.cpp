@@ -203,11 +203,14 @@ TEST_F(SessionTools, ReferencesAreKeys) {
   EXPECT_TRUE(all.contains(guest));
 }
 
-TEST_F(SessionTools, TimerOutsideOfTheProtocolWarnsOnce) {
+TEST_F(SessionTools, TimerOutsideOfTheProtocolThrows) {
+  test.allow_exception("a timer wants");
   EXPECT_EQ(log_of([](Guest& me) { me.every(1h, Nod{}); }), "");
-  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "add Unlisted to the Protocol of Guest",
-                      log_of([](Guest& me) { me.every(1h, Unlisted{}); }));
-  EXPECT_EQ(log_of([](Guest& me) { me.after(1h, Unlisted{}); }), "");
+  for (const Deed& deed : {Deed{[](Guest& me) { me.every(1h, Unlisted{}); }},
+                           Deed{[](Guest& me) { me.after(1h, Unlisted{}); }}}) {
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, "wants Unlisted in the Protocol of Guest",
+                        log_of(deed));
+  }
 }
 
 TEST_F(SessionTools, CrashNamesAFailedSave) {

@@ -29,6 +29,8 @@ function(troupe_warnings target)
     target_compile_options(${target} PRIVATE -Wno-subobject-linkage)
   endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # The higher level suspects each list in braces within a conditional expression.
+    target_compile_options(${target} PRIVATE -Wdangling-pointer=1)
     foreach(warning array-bounds stringop-overflow stringop-overread)
       target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Wno-${warning}>)
     endforeach()

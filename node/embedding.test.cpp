@@ -200,7 +200,11 @@ TEST(Embedding, ProgramLearnsOfEachKindOfDrain) {
   const std::vector<std::function<void(Node&)>> drains{
       [](Node& node) { node.begin_leave(); }, [](Node& node) { (void)node.leave(); },
       [](Node& node) {
-        const auto caller = node.spawn<Caller>({}, [&node] { (void)node.leave(); }).value();
+        const auto leave = [&node] {
+          EXPECT_THROW((void)node.leave(), std::logic_error);
+          node.begin_leave();
+        };
+        const auto caller = node.spawn<Caller>({}, leave).value();
         EXPECT_TRUE(caller.ask(Note{}, 5min).get().ok());
       },
       [](Node& node) {

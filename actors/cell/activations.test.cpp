@@ -40,12 +40,13 @@ class SelfOfAName : public testing::SteppedTest {
   }
 };
 
-TEST_F(SelfOfAName, ReachesTheNextActivationAndDiffersFromIt) {
+TEST_F(SelfOfAName, ReachesTheNextActivationAndEqualsIt) {
   const auto first = introduce(world, false);
   EXPECT_EQ(first, system.ref_of(first.id()));
   advance(3s);
   const AnyRef second = ask(decode(base::to_wire(first)), Introduce{}).value();
-  EXPECT_NE(second, first);
+  EXPECT_EQ(second, first);
+  EXPECT_FALSE(same_activation(second, first));
   EXPECT_EQ(second.address().name, first.address().name);
 }
 

@@ -127,6 +127,7 @@ TEST_F(BoostAsioTest, OperationKeepsItsObjectsWhenTheActorStops) {
 }
 
 TEST_F(BoostAsioTest, OperationFromBeforeARestartDoesNotWakeTheNewObject) {
+  world.allow_exception("collapses");
   auto before = perform([&] { return await_timer(timer); });
   (void)actor.tell(Collapse{});
   run();

@@ -30,6 +30,7 @@ CircuitBreaker opened() {
 TEST(CircuitBreaker, OpensAfterTooManyFailuresInTheWindow) {
   CircuitBreaker breaker{three};
   fail(breaker, start);
+  breaker.succeeded(breaker.admit(start + 1s).value());  // so that they are not in a row
   fail(breaker, start + 6s);
   fail(breaker, start + 11s);  // the first failure no longer counts
   EXPECT_EQ(breaker.state(start + 11s), CircuitBreaker::State::closed);
@@ -67,11 +68,10 @@ TEST(CircuitBreaker, OpensAgainAfterATrialThatFails) {
 
 TEST(CircuitBreaker, TriesAgainWhenATrialNeverEnds) {
   CircuitBreaker breaker = opened();
-  const auto lost = breaker.admit(start + 5s);
+  ASSERT_TRUE(breaker.admit(start + 5s));
   EXPECT_FALSE(breaker.admit(start + 9s));
   const auto second = breaker.admit(start + 10s);
   ASSERT_TRUE(second);
-  breaker.succeeded(*lost);
   EXPECT_EQ(breaker.state(start + 10s), CircuitBreaker::State::half_open);
   breaker.succeeded(*second);
   EXPECT_EQ(breaker.state(start + 10s), CircuitBreaker::State::closed);

@@ -133,10 +133,10 @@ class Flow {
  public:
   Flow(std::uint64_t seed, Diary first, Event what, bool near)
       : diary(std::move(first)),
-        cluster(seed, [](node::Node& /*node*/) {}),
+        cluster(seed, [this](node::Node& node) { prepare(node); }),
         event(what),
         is_near(near) {
-    host("n2");
+    cluster.allow_exception("a bad item");
     EXPECT_TRUE(cluster.ask(taker(), Wake{}).ok());
     if (loses_node()) {
       host(is_near ? "n3" : "n1");
@@ -194,13 +194,21 @@ class Flow {
   }
 
   Diary diary;
+  std::string second_host;
   troupe::testing::Cluster cluster;
   const Event event;
   const bool is_near;
 
  private:
+  void prepare(node::Node& node) {
+    if (node.id().name == "n2" || node.id().name == second_host) {
+      node.host<Taker>("taker/*", diary.consumer.options, &diary);
+    }
+  }
   void host(const std::string& node) {
-    cluster.node(node).host<Taker>("taker/*", diary.consumer.options, &diary);
+    second_host = node;
+    cluster.drain(node);
+    cluster.start(node);
     cluster.run_for(500ms);
   }
 };

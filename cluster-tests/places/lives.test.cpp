@@ -98,12 +98,7 @@ TEST(LivesAnywhere, AStartThatBringsBadMessagesDoesNotSpin) {
 
 /// Starts top/first and top/second, and below that one top/second/leaf on the other node.
 void plant_tree(Stage& s) {
-  Script* const script = &s;
   node::Node& home = s.world.node("n1");
-  home.host<Puppet>("top", {.strategy = actors::Strategy::one_for_all, .restarts_subtree = true},
-                    script, std::string{"top"});
-  home.host<Puppet>("top/*", {}, script, std::string{"branch"});
-  s.world.node(s.other_node).host<Puppet>("top/second/leaf", {}, script, std::string{"leaf"});
   s.run(2s);
   for (const char* name : {"top", "top/first", "top/second", "top/second/leaf"}) {
     home.start<PuppetProtocol>(name);

@@ -64,6 +64,15 @@ void Stage::host(node::Node& node, actors::SpawnOptions options) {
   Script* const script = this;
   const std::string own = node.id().name;
   node.host<StoredPuppet>(own + "/*", {.idle = idle}, script, own);
+  // A tree, for the scenarios that start it.
+  if (own == "n1") {
+    node.host<Puppet>("top", {.strategy = actors::Strategy::one_for_all, .restarts_subtree = true},
+                      script, std::string{"top"});
+    node.host<Puppet>("top/*", {}, script, std::string{"branch"});
+  }
+  if (own == other_node) {
+    node.host<Puppet>("top/second/leaf", {}, script, std::string{"leaf"});
+  }
   if (own != other_node && (own == "n1" || own == "n2") && (place_ & crowd) == 0) {
     return;
   }

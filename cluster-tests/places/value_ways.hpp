@@ -91,6 +91,11 @@ class SimulatedWays {
             seed,
             [this](node::Node& node) { node.host<Courier>(node.id().name + "/*", {}, &desk_); },
             2) {
+    // The ways report these refusals of a value, and the tests judge them.
+    for (const char* text : {"may take", "could not be read back", "blown", "more than 64 bits",
+                             "an empty optional", "protobuf cannot read"}) {
+      cluster_.allow_exception(text);
+    }
     (void)run("n2/listener", [](Courier& self) { self.subscribe<Parcel>("parcels"); });
     (void)run("n2/listener", [](Courier&) {});  // by now the topic knows of it
   }

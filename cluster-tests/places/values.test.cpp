@@ -247,6 +247,7 @@ struct Parser : actors::Actor {
 
 TEST(ValuesByWays, ThatCannotBeEncodedUndoARequestWithOnce) {
   testing::Cluster cluster{1, [](node::Node& node) { node.host<Parser>("parser"); }, 1};
+  cluster.allow_exception("is_discarded");
   const auto parser = cluster.node("n1").find<Parser>("parser");
   const std::string reason = cluster.ask(parser, ParseOnce{"{"}).error().reason;
   EXPECT_NE(reason.find("is_discarded"), std::string::npos) << reason;

@@ -10,19 +10,6 @@
 
 namespace troupe::actors {
 
-namespace {
-
-/// Each timer has at most one message, so these may pass the bound of the mailbox.
-void deliver_tick(const AnyRef& actor, Envelope message) {
-  message->is_accepted = true;
-  if (actor.deliver(std::move(message)) == base::Outcome::mailbox_full) {
-    // NOLINTNEXTLINE(bugprone-use-after-move): a refused message stays with the caller
-    ActorTimers::put_aside(*actor.sink()->local_cell(), std::move(message));
-  }
-}
-
-}  // namespace
-
 std::uint64_t ActorTimers::add(base::Duration delay, base::Duration interval, MessageMaker maker) {
   const std::uint64_t number = ++last_;
   timers_.emplace(number, Timer{0, {}, interval, std::move(maker)});
@@ -59,15 +46,12 @@ void ActorTimers::send(std::uint64_t number) {
     // The first tick follows what a stored actor has told itself. Later ones do not wait for its
     // store, which would set their pace.
     StoredActor* const stored = ActorCell::current_stored();
+    message->is_accepted = true;  // each timer has at most one, so it may pass the mailbox's bound
     if (!std::exchange(found->second.has_ticked, true) && stored != nullptr) {
-      // Unlike a message, a call stays if a waiting handler is undone.
-      stored->keeper().call_when_stored(
-          [actor = actor_, tick = std::make_shared<Envelope>(std::move(message))] {
-            deliver_tick(actor, std::move(*tick));
-          },
-          actor_);
-    } else {
-      deliver_tick(actor_, std::move(message));
+      stored->keeper().send_tick(actor_, std::move(message));
+    } else if (actor_.deliver(std::move(message)) == base::Outcome::mailbox_full) {
+      // NOLINTNEXTLINE(bugprone-use-after-move): a refused message stays with the caller
+      put_aside(*actor_.sink()->local_cell(), std::move(message));
     }
   }
   const base::TimePoint due = found->second.due;
