@@ -3,12 +3,15 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/rules/name_rule.hpp"
+#include "base/wire/record.hpp"
 
 namespace troupe::actors {
 
 void Names::check_start(const std::string& name) {
-  if (const std::string rule = broken_key_rule(name);
-      !rule.empty() && !name.starts_with("system/")) {
+  // A key may end in a slash, as a URL does. Only the nodes know where in such a name it begins.
+  const bool may_have_key =
+      name.size() <= base::record_name_bytes_max && name.find('/') + 1 < name.size();
+  if (const std::string rule = broken_key_rule(name); !rule.empty() && !may_have_key) {
     throw Refusal{"start() fails: " + rule, base::Errc::invalid_argument};
   }
 }

@@ -41,6 +41,7 @@ struct Script {
 class Guest : public Actor {
  public:
   using Protocol = actors::Protocol<Word, Nod, Cue>;
+  using Actor::self, Actor::start;
   using Actor::after, Actor::every, Actor::set_receive_timeout, Actor::stash, Actor::subscribe;
   explicit Guest(Script* script) : script_(*script) {}
   void on_start() override { script_.at_start(*this); }
@@ -201,6 +202,28 @@ TEST_F(SessionTools, ReferencesAreKeys) {
   const std::unordered_set<AnyRef, RefHash> all{guest, test.spawn<Guest>({}, &other), guest, {}};
   EXPECT_EQ(all.size(), 3U);
   EXPECT_TRUE(all.contains(guest));
+}
+
+TEST_F(SessionTools, ReferencesToOneSpawnedNameAreOneKey) {
+  std::unordered_set<AnyRef> all;
+  other.on_cue = [&all](Guest& me) { all.insert(me.self()); };
+  for (int life = 0; life < 2; ++life) {
+    const auto ada = test.spawn<Guest>({.name = "ada"}, &other);
+    (void)ada.tell(Cue{});
+    test.run_until_idle();
+    all.insert({ada, test.find<Guest>("ada")});
+    test.system().stop(ada);
+    test.run_until_idle();
+  }
+  EXPECT_EQ(all.size(), 1U);
+}
+
+TEST_F(SessionTools, StartTakesAKeyThatEndsInASlash) {
+  test.host<Guest>("guest/*", {}, &other);
+  act([](Guest& me) {
+    EXPECT_TRUE(me.start<Guest>("guest", "https://example.org/"));
+    EXPECT_THROW((void)me.start<Guest>("guest", ""), Refusal);
+  });
 }
 
 TEST_F(SessionTools, TimerOutsideOfTheProtocolThrows) {

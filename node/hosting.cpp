@@ -114,9 +114,12 @@ void Hosting::give_order(actors::Names::Order order, const std::string& name,
   // Only stored actors want to know that an order is recorded.
   const auto origin = recorded ? Claims::Origin{parts_.system.core().lease().boot()} : std::nullopt;
   const auto verb = order == actors::Names::Order::start ? Orders::Verb::start : Orders::Verb::stop;
-  give(verb, name, origin, [this, name, recorded = std::move(recorded)](const auto& result) {
+  give(verb, name, origin, [this, verb, name, recorded = std::move(recorded)](const auto& result) {
     if (!result.ok() && result.error().code == Errc::limit_exceeded) {
       orders_.note_unstarted(name, result.error().context);  // its caller has returned long ago
+    } else if (!result.ok() && result.error().code == Errc::refused && verb == Orders::Verb::start) {
+      base::log(base::LogLevel::error, "node", "start() of '{}' has failed: {}", name,
+                result.error().context);
     }
     if (recorded && (result.ok() || result.error().code != Errc::closed)) {
       recorded();

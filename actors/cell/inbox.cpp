@@ -389,8 +389,11 @@ base::Outcome Inbox::push_by_policy(Envelope&& envelope, std::optional<std::uint
       reserved ? lane.push_reserved(block, *reserved, dropped) : lane.push(block, dropped);
   for (MessageBlock* unlucky : dropped) {
     if (ActorTimers::source_of(*unlucky) != ActorTimers::Source::none) {
-      system().count_delivered();  // as in the stash
-      ActorTimers::put_aside(*local_cell(), Envelope{unlucky});
+      // It must not overtake an earlier message, which may cancel its timer.
+      if (!lane.put_back(unlucky)) {
+        system().count_delivered();  // as in the stash
+        ActorTimers::put_aside(*local_cell(), Envelope{unlucky});
+      }
       continue;
     }
     system().dead_letter(Envelope{unlucky},

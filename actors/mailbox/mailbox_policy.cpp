@@ -144,6 +144,15 @@ bool PolicyLane::push_reserved(MessageBlock* block, std::uint32_t reserved,
   return push(block, dropped);
 }
 
+bool PolicyLane::put_back(MessageBlock* block) {
+  const base::MutexLock lock{mutex_};
+  if (policy_.overflow != Overflow::drop_newest) {
+    return false;
+  }
+  add(block, 0);
+  return true;
+}
+
 int PolicyLane::priority(const MessageBlock& block) const {
   if (priority_of_ == nullptr) {
     return 0;

@@ -62,6 +62,9 @@ class PolicyLane {
   /// if the block alone is larger than bytes_max; otherwise it works like push().
   [[nodiscard]] bool push_reserved(MessageBlock* block, std::uint32_t reserved,
                                    std::vector<MessageBlock*>& dropped);
+  /// For a dropped block that must not be lost. With drop_newest, queues it again beyond the bound.
+  /// Otherwise returns false: the block was the oldest, so its place is ahead of the lane.
+  [[nodiscard]] bool put_back(MessageBlock* block);
   /// As BasicMailbox::reserve(); a place also stands for `place_bytes`. A lane that drops messages
   /// always has all places.
   [[nodiscard]] std::uint32_t reserve(std::uint32_t wanted);

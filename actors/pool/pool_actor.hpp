@@ -82,6 +82,7 @@ class PoolActor : public Actor {
   [[nodiscard]] std::size_t waiting() const;
   /// Those, and all messages and jobs that workers have.
   [[nodiscard]] std::size_t open_messages() const;
+  [[nodiscard]] std::size_t worker_count() const { return workers_.size(); }
   /// Those that have a message or a job.
   [[nodiscard]] std::size_t busy_workers() const;
   /// The asks and tells that this object has taken from its mailbox, and those of them that have ended.

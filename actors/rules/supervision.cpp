@@ -61,7 +61,8 @@ base::Duration RestartTracker::extend(Streak& streak, base::TimePoint now,
     streak.failures = 0;
   }
   streak.failures = std::min(streak.failures, RestartPolicy::restarts_unlimited - 1) + 1;
-  const base::Backoff backoff{policy_.backoff_min, policy_.backoff_max, policy_.jitter};
+  const base::Backoff backoff{
+      policy_.backoff_min, std::max(policy_.backoff_min, policy_.backoff_max), policy_.jitter};
   const base::Duration delay = backoff.delay(streak.failures, random);
   // With the full backoff, this message would have waited for the last restart. A default mailbox
   // full of bad ones would have taken a little more than a day.

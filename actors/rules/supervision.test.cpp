@@ -190,6 +190,12 @@ TEST(WorkerRestarts, KeepTheirDefaultsForTheFieldsThatAPolicyLeavesOut) {
   EXPECT_EQ(worker_restarts({.backoff_min = 2s}).backoff_max, 2s);
 }
 
+TEST(RestartTracker, TheDefaultOfTheLongestWaitDoesNotCutTheFirstOne) {
+  base::Random random{3};
+  RestartTracker tracker{{.backoff_min = 30s, .jitter = 0.0}, start};
+  EXPECT_EQ(tracker.on_exit(ExitReason::crashed, start, random).delay, 30s);
+}
+
 TEST(RestartTracker, WaitsVaryAtRandom) {
   base::Random random{3};
   RestartTracker one{{}, start};

@@ -14,6 +14,8 @@ class SpawnedName final : public actors::MessageSink {
   SpawnedName(std::string name, const actors::AnyRef& actor)
       : MessageSink(actor.sink()->system()), name_(std::move(name)), actor_(actor) {}
 
+  void pass_to(const actors::AnyRef& next) { actor_ = next; }
+
   [[nodiscard]] base::Outcome deliver(actors::Envelope&& message) override {
     if (const base::Outcome outcome = prospect({}); outcome != base::Outcome::accepted) {
       return outcome;
@@ -35,7 +37,7 @@ class SpawnedName final : public actors::MessageSink {
 
  private:
   const std::string name_;
-  const actors::AnyRef actor_;
+  actors::AnyRef actor_;
 };
 
 }  // namespace troupe::testing

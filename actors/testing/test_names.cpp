@@ -60,8 +60,20 @@ base::Result<void> TestNames::check_spawn(const std::string& name) const {
   return {};
 }
 
+actors::AnyRef TestNames::set_spawned(const std::string& name, const actors::AnyRef& actor) {
+  actors_[name] = actor;
+  if (const auto earlier = spawned_.find(name); earlier != spawned_.end()) {
+    // As on a node, the references to all actors of one name are equal.
+    earlier->second->pass_to(actor);
+    probes_.erase(name);
+    named_refs_[actor.id().value] =
+        system_.core().activations().ref(*actor.sink(), {system_.node(), actor.id(), name}, *this);
+  }
+  return with_name(name, actor);
+}
+
 actors::AnyRef TestNames::set_probe(const std::string& name, const actors::AnyRef& probe) {
-  set(name, probe);
+  actors_[name] = probe;
   actors::AnyRef named = with_name(name, probe);
   probes_.insert(named.address().name);
   return named;

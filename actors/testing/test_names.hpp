@@ -35,8 +35,8 @@ class TestNames final : public actors::Names, public actors::RefResolver {
   void host(const std::string& names, Host host);
   /// Fails if a node would not spawn an actor under this name.
   [[nodiscard]] base::Result<void> check_spawn(const std::string& name) const;
-  void set(const std::string& name, const actors::AnyRef& actor) { actors_[name] = actor; }
-  /// Returns the probe as find() does.
+  // These return the actor as find() does.
+  actors::AnyRef set_spawned(const std::string& name, const actors::AnyRef& actor);
   actors::AnyRef set_probe(const std::string& name, const actors::AnyRef& probe);
 
   [[nodiscard]] actors::AnyRef find_any(const std::string& name) override;

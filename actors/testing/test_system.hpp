@@ -62,12 +62,14 @@ class TestSystem {
     if (const auto checked = names_.check_spawn(name); !checked.ok()) {
       fail("spawn: " + checked.error().text());
     }
+    if (!name.empty() && options.epoch == 0) {
+      options.epoch = 1;  // as on a node, so that self() has the name
+    }
     auto spawned = system_.spawn<A>(std::move(options), std::move(args)...);
     if (!spawned.ok()) {
       fail("spawn: " + spawned.error().text());
     }
-    names_.set(name, spawned.value());
-    return spawned.value();
+    return actors::ActorRef<A>{names_.set_spawned(name, spawned.value())};
   }
   /// Lets the actors under test find actors by name, as Node::host() does. find() starts them.
   template <class A, class... Given>

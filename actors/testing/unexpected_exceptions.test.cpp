@@ -37,7 +37,12 @@ class Thrower : public actors::Actor {
     co_await delay(1ms);
     pass("coroutine");
   }
-  void on(const Ring& /*unused*/) const { pass("timer"); }
+  void on(const Ring& /*unused*/) const {
+    pass("timer");
+    if (place_ == "refusal of a timer") {
+      throw actors::Refusal{"not now"};
+    }
+  }
   void on_stop(actors::ExitReason /*unused*/) override { pass("on_stop"); }
 
  private:
@@ -98,6 +103,12 @@ TEST(UnexpectedExceptions, DoNotIncludeARefusal) {
   TestSystem system;
   poke(system, "refusal");
   EXPECT_EQ(failure_at_end(system), "");
+}
+
+TEST(UnexpectedExceptions, IncludeARefusalThatAnswersNobody) {
+  TestSystem system;
+  poke(system, "refusal of a timer");
+  EXPECT_NE(failure_at_end(system).find("answers nobody: not now"), std::string::npos);
 }
 
 TEST(UnexpectedExceptions, ArePrintedAtOnceAndOnlyOnce) {

@@ -81,7 +81,8 @@ TEST(TimersAnywhere, QueueOneMessageEach) {
 
 TEST(TimersAnywhere, AreNotDroppedByAMailbox) {
   for (const auto overflow : {actors::Overflow::drop_oldest, actors::Overflow::drop_newest}) {
-    check({"tick mail", actor, {}, {.mailbox_messages_max = 1, .overflow = overflow}},
+    const char* const seen = overflow == actors::Overflow::drop_oldest ? "tick mail" : "mail tick";
+    check({seen, actor, {}, {.mailbox_messages_max = 1, .overflow = overflow}},
           [](Stage& s) {
             s.in(s.other, [](Puppet& p) { p.after(500ms, Say{"tick"}); });
             s.tell(s.other, s.nap(700ms));
@@ -89,6 +90,19 @@ TEST(TimersAnywhere, AreNotDroppedByAMailbox) {
             s.tell(s.other, Say{"mail"});
           });
   }
+}
+
+TEST(TimersAnywhere, DoNotOvertakeTheirCancelWhenNewerMailDisplacesThem) {
+  const Row row{
+      "mail", actor, {}, {.mailbox_messages_max = 2, .overflow = actors::Overflow::drop_newest}};
+  check(row, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) { p.timer = p.after(500ms, Say{"tick"}); });
+    s.tell(s.other, s.nap(700ms));
+    s.run(100ms);
+    s.tell(s.other, s.step([](Puppet& p) { p.cancel(p.timer); }));
+    s.run(500ms);
+    s.tell(s.other, Say{"mail"});
+  });
 }
 
 TEST(TimersAnywhere, OutliveTheRefusalOfAWaitingHandler) {

@@ -76,6 +76,12 @@ struct OutsideWorker : Actor {
   ActorRef<troupe::Protocol<control::Work>> service_;
 };
 
+struct Unstartable : Actor {
+  using Protocol = troupe::Protocol<Await>;
+  void on_start() override { throw std::runtime_error{"no licence"}; }
+  void on(const Await& /*unused*/) {}
+};
+
 class WhyOfQuietActors : public ::testing::Test {
  protected:
   static void prepare(Node& node) {
@@ -174,6 +180,21 @@ TEST_F(WhyOfQuietActors, WorkersWithAsksAreBusy) {
               std::tuple(asks, workers, "working"))
         << pool;
   }
+}
+
+TEST_F(WhyOfQuietActors, ASpawnedPoolCountsItsOwnWorkers) {
+  ASSERT_TRUE(node().spawn<Renderer>({.name = "own", .workers = 2}).ok());
+  send("own", Render{"hang"});
+  EXPECT_EQ(why("own").state, "working");
+  EXPECT_EQ(load("own").workers, 2U);
+  EXPECT_EQ(load("own").busy_workers, 1U);
+}
+
+TEST_F(WhyOfQuietActors, APoolNamesTheFailedStartOfItsWorkers) {
+  cluster.allow_exception("no licence");
+  ASSERT_TRUE(node().spawn<Unstartable>({.name = "own", .workers = 2}).ok());
+  send("own", Await{});
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "no licence", why("own").verdict);
 }
 
 TEST_F(WhyOfQuietActors, APoolWithWorkAndNoWorkerIsStalled) {

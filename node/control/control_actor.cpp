@@ -518,6 +518,9 @@ Task<control::WhyReply> ControlActor::explain_with_jobs(control::Why message) {
     auto adding = add_pool_jobs(self(), system().core().runs().rules(), std::move(reply), is_surely_pool);
     reply = co_await std::move(adding);
   }
+  if (is_pool(reply)) {
+    add_crashes(reply, system());
+  }
   if (no_actor && !reply.work) {
     throw Refusal{*no_actor};
   }

@@ -74,7 +74,9 @@ void conclude_from_handlers(control::WhyReply& reply, const HandlersView& view) 
   }
 }
 
-void conclude_from_crashes(control::WhyReply& reply, actors::ActorSystem& system) {
+}  // namespace
+
+void add_crashes(control::WhyReply& reply, actors::ActorSystem& system) {
   const base::WallTime now = system.clock().wall_now();
   std::optional<actors::EventRing::Group> last;
   for (auto& group : system.core().observer().events().since(0)) {
@@ -86,13 +88,12 @@ void conclude_from_crashes(control::WhyReply& reply, actors::ActorSystem& system
   if (last) {
     const std::string& message = last->incident.message;
     reply.verdict += fmt::format(
-        "; it crashed {} s ago{}{}: {}", (now - last->last) / std::chrono::seconds{1},
+        "; {} crashed {} s ago{}{}: {}", is_pool(reply) ? "a worker" : "it",
+        (now - last->last) / std::chrono::seconds{1},
         message.empty() ? "" : " in its handler of " + message,
         last->count > 1 ? fmt::format(" ({} times so far)", last->count) : "", last->incident.text);
   }
 }
-
-}  // namespace
 
 actors::Task<control::WhyReply> add_handlers(actors::ActorSystem& system, control::WhyReply reply) {
   if (!has_own_handlers(reply) || reply.type.empty()) {
@@ -109,7 +110,7 @@ actors::Task<control::WhyReply> add_handlers(actors::ActorSystem& system, contro
     const auto view = co_await told.receive();
     conclude_from_handlers(reply, view.value_or(HandlersView{}));
   }
-  conclude_from_crashes(reply, system);
+  add_crashes(reply, system);
   co_return reply;
 }
 
@@ -126,7 +127,8 @@ actors::Task<control::WhyReply> add_failing_delivery(actors::AnyRef service,
   const actors::ActorRef<actors::Protocol<control::ListWork>> lister{service};
   auto asking = lister.ask(request, deliveries_wait_max);
   const auto page = co_await std::move(asking);
-  if (page.ok() && !page->rows.empty()) {
+  // A filter takes a key that ends in * for a pattern.
+  if (page.ok() && !page->rows.empty() && page->rows.front().receiver == reply.where.name) {
     const control::WorkRow& row = page->rows.front();
     const std::string text = fmt::format(
         "the delivery {} from '{}' has failed {} {} and will be tried again: {}", row.message,

@@ -4,9 +4,13 @@
 #include "protocol/control_protocol.hpp"
 
 // The part of `troupe why` that tells what an empty mailbox hides: handlers that wait or crash.
-// Neither function changes the reply about a pool or a service of the node.
 
 namespace troupe::node {
+
+/// Adds the last crash on this node of the actor, or of a pool's worker, if it is recent.
+void add_crashes(control::WhyReply& reply, actors::ActorSystem& system);
+
+// These do not change the reply about a pool or a service of the node.
 
 /// Adds the open handlers and the recent crashes of an actor of this node.
 [[nodiscard]] actors::Task<control::WhyReply> add_handlers(actors::ActorSystem& system,

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <typeinfo>
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
@@ -32,6 +33,8 @@ struct PoolView {
   std::size_t messages = 0;
   std::string obstacle{};
   std::size_t jobs_behind_keys = 0;
+  std::size_t workers = 0;
+  std::size_t busy_workers = 0;
 };
 
 std::uint64_t open_jobs(const control::ReceiverLoad& load) {
@@ -174,19 +177,32 @@ void detail::conclude_pool(control::WhyReply& reply) {
 
 actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
                                                   control::WhyReply reply) {
-  if (reply.type != "Pool" || reply.state != "idle") {
+  if (reply.type != "Pool") {
     co_return reply;
   }
   const actors::Channel<PoolView> told{1};
   (void)system.call(system.ref_of({reply.where.actor}), [told] {
     const auto* pool =
         dynamic_cast<const actors::detail::PoolActor*>(&actors::ActorCell::current()->object());
-    (void)told.try_send(pool != nullptr ? PoolView{pool->open_messages(), pool->obstacle(),
-                                                   pool->jobs_behind_keys()}
-                                        : PoolView{});
+    PoolView seen;
+    if (pool != nullptr) {
+      seen = {pool->open_messages(), pool->obstacle(), pool->jobs_behind_keys()};
+    }
+    // A derived pool gives its messages to crews, whose workers their nodes count.
+    if (pool != nullptr && typeid(*pool) == typeid(actors::detail::PoolActor)) {
+      seen.workers = pool->worker_count();
+      seen.busy_workers = pool->busy_workers();
+    }
+    (void)told.try_send(std::move(seen));
   });
   (void)system.timers().add(system.clock().now() + pool_turn_wait_max, [told] { told.close(); });
   const auto view = co_await told.receive();
+  if (view) {
+    reply.work = control::ReceiverLoad{.workers = view->workers, .busy_workers = view->busy_workers};
+  }
+  if (reply.state != "idle") {
+    co_return reply;
+  }
   reply.jobs_behind_keys = view ? view->jobs_behind_keys : 0;
   if (!view) {
     detail::note_unknown(reply, "the pool has not told what its workers have");
@@ -246,6 +262,10 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
   }
   for (std::string& sentence : unknown) {
     detail::note_unknown(reply, std::move(sentence));
+  }
+  if (work && reply.work && work->workers == 0) {
+    work->workers = reply.work->workers;
+    work->busy_workers = reply.work->busy_workers;
   }
   if (work) {
     const bool is_partial = !reply.unknown.empty() || !load->partial.empty();
