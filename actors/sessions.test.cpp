@@ -41,8 +41,8 @@ struct Script {
 class Guest : public Actor {
  public:
   using Protocol = actors::Protocol<Word, Nod, Cue>;
-  using Actor::self, Actor::start;
   using Actor::after, Actor::every, Actor::set_receive_timeout, Actor::stash, Actor::subscribe;
+  using Actor::self, Actor::start;
   explicit Guest(Script* script) : script_(*script) {}
   void on_start() override { script_.at_start(*this); }
   void on(const Cue& /*cue*/) { script_.on_cue(*this); }

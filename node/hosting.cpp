@@ -117,7 +117,8 @@ void Hosting::give_order(actors::Names::Order order, const std::string& name,
   give(verb, name, origin, [this, verb, name, recorded = std::move(recorded)](const auto& result) {
     if (!result.ok() && result.error().code == Errc::limit_exceeded) {
       orders_.note_unstarted(name, result.error().context);  // its caller has returned long ago
-    } else if (!result.ok() && result.error().code == Errc::refused && verb == Orders::Verb::start) {
+    } else if (!result.ok() && result.error().code == Errc::refused &&
+               verb == Orders::Verb::start) {
       base::log(base::LogLevel::error, "node", "start() of '{}' has failed: {}", name,
                 result.error().context);
     }

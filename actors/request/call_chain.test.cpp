@@ -254,7 +254,7 @@ class Impatient : public Actor {
   using Protocol = actors::Protocol<Pass>;
   std::string on(const Pass& m) {
     if (!m.along.empty()) {
-      Passing{m.along.front()}.ask(Pass{{self()}}, 10s).then([this](const auto& result) {
+      Passing{m.along.front()}.ask(Pass{{self()}}, 10s).then([](const auto& result) {
         answer = result.ok() ? result.value() : result.error().text();
       });
     }

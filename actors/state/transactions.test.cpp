@@ -254,6 +254,7 @@ TEST_F(Transactions, ACoroutineThatWaitsForANoticeIsNamed) {
 }
 
 TEST_F(Transactions, ARefusedNoticeIsUndoneAndComesAgain) {
+  system_.allow_exception("answers nobody");
   int runs = 0;
   steps_.on_credited = [&runs](Booker& self) {
     self.cents += 50;

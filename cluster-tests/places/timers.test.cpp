@@ -82,13 +82,12 @@ TEST(TimersAnywhere, QueueOneMessageEach) {
 TEST(TimersAnywhere, AreNotDroppedByAMailbox) {
   for (const auto overflow : {actors::Overflow::drop_oldest, actors::Overflow::drop_newest}) {
     const char* const seen = overflow == actors::Overflow::drop_oldest ? "tick mail" : "mail tick";
-    check({seen, actor, {}, {.mailbox_messages_max = 1, .overflow = overflow}},
-          [](Stage& s) {
-            s.in(s.other, [](Puppet& p) { p.after(500ms, Say{"tick"}); });
-            s.tell(s.other, s.nap(700ms));
-            s.run(600ms);
-            s.tell(s.other, Say{"mail"});
-          });
+    check({seen, actor, {}, {.mailbox_messages_max = 1, .overflow = overflow}}, [](Stage& s) {
+      s.in(s.other, [](Puppet& p) { p.after(500ms, Say{"tick"}); });
+      s.tell(s.other, s.nap(700ms));
+      s.run(600ms);
+      s.tell(s.other, Say{"mail"});
+    });
   }
 }
 

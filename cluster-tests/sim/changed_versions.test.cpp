@@ -149,7 +149,6 @@ std::vector<std::uint64_t> types_of() {
 class TwoVersions final : public actors::Simulation {
  public:
   TwoVersions() { note_roll(); }
-  void warn(const std::string& /*text*/) override {}
 
  private:
   bool run_until(const std::function<bool()>& is_over, base::Duration /*limit*/) override {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <tuple>
@@ -78,8 +79,19 @@ struct OutsideWorker : Actor {
 
 struct Unstartable : Actor {
   using Protocol = troupe::Protocol<Await>;
-  void on_start() override { throw std::runtime_error{"no licence"}; }
-  void on(const Await& /*unused*/) {}
+  explicit Unstartable(std::shared_ptr<bool> is_broken) : is_broken_(std::move(is_broken)) {}
+  void on_start() override {
+    if (*is_broken_) {
+      throw std::runtime_error{"no licence"};
+    }
+  }
+  void on(const Await& /*unused*/) {
+    *is_broken_ = true;
+    stop();
+  }
+
+ private:
+  std::shared_ptr<bool> is_broken_;
 };
 
 class WhyOfQuietActors : public ::testing::Test {
@@ -90,6 +102,7 @@ class WhyOfQuietActors : public ::testing::Test {
     node.host<ReentrantWaiter>("reentrant");
     node.host<Renderer>("threads", {.own_thread = true, .workers = 2});
     node.host<Renderer>("processes", {.workers = 2, .own_process = true});
+    node.host<Unstartable>("licensed", {.workers = 1}, std::make_shared<bool>());
   }
   Node& node() { return cluster.node("n1"); }
   template <class M>
@@ -192,9 +205,10 @@ TEST_F(WhyOfQuietActors, ASpawnedPoolCountsItsOwnWorkers) {
 
 TEST_F(WhyOfQuietActors, APoolNamesTheFailedStartOfItsWorkers) {
   cluster.allow_exception("no licence");
-  ASSERT_TRUE(node().spawn<Unstartable>({.name = "own", .workers = 2}).ok());
-  send("own", Await{});
-  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "no licence", why("own").verdict);
+  for (int i = 0; i < 6; ++i) {
+    send("licensed", Await{});
+  }
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "no licence", why("licensed").verdict);
 }
 
 TEST_F(WhyOfQuietActors, APoolWithWorkAndNoWorkerIsStalled) {

@@ -198,7 +198,8 @@ actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
   (void)system.timers().add(system.clock().now() + pool_turn_wait_max, [told] { told.close(); });
   const auto view = co_await told.receive();
   if (view) {
-    reply.work = control::ReceiverLoad{.workers = view->workers, .busy_workers = view->busy_workers};
+    reply.work =
+        control::ReceiverLoad{.workers = view->workers, .busy_workers = view->busy_workers};
   }
   if (reply.state != "idle") {
     co_return reply;
