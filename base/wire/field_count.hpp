@@ -180,14 +180,15 @@ constexpr std::size_t own_fields() {
 
 // clang-format off
 #ifdef __clang__
-/// Returns a function that can be called only with an object of `count` fields.
+/// Returns a function that can be called only with an object of `count` fields. The binding is not
+/// in a `decltype`, because Clang 22 crashes when it reads that from a precompiled header.
 #define TROUPE_DETAIL_TRY_BINDING(count, ...)                                                 \
   template <class T>                                                                          \
   static auto trial(T&, Names<count>) {                                                       \
-    return [](auto& object) -> decltype(__extension__({                                       \
+    return []<class U>(U& object) requires (sizeof(__extension__({                            \
       [[maybe_unused]] auto& [__VA_ARGS__] = object;                                          \
       0;                                                                                      \
-    })) { return 0; };                                                                        \
+    })) > 0) {};                                                                              \
   }
 #else
 #define TROUPE_DETAIL_TRY_BINDING(count, ...)
