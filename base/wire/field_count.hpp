@@ -188,7 +188,7 @@ constexpr std::size_t own_fields() {
     return []<class U>(U& object) requires (sizeof(__extension__({                            \
       [[maybe_unused]] auto& [__VA_ARGS__] = object;                                          \
       0;                                                                                      \
-    })) > 0) {};                                                                              \
+    })) == sizeof(int)) {};                                                                   \
   }
 #else
 #define TROUPE_DETAIL_TRY_BINDING(count, ...)
