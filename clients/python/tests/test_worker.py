@@ -101,6 +101,7 @@ class FurtherKeyTest(WithSender):
     def test_a_reply_waits_if_a_further_key_may_be_its_missing_field(self):
         sender = f"sender/{self.name}"
         self.work(Draw=lambda _: {"link": "cat.png", "error": ""})
+        self.await_why("1 worker")  # or the first failure is the lack of a worker
         self.cluster.ask(sender, "OrderDrawing", {"to": self.name}, LONG_S)
         why = functools.partial(self.cluster.ask, protocol.CONTROL, "Why", {"name": sender})
         failure = eventually(lambda: "".join(one["failure"] for one in why()["deliveries"]))
