@@ -11,8 +11,9 @@ AskError error_after(StoredPart part, AskError error) {
   }
   return AskError::of_exception(
       AskError::Kind::may_have_run,
-      "it was refused after its handler had stored changes. Give the message `once`, so that "
-      "they are undone, or call `co_await saved()` if they are to stay. The reason: " +
+      "it was refused after its handler had stored changes. They are undone if the message "
+      "has `once` and the class is not reentrant. If they are to stay, call `co_await saved()`. "
+      "The reason: " +
           error.reason);
 }
 

@@ -160,7 +160,8 @@ class StreamDoor::Unstored {
       return;
     }
     StreamDoor& door = *door_;
-    AskError error = door.error_of_writer("the actor has ended before its state was stored");
+    AskError error =
+        door.error_of_writer("its writer was undone or has ended before its state was stored");
     {
       base::MutexLock lock{door.mutex_};
       --door.unstored_;

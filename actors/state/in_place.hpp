@@ -28,8 +28,15 @@ template <class Map>
   for (std::uint32_t i = 0; i < count; ++i) {
     std::string_view text;
     typename Map::key_type key{};
-    if (!in.text(text) || !base::detail::read_key(text, key) ||
-        !read_in_place(in, map[std::move(key)])) {
+    if (!in.text(text) || !base::detail::read_key(text, key)) {
+      return false;
+    }
+    // A comparator may take two spellings for one key.
+    if (const auto at = map.find(key);
+        at != map.end() && base::detail::key_text(at->first) != text) {
+      map.erase(at);
+    }
+    if (!read_in_place(in, map[std::move(key)])) {
       return false;
     }
     wanted.insert(text);

@@ -56,5 +56,22 @@ TEST(InPlace, KeepsTheItemsThatHaveStayed) {
   EXPECT_EQ(tag, &*book.tags.begin());
 }
 
+TEST(InPlace, GivesAKeyItsSpellingBack) {
+  struct ByLength {
+    bool operator()(const std::string& a, const std::string& b) const {
+      return a.size() < b.size();
+    }
+  };
+  const base::Bytes good = detail::stored_bytes([](base::WireWriter& out) {
+    base::wire_encode(out, std::map<std::string, int>{{"ada", 5}});
+  });
+  std::map<std::string, int, ByLength> map{{"Ada", 6}};
+  base::WireReader in{good, nullptr, detail::stored_limits};
+  ASSERT_TRUE(detail::read_in_place(in, map));
+  ASSERT_EQ(map.size(), 1);
+  EXPECT_EQ(map.begin()->first, "ada");
+  EXPECT_EQ(map.begin()->second, 5);
+}
+
 }  // namespace
 }  // namespace troupe::actors

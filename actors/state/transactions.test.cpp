@@ -312,6 +312,126 @@ TEST_F(Transactions, AForwardWithoutAChangeOrToItselfHoldsNothing) {
   EXPECT_EQ(system_.ask(booker(), EnterByReply{"2"}).value_or(-1), 1);
 }
 
+TEST_F(Transactions, AStopAfterAForwardWaitsForTheCommit) {
+  steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
+    self.cents -= 100;
+    (void)reply.forward(self.other("bob"), Act{});
+    self.stop();
+  };
+  steps_.act = [](Booker& self) { self.cents += 100; };
+  EXPECT_TRUE(system_.ask(booker(), EnterByReply{"1"}).ok());
+  EXPECT_EQ(stored_cents(), -100);
+  EXPECT_EQ(stored_cents("bob"), 100);
+}
+
+TEST_F(Transactions, AStopInACoroutineWithOnceWaitsForTheCommit) {
+  steps_.enter = [](Booker& self) -> Answer {
+    self.cents += 100;
+    self.stop();
+    co_await Booker::delay(1s);
+    co_return 1;
+  };
+  EXPECT_TRUE(system_.ask(booker(), Enter{"1"}).ok());
+  EXPECT_EQ(stored_cents(), 100);
+}
+
+TEST_F(Transactions, RivalForwardsEndAndCreateNoMoney) {
+  steps_.act = [](Booker& self) { self.cents += 100; };
+  steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
+    self.cents -= 100;
+    (void)reply.forward(self.other(self.cell().label() == "booker/a" ? "bob" : "a"), Act{});
+  };
+  EXPECT_EQ(booker().tell(EnterByReply{"1"}), base::Outcome::accepted);
+  EXPECT_EQ(booker("bob").tell(EnterByReply{"2"}), base::Outcome::accepted);
+  system_.advance(2min);
+  EXPECT_EQ(stored_cents(), 0);
+  EXPECT_EQ(stored_cents("bob"), 0);
+}
+
+TEST_F(Transactions, ARefusalUndoesWhatWasForwardedToTheSameActor) {
+  steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
+    (void)reply.forward(self.other("a"), Act{});
+  };
+  steps_.act = [](Booker& self) {
+    self.cents -= 400;
+    throw Refusal{"no"};
+  };
+  EXPECT_EQ(system_.ask(booker(), EnterByReply{"1"}).error().text(), "no");
+  EXPECT_EQ(stored_cents(), 0);
+}
+
+struct Slowly {
+  using Reply = int;
+  TROUPE_MESSAGE(Slowly)
+};
+struct Slow : Actor {
+  using Protocol = actors::Protocol<Slowly, Act, Credit>;
+  static Task<int> on(Slowly /*unused*/) {
+    co_await delay(3s);
+    co_return 1;
+  }
+  static int on(const Act& /*unused*/) { throw Refusal{"no"}; }
+  static void on(const Credit& /*unused*/) { throw std::runtime_error{"broken"}; }
+};
+/// Each of its handlers is undone after its forward has left.
+struct Forwarder : Actor {
+  using Protocol = actors::Protocol<Enter, Act>;
+  Task<> on(Enter m, ReplyTo<int> reply) {
+    cents -= 100;
+    (void)reply.forward(find<Slow>("slow"), Slowly{});
+    if (m.id == "restarts") {
+      const auto child = spawn<Slow>({.restart = {.restarts_max = 0}}).value();
+      (void)child.tell(Credit{});
+      co_return;
+    }
+    co_await delay(1s);
+    if (m.id == "refuses") {
+      throw Refusal{"no"};
+    }
+    throw std::runtime_error{"broken"};
+  }
+  [[nodiscard]] int on(const Act& /*unused*/) const { return cents; }
+  int cents = 0;
+  TROUPE_STATE(cents)
+};
+
+TEST_F(Transactions, TheAnswerToAForwardConfirmsNoHandlerThatIsUndone) {
+  system_.allow_exception("broken");
+  system_.host<Slow>("slow");
+  system_.host<Forwarder>("forwarder/*", {.store = &store_});
+  for (const char* const id : {"restarts", "refuses", "throws"}) {
+    const auto forwarder = system_.find<Forwarder>("forwarder", id);
+    EXPECT_FALSE(system_.ask(forwarder, Enter{id}).ok()) << id;
+    system_.advance(1min);
+    EXPECT_EQ(system_.ask(forwarder, Act{}).value_or(-1), 0) << id;
+  }
+}
+
+struct OpenForwarder : Actor {
+  using Protocol = actors::Protocol<EnterByReply, EnterLater>;
+  static constexpr bool reentrant = true;
+  void on(const EnterByReply& /*unused*/, ReplyTo<int> reply) {
+    ++cents;
+    (void)reply.forward(find<Slow>("slow"), Act{});
+  }
+  Task<> on(EnterLater /*unused*/, StoredReplyTo<int> asker) {
+    askers.push_back(std::move(asker));
+    co_await delay(1s);
+    throw Refusal{"no"};
+  }
+  int cents = 0;
+  std::vector<StoredReplyTo<int>> askers;
+  TROUPE_STATE(cents, askers)
+};
+
+TEST_F(Transactions, AReentrantHandlerThatHasStoredAPartIsNotSaidToBeRefused) {
+  system_.host<Slow>("slow");
+  system_.host<OpenForwarder>("open", {.store = &store_});
+  const auto open = system_.find<OpenForwarder>("open");
+  EXPECT_EQ(system_.ask(open, EnterByReply{"1"}).error().kind, AskError::Kind::may_have_run);
+  EXPECT_EQ(system_.ask(open, EnterLater{"2"}).error().kind, AskError::Kind::may_have_run);
+}
+
 TEST_F(Transactions, ADeliveryThatWouldStoreAPartFailsWithTheRewrite) {
   system_.allow_exception("would store changes before its answer");
   steps_.enter_by_reply = [](Booker& self, ReplyTo<int> reply) {
