@@ -113,7 +113,9 @@ void StateChanges::find_renames(const UnmatchedFields& fields) {
     for (std::size_t tried = 0; tried < fields.missing.size(); ++tried) {
       const UnmatchedFields::Missing& wanted = fields.missing[next++ % fields.missing.size()];
       // Fields may also have been gathered into a struct, or taken out of one.
+      const std::span inner{wanted.kind->inner, wanted.kind->inner_count};
       const bool has_moved = has_inner_field(stored.value, wanted.name) ||
+                             std::ranges::count(inner, stored.name) > 0 ||
                              has_inner_field(wanted.initial, stored.name);
       const bool is_alike = base::detail::could_be(*wanted.kind, base::WireReader{stored.value});
       if (is_alike || has_moved) {

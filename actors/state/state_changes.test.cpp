@@ -39,6 +39,19 @@ TEST(StateChanges, SuspectAMoveToAnotherStruct) {
   EXPECT_FALSE(suspects_a_move("/cents", "/address/city"));
 }
 
+TEST(StateChanges, SuspectAMoveIntoAStructThatHasNoValueYet) {
+  const base::Bytes street = base::to_wire(std::string{"Main Street"});
+  const std::array<std::string_view, 1> inner{"street"};
+  base::detail::FieldKind kind{.name = "list"};
+  kind.inner = inner.data();
+  kind.inner_count = inner.size();
+  const std::array unknown{UnmatchedFields::Unknown{"street", street}};
+  const std::array missing{UnmatchedFields::Missing{"addresses", &kind}};
+  StateChanges changes;
+  changes.find_renames({"", "", unknown, missing});
+  EXPECT_NE(changes.doubts().find("If it has moved"), std::string::npos);
+}
+
 TEST(StateChanges, TrustWhatAnUpgradeHasTaken) {
   EXPECT_EQ(doubts_about("int", "money"), "");
   EXPECT_NE(doubts_about("int", "mon"), "");

@@ -217,7 +217,7 @@ class NoteWalk {
       // The next save would destroy these values.
       case Noted::number_as_time: refuse("a time or duration, got a number without a unit"); break;
       case Noted::cut_time: refuse("a time or duration that its unit and range can hold"); break;
-      case Noted::surplus_elements: refuse("a struct, got a list with more elements"); break;
+      case Noted::list_as_struct: refuse("a struct, got a list"); break;
       case Noted::merged_keys: refuse("keys that differ in their new type too"); break;
       default: break;
     }

@@ -76,6 +76,23 @@ bool agree(const EnumUse& recorded, const EnumUse& own) {
   });
 }
 
+bool has_all_names(const EnumUse& of, const EnumUse& in) {
+  return std::ranges::all_of(of.enumerators, [&](const Enumerator& one) {
+    return find_enumerator(in.enumerators, one.name) != nullptr;
+  });
+}
+
+/// For an enum at other places: its field or its message may have been renamed, and it too.
+bool may_be_same_enum(const EnumUse& recorded, const EnumUses& all_recorded, const EnumUse& own) {
+  if (own.type == recorded.type) {
+    return std::ranges::any_of(own.enumerators, [&](const Enumerator& one) {
+      return find_enumerator(recorded.enumerators, one.name) != nullptr;
+    });
+  }
+  return std::ranges::count(all_recorded, own.type, &EnumUse::type) == 0 &&
+         (has_all_names(recorded, own) || has_all_names(own, recorded));
+}
+
 /// The enums of a program that may get the values of a recorded one.
 std::vector<const EnumUse*> heirs_of(const EnumUse& recorded, const EnumUses& all_recorded,
                                      const EnumUses& own) {
@@ -84,15 +101,17 @@ std::vector<const EnumUse*> heirs_of(const EnumUse& recorded, const EnumUses& al
   for (const EnumUse& one : own) {
     if (!shared_place(one, recorded).empty()) {
       by_place.push_back(&one);
-    } else if (one.type == recorded.type) {
-      by_name.push_back(&one);  // its field may have been renamed
+    } else if (may_be_same_enum(recorded, all_recorded, one)) {
+      by_name.push_back(&one);
     }
   }
   // Several enums may share a place, as the checkpoints of two workers do.
   const auto is_other = [&](const EnumUse* one) { return one->type != recorded.type; };
-  if (!std::ranges::all_of(by_place, is_other)) {
-    std::erase_if(by_place, is_other);
-  }
+  std::erase_if(by_place, [&, all = by_place](const EnumUse* one) {
+    return is_other(one) && std::ranges::any_of(all, [&](const EnumUse* kept) {
+             return !is_other(kept) && !shared_place(*kept, *one).empty();
+           });
+  });
   // One that is recorded at that place under its own name has not taken over from this one.
   const bool has_place = !by_place.empty();
   std::erase_if(by_place, [&](const EnumUse* one) {
@@ -102,12 +121,6 @@ std::vector<const EnumUse*> heirs_of(const EnumUse& recorded, const EnumUses& al
            });
   });
   return has_place ? by_place : by_name;
-}
-
-bool has_all_names(const EnumUse& of, const EnumUse& in) {
-  return std::ranges::all_of(of.enumerators, [&](const Enumerator& one) {
-    return find_enumerator(in.enumerators, one.name) != nullptr;
-  });
 }
 
 /// Above all numbers of both. Flags get the next bit.

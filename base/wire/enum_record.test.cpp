@@ -94,6 +94,27 @@ TEST(EnumRecord, SeesAReorderingBehindANewNameOfTheEnumOrOfItsField) {
   EXPECT_NE(cure_for(recorded, {counted({"paid", "open"}, "Step", "state.phase")}), "");
 }
 
+TEST(EnumRecord, SeesAnInsertionBehindNewNamesOfBothTheEnumAndItsField) {
+  EXPECT_NE(cure_for({counted({"open", "paid"})},
+                     {counted({"open", "lost", "paid"}, "shop::Step", "state.stage")}),
+            "");
+}
+
+TEST(EnumRecord, SeesAFieldGetAnotherEnumWhileTheFormerOneStays) {
+  const EnumUse order = counted({"open", "sent", "paid"}, "Status", "state.order");
+  EnumUse both = order;
+  both.places.emplace_back("state.payment");
+  EXPECT_NE(
+      cure_for({both}, {order, counted({"due", "paid", "refunded"}, "Payment", "state.payment")}),
+      "");
+}
+
+TEST(EnumRecord, DoesNotTakeAStrangerAtAnotherPlaceForTheSameEnum) {
+  EXPECT_EQ(cure_for({counted({"open", "closed"}, "State", "Door.state")},
+                     {counted({"off", "on"}, "State", "Pump.state")}),
+            "");
+}
+
 TEST(EnumRecord, DoesNotConfuseNamesakes) {
   const EnumUses both{counted({"on", "off"}, "Mode", "state.lamp"),
                       counted({"off", "on"}, "Mode", "state.pump")};

@@ -140,8 +140,18 @@ struct AnyEmpty {
   operator Part() const = delete;
 };
 
-/// Only a field that takes anything, as std::any does, takes this.
-struct NoPart {};
+/// Tells an empty field from one that only takes an empty value, as std::any or a variant may.
+template <class T>
+struct AnyData {
+  template <class Part>
+    requires(!std::is_empty_v<Part> && !std::is_base_of_v<Part, T>)
+  operator Part() const {  // NOLINT(*-explicit-*)
+    __builtin_unreachable();
+  }
+  template <class Part>
+    requires std::is_empty_v<Part>
+  operator Part() const = delete;
+};
 
 template <class T>
 inline constexpr bool has_base = requires { T{AnyBase<T>{}}; };
@@ -157,7 +167,7 @@ template <class T, std::size_t enough, class... Given>
 constexpr std::size_t fields_behind() {
   if constexpr (
       enough > 0 && requires { T{Given{}..., AnyEmpty<T>{}}; } &&
-      !requires { T{Given{}..., NoPart{}}; }) {
+      !requires { T{Given{}..., AnyData<T>{}}; }) {
     return fields_behind<T, enough, Given..., AnyEmpty<T>>();
   } else if constexpr (enough > 0 && requires { T{Given{}..., AnyField<T>{}}; }) {
     return 1 + fields_behind<T, enough - 1, Given..., AnyField<T>>();

@@ -290,6 +290,19 @@ TEST(FieldCount, FindsAForgottenFieldOfAnAggregate) {
   EXPECT_TRUE(is_accused<BehindEmpty>);
 }
 
+struct Cash {
+  TROUPE_MESSAGE(Cash)
+};
+struct BehindVariant {
+  std::variant<Cash, Header> method;
+  std::int64_t cents = 0;
+  TROUPE_MESSAGE(BehindVariant, method)
+};
+
+TEST(FieldCount, FindsAForgottenFieldBesideAVariantWithAnEmptyAlternative) {
+  EXPECT_TRUE(is_accused<BehindVariant>);
+}
+
 TEST(FieldCount, FindsALargeForgottenFieldBesideThoseOfABase) {
   EXPECT_TRUE(is_accused<Constructed>);
 }

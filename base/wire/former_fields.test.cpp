@@ -110,6 +110,7 @@ TEST(FormerFields, AFieldThatHasMovedToAnotherStructIsRefused) {
   };
   EXPECT_TRUE(is_moved(reread<Inside>(Before<int>{7})));
   EXPECT_TRUE(is_moved(reread<Priced<std::optional<Before<int>>>>(Before<int>{7})));
+  EXPECT_TRUE(is_moved(reread<Priced<std::vector<Before<int>>>>(Before<int>{7})));
   EXPECT_TRUE(is_moved(reread<Before<int>>(Inside{{7}})));
   EXPECT_TRUE(is_moved(reread<Outside>(Inside{{7}})));
   EXPECT_TRUE(is_moved(reread<Inside>(Outside{{}, false, 7})));
@@ -123,8 +124,17 @@ TEST(FormerFields, AddedAndRemovedFieldsAloneAreRead) {
 
 TEST(FormerFields, ADeclaredFieldIsReadOrSkipped) {
   EXPECT_EQ(reread<Renamed>(Before<int>{7})->amount, 7);
-  EXPECT_EQ(reread<Renamed>(Both{1, 7})->amount, 1) << "the present name counts";
+  EXPECT_EQ(reread<Renamed>(Both{7, 7})->amount, 7);
   EXPECT_EQ(reread<Dropped>(Before<int>{7})->amount, 0);
+}
+
+TEST(FormerFields, TwoValuesForARenamedFieldAreRefused) {
+  EXPECT_TRUE(reread<Renamed>(Both{1, 7}).error().context.starts_with("/amount: expected one"));
+}
+
+TEST(FormerFields, AListThatAStructWouldCutIsRefused) {
+  EXPECT_TRUE(reread<Priced<Both>>(Priced<std::vector<int>>{{4, 5}}).ok());
+  EXPECT_FALSE(reread<Priced<Both>>(Priced<std::vector<int>>{{4, 5, 6}}).ok());
 }
 
 TEST(FormerFields, AStructWithoutAKnownFieldIsRefused) {

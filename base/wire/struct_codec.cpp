@@ -107,8 +107,14 @@ template <std::size_t piece>
   if (!in.enter_array(count)) {
     return false;
   }
-  if (count != table.count && in.notes != nullptr) {
-    in.note_length(table.names, count, table.count);
+  // A state has its structs by name, so this was a pair or a list, whose order means nothing here.
+  if (in.notes != nullptr) {
+    in.note(WireReader::Note::list_as_struct, in.position());
+  }
+  // So has a message by name, unless a script has given a tuple.
+  if (in.unmatched != nullptr && count > table.count) {
+    in.leave();
+    return in.fail("a struct, got a list with more elements");
   }
   if (!read_first_fields(in, table, fields, std::min<std::size_t>(count, table.count))) {
     return false;
@@ -302,12 +308,14 @@ struct StructCodec::ShortForms {
       were_given[i] = (rest.given & 1U) != 0;
     }
     std::vector<UnknownField> unknown;
+    bool has_former = false;
     for (std::size_t next = 0; rest.entries > 0; --rest.entries) {
       std::string_view key;
       if (!read_name(in, key)) {
         return false;
       }
       const bool is_former = table.follow != nullptr && table.follow(in, key, were_given);
+      has_former |= is_former;
       const std::size_t at = table.repeats_a_name ? find_repeated_field(table, key, were_given)
                                                   : find_listed_field(table, key, next);
       if (at != table.count) {
@@ -336,7 +344,9 @@ struct StructCodec::ShortForms {
     if (in.notes != nullptr) {
       in.note_missing(rest.header, table, were_given);
     }
-    return !in.is_guarded || check_unmatched_fields(in, std::move(unknown), table, were_given);
+    return !in.is_guarded ||
+           ((!has_former || check_former_values(in, {rest.header, in.at_}, in.limits_, table)) &&
+            check_unmatched_fields(in, std::move(unknown), table, were_given));
   }
 
   [[gnu::noinline]] static bool read_outermost_map(WireReader& in, const ReadTable& table,
@@ -365,7 +375,7 @@ bool StructCodec::read(WireReader& in, const ReadTable& table, void* const* fiel
                ? ShortForms::read_outermost_map(in, table, fields)
                : ShortForms::read_map(in, table, fields);
   }
-  return ShortForms::enter(in, short_list, table.count)
+  return in.notes == nullptr && ShortForms::enter(in, short_list, table.count)
              ? read_exact_list(in, table, fields)
              : read_list_of_any_length(in, table, fields);
 }

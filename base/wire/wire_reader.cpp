@@ -263,16 +263,6 @@ void WireReader::note_missing(const std::byte* at, const detail::ReadTable& tabl
   }
 }
 
-void WireReader::note_length(const std::string_view* names, std::size_t given,
-                             std::size_t count) const {
-  for (std::size_t i = given; i < count; ++i) {
-    note(Note::missing_field, at_, names[i]);
-  }
-  if (given > count) {
-    note(Note::surplus_elements, at_);
-  }
-}
-
 void WireReader::note_map(Note kind, const std::byte* at, bool has_lost_keys) const {
   if (has_lost_keys) {
     note(Note::merged_keys, at);

@@ -22,6 +22,8 @@ using actors::UsedType;
 /// that write at once lose nothing.
 constexpr std::string_view enums_setting = "enums/";
 
+constexpr std::string_view topics_of = "the topics of program ";
+
 /// A program may host one class under many names.
 struct StoredEnum {
   base::EnumUse use;
@@ -132,7 +134,7 @@ void EnumBook::begin(const Kinds& kinds) {
   own_.published = UsedType::enums(UsedType::As::published);
   own_.sent.insert(own_.sent.end(), own_.published.begin(), own_.published.end());
   // Nothing else tells the programs of one cluster apart.
-  own_.publisher = fmt::format("the topics of program {:08x}", base::fnv1a(hosted));
+  own_.publisher = fmt::format("{}{:08x}", topics_of, base::fnv1a(hosted));
   has_enums_ = !own_.kept.empty() || !own_.sent.empty();
   is_recorded_ = !has_enums_;
 }
@@ -244,7 +246,10 @@ base::Result<registry::Settings> EnumBook::change_for(const Wanted& wanted,
       }
     }
   };
+  base::EnumRecord publishers = stored.record;
+  std::erase_if(publishers, [](const auto& one) { return !one.first.starts_with(topics_of); });
   for (const auto& [owner, uses] : wanted.kept) {
+    judge(base::conflicts_with_any(publishers, uses));  // it may subscribe to them
     judge(stored.record.contains(owner)
               ? base::conflicts_with_owner(next, owner, uses)
               : base::conflicts_with_former(former_owners(next, owner, wanted.kept), uses));
