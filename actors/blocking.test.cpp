@@ -119,7 +119,21 @@ TEST_F(BlockingTest, TheFunctionHasCopiesOfItsCaptures) {
   });
 }
 
+TEST(BlockingInTheKit, AnUnexpectedExceptionFailsTheTest) {
+  struct Careless : Actor {
+    using Protocol = actors::Protocol<RunScript>;
+    static Task<> on(RunScript /*unused*/) {
+      (void)co_await blocking([] { throw std::runtime_error{"broken"}; }, 1s);
+    }
+  };
+  troupe::testing::TestSystem kit;
+  EXPECT_TRUE(kit.ask(kit.spawn<Careless>(), RunScript{}).ok());
+  EXPECT_THROW(kit.finish(), troupe::testing::Failure);
+}
+
 TEST_F(BlockingTest, AnExceptionIsAnErrorOfTheResult) {
+  kit.allow_exception("broken");
+  kit.allow_exception("not a std::exception");
   run([]() -> Task<> {
     const auto refused = co_await blocking([] { throw Refusal{"no", base::Errc::not_found}; }, 1s);
     EXPECT_EQ(refused.error().kind, Kind::refusal);

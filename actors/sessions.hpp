@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -49,13 +48,5 @@ void handle_first(const actors::Actor& actor, M message) {
       actor, actors::Envelope::of(actors::BlockKind::message, actors::message_type<M>,
                                   std::move(message), actors::Answerable::yes));
 }
-
-/// Lets references be keys: `std::unordered_map<troupe::AnyRef, User, troupe::RefHash>`. The value
-/// of the hash differs from process to process.
-struct RefHash {
-  [[nodiscard]] std::size_t operator()(const actors::AnyRef& ref) const noexcept {
-    return ref.id().value * 0x9E3779B97F4A7C15U ^ reinterpret_cast<std::uintptr_t>(ref.sink());
-  }
-};
 
 }  // namespace troupe

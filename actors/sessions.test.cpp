@@ -199,7 +199,7 @@ TEST_F(SessionTools, ReceiveTimeoutMayBeSetByATick) {
 }
 
 TEST_F(SessionTools, ReferencesAreKeys) {
-  const std::unordered_set<AnyRef, RefHash> all{guest, test.spawn<Guest>({}, &other), guest, {}};
+  const std::unordered_set<AnyRef> all{guest, test.spawn<Guest>({}, &other), guest, {}};
   EXPECT_EQ(all.size(), 3U);
   EXPECT_TRUE(all.contains(guest));
 }

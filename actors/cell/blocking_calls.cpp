@@ -10,6 +10,7 @@
 
 #include "actors/actor_ref.hpp"
 #include "actors/cell/dispatch.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/request/ask_error.hpp"
@@ -38,8 +39,9 @@ struct BlockingCalls::Call {
     } catch (const Refusal& refusal) {
       reply = failure_envelope(refusal.error());
     } catch (...) {
-      reply = failure_envelope(
-          AskError::of_exception(AskError::Kind::may_have_run, detail::text_of_exception()));
+      const std::string text = detail::text_of_exception();
+      Simulation::note_exception(nullptr, text);
+      reply = failure_envelope(AskError::of_exception(AskError::Kind::may_have_run, text));
     }
     function.reset();  // here, because the destructors of its captures may block too
   }

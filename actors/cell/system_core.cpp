@@ -10,7 +10,6 @@
 #include "actors/cell/load_shedder.hpp"
 #include "actors/cell/load_sizes.hpp"
 #include "actors/cell/name_watch.hpp"
-#include "actors/cell/name_watch.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/system_events.hpp"
@@ -113,7 +112,9 @@ void SystemCore::dead_letter(std::string_view receiver, Envelope message, AskErr
 
 namespace {
 
-[[gnu::noinline]] void stop_holder(const AnyRef& name, ExitReason reason, const std::string& text) {
+/// `known` is the activation that the caller knows of, or empty.
+[[gnu::noinline]] void stop_holder(const AnyRef& name, const AnyRef& known, ExitReason reason,
+                                   const std::string& text) {
   if (const base::ActorId here = name.sink()->reached_here({})) {
     SystemCore::stop({*name.sink()->system().sink_of(here), here}, reason, text);
     return;
@@ -122,9 +123,12 @@ namespace {
   ActorCell::call_outside([&] {
     ActorRef<Protocol<TroupeNameWatch>>{name}
         .ask(TroupeNameWatch{})
-        .then([reason, text](const AskResult<AnyRef>& holder) {
+        .then([known, reason, text](const AskResult<AnyRef>& holder) {
           if (holder.ok() && holder.value().id()) {
-            SystemCore::stop(holder.value(), reason, text);
+            // By number: this node may not know yet where the name runs.
+            SystemCore::stop({*holder.value().sink(), holder.value().id()}, reason, text);
+          } else {
+            SystemCore::stop(known, reason, text);
           }
         });
   });
@@ -140,8 +144,10 @@ void SystemCore::stop(const AnyRef& actor, ExitReason reason, std::string text) 
   if (actor.id() && (activation == nullptr || !activation->follows_name())) [[likely]] {
     (void)actor.sink()->deliver(
         control_envelope(Control::stop, actor.id(), StopOrder{reason, std::move(text), {}}));
+  } else if (activation != nullptr) {
+    stop_holder(activation->by_name(), {*actor.sink(), actor.id()}, reason, text);
   } else {
-    stop_holder(activation != nullptr ? activation->by_name() : actor, reason, text);
+    stop_holder(actor, {}, reason, text);
   }
 }
 

@@ -9,6 +9,15 @@ namespace troupe::actors {
 
 namespace detail {
 
+namespace {
+
+/// The result of a sink, and no exception of the program.
+struct LostValue : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+}  // namespace
+
 void PipelineState::fail(std::string error) {
   std::vector<std::function<void()>> closers;
   {
@@ -27,9 +36,13 @@ void PipelineState::fail(std::string error) {
 void PipelineState::fail_by_exception(const std::string& who) {
   try {
     throw;
+  } catch (const LostValue& loss) {
+    fail(who + ": " + loss.what());
   } catch (const std::exception& exception) {
+    Simulation::note_exception(nullptr, exception.what());  // nobody may await the run's end
     fail(who + ": " + exception.what());
   } catch (...) {
+    Simulation::note_exception(nullptr, text_of_exception());
     fail(who + ": it threw something");
   }
 }
@@ -54,7 +67,7 @@ PipelineReport::~PipelineReport() {
 
 void throw_if_lost(const std::optional<std::string>& loss) {
   if (loss) {
-    throw std::runtime_error{*loss};
+    throw LostValue{*loss};
   }
 }
 

@@ -137,6 +137,10 @@ std::optional<std::string> loss_in(const Result& result) {
     if (result != base::Outcome::accepted) {
       return "its send has ended as " + std::string{base::to_string(result)};
     }
+  } else if constexpr (std::is_same_v<Result, bool>) {  // as from try_send()
+    if (!result) {
+      return "it has returned false";
+    }
   } else if constexpr (IsResult<Result>::value && requires { std::string{result.error().text()}; }) {
     if (!result.ok()) {
       return std::string{result.error().text()};

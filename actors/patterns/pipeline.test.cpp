@@ -135,6 +135,7 @@ TEST_F(PipelineTest, SlowSinkHoldsUpTheSource) {
 }
 
 TEST_F(PipelineTest, EndsWhenAStageThrows) {
+  world.allow_exception("no fifty");
   for (const std::uint32_t workers : {1U, 3U}) {
     const auto run = pipeline_from(world.system(), count_to(1'000'000))
                          .then(
@@ -288,6 +289,7 @@ struct Fragile {
 };
 
 TEST_F(PipelineTest, EndsWhenAWorkerCannotCopyItsFunction) {
+  world.allow_exception("no copy");
   const auto is_broken = std::make_shared<bool>(false);
   const auto run = pipeline_from(world.system(), count_to(3))
                        .then(Fragile{is_broken}, {.name = "fragile", .workers = 2})
@@ -411,6 +413,8 @@ TEST_F(PipelineTest, AwaitsWhatItsSinkReturnsAndFailsWithIt) {
   const Channel<int> next{1};
   EXPECT_EQ(error_with(2, [next](int value) { return next.send(value, 1ms); }),
             "the sink: its send has ended as expired");
+  EXPECT_EQ(error_with(2, [next](int value) { return next.try_send(value); }),
+            "the sink: it has returned false");
   next.close();
   EXPECT_EQ(error_with(1, [next](int value) { return next.send(value); }), stopped);
 }
@@ -422,6 +426,7 @@ TEST_F(PipelineTest, RefusesSeveralWorkersForItsSink) {
 }
 
 TEST_F(PipelineTest, ReportsAFailureOnlyAfterItsLastStage) {
+  world.allow_exception("no");
   auto plan = detail::plan_in(world.system());
   const Channel<PipelineEnd> end = plan.report->end;
   auto stages = detail::pipeline_from(std::move(plan), count_to(3), {}).then(uneven, {.workers = 3});

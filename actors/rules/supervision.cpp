@@ -61,8 +61,11 @@ base::Duration RestartTracker::extend(Streak& streak, base::TimePoint now,
     streak.failures = 0;
   }
   streak.failures = std::min(streak.failures, RestartPolicy::restarts_unlimited - 1) + 1;
-  const base::Backoff backoff{
-      policy_.backoff_min, std::max(policy_.backoff_min, policy_.backoff_max), policy_.jitter};
+  // Only the default of the longest wait gives way to the first one.
+  const base::Duration longest = policy_.backoff_max == RestartPolicy{}.backoff_max
+                                     ? std::max(policy_.backoff_min, policy_.backoff_max)
+                                     : policy_.backoff_max;
+  const base::Backoff backoff{policy_.backoff_min, longest, policy_.jitter};
   const base::Duration delay = backoff.delay(streak.failures, random);
   // With the full backoff, this message would have waited for the last restart. A default mailbox
   // full of bad ones would have taken a little more than a day.

@@ -196,6 +196,12 @@ TEST(RestartTracker, TheDefaultOfTheLongestWaitDoesNotCutTheFirstOne) {
   EXPECT_EQ(tracker.on_exit(ExitReason::crashed, start, random).delay, 30s);
 }
 
+TEST(RestartTracker, AShortLongestWaitCutsTheDefaultOfTheFirstOne) {
+  base::Random random{3};
+  RestartTracker tracker{{.backoff_max = 10ms, .jitter = 0.0}, start};
+  EXPECT_EQ(tracker.on_exit(ExitReason::crashed, start, random).delay, 10ms);
+}
+
 TEST(RestartTracker, WaitsVaryAtRandom) {
   base::Random random{3};
   RestartTracker one{{}, start};

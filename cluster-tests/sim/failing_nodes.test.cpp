@@ -54,6 +54,9 @@ class Tenant : public actors::Actor {
   using Protocol = actors::Protocol<Probe>;
   explicit Tenant(const Defects& defects) : defects_(defects) {}
   void on_start() override {
+    if (name().starts_with("tenant/refused")) {
+      throw actors::Refusal{"no such tenant"};
+    }
     if (defects_.starts.contains(system().node().name) || defects_.poison.contains(name()) ||
         name().starts_with("tenant/unknown")) {
       throw std::runtime_error{"no such file"};
@@ -318,6 +321,22 @@ TEST(UnknownNames, MoveNoSlotAndRaiseNoConditionWhileOthersStart) {
     EXPECT_EQ(estate.finish(estate.ask_tenants(20 * round))["failed"], 0);
     estate.ask_unknown(40);
     estate.world.run_for(2s);
+    EXPECT_EQ(estate.misplaced(), 0U);
+    for (const std::string& node : estate.world.running()) {
+      EXPECT_EQ(estate.complaint_of(node) + estate.complaint_of(node, "crashing"), "");
+    }
+  }
+}
+
+TEST(UnknownNames, ThatAreRefusedRaiseNoConditionOnAWarmCluster) {
+  Estate estate{seed(1), 3};
+  (void)estate.finish(estate.ask_tenants(150));
+  estate.world.run_for(20s);
+  for (int round = 0; round < 3; ++round) {
+    for (int i = 0; i < 30; ++i) {
+      (void)estate.ask("tenant/refused" + std::to_string(i));
+    }
+    estate.world.run_for(3s);
     EXPECT_EQ(estate.misplaced(), 0U);
     for (const std::string& node : estate.world.running()) {
       EXPECT_EQ(estate.complaint_of(node) + estate.complaint_of(node, "crashing"), "");

@@ -38,6 +38,9 @@ struct Waiter : Actor {
     } else if (m.what == "blocking") {
       auto calling = blocking([] {}, 1h);
       (void)co_await std::move(calling);
+    } else if (m.what == "channel") {
+      const Channel<int> silent{1, {.holds_drain = false}};
+      (void)co_await silent.receive();
     } else if (m.what == "saved") {
       ++saves_;
       co_await saved();
@@ -137,6 +140,8 @@ TEST_F(WhyOfQuietActors, AnActorInACoroutineIsWaiting) {
     EXPECT_EQ(why(name).state, "waiting") << what;
     EXPECT_THAT(why(name).verdict, HasSubstr(text));
   }
+  send("waiter/channel", Await{"channel"});
+  EXPECT_EQ(why("waiter/channel").state, "waiting") << "it holds no drain, but its asker waits";
   EXPECT_EQ(why("waiter/ask").chain.at(0).state, "waiting");
   send("waiter/delay", Await{});
   EXPECT_EQ(why("waiter/delay").state, "waiting") << "also with a message behind it";
@@ -209,6 +214,8 @@ TEST_F(WhyOfQuietActors, APoolNamesTheFailedStartOfItsWorkers) {
     send("licensed", Await{});
   }
   EXPECT_PRED_FORMAT2(::testing::IsSubstring, "no licence", why("licensed").verdict);
+  EXPECT_NE(why("licensed").state, "working");
+  EXPECT_NE(load("licensed").health, "working");
 }
 
 TEST_F(WhyOfQuietActors, APoolWithWorkAndNoWorkerIsStalled) {

@@ -524,8 +524,7 @@ Task<control::WhyReply> ControlActor::explain_with_jobs(control::Why message) {
   if (no_actor && !reply.work) {
     throw Refusal{*no_actor};
   }
-  // A node that does not host the class cannot know whether it has a state.
-  if (!no_actor && !reply.work && (kind == nullptr || kind->type->state != nullptr)) {
+  if (!no_actor && !reply.work) {
     auto adding = add_failing_delivery(self(), std::move(reply));
     reply = co_await std::move(adding);
   }

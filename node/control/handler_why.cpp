@@ -53,7 +53,8 @@ HandlersView view_of_handlers(actors::ActorCell& cell) {
   const auto idle = parts.suspended ? parts.suspended->idle_handlers()
                                     : std::set<actors::SuspendedCoroutines::Handler>{};
   for (const auto& task : parts.tasks) {
-    if (!idle.contains(task.number) && view.coroutines++ == 0 && task.message != nullptr) {
+    const bool is_awaited = task.asker.to || !idle.contains(task.number);
+    if (is_awaited && view.coroutines++ == 0 && task.message != nullptr) {
       view.oldest = task.message->name;
     }
   }
@@ -87,6 +88,12 @@ void add_crashes(control::WhyReply& reply, actors::ActorSystem& system) {
   }
   if (last) {
     const std::string& message = last->incident.message;
+    // Its messages wait for workers that crash before they take one.
+    if (is_pool(reply) && reply.state == "working" && message.empty() && reply.work &&
+        reply.work->busy_workers == 0) {
+      reply.state = "failing";
+      reply.work->health = "stalled";
+    }
     reply.verdict += fmt::format(
         "; {} crashed {} s ago{}{}: {}", is_pool(reply) ? "a worker" : "it",
         (now - last->last) / std::chrono::seconds{1},

@@ -540,7 +540,7 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
   if (on_failed_start_ && !moves && end.failed_starts > 0 &&
       (exit.reason == ExitReason::crashed || !exit.actor) &&
       (verdict == Verdict::in_no_tree || verdict == Verdict::given_up)) {
-    on_failed_start_({slot, name, verdict == Verdict::given_up});
+    on_failed_start_({slot, name, verdict == Verdict::given_up, exit.is_start_refused});
   }
   if (base::WaitingList::holds(exit.due) || base::ExpiryList::holds(exit.due)) {
     if (on_listed_) {

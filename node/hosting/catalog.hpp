@@ -117,6 +117,7 @@ class Catalog {
     std::string slot;
     std::string name;
     bool is_given_up = false;  ///< by its tree
+    bool is_refused = false;   ///< by a Refusal
   };
   /// The function learns of each activation in an open slot whose start has thrown, or whose actor
   /// could not be made. It must not call the Catalog at once.

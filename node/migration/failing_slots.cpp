@@ -41,9 +41,9 @@ void FailingSlots::on_failed_start(const Catalog::FailedStart& failed) {
   const base::TimePoint now = system_.clock().now();
   seen_until_ = now + 2 * rest_time;
   // Callers choose the keys of a pattern, and bad ones must not make the node look sick.
-  if (const auto started = last_start(record->kind);
-      started && now < *started + without_start_min && !is_single(failed.slot) &&
-      !failed.is_given_up) {
+  const auto started = last_start(record->kind);
+  const bool is_bad_key = failed.is_refused || (started && now < *started + without_start_min);
+  if (is_bad_key && !is_single(failed.slot) && !failed.is_given_up) {
     return;
   }
   kinds_[record->kind].failed_at = now;
