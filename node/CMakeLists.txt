@@ -111,7 +111,7 @@ troupe_module(node
     child/child_process.test.cpp child/command_template.test.cpp child/worker_channel.test.cpp
     config/config.test.cpp config/pool_settings.test.cpp config/config_flags.test.cpp
     control/conditions.test.cpp control/overload.test.cpp control/why.test.cpp
-    hosting/enum_book.test.cpp hosting/hosted_kinds.test.cpp
+    hosting/enum_book.test.cpp hosting/hosted_kinds.test.cpp hosting/kinds.test.cpp
     loop/cluster_thread.test.cpp
     migration/failing_slots.test.cpp migration/pinned_slots.test.cpp
     migration/rebalancer.test.cpp migration/relief_plan.test.cpp

@@ -230,5 +230,15 @@ TEST(JsonCodec, RefusesWhatWouldNotArriveEqual) {
   EXPECT_FALSE(from_wire<nlohmann::json>(as_bytes("\x81\x01\x01")).ok());
 }
 
+struct RenamedCard {
+  static constexpr std::array former_names{"Card"};
+  TROUPE_MESSAGE(RenamedCard)
+};
+
+TEST(VariantOfAnyTypes, FollowsTheFormerNameOfAnAlternative) {
+  const Bytes old = to_wire(std::map<std::string, RenamedCard>{{"Card", {}}});
+  EXPECT_EQ((from_wire<std::variant<std::monostate, RenamedCard>>(old).value().index()), 1U);
+}
+
 }  // namespace
 }  // namespace troupe::base

@@ -221,6 +221,18 @@ TEST_F(ChangedClasses, RefuseToLoseDuplicates) {
   EXPECT_THAT(refusal<Cents<std::set<int>>>(), HasSubstr("/cents would lose its duplicates"));
 }
 
+struct LatitudeFirst {
+  double lat = 0;
+  double lon = 0;
+  TROUPE_MESSAGE(LatitudeFirst, lat, lon)
+};
+
+TEST_F(ChangedClasses, RefuseToReadAPairAsAStruct) {
+  allow_exception("got a list");
+  change<Cents<std::pair<double, double>>>([](auto& old) { old.cents_ = {13.4, 52.5}; });
+  EXPECT_THAT(refusal<Cents<LatitudeFirst>>(), HasSubstr("expected a struct, got a list"));
+}
+
 TEST_F(ChangedClasses, RefuseToCutATimeInAnUpgrade) {
   allow_exception("on_upgrade() cannot read the field");
   using std::chrono::seconds;

@@ -45,7 +45,6 @@ TEST(FormerNames, AreNotInherited) {
 TEST(FormerNames, AreFollowedInAVariant) {
   const Bytes old = to_wire(std::map<std::string, EndBidding>{{"Finish", {}}});
   EXPECT_EQ((from_wire<std::variant<Citizen, EndBidding>>(old).value().index()), 1U);
-  EXPECT_EQ((from_wire<std::variant<std::monostate, EndBidding>>(old).value().index()), 1U);
   EXPECT_FALSE((from_wire<std::variant<Citizen, EndEarly>>(old).ok()));
 }
 
