@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "node/testing/cluster.hpp"
+#include "node/troupe.hpp"
 
 namespace troupe::early_stops {
 namespace {
