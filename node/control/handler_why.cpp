@@ -22,6 +22,8 @@ namespace {
 
 constexpr base::Duration handlers_turn_wait_max = std::chrono::milliseconds{100};
 constexpr base::Duration crash_shown_time = std::chrono::minutes{10};
+/// Longer than a worker waits for its restart by default.
+constexpr base::Duration restart_time = std::chrono::seconds{2};
 constexpr base::Duration deliveries_wait_max = std::chrono::seconds{1};
 constexpr std::uint32_t deliveries_store_wait_ms = 500;
 constexpr std::uint32_t sleeping_senders_read_max = 100;
@@ -88,11 +90,11 @@ void add_crashes(control::WhyReply& reply, actors::ActorSystem& system) {
   }
   if (last) {
     const std::string& message = last->incident.message;
-    // Its messages wait for workers that crash before they take one.
-    if (is_pool(reply) && reply.state == "working" && message.empty() && reply.work &&
-        reply.work->busy_workers == 0) {
-      reply.state = "failing";
-      reply.work->health = "stalled";
+    // A worker that waits for its restart counts as busy if it has been given a message.
+    const bool keeps_crashing =
+        message.empty() && last->count > 1 && now - last->last < restart_time;
+    if (is_pool(reply) && reply.state == "working" && keeps_crashing && reply.work) {
+      reply.state = reply.work->health = "failing";
     }
     reply.verdict += fmt::format(
         "; {} crashed {} s ago{}{}: {}", is_pool(reply) ? "a worker" : "it",
