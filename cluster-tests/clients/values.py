@@ -136,8 +136,9 @@ BY_ROW: dict[str, Entries] = {
         ("place", [1, 2], {"lat": 1.0, "lon": 2.0}),
         ("place", Swapped(lon=13.4, lat=52.5), {"lat": 52.5, "lon": 13.4}),
     ],
-    "an unknown field, or a list that is too long for its struct": [
-        ("place", [1, 2, 3], {"lat": 1.0, "lon": 2.0}),
+    "a list that is too long for its struct": [("place", [1, 2, 3], {"lat": 1.0, "lon": 2.0})],
+    "an unknown field": [
+        ("place", {"lat": 1, "lon": 2, "alt": 3}, {"lat": 1.0, "lon": 2.0}),
         ("place", {"latitude": 1, "longitude": 2}),
         ("surplus", 1),
     ],

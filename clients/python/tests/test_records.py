@@ -81,11 +81,10 @@ class Records:
             ("Step", {"takes": 1500}, "Step.takes needs a unit"),
             ("Step", [0, 1, 1500], "Step.takes needs a unit"),
             ("Step", {"takes": "1.50"}, "Step.takes needs a unit"),
+            ("Step", [0, 1, "0s", 4], "has 4 elements, but Step has only 3 fields"),
         ):
             self.assertRaisesRegex(troupe.Mistyped, text, self.ask, message, fields)
         self.enterContext(warnings.catch_warnings(action="error", category=troupe.ValueWarning))
-        with self.assertRaisesRegex(troupe.ValueWarning, "further elements"):
-            self.ask("Step", [0, 1, "0s", 4])
         for to, takes in enumerate((0, "0", "1ms", timedelta(0)), start=1):
             self.ask("Step", {"to": to, "takes": takes})
 

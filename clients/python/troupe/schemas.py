@@ -197,9 +197,8 @@ class Kind:
                 f"{', '.join(names)} fills them by position"
             )
             remarks[text] = ValueWarning
-        elif len(value) > len(types) and "0" not in types:
-            text = f"{struct} has {len(types)} fields, so the actor ignores further elements"
-            remarks[text] = ValueWarning
+        if len(value) > len(types) and "0" not in types:
+            return f" has {len(value)} elements, but {struct} has only {len(types)} fields"
         if struct not in self._loose_places:
             self._loose_places[struct] = [
                 (place, name, wanted)
