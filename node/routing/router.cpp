@@ -291,12 +291,15 @@ bool Router::on_record(const Source& from, const base::Record& record) {
     }
     case RecordKind::stop: {
       base::ActorId actor;
-      const bool is_valid = base::Record{record}.take(actor.value);
+      // A malformed record must end no actor, although it may begin with the number of one.
+      if (base::Record rest = record; !rest.take(actor.value) || !rest.content.empty()) {
+        return false;
+      }
       if (actors::MessageSink* const sink = system_.sink_of(actor);
           sink != nullptr && sink->local_cell() != nullptr) {
         actors::SystemCore::stop({*sink, actor});
       }
-      return is_valid;
+      return true;
     }
     case RecordKind::watch:
     case RecordKind::unwatch: return on_watch(from, record);
