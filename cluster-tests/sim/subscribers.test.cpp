@@ -166,6 +166,7 @@ TEST_F(Subscribers, HaveNoGapAfterASleepOrAnErasure) {
 }
 
 TEST_F(Subscribers, HaveAGapAfterFailingTooOften) {
+  cluster.allow_exception("a bad deed");
   n1().start<Trader>("frail");
   EXPECT_EQ(gaps_after("frail", "throw"), 0);
   cluster.run_for(15s);
@@ -173,6 +174,7 @@ TEST_F(Subscribers, HaveAGapAfterFailingTooOften) {
 }
 
 TEST_F(Subscribers, HaveAGapAfterARestartOfTheirGroup) {
+  cluster.allow_exception("a bad deed");
   for (const char* name : {"desk", "desk/1", "desk/2"}) {
     n1().start<Trader>(name);
   }

@@ -125,7 +125,8 @@ actors::Task<control::WhyReply> add_handlers(actors::ActorSystem& system, contro
 
 actors::Task<control::WhyReply> add_failing_delivery(actors::AnyRef service,
                                                      control::WhyReply reply) {
-  if (!has_own_handlers(reply)) {
+  // The list would wait for the store, whose silence is the cause of these two.
+  if (!has_own_handlers(reply) || reply.state == "paused" || reply.state == "unsaved") {
     co_return reply;
   }
   control::ListWork request{
