@@ -7,8 +7,6 @@
 #include <cstdio>
 #include <utility>
 
-#include "actors/testing/failure.hpp"
-
 namespace troupe::testing::detail {
 
 namespace {
@@ -18,9 +16,6 @@ constexpr std::size_t exceptions_kept_max = 20;
 }  // namespace
 
 void UnexpectedExceptions::allow(std::string part) {
-  if (part.empty()) {
-    throw Failure{"allow_exception() needs a part of the exception's text"};
-  }
   allowed_.push_back(std::move(part));
 }
 

@@ -11,7 +11,7 @@ namespace troupe::testing::detail {
 /// restart would hide them. Not thread-safe.
 class UnexpectedExceptions {
  public:
-  /// Later exceptions whose text contains `part` are expected. Throws Failure if it is empty.
+  /// Later exceptions whose text contains `part` are expected.
   void allow(std::string part);
   /// `thrower` is for example "account/ada on Deposit". Prints a new text at once, because another
   /// failure or an exit may end the test before take(). Keeps at most 20 different texts.

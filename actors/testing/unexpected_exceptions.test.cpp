@@ -121,8 +121,11 @@ TEST(UnexpectedExceptions, ArePrintedAtOnceAndOnlyOnce) {
   EXPECT_EQ(exceptions.take(), "");
 }
 
-TEST(UnexpectedExceptions, CannotAllBeAllowed) {
-  EXPECT_THROW(detail::UnexpectedExceptions{}.allow(""), Failure);
+TEST(UnexpectedExceptions, AreAllAllowedByAnEmptyText) {
+  detail::UnexpectedExceptions exceptions;
+  exceptions.allow("");
+  exceptions.note("a", "broken");
+  EXPECT_EQ(exceptions.take(), "");
 }
 
 }  // namespace
