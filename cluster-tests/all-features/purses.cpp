@@ -192,7 +192,12 @@ class Purse final : public actors::Actor {
     }
   }
   void on(const FinishDeed& m) {
-    actors::ReplyTo<Id> asker = std::move(kept_.extract(m.deed.id).mapped());
+    auto kept = kept_.extract(m.deed.id);
+    // In a drain, a due timer goes to the next activation, which does not have its ReplyTo.
+    if (kept.empty()) {
+      return;
+    }
+    actors::ReplyTo<Id> asker = std::move(kept.mapped());
     const bool refuses = m.deed.end == Deed::End::refuses;
     // The refusal of another request does not undo this handler.
     if (!refuses || m.deed.stores_a_part()) {

@@ -138,8 +138,12 @@ std::string Tenants::complaint() {
   for (const std::string& name : world_.running()) {
     const node::control::HealthReply health = world_.node(name).health();
     for (const auto& condition : health.conditions) {
-      // That fault lasts for the whole run.
-      if (condition.code != "old_snapshot" || world_.states().old_snapshot.empty()) {
+      // These two faults last for the whole run. Reminders that always fail go on giving the
+      // ponderer less time than it needs.
+      const bool has_lasting_cause =
+          (condition.code == "old_snapshot" && !world_.states().old_snapshot.empty()) ||
+          condition.text.ends_with("asks to ponderer/* wait so long that some are not run");
+      if (!has_lasting_cause) {
         return name + " has " + condition.code + ": " + condition.text;
       }
     }
