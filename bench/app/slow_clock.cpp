@@ -100,6 +100,14 @@ int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, cl
   return call(condition, mutex, clock, &real);
 }
 
+/// A C++ library that was built for an older glibc waits by this, and by the wall clock.
+int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
+                           const timespec* deadline) {
+  static const auto call = original(pthread_cond_timedwait, __func__);
+  const timespec real = real_deadline(CLOCK_REALTIME, *deadline);
+  return call(condition, mutex, &real);
+}
+
 int poll(pollfd* files, nfds_t count, int wait_ms) {
   static const auto call = original(poll, __func__);
   return call(files, count, real_wait_ms(wait_ms));
