@@ -32,6 +32,9 @@ set_source_files_properties(${boost_sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSI
 if(TROUPE_SANITIZE MATCHES thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # Asio's fences: GCC warns that it cannot follow them.
   set_source_files_properties(${boost_sources} PROPERTIES COMPILE_OPTIONS -Wno-tsan)
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  # Beast uses std::aligned_storage, and Clang reports that also from a system header.
+  set_source_files_properties(${boost_sources} PROPERTIES COMPILE_OPTIONS -Wno-deprecated-declarations)
 endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/dashboard/files.cmake)
