@@ -20,7 +20,7 @@ if(TROUPE_SANITIZE)
   endforeach()
   list(APPEND environment TROUPE_SANITIZED=1)
 else()
-  list(APPEND names scripts proxy)
+  list(APPEND names scripts proxy dashboard_types)
 endif()
 foreach(name ${names})
   add_test(NAME ${TROUPE_TEST_PREFIX}gateway.${name}

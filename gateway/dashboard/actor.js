@@ -48,7 +48,7 @@ function receivedWork({ work, running_jobs: jobs, unknown }, name) {
   return [
     incomplete(gapsOf({ unknown })),
     work && backlogCard(backlogOf(work, unknown.length > 0)),
-    jobs.length > 0 && runningCard({ jobs, total, unanswered: [] }, name),
+    jobs.length > 0 && runningCard({ jobs, total, unanswered: [], awaiting: [] }, name),
   ];
 }
 

@@ -69,7 +69,7 @@ function nowCard({ row, job }) {
 function attemptsOf({ attempts, state, attempt: number, node, began }) {
   const ended = new Date().toISOString();
   const running = { number, outcome: "running", node, began, ended, why: "", output: "", is_before_retry: false };
-  return state === "running" ? [...attempts, running] : attempts;
+  return state === "running" ? [...attempts, { ...running, due: null, is_run_by_operator: false }] : attempts;
 }
 
 /** @param {Replies["ShowWork"]} details */

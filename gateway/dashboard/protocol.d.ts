@@ -1,151 +1,208 @@
-// The fields of protocol/control_protocol.hpp, watch_protocol.hpp, work_protocol.hpp and batch_protocol.hpp
-// that the page shows.
+// Generated from protocol/: the filters and replies of the messages that the scripts name.
+// To write it again: TEST_REWRITES=1 ctest --preset dev -R gateway.dashboard_types
 
-export interface Condition { code: string; since_ms: number; text: string }
-export interface MemberRow {
-  name: string; state: string; address: string; version: string; conditions: Condition[];
-  actors: number; messages_per_second: number; mailbox_messages: number; uptime_ms: number;
-}
-export interface NameRow { name: string; kind: string; node: string; state: string }
-export interface TreeRow { name: string; state: string; node: string; since_ms: number; why: string }
-export interface FieldSchema { name: string; type: string }
-export interface KindRow {
-  messages: { name: string }[];
-  structs: { name: string; fields: FieldSchema[]; is_variant: boolean }[];
-}
-export interface KindLoad {
-  kind: string; actors: number; messages_per_second: number; busy: number; p99_ms: number;
-  failures_per_second: number; lost_per_second: number;
-}
 export interface ActorLoad {
-  name: string; kind: string; node: string; note: string;
-  busy: number; mailbox: number; waiting_ms: number; failures: number;
+  name: string; kind: string; node: string; busy: number; mailbox: number; waiting_ms: number; waits_for: string;
+  failures: number; note: string;
 }
+export interface AwaitedActor { name: string; node: string; state: string; verdict: string; }
+export interface AwaitedBatch { id: string; state: string; }
+export interface BatchList { batches: Array<BatchStatus>; next: string; omitted: Array<string>; }
+export interface BatchStart {
+  state: string; time: string | null; deadline: string | null; running_max: number; awaited_count: number;
+  awaited: Array<AwaitedBatch>;
+}
+export interface BatchStatus {
+  id: string; to: string; message: string; size: number; replied: number; failed: number; running: number;
+  is_closed: boolean; is_cancelled: boolean; failure: string; created: string; expires: string | null;
+  is_paused: boolean; progress_done: number; progress_total: number; failures: Array<JobFailures>;
+  start: BatchStart | null; is_cut_short: boolean; is_accepted: boolean;
+}
+export interface BlockedBatch { id: string; to: string; jobs: number; cause: string; why: string; }
+export interface BlockedBatches { batches: Array<BlockedBatch>; next: string; unknown: Array<string>; }
+export interface Condition { code: string; since_ms: number; text: string; }
+export interface CountsGap { code: string; text: string; }
+export interface DeliveryRow {
+  to: string; count: number; message: string; age_ms: number; failures: number; failure: string; is_recalled: boolean;
+  running: number;
+}
+export interface DescribeReply { where: NameRow; kind: KindRow; }
+export interface EndedFilter {
+  batch?: string; receiver?: string; sender?: string; key?: string; message?: string; state?: string;
+  has_failures?: boolean; failure?: string; node?: string; since?: string | null; until?: string | null;
+}
+export interface EndedJobs {
+  jobs: Array<JobStatus>; next: string; failures: Array<JobFailures>; unknown: Array<string>; omitted: Array<string>;
+}
+export interface EnumSchema { name: string; map: number; enumerators: Array<Enumerator>; }
+export interface EnumUse { type: string; places: Array<string>; enumerators: Array<Enumerator>; }
+export interface Enumerator { name: string; number: number; }
 export interface EventRow {
-  node: string; id: number; what: string; actor: string; kind: string; message: string;
-  sender: string; text: string; count: number; first_unix_ms: number; last_unix_ms: number; job: string;
+  node: string; id: number; what: string; actor: string; kind: string; message: string; sender: string; text: string;
+  count: number; first_unix_ms: number; last_unix_ms: number; job: string;
 }
-export interface HistoryPoint {
-  unix_ms: number; messages_per_second: number; failures_per_second: number;
-  lost_per_second: number; commit_ms: number;
+export interface EventsReply { events: Array<EventRow>; next: string; unanswered: Array<string>; }
+export interface FailedJobsSteered {
+  next: string; total: number; seen: number; matched: number; changed: number; unknown: Array<string>;
 }
-export interface PoolRule {
-  pool: string; paused_since: string | null; running_jobs_max: number | null; jobs_per_second: number | null;
-}
-export interface ReceiverLoad {
-  receiver: string; is_pool: boolean; waiting: number; running: number; failing: number;
-  oldest_ms: number; failed_attempts: number; outcomes: { reason: string; count: number }[];
-  paused: number; rule: PoolRule | null; scheduled: number; blocked: number; behind_failure: number; failed: number;
-  oldest_waiting_ms: number; workers: number; busy_workers: number; typical_ms: number; quarantined: string[];
-  health: string; causes: { state: string; text: string; work: string; job: string; site: string }[];
-}
-interface LastRun { last_outcome: string; last_why: string; last_ago_ms: number }
-interface WorkFacts {
-  id: string; receiver: string; sender: string; message: string; key: string;
-  node: string; running_ms: number; done: number; total: number; quiet_ms: number; job: string; worker: string;
-}
-export interface RunningJob extends WorkFacts { attempt: number; is_stopping: boolean }
-export interface WorkRow extends WorkFacts, LastRun {
-  kind: string; state: string; priority: number; age_ms: number; attempts: number;
-  attempts_max: number; timeout_ms: number; failure: string; next_ms: number; schedule: string;
-  is_overdue: boolean; is_cancelled: boolean; failed_on: string; is_batch_paused: boolean;
-}
-export interface NodeFailures { node: string; count: number }
 export interface FailureGroup {
-  receiver: string; message: string; text: string; example: string; count: number;
-  id: string; job: string; nodes: NodeFailures[];
+  receiver: string; message: string; text: string; example: string; count: number; id: string; job: string;
+  nodes: Array<NodeFailures>;
+}
+export interface FieldSchema { name: string; type: string; is_far: boolean; enums: Array<EnumSchema>; }
+export interface HealthCause { state: string; text: string; work: string; job: string; site: string; }
+export interface HeldWorker { worker: number; actor: number; name: string; type: string; held_ms: number; }
+export interface HistoryPoint {
+  unix_ms: number; messages_per_second: number; failures_per_second: number; lost_per_second: number; busy: number;
+  commit_ms: number; actors: number;
+}
+export interface HistoryReply { points: Array<HistoryPoint>; unanswered: Array<string>; }
+export interface Job {
+  number: number; type: number; body: string; place: number; is_stop_requested: boolean; attempt: number; key: string;
+  traceparent: string; ticket: string; keeps_place: boolean; timeout_ms: number; id: string; checkpoint: string;
+}
+export interface JobAttempt {
+  number: number; outcome: string; node: string; began: string | null; ended: string; why: string; output: string;
+  is_before_retry: boolean; due: string | null; is_run_by_operator: boolean;
 }
 export interface JobFailures {
   to: string; message: string; text: string; example: string; job: string; attempts: number; jobs: number;
-  nodes: NodeFailures[]; last: string;
+  nodes: Array<NodeFailures>; last: string;
 }
-export interface JobAttempt {
-  number: number; outcome: string; node: string; began: string | null; ended: string; why: string;
-  output: string; is_before_retry: boolean; due?: string | null; is_run_by_operator?: boolean;
+export interface JobOutput {
+  parts: Array<OutputPart>; next: string; state: string; is_over: boolean; note: string; unanswered: Array<string>;
 }
 export interface JobStatus {
-  id: string; state: string; to: string; attempt: number; node: string; began: string | null;
-  ended: string | null; reason: string; why: string; attempts: JobAttempt[]; omitted_attempts: number;
-  is_input_cut: boolean; checkpoint_bytes: number;
+  id: string; state: string; to: string; message: string; key: string; attempt: number; attempts_max: number;
+  node: string; began: string | null; ended: string | null; next_time: string | null; done: number; total: number;
+  is_cancelled: boolean; reason: string; why: string; code: number; attempts: Array<JobAttempt>;
+  omitted_attempts: number; input: string; is_input_cut: boolean; reply: string; checkpoint_bytes: number;
+  added: string | null; batch_created: string | null;
 }
-export interface EndedFilter {
-  batch?: string; receiver?: string; sender?: string; key?: string; message?: string; state?: string;
-  has_failures?: boolean; failure?: string; node?: string;
+export interface KindLoad {
+  kind: string; actors: number; messages_per_second: number; busy: number; p99_ms: number; failures_per_second: number;
+  lost_per_second: number;
 }
-export interface WorkFilter {
-  ids?: string[]; kind?: string; receiver?: string; sender?: string; key?: string; message?: string;
-  failure?: string; waiting?: boolean; running?: boolean; failing?: boolean; overdue?: boolean;
-  older_ms?: number; quiet_ms?: number; batch?: string; node?: string; newer_ms?: number;
+export interface KindRow {
+  kind: string; args: string; messages: Array<MessageRow>; structs: Array<StructSchema>; enums: Array<EnumUse>;
 }
-export interface BatchStatus {
-  id: string; to: string; message: string; size: number; replied: number; failed: number;
-  is_cut_short?: boolean; is_accepted?: boolean;
-  is_closed: boolean; is_cancelled: boolean; failure: string; created: string; expires: string | null;
-  running: number; is_paused: boolean; progress_done: number; progress_total: number; failures: JobFailures[];
-  start: BatchStart | null;
+export interface ListReply { names: Array<NameRow>; next: string; total: number; unanswered: Array<string>; }
+export interface LostMessage { message: string; sender: number; reason: string; cause: string; }
+export interface MemberRow {
+  name: string; incarnation: number; state: string; address: string; actors: number; messages_per_second: number;
+  mailbox_messages: number; uptime_ms: number; conditions: Array<Condition>; version: string; build: string;
+  labels: Array<string>; load_percent: number; workers: number; weight: number; takes_load: boolean;
+  commands: Array<string>;
 }
-export interface AwaitedBatch { id: string; state: string }
-export interface BatchStart {
-  state: string; time: string | null; deadline: string | null; running_max: number;
-  awaited_count: number; awaited: AwaitedBatch[];
+export interface MessageRow { name: string; reply: string; is_idempotent: boolean; once: string; }
+export interface NameRow { name: string; kind: string; node: string; epoch: number; actor: number; state: string; }
+export interface NodeFailures { node: string; count: number; }
+export interface OutputPart {
+  attempt: number; node: string; is_first: boolean; text: string; skipped_bytes: number; gap: string;
+}
+export interface PastEnd { reason: string; text: string; ago_ms: number; }
+export interface PendingWork { deliveries: Array<DeliveryRow>; reminders: Array<ReminderRow>; has_more: boolean; }
+export interface PoolRule {
+  pool: string; paused_since: string | null; running_jobs_max: number | null; jobs_per_second: number | null;
+}
+export interface PoolSteered { before: PoolRule; after: PoolRule; is_known: boolean; unanswered: Array<string>; }
+export interface ReasonCount { reason: string; count: number; }
+export interface ReceiverLoad {
+  receiver: string; is_pool: boolean; waiting: number; running: number; failing: number; oldest_ms: number;
+  failed_attempts: number; outcomes: Array<ReasonCount>; paused: number; rule: PoolRule | null; scheduled: number;
+  blocked: number; behind_failure: number; failed: number; oldest_waiting_ms: number; workers: number;
+  busy_workers: number; typical_ms: number; quarantined: Array<string>; has_recent_end: boolean;
+  has_recent_failure: boolean; health: string; causes: Array<HealthCause>;
+}
+export interface ReminderRow {
+  message: string; key: string; time: string; in_ms: number; failures: number; failure: string; schedule: string;
+  last_outcome: string; last_why: string; last_ago_ms: number;
+}
+export interface RunStage {
+  id: string; to: string; state: string; size: number; replied: number; failed: number; why: string;
+  is_expired: boolean;
+}
+export interface RunStages {
+  batch: string; count: number; open: number; failed: number; is_partial: boolean; stages: Array<RunStage>;
+}
+export interface RunningJob {
+  id: string; receiver: string; sender: string; message: string; key: string; node: string; attempt: number;
+  running_ms: number; done: number; total: number; quiet_ms: number; is_stopping: boolean; job: string; worker: string;
+}
+export interface RunningJobsReply {
+  jobs: Array<RunningJob>; total: number; unanswered: Array<string>; awaiting: Array<string>;
+}
+export interface ScheduleCheck { name: string; trouble: string; why: string; batch: string; runs: Array<RunStages>; }
+export interface ScheduleList {
+  schedules: Array<ScheduleStatus>; next: string; unknown: Array<string>; checks: Array<ScheduleCheck>;
+}
+export interface ScheduleOptions {
+  attempts: number; backoff: string; timeout: string; priority: number; key: string; retention: string;
+  start_within: string; running_max: number; overlaps: boolean; is_typed: boolean; free_stops: boolean;
 }
 export interface ScheduleRun {
   due: string; outcome: string; batch: string; why: string; ended: string | null; is_run_by_operator: boolean;
 }
-export interface RunStage { id: string; to: string; state: string; size: number; replied: number; failed: number; why: string; is_expired: boolean }
-export interface RunStages { batch: string; count: number; open: number; failed: number; is_partial: boolean; stages: RunStage[] }
-export interface ScheduleCheck { name: string; trouble: string; why: string; batch: string; runs: RunStages[] }
-export interface OutputPart { attempt: number; node: string; is_first: boolean; text: string; gap: string }
 export interface ScheduleStatus {
-  name: string; to: string; message: string; cron: string; zone: string; options: { overlaps: boolean };
-  size: number; is_paused: boolean; next_time: string | null; runs: ScheduleRun[]; skipped: number;
+  name: string; to: string; message: string; cron: string; zone: string; options: ScheduleOptions; size: number;
+  is_paused: boolean; next_time: string | null; runs: Array<ScheduleRun>; skipped: number; created: string;
 }
-export interface WorkTotal { receiver: string; kind: string; running: number; scheduled: number; blocked: number }
-interface Gaps { unanswered: string[]; unknown: string[] }
-interface WorkChange extends Gaps {
-  matched: number; changed: number; examples: WorkRow[]; batches: string[];
-  jobs: number; deliveries: number; reminders: number; schedules: number; schedule_ids: string[];
-}
-interface WorkDetails { row: WorkRow; body: string; job: JobStatus | null; reply: string; runs: JobAttempt[] }
-export interface WhyReply {
-  where: NameRow; state: string; verdict: string; type: string; store_problem: string;
-  mailbox_messages: number; mailbox_messages_max: number;
-  last_end: { reason: string; text: string; ago_ms: number } | null;
-  chain: { name: string; node: string; state: string; verdict: string }[];
-  deliveries: { to: string; count: number; message: string; age_ms: number; failure: string }[];
-  reminders: (LastRun & { message: string; key: string; time: string; schedule: string; failure: string })[];
-  work: ReceiverLoad | null; running_jobs: RunningJob[]; unknown: string[];
-}
+export interface StateReply { fields: string; cut_fields: Array<string>; pending: PendingWork; }
 export interface StatusReply {
-  cluster: string; node: string; members: MemberRow[]; unanswered: string[];
+  cluster: string; node: string; ready: boolean; epoch: number; members: Array<MemberRow>; names: string;
+  unanswered: Array<string>;
 }
-
+export interface StructSchema { name: string; fields: Array<FieldSchema>; is_variant: boolean; }
+export interface TopReply {
+  kinds: Array<KindLoad>; actors: Array<ActorLoad>; commit_ms: number; unanswered: Array<string>;
+}
+export interface TreeReply { names: Array<TreeRow>; unanswered: Array<string>; }
+export interface TreeRow { name: string; wanted: string; state: string; node: string; since_ms: number; why: string; }
+export interface WhyReply {
+  where: NameRow; state: string; verdict: string; type: string; mailbox_messages: number; mailbox_messages_max: number;
+  held_ms: number; own_thread_ms: number; waits_for: string; workers: number; held_workers: Array<HeldWorker>;
+  dead_letters: Array<LostMessage>; last_end: PastEnd | null; store_problem: string; store_failing_ms: number;
+  deliveries: Array<DeliveryRow>; conditions: Array<Condition>; reminders: Array<ReminderRow>;
+  chain: Array<AwaitedActor>; work: ReceiverLoad | null; running_jobs: Array<RunningJob>; unknown: Array<string>;
+  has_more: boolean; jobs_behind_keys: number;
+}
+export interface WorkChanged {
+  matched: number; changed: number; examples: Array<WorkRow>; unanswered: Array<string>; unknown: Array<string>;
+  batches: Array<string>; jobs: number; deliveries: number; reminders: number; schedules: number;
+  schedule_ids: Array<string>;
+}
+export interface WorkDetails {
+  row: WorkRow; body: string; job: JobStatus | null; reply: string; runs: Array<JobAttempt>;
+}
+export interface WorkFilter {
+  ids?: Array<string>; kind?: string; receiver?: string; sender?: string; key?: string; message?: string;
+  failure?: string; waiting?: boolean; running?: boolean; failing?: boolean; overdue?: boolean; older_ms?: number;
+  running_ms?: number; quiet_ms?: number; batch?: string; node?: string; newer_ms?: number;
+}
+export interface WorkLoadReply {
+  receivers: Array<ReceiverLoad>; unanswered: Array<string>; age_ms: number; partial: Array<CountsGap>;
+  missing_index: string;
+}
+export interface WorkPage {
+  rows: Array<WorkRow>; next: string; total: number; receivers: Array<WorkTotal>; failures: Array<FailureGroup>;
+  longest: Array<WorkRow>; unanswered: Array<string>; unknown: Array<string>; rules: Array<PoolRule>;
+  is_partial: boolean; has_true_totals: boolean; age_ms: number; partial: Array<CountsGap>; missing_index: string;
+}
+export interface WorkRow {
+  id: string; kind: string; state: string; sender: string; receiver: string; message: string; key: string;
+  priority: number; age_ms: number; attempts: number; attempts_max: number; timeout_ms: number; failures: number;
+  failure: string; next_ms: number; is_overdue: boolean; is_cancelled: boolean; schedule: string; node: string;
+  running_ms: number; done: number; total: number; quiet_ms: number; job: string; failed_on: string;
+  last_outcome: string; last_why: string; last_ago_ms: number; is_batch_paused: boolean; worker: string;
+}
+export interface WorkTotal {
+  receiver: string; kind: string; waiting: number; running: number; failing: number; overdue: number; oldest_ms: number;
+  paused: number; scheduled: number; blocked: number; behind_failure: number; failed: number;
+}
 export interface Replies {
-  Status: StatusReply;
-  History: { points: HistoryPoint[] };
-  Top: { kinds: KindLoad[]; actors: ActorLoad[] };
-  Events: { events: EventRow[] };
-  Tree: { names: TreeRow[] };
-  List: { names: NameRow[]; next: string };
-  Why: WhyReply;
-  Describe: { kind: KindRow };
-  WorkLoad: {
-    receivers: ReceiverLoad[]; unanswered: string[]; age_ms: number; partial: { code: string; text: string }[]; missing_index: string;
-  };
-  ListBlockedBatches: { batches: { id: string; to: string; cause: string; why: string }[] };
-  SteerFailedJobs: { next: string; total: number; seen: number; matched: number; changed: number; unknown: string[] };
-  RunningJobs: { jobs: RunningJob[]; total: number; unanswered: string[] };
-  ListWork: Gaps & {
-    rows: WorkRow[]; next: string; total: number; receivers: WorkTotal[];
-    failures: FailureGroup[]; longest: WorkRow[]; rules: PoolRule[]; is_partial: boolean; has_true_totals: boolean;
-  };
-  ListEndedJobs: { jobs: JobStatus[]; next: string; failures: JobFailures[]; unknown: string[]; omitted: string[] };
-  ListBatches: { batches: BatchStatus[]; next: string; omitted: string[] };
-  ListSchedules: { schedules: ScheduleStatus[]; next: string; unknown: string[]; checks: ScheduleCheck[] };
-  ReadOutput: { parts: OutputPart[]; next: string; note: string; unanswered: string[] };
-  ShowWork: WorkDetails;
-  OutlineWork: WorkDetails;
-  SteerPool: { after: PoolRule; unanswered: string[] };
-  RetryWork: WorkChange;
-  CancelWork: WorkChange;
+  CancelWork: WorkChanged; Describe: DescribeReply; Events: EventsReply; History: HistoryReply; List: ListReply;
+  ListBatches: BatchList; ListBlockedBatches: BlockedBatches; ListEndedJobs: EndedJobs; ListSchedules: ScheduleList;
+  ListWork: WorkPage; OutlineWork: WorkDetails; ReadOutput: JobOutput; ReadState: StateReply; RetryWork: WorkChanged;
+  RunningJobs: RunningJobsReply; ShowWork: WorkDetails; Status: StatusReply; SteerFailedJobs: FailedJobsSteered;
+  SteerPool: PoolSteered; Top: TopReply; Tree: TreeReply; Why: WhyReply; Work: Job; WorkLoad: WorkLoadReply;
 }
