@@ -144,8 +144,8 @@ TEST(ArgumentValues, MayBeginWithADash) {
       parse_words(split_at_blanks("work submit p Go --id=--wait --key --x= --priority -3"))
           ->command);
   EXPECT_EQ(submit.id, "--wait");
-  EXPECT_EQ(submit.key, "--x=");
-  EXPECT_EQ(submit.priority, -3);
+  EXPECT_EQ(submit.options.key, "--x=");
+  EXPECT_EQ(submit.options.priority, -3);
   EXPECT_FALSE(submit.waits);
   EXPECT_TRUE(parse_words(split_at_blanks("work submit p Go --id -old --key -sale")).ok());
   EXPECT_EQ(std::get<StopCommand>(parse_words({"stop", "--", "--keys="})->command).name, "--keys=");

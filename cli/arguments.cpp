@@ -451,11 +451,11 @@ class Parser {
     auto* lines = sub.add_flag("--each-line", jobs.each_line,
                                "One job for each line of the input: JSON, CSV or plain");
     input_options(sub, lines, jobs.input);
-    sub.add_option("--attempts", jobs.attempts,
+    sub.add_option("--attempts", jobs.options.attempts,
                    "Maximum attempts of each job, the first included (no limit: retries never end)")
         ->check(CLI::Range(0, 1'000'000'000))
         ->option_text("COUNT");
-    sub.add_flag("--free-stops", jobs.free_stops,
+    sub.add_flag("--free-stops", jobs.options.free_stops,
                  "A run that a drain or a worker's shutdown stops uses no attempt");
     sub.add_option("--backoff", jobs.backoff,
                    "The wait before the first retry (1s). It doubles, up to ten times this value")
@@ -466,14 +466,14 @@ class Parser {
     sub.add_option("--start-within", jobs.start_within,
                    "Fail jobs that have not begun within this time of the batch's start (no limit)")
         ->type_name("TIME");
-    sub.add_option("--running-max", jobs.running_max,
+    sub.add_option("--running-max", jobs.options.running_max,
                    "Concurrency limit: maximum running jobs of the batch (0: no limit)")
         ->check(CLI::Range(0, 1'000'000'000))
         ->option_text("COUNT");
-    sub.add_option("--priority", jobs.priority, "From -128 to 127. Higher ones begin first (0)")
+    sub.add_option("--priority", jobs.options.priority, "From -128 to 127. Higher ones begin first (0)")
         ->check(CLI::Range(-128, 127))
         ->option_text("NUMBER");
-    sub.add_option("--key", jobs.key,
+    sub.add_option("--key", jobs.options.key,
                    "A label for filters. It prevents no duplicates (the batch's id)")
         ->type_name("TEXT");
     sub.add_option("--retention", jobs.retention, about_retention)->type_name("TIME");

@@ -10,6 +10,7 @@
 #include "cli/output.hpp"
 #include "cli/payload/input_options.hpp"
 #include "cli/problem.hpp"
+#include "protocol/job_options.hpp"
 
 namespace troupe::cli {
 
@@ -137,9 +138,7 @@ struct SubmitCommand {
   std::optional<std::string> payload{};  ///< JSON, @file, or - for standard input
   bool each_line = false;
   std::optional<std::string> id{};
-  std::uint32_t attempts = 0;
-  int priority = 0;
-  std::string key{};
+  node::control::JobOptions options{};  ///< without its times; see job_options_of()
   // Times, as they were written.
   std::string backoff{};
   std::string attempt_timeout{};
@@ -151,10 +150,8 @@ struct SubmitCommand {
   std::string delay{};
   std::string start_at{};
   std::string start_within{};
-  std::uint32_t running_max = 0;
   std::vector<std::string> after{};
   InputOptions input{};
-  bool free_stops = false;
 };
 /// For `troupe work results`.
 struct ResultsCommand {

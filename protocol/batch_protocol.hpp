@@ -11,6 +11,7 @@
 #include "base/clock.hpp"
 #include "base/errors.hpp"
 #include "base/wire/message.hpp"
+#include "protocol/job_options.hpp"
 
 // The messages of a batch, which is the stored actor "system/batch/ID", and those of a schedule,
 // which is "system/schedule/NAME".
@@ -144,7 +145,7 @@ struct SubmitBatch {
   std::vector<base::Bytes> messages{};  ///< each a MessagePack map by field name
   std::string after{};                  ///< empty for the first part
   bool is_last = true;
-  // As in DeliveryOptions.
+  // See set_job_options().
   std::uint32_t attempts = 0;
   base::Duration backoff = std::chrono::seconds{1};
   base::Duration timeout{};
@@ -159,7 +160,6 @@ struct SubmitBatch {
   /// A unique text of up to 64 bytes. The next part need not wait for this one's reply: its `after`
   /// may be "@" and this text. If that part fails in any way, send it again with `next`.
   std::string label{};
-  /// See DeliveryOptions.
   bool free_stops = false;
   /// For each of the first messages: the offsets of its integers that the job gets as floats. So
   /// `messages` keeps the bytes that 0.4.0 has hashed.
@@ -170,6 +170,14 @@ struct SubmitBatch {
   TROUPE_MESSAGE(SubmitBatch, to, message, messages, after, is_last, attempts, backoff, timeout,
                  priority, key, retention, is_typed, label, free_stops, whole_floats, char_spans)
 };
+[[nodiscard]] inline JobOptions job_options_of(const SubmitBatch& part,
+                                               const BatchPlan& plan = {}) {
+  return copy_job_options(part, plan);
+}
+inline void set_job_options(SubmitBatch& part, BatchPlan& plan, const JobOptions& options) {
+  write_job_options(options, part, plan);
+}
+
 /// The first part of a batch that has a plan. Its further parts are SubmitBatch.
 ///
 /// Refused as SubmitBatch is. Also with not_found if a batch of `after` does not exist, and with
@@ -425,6 +433,13 @@ struct ScheduleOptions {
   TROUPE_MESSAGE(ScheduleOptions, attempts, backoff, timeout, priority, key, retention,
                  start_within, running_max, overlaps, is_typed, free_stops)
 };
+[[nodiscard]] inline JobOptions job_options_of(const ScheduleOptions& schedule) {
+  return copy_job_options(schedule);
+}
+inline void set_job_options(ScheduleOptions& schedule, const JobOptions& options) {
+  write_job_options(options, schedule, schedule);
+}
+
 struct ScheduleStatus {
   std::string name{};
   std::string to{};

@@ -78,6 +78,10 @@ void log_attempt(OutboxEntry& entry, const RunReport& report, base::WallTime now
   entry.setbacks.attempts = log.bytes();
 }
 
+bool is_free_stop(const OutboxEntry& entry, const RunReport& report) {
+  return report.details.is_interrupted && entry.free_stops;
+}
+
 FailedTry note_failed_run(OutboxEntry& entry, const RunReport& report) {
   JobSetbacks& setbacks = entry.setbacks;
   // Also after a stop: the attempt that it has used must not make a suspect of a job.

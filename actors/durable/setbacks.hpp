@@ -31,6 +31,8 @@ inline constexpr base::Duration job_hold_max = std::chrono::minutes{6};
 /// Adds the job's run to its AttemptLog, unless its handler has not begun. A lost one has the state
 /// `unknown`. Precedes end_run().
 void log_attempt(OutboxEntry& entry, const RunReport& report, base::WallTime now);
+/// Whether a deployment has stopped the run, and the job need not count that as an attempt.
+[[nodiscard]] bool is_free_stop(const OutboxEntry& entry, const RunReport& report);
 /// The runner has reported that the job's run has failed or timed out. Precedes end_run().
 [[nodiscard]] FailedTry note_failed_run(OutboxEntry& entry, const RunReport& report);
 /// The worker of the job's run was lost.

@@ -153,41 +153,48 @@ bool has_json_lines(std::string_view text) {
          parse_payload_line(text.substr(0, end), {}).ok();
 }
 
+/// An empty text leaves `time` as it is.
+template <class Time>
+Checked<void> read_time_option(const char* option, const std::string& text, Time& time) {
+  if (const auto parsed = base::parse_duration(text); parsed && *parsed >= base::Duration{}) {
+    time = *parsed;
+  } else if (!text.empty()) {
+    return Problem{ExitCode::usage, fmt::format("wrong value for {}", option),
+                   "'" + text + "' is not a time", "write it as 500ms, 30s, 10m, 2h or 7d"};
+  }
+  return {};
+}
+
 }  // namespace
 
-Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command, base::Duration retention) {
-  control::BatchPlan plan{.start_at = parse_wall_time(command.start_at),
-                          .running_max = command.running_max,
-                          .after = command.after};
-  control::SubmitBatch part{.to = command.pool,
-                            .message = command.message,
-                            .attempts = command.attempts,
-                            .priority = command.priority,
-                            .key = command.key,
-                            .retention = retention,
-                            .free_stops = command.free_stops};
-  struct Time {
-    const char* option;
-    const std::string& text;
-    base::Duration& value;
-  };
-  for (const Time& time : {Time{"--backoff", command.backoff, part.backoff},
-                           Time{"--attempt-timeout", command.attempt_timeout, part.timeout},
-                           Time{"--retention", command.retention, part.retention},
-                           Time{"--delay", command.delay, plan.delay},
-                           Time{"--start-within", command.start_within, plan.start_within}}) {
-    const auto parsed = time.text.empty() ? time.value : base::parse_duration(time.text);
-    if (!parsed || *parsed < base::Duration{}) {
-      return Problem{ExitCode::usage, fmt::format("wrong value for {}", time.option),
-                     "'" + time.text + "' is not a time", "write it as 500ms, 30s, 10m, 2h or 7d"};
+Checked<control::JobOptions> job_options_of(const SubmitCommand& command) {
+  control::JobOptions options = command.options;
+  for (const Checked<void>& read :
+       {read_time_option("--backoff", command.backoff, options.backoff),
+        read_time_option("--attempt-timeout", command.attempt_timeout, options.timeout),
+        read_time_option("--retention", command.retention, options.retention),
+        read_time_option("--start-within", command.start_within, options.start_within)}) {
+    if (!read.ok()) {
+      return read.error();
     }
-    time.value = *parsed;
   }
   // On the wire 0 means no limit, which is the opposite of a time that has run out.
-  if (!command.start_within.empty() && plan.start_within == base::Duration{}) {
+  if (options.start_within == base::Duration{}) {
     return Problem{ExitCode::usage, "wrong value for --start-within", "no job can begin in no time",
                    "give a time above 0, or leave the option out for no limit"};
   }
+  return options;
+}
+
+Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command) {
+  control::BatchPlan plan{.start_at = parse_wall_time(command.start_at), .after = command.after};
+  control::SubmitBatch part{.to = command.pool, .message = command.message};
+  const auto delay = read_time_option("--delay", command.delay, plan.delay);
+  const auto options = delay.ok() ? job_options_of(command) : delay.error();
+  if (!options.ok()) {
+    return options.error();
+  }
+  control::set_job_options(part, plan, *options);
   if (!command.start_at.empty() && !plan.start_at) {
     return Problem{ExitCode::usage, "wrong value for --start-at",
                    "'" + command.start_at + "' is not a date with a time",

@@ -21,9 +21,9 @@ class JobTaker {
   [[nodiscard]] virtual bool streams() const { return false; }
 };
 
-/// A first part without messages. Its retention is `retention` unless the command has one.
-[[nodiscard]] Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command,
-                                                         base::Duration retention);
+[[nodiscard]] Checked<control::JobOptions> job_options_of(const SubmitCommand& command);
+/// A first part without messages.
+[[nodiscard]] Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command);
 /// Fails if the command has no payload. `words` name the command.
 [[nodiscard]] Checked<void> check_job_input(const SubmitCommand& command, const std::string& words);
 /// Fails unless the pool can take the message as a job.

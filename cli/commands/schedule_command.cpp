@@ -57,10 +57,8 @@ void print_schedule_change(const std::string& sentence, const std::string& name,
 
 Done set_schedule(const ScheduleCommand& command, Context& context) {
   const auto checked = check_job_input(command.jobs, "troupe schedule set");
-  const auto terms = checked.ok()
-                         ? terms_of_batch(command.jobs, control::schedule_retention_default)
-                         : checked.error();
-  const auto pool = terms.ok() ? find_pool(command.jobs, context) : terms.error();
+  const auto options = checked.ok() ? job_options_of(command.jobs) : checked.error();
+  const auto pool = options.ok() ? find_pool(command.jobs, context) : options.error();
   if (!pool.ok()) {
     return pool.error();
   }
@@ -73,19 +71,10 @@ Done set_schedule(const ScheduleCommand& command, Context& context) {
     return Problem{ExitCode::payload, "the input has no job", "a schedule needs at least one",
                    "check the file or the pipe; the schedule is unchanged"};
   }
-  control::SetSchedule order{terms->to, terms->message, command.cron, command.zone,
+  control::SetSchedule order{command.jobs.pool, command.jobs.message, command.cron, command.zone,
                              std::move(jobs.messages)};
-  order.options = {.attempts = terms->part.attempts,
-                   .backoff = terms->part.backoff,
-                   .timeout = terms->part.timeout,
-                   .priority = terms->part.priority,
-                   .key = terms->part.key,
-                   .retention = terms->part.retention,
-                   .start_within = terms->plan.start_within,
-                   .running_max = terms->plan.running_max,
-                   .overlaps = command.overlaps,
-                   .is_typed = pool->is_described,
-                   .free_stops = terms->part.free_stops};
+  order.options = {.overlaps = command.overlaps, .is_typed = pool->is_described};
+  control::set_job_options(order.options, *options);
   const auto change = BatchAsker{command.name, context, true, BatchAsker::schedule}.ask(order);
   if (!change.ok()) {
     return change.error();

@@ -194,7 +194,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
   if (auto problem = BatchAsker::problem_of_id(id)) {
     return std::move(*problem);
   }
-  auto terms = terms_of_batch(command, control::batch_retention_default);
+  auto terms = terms_of_batch(command);
   const auto pool = terms.ok() ? find_pool(command, context) : terms.error();
   if (!pool.ok()) {
     return pool.error();

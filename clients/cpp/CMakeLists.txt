@@ -1,6 +1,6 @@
 troupe_module(client
   HEADERS
-    batch_link.hpp call.hpp callback_threads.hpp client.hpp client_ask.hpp client_batch.hpp
+    batch_link.hpp batch_options.hpp call.hpp callback_threads.hpp client.hpp client_ask.hpp client_batch.hpp
     client_error.hpp client_options.hpp client_ref.hpp client_stream.hpp client_subscription.hpp
     client_thread.hpp connection.hpp dialer.hpp exchange.hpp patient_ask.hpp pulling_iterator.hpp
     state_pages.hpp state_scan.hpp stream_link.hpp topic_link.hpp batch_parts.hpp batch_keep_alive.hpp signal_mask.hpp

@@ -38,18 +38,6 @@ Request batch_request(const std::string& id, const M& message, Repeat repeat = R
   return request_of(control::batch_prefix + id, message, {}, repeat);
 }
 
-control::SubmitBatch with_batch_options(control::SubmitBatch terms, const BatchOptions& options) {
-  terms.attempts = options.attempts;
-  terms.free_stops = options.free_stops;
-  terms.backoff = options.backoff;
-  terms.timeout = options.timeout;
-  terms.priority = options.priority.value_or(terms.priority);
-  terms.key = options.key;
-  terms.retention = options.retention;
-  terms.is_typed = true;
-  return terms;
-}
-
 /// Only these types have nothing but their text, so that a copy with another text loses nothing.
 template <class... Standard>
 void throw_with_note(const std::exception& error, const std::string& note) {
@@ -280,11 +268,11 @@ std::string BatchLink::job_id(std::uint64_t index) const {
 BatchWriter::BatchWriter(Session session, control::SubmitBatch first, const BatchOptions& options)
     : session_(std::move(session)),
       id_(options.id),
-      plan_{options.delay, options.start_at, options.start_within, options.running_max,
-            options.after},
-      parts_(std::make_unique<BatchParts>(
-          with_batch_options(std::move(first), options),
-          fmt::format("{:016x}", session_.connection->unique_number()))) {
+      plan_{.delay = options.delay, .start_at = options.start_at, .after = options.after} {
+  control::set_job_options(first, plan_, control::copy_job_options(options));
+  first.is_typed = true;
+  parts_ = std::make_unique<BatchParts>(
+      std::move(first), fmt::format("{:016x}", session_.connection->unique_number()));
   if (id_.empty()) {
     id_ = fmt::format("{:016x}", session_.connection->unique_number());
   }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/message/message_type.hpp"
+#include "clients/cpp/batch_options.hpp"
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "protocol/batch_protocol.hpp"
@@ -21,37 +22,6 @@
 namespace troupe {
 
 using node::control::BatchStatus;
-
-/// For Client::submit(). The options of a job are those of Actor::deliver().
-struct BatchOptions {
-  /// Names the batch in the cluster. A submit with the same id and the same messages adds no job.
-  /// Empty: a random one.
-  std::string id{};
-  /// How often each job may begin. 0: no limit.
-  std::uint32_t attempts = 0;
-  /// The pause after a job's first failure. It doubles with each one, up to ten times as much.
-  base::Duration backoff = std::chrono::seconds{1};
-  /// How long each attempt may run. 0: no limit.
-  base::Duration timeout{};
-  /// From -128 to 127, and higher ones begin first. Without it, the message's `priority` counts.
-  std::optional<int> priority{};
-  /// For `troupe work`. Empty: the id.
-  std::string key{};
-  /// How long the results stay after the last job has ended.
-  base::Duration retention = node::control::batch_retention_default;
-  /// No job begins before so much time has passed since the first submit. Up to 10 years.
-  base::Duration delay{};
-  /// The same until a time of the wall clock, instead of a delay.
-  std::optional<base::WallTime> start_at{};
-  /// A job that has not begun so long after the batch's start fails as not_started. 0: no limit.
-  base::Duration start_within{};
-  /// How many of its jobs may run at a time. 0: no limit.
-  std::uint32_t running_max = 0;
-  /// The ids of batches that exist. This one starts when all of their jobs have replied.
-  std::vector<std::string> after{};
-  /// A run that a drain or the shutdown of its worker stops uses none of `attempts`.
-  bool free_stops = false;
-};
 
 namespace clients {
 

@@ -126,24 +126,16 @@ Client::ScheduleChanged Client::store_schedule(const clients::Session& session,
                                                const std::string& name, const std::string& cron,
                                                node::control::SubmitBatch jobs,
                                                const ScheduleOptions& options) {
-  return clients::ScheduleLink{session, name}.set(
-      {.to = std::move(jobs.to),
-       .message = std::move(jobs.message),
-       .cron = cron,
-       .zone = options.zone,
-       .messages = std::move(jobs.messages),
-       .options = {.attempts = options.attempts,
-                   .backoff = options.backoff,
-                   .timeout = options.timeout,
-                   .priority = options.priority.value_or(jobs.priority),
-                   .key = options.key,
-                   .retention = options.retention,
-                   .start_within = options.start_within,
-                   .running_max = options.running_max,
-                   .overlaps = options.overlap,
-                   .is_typed = true,
-                   .free_stops = options.free_stops},
-       .char_spans = std::move(jobs.char_spans)});
+  node::control::SetSchedule order{
+      .to = std::move(jobs.to),
+      .message = std::move(jobs.message),
+      .cron = cron,
+      .zone = options.zone,
+      .messages = std::move(jobs.messages),
+      .options = {.priority = jobs.priority, .overlaps = options.overlap, .is_typed = true},
+      .char_spans = std::move(jobs.char_spans)};
+  node::control::set_job_options(order.options, node::control::copy_job_options(options));
+  return clients::ScheduleLink{session, name}.set(order);
 }
 
 Client::ScheduleStatus Client::schedule(const std::string& name) const {

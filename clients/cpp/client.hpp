@@ -17,6 +17,7 @@
 
 #include "actors/api/actor.hpp"
 #include "actors/message/type_mark.hpp"
+#include "clients/cpp/batch_options.hpp"
 #include "clients/cpp/client_batch.hpp"
 #include "clients/cpp/client_ref.hpp"
 #include "clients/cpp/state_scan.hpp"
@@ -25,23 +26,6 @@
 namespace troupe {
 
 namespace clients {
-
-/// For Client::set_schedule(). All but `zone` and `overlap` are those of BatchOptions.
-struct ScheduleOptions {
-  /// In which the cron text is read, such as "Europe/Berlin".
-  std::string zone = "UTC";
-  std::uint32_t attempts = 0;
-  base::Duration backoff = std::chrono::seconds{1};
-  base::Duration timeout{};
-  std::optional<int> priority{};
-  std::string key{};
-  base::Duration retention = node::control::schedule_retention_default;
-  base::Duration start_within{};
-  std::uint32_t running_max = 0;
-  /// Submit an occurrence although the last one is not over. Otherwise it is skipped.
-  bool overlap = false;
-  bool free_stops = false;
-};
 
 /// For Client::retry_failed(). Selects the failed jobs for which all given fields hold.
 struct FailedJobFilter {

@@ -153,14 +153,10 @@ void BatchActor::create(const control::SubmitBatch& part, const control::BatchPl
   if (const base::TraceContext& trace = actors::TraceScope::current()) {
     status_.trace = {trace.trace_high, trace.trace_low, trace.span, trace.depth};
   }
-  terms_ = {{.attempts = part.attempts,
-             .backoff = part.backoff,
-             .timeout = part.timeout,
-             .priority = part.priority,
-             .key = part.key.empty() ? status_.id : part.key,
-             .retention = part.retention,
-             .is_typed = part.is_typed,
-             .free_stops = part.free_stops}};
+  terms_ = {{.is_typed = part.is_typed}};
+  control::BatchPlan unused;  // the gate stores the plan
+  control::set_job_options(terms_, unused, control::job_options_of(part));
+  terms_.key = part.key.empty() ? status_.id : part.key;
   // Pages of an expired batch with this id may still lie in the store.
   const std::string life =
       fmt::format("{:x}", status_.created.time_since_epoch() / std::chrono::milliseconds{1});

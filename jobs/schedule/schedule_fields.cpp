@@ -194,21 +194,13 @@ std::string ScheduleFields::batch_id(base::WallTime due, bool is_run_by_operator
 
 control::PlanBatch ScheduleFields::batch_at(base::WallTime due) const {
   const control::ScheduleOptions& options = terms.options;
-  control::PlanBatch batch{
-      .to = terms.to,
-      .message = terms.message,
-      .plan = {.start_within = options.start_within, .running_max = options.running_max},
-      .part = {.to = terms.to,
-               .message = terms.message,
-               .messages = terms.messages,
-               .attempts = options.attempts,
-               .backoff = options.backoff,
-               .timeout = options.timeout,
-               .priority = options.priority,
-               .key = options.key,
-               .retention = options.retention,
-               .is_typed = options.is_typed,
-               .free_stops = options.free_stops}};
+  control::PlanBatch batch{.to = terms.to,
+                           .message = terms.message,
+                           .part = {.to = terms.to,
+                                    .message = terms.message,
+                                    .messages = terms.messages,
+                                    .is_typed = options.is_typed}};
+  control::set_job_options(batch.part, batch.plan, control::job_options_of(options));
   // So an occurrence that an outage has made too late does not run.
   if (options.start_within != base::Duration{}) {
     batch.plan.start_at = due;
