@@ -452,13 +452,13 @@ class Parser {
                                "One job for each line of the input: JSON, CSV or plain");
     input_options(sub, lines, jobs.input);
     sub.add_option("--attempts", jobs.options.attempts,
-                   "Maximum attempts of each job, the first included (no limit: retries never end)")
+                   "Maximum attempts of each job, the first included (25 failures). 0: no limit")
         ->check(CLI::Range(0, 1'000'000'000))
         ->option_text("COUNT");
     sub.add_flag("--free-stops", jobs.options.free_stops,
                  "A run that a drain or a worker's shutdown stops uses no attempt");
     sub.add_option("--backoff", jobs.backoff,
-                   "The wait before the first retry (1s). It doubles, up to ten times this value")
+                   "The first retry's wait (1s). It doubles up to 1h, with --attempts up to tenfold")
         ->type_name("TIME");
     sub.add_option("--attempt-timeout", jobs.attempt_timeout,
                    "The time limit of each attempt (none). --timeout does not limit jobs")
@@ -500,7 +500,7 @@ class Parser {
         ->type_name("ZONE");
     set.add_flag("--overlap", schedule_.overlaps,
                  "Start a run even if the previous one has not finished");
-    job_options(set, schedule_.jobs, "How long the results of each run are kept (7d)");
+    job_options(set, schedule_.jobs, "How long the results of each run are kept (7d; 30d with failed jobs)");
     place(add_to(schedule, "ls", "List the schedules, with their next times and last runs",
                  schedule_, What::list),
           "SCHEDULE", schedule_.name, "A prefix of the names");
@@ -515,7 +515,7 @@ class Parser {
     auto& submit = add(
         "submit", "Enqueue a batch of jobs: for now, for later, or as a stage of a workflow",
         [this] { return submit_; }, work);
-    job_options(submit, submit_, "How long results are kept after the last job ends (24h)");
+    job_options(submit, submit_, "How long results are kept after the last job ends (24h; 30d with failed jobs)");
     submit.add_flag("--wait", submit_.waits, "Then print the results, as 'troupe work wait' does");
     submit
         .add_option("--id", submit_.id,

@@ -32,6 +32,8 @@ inline constexpr std::size_t batch_value_bytes_max = (std::size_t{16} << 20U) - 
 inline constexpr std::size_t batch_part_messages = 10'000;
 inline constexpr std::size_t batch_part_bytes = std::size_t{1} << 20U;
 inline constexpr base::Duration batch_retention_default = std::chrono::hours{24};
+/// For a batch with failed jobs, if its submitter has given no retention.
+inline constexpr base::Duration failed_batch_retention = std::chrono::days{30};
 /// For BatchPlan::after: so many ids, of so many bytes together.
 inline constexpr std::size_t batch_after_max = 10'000;
 inline constexpr std::size_t batch_after_bytes_max = std::size_t{256} << 10U;
@@ -167,12 +169,17 @@ struct SubmitBatch {
   /// For each of the first messages: the offsets at which its runs of C++ chars begin and end. So
   /// a submitter whose char has another sign can repeat the batch.
   std::vector<std::vector<std::uint32_t>> char_spans{};
+  // 0.6.0 sends and stores neither. Its 0 may have been meant, so it stays "no limit". Its default
+  // retention counts as not given, which only keeps failed jobs longer.
+  bool has_default_attempts = false;  ///< the submitter has given none, and `attempts` is 0
+  bool has_own_retention = false;     ///< it has given one, which may equal the default
   TROUPE_MESSAGE(SubmitBatch, to, message, messages, after, is_last, attempts, backoff, timeout,
-                 priority, key, retention, is_typed, label, free_stops, whole_floats, char_spans)
+                 priority, key, retention, is_typed, label, free_stops, whole_floats, char_spans,
+                 has_default_attempts, has_own_retention)
 };
 [[nodiscard]] inline JobOptions job_options_of(const SubmitBatch& part,
                                                const BatchPlan& plan = {}) {
-  return copy_job_options(part, plan);
+  return read_job_options(part, plan);
 }
 inline void set_job_options(SubmitBatch& part, BatchPlan& plan, const JobOptions& options) {
   write_job_options(options, part, plan);
@@ -318,7 +325,7 @@ struct JobStatus {
   std::string message{};  ///< its type
   std::string key{};
   std::uint32_t attempt = 0;                  ///< so many have begun since the last retry
-  std::uint32_t attempts_max = 0;             ///< 0: no limit
+  std::uint32_t attempts_max = 0;             ///< 0: no limit, or the default one
   std::string node{};                         ///< of the attempt that runs, or else of the last one
   std::optional<base::WallTime> began{};      ///< that attempt
   std::optional<base::WallTime> ended{};      ///< the job. Empty if 0.2.0 has ended it
@@ -428,13 +435,16 @@ struct ScheduleOptions {
   bool overlaps = false;  ///< an occurrence is submitted although the last one is not over
   bool is_typed = false;
   bool free_stops = false;
+  bool has_default_attempts = false;
+  bool has_own_retention = false;
 
   bool operator==(const ScheduleOptions&) const = default;
   TROUPE_MESSAGE(ScheduleOptions, attempts, backoff, timeout, priority, key, retention,
-                 start_within, running_max, overlaps, is_typed, free_stops)
+                 start_within, running_max, overlaps, is_typed, free_stops, has_default_attempts,
+                 has_own_retention)
 };
 [[nodiscard]] inline JobOptions job_options_of(const ScheduleOptions& schedule) {
-  return copy_job_options(schedule);
+  return read_job_options(schedule, schedule);
 }
 inline void set_job_options(ScheduleOptions& schedule, const JobOptions& options) {
   write_job_options(options, schedule, schedule);

@@ -65,7 +65,21 @@ template <class Flat>
   return copy_job_options(options, options);
 }
 
-/// The other way, into a message. Without a priority in `options`, that of `terms` stays.
+/// From a message, which says by two flags what was not given.
+template <class Terms, class Limits>
+[[nodiscard]] JobOptions read_job_options(const Terms& terms, const Limits& limits) {
+  JobOptions options = copy_job_options(terms, limits);
+  // A node of 0.6.0 may have stored a number beside the flag, which it does not know.
+  if (terms.has_default_attempts && terms.attempts == 0) {
+    options.attempts.reset();
+  }
+  if (!terms.has_own_retention && terms.retention == Terms{}.retention) {
+    options.retention.reset();
+  }
+  return options;
+}
+
+/// Into a message. Without a priority in `options`, that of `terms` stays.
 template <class Terms, class Limits>
 void write_job_options(const JobOptions& options, Terms& terms, Limits& limits) {
   terms.attempts = options.attempts.value_or(0);
@@ -77,6 +91,8 @@ void write_job_options(const JobOptions& options, Terms& terms, Limits& limits) 
   limits.start_within = options.start_within.value_or(base::Duration{});
   limits.running_max = options.running_max;
   terms.free_stops = options.free_stops;
+  terms.has_default_attempts = !options.attempts;
+  terms.has_own_retention = options.retention.has_value();
 }
 
 }  // namespace troupe::node::control

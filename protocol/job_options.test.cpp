@@ -35,6 +35,32 @@ TEST(JobOptions, EachOneTravelsInBothMessages) {
   EXPECT_EQ(through_schedule(all), all);
 }
 
+TEST(JobOptions, NotGivenDiffersFromEachValue) {
+  for (const JobOptions& options :
+       {JobOptions{.priority = 0}, JobOptions{.attempts = 0, .priority = 0, .retention = 24h},
+        JobOptions{.priority = 0, .retention = 7 * 24h}}) {
+    EXPECT_EQ(through_batch(options), options);
+    EXPECT_EQ(through_schedule(options), options);
+  }
+}
+
+TEST(JobOptions, NotGivenHasTheValuesThatEarlierReleasesSend) {
+  PlanBatch batch;
+  set_job_options(batch.part, batch.plan, {});
+  EXPECT_EQ(batch.part.attempts, 0U);
+  EXPECT_EQ(batch.part.retention, 24h);
+  ScheduleOptions schedule;
+  set_job_options(schedule, {});
+  EXPECT_EQ(schedule.retention, 7 * 24h);
+}
+
+TEST(JobOptions, WithoutTheFlagsZeroIsNoLimitAndTheDefaultRetentionIsNotGiven) {
+  const JobOptions earlier{.attempts = 0, .priority = 0};
+  EXPECT_EQ(job_options_of(SubmitBatch{}), earlier);
+  EXPECT_EQ(job_options_of(ScheduleOptions{}), earlier);
+  EXPECT_EQ(job_options_of(SubmitBatch{.retention = 1h}).retention, 1h);
+}
+
 TEST(JobOptions, WithoutAPriorityThatOfTheMessageStays) {
   PlanBatch batch{.part = {.priority = 9}};
   set_job_options(batch.part, batch.plan, {});

@@ -79,6 +79,10 @@ void TaggedOutbox::set_running_max(std::size_t count) {
   outbox().set_running_max(count);
 }
 
+void TaggedOutbox::set_give_up(GiveUp rule) {
+  outbox().set_give_up(rule);
+}
+
 void TaggedOutbox::set_idle_time(base::Duration time, bool sleeps_while_waiting) {
   cell_.set_idle_time(time, sleeps_while_waiting);
 }
@@ -130,6 +134,15 @@ std::optional<TaggedOutbox::Obstacle> TaggedOutbox::obstacle() const {
     return true;
   });
   return worst;
+}
+
+std::size_t TaggedOutbox::failing_jobs() const {
+  std::size_t count = 0;
+  outbox().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
+    count += is_given_up(item.entry, GiveUp::if_failing) ? 1 : 0;
+    return true;
+  });
+  return count;
 }
 
 std::optional<TaggedOutbox::OpenJob> TaggedOutbox::find(std::uint64_t tag) const {

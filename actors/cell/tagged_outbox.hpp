@@ -77,6 +77,8 @@ class TaggedOutbox {
   void note(FailureNote note);
   /// No more jobs are offered or run at a time. 0: no limit. on_start() has to tell this again.
   void set_running_max(std::size_t count);
+  /// A job that runs may end its attempt first. on_start() has to tell this again.
+  void set_give_up(GiveUp rule);
   /// See SpawnOptions::idle. With `sleeps_while_waiting`, work that only waits does not keep it
   /// awake.
   void set_idle_time(base::Duration time, bool sleeps_while_waiting = false);
@@ -100,6 +102,8 @@ class TaggedOutbox {
 
   // These visit each job, so a handler has to call them before add().
   [[nodiscard]] std::optional<Obstacle> obstacle() const;
+  /// Those that GiveUp::if_failing would end.
+  [[nodiscard]] std::size_t failing_jobs() const;
   [[nodiscard]] std::optional<OpenJob> find(std::uint64_t tag) const;
   /// The tags of the jobs that were cancelled, by anybody, and have not ended yet.
   [[nodiscard]] std::set<std::uint64_t> cancelled() const;

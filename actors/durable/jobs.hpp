@@ -72,6 +72,7 @@ class Jobs {
   void set_paused(bool is_paused);
   /// 0: no limit.
   void set_running_max(std::size_t count) { running_max_ = count; }
+  void set_give_up(GiveUp rule);
   // See WorkTable.
   [[nodiscard]] bool describe_wait(SenderWait& wait) const;
   void withdraw();
@@ -185,6 +186,7 @@ class Jobs {
   std::size_t backoff_jobs_max_ = std::numeric_limits<std::size_t>::max();
   std::size_t unstored_ends_ = 0;  ///< a large reply counts as several
   std::size_t reply_bytes_ = 0;    ///< of the job whose notice is being handled
+  GiveUp give_up_ = GiveUp::never;
   bool can_save_wait_ = false;
   bool has_further_end_ = false;
 };

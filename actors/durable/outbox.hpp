@@ -86,6 +86,7 @@ class Outbox final : public WorkTable {
   [[nodiscard]] JobLoad load_of_jobs() const;
   void set_backoff_jobs_max(std::size_t count) { jobs().set_backoff_jobs_max(count); }
   void set_running_max(std::size_t count) { jobs().set_running_max(count); }
+  void set_give_up(GiveUp rule) { jobs().set_give_up(rule); }
   void set_paused(bool is_paused) { jobs().set_paused(is_paused); }
   [[nodiscard]] bool is_paused() const { return entries_.is_paused(); }
   [[nodiscard]] bool has_further_end() const { return jobs_ && jobs_->has_further_end(); }

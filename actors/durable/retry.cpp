@@ -90,7 +90,8 @@ void note_failure(OutboxEntry& entry, const FailedTry& failure, base::WallTime n
   } else {
     retry.reason = cut_reason(failure.reason);
   }
-  const base::Backoff backoff = backoff_after(failure.kind, entry.backoff);
+  base::Backoff backoff = backoff_after(failure.kind, entry.backoff);
+  backoff.max = std::max(backoff.max, failure.backoff_max);
   if (failure.kind == FailureKind::postponed) {
     retry.failures = 0;
     begin_backoff(retry, now, failure.delay);

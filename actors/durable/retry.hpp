@@ -41,7 +41,8 @@ enum class AfterFailure : std::uint8_t {
 struct FailedTry {
   FailureKind kind = FailureKind::attempt;
   std::string reason{};
-  base::Duration delay{};  ///< if it is postponed. After an attempt, the shortest pause
+  base::Duration delay{};        ///< if it is postponed. After an attempt, the shortest pause
+  base::Duration backoff_max{};  ///< after an attempt: the pause may grow so far at least
 };
 /// Decodes the error of a delivery.
 [[nodiscard]] FailedTry failed_try(const AskError& error, const OutboxEntry& entry);

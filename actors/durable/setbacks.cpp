@@ -9,7 +9,9 @@
 
 #include "actors/ask.hpp"
 #include "actors/durable/outbox_entries.hpp"
+#include "actors/request/coded_reason.hpp"
 #include "actors/state/attempt_log.hpp"
+#include "actors/state/work_phase.hpp"
 #include "base/backoff.hpp"
 
 namespace troupe::actors {
@@ -88,6 +90,7 @@ FailedTry note_failed_run(OutboxEntry& entry, const RunReport& report) {
   setbacks.was_lost = setbacks.is_released = false;
   setbacks.was_interrupted = report.details.is_interrupted;
   if (setbacks.was_interrupted) {  // that speaks neither for nor against the job or its site
+    setbacks.excused_runs += entry.free_stops ? 0 : 1;
     return {entry.free_stops ? FailureKind::postponed : FailureKind::attempt, report.why};
   }
   const ActorAddress runner = entry.runner.address();
@@ -110,6 +113,7 @@ FailedTry note_lost_run(OutboxEntry& entry, const std::string& why) {
   setbacks.was_lost = true;
   setbacks.was_interrupted = setbacks.is_released = false;
   ++setbacks.losses;
+  ++setbacks.excused_runs;
   if (setbacks.losses < quick_losses_max) {
     return {FailureKind::attempt, why};
   }
@@ -118,6 +122,25 @@ FailedTry note_lost_run(OutboxEntry& entry, const std::string& why) {
               " times, so the job may be what ends the process, as by a crash or for lack of "
               "memory. It pauses ever longer; `troupe work retry` ends the pause",
           loss_backoff.exact_delay(setbacks.losses - quick_losses_max + 1)};
+}
+
+bool is_given_up(const OutboxEntry& entry, GiveUp rule, bool has_run_failed) {
+  const std::uint32_t ended = entry.runs - (has_run(entry) && !has_run_failed ? 1 : 0);
+  const std::uint32_t failures = ended - std::min(ended, entry.setbacks.excused_runs);
+  if (rule == GiveUp::if_failing) {
+    // A job that ends each of its workers would hold up its schedule for good too.
+    return failures > 0 || entry.setbacks.losses >= quick_losses_max;
+  }
+  return rule == GiveUp::if_hopeless && failures >= job_failures_max;
+}
+
+DeliveryEnd attempts_used_end(const OutboxEntry& entry, GiveUp rule, const std::string& why,
+                              bool has_timed_out) {
+  const CodedReason used{.code = ReasonCode::attempts_used, .attempts = entry.runs};
+  const char* const cause = rule == GiveUp::if_failing ? ", and the next run is due: " : ": ";
+  return {.why = used.text() + cause + why,
+          .reason =
+              has_timed_out ? Undelivered::Reason::timed_out : Undelivered::Reason::attempts_used};
 }
 
 std::optional<InterruptedRun> interrupted_run_of(const OutboxEntry& entry) {

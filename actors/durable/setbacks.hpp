@@ -24,6 +24,9 @@ struct OutboxItem;
 inline constexpr std::size_t left_handlers_max = 3;
 /// From so many lost workers on, a job pauses ever longer.
 inline constexpr std::uint32_t quick_losses_max = 3;
+/// For GiveUp::if_hopeless. From a backoff of a second, these failures take about 13 hours.
+inline constexpr std::uint32_t job_failures_max = 25;
+inline constexpr base::Duration hopeless_backoff_max = std::chrono::hours{1};
 /// More than Blame::suspect_wait, which counts from the offer. A sender that slept earlier would
 /// withdraw the offer each time, and that wait would never end.
 inline constexpr base::Duration job_hold_max = std::chrono::minutes{6};
@@ -37,6 +40,12 @@ void log_attempt(OutboxEntry& entry, const RunReport& report, base::WallTime now
 [[nodiscard]] FailedTry note_failed_run(OutboxEntry& entry, const RunReport& report);
 /// The worker of the job's run was lost.
 [[nodiscard]] FailedTry note_lost_run(OutboxEntry& entry, const std::string& why);
+/// Whether the job must not begin again. Only its own failures count, and not deaths, deployments
+/// or RetryAfter. Its present run counts only with `has_run_failed`.
+[[nodiscard]] bool is_given_up(const OutboxEntry& entry, GiveUp rule, bool has_run_failed = false);
+/// How a job ends that has no further attempt. `why` is its last failure.
+[[nodiscard]] DeliveryEnd attempts_used_end(const OutboxEntry& entry, GiveUp rule,
+                                            const std::string& why, bool has_timed_out = false);
 /// See JobOffer::interrupted.
 [[nodiscard]] std::optional<InterruptedRun> interrupted_run_of(const OutboxEntry& entry);
 /// For operators. Completes "the job is …". Empty for JobHold::none.

@@ -220,6 +220,10 @@ struct DeliveryEnd {
   base::ByteView checkpoint{};
 };
 
+/// When the jobs of a TaggingSender fail for good, if they have no number of attempts. See
+/// durable/setbacks.hpp.
+enum class GiveUp : std::uint8_t { never, if_hopeless, if_failing };
+
 struct JobPause;
 
 /// An actor that delivers messages whose types its program lacks. It gives each a tag other than 0,

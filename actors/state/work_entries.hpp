@@ -43,8 +43,9 @@ struct JobSetbacks {
   base::Bytes checkpoint{};              ///< see JobContext::checkpoint()
   bool was_interrupted = false;          ///< its last attempt; see RunDetails::is_interrupted
   bool is_released = false;              ///< by an operator: its next attempt takes any worker
+  std::uint32_t excused_runs = 0;        ///< its attempts that a death or a deployment has ended
   TROUPE_MESSAGE(JobSetbacks, failed_at, stopped, losses, was_lost, attempts, checkpoint,
-                 was_interrupted, is_released)
+                 was_interrupted, is_released, excused_runs)
 
   [[nodiscard]] bool is_empty() const {
     return failed_at.empty() && stopped.empty() && losses == 0 && attempts.empty() &&

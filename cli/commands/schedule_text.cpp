@@ -146,7 +146,8 @@ Report schedule_details_report(const control::ScheduleStatus& schedule,
   add("and", shown == messages.size()
                  ? ""
                  : fmt::format("{} more; -o json has all", messages.size() - shown));
-  add("attempts", options.attempts == 0 ? "no limit" : std::to_string(options.attempts));
+  const char* const no_number = options.has_default_attempts ? "up to 25 failures" : "no limit";
+  add("attempts", options.attempts == 0 ? no_number : std::to_string(options.attempts));
   add("free stops", options.free_stops ? "yes" : "");
   add("backoff", options.backoff == base::Duration{} ? "0s" : schedule_limit_text(options.backoff));
   add("time limit", schedule_limit_text(options.timeout));

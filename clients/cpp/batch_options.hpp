@@ -18,9 +18,10 @@ struct BatchOptions {
   /// Names the batch in the cluster. A submit with the same id and the same messages adds no job.
   /// Empty: a random one.
   std::string id{};
-  /// How often each job may begin. 0: no limit.
+  /// How often each job may begin. 0: no limit. Without it, a job gives up after 25 failures.
   std::optional<std::uint32_t> attempts{};
-  /// The pause after a job's first failure. It doubles with each one, up to ten times as much.
+  /// The pause after a job's first failure. It doubles with each one: up to an hour, or with
+  /// `attempts` up to ten times as much.
   base::Duration backoff = std::chrono::seconds{1};
   /// How long each attempt may run. 0: no limit.
   base::Duration timeout{};
@@ -28,7 +29,8 @@ struct BatchOptions {
   std::optional<int> priority{};
   /// For `troupe work`. Empty: the id.
   std::string key{};
-  /// How long the results stay after the last job has ended.
+  /// How long the results stay after the last job has ended. Without it, 24 hours, or 30 days while
+  /// jobs have failed.
   std::optional<base::Duration> retention{};
   /// No job begins before so much time has passed since the first submit. Up to 10 years.
   base::Duration delay{};
@@ -55,6 +57,7 @@ struct ScheduleOptions {
   base::Duration timeout{};
   std::optional<int> priority{};
   std::string key{};
+  /// Without it, 7 days, or 30 days while jobs have failed.
   std::optional<base::Duration> retention{};
   base::Duration start_within{};
   std::uint32_t running_max = 0;

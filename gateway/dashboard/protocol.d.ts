@@ -139,6 +139,7 @@ export interface ScheduleList {
 export interface ScheduleOptions {
   attempts: number; backoff: string; timeout: string; priority: number; key: string; retention: string;
   start_within: string; running_max: number; overlaps: boolean; is_typed: boolean; free_stops: boolean;
+  has_default_attempts: boolean; has_own_retention: boolean;
 }
 export interface ScheduleRun {
   due: string; outcome: string; batch: string; why: string; ended: string | null; is_run_by_operator: boolean;

@@ -13,6 +13,7 @@
 #include "actors/message/trace_scope.hpp"
 #include "actors/state/failure_note.hpp"
 #include "base/check.hpp"
+#include "base/log.hpp"
 #include "base/text/characters.hpp"
 #include "jobs/batch/batch_expiry.hpp"
 #include "jobs/batch/batch_phase.hpp"
@@ -137,7 +138,7 @@ void BatchActor::on_start() {
     fields_.update_times(wall_now());
   }
   // So a look at a batch that is over costs no save.
-  reminded_at_ = behind_.are_told() ? status_.expires : std::nullopt;
+  reminded_at_ = behind_.are_told() ? fields_.expiry() : std::nullopt;
   const bool has_overslept = reminded_at_ && *reminded_at_ <= wall_now();
   go_on();
   if (has_overslept && !behind_.are_told()) {
@@ -156,6 +157,7 @@ void BatchActor::create(const control::SubmitBatch& part, const control::BatchPl
   terms_ = {{.is_typed = part.is_typed}};
   control::BatchPlan unused;  // the gate stores the plan
   control::set_job_options(terms_, unused, control::job_options_of(part));
+  terms_.has_own_retention = part.has_own_retention;  // see BatchFields::awaits_operator()
   terms_.key = part.key.empty() ? status_.id : part.key;
   // Pages of an expired batch with this id may still lie in the store.
   const std::string life =
@@ -311,6 +313,18 @@ BatchStanding BatchActor::on(const FollowBatch& m) {
   return present;
 }
 
+bool BatchActor::on(const GiveUpFailingJobs& /*unused*/) {
+  require({}, {});
+  gives_up_ = terms_.attempts == 0 && status_.is_closed && !fields_.is_paused() &&
+              outbox().failing_jobs() + pauses_.tally.failing() == status_.open();
+  if (gives_up_) {
+    backoff_.give_order({.verb = BackoffJobs::Verb::resume});  // they end in the outbox
+  }
+  const bool is_ending = gives_up_ || fields_.is_finished();
+  go_on();
+  return is_ending;
+}
+
 BatchNewsTaken BatchActor::on(const BatchNews& m) {
   if (!gate_ || !gate_->follows(m.id)) {
     return {};
@@ -418,11 +432,21 @@ void BatchActor::on(const LookAtBatch& /*unused*/) {
   reminded_at_.reset();
   behind_.hurry();
   go_on();
+  // If 0.6.0 has ended the batch, its note in the history ends now. Only a later one replaces it.
+  if (status_.expires && *status_.expires <= wall_now() && wall_now() < fields_.expiry()) {
+    tell_history(*status_.expires - terms_.retention + std::chrono::milliseconds{1});
+  }
   erase_if_expired();
 }
 
 void BatchActor::erase_if_expired() {
   if (has_batch_expired(fields_, wall_now())) {
+    if (fields_.awaits_operator()) {
+      base::log(base::LogLevel::warn, "node",
+                "the batch '{}' is deleted with its failed jobs ({}), which nobody has retried or "
+                "accepted in 30 days: {}",
+                base::escaped(status_.id), fields_.failed_jobs(), base::escaped(status_.failure));
+    }
     release_earlier_stages();
     erase_state();
   }
@@ -476,13 +500,18 @@ void BatchActor::go_on() {
     trouble_->is_paused = false;  // nobody would expect it after a retry
   }
   const bool has_work = status_.open() > 0 || fields_.awaits_start();
-  if (has_work) {
+  gives_up_ = gives_up_ && has_work;  // a retry by hand has its full attempts
+  // A batch that has stayed only for its failures must not vanish under the operator's hands.
+  const bool is_dealt_with =
+      std::exchange(awaited_operator_, fields_.awaits_operator()) && !fields_.awaits_operator();
+  if (has_work || (is_dealt_with && fields_.is_expiring(wall_now()))) {
     status_.expires.reset();
-  } else if (!status_.expires) {
+  }
+  if (!has_work && !status_.expires) {
     note_rest();
   }
   if (const std::string schedule = schedule_to_tell(fields_);
-      !schedule.empty() && status_.expires && *status_.expires <= wall_now()) {
+      !schedule.empty() && fields_.is_expiring(wall_now())) {
     status_.tells_schedule = true;
     (void)behind_.add(values(), schedule, fields_.standing_at(wall_now()), fields_.life(),
                       status_.created);
@@ -510,20 +539,22 @@ void BatchActor::release_earlier_stages() {
 
 /// Its last job has ended.
 void BatchActor::note_rest() {
+  const base::WallTime time = wall_now();
+  status_.expires = std::chrono::ceil<std::chrono::milliseconds>(time + terms_.retention);
+  tell_history(time);
+}
+
+/// Only the history of its pool leads views to the failures of a batch that is over.
+void BatchActor::tell_history(base::WallTime ended) {
   using Shelf = actors::FailureNote::Shelf;
   constexpr std::chrono::milliseconds ms{1};
-  const base::WallTime time = wall_now();
-  const base::WallTime expires =
-      std::chrono::ceil<std::chrono::milliseconds>(time + terms_.retention);
-  status_.expires = expires;
-  // From now on only the history of its pool leads views to its failures.
   if (status_.failed > 0 || (trouble_ && !trouble_->tally.groups.empty())) {
     const bool has_failed = trouble_ && trouble_->tally.has_failed_jobs();
     outbox().note({.shelf = has_failed ? Shelf::failed_batches : Shelf::other_batches,
                    .id = status_.id,
                    .receiver = status_.to,
-                   .ended_ms = time.time_since_epoch() / ms,
-                   .expires_ms = expires.time_since_epoch() / ms});
+                   .ended_ms = ended.time_since_epoch() / ms,
+                   .expires_ms = fields_.expiry().value_or(ended).time_since_epoch() / ms});
   }
 }
 
@@ -538,6 +569,12 @@ void BatchActor::tell_cell() {
   }
   // A job that was retried by itself is in the outbox, and must not begin early either.
   outbox().set_paused(fields_.is_paused() || fields_.is_held());
+  if (gives_up_) {
+    outbox().set_give_up(actors::GiveUp::if_failing);
+  } else {
+    const bool is_default = terms_.has_default_attempts && terms_.attempts == 0;
+    outbox().set_give_up(is_default ? actors::GiveUp::if_hopeless : actors::GiveUp::never);
+  }
   if (gate_) {
     outbox().set_running_max(gate_->plan.running_max);
   }
@@ -552,8 +589,9 @@ void BatchActor::set_reminder() {
   if (gate_ && fields_.awaits_start() && !gate_->is_blocked()) {
     next = std::min(next, gate_->time);
   }
-  if (status_.expires && (behind_.are_told() || *status_.expires > wall_now())) {
-    next = std::min(next, *status_.expires);
+  if (const auto expiry = fields_.expiry();
+      expiry && (behind_.are_told() || *expiry > wall_now())) {
+    next = std::min(next, *expiry);
   }
   if (std::exchange(reminded_at_, next) == next) {
     return;

@@ -47,7 +47,8 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
                        control::CancelBatch, control::RetryBatch, LookAtBatch, WakeBatchReaders,
                        SteerPausedJobs, control::PauseBatch, control::ShowJob, control::SteerJob,
                        control::PlanBatch, control::ReadBatchInOrder, FollowBatch, SubmitOccurrence,
-                       BatchNews, control::AcceptBatch, IsRunCancelled, SiftFailures>;
+                       BatchNews, control::AcceptBatch, IsRunCancelled, SiftFailures,
+                       GiveUpFailingJobs>;
   static constexpr bool restores_on_start = true;
 
   explicit BatchActor(std::shared_ptr<const BatchFences> fences);
@@ -61,6 +62,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   actors::Task<> on(control::PlanBatch m, actors::ReplyTo<control::BatchSubmitted> reply);
   BatchStanding on(const SubmitOccurrence& m);
   BatchStanding on(const FollowBatch& m);
+  bool on(const GiveUpFailingJobs& /*unused*/);
   BatchNewsTaken on(const BatchNews& m);
   control::BatchStatus on(const control::ShowBatch& /*unused*/);
   void on(const control::ReadBatch& m, actors::ReplyTo<control::BatchResults> reply);
@@ -105,6 +107,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   void release_earlier_stages();
   void erase_if_expired();
   void note_rest();
+  void tell_history(base::WallTime ended);
   void tell_cell();
 
   BatchFields fields_;
@@ -140,6 +143,8 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   /// Set while a batch that has slept through its expiry asks its followers: so many have let it
   /// go. Submits wait in the stash meanwhile.
   std::optional<std::uint64_t> released_by_;
+  bool gives_up_ = false;          ///< see GiveUpFailingJobs
+  bool awaited_operator_ = false;  ///< at the last change
   bool wakes_readers_ = false;
   bool was_sound_ = true;  ///< when it was loaded
 };

@@ -27,15 +27,14 @@ bool has_batch_expired(const BatchFields& batch, base::WallTime now) {
   const std::optional<Followers::Stored>& followers = batch.followers;
   const bool is_needed =
       followers && (followers->told != followers->names.end || !followers->standing.is_expiring);
-  return batch.status.expires && *batch.status.expires <= now && !is_needed &&
-         schedule_to_tell(batch).empty();
+  return batch.is_expiring(now) && !is_needed && schedule_to_tell(batch).empty();
 }
 
 bool may_delete_batch(base::ByteView fields, base::WallTime now) {
   const auto batch = base::from_wire<BatchFields>(fields);
-  // A stage that keeps earlier ones has to release them.
+  // A stage that keeps earlier ones has to release them, and one with failures tells the log.
   return batch.ok() && batch->is_finished() && has_batch_expired(*batch, now) &&
-         !(batch->gate && batch->gate->keeps_others);
+         !(batch->gate && batch->gate->keeps_others) && !batch->awaits_operator();
 }
 
 }  // namespace troupe::node

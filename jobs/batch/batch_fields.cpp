@@ -169,6 +169,26 @@ std::pair<base::WallTime, base::WallTime> BatchFields::failure_times() const {
   return {first, last};
 }
 
+bool BatchFields::awaits_operator() const {
+  const bool is_default = terms.retention == control::batch_retention_default ||
+                          (terms.retention == control::schedule_retention_default &&
+                           status.id.starts_with("schedule/"));
+  return is_default && !terms.has_own_retention && failed_jobs() > 0;
+}
+
+/// It is not stored, so it also holds for a batch that an earlier release has ended.
+std::optional<base::WallTime> BatchFields::expiry() const {
+  if (status.expires && awaits_operator()) {
+    return *status.expires - terms.retention + control::failed_batch_retention;
+  }
+  return status.expires;
+}
+
+bool BatchFields::is_expiring(base::WallTime now) const {
+  const std::optional<base::WallTime> time = expiry();
+  return time && *time <= now;
+}
+
 bool BatchFields::is_behind_failure() const {
   if (!gate || !awaits_start()) {
     return false;
@@ -206,7 +226,7 @@ bool BatchFields::needs_earlier_stages() const {
 
 BatchStanding BatchFields::standing_at(base::WallTime now) const {
   BatchStanding present{.is_over = is_finished(),
-                        .is_expiring = status.expires && *status.expires <= now,
+                        .is_expiring = is_expiring(now),
                         .is_accepted = status.is_accepted,
                         .depth = status.depth,
                         .is_behind_failure = is_behind_failure() || is_abandoned(now)};
@@ -239,7 +259,7 @@ control::BatchStatus BatchFields::stored_status() const {
                              .is_cancelled = status.is_cancelled,
                              .failure = status.failure,
                              .created = status.created,
-                             .expires = status.expires,
+                             .expires = expiry(),
                              .is_paused = is_paused(),
                              .is_cut_short = status.is_cut_short,
                              .is_accepted = status.is_accepted};

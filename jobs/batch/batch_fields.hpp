@@ -81,7 +81,7 @@ struct BatchFields {
     bool is_cancelled = false;
     std::string failure{};
     base::WallTime created{};
-    std::optional<base::WallTime> expires{};
+    std::optional<base::WallTime> expires{};  ///< the end of its retention; see expiry()
     bool is_cut_short = false;
     bool is_accepted = false;
     std::uint32_t depth = 0;  ///< the stages of the longest chain before it
@@ -189,6 +189,11 @@ struct BatchFields {
   [[nodiscard]] std::uint64_t failed_jobs() const;
   /// None of these has failed before the first time, or after the second.
   [[nodiscard]] std::pair<base::WallTime, base::WallTime> failure_times() const;
+  /// Whether it has failed jobs, and its submitter has given no retention.
+  [[nodiscard]] bool awaits_operator() const;
+  /// When it is deleted, unless a later stage needs it. Empty while it has work.
+  [[nodiscard]] std::optional<base::WallTime> expiry() const;
+  [[nodiscard]] bool is_expiring(base::WallTime now) const;
   /// Whether it cannot start until an operator acts on an earlier stage.
   [[nodiscard]] bool is_behind_failure() const;
   /// Whether it lacks its last part, and its submitter has been silent for the whole retention.

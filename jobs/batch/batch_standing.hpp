@@ -45,6 +45,13 @@ struct SubmitOccurrence {
   control::PlanBatch batch{};
   TROUPE_MESSAGE(SubmitOccurrence, follower, batch)
 };
+/// From a schedule whose next occurrence is due. If each open job keeps failing, and has no number
+/// of attempts, none of them begins again. The reply says whether the batch so comes to its end.
+struct GiveUpFailingJobs {
+  using Reply = bool;
+  static constexpr bool idempotent = true;
+  TROUPE_MESSAGE(GiveUpFailingJobs)
+};
 
 struct BatchNewsTaken {
   bool needs_batch = false;  ///< see BatchFields::needs_earlier_stages()

@@ -24,6 +24,8 @@ namespace {
 /// The batch's node may have died just now.
 constexpr base::Duration open_run_answer_time = std::chrono::seconds{30};
 constexpr base::Duration shown_run_answer_time = std::chrono::seconds{1};
+/// A batch that moves forgets that it gives up its jobs, so it is told again.
+constexpr base::Duration ending_run_look_interval = std::chrono::minutes{1};
 constexpr std::size_t run_why_bytes_max = 300;
 
 /// Throws Refusal.
@@ -62,6 +64,13 @@ bool has_same_messages(const control::SetSchedule& order, const std::vector<base
     }
   }
   return is_same;
+}
+
+/// Releases write the same options with different flags.
+bool are_same_options(control::ScheduleOptions given, control::ScheduleOptions stored) {
+  control::set_job_options(given, control::job_options_of(given));
+  control::set_job_options(stored, control::job_options_of(stored));
+  return given == stored;
 }
 
 /// Now, so that no occurrence is refused at night.
@@ -132,7 +141,8 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
     follow_clock();
   }
   const bool has_new_times = m.cron != terms_.cron || m.zone != terms_.zone;
-  if (!has_new_times && has_same_messages(m, terms_.messages) && m.options == terms_.options) {
+  if (!has_new_times && has_same_messages(m, terms_.messages) &&
+      are_same_options(m.options, terms_.options)) {
     terms_.messages = std::move(terms.messages);  // a worker in Python can tell 2.0 from 2
     return {fields_.status()};
   }
@@ -238,6 +248,8 @@ void ScheduleActor::follow_clock() {
 }
 
 actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
+  auto giving_up = give_up_failing_run();
+  const bool is_run_ending = co_await std::move(giving_up);
   auto checking =
       check_open_run(terms_.options.overlaps ? shown_run_answer_time : open_run_answer_time);
   co_await std::move(checking);
@@ -262,6 +274,11 @@ actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
     plan_next(times.value(), now);
     co_return;
   }
+  // The occurrence stays due, and end_run() brings it back.
+  if (is_run_ending && fields_.open_run() != nullptr) {
+    remind(now + ending_run_look_interval, LookAtSchedule{});
+    co_return;
+  }
   course_.last = due;
   fields_.note_passed(times.value(), due);
   has_told_of_clock_ = false;
@@ -276,6 +293,20 @@ actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
     submit(due, false);
   }
   plan_next(times.value(), now);
+}
+
+/// Returns whether the run that would make the schedule skip an occurrence now is about to end.
+actors::Task<bool> ScheduleActor::give_up_failing_run() {
+  const ScheduleFields::Run* const open = fields_.open_run();
+  if (open == nullptr || open->round == 0 || terms_.options.overlaps || !is_due()) {
+    co_return false;
+  }
+  const auto batch =
+      find<actors::Protocol<GiveUpFailingJobs>>(control::batch_prefix + open->shown.batch);
+  const GiveUpFailingJobs order{};
+  auto asking = batch.ask(order, open_run_answer_time);
+  const auto is_ending = co_await std::move(asking);
+  co_return is_ending.value_or(false);  // a node of 0.6.0 does not know the message
 }
 
 /// Its news may be on their way, or the batch may have been removed without any. And a job that
@@ -372,6 +403,9 @@ void ScheduleActor::end_run(ScheduleFields::Run& run, std::string outcome, const
   run.shown.why = base::abridged(why, run_why_bytes_max);
   run.shown.ended = wall_now();
   tell_operators(run.shown);
+  if (is_due()) {
+    remind(wall_now(), LookAtSchedule{});
+  }
 }
 
 void ScheduleActor::tell_operators(const control::ScheduleRun& run) {

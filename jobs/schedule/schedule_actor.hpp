@@ -39,6 +39,8 @@ class ScheduleActor final : public actors::Actor {
   void require(const std::string& to, const std::string& message) const;
   void plan_next(const actors::CronTimes& times, base::WallTime now);
   void follow_clock();
+  [[nodiscard]] bool is_due() const { return course_.next && *course_.next <= wall_now(); }
+  actors::Task<bool> give_up_failing_run();
   actors::Task<> check_open_run(base::Duration timeout);
   void submit(base::WallTime due, bool is_run_by_operator);
   void deliver_batch(const std::string& id, base::WallTime due);

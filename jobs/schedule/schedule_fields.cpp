@@ -201,6 +201,7 @@ control::PlanBatch ScheduleFields::batch_at(base::WallTime due) const {
                                     .messages = terms.messages,
                                     .is_typed = options.is_typed}};
   control::set_job_options(batch.part, batch.plan, control::job_options_of(options));
+  batch.part.retention = options.retention;  // the default of a schedule is longer
   // So an occurrence that an outage has made too late does not run.
   if (options.start_within != base::Duration{}) {
     batch.plan.start_at = due;
