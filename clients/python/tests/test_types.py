@@ -30,10 +30,28 @@ def in_coroutine(block):
     return "async def main() -> None:\n" + re.sub("(?m)^", "    ", block[0])
 
 
+# Under --strict, it is an error to ignore a line that has none.
+CALLS = """
+from typing import assert_type
+import troupe
+
+async def main(blocking: troupe.Client, client: troupe.AsyncClient) -> None:
+    assert_type(blocking.submit("a", "Run", {}, attempts=3, free_stops=True), troupe.Batch)
+    batch = await client.submit(pool="a", message="Run", jobs={}, retention=None)
+    assert_type(await batch.job(0), troupe.JobStatus)
+    assert_type(await client.set_schedule("a", "@daily", "a", "Run", {}), troupe.ScheduleStatus)
+    blocking.submit("a", "Run", {}, attempts="3")  # type: ignore[arg-type]
+    await client.submit("a", "Run", {}, atempts=3)  # type: ignore[call-arg]
+    await client.set_schedule("a", "@daily", "a", "Run", {}, delay=1)  # type: ignore[call-arg]
+    await client.count_pool(7)  # type: ignore[arg-type]
+"""
+
+
 class TypesTest(unittest.TestCase):
     @unittest.skipUnless(shutil.which("mypy"), "mypy is missing")
     def test_the_examples_pass_mypy_strict(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "calls.py").write_text(CALLS)
         for place, page in enumerate(PAGES):
             examples = re.findall(r"(?ms)^```python\n(.*?)^```", page.read_text())
             for number, example in enumerate(examples):

@@ -28,11 +28,11 @@ from troupe.errors import (
     TroupeError,
 )
 from troupe.exchange import Exchange, Request
-from troupe.job_encoder import JobEncoder
 from troupe.job_output import read_output
 from troupe.job_sources import feed_async
 from troupe.missing_functions import name_in_refusal
 from troupe.open_exchanges import OpenExchanges
+from troupe.orders import BatchOrder, ScheduleOrder, taking
 from troupe.pages import AsyncPages, read_by
 from troupe.repeats import REPEAT_S_MAX
 from troupe.schedules import ScheduleStatus
@@ -41,7 +41,7 @@ from troupe.servers import Servers
 from troupe.states import StoredState, read_states
 from troupe.steps import Ask, AsyncRunner
 from troupe.submission import Submission
-from troupe.terms import flag, limits_of, patience_of, plan_of, terms_of
+from troupe.terms import patience_of
 from troupe.topics import Listener, Missed, Published
 from troupe.work_plan import WorkPlan
 
@@ -201,43 +201,20 @@ class AsyncClient:
         publication = protocol.publication(topic, message, fields)
         await self._control("Publish", publication, timeout, self._keeps_dialing(timeout))
 
-    async def submit(
-        self,
-        pool: str,
-        message: str,
-        jobs: Any,
-        *,
-        id: str | None = None,
-        attempts: int = 0,
-        backoff: float | timedelta = 1,
-        timeout: float | timedelta = 0,
-        priority: int = 0,
-        key: str = "",
-        retention: float | timedelta = 24 * 3600,
-        wait_for_worker: bool | float | timedelta = False,
-        delay: float | timedelta = 0,
-        start_at: datetime | None = None,
-        start_within: float | timedelta | None = None,
-        running_max: int = 0,
-        after: Any = None,
-        allow_unhosted: bool = False,
-        free_stops: bool = False,
-    ) -> AsyncBatch:
+    @taking(BatchOrder)
+    async def submit(self, order: BatchOrder) -> AsyncBatch:
         """Like `Client.submit`. The jobs may also come from an asynchronous iterable."""
-        terms = terms_of(attempts, backoff, timeout, priority, key, retention, free_stops)
-        plan = plan_of(delay, start_at, start_within, running_max, after)
-        encoder = JobEncoder(pool, message, self._schemas if self._check else None, allow_unhosted)
-        submission = Submission(encoder, id, terms, plan, self._caller)
+        submission = Submission(order, self._schemas if self._check else None, self._caller)
         with submission.naming_the_batch():
-            await self._runner.run(submission.begin(wait_for_worker))
-            if isinstance(jobs, AsyncIterable):
-                await feed_async(submission, jobs, self._runner)
+            await self._runner.run(submission.begin())
+            if isinstance(order.jobs, AsyncIterable):
+                await feed_async(submission, order.jobs, self._runner)
             else:
-                for fields in encoder.jobs_in(jobs):
+                for fields in submission.encoder.jobs_in(order.jobs):
                     if submission.add(fields):
                         await self._runner.run(submission.send_part())
             status = await self._runner.run(submission.finish())
-        batch = AsyncBatch(self._runner, status, 0, encoder.conversion.reply)
+        batch = AsyncBatch(self._runner, status, 0, submission.encoder.conversion.reply)
         batch.was_over = submission.was_over
         return batch
 
@@ -259,34 +236,11 @@ class AsyncClient:
         """See `Client.cancel_batches`."""
         return await self._runner.run(batches.cancel_all(prefix))
 
-    async def set_schedule(
-        self,
-        name: str,
-        cron: str,
-        pool: str,
-        message: str,
-        jobs: Any,
-        *,
-        zone: str = "UTC",
-        overlap: bool = False,
-        attempts: int = 0,
-        backoff: float | timedelta = 1,
-        timeout: float | timedelta = 0,
-        priority: int = 0,
-        key: str = "",
-        retention: float | timedelta = 7 * 24 * 3600,
-        start_within: float | timedelta | None = None,
-        running_max: int = 0,
-        wait_for_worker: bool | float | timedelta = False,
-        allow_unhosted: bool = False,
-        free_stops: bool = False,
-    ) -> ScheduleStatus:
+    @taking(ScheduleOrder)
+    async def set_schedule(self, order: ScheduleOrder) -> ScheduleStatus:
         """See `Client.set_schedule`."""
-        options = terms_of(attempts, backoff, timeout, priority, key, retention, free_stops)
-        options |= limits_of(start_within, running_max) | {"overlaps": flag(overlap, "overlap")}
-        encoder = JobEncoder(pool, message, self._schemas if self._check else None, allow_unhosted)
         self._caller.check()
-        setting = schedules.set_up(name, cron, zone, encoder, jobs, options, wait_for_worker)
+        setting = schedules.set_up(order, self._schemas if self._check else None)
         return await self._runner.run(setting)
 
     async def schedule(self, name: str) -> ScheduleStatus:

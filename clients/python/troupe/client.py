@@ -18,10 +18,10 @@ from troupe.blocking_exchange import BlockingExchange
 from troupe.caller import Caller, caller_of_process
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
 from troupe.exchange_pool import ExchangePool
-from troupe.job_encoder import JobEncoder
 from troupe.job_output import read_output
 from troupe.job_sources import feed
 from troupe.missing_functions import name_in_refusal
+from troupe.orders import BatchOrder, ScheduleOrder, taking
 from troupe.pages import Pages, read_by
 from troupe.schedules import ScheduleStatus
 from troupe.schemas import AS_IS, Schemas
@@ -30,7 +30,7 @@ from troupe.states import StoredState, read_states
 from troupe.steps import Runner
 from troupe.streams import Stream, StreamReader
 from troupe.submission import Submission
-from troupe.terms import flag, limits_of, patience_of, plan_of, terms_of
+from troupe.terms import patience_of
 from troupe.work_plan import WorkPlan
 from troupe.worker import Worker
 
@@ -126,28 +126,8 @@ class Client:
         """Sends a message to the subscribers of a topic. Its fields are not checked."""
         self._control("Publish", protocol.publication(topic, message, fields), timeout)
 
-    def submit(
-        self,
-        pool: str,
-        message: str,
-        jobs: Any,
-        *,
-        id: str | None = None,
-        attempts: int = 0,
-        backoff: float | timedelta = 1,
-        timeout: float | timedelta = 0,
-        priority: int = 0,
-        key: str = "",
-        retention: float | timedelta = 24 * 3600,
-        wait_for_worker: bool | float | timedelta = False,
-        delay: float | timedelta = 0,
-        start_at: datetime | None = None,
-        start_within: float | timedelta | None = None,
-        running_max: int = 0,
-        after: Any = None,
-        allow_unhosted: bool = False,
-        free_stops: bool = False,
-    ) -> Batch:
+    @taking(BatchOrder)
+    def submit(self, order: BatchOrder) -> Batch:
         """Gives a batch of jobs to a pool, and returns when all are stored.
 
             for done in cluster.submit("squares", "Square", ({"number": n} for n in range(1000))):
@@ -158,18 +138,16 @@ class Client:
         middle. A pool that has never had a worker raises NotRun, unless `wait_for_worker` is True
         or a time to wait for one. With `allow_unhosted`, the jobs are stored and wait instead.
 
-        The other options are those of `deliver`: `timeout` is for each attempt, and 0 means no
-        limit, as it does for `attempts`. The batch stays for `retention` after its last job. Times
-        are seconds or timedeltas. With `free_stops`, a drain or a worker's SIGTERM uses no attempt.
+        A job gives up after 25 failures, unless `attempts` is given. `timeout` is for each attempt,
+        and 0 means no limit, as it does for `attempts`. The batch stays for `retention` after its
+        last job: by default a day, or 30 days if a job has failed. Times are seconds or timedeltas.
+        docs/job-options.md has all options.
 
         The batch starts after `delay` or at `start_at`, and once all jobs of `after` have replied:
         a batch, an id, or several of them. A job that has not begun `start_within` after that start
         ends as "not_started". At most `running_max` jobs of the batch run at a time (0: no limit).
         """
-        terms = terms_of(attempts, backoff, timeout, priority, key, retention, free_stops)
-        plan = plan_of(delay, start_at, start_within, running_max, after)
-        encoder = JobEncoder(pool, message, self._schemas, allow_unhosted)
-        submission = Submission(encoder, id, terms, plan, self._caller)
+        submission = Submission(order, self._schemas, self._caller)
         usual = self._runner
         # The parts that are under way stay on one connection.
         with self._exchanges.reserved() as hold, submission.naming_the_batch():
@@ -179,10 +157,10 @@ class Client:
                 return self._exchanges.runner(caller, usual.patience)._replace(hold=hold)
 
             runner = usual._replace(hold=hold)
-            runner.run(submission.begin(wait_for_worker))
-            feed(submission, encoder.jobs_in(jobs), runner, runner_until)
+            runner.run(submission.begin())
+            feed(submission, submission.encoder.jobs_in(order.jobs), runner, runner_until)
             status = runner.run(submission.finish())
-        batch = Batch(usual, status, 0, encoder.conversion.reply)
+        batch = Batch(usual, status, 0, submission.encoder.conversion.reply)
         batch.was_over = submission.was_over
         return batch
 
@@ -207,28 +185,8 @@ class Client:
         """
         return self._runner.run(batches.cancel_all(prefix))
 
-    def set_schedule(
-        self,
-        name: str,
-        cron: str,
-        pool: str,
-        message: str,
-        jobs: Any,
-        *,
-        zone: str = "UTC",
-        overlap: bool = False,
-        attempts: int = 0,
-        backoff: float | timedelta = 1,
-        timeout: float | timedelta = 0,
-        priority: int = 0,
-        key: str = "",
-        retention: float | timedelta = 7 * 24 * 3600,
-        start_within: float | timedelta | None = None,
-        running_max: int = 0,
-        wait_for_worker: bool | float | timedelta = False,
-        allow_unhosted: bool = False,
-        free_stops: bool = False,
-    ) -> ScheduleStatus:
+    @taking(ScheduleOrder)
+    def set_schedule(self, order: ScheduleOrder) -> ScheduleStatus:
         """Creates or changes a schedule, which submits the jobs as a batch at each occurrence.
 
             cluster.set_schedule("nightly", "0 3 * * *", "reports", "Report", {}, zone="Asia/Tokyo")
@@ -236,12 +194,8 @@ class Client:
         An occurrence is skipped while an earlier one's batch is not over, unless `overlap` is set.
         The other options are those of `submit`. Its pool and its message cannot change.
         """
-        options = terms_of(attempts, backoff, timeout, priority, key, retention, free_stops)
-        options |= limits_of(start_within, running_max) | {"overlaps": flag(overlap, "overlap")}
-        encoder = JobEncoder(pool, message, self._schemas, allow_unhosted)
         self._caller.check()
-        setting = schedules.set_up(name, cron, zone, encoder, jobs, options, wait_for_worker)
-        return self._runner.run(setting)
+        return self._runner.run(schedules.set_up(order, self._schemas))
 
     def schedule(self, name: str) -> ScheduleStatus:
         """With its last 20 runs. Raises Refused if there is no such schedule."""

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import reprlib
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import Any
 
 from troupe import protocol, steps
 from troupe.job_encoder import BAD_JOB, JobEncoder
 from troupe.job_status import time_of, time_or_none
+from troupe.orders import ScheduleOrder
 from troupe.pages import Page
+from troupe.schemas import Schemas
 from troupe.steps import Ask, Steps, repeated
 
 PREFIX = "system/schedule/"
@@ -90,23 +92,17 @@ def encoded(encoder: JobEncoder, jobs: Any) -> list[bytes]:
     return messages
 
 
-def set_up(
-    name: str,
-    cron: str,
-    zone: str,
-    encoder: JobEncoder,
-    jobs: Any,
-    options: dict[str, Any],
-    wait_for_worker: bool | float | timedelta,
-) -> Steps[ScheduleStatus]:
-    actor = actor_of(name)
+def set_up(order: ScheduleOrder, schemas: Schemas | None) -> Steps[ScheduleStatus]:
+    actor, cron, zone = actor_of(order.name), order.cron, order.zone
     if not isinstance(cron, str):
         raise TypeError(f"cron is a text such as '0 3 * * *', not {reprlib.repr(cron)}")
     if not isinstance(zone, str):
         raise TypeError(f"zone is a text such as 'Europe/Berlin', not {reprlib.repr(zone)}")
-    yield from encoder.begin(wait_for_worker)
-    fields: dict[str, Any] = {"to": encoder.pool, "message": encoder.message}
-    fields |= {"cron": cron, "zone": zone, "messages": encoded(encoder, jobs), "options": options}
+    fields: dict[str, Any] = {"to": order.pool, "message": order.message, "cron": cron}
+    fields |= {"zone": zone, "options": order.options()}
+    encoder = JobEncoder(order.pool, order.message, schemas, order.allow_unhosted)
+    yield from encoder.begin(order.wait_for_worker)
+    fields["messages"] = encoded(encoder, order.jobs)
     done = yield from repeated(Ask(actor, "SetSchedule", fields))
     return status_of(done["status"])
 

@@ -7,7 +7,6 @@ import secrets
 import time
 from collections import deque
 from collections.abc import Iterator
-from datetime import timedelta
 from typing import Any, NamedTuple
 
 from troupe import steps
@@ -15,6 +14,8 @@ from troupe.batches import actor_of
 from troupe.caller import Caller
 from troupe.errors import NotRun, Refused, TroupeError
 from troupe.job_encoder import BAD_JOB, JobEncoder
+from troupe.orders import BatchOrder
+from troupe.schemas import Schemas
 from troupe.steps import REQUEST_S, Ask, Finish, Repetition, Start, Steps, repeated
 
 PART_MESSAGES = 10_000
@@ -39,21 +40,15 @@ class Submission:
     Between these calls, `flush` may run. Not thread-safe.
     """
 
-    def __init__(
-        self,
-        encoder: JobEncoder,
-        batch_id: str | None,
-        terms: dict[str, Any],
-        plan: dict[str, Any],
-        caller: Caller,
-    ) -> None:
+    def __init__(self, order: BatchOrder, schemas: Schemas | None, caller: Caller) -> None:
         self.was_over = False
-        self._encoder = encoder
-        self._id = f"py-{secrets.token_hex(8)}" if batch_id is None else batch_id
+        self.encoder = JobEncoder(order.pool, order.message, schemas, order.allow_unhosted)
+        self._wait_for_worker = order.wait_for_worker
+        self._id = f"py-{secrets.token_hex(8)}" if order.id is None else order.id
         self._actor = actor_of(self._id)
-        self._receiver: dict[str, Any] = {"to": encoder.pool, "message": encoder.message}
-        self._fields = {**self._receiver, "after": "", **terms}
-        self._plan = plan
+        self._receiver: dict[str, Any] = {"to": order.pool, "message": order.message}
+        self._fields: dict[str, Any] = {**self._receiver, "after": "", **order.options()}
+        self._plan = order.plan()
         self._has_failed_flush = False
         self._caller = caller
         self._may_exist = False  # the batch, because of this call
@@ -81,14 +76,14 @@ class Submission:
                 self._name_batch_in(error)
             raise
 
-    def begin(self, wait_for_worker: bool | float | timedelta) -> Steps[None]:
+    def begin(self) -> Steps[None]:
         self._caller.check()
-        yield from self._encoder.begin(wait_for_worker)
+        yield from self.encoder.begin(self._wait_for_worker)
 
     def add(self, fields: object) -> bool:
         """Returns whether a part is full. For a bad message, `send_part` then raises."""
         try:
-            body = self._encoder.encode(fields)
+            body = self.encoder.encode(fields)
         except BAD_JOB as error:
             self._bad_message = error
             return True
@@ -198,7 +193,7 @@ class Submission:
         self._sent += len(self._open.popleft().fields["messages"])
         self._fields["after"] = reply["next"]
         self._status = reply["status"]
-        self._renews_at = time.monotonic() + float(self._fields.get("retention", "inf")) / 1e9 / 3
+        self._renews_at = time.monotonic() + self._fields["retention"] / 1e9 / 3
         self._has_failed_flush = self._has_failed_flush and bool(self._open)
 
     def _send_alone(self, fields: dict[str, Any]) -> Steps[Any]:

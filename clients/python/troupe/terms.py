@@ -1,4 +1,4 @@
-"""Checks the options of a batch or of a schedule, and gives them their form on the wire."""
+"""Checks the value of one option, and gives it its form on the wire."""
 
 from __future__ import annotations
 
@@ -33,29 +33,6 @@ def duration(value: float | timedelta, option: str) -> int:
     if (value.total_seconds() if isinstance(value, timedelta) else value) < 0:
         raise ValueError(f"{option} cannot be negative, as {value!r} is")
     return int(seconds * 1e9)
-
-
-def terms_of(
-    attempts: int,
-    backoff: float | timedelta,
-    timeout: float | timedelta,
-    priority: int,
-    key: str,
-    retention: float | timedelta,
-    free_stops: bool = False,
-) -> dict[str, Any]:
-    """The options as fields of `SubmitBatch`."""
-    if not isinstance(key, str):
-        raise TypeError(f"key is a text, not {reprlib.repr(key)}")
-    return {
-        "attempts": whole_number(attempts, "attempts", 0, 2**32 - 1),
-        "backoff": duration(backoff, "backoff"),
-        "timeout": duration(timeout, "timeout"),
-        "priority": whole_number(priority, "priority", -128, 127),
-        "key": key,
-        "retention": duration(retention, "retention"),
-        **({"free_stops": True} if flag(free_stops, "free_stops") else {}),
-    }
 
 
 def span(value: float | timedelta, option: str) -> int:
@@ -112,22 +89,3 @@ def limits_of(start_within: float | timedelta | None, running_max: int) -> dict[
         "start_within": within,
         "running_max": whole_number(running_max, "running_max", 0, 2**32 - 1),
     }
-
-
-def plan_of(
-    delay: float | timedelta,
-    start_at: datetime | None,
-    start_within: float | timedelta | None,
-    running_max: int,
-    after: object,
-) -> dict[str, Any]:
-    """The fields of `BatchPlan` that are set. Empty if the batch has no plan."""
-    plan = {
-        "delay": span(delay, "delay"),
-        "start_at": None if start_at is None else start_time(start_at),
-        "after": ids_of(after),
-        **limits_of(start_within, running_max),
-    }
-    if plan["delay"] and plan["start_at"]:
-        raise ValueError("give delay or start_at, not both")
-    return {name: value for name, value in plan.items() if value}
