@@ -76,6 +76,8 @@ part_manual() {
   step "suite: browser" ./bootstrap browser
 }
 
+part_python() { step "suite: oldest and newest Python" .ci/pythons; }
+
 part_house() { long_suite house -R "$house_tests"; }
 
 part_tidy() {

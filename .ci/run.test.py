@@ -56,6 +56,7 @@ class Run(unittest.TestCase):
             (root / name).chmod(0o755)
         (root / "calls").touch()
         shutil.copytree(HERE, root / ".ci")
+        (root / ".ci/pythons").write_text(STEP)
         table = root / ".ci/parts.txt"
         for part in too_long:
             table.write_text(re.sub(rf"(?m)^{part} +\d+", f"{part} 3400", table.read_text()))

@@ -22,7 +22,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [core, release, simulations, clusters, threads, roll, manual, house, tidy, endurance]
+        part: [core, release, simulations, clusters, threads, roll, manual, python, house, tidy, endurance]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
