@@ -50,8 +50,8 @@ def run(cluster: troupe.Client, run_id: str, count: int) -> None:
 if __name__ == "__main__":
     words = sys.argv[1:]
     if words == ["work"]:
-        troupe.Client(use_environment=True).work("maths", Factors=factors, Divisors=divisors)
+        troupe.Client().work("maths", Factors=factors, Divisors=divisors)
     elif words[:1] == ["run"] and len(words) in (2, 3):
-        run(troupe.Client(use_environment=True), words[1], int(words[2]) if words[2:] else 10_000)
+        run(troupe.Client(), words[1], int(words[2]) if words[2:] else 10_000)
     else:
         sys.exit(__doc__)

@@ -23,7 +23,7 @@ import troupe
 Answer = tuple[int, dict[str, Any]]
 STATUS_OF_REFUSAL = {"not_found": 404, "already_exists": 409, "invalid_argument": 400}
 
-cluster = troupe.Client(use_environment=True)  # for all threads
+cluster = troupe.Client()  # for all threads
 
 
 def enqueue(message: str, fields: dict[str, Any]) -> Answer:

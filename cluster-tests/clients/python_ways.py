@@ -2,7 +2,6 @@
 
 import asyncio
 import builtins
-import os
 import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from typing import Any
@@ -27,9 +26,9 @@ class PythonWay(Way):
 
     def __init__(self, test: StoreTest, servers: str, key: str = "") -> None:
         super().__init__()
-        self._client = self._call(self._connect, test, servers, key or os.getenv("TROUPE_KEYS"))
+        self._client = self._call(self._connect, test, servers, key)
 
-    def _connect(self, test: StoreTest, servers: str, key: str | None) -> Any:
+    def _connect(self, test: StoreTest, servers: str, key: str) -> Any:
         return test.enterContext(troupe.Client(servers, keys=key, patience=PATIENT_SECONDS))
 
     def _run(self, call: Callable[[], Any]) -> Any:
@@ -117,7 +116,7 @@ class AsyncioWay(PythonWay):
         test.addCleanup(self._loop.call_soon_threadsafe, self._loop.stop)
         super().__init__(test, servers, key)
 
-    async def _connect(self, test: StoreTest, servers: str, key: str | None) -> Any:
+    async def _connect(self, test: StoreTest, servers: str, key: str) -> Any:
         client = troupe.AsyncClient(servers, keys=key, patience=PATIENT_SECONDS)
         test.addCleanup(self._call, client.__aexit__, None, None, None)
         return await client.__aenter__()

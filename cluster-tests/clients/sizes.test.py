@@ -16,7 +16,7 @@ KIB, MIB = 1024, 1024 * 1024
 SIZES = [size for limit in (64 * KIB, 256 * KIB) for size in range(limit - 450, limit + 32, 32)]
 LARGEST = 16 * MIB - 1536  # body
 WORKER = """import sys, troupe
-client = troupe.Client(sys.argv[1], patience=120, use_environment=True)
+client = troupe.Client(sys.argv[1], patience=120)
 client.work("python", Say=lambda message: message["text"])
 """
 

@@ -99,6 +99,7 @@ REJECTED: Entries = [
     ("day", "1969-12-31T12:00:00Z"),
     ("milliseconds", "PT1S"),
     ("milliseconds", "1500us"),
+    ("milliseconds", "900us"),
     ("set", [2, 1, 2]),
     ("shape", {}),
     ("shape", {"Square": {}}),
@@ -129,6 +130,7 @@ BY_ROW: dict[str, Entries] = {
     "a text that is not Unicode": [("text", "\udce9")],
     "a number without a unit for a time or a duration": [
         ("time", 1790000000),
+        ("milliseconds", 30),
         ("milliseconds", 1500),
         ("milliseconds", "1500"),
     ],
@@ -137,8 +139,8 @@ BY_ROW: dict[str, Entries] = {
         ("place", Swapped(lon=13.4, lat=52.5), {"lat": 52.5, "lon": 13.4}),
     ],
     "a list that is too long for its struct": [("place", [1, 2, 3], {"lat": 1.0, "lon": 2.0})],
-    "an unknown field": [
-        ("place", {"lat": 1, "lon": 2, "alt": 3}, {"lat": 1.0, "lon": 2.0}),
+    "a field that the struct lacks": [
+        ("place", {"lat": 1, "lon": 2, "alt": 3}),
         ("place", {"latitude": 1, "longitude": 2}),
         ("surplus", 1),
     ],

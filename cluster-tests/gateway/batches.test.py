@@ -21,7 +21,7 @@ def wait(fields, job):
     while not os.path.exists(fields["file"]) and not job.wait(0.02):
         pass
     return job.key
-client = troupe.Client(sys.argv[1], use_environment=True)
+client = troupe.Client(sys.argv[1])
 client.work("python", Wait=wait, Odd=lambda _: {1: 2}, Quiet=lambda _: None,
                                 Deep=lambda _: [[[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]]],
                                 Large=lambda _: "x" * 12_000_000, Show=repr)"""

@@ -206,7 +206,7 @@ class GatewayTest(StoreTest):
 
     def test_a_worker_in_python_takes_any_json(self):
         door = Door(self, "n1")
-        script = f"import troupe; troupe.Client('{door.address()}', use_environment=True)"
+        script = f"import troupe; troupe.Client('{door.address()}')"
         script += ".work('echoes', Say=dict)"
         worker = self.enterContext(subprocess.Popen([sys.executable, "-Bc", script], cwd=CLIENT))
         self.addCleanup(worker.kill)
@@ -216,7 +216,7 @@ class GatewayTest(StoreTest):
     def test_python_sends_its_own_times(self):
         script = f"""if True:
             import datetime, troupe
-            cluster = troupe.Client("{Door(self, "n1").address()}", use_environment=True)
+            cluster = troupe.Client("{Door(self, "n1").address()}")
             when = datetime.datetime.fromisoformat("2026-12-03T07:25:35-05:00")
             print(cluster.ask("desk/a", "Note", dict(when=when), 60)["when"])
             takes = datetime.timedelta(milliseconds=2)

@@ -35,7 +35,6 @@ CLIENTS = 6
 SLEEPERS = int(os.environ.get("TROUPE_TEST_SLEEPERS", "20"))  # thousands exceed the memory
 TELLS = int(os.environ.get("TROUPE_TEST_TELLS", "30000"))
 TRANSFERS_A_STEP = 20  # of each client
-Client = functools.partial(troupe.Client, use_environment=True)  # for TROUPE_KEYS
 
 
 def start_node(test, name, build, *flags):
@@ -58,7 +57,7 @@ class Cluster:
     def connect(self, turn=0):
         addresses = [ADDRESSES[name] for name in list(self.nodes)]
         turn %= len(addresses)
-        return Client(addresses[turn:] + addresses[:turn])
+        return troupe.Client(addresses[turn:] + addresses[:turn])
 
     def ask(self, *request):
         """Repeats a request until it is answered."""
@@ -416,7 +415,7 @@ class Promises:
 
         for turn in range(2):
             old = start_node(self, "n1", OLD, *flags)
-            with Client(old.address()) as client:
+            with troupe.Client(old.address()) as client:
                 submit = functools.partial(client.submit, "nobody", "Run", allow_unhosted=True)
                 if turn:  # the new build has counted these
                     client.batch("delayed0").cancel()
@@ -432,7 +431,7 @@ class Promises:
             truth["waiting"] += SLEEPERS + 2 * turn
             truth.update(scheduled=2, blocked=4 + 4 * turn, behind_failure=4, failed=2)
             new = start_node(self, "n1", NEW, *flags)
-            with Client(new.address()) as client:
+            with troupe.Client(new.address()) as client:
                 eventually(lambda: is_counted(client), f"the counts {truth}")
             shown = new.command("state", "get", f"system/batch/failed{turn}")
             self.assertEqual((shown.returncode, "queue/" in shown.stdout), (0, False), shown)
@@ -441,7 +440,7 @@ class Promises:
             line = [PROGRAMS / "troupe", "store", verb, "all.jsonl", "--store", store]
             subprocess.run(line, check=True, stdout=subprocess.DEVNULL)
         copy = start_node(self, "n1", NEW, "--store", "copy")
-        with Client(copy.address()) as client:
+        with troupe.Client(copy.address()) as client:
             eventually(lambda: is_counted(client), f"the counts {truth} after an import")
 
 
@@ -509,7 +508,7 @@ class BetweenReleases(StoreTest):
         self.old = start_node(self, "n1", OLD, "--store", "s")
         flags = ["--store", "s", "--seeds", self.old.address()]
         self.new = start_node(self, "n2", NEW, *flags)
-        self.client = self.enterContext(Client(self.new.address()))
+        self.client = self.enterContext(troupe.Client(self.new.address()))
 
     def ask(self, actor, message, **fields):
         return self.client.ask(actor, message, fields, WAIT_SECONDS)
@@ -624,7 +623,7 @@ class BetweenReleases(StoreTest):
         starts = Path(key).read_text()
         victim.kill()
         eventually(lambda: Path(key).read_text() != starts, "a start without a message")
-        with Client(heir.address()) as client:
+        with troupe.Client(heir.address()) as client:
             self.assertEqual(client.ask(f"room/{key}", "SetSize", {}, WAIT_SECONDS), [3, 4])
 
     def test_an_actor_fails_over_to_the_old_node(self):
@@ -661,7 +660,7 @@ class RequestsWithOnce(StoreTest):
         for name, build in ("n1", OLD), ("n2", NEW):
             node = start_node(self, name, build, *self.flags, "--http", "127.0.0.1:0")
             self.flags = ["--store", "s", "--seeds", node.address()]
-            self.clients[build] = self.enterContext(Client(node.address()))
+            self.clients[build] = self.enterContext(troupe.Client(node.address()))
             self.doors[build] = node.says(r"serving (http://[0-9.:]+)/")[1]
 
     def hold_by(self, build, end=Node.stop):

@@ -3,6 +3,7 @@
 It runs with today's package and with the last release's, so it uses only what both have.
 """
 
+import os
 import sys
 from pathlib import Path
 
@@ -33,5 +34,5 @@ def perform(message, job):
     return message["journal"]
 
 
-client = troupe.Client(*sys.argv[2:], use_environment=True)
+client = troupe.Client(*sys.argv[2:], keys=os.environ.get("TROUPE_KEYS"))
 client.work(sys.argv[1], Perform=perform, concurrency=8)

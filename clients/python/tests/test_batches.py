@@ -44,11 +44,11 @@ class WithNode(unittest.TestCase):
 
     def setUp(self):
         self.name = self._testMethodName
-        self.cluster = self.enterContext(troupe.Client(self.address, use_environment=True))
+        self.cluster = self.enterContext(troupe.Client(self.address))
         self.enterContext(patch.object(submission, "PART_MESSAGES", 40))
 
     def work(self, **handlers):
-        worker = troupe.Client(self.address, use_environment=True)
+        worker = troupe.Client(self.address)
         ended = self.enterContext(ThreadPoolExecutor(1)).submit(worker.work, self.name, **handlers)
         self.addCleanup(ended.result, LONG_S)
         self.addCleanup(worker.finish_work)
@@ -106,7 +106,7 @@ class ValuesAndFailuresTest(WithNode):
             self.assertEqual([done.reply for done in results], wanted)
 
         async def submit_all():
-            async with troupe.AsyncClient(self.address, use_environment=True) as cluster:
+            async with troupe.AsyncClient(self.address) as cluster:
                 for given, wanted in inputs():
                     check((await cluster.submit(self.name, "Get", given)).id, wanted)
 
@@ -163,7 +163,7 @@ class ValuesAndFailuresTest(WithNode):
             self.cluster.submit(self.name, "Get", {}, wait_for_worker=0.01)
 
         async def submit():
-            async with troupe.AsyncClient(self.address, use_environment=True) as cluster:
+            async with troupe.AsyncClient(self.address) as cluster:
                 batch = await cluster.submit(self.name, "Get", {}, wait_for_worker=True)
                 return [done.reply async for done in batch]
 
@@ -174,15 +174,20 @@ class ValuesAndFailuresTest(WithNode):
             self.work(Get=lambda _: 7)
             self.assertEqual(replies.result(LONG_S), [7])
 
-    def test_reads_the_environment_only_on_request(self):
+    def test_takes_missing_arguments_from_the_environment(self):
         with patch.dict(os.environ, TROUPE_SERVER=self.address.removeprefix("tcp://")):
-            with troupe.Client(use_environment=True) as cluster:
-                self.assertEqual(cluster.ask("echo", "Say", {"text": "a"}), "a")
-            self.assertEqual(troupe.AsyncClient()._servers._addresses, ["tcp://127.0.0.1:7400"])
+            with troupe.Client(patience=LONG_S) as cluster:
+                self.assertEqual(cluster.ask("echo", "Say", {"text": "a"}, LONG_S), "a")
+            self.assertEqual(troupe.AsyncClient()._servers._addresses, [self.address])
         with patch.dict(os.environ, TROUPE_SERVER="a:b"):
-            troupe.Client(self.address, use_environment=True).close()
-            with self.assertRaisesRegex(ValueError, "TROUPE_SERVER"):
-                troupe.AsyncClient(use_environment=True)
+            troupe.Client(self.address, patience=LONG_S).close()
+            self.assertRaisesRegex(ValueError, "TROUPE_SERVER", troupe.AsyncClient)
+        with patch.dict(os.environ, TROUPE_CLUSTER="staging"):
+            with self.assertRaisesRegex(troupe.NotConnected, "cluster"):
+                troupe.Client(self.address, patience=LONG_S)
+        for wrong in ("soon", "5", "0s", "-1s"):
+            with patch.dict(os.environ, TROUPE_TIMEOUT=wrong):
+                self.assertRaisesRegex(ValueError, "TROUPE_TIMEOUT", troupe.AsyncClient)
 
 
 class JobsTest(WithNode):
@@ -242,7 +247,7 @@ class JobsTest(WithNode):
 
         async def main():
             await test(self.cluster, lambda value: asyncio.sleep(0, value))
-            async with troupe.AsyncClient(self.address, use_environment=True) as cluster:
+            async with troupe.AsyncClient(self.address) as cluster:
                 await test(cluster, lambda call: call)
 
         asyncio.run(main())
@@ -282,7 +287,7 @@ class BatchTest(WithNode):
     def test_another_client_goes_on_from_a_position(self):
         batch = self.cluster.submit("squares", "Square", numbers(100), attempts=3)
         first = list(itertools.islice(batch, 30))
-        with troupe.Client(self.address, use_environment=True) as other:
+        with troupe.Client(self.address) as other:
             self.assert_squares(first + list(other.batch(batch.id, batch.position)), 100)
         self.assertEqual(batch.progress(), troupe.BatchProgress(100, 100, 0, 0, True, False, ""))
         with self.assertRaisesRegex(troupe.Refused, "no batch 'never'"):
@@ -445,7 +450,7 @@ class BatchTest(WithNode):
 class AsyncBatchTest(WithNode):
     def run_with_client(self, test):
         async def main():
-            async with troupe.AsyncClient(self.address, use_environment=True) as cluster:
+            async with troupe.AsyncClient(self.address) as cluster:
                 await test(cluster)
 
         asyncio.run(main())

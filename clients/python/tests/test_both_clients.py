@@ -9,13 +9,12 @@ import tempfile
 import threading
 import time
 import unittest
-import warnings
 from datetime import datetime
 from unittest.mock import patch
 
 import troupe
 from test_client import KEYS, Node, own_address
-from troupe import connection, topics
+from troupe import connection, protocol, topics
 
 LONG_S = 60
 
@@ -86,6 +85,8 @@ class Promises:
     def test_names_a_mistyped_field_or_message_and_sends_nothing(self):
         for message, fields, text in (
             ("Increment", {"By": 500}, "no field 'By'; did you mean 'by'"),
+            ("Increment", {"amount": 500}, "no field 'amount'; it has by"),
+            ("Increment", {"by": 2, "source": "import"}, "no field 'source'"),
             ("Increment", {"by": "500"}, "Increment.by must be int"),
             ("Incremnt", {}, "did you mean 'Increment'"),
         ):
@@ -93,15 +94,12 @@ class Promises:
                 self.done(self.client.send("counter/typo", message, fields))
         self.assertEqual(self.ask("counter/typo", "Get"), 0)
 
-    def test_sends_an_unknown_field_that_is_no_typo_and_warns(self):
-        record = {"by": 2, "source": "import"}
-        with warnings.catch_warnings(action="error", category=troupe.UnknownFieldWarning):
-            for _ in range(2):
-                with self.assertRaises(troupe.UnknownFieldWarning):
-                    self.done(self.client.send("counter/record", "Increment", record))
-        with self.assertWarnsRegex(troupe.UnknownFieldWarning, "no field 'source'"):
-            self.done(self.client.send("counter/record", "Increment", record))
-        self.assertEqual(self.ask("counter/record", "Get"), 2)
+    def test_takes_its_default_timeout_from_the_environment(self):
+        with patch.dict(os.environ, TROUPE_TIMEOUT="1h30m"):
+            client = self.connect(self.address)
+        with patch.object(protocol, "request", wraps=protocol.request) as request:
+            self.done(client.ask("counter/slow", "Get"))
+        self.assertAlmostEqual(request.call_args.args[4] / 1e6, time.monotonic() + 5400, delta=600)
 
     def test_takes_addresses_as_the_command_line_does(self):
         bare = self.address.removeprefix("tcp://")

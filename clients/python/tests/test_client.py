@@ -62,7 +62,7 @@ class ClientTest(unittest.TestCase):
         cls.folder.cleanup()
 
     def setUp(self):
-        self.cluster = troupe.Client(self.address, use_environment=True)
+        self.cluster = troupe.Client(self.address)
         self.addCleanup(self.cluster.close)
 
     def test_sends_and_asks(self):
@@ -111,7 +111,7 @@ def resize(message):
 def die(message):
     os.kill(os.getpid(), signal.SIGKILL)
 
-troupe.Client(*sys.argv[1:], use_environment=True).work("resizer", Resize=resize, Fail=lambda message: 1 // 0, Die=die)
+troupe.Client(*sys.argv[1:]).work("resizer", Resize=resize, Fail=lambda message: 1 // 0, Die=die)
 """
 
 
@@ -124,7 +124,7 @@ class WorkerTest(unittest.TestCase):
         for i, address in enumerate(self.addresses):
             self.nodes.append(Node(folder.name, address, name=f"n{i}", seeds=self.addresses))
             self.addCleanup(self.nodes[i].kill)
-        self.cluster = troupe.Client(self.addresses[1], use_environment=True)
+        self.cluster = troupe.Client(self.addresses[1])
         self.addCleanup(self.cluster.close)
 
     def start_worker(self, server=0):
@@ -163,7 +163,7 @@ class WorkerTest(unittest.TestCase):
         self.assertEqual(worker.wait(), -signal.SIGKILL)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             def ask(width):
-                with troupe.Client(self.addresses[1], use_environment=True) as cluster:
+                with troupe.Client(self.addresses[1]) as cluster:
                     return cluster.ask("resizer", "Resize", {"width": width}, timeout=30)["worker"]
             asked = [pool.submit(ask, i) for i in range(20)]
             others = {self.start_worker().pid, self.start_worker().pid}
@@ -177,7 +177,7 @@ class WorkerTest(unittest.TestCase):
                 self.cluster.ask("resizer", "Die", timeout=600)
 
     def test_gives_signs_of_life_while_its_function_runs(self):
-        worker = troupe.Client(self.addresses[0], use_environment=True)
+        worker = troupe.Client(self.addresses[0])
         self.addCleanup(worker.close)
         sign = threading.Event()
         own_thread = threading.current_thread()
@@ -229,16 +229,15 @@ class KeysTest(unittest.TestCase):
         with self.assertNoLogs("troupe"), troupe.Client(address, keys=keys) as cluster:
             cluster.send("counter/sum", "Increment")
             self.assertEqual(cluster.ask("counter/sum", "Get"), 1)
-        with self.assertRaisesRegex(troupe.NotConnected, "wants? a key"):
-            troupe.Client(address)
+        with unittest.mock.patch.dict(os.environ):
+            del os.environ["TROUPE_KEYS"]
+            with self.assertRaisesRegex(troupe.NotConnected, "wants? a key"):
+                troupe.Client(address)
 
         os.chmod(f"{keys}/admin.key", 0o644)
-        with self.assertLogs("troupe", "WARNING") as logged:
-            for _ in range(2):
-                with troupe.Client(address, keys=keys) as cluster:
-                    self.assertEqual(cluster.ask("counter/sum", "Get"), 1)
-        self.assertEqual(len(logged.output), 1)
-        self.assertIn(f"chmod 600 {keys}/admin.key", logged.output[0])
+        for client in (troupe.Client, troupe.AsyncClient):
+            with self.assertRaisesRegex(ValueError, f"chmod 600 {keys}/admin.key"):
+                client(address, keys=keys)
 
 
 if __name__ == "__main__":

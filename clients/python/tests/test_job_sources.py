@@ -24,9 +24,7 @@ class Sources:
         self.assertEqual(self.all_of(batch.replies()), [0, 1, 4])
 
     def test_stores_each_job_before_the_next_one_comes(self):
-        other = self.enterContext(
-            troupe.Client(self.address, patience=LONG_S, use_environment=True)
-        )
+        other = self.enterContext(troupe.Client(self.address, patience=LONG_S))
 
         def sizes():
             return [row.progress.size for row in other.batches(self._testMethodName)]

@@ -13,12 +13,12 @@ class OpenExchangesTest(Asyncio):
         return client._exchange._link.connection.socket
 
     def test_closes_with_the_last_reference(self):
-        socket = self.done(self.socket_of(troupe.AsyncClient(self.address, use_environment=True)))
+        socket = self.done(self.socket_of(troupe.AsyncClient(self.address)))
         self.done(asyncio.sleep(0))
         self.assertTrue(socket.closed)
 
     def test_closes_the_connections_of_closed_loops(self):
-        client = troupe.AsyncClient(self.address, use_environment=True)
+        client = troupe.AsyncClient(self.address)
         first, second = [asyncio.run(self.socket_of(one)) for one in (client, client)]
         self.assertTrue(first.closed)
         del client
@@ -27,5 +27,5 @@ class OpenExchangesTest(Asyncio):
     def test_a_stream_outlives_its_client(self):
         self.enterContext(patch.object(troupe.connection, "SILENT_S", LONG_S))
         draw = (self.desk, "Draw", {"count": 600}, LONG_S)
-        stream = self.done(troupe.AsyncClient(self.address, use_environment=True).ask(*draw))
+        stream = self.done(troupe.AsyncClient(self.address).ask(*draw))
         self.assertEqual(len(self.all_of(stream)), 600)

@@ -233,7 +233,7 @@ class BlockingTest(Promises, WithNode):
 
     def test_a_command_sends_the_id_of_its_job_with_its_waits(self):
         with patch.dict(os.environ, TROUPE_JOB_ID="night/7"):
-            client = self.enterContext(troupe.Client(self.address, use_environment=True))
+            client = self.enterContext(troupe.Client(self.address))
         batch = client.submit("squares", "Square", {})
         with patch.object(protocol, "request", wraps=protocol.request) as request:
             batch.reply()
@@ -246,7 +246,7 @@ class AsyncTest(Promises, WithNode):
         super().setUp()
         quicken(self)
         runner = self.enterContext(asyncio.Runner())
-        self.client = Blocking(runner.run, troupe.AsyncClient(self.address, use_environment=True))
+        self.client = Blocking(runner.run, troupe.AsyncClient(self.address))
         self.addCleanup(self.client.close)
 
 

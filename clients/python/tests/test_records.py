@@ -1,6 +1,5 @@
 """Pydantic's models, named tuples and dates, as a C++ actor gets them."""
 
-import warnings
 from collections import namedtuple
 from datetime import date, timedelta
 
@@ -57,13 +56,12 @@ class Records:
             ["", 0, MIDNIGHT, {"Label": {}}, {"Label": {}}, {}, inner],
         ):
             self.assertEqual(self.ask("Note", fields)["inner"][0]["large"], 7)
-        row = namedtuple("Pandas", "Index takes to id")(0, "0s", 2, 10)
-        with self.assertWarnsRegex(troupe.UnknownFieldWarning, "no field 'Index'"):
-            self.assertEqual(self.ask("Step", row), 2)
 
-    def test_keeps_the_positions_of_other_names_and_warns(self):
-        with self.assertWarnsRegex(troupe.ValueWarning, "by position"):
-            self.assertEqual(self.ask("Note", namedtuple("Own", "x y")("a", 7))["large"], 7)
+    def test_refuses_a_named_tuple_with_names_that_the_struct_lacks(self):
+        row = namedtuple("Pandas", "Index takes to id")(0, "0s", 2, 10)
+        self.assertRaisesRegex(troupe.Mistyped, "no field 'Index'", self.ask, "Step", row)
+        own = namedtuple("Own", "x y")("a", 7)
+        self.assertRaisesRegex(troupe.Mistyped, "no field 'x'", self.ask, "Note", own)
 
     def test_keeps_the_names_of_a_tuple_that_a_model_dumps_without_them(self):
         class Model:
@@ -84,15 +82,17 @@ class Records:
             ("Step", [0, 1, "0s", 4], "has 4 elements, but Step has only 3 fields"),
         ):
             self.assertRaisesRegex(troupe.Mistyped, text, self.ask, message, fields)
-        self.enterContext(warnings.catch_warnings(action="error", category=troupe.ValueWarning))
         for to, takes in enumerate((0, "0", "1ms", timedelta(0)), start=1):
             self.ask("Step", {"to": to, "takes": takes})
 
-    def test_warns_of_a_named_tuple_for_a_reader_of_unknown_type(self):
+    def test_refuses_a_duration_that_its_field_would_cut(self):
+        self.assertRaisesRegex(troupe.NotRun, "unit", self.ask, "Step", {"takes": "900us"})
+
+    def test_refuses_a_named_tuple_for_a_reader_of_unknown_type(self):
         fields = {"inner": [Swapped(7, "a")]}
-        with self.assertWarnsRegex(troupe.ValueWarning, r"Swapped\(large, text\)"):
+        with self.assertRaisesRegex(troupe.Mistyped, r"Swapped\(large, text\)"):
             self.done(self.client.publish("notes", "Note", fields, LONG_S))
-        with self.assertWarnsRegex(troupe.ValueWarning, "_asdict"):
+        with self.assertRaisesRegex(troupe.Mistyped, "_asdict"):
             self.done(self.client.submit("later", "Note", fields, allow_unhosted=True))
 
 
@@ -103,7 +103,6 @@ class BlockingTest(Records, Blocking):
             row["is_idempotent"] = True
         encoder = JobEncoder(self.desk, "Note", self.client._schemas)
         Runner(lambda _: description, None, None, None).run(encoder.begin())
-        self.enterContext(warnings.catch_warnings(action="error", category=UserWarning))
         for given, sent in (
             (Note(text="a", when=DAY), {"text": "a", "when": MIDNIGHT}),
             ({"inner": [Swapped(7, "a")]}, {"inner": [{"large": 7, "text": "a"}]}),

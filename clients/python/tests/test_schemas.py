@@ -6,12 +6,11 @@ import pickle
 import re
 import tomllib
 import unittest
-import warnings
 from pathlib import Path
 from unittest.mock import patch
 
 import troupe
-from troupe import Mistyped, Refused, UnknownFieldWarning, conversions, lookups, protocol, schemas
+from troupe import Mistyped, Refused, conversions, lookups, protocol, schemas
 from troupe.work_plan import Handler, Run
 
 ORDER = {"lines": "list<Line>", "note": "optional<string>", "tags": "map<bool>", "own": "picture"}
@@ -46,7 +45,9 @@ class SchemasTest(unittest.TestCase):
         for fields, text in (
             ({"NOTE": ""}, "Order has no field 'NOTE'; did you mean 'note'?"),
             ({"lines": [{}, {"cuont": 1}]}, "Order.lines[1] has no field 'cuont'; did you mean"),
-            ({"source": 1, "note": 1}, "Order.note must be string, not 1"),
+            ({"source": "import"}, "Order has no field 'source'; it has lines, note"),
+            ({"note": "", "notes": ""}, "Order has no field 'notes'"),
+            ({"lines": [{"x": 1}]}, "Order.lines[0] has no field 'x'; it has count, price"),
             ({"lines": [{"count": 256}]}, "Order.lines[0].count must be uint8, not 256"),
             ({"lines": [{"price": True}]}, "Order.lines[0].price must be float, not True"),
             ({"lines": "ab"}, "Order.lines must be list<Line>, not 'ab'"),
@@ -56,25 +57,6 @@ class SchemasTest(unittest.TestCase):
         ):
             with self.assertRaisesRegex(Mistyped, re.escape(text)):
                 self.check(fields)
-
-    def test_warns_once_of_an_unknown_field_that_is_no_typo(self):
-        for fields, text in (
-            ({"source": "import"}, "Order has no field 'source', .*; it has lines, note"),
-            ({"note": "", "notes": ""}, "Order has no field 'notes'"),
-            ({"lines": [{"x": 1}, {"x": 2}]}, "Line has no field 'x', .*; it has count, price"),
-        ):
-            self.assertFalse(self.schemas.known_fit("shop/1", "Order", fields))
-            with self.assertWarnsRegex(UnknownFieldWarning, text) as caught:
-                self.check(fields)
-            self.assertEqual(len(caught.warnings), 1)
-            self.assertTrue(self.schemas.known_fit("shop/1", "Order", fields))
-
-    def test_gives_up_warning_of_ever_new_fields(self):
-        with warnings.catch_warnings(record=True, action="always") as caught:
-            self.check(dict.fromkeys(range(schemas.WARNINGS_MAX + 5)))
-        own = [one for one in caught if one.category is UnknownFieldWarning]
-        self.assertEqual(len(own), schemas.WARNINGS_MAX)
-        self.assertTrue(self.schemas.known_fit("shop/1", "Order", {"source": 1}))
 
     def test_learns_the_field_of_a_newer_program(self):
         self.check(None)
@@ -113,8 +95,7 @@ class PackageTest(unittest.TestCase):
         errors = [Refused(code="not_found", reason="no"), troupe.RetryAfter(delay=2, reason="busy")]
         errors += [protocol.failure({"kind": kind, "outcome": 1}) for kind in (1, 2, 3)]
         errors += [troupe.TroupeError("a"), troupe.NotConnected("b"), Mistyped("c")]
-        errors += [troupe.TimedOut("d"), troupe.ValueWarning("d")]
-        errors += [UnknownFieldWarning("d"), troupe.JobFailed(troupe.BatchResult(0, 0))]
+        errors += [troupe.TimedOut("d"), troupe.JobFailed(troupe.BatchResult(0, 0))]
         exported = [getattr(troupe, name) for name in troupe.__all__]
         self.assertEqual(
             {type(error) for error in errors},

@@ -1,20 +1,19 @@
-"""The warnings of a worker, without a node."""
+"""The replies and refusals of a worker, without a node."""
 
 import enum
 import unittest
-import warnings
 from collections import OrderedDict, namedtuple
 
 import msgpack
 from test_wire_forms import Array, Point
-from troupe import Refused, ValueWarning, protocol
-from troupe.work_plan import Handler, Run
+from troupe import Refused, protocol
+from troupe.work_plan import STORED_JOB, Handler, Run
 
 Place = namedtuple("Place", "lon lat")
 
 
 def result_of(handler):
-    run = Run({"number": 1, "body": b"\x80"}, Handler("Open", handler))
+    run = Run({"number": STORED_JOB, "body": b"\x80"}, Handler("Open", handler))
     return run.result(run.call)
 
 
@@ -22,16 +21,16 @@ def refuse(_):
     raise Refused("out_of_stock", "none left")
 
 
-class ValueWarningsTest(unittest.TestCase):
-    def test_a_warning_changes_no_result_even_as_an_error(self):
-        for handler, text, field, wanted in (
-            (lambda _: Point({Place(1, 2)}), "Place", "reply", protocol.body(Point([[1, 2]]))),
-            (refuse, "'out_of_stock'.* not_found", "code", protocol.code("refused")),
-        ):
-            with self.assertWarnsRegex(ValueWarning, text):
-                self.assertEqual(result_of(handler)[field], wanted)
-            with warnings.catch_warnings(action="error"), self.assertLogs("troupe"):
-                self.assertEqual(result_of(handler)[field], wanted)
+class UntypedValuesTest(unittest.TestCase):
+    def test_a_named_tuple_in_a_reply_fails_the_job_and_says_what_to_give(self):
+        result = result_of(lambda _: Point({Place(1, 2)}))
+        self.assertRegex(result["reason"], r"Place\(lon, lat\).*_asdict")
+        self.assertTrue(result["is_too_large"])
+
+    def test_a_refusal_keeps_a_code_of_its_own_in_its_reason(self):
+        result = result_of(refuse)
+        self.assertEqual(result["reason"], "out_of_stock: none left")
+        self.assertEqual(result["code"], protocol.code("refused"))
 
     def test_the_search_for_named_tuples_changes_no_byte(self):
         moved = OrderedDict(a=1, b=2)

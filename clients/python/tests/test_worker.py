@@ -45,13 +45,13 @@ class WithSender(unittest.TestCase):
 
     def setUp(self):
         self.name = self._testMethodName
-        self.cluster = self.enterContext(troupe.Client(self.address, use_environment=True))
+        self.cluster = self.enterContext(troupe.Client(self.address))
         self.pool = self.enterContext(ThreadPoolExecutor(8))
         for module in (work_plan, troupe.worker, troupe.async_worker):
             self.enterContext(patch.multiple(module, SIGN_S=0.05, HANDOVER_S=0.05))
 
     def work(self, **handlers):
-        worker = troupe.Client(self.address, use_environment=True)
+        worker = troupe.Client(self.address)
         ended = self.pool.submit(worker.work, self.name, **handlers)
         self.addCleanup(ended.result, LONG_S)
         self.addCleanup(worker.finish_work)
@@ -59,7 +59,7 @@ class WithSender(unittest.TestCase):
 
     def start(self, program, **options):
         start = f"import troupe\nname = '{self.name}'\n"
-        start += f"cluster = troupe.Client('{self.address}', use_environment=True)\n"
+        start += f"cluster = troupe.Client('{self.address}')\n"
         line = [sys.executable, "-u", "-c", start + program]
         process = self.enterContext(
             subprocess.Popen(line, stdout=subprocess.PIPE, text=True, **options)
@@ -480,7 +480,7 @@ async def hang_in_task(message): hang(message)
             "cluster.work(name, Render=hang)",
             waits + "cluster.work(name, Render=wait)",
             waits + "cluster.work(name, Render=lambda message: asyncio.run(wait(message)))",
-            "client = troupe.AsyncClient(cluster_address, use_environment=True)\n"
+            "client = troupe.AsyncClient(cluster_address)\n"
             "work = client.work(name, Render=hang_in_task)\n"
             "asyncio.new_event_loop().run_until_complete(work)",
         ):
@@ -524,7 +524,7 @@ async def hang_in_task(message): hang(message)
                 await task
 
             asyncio.get_running_loop().set_task_factory(factory)
-            async with troupe.AsyncClient(self.address, use_environment=True) as cluster:
+            async with troupe.AsyncClient(self.address) as cluster:
                 works = [asyncio.create_task(cluster.work(self.name, Render=render)) for _ in "ab"]
                 tasks = [await begun.get() for _ in works]
                 for work in works:
@@ -595,11 +595,13 @@ cluster.work(name, Render=render)
         start = "import asyncio, atexit, concurrent.futures, multiprocessing, os, sys, threading\n"
         start += "troupe.process_end.GRACE_S = 0.1; atexit.register(print, 'at exit')\n"
         start += "def probe(): os.read(input_copy, 1)\ninput_copy = os.dup(0)\n"
+        child = "multiprocessing.get_context('fork').Process(target=probe).start()"
         for other, handlers in (
             ("threading.Thread(target=probe).start()", ""),
             ("threading.Thread(target=probe).start()", "Render=asyncio.sleep"),
             ("pool = concurrent.futures.ThreadPoolExecutor(); pool.submit(probe)", ""),
-            ("multiprocessing.get_context('fork').Process(target=probe).start()", ""),
+            (child, ""),
+            (f"{child}; threading.Thread(target=probe).start()", ""),
         ):
             self.name += "+"
             program = f"{start}{other}\ncluster.work(name, {handlers}); print('on'); sys.exit(7)"
@@ -621,7 +623,7 @@ def render(message):
     time.sleep(5 * troupe.process_end.LOOK_S)
     return "done"
 threading.Thread(target=threading.Event().wait).start()
-other = troupe.Client("{self.address}", use_environment=True)
+other = troupe.Client("{self.address}")
 threading.Thread(target=lambda: other.work(name, Render=render)).start()
 cluster.work(name)"""
         worker = self.start(program, stderr=subprocess.DEVNULL)
@@ -732,6 +734,12 @@ class PlanTest(unittest.TestCase):
             (dict, False),
         ):
             self.assertEqual(work_plan.wants_context(function), wants, function)
+
+    def test_takes_annotations_that_only_a_type_checker_can_resolve(self):
+        start = "" if sys.version_info >= (3, 14) else "from __future__ import annotations\n"
+        names = {}
+        exec(start + "def render(message: Mapping, context: JobContext | None = None): ...", names)
+        self.assertTrue(work_plan.wants_context(names["render"]))
 
     def test_explains_wrong_options(self):
         for keywords, text in (

@@ -11,7 +11,7 @@ from troupe.batches import (AsyncBatch, AwaitedBatch, Batch, BatchProgress, Batc
                             BatchStart, BatchStatus, JobFailed)
 from troupe.client import Client
 from troupe.errors import (MayHaveRun, Mistyped, NotConnected, NotRun, Refused, TroupeError,
-                           TimedOut, UnknownFieldWarning, ValueWarning)
+                           TimedOut)
 from troupe.job_status import JobAttempt, JobFailures, JobStatus
 from troupe.jobs import JobContext, RetryAfter
 from troupe.pools import PoolCounts, PoolRule
@@ -22,6 +22,6 @@ from troupe.topics import Missed, Published
 __all__ = ["AsyncBatch", "AsyncClient", "Batch", "BatchProgress", "BatchResult", "Client",
            "JobAttempt", "JobContext", "JobFailures", "JobStatus", "MayHaveRun", "Missed", "Mistyped",
            "NotConnected", "NotRun", "PoolRule", "Published", "Refused", "RetryAfter", "StoredState",
-           "TroupeError", "UnknownFieldWarning", "AwaitedBatch", "BatchStart", "JobFailed",
-           "ScheduleRun", "ScheduleStatus", "TimedOut", "ValueWarning", "BatchStatus",
+           "TroupeError", "AwaitedBatch", "BatchStart", "JobFailed",
+           "ScheduleRun", "ScheduleStatus", "TimedOut", "BatchStatus",
            "PoolCounts"]

@@ -4,11 +4,19 @@ from __future__ import annotations
 
 import math
 import numbers
+import os
+import re
 import reprlib
 import time
 from collections.abc import Iterable
 
 DEFAULT_PORT = 7400
+# The grammar of base/text/time_text.cpp.
+NUMBER = r"(\d+\.?\d*|\.\d+)"
+UNITS_S = {"d": 86400, "h": 3600, "m": 60, "s": 1, "ms": 1e-3, "[uµμ]s": 1e-6, "ns": 1e-9}
+DURATION = re.compile(
+    rf"-?(?=[\d.])(?:{NUMBER}|{''.join(f'(?:{NUMBER}{unit})?' for unit in UNITS_S)})", re.ASCII
+)
 
 
 class DefaultTimeout(int):
@@ -16,6 +24,22 @@ class DefaultTimeout(int):
 
 
 DEFAULT_TIMEOUT = DefaultTimeout(5)
+
+
+def seconds_in(text: str) -> float | None:
+    """Of a duration such as "1m30s". None if it is none."""
+    if not (match := DURATION.fullmatch(text)):
+        return None
+    units = enumerate([1, *UNITS_S.values()], start=1)
+    seconds = sum(float(match[group] or 0) * unit for group, unit in units)
+    return -seconds if text.startswith("-") else seconds
+
+
+def timeout_of_environment() -> float:
+    text = os.environ.get("TROUPE_TIMEOUT") or f"{DEFAULT_TIMEOUT}s"
+    if (seconds := seconds_in(text) or 0) <= 0 or not text[-1].isalpha():
+        raise ValueError(f"TROUPE_TIMEOUT is {text!r}; write it as 500ms, 2s or 1m")
+    return seconds
 
 
 def addresses_of(servers: Iterable[str | Iterable[str]]) -> list[str]:

@@ -89,10 +89,9 @@ class AsyncClient:
         cluster: str = "",
         keys: str | os.PathLike[str] | None = None,
         check: bool = True,
-        use_environment: bool = False,
         patience: float | timedelta | None = None,
     ) -> None:
-        known = Servers(servers, cluster, keys, use_environment)
+        known = Servers(servers, cluster, keys)
         self._attach(known, check, caller_of_process(), patience_of(patience))
 
     def _attach(
@@ -390,6 +389,7 @@ class AsyncClient:
         trace = trace or self._caller.trace
         exchange = self._exchange_of_loop()
         check_message(actor, message, fields)
+        timeout = self._servers.seconds_for(timeout)
         number, deadline = next(self._numbers), deadline_after(timeout)
         convert: Conversion | None = AS_IS
         if check:
@@ -463,7 +463,7 @@ class AsyncClient:
                     if convert.is_stream:
                         convert = self._with_stream(convert, kind)
                     request = held[0].converted(convert)
-            except (Mistyped, NotConnected, Warning, TypeError, ValueError) as error:
+            except (Mistyped, NotConnected, TypeError, ValueError) as error:
                 request.fail(error)
             except MayHaveRun:
                 continue  # the node was lost, or the time is over

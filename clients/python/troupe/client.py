@@ -41,8 +41,8 @@ class Client:
     `servers` are addresses of nodes, such as "tcp://127.0.0.1:7400". The first one that answers is
     used. `keys` is a folder of `troupe keys`, or one of its files NAME.key. A broken connection is
     opened again by the next call, as is one from before fork(). A silent node is left for the next
-    one. With `check`, a message that does not fit its actor raises Mistyped. With
-    `use_environment`, TROUPE_SERVER, TROUPE_CLUSTER and TROUPE_KEYS stand in for missing arguments.
+    one. With `check`, a message that does not fit its actor raises Mistyped. Missing
+    arguments come from TROUPE_SERVER, TROUPE_CLUSTER, TROUPE_KEYS and TROUPE_TIMEOUT.
     `patience` is how long `submit`, and the other calls without a timeout, wait in an outage: by
     default about a minute. A wait for results has only its own `timeout`.
 
@@ -55,11 +55,10 @@ class Client:
         cluster: str = "",
         keys: str | os.PathLike[str] | None = None,
         check: bool = True,
-        use_environment: bool = False,
         patience: float | timedelta | None = None,
     ) -> None:
         patience = patience_of(patience)
-        known = Servers(servers, cluster, keys, use_environment)
+        known = Servers(servers, cluster, keys)
         schemas = Schemas() if check else None
         self._waits_ended = threading.Event()
         caller = caller_of_process()._replace(is_stopped=self._waits_ended.is_set)
@@ -337,7 +336,7 @@ class Client:
         return timeout is not DEFAULT_TIMEOUT or self._runner.patience is not None
 
     def _control(self, message, fields, timeout):
-        deadline = deadline_after(timeout)
+        deadline = deadline_after(self._servers.seconds_for(timeout))
         return self._request(message, fields, deadline, self._keeps_dialing(timeout))
 
     def _request(self, message: str, fields: Any, deadline: float, keeps_dialing: bool) -> Any:
@@ -348,7 +347,7 @@ class Client:
 
     def _checked_request(self, kind, actor, message, fields, timeout):
         check_message(actor, message, fields)
-        deadline = deadline_after(timeout)
+        deadline = deadline_after(self._servers.seconds_for(timeout))
         keeps_dialing = self._keeps_dialing(timeout)
         convert = self._schemas.known_fit(actor, message, fields) if self._schemas else AS_IS
         if convert is None:

@@ -22,22 +22,11 @@ class NotConnected(NotRun):
 
 
 class Mistyped(NotRun):
-    """The actor has no such message, a field has a typo, or a value has the wrong type.
-
-    Nothing was sent.
-    """
+    """The actor has no such message or field, or a value does not fit. Nothing was sent."""
 
 
 class IntegerTooLarge(Mistyped, OverflowError):
     """Beyond 64 bits. Programs for asyncio catch it as an OverflowError, others as Mistyped."""
-
-
-class UnknownFieldWarning(UserWarning):
-    """A message was sent with a field that its actor does not have, and ignores."""
-
-
-class ValueWarning(UserWarning):
-    """A value was sent that may not arrive as it was meant, such as a number for a duration."""
 
 
 class MayHaveRun(TroupeError):

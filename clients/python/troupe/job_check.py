@@ -12,19 +12,15 @@ from datetime import date
 from typing import Any
 
 from troupe import protocol
+from troupe.arguments import seconds_in
 from troupe.conversions import contains, parts_of
 from troupe.schemas import FORMS, PLAIN, RANGES
 
-# The grammars of base/text/time_text.cpp.
+# The grammar of base/text/time_text.cpp.
 TIME = re.compile(
     r"(\d{4})-(\d\d)-(\d\d)[Tt ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:[.,]\d*)?"
     r"(?:[Zz]|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)",
     re.ASCII,
-)
-NUMBER = r"(\d+\.?\d*|\.\d+)"
-UNITS_S = {"d": 86400, "h": 3600, "m": 60, "s": 1, "ms": 1e-3, "[uµμ]s": 1e-6, "ns": 1e-9}
-DURATION = re.compile(
-    rf"-?(?=[\d.])(?:{NUMBER}|{''.join(f'(?:{NUMBER}{unit})?' for unit in UNITS_S)})", re.ASCII
 )
 # What 64 bits of nanoseconds hold.
 FIRST_DAY, LAST_DAY, SECONDS_MAX = "1677-09-20", "2262-04-12", 2**63 / 1e9 + 1
@@ -43,10 +39,8 @@ def is_time(text: str, is_far: bool) -> bool:
 
 
 def is_duration(text: str, is_far: bool) -> bool:
-    if not (match := DURATION.fullmatch(text)):
-        return False
-    units = enumerate([1, *UNITS_S.values()], start=1)
-    return is_far or sum(float(match[group] or 0) * unit for group, unit in units) <= SECONDS_MAX
+    seconds = seconds_in(text)
+    return seconds is not None and (is_far or abs(seconds) <= SECONDS_MAX)
 
 
 def scalar_fits(wanted: str, value: Any, is_far: bool) -> bool:

@@ -18,7 +18,7 @@ from troupe.job_check import JobCheck
 from troupe.schemas import AS_IS, Schemas, hint
 from troupe.steps import Ask, Pause, Steps, repeated
 from troupe.terms import duration, flag
-from troupe.value_warnings import pack_for_any_reader
+from troupe.untyped_values import pack_for_any_reader
 from troupe.wire_forms import is_dataclass_object, iterates_as_model, unwrapped
 
 VALUE_BYTES_MAX = 16 * 1024 * 1024 - 4096

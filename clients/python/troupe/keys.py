@@ -3,28 +3,16 @@
 from __future__ import annotations
 
 import contextlib
-import functools
-import logging
 import os
 
 KEY_LETTERS = 40
 
-log = logging.getLogger("troupe")
-
-
-@functools.lru_cache(maxsize=1024)
-def warn_once_of_readers(file: str) -> None:
-    log.warning("other users can read the secret key %s; run: chmod 600 %s", file, file)
-
 
 def check_readers(file: str) -> None:
-    """Only warns, because released programs run with such keys.
-
-    As for nodes, a key of root may be readable by its group: container systems mount it so.
-    """
+    """As for nodes, a key of root may be readable by its group: container systems mount it so."""
     status = os.stat(file)
     if os.name == "posix" and status.st_mode & (0o004 if status.st_uid == 0 else 0o044):
-        warn_once_of_readers(os.path.abspath(file))
+        raise ValueError(f"other users can read {file}; run: chmod 600 {file}")
 
 
 def read_keys(path: str) -> list[bytes]:

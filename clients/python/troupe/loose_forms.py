@@ -19,23 +19,15 @@ def is_day(value: object) -> bool:
     return isinstance(value, date) and not isinstance(value, datetime)
 
 
-def other_names(value: object, fields: Collection[str]) -> tuple[str, ...]:
-    """The names of a named tuple, unless each stands at the place of its field.
+def by_name(value: Any, fields: Collection[str]) -> dict[str, Any] | None:
+    """A named tuple as a dictionary, unless each of its names stands at the place of its field.
 
     A std::pair or std::tuple has only numbers for names, so any names fit it.
     """
     names: tuple[str, ...] = getattr(value, "_fields", ())
     if not names or "0" in fields or names[: len(fields)] == tuple(fields)[: len(names)]:
-        return ()
-    return names
-
-
-def by_name(value: Any, fields: Collection[str]) -> dict[str, Any] | None:
-    """None if the positions count: released programs may use names of their own."""
-    names = other_names(value, fields)
-    if names and (set(names) <= set(fields) or set(names) >= set(fields)):
-        return {name: value[place] for place, name in enumerate(names)}
-    return None
+        return None
+    return {name: value[place] for place, name in enumerate(names)}
 
 
 def in_wanted_form(structs: Structs, wanted: str, given: Any) -> Any:

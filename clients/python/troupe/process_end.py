@@ -2,11 +2,13 @@
 
 Python waits at its exit for each thread and child process that is no daemon. A program that counts
 on SIGTERM to end it never stops these, so it would live on without working. Only this wait is cut
-short: the exit code, the functions of `atexit` and buffered output stay as they are.
+short: the exit code, the functions of `atexit` and buffered output stay as they are. From
+Python 3.15 on, a thread that is left costs the exit code.
 """
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import os
 import signal
@@ -32,40 +34,57 @@ def bound_wait_at_exit(is_working: Callable[[], bool]) -> None:
     if wait_for_threads is None or not hasattr(signal, "setitimer"):
         return
     process = os.getpid()
+    has_left_some = False
 
     def wait() -> None:
+        nonlocal has_left_some
         if os.getpid() != process or threading.current_thread() is not threading.main_thread():
             wait_for_threads()
-        else:
-            _wait_briefly(wait_for_threads, is_working)
+        elif has_left_some and sys.version_info >= (3, 15):
+            _end_by_signal()  # after `atexit`, it calls this again until no thread is left
+        elif has_left_some := not _wait_briefly(wait_for_threads, is_working):
+            _leave_the_rest()
 
     vars(threading)["_shutdown"] = wait
 
 
-def _wait_briefly(wait_for_threads: Callable[[], None], is_working: Callable[[], bool]) -> None:
+def _wait_briefly(wait_for_threads: Callable[[], None], is_working: Callable[[], bool]) -> bool:
+    """Returns whether all have ended."""
     end = time.monotonic() + GRACE_S
+    is_over = False
 
     def look(*_: object) -> None:
-        nonlocal end
+        nonlocal end, is_over
         if is_working():  # SIGTERM lets each worker finish the messages in its hands
             end = time.monotonic() + GRACE_S
-        elif time.monotonic() > end:
+        elif is_over := time.monotonic() > end:
             signal.setitimer(signal.ITIMER_REAL, 0)
             raise TimeIsOver
 
-    previous = signal.signal(signal.SIGALRM, look)
+    previous, report = signal.signal(signal.SIGALRM, look), sys.unraisablehook
+    # From 3.13 on, Python joins the threads in C, which reports an exception and drops it.
+    sys.unraisablehook = lambda one: None if one.exc_type is TimeIsOver else report(one)
     try:
-        signal.setitimer(signal.ITIMER_REAL, LOOK_S, LOOK_S)
-        try:
-            wait_for_threads()
-            while any(not child.daemon and child.is_alive() for child in list(_children())):
-                time.sleep(LOOK_S)
-        finally:
-            signal.setitimer(signal.ITIMER_REAL, 0)
-    except TimeIsOver:
-        _leave_the_rest()
+        with contextlib.suppress(TimeIsOver):
+            signal.setitimer(signal.ITIMER_REAL, LOOK_S, LOOK_S)
+            try:
+                wait_for_threads()
+                while not is_over and any(one.is_alive() for one in _awaited_children()):
+                    time.sleep(LOOK_S)
+            finally:
+                signal.setitimer(signal.ITIMER_REAL, 0)
     finally:
+        sys.unraisablehook = report
         signal.signal(signal.SIGALRM, previous or signal.SIG_DFL)
+    return not is_over
+
+
+def _end_by_signal() -> None:
+    """With the exit code that a shell shows for SIGTERM, which process 1 could not send itself."""
+    for stream in (sys.stdout, sys.stderr):
+        with contextlib.suppress(AttributeError, OSError, ValueError):  # it is None, or closed
+            stream.flush()
+    os._exit(128 + signal.SIGTERM)
 
 
 def _children() -> set[Any]:
@@ -73,8 +92,12 @@ def _children() -> set[Any]:
     return getattr(sys.modules.get("multiprocessing.process"), "_children", set())
 
 
+def _awaited_children() -> list[Any]:
+    return [child for child in list(_children()) if not child.daemon]
+
+
 def _leave_the_rest() -> None:
-    children = [child for child in list(_children()) if not child.daemon]
+    children = _awaited_children()
     _children().difference_update(children)
     threads = [one for one in threading.enumerate() if one is not threading.main_thread()]
     logging.getLogger("troupe").warning(

@@ -15,7 +15,7 @@ from troupe.arguments import check_message
 from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
 from troupe.exact_values import may_have_exact_values, with_plain_values
 from troupe.failure_texts import describe
-from troupe.value_warnings import pack_for_any_reader, warn_without_raising
+from troupe.untyped_values import pack_for_any_reader
 from troupe.wire_forms import wire_form, wire_form_with_zone
 
 VERSION = 2
@@ -188,7 +188,7 @@ class ReplyCannotTravel(ValueError):
 def body(reply):
     """The body of a reply; empty for None. Raises ReplyCannotTravel."""
     try:
-        packed = b"" if reply is None else pack_for_any_reader(reply, warn_without_raising)
+        packed = b"" if reply is None else pack_for_any_reader(reply)
     except MemoryError:
         raise  # another attempt may have more
     except Exception as error:  # also from the reply's own code, such as its tolist()
@@ -201,11 +201,7 @@ def body(reply):
 
 def code(word_of_code):
     """The number of a refusal's code."""
-    if word_of_code in CODES:
-        return CODES.index(word_of_code)
-    warn_without_raising(f"the code {word_of_code!r} of a refusal arrives as 'refused'; put your "
-                         f"own word into the reason, and choose one of {', '.join(CODES)}")
-    return CODES.index("refused")
+    return CODES.index(word_of_code)
 
 
 def read_struct(body, fields):

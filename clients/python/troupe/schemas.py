@@ -11,15 +11,12 @@ from typing import Any, NamedTuple
 
 from troupe.conversions import Convert, contains, unchanged, with_floats, with_text_keys
 from troupe.enumerators import Enumerators
-from troupe.errors import Mistyped, UnknownFieldWarning, ValueWarning
-from troupe.loose_forms import by_name, in_wanted_form, is_day, other_names
+from troupe.errors import Mistyped
+from troupe.loose_forms import by_name, in_wanted_form, is_day
 from troupe.repeats import is_never_safe, safety_of
-from troupe.value_warnings import warn
 from troupe.wire_forms import check_zone, unwrapped
 
 KINDS_MAX = 4096
-WARNINGS_MAX = 4096
-TYPO_LIKENESS_MIN = 0.75  # of difflib: two swapped letters in a word of four
 
 RANGES = {"int": (-(2**63), 2**63)}
 RANGES.update({f"int{bits}": (-(2 ** (bits - 1)), 2 ** (bits - 1)) for bits in (8, 16, 32)})
@@ -49,18 +46,12 @@ def lacks_unit(value: object) -> bool:
     return isinstance(value, int) and value != 0
 
 
-def closest(word: object, choices: Collection[str], likeness_min: float = 0.6) -> str:
-    """The choice that is most like the word, in any case; empty if none is like enough."""
-    by_lower_case = {choice.lower(): choice for choice in choices}
-    close = difflib.get_close_matches(str(word).lower(), by_lower_case, 1, likeness_min)
-    return by_lower_case[close[0]] if close else ""
-
-
 def hint(word: object, choices: Collection[str]) -> str:
     known = ", ".join(choices) or "none"
+    by_lower_case = {choice.lower(): choice for choice in choices}
     # After a rename, the likest name may be that of another message.
-    if close := closest(word, choices):
-        return f"did you mean '{close}'? It has {known}"
+    if close := difflib.get_close_matches(str(word).lower(), by_lower_case, 1):
+        return f"did you mean '{by_lower_case[close[0]]}'? It has {known}"
     return f"it has {known}"
 
 
@@ -76,8 +67,8 @@ class Conversion(NamedTuple):
 AS_IS = Conversion()
 
 
-class Remarks(dict[str, type[Warning]]):
-    """The warnings about a message that fits, by their texts."""
+class Remarks:
+    """What the check has noticed in a message that fits."""
 
     has_loose_forms = False  # only then does it pay for their conversion
 
@@ -112,10 +103,7 @@ class Kind:
         return self._conversions.get(message, AS_IS)
 
     def mistake(self, actor: str, message: str, fields: object, remarks: Remarks) -> str:
-        """What is wrong with a message; empty if it fits.
-
-        Adds to `remarks` each unknown field that is no typo, and each doubtful value.
-        """
+        """What is wrong with a message; empty if it fits."""
         if message in self._messages:
             try:
                 fields = self._enums.numbered(message, fields)
@@ -188,15 +176,9 @@ class Kind:
 
     def _misfit_of_tuple(self, struct: str, value: Any, remarks: Remarks) -> str:
         types = self._structs[struct]
-        if names := other_names(value, types):
-            if fields := by_name(value, types):
-                remarks.has_loose_forms = True
-                return self._misfit_of_fields(struct, fields, remarks)
-            text = (
-                f"{struct} has the fields {', '.join(types)}; a tuple with the names "
-                f"{', '.join(names)} fills them by position"
-            )
-            remarks[text] = ValueWarning
+        if fields := by_name(value, types):
+            remarks.has_loose_forms = True
+            return self._misfit_of_fields(struct, fields, remarks)
         if len(value) > len(types) and "0" not in types:
             return f" has {len(value)} elements, but {struct} has only {len(types)} fields"
         if struct not in self._loose_places:
@@ -217,15 +199,8 @@ class Kind:
         types = self._structs[struct]
         for name, value in fields.items():
             if name not in types:
-                # Nodes skip unknown fields, and released programs send whole records. Only a typo
-                # does harm: the field that it stands for would get its default.
-                lack = f" has no field {reprlib.repr(name)}"
-                if meant := closest(name, types.keys() - fields.keys(), TYPO_LIKENESS_MIN):
-                    return f"{lack}; did you mean '{meant}'?"
-                known = ", ".join(types) or "none"
-                text = f"{struct}{lack}, so the actor ignores it; it has {known}"
-                remarks[text] = UnknownFieldWarning
-            elif misfit := self._misfit(types[name], value, remarks):
+                return f" has no field {reprlib.repr(name)}; {hint(name, types)}"
+            if misfit := self._misfit(types[name], value, remarks):
                 return f".{name}{misfit}"
         return ""
 
@@ -233,13 +208,11 @@ class Kind:
 class Schemas:
     """The kinds that a client has met, by name or pattern. Holds at most KINDS_MAX.
 
-    Only a fresh description refuses a message or warns of an unknown field, because a remembered
-    one may be of an older program. Each warning comes once, and none after WARNINGS_MAX.
+    Only a fresh description refuses a message: a remembered one may be of an older program.
     """
 
     def __init__(self) -> None:
         self._kinds: dict[str, Kind] = {}
-        self._warned: set[str] = set()
 
     def known_fit(self, actor: str, message: str, fields: object) -> Conversion | None:
         """The conversion of a message that is known to fit. After None, call `check`."""
@@ -249,10 +222,6 @@ class Schemas:
         remarks = Remarks()
         if kind is None or kind.mistake(actor, message, fields, remarks):
             return None
-        if remarks and (untold := self._untold(remarks)):
-            if any(remarks[text] is UnknownFieldWarning for text in untold):
-                return None
-            self._tell(remarks)
         return kind.conversion(message, remarks.has_loose_forms)
 
     def check(
@@ -271,14 +240,4 @@ class Schemas:
         remarks = Remarks()
         if mistake := kind.mistake(actor, message, fields, remarks):
             raise Mistyped(mistake)
-        self._tell(remarks)
         return kind.conversion(message, remarks.has_loose_forms)
-
-    def _untold(self, remarks: Remarks) -> list[str]:
-        untold = sorted(text for text in remarks if text not in self._warned)
-        return untold[: max(WARNINGS_MAX - len(self._warned), 0)]
-
-    def _tell(self, remarks: Remarks) -> None:
-        for text in self._untold(remarks):
-            warn(text, remarks[text])
-            self._warned.add(text)  # not reached if a filter makes the warning an error

@@ -8,7 +8,7 @@ import re
 from collections.abc import Collection, Sequence
 from functools import partial
 
-from troupe.arguments import addresses_of
+from troupe.arguments import DEFAULT_TIMEOUT, addresses_of, timeout_of_environment
 from troupe.connection import Connection
 from troupe.dial import Dial
 from troupe.endpoint_dial import EndpointDial
@@ -36,16 +36,18 @@ class Servers:
         addresses: Sequence[str | Collection[str]],
         cluster: str,
         keys: str | os.PathLike[str] | None,
-        use_environment: bool = False,
     ) -> None:
-        if use_environment:
-            addresses = addresses_of(addresses) or addresses_of_environment()
-            cluster = cluster or os.environ.get("TROUPE_CLUSTER", "")
-            keys = keys or os.environ.get("TROUPE_KEYS")
-        self._addresses = list(dict.fromkeys(addresses_of(addresses))) or ["tcp://127.0.0.1:7400"]
-        self._cluster = cluster
+        known = addresses_of(addresses) or addresses_of_environment() or ["tcp://127.0.0.1:7400"]
+        self._addresses = list(dict.fromkeys(known))
+        self._cluster = cluster or os.environ.get("TROUPE_CLUSTER", "")
+        keys = keys or os.environ.get("TROUPE_KEYS")
         self._keys = Keys(os.fspath(keys)) if keys else None
         self._endpoints: dict[str, list[str]] = {}  # of each server, the most promising first
+        self._timeout = timeout_of_environment()
+
+    def seconds_for(self, timeout: float) -> float:
+        """How long a call with this argument waits for these servers."""
+        return self._timeout if timeout is DEFAULT_TIMEOUT else timeout
 
     def copy(self) -> Servers:
         """With an order of its own."""

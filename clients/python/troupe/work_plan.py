@@ -51,6 +51,12 @@ UNANSWERED_MAX = 8  # requests for work that a place names
 UNANSWERED_S = 60  # for which it names them once a node answers, because the name may still move
 RIDING_BYTES_MAX = 256 * 1024  # of a reply that travels with the next request for work
 
+UNEVALUATED: dict[str, Any] = {}  # keywords of inspect.signature
+if sys.version_info >= (3, 14):  # an annotation may name what only type checkers import
+    import annotationlib
+
+    UNEVALUATED["annotation_format"] = annotationlib.Format.STRING
+
 Fields = dict[str, Any]
 log = logging.getLogger("troupe")
 _LIFE = secrets.token_hex(4)  # containers may have the same name and the same process id
@@ -66,9 +72,9 @@ def nanoseconds(seconds: float) -> int:
 def wants_context(function: Callable[..., Any]) -> bool:
     """Only a parameter that nothing else fills: `lambda m, i=i` and decorators keep theirs."""
     try:
-        outer = inspect.signature(function, follow_wrapped=False)
+        outer = inspect.signature(function, follow_wrapped=False, **UNEVALUATED)
         outer.bind(None, None)
-        inner = list(inspect.signature(function).parameters.values())
+        inner = list(inspect.signature(function, **UNEVALUATED).parameters.values())
     except (TypeError, ValueError):
         return False
     try:
@@ -152,7 +158,10 @@ class Run:
         try:
             return self._end(reply=protocol.body(get_reply()))
         except Refused as refused:
-            return self.failure(text_of(refused), code=protocol.code(refused.code))
+            reason, code = text_of(refused), refused.code
+            if code not in protocol.CODES:  # the wire has no room for the handler's own word
+                reason, code = f"{code}: {reason}", "refused"
+            return self.failure(reason, code=protocol.code(code))
         except RetryAfter as retry:
             if is_stored:
                 reason = text_of(retry.reason) or "RetryAfter"
