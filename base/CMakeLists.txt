@@ -8,7 +8,7 @@ troupe_module(base
     histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp traceparent.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/former_fields.hpp wire/former_names.hpp wire/listed_fields.hpp wire/losses.hpp wire/field_count.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
-    cluster_release.hpp expiry_list.hpp queue_mark.hpp thread_name.hpp waiting_list.hpp wake_signal.hpp
+    cluster_release.hpp expiry_list.hpp job_state.hpp queue_mark.hpp thread_name.hpp waiting_list.hpp wake_signal.hpp
     expiry_store.hpp cgroup.hpp log_journal.hpp wire/whole_floats.hpp wire/read_notes.hpp
     wire/enum_names.hpp wire/enum_record.hpp wire/enumerators.hpp
     wire/same_value.hpp text/classic_locale.hpp

@@ -6,12 +6,15 @@
 #include <charconv>
 #include <limits>
 
+#include "base/check.hpp"
 #include "base/name_hash.hpp"
 
 namespace troupe::base {
 
 namespace {
 
+/// As they are stored, by JobState. A slash stands for a state without marks.
+constexpr std::string_view state_letters = "w/rpsbx/f/";
 constexpr std::int64_t highest_priority = std::numeric_limits<int>::max();
 
 template <class Number>
@@ -40,8 +43,10 @@ std::string QueueMark::prefix_of(std::string_view pool) {
   return prefix + '/';
 }
 
-std::string QueueMark::prefix_of(std::string_view pool, MarkState state) {
-  return prefix_of(pool) + static_cast<char>(state) + '/';
+std::string QueueMark::prefix_of(std::string_view pool, JobState state) {
+  const char letter = state_letters.at(static_cast<std::size_t>(state));
+  TROUPE_CHECK(letter != '/', "no mark has this state");
+  return prefix_of(pool) + letter + '/';
 }
 
 std::string QueueMark::key(std::string_view sender) const {
@@ -56,7 +61,11 @@ std::optional<QueueMark> QueueMark::parse(std::string_view key) {
       key.size() <= slash + 3 + count_at || key[slash + 2] != '/') {
     return std::nullopt;
   }
-  QueueMark mark{.state = static_cast<MarkState>(key[slash + 1])};
+  const std::size_t state = state_letters.find(key[slash + 1]);
+  if (state == std::string_view::npos || key[slash + 1] == '/') {
+    return std::nullopt;
+  }
+  QueueMark mark{.state = static_cast<JobState>(state)};
   for (std::size_t at = key_prefix.size(); at < slash; at += key[at] == '%' ? 3U : 1U) {
     mark.pool += key.substr(at).starts_with("%2F") ? '/' : key[at];
   }

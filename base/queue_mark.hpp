@@ -10,18 +10,9 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::base {
+#include "base/job_state.hpp"
 
-/// The letters are stored. `behind_failure` is blocked, and stays so until somebody acts.
-enum class MarkState : char {
-  waiting = 'w',
-  scheduled = 's',
-  blocked = 'b',
-  behind_failure = 'x',
-  failing = 'r',
-  paused = 'p',
-  failed = 'f',
-};
+namespace troupe::base {
 
 /// The jobs that a sender has for one pool in one state, as an entry of the sender's state. The
 /// key says it all, so one index over the keys counts and orders the jobs of senders that sleep.
@@ -36,7 +27,7 @@ struct QueueMark {
   static constexpr std::size_t count_at = 36;
 
   std::string pool{};
-  MarkState state = MarkState::waiting;
+  JobState state = JobState::waiting;  ///< of a job that does not run, or `failed`
   int priority = 0;
   std::int64_t turn_us = 0;    ///< since 1970
   std::int64_t oldest_ms = 0;  ///< since 1970
@@ -47,7 +38,7 @@ struct QueueMark {
   [[nodiscard]] static std::optional<QueueMark> parse(std::string_view key);
   /// The keys of no other pool or state begin with these.
   [[nodiscard]] static std::string prefix_of(std::string_view pool);
-  [[nodiscard]] static std::string prefix_of(std::string_view pool, MarkState state);
+  [[nodiscard]] static std::string prefix_of(std::string_view pool, JobState state);
 
   bool operator==(const QueueMark&) const = default;
 };
@@ -82,7 +73,7 @@ struct MarkSum {
 };
 
 struct MarkSums {
-  std::map<std::pair<std::string, MarkState>, MarkSum> by_pool{};
+  std::map<std::pair<std::string, JobState>, MarkSum> by_pool{};
   /// Not empty: why the store has no index, and the cure. All answers are right without it, but
   /// each call reads all entries of the store.
   std::string missing_index{};

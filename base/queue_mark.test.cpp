@@ -10,7 +10,7 @@ namespace {
 TEST(QueueMark, ComesBackFromItsKey) {
   for (const char* pool : {"mail", "", "account/*", "a%2Fb/%", "größe/w/"}) {
     for (const int priority : {INT_MIN, -1, 0, INT_MAX}) {
-      const QueueMark mark{pool, MarkState::failed, priority, 1LL << 51, 1LL << 41, 1ULL << 40};
+      const QueueMark mark{pool, JobState::failed, priority, 1LL << 51, 1LL << 41, 1ULL << 40};
       EXPECT_EQ(QueueMark::parse(mark.key("sender")), mark) << mark.key("sender");
     }
   }

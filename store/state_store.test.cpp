@@ -806,7 +806,7 @@ TEST_P(StateStoreSuite, KeepsLargeValuesForTheNextHolderAndNoneOfADeposedOne) {
 
 // They are more than a table reads at once.
 TEST_P(StateStoreSuite, SumsAndListsMarksAsAModelDoes) {
-  using base::MarkState;
+  using base::JobState;
   using base::QueueMark;
   EXPECT_TRUE(a_->sum_marks()->by_pool.empty());
   const std::array pools{"mail", "mail/w", "grö\\ße"};
@@ -818,7 +818,7 @@ TEST_P(StateStoreSuite, SumsAndListsMarksAsAModelDoes) {
     saved.entries = {{"queue", saved.fields}, {"queue0", saved.fields}};
     for (unsigned i = 0; i < count; ++i) {
       const QueueMark mark{.pool = pools.at(i % 3),
-                           .state = i < 4 ? MarkState::failed : MarkState::waiting,
+                           .state = i < 4 ? JobState::failed : JobState::waiting,
                            .turn_us = (i * 1'000) + (100'000'000 / count),
                            .oldest_ms = 30'000 - i,
                            .count = i % 12};
@@ -834,7 +834,7 @@ TEST_P(StateStoreSuite, SumsAndListsMarksAsAModelDoes) {
   EXPECT_EQ(b_->sum_marks()->by_pool, sums.by_pool);
 
   for (base::MarkQuery query :
-       {base::MarkQuery{.prefix = QueueMark::prefix_of("mail", MarkState::failed), .count_max = 1},
+       {base::MarkQuery{.prefix = QueueMark::prefix_of("mail", JobState::failed), .count_max = 1},
         base::MarkQuery{.slots = std::bitset<256>{}.set(base::slot_of_name("moved"))}}) {
     std::vector<base::MarkRow> expected;
     std::ranges::copy_if(all, std::back_inserter(expected), [&](const base::MarkRow& row) {

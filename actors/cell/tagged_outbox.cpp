@@ -155,7 +155,7 @@ std::optional<TaggedOutbox::OpenJob> TaggedOutbox::find(std::uint64_t tag) const
                     .offer_failure = offer_failure,
                     .is_held = outbox().is_held(item),
                     .details = outbox().details(item),
-                    .is_failing = work_state_of(item.entry) == WorkState::failing};
+                    .is_failing = work_state_of(item.entry) == base::JobState::failing};
     if (is_at_worker(item.entry) && item.running_since != base::time_never) {
       found->running_for = std::max(cell_.system().clock().now() - item.running_since, {});
     }

@@ -54,7 +54,7 @@ class TaggedOutbox {
     bool is_held = false;                 ///< see JobHold
     const RunDetails* details = nullptr;  ///< null unless it runs, and its runner has told some
     base::Duration running_for{-1};       ///< negative unless that is known
-    bool is_failing = false;              ///< see WorkState
+    bool is_failing = false;              ///< see base::JobState
   };
 
   explicit TaggedOutbox(ActorCell& cell) : cell_(cell) {}

@@ -30,7 +30,7 @@ class JobOffers {
 
  public:
   using Key = OutboxItem::Key;
-  /// What the actor does about a job. Unlike its WorkPhase, that does not outlive the actor.
+  /// What the actor does about a job. Unlike its entry, that does not outlive the actor.
   enum class Activity : std::uint8_t { queued, offered, awaited, held };
   /// The caller keeps it, and only JobOffers changes it.
   struct Job {

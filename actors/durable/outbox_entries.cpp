@@ -129,11 +129,11 @@ void OutboxEntries::count(OutboxItem& item) {
   if (!item.ticket || item.ticket.is_job() != entry.is_job) {
     item.ticket = owner_.work_book().open(entry.to.address().name, entry.is_job, entry.added_ms);
   }
-  const WorkState state = work_state_of(entry);
-  if (state == WorkState::running && item.ticket.state() != state) {
+  const base::JobState state = work_state_of(entry);
+  if (state == base::JobState::running && item.ticket.state() != state) {
     item.running_since = owner_.clock().coarse_now();
   }
-  item.ticket.set(is_paused_ && state != WorkState::running ? WorkState::paused : state,
+  item.ticket.set(is_paused_ && state != base::JobState::running ? base::JobState::paused : state,
                   ready_ms_of(entry));
 }
 
@@ -354,8 +354,8 @@ void OutboxEntries::commit(WorkTable::Entries& save, const Visit& on_added, cons
   for (const OutboxItem::Key& key : std::exchange(cancelled_, {})) {
     const auto at = items_.find(key);
     // One whose notice fails has ended. Only an operator may give that notice up.
-    if (at != items_.end() && phase_of(at->second.entry) != WorkPhase::cancelling &&
-        phase_of(at->second.entry) != WorkPhase::notice_fails) {
+    if (at != items_.end() && !at->second.entry.content.is_recalled &&
+        !has_failing_notice(at->second.entry)) {
       recall(at->second, Recaller::sender);
       on_cancelled(at->second);
     }

@@ -1,39 +1,28 @@
 #include "actors/durable/queue_marks.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace troupe::actors {
 
 namespace {
 
-using base::MarkState;
+using base::JobState;
 using base::QueueMark;
-using MarkedState = std::pair<WorkState, MarkState>;
 
-constexpr std::array<MarkedState, 6> marked_states{{
-    {WorkState::waiting, MarkState::waiting},
-    {WorkState::failing, MarkState::failing},
-    {WorkState::paused, MarkState::paused},
-    {WorkState::scheduled, MarkState::scheduled},
-    {WorkState::blocked, MarkState::blocked},
-    {WorkState::behind_failure, MarkState::behind_failure},
-}};
 /// For a mark that only keeps a place. It lies in the year 2248, and so fits a base::WallTime.
 constexpr std::int64_t no_oldest_ms = std::int64_t{1} << 43U;
 
 bool needs_operator(const QueueMark& mark) {
-  return mark.state == MarkState::failed || mark.state == MarkState::behind_failure;
+  return mark.state == JobState::failed || mark.state == JobState::behind_failure;
 }
 
 }  // namespace
 
 WorkBook::Ticket QueueMarks::ticket_for(const QueueMark& mark) const {
-  const auto* const known = std::ranges::find(marked_states, mark.state, &MarkedState::second);
-  return known == marked_states.end()
+  return has_ended(mark.state)
              ? WorkBook::Ticket{}
-             : context_.owner.work_book().open_marked(mark.pool, known->first, mark.count);
+             : context_.owner.work_book().open_marked(mark.pool, mark.state, mark.count);
 }
 
 WorkBook::Ticket QueueMarks::ticket_for(const StoredJobs::Open& jobs) const {
@@ -86,10 +75,10 @@ void QueueMarks::set_stored_jobs(std::string_view receiver, const StoredJobs& jo
   }
   wanted_.clear();
   if (jobs.failed > 0 && has_store()) {
-    wanted_.push_back({WorkBook::group_of(pool_, true), MarkState::failed, 0, jobs.last_failed_us,
+    wanted_.push_back({WorkBook::group_of(pool_, true), JobState::failed, 0, jobs.last_failed_us,
                        jobs.first_failed_ms, jobs.failed});
   }
-  if (jobs.paged.state == WorkState::behind_failure) {
+  if (jobs.paged.state == JobState::behind_failure) {
     add(WorkBook::group_of(pool_, true), jobs.paged);
   }
   // The other marks can wait for a save that is needed anyway.
@@ -99,7 +88,7 @@ void QueueMarks::set_stored_jobs(std::string_view receiver, const StoredJobs& jo
                 });
 }
 
-QueueMark& QueueMarks::wanted(const std::string& pool, MarkState state) {
+QueueMark& QueueMarks::wanted(const std::string& pool, JobState state) {
   const auto known = std::ranges::find_if(
       wanted_, [&](const QueueMark& mark) { return mark.state == state && mark.pool == pool; });
   if (known != wanted_.end()) {
@@ -107,21 +96,20 @@ QueueMark& QueueMarks::wanted(const std::string& pool, MarkState state) {
   }
   return wanted_.emplace_back(QueueMark{.pool = pool,
                                         .state = state,
-                                        .priority = state == MarkState::waiting ? no_place : 0,
+                                        .priority = state == JobState::waiting ? no_place : 0,
                                         .oldest_ms = no_oldest_ms});
 }
 
 void QueueMarks::add(const std::string& pool, const StoredJobs::Open& jobs) {
-  const auto* const known = std::ranges::find(marked_states, jobs.state, &MarkedState::first);
-  if (jobs.count > 0 && known != marked_states.end() && has_store()) {
-    QueueMark& mark = wanted(pool, known->second);
+  if (jobs.count > 0 && jobs.state != JobState::running && has_store()) {
+    QueueMark& mark = wanted(pool, jobs.state);
     mark.count += jobs.count;
     mark.oldest_ms = std::min(mark.oldest_ms, jobs.oldest_ms);
   }
 }
 
 void QueueMarks::add(const QueuePlace& place) {
-  QueueMark& mark = wanted(place.pool, MarkState::waiting);
+  QueueMark& mark = wanted(place.pool, JobState::waiting);
   if (place.rank() < QueuePlace{{}, mark.priority, mark.turn_us}.rank()) {
     mark.priority = place.priority;
     mark.turn_us = place.turn_us;
@@ -131,7 +119,7 @@ void QueueMarks::add(const QueuePlace& place) {
 void QueueMarks::stop() {
   has_stopped_ = true;
   const std::string group = WorkBook::group_of(pool_, true);
-  if (stored_jobs_.paged.state != WorkState::behind_failure) {
+  if (stored_jobs_.paged.state != JobState::behind_failure) {
     add(group, stored_jobs_.paged);
   }
   add(group, stored_jobs_.in_backoff);

@@ -17,7 +17,7 @@ namespace troupe::actors {
 /// The jobs that a batch keeps outside of its outbox. Times count from 1970.
 struct StoredJobs {
   struct Open {
-    WorkState state = WorkState::waiting;
+    base::JobState state = base::JobState::waiting;
     std::uint64_t count = 0;
     std::int64_t oldest_ms = 0;
     bool operator==(const Open&) const = default;
@@ -52,7 +52,7 @@ class QueueMarks final : public WorkTable {
     return key.starts_with(base::QueueMark::key_prefix);
   }
   [[nodiscard]] static bool has_place(const base::QueueMark& mark) {
-    return mark.state == base::MarkState::waiting && mark.priority != no_place;
+    return mark.state == base::JobState::waiting && mark.priority != no_place;
   }
 
   /// Replaces what the batch has told before, also in the node's WorkBook. Until the first call,
@@ -95,7 +95,7 @@ class QueueMarks final : public WorkTable {
     WorkBook::Ticket marked{};  ///< so that its jobs do not count twice
   };
 
-  [[nodiscard]] base::QueueMark& wanted(const std::string& pool, base::MarkState state);
+  [[nodiscard]] base::QueueMark& wanted(const std::string& pool, base::JobState state);
   [[nodiscard]] WorkBook::Ticket ticket_for(const StoredJobs::Open& jobs) const;
   [[nodiscard]] bool has_store() const;
   [[nodiscard]] bool is_wanted(const Saved& saved) const;

@@ -25,14 +25,14 @@ TEST(WorkBook, CountsAnEntryWhileItsTicketLives) {
   WorkBook::Ticket first = book.open("painters", true, 5'500);
   {
     WorkBook::Ticket second = book.open("painters", true, 9'100);
-    first.set(WorkState::running);
-    EXPECT_EQ(book.figures().at(0).by_state, (std::array<std::uint64_t, work_state_count>{1, 1}));
+    first.set(base::JobState::running);
+    EXPECT_EQ(book.figures().at(0).by_state, (std::array<std::uint64_t, base::open_job_states>{1, 1}));
     EXPECT_EQ(book.figures().at(0).oldest_ms(10'000), 4'500);
     first.end(WorkOutcome::timed_out);
     EXPECT_EQ(book.figures().at(0).oldest_ms(10'000), 900);
   }
   const WorkFigures figures = book.figures().at(0);
-  EXPECT_EQ(figures.by_state, (std::array<std::uint64_t, work_state_count>{}));
+  EXPECT_EQ(figures.by_state, (std::array<std::uint64_t, base::open_job_states>{}));
   EXPECT_EQ(figures.oldest_ms(10'000), 0);
   EXPECT_EQ(figures.by_outcome, (decltype(figures.by_outcome){0, 0, 0, 1}));
 }
@@ -54,7 +54,7 @@ TEST(WorkBook, CountsEachPoolBeyondTheBoundOfLabels) {
   WorkBook book;
   const auto waiting = [](const std::vector<WorkFigures>& all, const std::string& pool) {
     const auto at = std::ranges::find(all, pool, &WorkFigures::receiver);
-    return at == all.end() ? 0 : at->count(WorkState::waiting);
+    return at == all.end() ? 0 : at->count(base::JobState::waiting);
   };
   std::vector<WorkBook::Ticket> early(WorkBook::strangers_max);
   for (std::size_t i = 0; i < early.size(); ++i) {

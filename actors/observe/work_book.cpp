@@ -34,7 +34,7 @@ void add_work_counters(WorkFigures& sum, const WorkFigures& more) {
 /// Of accounts that are shown as one. A mark and its jobs may be in different ones.
 struct WorkBook::Sum {
   /// By state, and then by Counts.
-  using Tickets = std::array<std::array<std::uint64_t, 4>, work_state_count>;
+  using Tickets = std::array<std::array<std::uint64_t, 4>, base::open_job_states>;
 
   void add(const Sum& more) {
     const auto earlier = [](std::int64_t a, std::int64_t b) {
@@ -46,7 +46,7 @@ struct WorkBook::Sum {
     figures.typical_run = std::max(figures.typical_run, more.figures.typical_run);
     figures.has_recent_end |= more.figures.has_recent_end;
     figures.has_recent_failure |= more.figures.has_recent_failure;
-    for (std::size_t state = 0; state < work_state_count; ++state) {
+    for (std::size_t state = 0; state < base::open_job_states; ++state) {
       std::ranges::transform(tickets[state], more.tickets[state], tickets[state].begin(),
                              std::plus{});
     }
@@ -60,7 +60,7 @@ struct WorkBook::Sum {
     for (const auto& [name, sum] : sums) {
       WorkFigures& shown = all.emplace_back(sum.figures);
       shown.receiver = name;
-      for (std::size_t state = 0; state < work_state_count; ++state) {
+      for (std::size_t state = 0; state < base::open_job_states; ++state) {
         const auto [deliveries, jobs, unstarted, marked] = sum.tickets[state];
         shown.by_state[state] = deliveries + jobs - std::min(jobs, marked);
         shown.jobs[state] = jobs + unstarted - std::min(jobs + unstarted, marked);
@@ -111,7 +111,7 @@ struct WorkBook::Account {
   void count_state(const Ticket& ticket, Change change) TROUPE_REQUIRES(mutex) {
     std::uint64_t& sum = sums[index_of(ticket.state_)][index_of(ticket.counts_)];
     sum = change == Change::add ? sum + ticket.count_ : sum - ticket.count_;
-    if (ticket.counts_ == Counts::jobs && ticket.state_ == WorkState::waiting) {
+    if (ticket.counts_ == Counts::jobs && ticket.state_ == base::JobState::waiting) {
       count_time(&Second::ready, ticket.ready_ms_, change);
     }
   }
@@ -127,7 +127,7 @@ struct WorkBook::Account {
     all.has_recent_end = ended_at >= now() - recent_time;
     all.has_recent_failure = failed_at >= now() - recent_time;
     all.oldest_added_ms = first_ms(&Second::added);
-    if (sums[index_of(WorkState::waiting)][index_of(Counts::jobs)] > 0) {
+    if (sums[index_of(base::JobState::waiting)][index_of(Counts::jobs)] > 0) {
       all.waiting_since_ms = first_ms(&Second::ready);
     }
     auto sorted = last_runs;
@@ -170,7 +170,7 @@ void WorkBook::Ticket::swap(Ticket& other) noexcept {
   std::swap(counts_, other.counts_);
 }
 
-void WorkBook::Ticket::set(WorkState state, std::int64_t ready_ms) {
+void WorkBook::Ticket::set(base::JobState state, std::int64_t ready_ms) {
   ready_ms = std::max(ready_ms, added_ms_);
   if (account_ != nullptr && (state != state_ || ready_ms != ready_ms_)) {
     const base::MutexLock lock{account_->mutex};
@@ -314,21 +314,21 @@ void WorkBook::forget_idle_accounts() {
 
 WorkBook::Ticket WorkBook::open(std::string_view receiver, bool is_job, std::int64_t added_ms,
                                 std::uint64_t count) {
-  return issue(receiver, is_job ? Counts::jobs : Counts::deliveries, WorkState::waiting, added_ms,
+  return issue(receiver, is_job ? Counts::jobs : Counts::deliveries, base::JobState::waiting, added_ms,
                count);
 }
 
-WorkBook::Ticket WorkBook::open_unstarted(std::string_view pool, WorkState state,
+WorkBook::Ticket WorkBook::open_unstarted(std::string_view pool, base::JobState state,
                                           std::uint64_t count) {
   return issue(pool, Counts::unstarted_jobs, state, 0, count);
 }
 
-WorkBook::Ticket WorkBook::open_marked(std::string_view pool, WorkState state,
+WorkBook::Ticket WorkBook::open_marked(std::string_view pool, base::JobState state,
                                        std::uint64_t count) {
   return issue(pool, Counts::marked_jobs, state, 0, count);
 }
 
-WorkBook::Ticket WorkBook::issue(std::string_view receiver, Counts counts, WorkState state,
+WorkBook::Ticket WorkBook::issue(std::string_view receiver, Counts counts, base::JobState state,
                                  std::int64_t added_ms, std::uint64_t count) {
   Account& account = account_of(receiver, counts != Counts::deliveries);
   Ticket ticket;

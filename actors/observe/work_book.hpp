@@ -14,28 +14,11 @@
 
 #include "actors/message/kind_table.hpp"
 #include "base/clock.hpp"
+#include "base/job_state.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::actors {
 
-/// `failing`: it has failed, and waits for its next attempt. `paused`: its batch is.
-/// `scheduled`: its delay is not over. `blocked`: its batch waits for an earlier stage.
-/// `behind_failure`: the same, but that takes an operator.
-enum class WorkState : std::uint8_t {
-  waiting,
-  running,
-  failing,
-  paused,
-  scheduled,
-  blocked,
-  behind_failure,
-};
-inline constexpr std::size_t work_state_count = 7;
-[[nodiscard]] constexpr std::string_view to_string(WorkState state) {
-  constexpr std::array<std::string_view, work_state_count> names{
-      "waiting", "running", "failing", "paused", "scheduled", "blocked", "behind_failure"};
-  return names.at(static_cast<std::size_t>(state));
-}
 /// Replied, and then each Undelivered::Reason.
 enum class WorkOutcome : std::uint8_t {
   replied,
@@ -58,14 +41,14 @@ struct WorkFigures {
   std::string receiver{};
   bool gets_jobs = false;
   /// Jobs and deliveries, without the batches that wait for their start.
-  std::array<std::uint64_t, work_state_count> by_state{};
+  std::array<std::uint64_t, base::open_job_states> by_state{};
   /// Since 1970; 0 without work. It may be that of one that was added in the same second.
   std::int64_t oldest_added_ms = 0;
   std::uint64_t failed_attempts = 0;
   std::array<std::uint64_t, work_outcome_names.size()> by_outcome{};
   /// Only jobs, and also those of batches that wait for their start.
-  std::array<std::uint64_t, work_state_count> jobs{};
-  /// Since when the oldest job in WorkState::waiting could begin. As exact as `oldest_added_ms`.
+  std::array<std::uint64_t, base::open_job_states> jobs{};
+  /// Since when the oldest job in base::JobState::waiting could begin. As exact as `oldest_added_ms`.
   std::int64_t waiting_since_ms = 0;
   base::Duration typical_run{};  ///< the median of the last runs that have replied
   /// Jobs of deliver() that have used up their attempts or their time. No batch keeps them.
@@ -74,13 +57,13 @@ struct WorkFigures {
   bool has_recent_end = false;
   bool has_recent_failure = false;
 
-  [[nodiscard]] std::uint64_t jobs_in(WorkState state) const {
+  [[nodiscard]] std::uint64_t jobs_in(base::JobState state) const {
     return jobs.at(static_cast<std::size_t>(state));
   }
   [[nodiscard]] std::int64_t waiting_ms(std::int64_t now_ms) const {
     return waiting_since_ms != 0 && waiting_since_ms < now_ms ? now_ms - waiting_since_ms : 0;
   }
-  [[nodiscard]] std::uint64_t count(WorkState state) const {
+  [[nodiscard]] std::uint64_t count(base::JobState state) const {
     return by_state.at(static_cast<std::size_t>(state));
   }
   [[nodiscard]] std::int64_t oldest_ms(std::int64_t now_ms) const {
@@ -116,7 +99,7 @@ class WorkBook {
     ~Ticket();
 
     /// `ready_ms`: since when it could begin, if that is later than its addition.
-    void set(WorkState state, std::int64_t ready_ms = 0);
+    void set(base::JobState state, std::int64_t ready_ms = 0);
     void note_run(base::Duration time) const;
     void note_failed_attempt() const;
     void note_given_up() const;
@@ -124,7 +107,7 @@ class WorkBook {
     void end(WorkOutcome outcome);
 
     explicit operator bool() const { return account_ != nullptr; }
-    [[nodiscard]] WorkState state() const { return state_; }
+    [[nodiscard]] base::JobState state() const { return state_; }
     [[nodiscard]] bool is_job() const { return counts_ != Counts::deliveries; }
 
    private:
@@ -136,7 +119,7 @@ class WorkBook {
     std::int64_t added_ms_ = 0;
     std::int64_t ready_ms_ = 0;
     std::uint32_t count_ = 1;
-    WorkState state_ = WorkState::waiting;
+    base::JobState state_ = base::JobState::waiting;
     Counts counts_ = Counts::deliveries;
   };
 
@@ -160,9 +143,9 @@ class WorkBook {
   [[nodiscard]] Ticket open(std::string_view receiver, bool is_job, std::int64_t added_ms,
                             std::uint64_t count = 1);
   /// The jobs of a batch that waits for its start. They have no age.
-  [[nodiscard]] Ticket open_unstarted(std::string_view pool, WorkState state, std::uint64_t count);
+  [[nodiscard]] Ticket open_unstarted(std::string_view pool, base::JobState state, std::uint64_t count);
   /// A sender has woken, and its mark still counts so many of its jobs. The figures leave them out.
-  [[nodiscard]] Ticket open_marked(std::string_view pool, WorkState state, std::uint64_t count);
+  [[nodiscard]] Ticket open_marked(std::string_view pool, base::JobState state, std::uint64_t count);
   /// Whether marks may be missing or out of date, because an earlier release has used the store.
   [[nodiscard]] bool are_marks_partial() const { return are_marks_partial_.load(); }
   void set_marks_partial(bool are_partial) { are_marks_partial_.store(are_partial); }
@@ -202,7 +185,7 @@ class WorkBook {
   void forget_idle_accounts() TROUPE_REQUIRES(mutex_);
   [[nodiscard]] std::map<std::string, Sum> add_up() const TROUPE_REQUIRES(mutex_);
   void assign_labels(std::map<std::string, Sum>& groups) TROUPE_REQUIRES(mutex_);
-  [[nodiscard]] Ticket issue(std::string_view receiver, Counts counts, WorkState state,
+  [[nodiscard]] Ticket issue(std::string_view receiver, Counts counts, base::JobState state,
                              std::int64_t added_ms, std::uint64_t count);
 
   std::atomic<bool> are_marks_partial_{false};

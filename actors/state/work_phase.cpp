@@ -6,18 +6,6 @@
 
 namespace troupe::actors {
 
-std::string_view to_string(WorkPhase phase) {
-  switch (phase) {
-    case WorkPhase::waiting: return "waiting";
-    case WorkPhase::running: return "running";
-    case WorkPhase::backoff: return "backoff";
-    case WorkPhase::retried: return "retried";
-    case WorkPhase::cancelling: return "cancelling";
-    case WorkPhase::notice_fails: break;
-  }
-  return "notice_fails";
-}
-
 base::Result<void> check_invariants(const OutboxEntry& entry) {
   const auto broken = [&entry](const char* why) {
     return base::Error{base::Errc::malformed,
@@ -91,7 +79,7 @@ void end_backoff(OutboxEntry& entry) {
 
 void recall(OutboxEntry& entry, Recaller recaller) {
   if (recaller == Recaller::sender) {
-    TROUPE_CHECK(phase_of(entry) != WorkPhase::notice_fails, "a sender gives no notice up (G19)");
+    TROUPE_CHECK(!has_failing_notice(entry), "a sender gives no notice up (G19)");
     entry.is_cancelled_by_sender = true;
   }
   // A recall does not soften a cancel that came before it.

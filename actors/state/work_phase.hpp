@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "actors/state/work_entries.hpp"
 #include "base/errors.hpp"
@@ -22,33 +21,26 @@
 
 namespace troupe::actors {
 
-enum class WorkPhase : std::uint8_t {
-  waiting,       ///< for its receiver, or for a worker
-  running,       ///< a job whose sender has permitted a run
-  backoff,       ///< it has failed, was postponed or has a delay, until `retry.not_before`
-  retried,       ///< an operator has ended that backoff
-  cancelling,    ///< it never begins again. A run that it has is being stopped
-  notice_fails,  ///< it has ended, but its sender's Replied or Undelivered has failed
-};
-[[nodiscard]] std::string_view to_string(WorkPhase phase);
-
+/// Whether it has ended, but its sender's Replied or Undelivered has failed.
 template <class Ref>
-[[nodiscard]] WorkPhase phase_of(const BasicOutboxEntry<Ref>& entry) {
-  if (entry.notice.kind != FailingNotice::Kind::none) {
-    return WorkPhase::notice_fails;
-  }
-  if (entry.content.is_recalled) {
-    return WorkPhase::cancelling;
-  }
-  if (entry.run != 0) {
-    return WorkPhase::running;
-  }
-  if (entry.retry.not_before != base::WallTime{}) {
-    return WorkPhase::backoff;
-  }
-  return entry.retry.pause > base::Duration{} ? WorkPhase::retried : WorkPhase::waiting;
+[[nodiscard]] bool has_failing_notice(const BasicOutboxEntry<Ref>& entry) {
+  return entry.notice.kind != FailingNotice::Kind::none;
 }
-
+/// Whether it neither runs, nor has ended, nor was cancelled.
+template <class Ref>
+[[nodiscard]] bool awaits_attempt(const BasicOutboxEntry<Ref>& entry) {
+  return !has_failing_notice(entry) && !entry.content.is_recalled && entry.run == 0;
+}
+/// Whether it has failed, was postponed or has a delay, until `retry.not_before`.
+template <class Ref>
+[[nodiscard]] bool is_in_backoff(const BasicOutboxEntry<Ref>& entry) {
+  return awaits_attempt(entry) && entry.retry.not_before != base::WallTime{};
+}
+/// Whether an operator has ended its backoff.
+template <class Ref>
+[[nodiscard]] bool is_retried(const BasicOutboxEntry<Ref>& entry) {
+  return awaits_attempt(entry) && !is_in_backoff(entry) && entry.retry.pause > base::Duration{};
+}
 /// Whether a runner knows how the job's last run goes on or has ended.
 template <class Ref>
 [[nodiscard]] bool has_run(const BasicOutboxEntry<Ref>& entry) {
@@ -57,7 +49,7 @@ template <class Ref>
 /// Whether a handler may be at work for it.
 template <class Ref>
 [[nodiscard]] bool is_at_worker(const BasicOutboxEntry<Ref>& entry) {
-  return has_run(entry) && phase_of(entry) != WorkPhase::notice_fails;
+  return has_run(entry) && !has_failing_notice(entry);
 }
 /// The attempts that have failed, and the other failures since the last of them.
 template <class Ref>
@@ -67,13 +59,13 @@ template <class Ref>
 /// Whether its backoff is the delay that its sender has chosen. Any other has a reason.
 template <class Ref>
 [[nodiscard]] bool is_scheduled(const BasicOutboxEntry<Ref>& entry) {
-  return entry.is_job && phase_of(entry) == WorkPhase::backoff && failure_count(entry) == 0 &&
+  return entry.is_job && is_in_backoff(entry) && failure_count(entry) == 0 &&
          entry.retry.reason.empty();
 }
 /// Whether it waits because its receiver did not take it, and not for a time that a handler or the
 /// sender has chosen.
 [[nodiscard]] inline bool waits_for_receiver(const OutboxEntry& entry) {
-  return entry.retry.failures > 0 && phase_of(entry) != WorkPhase::notice_fails;
+  return entry.retry.failures > 0 && !has_failing_notice(entry);
 }
 /// The number that the job's next run gets.
 [[nodiscard]] inline std::uint32_t next_attempt(const OutboxEntry& entry) {

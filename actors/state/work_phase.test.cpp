@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <tuple>
+
 #include "base/random.hpp"
 
 namespace troupe::actors {
@@ -13,27 +15,27 @@ TEST(WorkPhase, FollowsTheStepsOfAJob) {
   OutboxEntry job{.content = {.attempts = 2}};
   count_failed_attempt(job);
   make_job(job);
-  EXPECT_EQ(phase_of(job), WorkPhase::waiting);
+  EXPECT_TRUE(awaits_attempt(job) && !is_in_backoff(job) && !is_retried(job));
   EXPECT_EQ(next_attempt(job), 1U);
   begin_run(job, {}, 7);
-  EXPECT_EQ(phase_of(job), WorkPhase::running);
+  EXPECT_TRUE(is_at_worker(job) && !awaits_attempt(job));
   EXPECT_EQ(failure_count(job), 0U);
   end_run(job, RunEnd::not_begun);
   EXPECT_EQ(next_attempt(job), 1U);
   begin_run(job, {}, 8);
   end_run(job, RunEnd::failed);
   begin_backoff(job.retry, base::WallTime{1h}, 1s);
-  EXPECT_EQ(phase_of(job), WorkPhase::backoff);
+  EXPECT_TRUE(is_in_backoff(job) && !is_retried(job));
   EXPECT_EQ(failure_count(job), 1U);
   end_backoff(job);
-  EXPECT_EQ(phase_of(job), WorkPhase::retried);
+  EXPECT_TRUE(is_retried(job));
   begin_run(job, {}, 9);
   EXPECT_TRUE(has_used_attempts(job));
   recall(job, Recaller::sender);
-  EXPECT_EQ(phase_of(job), WorkPhase::cancelling);
+  EXPECT_TRUE(job.content.is_recalled && !has_failing_notice(job));
   EXPECT_TRUE(is_at_worker(job));
   fail_notice(job, FailingNotice::Kind::undelivered);
-  EXPECT_EQ(to_string(phase_of(job)), "notice_fails");
+  EXPECT_TRUE(has_failing_notice(job));
   EXPECT_FALSE(is_at_worker(job));
 }
 
@@ -41,7 +43,7 @@ TEST(WorkPhase, OfAJobThatBeginsAfterAFailedNoticeIsRunning) {
   OutboxEntry job{.is_job = true};
   fail_notice(job, FailingNotice::Kind::undelivered);
   begin_run(job, {}, 7);
-  EXPECT_EQ(phase_of(job), WorkPhase::running);
+  EXPECT_TRUE(is_at_worker(job) && !awaits_attempt(job));
 }
 
 TEST(WorkPhase, OnlyARecallAloneLeavesAHandlerItsPlace) {
@@ -58,6 +60,10 @@ TEST(WorkPhase, OnlyARecallAloneLeavesAHandlerItsPlace) {
 }
 
 TEST(WorkPhase, OutlivesTheStoreAfterAnySteps) {
+  const auto phase = [](const auto& entry) {
+    return std::tuple{has_failing_notice(entry), entry.content.is_recalled, has_run(entry),
+                      is_in_backoff(entry), is_retried(entry)};
+  };
   base::Random random{1};
   for (int life = 0; life < 200; ++life) {
     OutboxEntry job{.content = {.attempts = 3}, .is_job = true};
@@ -77,7 +83,7 @@ TEST(WorkPhase, OutlivesTheStoreAfterAnySteps) {
       }
       const OutboxEntry stored = base::from_wire<OutboxEntry>(job.bytes()).value();
       ASSERT_TRUE(check_invariants(stored).ok()) << life;
-      ASSERT_EQ(phase_of(stored), phase_of(job)) << life;
+      ASSERT_EQ(phase(stored), phase(job)) << life;
       ASSERT_LE(stored.runs, 3U) << life;
     }
   }

@@ -71,7 +71,7 @@ class Customer : public actors::Actor {
 
 class OneQueue : public WorldTest {
  protected:
-  /// By the letter of base::MarkState, and 'R' for those that run.
+  /// By the letter of base::JobState, and 'R' for those that run.
   using Counts = std::map<char, std::uint64_t>;
 
   OneQueue()
@@ -215,7 +215,7 @@ class OneQueue : public WorldTest {
       write_entry(row, {});
     }
     const std::string name = "system/batch/done";
-    for (const base::MarkState state : {base::MarkState::waiting, base::MarkState::failed}) {
+    for (const base::JobState state : {base::JobState::waiting, base::JobState::failed}) {
       write_entry({base::QueueMark{.pool = pool_, .state = state, .count = 9}.key(name), name},
                   base::to_wire(1));
     }

@@ -69,7 +69,7 @@ bool samples_awake_batches(actors::ActorSystem& system, const ScanWork& request)
   }
   const auto is_large = [&](const actors::WorkFigures& of) {
     return of.receiver == receiver &&
-           of.jobs_in(actors::WorkState::waiting) + of.jobs_in(actors::WorkState::failing) >
+           of.jobs_in(base::JobState::waiting) + of.jobs_in(base::JobState::failing) >
                overview_batch_senders_max;
   };
   return receiver.empty() ||
@@ -282,7 +282,7 @@ void SenderVisit::select(const actors::Outbox& outbox, const BatchActor* batch,
       row.failure = offer_failure;
     }
     // The run may be newer than the list of runs, or on a node that has not answered.
-    if (phase_of(row) == JobPhase::running && row.running_ms < 0 &&
+    if (phase_of(row) == JobState::running && row.running_ms < 0 &&
         item.running_since != base::time_never) {
       row.running_ms = (now - std::min(item.running_since, now)) / std::chrono::milliseconds{1};
     }
@@ -316,7 +316,7 @@ void SenderVisit::select(const actors::Reminders& reminders) {
     }
     control::WorkRow row = selection.row_of(id, entry);
     if (is_running) {
-      row.state = to_string(JobPhase::running);
+      row.state = to_string(JobState::running);
     }
     const bool is_changed = selection.changes() && selection.would_change(row);
     if (!part_.offer(id, std::move(row))) {

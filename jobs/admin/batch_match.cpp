@@ -69,7 +69,7 @@ void match_paged_jobs(const BatchFields& batch, const WorkSelection& selection, 
 
 void add_backoff_group(BatchMatch& match, const PauseTally::Kind& kind, std::int64_t age_ms) {
   control::WorkRow row = match.shared;
-  row.state = to_string(kind.is_failing ? JobPhase::failing : JobPhase::waiting);
+  row.state = to_string(kind.is_failing ? JobState::failing : JobState::waiting);
   row.failure = kind.text.empty() && kind.is_failing ? "other failures" : kind.text;
   row.age_ms = age_ms;
   match.groups.emplace_back(std::move(row), kind.count);

@@ -81,7 +81,7 @@ actors::Task<base::Result<void>> fill_blocked_page(const StoredValues& store,
                                                    const control::ListBlockedBatches& request,
                                                    MarkWalk::Position& position,
                                                    control::BlockedBatches& page) {
-  const MarkWalk walk{store, request.receiver, base::MarkState::behind_failure};
+  const MarkWalk walk{store, request.receiver, base::JobState::behind_failure};
   std::map<std::string, BlockingCause> causes;
   for (;;) {
     auto walking = walk.read(position, request.limit + 1);

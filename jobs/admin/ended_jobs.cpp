@@ -270,7 +270,7 @@ EndedJobsPage::Step EndedJobsPage::read_marks() {
     auto reading = read_batch(cursor_.key, begun.batch(), false);
     co_return co_await std::move(reading);
   }
-  const MarkWalk walk{store_, filter_.receiver, base::MarkState::failed};
+  const MarkWalk walk{store_, filter_.receiver, base::JobState::failed};
   auto walking = walk.read(position, failed_marks_a_read);
   const auto marks = co_await std::move(walking);
   if (!marks.ok()) {
@@ -442,7 +442,7 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
   }
   is_cut = is_cut || ids->size() > ids_max;
   ids->resize(std::min(ids->size(), ids_max));
-  const MarkWalk walk{store_, filter_.receiver, base::MarkState::failed};
+  const MarkWalk walk{store_, filter_.receiver, base::JobState::failed};
   auto sampling = walk.sample({sampled_batches_max, counted_notes_max});
   const auto marks = co_await std::move(sampling);
   if (!marks.ok()) {

@@ -159,7 +159,7 @@ actors::Task<> FailedJobsStep::count_total() {
 }
 
 FailedJobsStep::Step FailedJobsStep::take_marks() {
-  const MarkWalk walk{values_, request_.receiver, base::MarkState::failed};
+  const MarkWalk walk{values_, request_.receiver, base::JobState::failed};
   auto walking = walk.read(cursor_.position, failed_batches_at_once);
   const auto marks = co_await std::move(walking);
   if (!marks.ok()) {

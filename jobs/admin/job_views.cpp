@@ -67,7 +67,7 @@ control::JobStatus status_of(const control::WorkRow& row, base::ByteView attempt
   if (row.next_ms > 0) {
     job.next_time = now + std::chrono::milliseconds{row.next_ms};
   }
-  if (phase_of(row) == JobPhase::running) {
+  if (phase_of(row) == JobState::running) {
     job.node = row.worker.empty() ? row.node : row.worker;
     job.began.reset();
     if (row.running_ms >= 0) {
@@ -79,8 +79,8 @@ control::JobStatus status_of(const control::WorkRow& row, base::ByteView attempt
 
 control::WorkRow row_of(const control::JobStatus& job, std::string sender, base::WallTime now) {
   constexpr std::chrono::milliseconds ms{1};
-  const bool is_running = phase_of(job) == JobPhase::running;
-  const bool has_open_attempt = is_running || phase_of(job) == JobPhase::succeeded;
+  const bool is_running = phase_of(job) == JobState::running;
+  const bool has_open_attempt = is_running || phase_of(job) == JobState::succeeded;
   control::WorkRow row{
       .id = job.id,
       .kind = "job",

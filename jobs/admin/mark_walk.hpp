@@ -60,7 +60,7 @@ class MarkWalk {
 
   /// `store` outlives it. See control::WorkFilter::receiver. The pools of a pattern share their
   /// marks, so the walk may also find those of other receivers.
-  MarkWalk(const StoredValues& store, std::string receiver, base::MarkState state)
+  MarkWalk(const StoredValues& store, std::string receiver, base::JobState state)
       : store_(store), receiver_(std::move(receiver)), state_(state) {}
 
   /// The next marks, all of one pool; none at the end. The caller passes them. The position, which
@@ -79,7 +79,7 @@ class MarkWalk {
 
   const StoredValues& store_;
   const std::string receiver_;
-  const base::MarkState state_;
+  const base::JobState state_;
 };
 
 }  // namespace troupe::node

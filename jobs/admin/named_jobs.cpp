@@ -88,7 +88,7 @@ actors::Task<base::Result<bool>> NamedJobs::matches(const WorkSelection& selecti
   if (is_held(phase_of(row))) {
     row.failure.clear();
     row.age_ms = 0;
-  } else if (phase_of(row) == JobPhase::paused && selection.request().filter.waiting) {
+  } else if (phase_of(row) == JobState::paused && selection.request().filter.waiting) {
     // This reply has the state that the pause hides.
     const control::SteerJob question{.index = id.index, .cancels = true, .is_dry_run = true};
     auto asking = ask(id.batch, question);

@@ -50,7 +50,7 @@ base::Duration cost_of_sum(const base::MarkSums& sums, base::Duration took,
 }  // namespace
 
 control::WorkLoadReply QueueCounts::Reading::load(base::WallTime now) const {
-  using base::MarkState;
+  using base::JobState;
   constexpr std::chrono::milliseconds ms{1};
   control::WorkLoadReply reply{
       .age_ms = age / ms, .partial = partial, .missing_index = sums.missing_index};
@@ -65,18 +65,19 @@ control::WorkLoadReply QueueCounts::Reading::load(base::WallTime now) const {
     control::ReceiverLoad& row = reply.receivers.back();
     const auto age_ms = std::max<std::int64_t>(now.time_since_epoch() / ms - sum.oldest_ms, 0);
     switch (state) {
-      case MarkState::waiting:
+      case JobState::waiting:
         row.waiting = sum.jobs;
         row.oldest_waiting_ms = age_ms;
         break;
-      case MarkState::failing: row.failing = sum.jobs; break;
-      case MarkState::paused: row.paused = sum.jobs; break;
-      case MarkState::scheduled: row.scheduled = sum.jobs; break;
-      case MarkState::behind_failure: row.behind_failure = sum.jobs; [[fallthrough]];
-      case MarkState::blocked: row.blocked += sum.jobs; break;
-      case MarkState::failed: row.failed = sum.jobs; break;
+      case JobState::failing: row.failing = sum.jobs; break;
+      case JobState::paused: row.paused = sum.jobs; break;
+      case JobState::scheduled: row.scheduled = sum.jobs; break;
+      case JobState::behind_failure: row.behind_failure = sum.jobs; [[fallthrough]];
+      case JobState::blocked: row.blocked += sum.jobs; break;
+      case JobState::failed: row.failed = sum.jobs; break;
+      default: break;  // no mark has the others
     }
-    if (state == MarkState::waiting || state == MarkState::failing || state == MarkState::paused) {
+    if (state == JobState::waiting || state == JobState::failing || state == JobState::paused) {
       row.oldest_ms = std::max(row.oldest_ms, age_ms);
     }
   }

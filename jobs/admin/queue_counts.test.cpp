@@ -33,7 +33,7 @@ class QueueCountsTest : public ::testing::Test {
     }
     clock.advance(took);
     base::MarkSums sums;
-    sums.by_pool[{"mail", base::MarkState::waiting}] = {marks, marks};
+    sums.by_pool[{"mail", base::JobState::waiting}] = {marks, marks};
     std::exchange(store->answer, {})(sums);
     return true;
   }

@@ -126,7 +126,7 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::stri
     shown.omitted.emplace_back("so are further batches with open jobs");
     ids->resize(overview_open_max);
     // A backlog must not hide the batches that need a person.
-    const MarkWalk walk{values, {}, base::MarkState::behind_failure};
+    const MarkWalk walk{values, {}, base::JobState::behind_failure};
     auto sampling = walk.sample({overview_failed_max, overview_batches_max});
     const auto stuck = co_await std::move(sampling);
     if (!stuck.ok()) {

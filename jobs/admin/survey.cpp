@@ -26,7 +26,7 @@ constexpr base::Duration paged_jobs_wait_min = milliseconds{250};
 constexpr base::Duration waking_interval = milliseconds{50};
 constexpr std::size_t woken_at_once_max = 1'000;
 constexpr std::size_t sampled_sleepers_of_pool = 50;
-constexpr std::array sampled_mark_states{base::MarkState::waiting, base::MarkState::failing};
+constexpr std::array sampled_mark_states{JobState::waiting, JobState::failing};
 
 /// Whether control::WorkLoad counts the same jobs as the totals of this request.
 bool has_counted_totals(const ScanWork& request) {
@@ -211,7 +211,7 @@ actors::Task<Survey::Senders> Survey::sample_batches(Senders all) {
   std::erase_if(all, [&](const StoredSenders::Sender& sender) {
     return is_batch_name(sender.name) && ++batches > overview_batch_senders_max;
   });
-  for (const base::MarkState state : sampled_mark_states) {
+  for (const base::JobState state : sampled_mark_states) {
     const MarkWalk walk{values, selection_.request().filter.receiver, state};
     auto sampling = walk.sample({sampled_sleepers_of_pool, overview_batch_senders_max});
     const auto marks = co_await std::move(sampling);
@@ -352,7 +352,7 @@ void Survey::add_pauses(control::WorkPage& page) const {
   for (control::WorkRow& row : page.rows) {
     if (row.kind == "job" && is_queued(phase_of(row)) &&
         (row.is_batch_paused || rules.is_paused(row.receiver))) {
-      row.state = to_string(JobPhase::paused);
+      row.state = to_string(JobState::paused);
     }
   }
   for (control::WorkTotal& total : page.receivers) {

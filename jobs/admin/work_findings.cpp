@@ -132,10 +132,10 @@ void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
   const std::string receiver = actors::WorkBook::group_of(row.receiver, row.kind == "job");
   const auto one_if = [](bool is_so) { return is_so ? 1U : 0U; };
   add_total(
-      {receiver, row.kind, one_if(phase_of(row) == JobPhase::waiting),
-       one_if(phase_of(row) == JobPhase::running), one_if(phase_of(row) == JobPhase::failing),
+      {receiver, row.kind, one_if(phase_of(row) == JobState::waiting),
+       one_if(phase_of(row) == JobState::running), one_if(phase_of(row) == JobState::failing),
        one_if(row.is_overdue), row.age_ms, one_if(row.is_batch_paused && is_queued(phase_of(row))),
-       one_if(phase_of(row) == JobPhase::scheduled), one_if(phase_of(row) == JobPhase::blocked)});
+       one_if(phase_of(row) == JobState::scheduled), one_if(phase_of(row) == JobState::blocked)});
   if (!row.failure.empty()) {
     control::FailureGroup group{receiver, row.message, row.failure, row.failure,
                                 1,        id.text(),   row.job};
@@ -148,7 +148,7 @@ void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
     const std::string text = "its last run was refused: " + row.last_why;
     add_group({receiver, row.message, text, text, 1, id.text()});
   }
-  if (phase_of(row) == JobPhase::running && row.kind == "job") {
+  if (phase_of(row) == JobState::running && row.kind == "job") {
     control::WorkRow running = row;
     running.id = id.text();
     add_running(std::move(running));
@@ -157,16 +157,16 @@ void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
 
 void WorkFindings::count_stored(const control::WorkRow& row, std::uint64_t count) {
   const std::string receiver = actors::WorkBook::group_of(row.receiver, true);
-  const auto count_if = [&](JobPhase phase) { return phase_of(row) == phase ? count : 0; };
+  const auto count_if = [&](JobState phase) { return phase_of(row) == phase ? count : 0; };
   counts_.matched += count;
   add_total({.receiver = receiver,
              .kind = row.kind,
-             .waiting = count_if(JobPhase::waiting),
-             .failing = count_if(JobPhase::failing),
+             .waiting = count_if(JobState::waiting),
+             .failing = count_if(JobState::failing),
              .oldest_ms = row.age_ms,
              .paused = row.is_batch_paused && !is_held(phase_of(row)) ? count : 0,
-             .scheduled = count_if(JobPhase::scheduled),
-             .blocked = count_if(JobPhase::blocked)});
+             .scheduled = count_if(JobState::scheduled),
+             .blocked = count_if(JobState::blocked)});
   if (!row.failure.empty()) {
     add_group({receiver, row.message, row.failure, row.failure, count});
   }

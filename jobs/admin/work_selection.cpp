@@ -171,19 +171,19 @@ std::int64_t WorkSelection::age_ms(base::WallTime since) const {
 template <class Entry>
 control::WorkRow WorkSelection::row_of(const WorkId& id, const std::string& receiver,
                                        const Entry& entry) const {
-  actors::WorkState state = actors::work_state_of(entry);
-  if (state == actors::WorkState::scheduled && entry.retry.not_before <= now_) {
-    state = actors::WorkState::waiting;  // the end of a delay is not worth a save
+  base::JobState state = actors::work_state_of(entry);
+  if (state == base::JobState::scheduled && entry.retry.not_before <= now_) {
+    state = base::JobState::waiting;  // the end of a delay is not worth a save
   }
   // The store may not know that a job has begun, and a cancel of waiting jobs must spare it.
   if (const auto run = runs_.find(id); std::is_same_v<Entry, actors::ForeignOutboxEntry> &&
-                                       state == actors::WorkState::waiting && run != runs_.end() &&
+                                       state == base::JobState::waiting && run != runs_.end() &&
                                        !run->second->is_stopping) {
-    state = actors::WorkState::running;
+    state = base::JobState::running;
   }
   control::WorkRow row{
       .kind = entry.is_job ? "job" : "delivery",
-      .state = std::string{actors::to_string(state)},
+      .state = std::string{to_string(state)},
       .sender = id.sender,
       .receiver = receiver,
       .message = entry.type,
@@ -206,7 +206,7 @@ control::WorkRow WorkSelection::row_of(const WorkId& id, const std::string& rece
       row.failed_on = failure->node;
     }
   }
-  const auto known = state == actors::WorkState::running ? runs_.find(id) : runs_.end();
+  const auto known = state == base::JobState::running ? runs_.find(id) : runs_.end();
   if (known != runs_.end()) {
     const control::RunningJob& run = *known->second;
     row.node = run.node;
@@ -262,9 +262,9 @@ bool WorkSelection::has_wanted_texts(const control::WorkRow& row) const {
 
 WorkSelection::Match WorkSelection::test(const control::WorkRow& row) const {
   const control::WorkFilter& filter = request_.filter;
-  const bool is_running = phase_of(row) == JobPhase::running;
-  const bool has_failed = phase_of(row) == JobPhase::failing || !row.failure.empty();
-  if ((filter.waiting && phase_of(row) != JobPhase::waiting) || (filter.running && !is_running) ||
+  const bool is_running = phase_of(row) == JobState::running;
+  const bool has_failed = phase_of(row) == JobState::failing || !row.failure.empty();
+  if ((filter.waiting && phase_of(row) != JobState::waiting) || (filter.running && !is_running) ||
       (filter.failing && !has_failed) || (filter.overdue && !row.is_overdue) ||
       row.age_ms < filter.older_ms || (filter.newer_ms > 0 && row.age_ms > filter.newer_ms) ||
       !has_wanted_texts(row)) {
@@ -287,19 +287,19 @@ WorkSelection::Match WorkSelection::test(const control::WorkRow& row) const {
 bool WorkSelection::would_change(const control::WorkRow& row) const {
   if (request_.verb == WorkVerb::cancel) {
     return !row.is_cancelled ||
-           phase_of(row) == JobPhase::failing;  // a notice that fails is given up
+           phase_of(row) == JobState::failing;  // a notice that fails is given up
   }
   if (row.kind == "reminder") {
     return row.next_ms > 0 &&
-           (phase_of(row) == JobPhase::failing ||
-            (request_.verb == WorkVerb::run && phase_of(row) == JobPhase::waiting));
+           (phase_of(row) == JobState::failing ||
+            (request_.verb == WorkVerb::run && phase_of(row) == JobState::waiting));
   }
   // A retry of all that fails must not start a job before its time.
   if (is_held(phase_of(row))) {
     return false;
   }
   const bool has_paused_offers =
-      phase_of(row) == JobPhase::waiting && row.failures == 0 && !row.failure.empty();
+      phase_of(row) == JobState::waiting && row.failures == 0 && !row.failure.empty();
   return row.next_ms > 0 || has_paused_offers;
 }
 

@@ -113,7 +113,7 @@ base::Bytes record_retry(const BatchFields& batch, actors::DeferredValues& value
 }
 
 void uncount_failure(BatchFields& batch, const control::JobStatus& job) {
-  if (phase_of(job) == JobPhase::failed) {
+  if (phase_of(job) == JobState::failed) {
     const bool has_attempt = !job.attempts.empty() && !job.attempts.back().is_before_retry;
     batch.use_trouble().tally.note_retry(has_attempt ? job.attempts.back().why : job.why);
   }

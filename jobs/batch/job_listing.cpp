@@ -29,7 +29,7 @@ bool is_selected_end(const control::EndedFilter& filter, const control::JobStatu
     return (filter.node.empty() || filter.node == attempt.node) &&
            (!wants_failure || (has_failed && actors::has_failure(attempt.why, filter.failure)));
   };
-  const bool is_wanted_anyway = !wants_failure || (phase_of(job) == JobPhase::failed &&
+  const bool is_wanted_anyway = !wants_failure || (phase_of(job) == JobState::failed &&
                                                    actors::has_failure(job.why, filter.failure));
   return (filter.node.empty() && is_wanted_anyway) || std::ranges::any_of(job.attempts, is_wanted);
 }

@@ -37,7 +37,7 @@ bool JobLookup::update(const BatchFields& present) {
       return false;  // it has ended during the search, which so has missed its reply or its message
     }
     job.is_cancelled = !job.has_ended() && present.cancels_paged_job(index_, found_.failure);
-    return phase_of(job) == JobPhase::succeeded ||
+    return phase_of(job) == JobState::succeeded ||
            present.standing_of(found_.position, found_.failure) ==
                (job.has_ended() ? Standing::holds : Standing::awaits_retry);
   }

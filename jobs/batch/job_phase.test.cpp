@@ -10,9 +10,9 @@ namespace {
 /// A letter for each phase: nothing, cancel, resume or new attempts.
 std::string effects(JobOrder order, control::JobStatus job) {
   std::string all;
-  for (const std::string_view name : job_phase_names) {
-    job.state = name;
-    EXPECT_EQ(to_string(phase_of(job)), name);
+  for (const JobState state : base::shown_job_states) {
+    job.state = to_string(state);
+    EXPECT_EQ(phase_of(job), state);
     all += "-crn"[static_cast<int>(effect_of(order, job))];
   }
   return all;

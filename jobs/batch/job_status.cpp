@@ -83,12 +83,12 @@ void hide_contents(control::JobStatus& job) {
 
 void note_pause(control::JobStatus& job) {
   if (is_queued(phase_of(job))) {
-    job.state = to_string(JobPhase::paused);
+    job.state = to_string(JobState::paused);
   }
 }
 
 void note_plan(const BatchFields& batch, control::JobStatus& job) {
-  if (!batch.gate || batch.gate->is_open || phase_of(job) != JobPhase::waiting) {
+  if (!batch.gate || batch.gate->is_open || phase_of(job) != JobState::waiting) {
     return;
   }
   job.state = batch.gate->state();
@@ -106,7 +106,7 @@ void note_batch(const BatchFields& batch, std::uint64_t tag, base::WallTime now,
   }
   row.is_batch_paused = batch.is_paused();
   row.is_cancelled = row.is_cancelled && !batch.retried_tags.contains(tag);
-  if (batch.gate && batch.is_held() && phase_of(row) == JobPhase::waiting) {
+  if (batch.gate && batch.is_held() && phase_of(row) == JobState::waiting) {
     row.state = batch.gate->state();
     row.age_ms = 0;
   }
@@ -152,7 +152,7 @@ control::JobStatus status_of(const BatchFields& batch, const JobStory& story) {
   actors::AttemptLog log = actors::AttemptLog::in(story.attempts);
   job.why = story.why;
   if (!story.outcome) {
-    job.state = to_string(story.is_failing ? JobPhase::failing : JobPhase::waiting);
+    job.state = to_string(story.is_failing ? JobState::failing : JobState::waiting);
     job.attempt = story.runs;
     job.next_time = story.time;
   } else if (*story.outcome != JobOutcome::succeeded &&
@@ -183,13 +183,13 @@ control::JobStatus status_of(const BatchFields& batch, const actors::TaggedOutbo
   job.is_cancelled = entry.content.is_recalled && !batch.retried_tags.contains(entry.terms.tag);
   job.why = open.offer_failure.empty() ? entry.retry.reason : std::string{open.offer_failure};
   if (!actors::is_at_worker(entry)) {
-    job.state = to_string(open.is_failing ? JobPhase::failing : JobPhase::waiting);
+    job.state = to_string(open.is_failing ? JobState::failing : JobState::waiting);
     if (entry.retry.not_before > now) {
       job.next_time = entry.retry.not_before;
     }
     return job;
   }
-  job.state = to_string(JobPhase::running);
+  job.state = to_string(JobState::running);
   job.began.reset();
   if (open.running_for >= base::Duration{}) {
     job.began = now - open.running_for;

@@ -49,7 +49,7 @@ std::set<base::NodeId> nodes_with_jobs_of(actors::ActorCell& cell) {
   std::size_t left = outbox != nullptr ? outbox->running_jobs() : 0;
   if (left > 0) {
     outbox->visit([&](const actors::OutboxItem& item, std::string_view /*unused*/) {
-      if (actors::work_state_of(item.entry) != actors::WorkState::running) {
+      if (actors::work_state_of(item.entry) != base::JobState::running) {
         return true;
       }
       if (const actors::ActorAddress runner = item.entry.runner.address(); runner.name.empty()) {

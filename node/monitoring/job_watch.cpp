@@ -87,7 +87,7 @@ void note_grouped_jobs(control::WorkLoadReply& load, const std::string& pool) {
 }  // namespace
 
 control::WorkLoadReply own_work_load(actors::ActorSystem& system, const WorkerCounts& workers) {
-  using actors::WorkState;
+  using base::JobState;
   const auto now_ms = system.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1};
   control::WorkLoadReply reply;
   std::vector<actors::WorkFigures> receivers = system.core().observer().work().all_figures();
@@ -102,18 +102,18 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system, const WorkerCo
   for (const actors::WorkFigures& figures : receivers) {
     control::ReceiverLoad row{figures.receiver,
                               figures.gets_jobs,
-                              figures.count(WorkState::waiting),
-                              figures.count(WorkState::running),
-                              figures.count(WorkState::failing),
+                              figures.count(JobState::waiting),
+                              figures.count(JobState::running),
+                              figures.count(JobState::failing),
                               figures.oldest_ms(now_ms),
                               figures.failed_attempts};
     row.has_recent_end = figures.has_recent_end;
     row.has_recent_failure = figures.has_recent_failure;
-    row.paused = figures.count(WorkState::paused);
+    row.paused = figures.count(JobState::paused);
     row.scheduled =
-        std::max(figures.count(WorkState::scheduled), figures.jobs_in(WorkState::scheduled));
-    row.behind_failure = figures.jobs_in(WorkState::behind_failure);
-    row.blocked = figures.jobs_in(WorkState::blocked) + row.behind_failure;
+        std::max(figures.count(JobState::scheduled), figures.jobs_in(JobState::scheduled));
+    row.behind_failure = figures.jobs_in(JobState::behind_failure);
+    row.blocked = figures.jobs_in(JobState::blocked) + row.behind_failure;
     row.oldest_waiting_ms = figures.waiting_ms(now_ms);
     if (figures.typical_run > base::Duration{}) {
       row.typical_ms = std::chrono::duration<double, std::milli>{figures.typical_run}.count();

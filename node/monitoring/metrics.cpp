@@ -259,7 +259,7 @@ void add_counts_quality(Families& to, const MarkFigures& from) {
 
 void add_work(Families& to, const MetricsSnapshot& from) {
   using actors::WorkFigures;
-  using actors::WorkState;
+  using base::JobState;
   const auto by_receiver = [&](auto figure_of) {
     for (const WorkFigures& figures : from.work) {
       to.value(std::invoke(figure_of, figures), {{"receiver", base::escaped(figures.receiver)}});
@@ -277,21 +277,21 @@ void add_work(Families& to, const MetricsSnapshot& from) {
     }
   };
   to.gauge("troupe_work_waiting", "Jobs and deliveries that wait. Sum it over all nodes.");
-  by_receiver([&](auto& of) { return of.count(WorkState::waiting) + marked(of).waiting; });
+  by_receiver([&](auto& of) { return of.count(JobState::waiting) + marked(of).waiting; });
   to.gauge("troupe_work_running", "Jobs of this node's senders that a worker has begun.");
-  by_receiver([](auto& of) { return of.count(WorkState::running); });
+  by_receiver([](auto& of) { return of.count(JobState::running); });
   to.gauge("troupe_work_failing", "Jobs and deliveries that have failed, and will be tried again.");
-  by_receiver([&](auto& of) { return of.count(WorkState::failing) + marked(of).failing; });
+  by_receiver([&](auto& of) { return of.count(JobState::failing) + marked(of).failing; });
   to.gauge("troupe_work_paused", "Jobs of paused batches that do not run.");
-  by_receiver([&](auto& of) { return of.count(WorkState::paused) + marked(of).paused; });
+  by_receiver([&](auto& of) { return of.count(JobState::paused) + marked(of).paused; });
   to.gauge("troupe_work_scheduled", "Jobs whose delay is not over.");
-  by_pool([&](auto& of) { return of.jobs_in(WorkState::scheduled) + marked(of).scheduled; });
+  by_pool([&](auto& of) { return of.jobs_in(JobState::scheduled) + marked(of).scheduled; });
   to.gauge("troupe_work_blocked", "Jobs that wait for other batches.");
   by_pool([&](auto& of) {
-    return of.jobs_in(WorkState::blocked) + of.jobs_in(WorkState::behind_failure) + marked(of).blocked;
+    return of.jobs_in(JobState::blocked) + of.jobs_in(JobState::behind_failure) + marked(of).blocked;
   });
   to.gauge("troupe_work_behind_failure", "Blocked jobs that cannot begin until an operator acts.");
-  by_pool([&](auto& of) { return of.jobs_in(WorkState::behind_failure) + marked(of).behind_failure; });
+  by_pool([&](auto& of) { return of.jobs_in(JobState::behind_failure) + marked(of).behind_failure; });
   to.gauge("troupe_work_failed", "Stored jobs that have failed for good, and are not accepted.");
   by_pool([&](auto& of) { return marked(of).failed; });
   to.gauge("troupe_pool_paused", "1 for each pool or pattern that an operator has paused.");

@@ -10,7 +10,7 @@
 namespace troupe::node {
 
 using base::MarkRow;
-using base::MarkState;
+using base::JobState;
 using base::QueueMark;
 
 namespace {
@@ -210,9 +210,8 @@ void SleeperQueues::search(const MarkRow& after) {
         queue_of(mark.pool).is_outdated = true;
       }
       if (search_) {
-        const MarkRow next{mark.state < MarkState::waiting
-                               ? QueueMark::prefix_of(mark.pool, MarkState::waiting)
-                               : QueueMark::prefix_of(mark.pool) + '~'};
+        const std::string waiting = QueueMark::prefix_of(mark.pool, JobState::waiting);
+        const MarkRow next{row.key < waiting ? waiting : QueueMark::prefix_of(mark.pool) + '~'};
         search_ = std::max(*search_, next);
       }
     }
@@ -221,7 +220,7 @@ void SleeperQueues::search(const MarkRow& after) {
 
 void SleeperQueues::read(const std::string& pool, Queue& queue) {
   read_pool_ = pool;
-  ask({.prefix = QueueMark::prefix_of(pool, MarkState::waiting),
+  ask({.prefix = QueueMark::prefix_of(pool, JobState::waiting),
        .after = queue.is_outdated ? MarkRow{} : queue.read_until.value_or(MarkRow{}),
        .count_max = rows_},
       [this, &queue, until = queue.read_until](const base::MarkPage& page) {

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 class SleeperQueuesTest : public ::testing::Test, public SleeperQueues::Host {
  protected:
   static base::MarkRow row_of(int turn, const std::string& pool = "mail",
-                              base::MarkState state = base::MarkState::waiting) {
+                              base::JobState state = base::JobState::waiting) {
     const std::string name = std::to_string(turn);
     return {base::QueueMark{pool, state, 0, turn, 0, 1}.key(name), name};
   }
@@ -84,7 +84,7 @@ TEST_F(SleeperQueuesTest, WakeABacklogInItsOrderWithFewQueriesOfASlowStore) {
   query_time = 1s;
   is_store_away = true;
   for (int turn = 0; turn < 200; ++turn) {
-    rows.insert(row_of(turn, "film", base::MarkState::failed));
+    rows.insert(row_of(turn, "film", base::JobState::failed));
   }
   store(5'000);
   run_for(3s);

@@ -21,7 +21,7 @@ inline State state_with_mark(const std::string& sender) {
 
 /// Of such senders.
 inline std::uint64_t marked_jobs(StateTable& table) {
-  return table.count_marks({}).value().sums.by_pool[{"mail", base::MarkState::waiting}].jobs;
+  return table.count_marks({}).value().sums.by_pool[{"mail", base::JobState::waiting}].jobs;
 }
 
 /// Has the values "~value/0" and so on, each with other bytes.
