@@ -565,7 +565,7 @@ class Parser {
     text("--kind", work_.kind, "WORK", "Only job, delivery or reminder");
     text("--receiver,--pool,--to", work_.receiver, "RECEIVER",
          "Only for this pool or actor, or a pattern such as 'render/*'");
-    text("--sender", work_.sender, "NAME", "Only from senders with this prefix");
+    text("--sender", work_.sender, "NAME", "Only from this actor, or a pattern such as 'film/*'");
     text("--key", work_.key, "TEXT", "Only with this key");
     text("--message", work_.message, "TEXT", "Only messages of this type");
     text("--failure", work_.failure, "TEXT",
@@ -581,6 +581,10 @@ class Parser {
          "Only jobs whose attempt has run for at least this time");
     text("--quiet-for", work_.quiet_for, "TIME",
          "Only running jobs without progress or output for at least this time");
+    text("--node", work_.node, "NODE", "Only jobs that run, have run or have failed there");
+    text("--since", work_.since, "TIME",
+         "Only work added since 12h or '2026-12-28 22:00' (UTC). For finished jobs: ended since");
+    text("--until", work_.until, "TIME", "As --since, but up to this time");
   }
 
   void work_list_options(CLI::App& list) {
@@ -610,18 +614,11 @@ class Parser {
                   "In the totals, omit the pools that have only failed jobs");
     list.add_flag("--behind-failure", work_.is_behind_failure,
                   "List the batches that are blocked behind a failure, with the batch at fault");
-    list.add_option("--node", work_.node, "Only jobs that run, have run or have failed there")
-        ->type_name("NODE");
-    list.add_option(
-            "--since", work_.since,
-            "Only work added since 12h or '2026-12-28 22:00' (UTC). For finished jobs: ended since")
-        ->type_name("TIME");
-    list.add_option("--until", work_.until, "As --since, but up to this time")->type_name("TIME");
   }
 
   void work_change_options(CLI::App& sub, const char* about_batch) {
     work_filters(sub);
-    sub.add_option("--batch", work_.batch, about_batch)->type_name("BATCH");
+    sub.add_option("--batch", work_.batch, about_batch)->excludes("--sender")->type_name("BATCH");
     sub.add_flag("--all", work_.all, "Without an id or a filter: all work of the cluster");
     sub.add_flag("--dry-run", work_.is_dry_run, "Only show what would change");
   }
@@ -655,40 +652,30 @@ class Parser {
                          What::retry);
     work_change_options(retry, "Run the failed and cancelled jobs of this batch again");
     const auto select_failed = [this] { work_.end_state = "failed"; };
-    CLI::Option* failed = retry.add_flag_callback(
-        "--failed", select_failed, "Run all permanently failed jobs of --pool again");
-    retry.add_option("--since", work_.since, "Only jobs that have failed since: 12h, 2026-12-28")
-        ->needs(failed)
-        ->type_name("TIME");
-    retry.add_option("--until", work_.until, "As --since, but up to this time")
-        ->needs(failed)
-        ->type_name("TIME");
+    retry.add_flag_callback("--failed", select_failed,
+                            "Run all permanently failed jobs of --pool again");
 
-    auto& cancel = add_to(
-        work, "cancel",
-        "Cancel whole batches with a matching job, or the stored work of actors",
-        work_, What::cancel);
-    work_change_options(cancel, "Cancel this unfinished batch, and those that wait for it");
-    cancel.get_option("--waiting")
-        ->description(
-            "Select waiting work. Also cancels the running jobs of its batches, unless you add "
-            "--only-matching");
+    auto& cancel = add_to(work, "cancel", "Cancel the jobs that 'ls' shows, or whole batches",
+                          work_, What::cancel);
+    work_change_options(cancel, "Cancel this batch and its later stages, or with a filter only the matching jobs");
     cancel
         .add_option("--prefix", work_.prefix,
                     "Cancel all batches whose ids have this prefix, such as a whole workflow")
         ->excludes("--batch")
         ->type_name("BATCH");
-    cancel
-        .add_flag("--only-matching", work_.only_matching,
-                  "Cancel just what 'ls' shows with these filters, and no whole batch")
-        ->excludes("--prefix");
+    const auto refuse = [] {
+      throw CLI::ValidationError{
+          "--only-matching",
+          "each filter cancels just what 'ls' shows. Leave it out; with only --batch, add --kind job"};
+    };
+    cancel.add_flag_callback("--only-matching", refuse)->group("");
 
     auto& accept =
         add_to(work, "accept", "Dismiss failed jobs, and let later stages begin without them",
                work_, What::accept);
     accept.add_option("--batch", work_.batch, "The batch in which jobs have failed")
         ->type_name("BATCH");
-    failed =
+    CLI::Option* failed =
         accept.add_flag_callback("--failed", select_failed, "Dismiss all failed jobs of --pool");
     accept.add_option("--receiver,--pool,--to", work_.receiver, "The pool, or a pattern")
         ->needs(failed)

@@ -108,15 +108,13 @@ struct WorkCommand {
   bool all = false;
   bool is_dry_run = false;
   bool follows = false;  ///< for `logs`
-  std::string batch{};  ///< its id, instead of a filter
+  std::string batch{};  ///< its id. Without a further filter, it means the whole batch
   std::string prefix{};  ///< for `cancel`: of the ids of batches, instead of a filter
-  // For `ls`, and for a change with --failed. See control::EndedFilter.
   bool is_ended = false;
   std::string end_state{};  ///< not empty: only the jobs that have ended so
   std::string node{};
   std::string since{};
   std::string until{};
-  bool only_matching = false;  ///< for `cancel`
   bool only_open = false;      ///< for `list`
   bool is_behind_failure = false;  ///< for `ls`
 };

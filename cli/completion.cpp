@@ -57,7 +57,7 @@ std::vector<Choice> work_choices(const CompleteCommand& command, const Asking& a
   const std::string& typed = command.typed;
   control::ListWork list{.wait_ms = completion_store_ms, .sleeping_max = completion_sleeping_max};
   list.filter.kind = wants_jobs ? "" : "reminder";
-  list.filter.sender = typed.substr(0, typed.find_first_of("@%"));
+  list.filter.sender = typed.substr(0, typed.find_first_of("@%")) + '*';
   const auto open = ask_control(asking, list);
   std::vector<control::WorkRow> rows = open.value_or({}).rows;
   std::vector<Choice> choices;
@@ -67,7 +67,7 @@ std::vector<Choice> work_choices(const CompleteCommand& command, const Asking& a
     }
   };
   if (open.ok() && wants_jobs) {
-    list.filter.sender = control::batch_prefix + typed.substr(0, typed.rfind('/'));
+    list.filter.sender = control::batch_prefix + typed.substr(0, typed.rfind('/')) + '*';
     std::ranges::copy(ask_control(asking, list).value_or({}).rows, std::back_inserter(rows));
     control::ListEndedJobs failed{.wait_ms = completion_store_ms};
     failed.filter.state = "failed";

@@ -57,9 +57,8 @@ constexpr const char* retry_note =
     "permanently, give their ids, --batch or --failed.\n";
 
 constexpr const char* cancel_note =
-    "A filter cancels each matching batch as a whole, including its running jobs, unless you give\n"
-    "ids, --only-matching, or a filter for running or failing jobs. It also removes the matching\n"
-    "reminders and schedules of actors, unless you give --kind job. Try --dry-run first.\n";
+    "A filter cancels just the jobs that 'troupe work ls' shows with it. Deliveries and reminders\n"
+    "need their ids or --kind. Only --batch and --prefix end whole batches.\n";
 
 constexpr const char* partial_result =
     "a node or the store did not answer, so the result is partial";
@@ -123,7 +122,7 @@ const std::vector<CommandHelp>& command_helps() {
       {"work cancel",
        Sort::asks,
        {"troupe work cancel film-7/12", "troupe work cancel --prefix film-7/",
-        "troupe work cancel --kind job --waiting --only-matching --dry-run"},
+        "troupe work cancel --pool mail --waiting --dry-run"},
        {{Code::partly_done, partial_result}, {Code::unknown, "there is no such work or batch"}},
        cancel_note},
       {"work accept",

@@ -103,7 +103,8 @@ TEST(Help, NamesTheServerOnlyForCommandsThatConnect) {
 }
 
 TEST(Help, WarnsThatACancelOfWaitingWorkStopsRunningJobs) {
-  EXPECT_NE(help_of_path("work cancel").find("Also cancels the running jobs"), std::string::npos);
+  EXPECT_NE(help_of_path("work cancel").find("Only --batch and --prefix end whole"),
+            std::string::npos);
   EXPECT_EQ(help_of_path("work ls").find("Also cancels"), std::string::npos);
 }
 

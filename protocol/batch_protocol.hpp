@@ -120,12 +120,13 @@ struct BatchStatus {
   /// It was cancelled before its last part came. No batch behind it begins until that is submitted.
   bool is_cut_short = false;
   bool is_accepted = false;  ///< see AcceptBatch
+  bool is_followed = false;  ///< a batch or a schedule has ever waited for it
 
   [[nodiscard]] std::uint64_t ended() const { return replied + failed; }
   [[nodiscard]] bool is_over() const { return is_closed && ended() >= size; }
   TROUPE_MESSAGE(BatchStatus, id, to, message, size, replied, failed, running, is_closed,
                  is_cancelled, failure, created, expires, is_paused, progress_done, progress_total,
-                 failures, start, is_cut_short, is_accepted)
+                 failures, start, is_cut_short, is_accepted, is_followed)
 };
 
 struct BatchSubmitted {

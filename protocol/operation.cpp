@@ -72,9 +72,7 @@ std::string rule_text(const control::SteerPool& order) {
 template <class Message>
 void read_operation(const Message& m, Operation& operation) {
   using namespace control;
-  if constexpr (std::is_same_v<Message, CancelMatchingWork>) {
-    read_operation(m.cancel, operation);
-  } else if constexpr (requires { m.filter; }) {
+  if constexpr (requires { m.filter; }) {
     operation.target = selection_text(m.filter);
   } else if constexpr (std::is_same_v<Message, Spawn>) {
     operation.target = m.name.empty() ? m.kind : m.name;
@@ -147,8 +145,8 @@ KnownOperations all_operations() {
   using namespace control;
   KnownOperations all;
   add_operations<Spawn, Start, Stop, EraseState, SetState, Recall, Drain, Cordon, Rebalance,
-                 ReportDeath, RetryWork, CancelWork, CancelMatchingWork, SteerFailedJobs,
-                 SteerPool>(all, actor_name, true);
+                 ReportDeath, RetryWork, CancelWork, SteerFailedJobs, SteerPool>(all, actor_name,
+                                                                                 true);
   add_operations<CancelBatch, RetryBatch, PauseBatch, AcceptBatch, SteerJob>(all, batch_prefix,
                                                                              true);
   add_operations<SetSchedule, RunSchedule, PauseSchedule, RemoveSchedule>(all, schedule_prefix,

@@ -27,8 +27,8 @@ TEST(Operation, NamesTheTargetAndNoPayload) {
   EXPECT_EQ(words_for(Cordon{"n2", false}), "Cordon|n2|uncordon");
   EXPECT_EQ(words_for(SteerPool{"mail", true, 3}), "SteerPool|mail|pause running_jobs_max=3");
   EXPECT_EQ(words_for(CancelWork{.all = true}), "CancelWork|all work|");
-  EXPECT_EQ(words_for(CancelMatchingWork{{{.receiver = "mail", .failure = "private"}}}),
-            "CancelMatchingWork|receiver=mail by_failure=true|");
+  EXPECT_EQ(words_for(CancelWork{{.receiver = "mail", .failure = "private"}}),
+            "CancelWork|receiver=mail by_failure=true|");
   EXPECT_EQ(words_for(RetryWork{{.ids = {"a/1", "b/2"}}}), "RetryWork|a/1 b/2|");
   EXPECT_EQ(words_for(SteerJob{"mail", "Send", 7, true}, "system/batch/night"),
             "SteerJob|night/7|cancel");

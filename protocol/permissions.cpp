@@ -124,16 +124,12 @@ bool is_for_own_work(const LimitedRequest& request) {
   if (const auto cancel = request.as<CancelWork>()) {
     return !cancel->filter.ids.empty();
   }
-  if (const auto matching = request.as<CancelMatchingWork>()) {
-    return !matching->cancel.filter.ids.empty();
-  }
   return request.as<ShowWork>() || request.as<ReadStream>();
 }
 
 bool may_be_for_own_work(std::string_view name, std::uint32_t type) {
   using namespace control;
-  return name == actor_name && is_one_of<ShowWork, ReadOutput, RetryWork, CancelWork,
-                                         CancelMatchingWork, ReadStream>(type);
+  return name == actor_name && is_one_of<ShowWork, ReadOutput, RetryWork, CancelWork, ReadStream>(type);
 }
 
 std::optional<std::string> refusal_for_worker(const transport::PeerInfo& client,
@@ -167,7 +163,7 @@ const std::vector<Permission>& control_permissions() {
     add<SteerFailedJobs>(all, Role::operate);
     add<WorkLoad, RunningJobs, ListWork, ListBatches>(all, Role::observe);
     add<ListEndedJobs, OutlineWork, ListSchedules>(all, Role::observe);
-    add<ShowWork, RetryWork, CancelWork, CancelMatchingWork, SteerPool>(all, Role::operate);
+    add<ShowWork, RetryWork, CancelWork, SteerPool>(all, Role::operate);
     add<ReadOutput, States, ReadState, ReadStream, Listen, Publish>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);
     add<SetState, ReportDeath>(all, Role::admin);

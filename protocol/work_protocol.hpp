@@ -1,8 +1,10 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/batch_protocol.hpp"
@@ -60,31 +62,66 @@ struct RunningJobs {
   TROUPE_MESSAGE(RunningJobs, receiver, limit, here)
 };
 
-/// Selects the work for which all given fields hold.
+/// Whether the name is the wanted one. That may be a prefix and "*", or empty for any name.
+[[nodiscard]] constexpr bool is_wanted_name(std::string_view wanted, std::string_view name) {
+  return wanted.ends_with('*') ? name.starts_with(wanted.substr(0, wanted.size() - 1))
+                               : wanted.empty() || wanted == name;
+}
+
+/// Selects the work for which all given fields hold, for a list, a dry run and a change alike. A
+/// request is refused with invalid_argument for a field that cannot apply to it.
 struct WorkFilter {
   std::vector<std::string> ids{};  ///< WorkRow::id or WorkRow::job. At most work_rows_max
   std::string kind{};              ///< job, delivery or reminder
-  std::string receiver{};          ///< a name, or a prefix and "*"
-  std::string sender{};            ///< a prefix
+  // See is_wanted_name().
+  std::string receiver{};
+  std::string sender{};
   std::string key{};
   std::string message{};  ///< its type
-  std::string failure{};  ///< a part of the last failure, or of FailureGroup::text
-  bool waiting = false;   ///< not scheduled or blocked
+  /// A part of the last failure, or of FailureGroup::text. For an ended job: of any of its failures
+  std::string failure{};
+  bool waiting = false;  ///< not scheduled or blocked
   bool running = false;
-  bool failing = false;  ///< it has a last failure, also if it runs again
+  bool failing = false;  ///< it has had a failure, also if it runs again or has ended
   bool overdue = false;
   // At least.
   std::int64_t older_ms = 0;
   std::int64_t running_ms = 0;
   std::int64_t quiet_ms = 0;
-  // Only for a list and for CancelMatchingWork.
-  std::string batch{};        ///< its whole id
-  std::string node{};         ///< it runs there, or its last attempt has failed there
+  std::string batch{};  ///< its whole id
+  /// It runs there, or its last attempt has failed there. For an ended job: of one of its attempts,
+  /// and with `failure` or `failing` of a failed one.
+  std::string node{};
   std::int64_t newer_ms = 0;  ///< its age, at most. 0: any
+  // Only for ended jobs.
+  std::string state{};                    ///< succeeded, failed or cancelled
+  std::optional<base::WallTime> since{};  ///< for its end
+  std::optional<base::WallTime> until{};
+
+  /// Whether it has a field that no ended job can match.
+  [[nodiscard]] bool needs_open_work() const {
+    return !ids.empty() || (!kind.empty() && kind != "job") || waiting || running || overdue ||
+           older_ms != 0 || running_ms != 0 || quiet_ms != 0 || newer_ms != 0;
+  }
+  [[nodiscard]] bool needs_ended_jobs() const { return !state.empty() || since || until; }
+  /// Whether only ended jobs can match that have failed, at least once, or were cancelled.
+  [[nodiscard]] bool wants_trouble() const {
+    return state == "failed" || state == "cancelled" || failing || !failure.empty();
+  }
+  [[nodiscard]] bool has_sender(std::string_view name) const {
+    return is_wanted_name(sender, name) && (batch.empty() || name == batch_prefix + batch);
+  }
+  /// The name of each selected sender begins so.
+  [[nodiscard]] std::string sender_prefix() const {
+    return batch.empty() ? sender.substr(0, sender.size() - (sender.ends_with('*') ? 1 : 0))
+                         : batch_prefix + batch;
+  }
 
   bool operator==(const WorkFilter&) const = default;
+  static constexpr std::array<base::FormerField, 1> former_fields{{{"has_failures", "failing"}}};
   TROUPE_MESSAGE(WorkFilter, ids, kind, receiver, sender, key, message, failure, waiting, running,
-                 failing, overdue, older_ms, running_ms, quiet_ms, batch, node, newer_ms)
+                 failing, overdue, older_ms, running_ms, quiet_ms, batch, node, newer_ms, state,
+                 since, until)
 };
 
 /// One job, delivery or reminder.
@@ -200,28 +237,6 @@ struct ListWork {
   TROUPE_MESSAGE(ListWork, filter, after, limit, with_totals, wait_ms, sleeping_max)
 };
 
-/// Selects the ended jobs for which all given fields hold.
-struct EndedFilter {
-  std::string batch{};     ///< its whole id
-  std::string receiver{};  ///< as in WorkFilter
-  std::string sender{};    ///< a prefix
-  std::string key{};
-  std::string message{};
-  std::string state{};        ///< succeeded, failed or cancelled
-  bool has_failures = false;  ///< one of its attempts has failed, however the job has ended
-  std::string failure{};      ///< a part of the text of such a failure, or of JobFailures::text
-  std::string node{};         ///< of one of its attempts. With the two before: of a failed one
-  std::optional<base::WallTime> since{};  ///< for its end
-  std::optional<base::WallTime> until{};
-
-  /// Whether only jobs can match that have failed, at least once, or were cancelled.
-  [[nodiscard]] bool wants_trouble() const {
-    return state == "failed" || state == "cancelled" || has_failures || !failure.empty();
-  }
-  bool operator==(const EndedFilter&) const = default;
-  TROUPE_MESSAGE(EndedFilter, batch, receiver, sender, key, message, state, has_failures, failure,
-                 node, since, until)
-};
 struct EndedJobs {
   std::vector<JobStatus> jobs{};  ///< without their inputs, replies and output
   std::string next{};             ///< `after` for the next page; empty: this is the last one
@@ -241,10 +256,11 @@ struct EndedJobs {
 /// If the filter wants_trouble(), batches with open jobs come first, and then the others and the
 /// jobs of deliver(), the latest first. Failed batches that the history has dropped come last.
 /// With any other filter, the jobs of deliver() come first, and then all batches by id.
+/// The state "failed" leaves out accepted and cancelled batches, unless `filter.batch` names one.
 /// Refused with invalid_argument, and with not_found if `filter.batch` does not exist.
 struct ListEndedJobs {
   using Reply = EndedJobs;
-  EndedFilter filter{};
+  WorkFilter filter{};
   std::string after{};
   std::uint32_t limit = 0;  ///< 0: 100. At most 1,000
   bool with_totals = false;
@@ -306,6 +322,15 @@ struct ReadOutput {
   TROUPE_MESSAGE(ReadOutput, to, message, id, after)
 };
 
+struct BlockedBatch {
+  std::string id{};
+  std::string to{};
+  std::uint64_t jobs = 0;
+  std::string cause{};  ///< the id of the batch before it that holds it up, or that ends it
+  std::string why{};    ///< for a person
+  TROUPE_MESSAGE(BlockedBatch, id, to, jobs, cause, why)
+};
+
 struct WorkChanged {
   std::uint64_t matched = 0;
   std::uint64_t changed = 0;
@@ -320,8 +345,10 @@ struct WorkChanged {
   std::uint64_t reminders = 0;  ///< that come once
   std::uint64_t schedules = 0;
   std::vector<std::string> schedule_ids{};  ///< up to 100
+  /// Only of a dry run: the further batches that would end, because they wait for `batches`.
+  std::vector<BlockedBatch> later_stages{};
   TROUPE_MESSAGE(WorkChanged, matched, changed, examples, unanswered, unknown, batches, jobs,
-                 deliveries, reminders, schedules, schedule_ids)
+                 deliveries, reminders, schedules, schedule_ids, later_stages)
 };
 /// Ends the pauses of the selected work now. Wakes the senders that sleep, and answers when the
 /// changes are stored. A job of a batch that has failed or was cancelled gets new attempts if the
@@ -337,11 +364,12 @@ struct RetryWork {
   bool runs_now = false;
   TROUPE_MESSAGE(RetryWork, filter, all, is_dry_run, wait_ms, runs_now)
 };
-/// The same, but cancels jobs and deliveries, and removes reminders. A batch with a selected job
-/// is cancelled as a whole, unless the filter has ids, or asks for running or failing jobs.
+/// The same, but cancels just what ListWork counts with this filter. Without `ids` or `kind`, that
+/// is only jobs. If it cannot reach them all, it is refused.
 ///
-/// With `all`, and a filter that has only a sender that begins with "system/batch/", it also
-/// cancels the batches of that prefix that jobs submit meanwhile, and answers when all are over.
+/// With `all`, two filters cancel whole batches instead: only a `batch`, or only a `sender` that is
+/// "system/batch/" and a prefix of their ids. The second also cancels the batches of that prefix
+/// that jobs submit meanwhile, and answers when all are over.
 struct CancelWork {
   using Reply = WorkChanged;
   WorkFilter filter{};
@@ -349,13 +377,6 @@ struct CancelWork {
   bool is_dry_run = false;
   std::uint32_t wait_ms = 0;
   TROUPE_MESSAGE(CancelWork, filter, all, is_dry_run, wait_ms)
-};
-/// Cancels just what ListWork counts with this filter, which may have any of its fields, and no
-/// whole batch.
-struct CancelMatchingWork {
-  using Reply = WorkChanged;
-  CancelWork cancel{};
-  TROUPE_MESSAGE(CancelMatchingWork, cancel)
 };
 
 /// The counts include those of the steps before.
@@ -366,7 +387,8 @@ struct FailedJobsSteered {
   std::uint64_t matched = 0;
   std::uint64_t changed = 0;
   std::vector<std::string> unknown{};
-  TROUPE_MESSAGE(FailedJobsSteered, next, total, seen, matched, changed, unknown)
+  std::string skipped{};  ///< for a person: listed jobs that no order can change
+  TROUPE_MESSAGE(FailedJobsSteered, next, total, seen, matched, changed, unknown, skipped)
 };
 /// One step through the jobs that ReceiverLoad::failed counts, which gives the selected ones new
 /// attempts. It passes over those that have failed since the first step, so the steps end.
@@ -375,7 +397,7 @@ struct FailedJobsSteered {
 struct SteerFailedJobs {
   using Reply = FailedJobsSteered;
   std::string receiver{};  ///< as in WorkFilter, but not empty
-  // As in EndedFilter.
+  // As in WorkFilter.
   std::string failure{};
   std::optional<base::WallTime> since{};
   std::optional<base::WallTime> until{};
@@ -386,15 +408,6 @@ struct SteerFailedJobs {
   TROUPE_MESSAGE(SteerFailedJobs, receiver, failure, since, until, accepts, is_dry_run, after)
 };
 
-struct BlockedBatch {
-  std::string id{};
-  std::string to{};
-  std::uint64_t jobs = 0;
-  std::string
-      cause{};        ///< the id of a batch before it that has failed, was cancelled or has expired
-  std::string why{};  ///< for a person
-  TROUPE_MESSAGE(BlockedBatch, id, to, jobs, cause, why)
-};
 struct BlockedBatches {
   std::vector<BlockedBatch> batches{};  ///< may be few, or none, although more follow
   std::string next{};                   ///< `after` for the next page; empty: this is the last one

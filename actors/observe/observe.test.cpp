@@ -26,7 +26,8 @@ TEST(WorkBook, CountsAnEntryWhileItsTicketLives) {
   {
     WorkBook::Ticket second = book.open("painters", true, 9'100);
     first.set(base::JobState::running);
-    EXPECT_EQ(book.figures().at(0).by_state, (std::array<std::uint64_t, base::open_job_states>{1, 1}));
+    EXPECT_EQ(book.figures().at(0).by_state,
+              (std::array<std::uint64_t, base::open_job_states>{1, 1}));
     EXPECT_EQ(book.figures().at(0).oldest_ms(10'000), 4'500);
     first.end(WorkOutcome::timed_out);
     EXPECT_EQ(book.figures().at(0).oldest_ms(10'000), 900);

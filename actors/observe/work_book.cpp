@@ -314,8 +314,8 @@ void WorkBook::forget_idle_accounts() {
 
 WorkBook::Ticket WorkBook::open(std::string_view receiver, bool is_job, std::int64_t added_ms,
                                 std::uint64_t count) {
-  return issue(receiver, is_job ? Counts::jobs : Counts::deliveries, base::JobState::waiting, added_ms,
-               count);
+  return issue(receiver, is_job ? Counts::jobs : Counts::deliveries, base::JobState::waiting,
+               added_ms, count);
 }
 
 WorkBook::Ticket WorkBook::open_unstarted(std::string_view pool, base::JobState state,

@@ -48,7 +48,8 @@ struct WorkFigures {
   std::array<std::uint64_t, work_outcome_names.size()> by_outcome{};
   /// Only jobs, and also those of batches that wait for their start.
   std::array<std::uint64_t, base::open_job_states> jobs{};
-  /// Since when the oldest job in base::JobState::waiting could begin. As exact as `oldest_added_ms`.
+  /// Since when the oldest job in base::JobState::waiting could begin. As exact as
+  /// `oldest_added_ms`.
   std::int64_t waiting_since_ms = 0;
   base::Duration typical_run{};  ///< the median of the last runs that have replied
   /// Jobs of deliver() that have used up their attempts or their time. No batch keeps them.
@@ -143,9 +144,11 @@ class WorkBook {
   [[nodiscard]] Ticket open(std::string_view receiver, bool is_job, std::int64_t added_ms,
                             std::uint64_t count = 1);
   /// The jobs of a batch that waits for its start. They have no age.
-  [[nodiscard]] Ticket open_unstarted(std::string_view pool, base::JobState state, std::uint64_t count);
+  [[nodiscard]] Ticket open_unstarted(std::string_view pool, base::JobState state,
+                                      std::uint64_t count);
   /// A sender has woken, and its mark still counts so many of its jobs. The figures leave them out.
-  [[nodiscard]] Ticket open_marked(std::string_view pool, base::JobState state, std::uint64_t count);
+  [[nodiscard]] Ticket open_marked(std::string_view pool, base::JobState state,
+                                   std::uint64_t count);
   /// Whether marks may be missing or out of date, because an earlier release has used the store.
   [[nodiscard]] bool are_marks_partial() const { return are_marks_partial_.load(); }
   void set_marks_partial(bool are_partial) { are_marks_partial_.store(are_partial); }

@@ -153,7 +153,7 @@ class Works {
     poll(nullptr, 0, 15'000);
     run_command("summing-up", {"ls", "--to", "pool"});
     run_command("listing", {"ls", "--to", "pool", "-o", "jsonl"});
-    run_command("cancelling", {"cancel", "--sender", "sender/many/"});
+    run_command("cancelling", {"cancel", "--sender", "sender/many/*"});
     const Stopwatch watch;
     for (int i = 0; i < count_; ++i) {
       require(await("many/" + std::to_string(i), 1).undelivered == 1, "a cancelled job has run");

@@ -12,6 +12,7 @@
 #include "cli/commands/history_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_advice.hpp"
+#include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
 #include "cli/payload/wire_json.hpp"
@@ -87,6 +88,13 @@ Done accept_batch(BatchAsker& batch, const control::BatchStatus& before, Context
 
 Done cancel_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_dry_run,
                   Context& context) {
+  if (before.is_followed) {
+    // A key with patterns may cancel its own batch, but not read those of others.
+    const auto named = announce_later_stages({.batch = before.id}, context);
+    if (!named.ok()) {
+      context.output.alert("later stages end too, but are unknown: " + named.error().what);
+    }
+  }
   const auto after = is_dry_run ? Checked<control::BatchStatus>{before}
                                 : batch.ask(control::CancelBatch{before.to, before.message});
   if (!after.ok()) {
@@ -101,7 +109,7 @@ Done cancel_batch(BatchAsker& batch, const control::BatchStatus& before, bool is
 
 bool fits_work_filter(const control::BatchStatus& batch, const control::WorkFilter& filter) {
   return has_receiver_and_message(filter, batch.to, batch.message) &&
-         (filter.batch.empty() || filter.batch == batch.id);
+         filter.has_sender(control::batch_prefix + batch.id);
 }
 
 }  // namespace
@@ -330,9 +338,9 @@ ListedBatches list_batches(const control::WorkFilter& filter, const Asking& aski
   const bool is_one = !filter.batch.empty();
   control::ListBatches request{.limit = is_one ? 1U : 0U,
                                .is_overview = choice == BatchChoice::overview && !is_one};
-  if (filter.sender.starts_with(prefix)) {
-    request.prefix = filter.sender.substr(prefix.size());
-  } else if (!prefix.starts_with(filter.sender)) {
+  if (filter.sender_prefix().starts_with(prefix)) {
+    request.prefix = filter.sender_prefix().substr(prefix.size());
+  } else if (!filter.has_sender(prefix)) {
     return listed;
   }
   for (;;) {

@@ -77,8 +77,6 @@ template Checked<control::WorkPage> ask_control(const Asking&, const control::Li
 template Checked<control::WorkDetails> ask_control(const Asking&, const control::ShowWork&);
 template Checked<control::WorkChanged> ask_control(const Asking&, const control::RetryWork&);
 template Checked<control::WorkChanged> ask_control(const Asking&, const control::CancelWork&);
-template Checked<control::WorkChanged> ask_control(const Asking&,
-                                                   const control::CancelMatchingWork&);
 template Checked<control::BatchList> ask_control(const Asking&, const control::ListBatches&);
 template Checked<control::EndedJobs> ask_control(const Asking&, const control::ListEndedJobs&);
 template Checked<control::WorkDetails> ask_control(const Asking&, const control::OutlineWork&);

@@ -20,9 +20,9 @@ namespace {
 constexpr std::uint64_t ended_jobs_a_page = 1'000;
 
 /// 0 if no count tells that.
-std::uint64_t expected_ended_jobs(const control::EndedFilter& filter, const Context& context) {
+std::uint64_t expected_ended_jobs(const control::WorkFilter& filter, const Context& context) {
   std::uint64_t jobs = 0;
-  if (filter == control::EndedFilter{.receiver = filter.receiver, .state = "failed"}) {
+  if (filter == control::WorkFilter{.receiver = filter.receiver, .state = "failed"}) {
     const auto load =
         ask_control(context.asking(), control::WorkLoad{.receiver = filter.receiver}).value_or({});
     for (const control::ReceiverLoad& row : load.receivers) {
@@ -115,11 +115,13 @@ Value ended_jobs_value(const control::EndedJobs& page) {
   return fields;
 }
 
-Done list_ended_jobs(const WorkCommand& command, Context& context) {
-  if (const std::string option = option_for_open_work(command); !option.empty()) {
-    return Problem{ExitCode::usage, "a list of ended jobs does not take " + option,
-                   "that selects among the work that has not ended",
-                   "leave it out; --since and --until select by time, and 'troupe work show ID' "
+Done list_ended_jobs(const WorkCommand& command, const control::WorkFilter& filter,
+                     Context& context) {
+  if (filter.needs_open_work()) {
+    return Problem{ExitCode::usage, "a list of ended jobs does not take these ids or filters",
+                   "ids, --kind, --waiting, --running, --overdue, --older-than, --running-for and "
+                   "--quiet-for select among the work that has not ended",
+                   "leave them out; --since and --until select by time, and 'troupe work show ID' "
                    "shows one job"};
   }
   Output& output = context.output;
@@ -127,9 +129,7 @@ Done list_ended_jobs(const WorkCommand& command, Context& context) {
   const std::uint64_t limit = command.limit > 0 ? command.limit
                               : has_tables      ? work_rows_in_table
                                                 : ~std::uint64_t{0};
-  const auto filter = ended_filter_of(command, context.clock.wall_now());
-  const auto ended =
-      filter.ok() ? read_ended_pages({*filter, command.after}, limit, context) : filter.error();
+  const auto ended = read_ended_pages({filter, command.after}, limit, context);
   if (!ended.ok() && ended.error().code == ExitCode::usage && !command.after.empty()) {
     return Problem{ExitCode::usage, "wrong value for --after", "for ended jobs, it is no id",
                    "use the --after that the page before has printed, or a higher --limit"};

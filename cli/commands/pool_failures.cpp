@@ -16,18 +16,14 @@ namespace troupe::cli {
 namespace {
 
 Checked<control::SteerFailedJobs> failed_jobs_order(const WorkCommand& command,
-                                                    base::WallTime now) {
-  const auto filter = ended_filter_of(command, now);
-  if (!filter.ok()) {
-    return filter.error();
-  }
-  const control::EndedFilter taken{.receiver = filter->receiver,
-                                   .state = filter->state,
-                                   .failure = filter->failure,
-                                   .since = filter->since,
-                                   .until = filter->until};
+                                                    const control::WorkFilter& filter) {
+  const control::WorkFilter taken{.receiver = filter.receiver,
+                                  .failure = filter.failure,
+                                  .state = filter.state,
+                                  .since = filter.since,
+                                  .until = filter.until};
   // An ignored filter would change more than the user has asked for.
-  if (*filter != taken || !option_for_open_work(command).empty()) {
+  if (filter != taken) {
     return Problem{ExitCode::usage, "--failed does not take these ids or filters",
                    "it selects by --receiver, and for a retry by --failure, --since and --until",
                    "for one batch, give only --batch; for single jobs, give only their ids"};
@@ -56,8 +52,9 @@ std::string failed_jobs_sentence(const control::SteerFailedJobs& order,
 
 }  // namespace
 
-Done steer_failed_jobs(const WorkCommand& command, Context& context) {
-  auto order = failed_jobs_order(command, context.clock.wall_now());
+Done steer_failed_jobs(const WorkCommand& command, const control::WorkFilter& filter,
+                       Context& context) {
+  auto order = failed_jobs_order(command, filter);
   if (!order.ok()) {
     return order.error();
   }
@@ -82,7 +79,9 @@ Done steer_failed_jobs(const WorkCommand& command, Context& context) {
   bar.clear();
   output.done(failed_jobs_sentence(*order, done), order->receiver, to_value(done));
   output.flush();
-  if (done.total == 0) {
+  if (!done.skipped.empty()) {
+    output.alert(done.skipped);
+  } else if (done.total == 0) {
     note_similar_names(command, context);
   }
   return report_unknown(done.unknown, output);
@@ -90,8 +89,7 @@ Done steer_failed_jobs(const WorkCommand& command, Context& context) {
 
 Done list_blocked_batches(const WorkCommand& command, const control::WorkFilter& filter,
                           Context& context) {
-  if (filter != control::WorkFilter{.receiver = filter.receiver} || !command.batch.empty() ||
-      command.is_ended || !command.end_state.empty()) {
+  if (filter != control::WorkFilter{.receiver = filter.receiver} || command.is_ended) {
     return Problem{ExitCode::usage, "--behind-failure takes no filter but --receiver",
                    "it lists whole batches", "leave the others out"};
   }

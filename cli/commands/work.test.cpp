@@ -140,7 +140,7 @@ TEST(WorkRetry, TakesAllStepsThroughFailedJobsAndIgnoresNoFilter) {
   }
 }
 
-TEST(WorkList, TakesABatchByItsWholeIdAndElseAsAPrefix) {
+TEST(WorkList, TakesABatchByItsWholeIdUnlessThatEndsInAStar) {
   HistorySession session;
   session.keep_batches({{"film-1", "pool"}, {"film-10", "pool"}});
   control::WorkFilter filter;
@@ -149,16 +149,18 @@ TEST(WorkList, TakesABatchByItsWholeIdAndElseAsAPrefix) {
     return control::WorkPage{};
   });
   session.type("work ls --batch film-1");
-  EXPECT_EQ(filter, (control::WorkFilter{.sender = "system/batch/film-1", .batch = "film-1"}));
+  EXPECT_EQ(filter, control::WorkFilter{.batch = "film-1"});
   EXPECT_FALSE(shows(session.out, "film-10"));
   session.type("work ls --batch film-");
-  EXPECT_EQ(filter, control::WorkFilter{.sender = "system/batch/film-"});
+  EXPECT_EQ(filter, control::WorkFilter{.batch = "film-"});
+  session.type("work ls --batch film-*");
+  EXPECT_EQ(filter, control::WorkFilter{.sender = "system/batch/film-*"});
   EXPECT_TRUE(shows(session.out, "film-10"));
 }
 
 TEST(WorkList, GoesOnThroughEmptyPagesOfEndedJobs) {
   HistorySession session;
-  control::EndedFilter filter;
+  control::WorkFilter filter;
   session.on<control::ListEndedJobs>([&](const control::ListEndedJobs& request) {
     filter = request.filter;
     if (request.after.empty()) {
@@ -170,14 +172,15 @@ TEST(WorkList, GoesOnThroughEmptyPagesOfEndedJobs) {
   EXPECT_EQ(session.type("work ls --failed --node n2 --since 12h -o name"), ExitCode::done);
   EXPECT_EQ(session.out, "night/1\nnight/2\n");
   EXPECT_EQ(filter,
-            (control::EndedFilter{
-                .state = "failed", .node = "n2", .since = session.cluster.clock.wall_now() - 12h}));
+            (control::WorkFilter{
+                .node = "n2", .state = "failed", .since = session.cluster.clock.wall_now() - 12h}));
   EXPECT_EQ(session.type("work ls --ended --failing --until 1970-01-02 --limit 1"), ExitCode::done);
-  EXPECT_EQ(filter, (control::EndedFilter{.has_failures = true, .until = base::WallTime{24h}}));
+  EXPECT_EQ(filter, (control::WorkFilter{.failing = true, .until = base::WallTime{24h}}));
   EXPECT_TRUE(shows(session.err, "--after 'h:z z'"));
   for (const char* line :
        {"work ls --failed --succeeded", "work ls --ended --running", "work ls --since yesterday",
-        "work ls --since 1h --until 2h", "work cancel --failed", "work cancel --node n2"}) {
+        "work ls --since 1h --until 2h", "work cancel --failed", "work cancel --only-matching",
+        "work retry --failed --pool mail --node n2", "work retry --failed --batch night"}) {
     EXPECT_EQ(session.type(line), ExitCode::usage) << line;
   }
 }
@@ -273,18 +276,37 @@ TEST(WorkShow, ARefusedScheduleStandsOutEverywhere) {
   EXPECT_TRUE(shows(session.out, "n3"));
 }
 
-TEST(WorkCancel, NamesSchedulesBeforeItRemovesThem) {
+TEST(WorkCancel, SendsTheFilterOfTheListAndNeverAsksForWholeBatchesByIt) {
+  HistorySession session;
+  control::WorkFilter listed;
+  session.on<control::ListWork>([&](const control::ListWork& request) {
+    listed = request.filter;
+    return control::WorkPage{};
+  });
+  session.on<control::CancelWork>([&](const control::CancelWork& request) {
+    EXPECT_EQ(request.filter, listed);
+    EXPECT_FALSE(request.all);
+    return control::WorkChanged{.matched = 4, .changed = 4, .jobs = 4};
+  });
+  for (const std::string filter : {"--waiting", "--batch a --kind job", "--batch a*",
+                                   "--node n2 --since 1h", "--sender system/batch/a"}) {
+    session.type("work ls " + filter);
+    EXPECT_EQ(session.type("work cancel --all " + filter), ExitCode::done) << filter;
+    EXPECT_EQ(session.out, "cancelled 4 of 4 that match: 4 jobs\n");
+  }
+}
+
+TEST(WorkCancel, NamesTheLaterStagesBeforeItEndsThem) {
   HistorySession session;
   session.handlers[base::fnv1a("CancelWork")] = [](const Request& request) {
     return base::from_wire<control::CancelWork>(request.body).value().is_dry_run
-               ? testing::reply_with(control::WorkChanged{.schedules = 3, .schedule_ids = {"a@B/"}})
+               ? testing::reply_with(
+                     control::WorkChanged{.later_stages = {{"b", "p", 50}, {"c", "p", 1}}})
                : testing::refusal(base::Errc::unavailable, "the real one has failed");
   };
-  EXPECT_EQ(session.type("work cancel --waiting"), ExitCode::try_again);
-  EXPECT_TRUE(session.err.starts_with("removing the schedule a@B/\nremoving 2 more schedules\n"));
-  session.answer<control::CancelWork>({.matched = 4, .changed = 4, .jobs = 3, .schedules = 1});
-  EXPECT_EQ(session.type("work cancel --waiting"), ExitCode::done);
-  EXPECT_EQ(session.out, "cancelled 4 of 4 that match: 3 jobs, 1 schedule\n");
+  EXPECT_EQ(session.type("work cancel --prefix a"), ExitCode::try_again);
+  EXPECT_TRUE(
+      session.err.starts_with("2 later stages end too, with 51 jobs: b (50 jobs), c (1 job)\n"));
 }
 
 TEST(WorkRun, AsksForARunBeforeItsTime) {

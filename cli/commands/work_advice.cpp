@@ -64,6 +64,13 @@ std::string advice_for_batch_as_name(const std::string& name, const Context& con
              : "";
 }
 
+std::string advice_for_sender(const std::string& name, const Context& context) {
+  const std::string as_batch = advice_for_batch_as_name(name, context);
+  return as_batch.empty() && !name.ends_with('*')
+             ? "that is a whole name; for a prefix, write " + shell_word(name + '*')
+             : as_batch;
+}
+
 std::string advice_among(const std::string& word, const std::vector<std::string>& known) {
   return std::ranges::count(known, word) > 0 ? "" : base::did_you_mean(word, known);
 }
@@ -200,21 +207,23 @@ void note_similar_names(const WorkCommand& command, const Context& context) {
     }
   };
   note("--receiver", command.receiver, advice_for_receiver);
-  note("--sender", command.sender, advice_for_batch_as_name);
-  note("--batch", command.batch, advice_for_batch);
+  note("--sender", command.sender, advice_for_sender);
+  note("--batch", command.batch.ends_with('*') ? "" : command.batch, advice_for_batch);
   note("--message", command.message, advice_for_message);
   note("--node", command.node, advice_for_node);
 }
 
 void note_ended_matches(const WorkCommand& command, const Context& context) {
-  auto filter = ended_filter_of(command, context.clock.wall_now());
-  if (!filter.ok() || !option_for_open_work(command).empty() || context.settings.quiet) {
+  WorkCommand of_ended = command;
+  of_ended.is_ended = true;
+  auto filter = work_filter_of(of_ended, context.clock.wall_now());
+  if (!filter.ok() || filter->needs_open_work() || context.settings.quiet) {
     return;
   }
   // Those that have failed for good come first. Neither kind needs a search through all batches.
   for (const bool wants_failed : {true, false}) {
     filter->state = wants_failed ? "failed" : "";
-    filter->has_failures = !wants_failed || command.failing;
+    filter->failing = !wants_failed || command.failing;
     const control::ListEndedJobs request{.filter = *filter, .limit = 1, .wait_ms = advice_wait_ms};
     const auto page = ask_control(context.asking(), request).value_or({});
     if (!page.jobs.empty()) {

@@ -19,6 +19,8 @@ namespace {
 
 using WorkVerb = WorkCommand::What;
 
+constexpr std::size_t later_stages_named = 20;
+
 /// ": 3 jobs, 1 schedule", or empty.
 std::string changed_kinds_text(const control::WorkChanged& result) {
   std::vector<std::string> parts;
@@ -59,66 +61,24 @@ std::string change_sentence(const WorkCommand& command, const control::WorkChang
     text += ", and maybe more";
   }
   text += changed_kinds_text(result);
-  if (!result.batches.empty()) {
-    text +=
-        fmt::format("; this ends the whole {} {}", result.batches.size() == 1 ? "batch" : "batches",
-                    base::abridged(fmt::format("{}", fmt::join(result.batches, ", "))));
-  }
   if (result.changed < result.matched) {
     text += fmt::format("; the others {}", words.unchanged);
   }
   return text;
 }
 
-void note_removed_schedules(const control::WorkChanged& planned, const char* verb, Output& output) {
-  const std::vector<std::string>& ids = planned.schedule_ids;
-  for (const std::string& id : ids) {
-    output.alert(fmt::format("{} the schedule {}", verb, id));
-  }
-  if (planned.schedules > ids.size()) {
-    output.alert(fmt::format("{} {} more schedules", verb, planned.schedules - ids.size()));
-  }
-  if (!ids.empty()) {
-    output.note("with --kind job or --kind delivery, a cancel leaves schedules alone");
-  }
-}
-
-/// Who empties a queue does not think of schedules, and nothing lists them once they are gone.
-Checked<void> announce_schedules(control::CancelWork request, const Context& context) {
-  control::WorkFilter& filter = request.filter;
-  if (!filter.ids.empty() || !filter.batch.empty() ||
-      (!filter.kind.empty() && filter.kind != "reminder")) {
-    return {};
-  }
-  filter.kind = "reminder";
-  request.is_dry_run = true;
-  const auto planned = ask_control(WorkAsking{context}.asking, request);
-  if (!planned.ok()) {
-    return planned.error();
-  }
-  note_removed_schedules(*planned, "removing", context.output);
-  return {};
-}
-
 Checked<control::WorkChanged> send_change(const WorkCommand& command,
                                           const control::WorkFilter& filter,
                                           const Context& context) {
   const WorkAsking work{context};
-  if (command.what != WorkVerb::cancel) {
+  // With a filter, `all` would ask for whole batches.
+  const bool all = filter == control::WorkFilter{};
+  if (command.what == WorkVerb::cancel) {
     return ask_control(work.asking,
-                       control::RetryWork{filter, command.all, command.is_dry_run, work.wait_ms,
-                                          command.what == WorkVerb::run});
+                       control::CancelWork{filter, all, command.is_dry_run, work.wait_ms});
   }
-  const control::CancelWork request{filter, command.all, command.is_dry_run, work.wait_ms};
-  const auto announced =
-      command.is_dry_run ? Checked<void>{} : announce_schedules(request, context);
-  if (!announced.ok()) {
-    return announced.error();
-  }
-  if (!command.only_matching) {
-    return ask_control(work.asking, request);
-  }
-  return ask_control(work.asking, control::CancelMatchingWork{request});
+  return ask_control(work.asking, control::RetryWork{filter, all, command.is_dry_run, work.wait_ms,
+                                                     command.what == WorkVerb::run});
 }
 
 void print_change(const WorkCommand& command, const control::WorkChanged& result, Output& output) {
@@ -146,13 +106,9 @@ void advise_after_change(const WorkCommand& command, const control::WorkFilter& 
   if (result.matched == 0) {
     note_similar_names(command, context);
   }
-  if (!result.batches.empty() && filter != control::WorkFilter{}) {
-    context.output.note(
-        "a whole batch ends with its running jobs, and with the batches behind it; to cancel just "
-        "what 'troupe work ls' shows, add --only-matching");
-  }
-  if (command.what == WorkVerb::cancel && command.is_dry_run) {
-    note_removed_schedules(result, "this would remove", context.output);
+  if (command.what == WorkVerb::cancel && result.matched == 0 && filter.ids.empty() &&
+      filter.kind.empty() && filter.batch.empty()) {
+    context.output.note("without an id or --kind, a cancel takes no delivery or reminder");
   }
   if (command.what != WorkVerb::retry) {
     return;
@@ -167,13 +123,38 @@ void advise_after_change(const WorkCommand& command, const control::WorkFilter& 
 
 }  // namespace
 
+Checked<void> announce_later_stages(const control::WorkFilter& batches, const Context& context) {
+  const WorkAsking work{context};
+  const auto plan =
+      ask_control(work.asking, control::CancelWork{batches, true, true, work.wait_ms});
+  if (!plan.ok()) {
+    return plan.error();
+  }
+  std::uint64_t jobs = 0;
+  std::vector<std::string> names;
+  for (const control::BlockedBatch& stage : plan->later_stages) {
+    jobs += stage.jobs;
+    if (names.size() < later_stages_named) {
+      names.push_back(fmt::format("{} ({})", name_text(stage.id), jobs_text(stage.jobs)));
+    }
+  }
+  if (const std::size_t count = plan->later_stages.size(); count > 0) {
+    context.output.alert(fmt::format("{} later {} too, with {}: {}{}", count,
+                                     count == 1 ? "stage ends" : "stages end", jobs_text(jobs),
+                                     fmt::join(names, ", "), count > names.size() ? ", …" : ""));
+  }
+  (void)report_unknown(plan->unknown, context.output);
+  return {};
+}
+
 Done cancel_by_prefix(const WorkCommand& command, Context& context) {
   const WorkAsking work{context};
   const control::CancelWork request{.filter = {.sender = control::batch_prefix + command.prefix},
                                     .all = true,
                                     .is_dry_run = command.is_dry_run,
                                     .wait_ms = work.wait_ms};
-  const auto result = ask_control(work.asking, request);
+  const auto named = announce_later_stages(request.filter, context);
+  const auto result = named.ok() ? ask_control(work.asking, request) : named.error();
   if (!result.ok()) {
     return result.error();
   }

@@ -18,16 +18,20 @@ Done run_work_command(const WorkCommand& command, Context& context) {
   if (!filter.ok()) {
     return filter.error();
   }
+  if (command.what == What::show && !command.batch.empty() && !command.ids.empty()) {
+    return Problem{ExitCode::usage, "--batch takes no id", "it means the whole batch",
+                   "for one of its jobs, give only an id such as BATCH/7"};
+  }
   if (command.is_behind_failure) {
     return list_blocked_batches(command, *filter, context);
   }
   if (command.what == What::list) {
     return command.is_ended || !command.end_state.empty()
-               ? list_ended_jobs(command, context)
+               ? list_ended_jobs(command, *filter, context)
                : list_open_work(command, std::move(*filter), context);
   }
   if (!command.end_state.empty()) {
-    return steer_failed_jobs(command, context);
+    return steer_failed_jobs(command, *filter, context);
   }
   if (command.what == What::accept && command.batch.empty()) {
     return Problem{ExitCode::usage,
@@ -42,16 +46,10 @@ Done run_work_command(const WorkCommand& command, Context& context) {
   if (!command.prefix.empty()) {
     return cancel_by_prefix(command, context);
   }
-  if (command.only_matching) {
-    filter->batch = command.batch;
-    return change_work(command, *filter, context);
-  }
-  if (!command.batch.empty() && (*filter != control::WorkFilter{} || command.all)) {
-    return Problem{ExitCode::usage, "--batch takes no ids or filters", "it means the whole batch",
-                   "for some of its jobs, give ids such as BATCH/7; 'troupe work ls --batch ID "
-                   "-o name' lists them, with your filters, and with --failed the failed ones"};
-  }
-  if (!command.batch.empty()) {
+  // With any further filter, --batch is one too.
+  const bool steers_jobs = command.what == What::retry || command.what == What::cancel;
+  if (!command.batch.empty() &&
+      (!steers_jobs || *filter == control::WorkFilter{.batch = command.batch})) {
     return steer_batch(command, context);
   }
   if (command.what != What::show) {

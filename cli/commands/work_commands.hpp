@@ -15,7 +15,8 @@ inline constexpr std::uint64_t work_rows_in_table = 20;
 [[nodiscard]] Done list_open_work(const WorkCommand& command, control::WorkFilter filter,
                                   Context& context);
 /// `ls --ended`, and its narrower forms.
-[[nodiscard]] Done list_ended_jobs(const WorkCommand& command, Context& context);
+[[nodiscard]] Done list_ended_jobs(const WorkCommand& command, const control::WorkFilter& filter,
+                                   Context& context);
 /// The value of `ls --ended -o json`.
 [[nodiscard]] Value ended_jobs_value(const control::EndedJobs& page);
 /// `show ID`.
@@ -26,10 +27,14 @@ inline constexpr std::uint64_t work_rows_in_table = 20;
 [[nodiscard]] Done list_blocked_batches(const WorkCommand& command,
                                         const control::WorkFilter& filter, Context& context);
 /// `retry --failed` and `accept --failed`.
-[[nodiscard]] Done steer_failed_jobs(const WorkCommand& command, Context& context);
+[[nodiscard]] Done steer_failed_jobs(const WorkCommand& command, const control::WorkFilter& filter,
+                                     Context& context);
+/// Before a cancel of whole batches: names and counts those that end with them.
+[[nodiscard]] Checked<void> announce_later_stages(const control::WorkFilter& batches,
+                                                  const Context& context);
 /// `cancel --prefix`.
 [[nodiscard]] Done cancel_by_prefix(const WorkCommand& command, Context& context);
-/// `retry`, `cancel` and `run` without --batch.
+/// `retry`, `cancel` and `run` with ids or a filter.
 [[nodiscard]] Done change_work(const WorkCommand& command, const control::WorkFilter& filter,
                                Context& context);
 

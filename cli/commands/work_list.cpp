@@ -167,10 +167,10 @@ WorkSurroundings surroundings_of(const control::ListWork& request,
     unknown.push_back(batches.unknown);
   }
   const control::ListEndedJobs failed_ones{
-      .filter = {.batch = filter.batch,
-                 .receiver = filter.receiver,
+      .filter = {.receiver = filter.receiver,
                  .sender = filter.sender,
                  .message = filter.message,
+                 .batch = filter.batch,
                  .state = "failed"},
       .limit = filter.batch.empty() ? 1 : static_cast<std::uint32_t>(work_rows_in_table),
       .with_totals = true,
@@ -348,11 +348,6 @@ bool selects_large_pool(const control::WorkFilter& filter, const Context& contex
 
 Checked<control::ListWork> list_request_of(const WorkCommand& command, control::WorkFilter filter,
                                            const Context& context) {
-  if (!command.batch.empty()) {
-    filter.sender = control::batch_prefix + command.batch;
-    // Scripts for 0.2.0 may give the beginning of several ids.
-    filter.batch = has_batch(command.batch, context) ? command.batch : "";
-  }
   auto after = cursor_behind(command.after, context);
   if (!after.ok()) {
     return after.error();
@@ -400,7 +395,7 @@ Done list_open_work(const WorkCommand& command, control::WorkFilter filter, Cont
     });
   }
   WorkSurroundings around = surroundings_of(*request, page->unknown, context);
-  if (has_tables && around.batches && request->filter.sender.empty()) {
+  if (has_tables && around.batches && request->filter.sender_prefix().empty()) {
     around.schedules = troubled_schedule_lines(request->filter, context);
   }
   if (has_tables) {

@@ -62,6 +62,13 @@ Checked<control::WorkFilter> work_filter_of(const WorkCommand& command, base::Wa
   control::WorkFilter filter{command.ids,     command.kind,    command.receiver, command.sender,
                              command.key,     command.message, command.failure,  command.waiting,
                              command.running, command.failing, command.overdue};
+  if (command.batch.ends_with('*')) {
+    filter.sender = control::batch_prefix + command.batch;
+  } else {
+    filter.batch = command.batch;
+  }
+  filter.node = command.node;
+  filter.state = command.end_state;
   struct Time {
     const char* option;
     const std::string& text;
@@ -77,30 +84,8 @@ Checked<control::WorkFilter> work_filter_of(const WorkCommand& command, base::Wa
                                "write it as 30s, 10m, 2h or 1d");
     }
   }
-  const auto ended = ended_filter_of(command, now);
-  if (!ended.ok()) {
-    return ended.error();
-  }
-  filter.node = command.node;
-  if (const auto since = ended->since) {
-    filter.newer_ms = std::max<std::int64_t>(ms_before(now, *since), 1);  // 0 would select all
-  }
-  filter.older_ms = std::max(filter.older_ms, ms_before(now, ended->until.value_or(now)));
-  return filter;
-}
-
-Checked<control::EndedFilter> ended_filter_of(const WorkCommand& command, base::WallTime now) {
-  control::EndedFilter filter{.batch = command.batch,
-                              .receiver = command.receiver,
-                              .sender = command.sender,
-                              .key = command.key,
-                              .message = command.message,
-                              .state = command.end_state,
-                              .has_failures = command.failing,
-                              .failure = command.failure,
-                              .node = command.node,
-                              .since = parse_moment(command.since, now),
-                              .until = parse_moment(command.until, now)};
+  filter.since = parse_moment(command.since, now);
+  filter.until = parse_moment(command.until, now);
   const bool is_since_wrong = !command.since.empty() && !filter.since;
   if (is_since_wrong || (!command.until.empty() && !filter.until)) {
     return wrong_work_option(
@@ -112,32 +97,20 @@ Checked<control::EndedFilter> ended_filter_of(const WorkCommand& command, base::
     return wrong_work_option("--since", "it is later than --until",
                              "--since 12h --until 8h means from 12 to 8 hours ago");
   }
+  if (!command.is_ended && filter.state.empty()) {  // open work has an age instead of an end
+    if (const auto since = std::exchange(filter.since, {})) {
+      filter.newer_ms = std::max<std::int64_t>(ms_before(now, *since), 1);  // 0 would select all
+    }
+    const base::WallTime until = std::exchange(filter.until, {}).value_or(now);
+    filter.older_ms = std::max(filter.older_ms, ms_before(now, until));
+  }
   return filter;
 }
 
 bool has_receiver_and_message(const control::WorkFilter& filter, const std::string& receiver,
                               const std::string& message) {
-  const std::string_view to = filter.receiver;
-  const bool has_receiver = to.ends_with('*') ? receiver.starts_with(to.substr(0, to.size() - 1))
-                                              : to.empty() || to == receiver;
-  return has_receiver && (filter.message.empty() || filter.message == message);
-}
-
-std::string option_for_open_work(const WorkCommand& command) {
-  for (const auto& [is_given, option] : std::initializer_list<std::pair<bool, const char*>>{
-           {!command.ids.empty(), "an ID"},
-           {!command.kind.empty() && command.kind != "job", "this --kind"},
-           {command.waiting, "--waiting"},
-           {command.running, "--running"},
-           {command.overdue, "--overdue"},
-           {!command.older_than.empty(), "--older-than"},
-           {!command.runs_for.empty(), "--running-for"},
-           {!command.quiet_for.empty(), "--quiet-for"}}) {
-    if (is_given) {
-      return option;
-    }
-  }
-  return {};
+  return control::is_wanted_name(filter.receiver, receiver) &&
+         (filter.message.empty() || filter.message == message);
 }
 
 void append_new(std::vector<std::string>& all, const std::vector<std::string>& more) {

@@ -21,18 +21,12 @@ struct WorkAsking {
 /// The time may lack its zone, which is then UTC, its seconds, or its time of day.
 [[nodiscard]] std::optional<base::WallTime> parse_wall_time(const std::string& text);
 
-/// Without --batch, which means something else to each command.
 [[nodiscard]] Checked<control::WorkFilter> work_filter_of(const WorkCommand& command,
                                                           base::WallTime now);
-/// Leaves out the options that only open work has.
-[[nodiscard]] Checked<control::EndedFilter> ended_filter_of(const WorkCommand& command,
-                                                            base::WallTime now);
 /// Whether these two fields of the filter hold.
 [[nodiscard]] bool has_receiver_and_message(const control::WorkFilter& filter,
                                             const std::string& receiver,
                                             const std::string& message);
-/// The first given option that no ended job can match, or empty.
-[[nodiscard]] std::string option_for_open_work(const WorkCommand& command);
 
 /// Appends the sentences that `all` lacks.
 void append_new(std::vector<std::string>& all, const std::vector<std::string>& more);

@@ -128,7 +128,7 @@ class Chronicler final : public actors::Actor {
   }
 
   actors::Task<> read_failed_orders() {
-    node::control::ListEndedJobs request{.filter = {.sender = "order/", .state = "failed"},
+    node::control::ListEndedJobs request{.filter = {.sender = "order/*", .state = "failed"},
                                          .limit = 7};
     // A store that fails now and then leaves a page incomplete, and the page says so.
     for (int failures = 0; failures < pages_unknown_max;) {

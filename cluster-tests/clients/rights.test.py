@@ -228,7 +228,6 @@ class Limits(StoreTest):
         for ids in (["mine/0", "theirs/0"], [long_ids["theirs/0"]], ["till/mine@Stock/0"], []):
             for message in ("CancelWork", "RetryWork"):
                 self.assert_refused(shop, message, filter={"ids": ids}, all=True)
-            self.assert_refused(shop, "CancelMatchingWork", cancel={"filter": {"ids": ids}})
         self.assert_refused(shop, "CancelWork", filter={"receiver": "say"})
         self.assert_refused(shop, "RetryWork", filter={"ids": ["mine/0"]}, runs_now=True)
         for job in ("theirs/0", long_ids["theirs/0"], "till/mine@1.1"):

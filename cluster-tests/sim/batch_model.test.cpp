@@ -283,13 +283,10 @@ class Trial {
     chain_.cancel(at);
   }
   void cancel_prefix() {
-    const bool is_by_pool = below(3) == 0;
-    note("cancel", is_by_pool ? "the pool" : "film/");
-    (void)ask_control(is_by_pool ? control::CancelWork{{.receiver = "cutters"}}
-                                 : control::CancelWork{{.sender = "system/batch/film/"}, true});
-    for (std::size_t at = 0; at < (is_by_pool ? 3U : 2U); ++at) {
-      chain_.cancel(at);
-    }
+    note("cancel", "film/");
+    (void)ask_control(control::CancelWork{{.sender = "system/batch/film/"}, true});
+    chain_.cancel(0);
+    chain_.cancel(1);
   }
   void cancel_matching(Batch& batch) {
     control::WorkFilter filter{.batch = batch.id};
@@ -310,7 +307,7 @@ class Trial {
     EXPECT_EQ(ask_control(control::ListWork{.filter = filter, .with_totals = true}).total,
               std::ssize(matching));
     for (const bool is_dry_run : {true, false}) {
-      const control::CancelMatchingWork order{{.filter = filter, .is_dry_run = is_dry_run}};
+      const control::CancelWork order{.filter = filter, .is_dry_run = is_dry_run};
       EXPECT_EQ(ask_control(order).changed, matching.size());
     }
     for (const std::size_t job : matching) {
@@ -426,13 +423,13 @@ class Trial {
       }
     }
   }
-  control::WorkFilter random_filter(bool is_for_list) {
-    control::WorkFilter filter{.kind = "job"};
+  control::WorkFilter random_filter() {
+    control::WorkFilter filter{.kind = below(2) == 0 ? "job" : ""};
     for (std::size_t parts = 1 + below(2); parts > 0; --parts) {
       const std::int64_t age_ms = (wall_now() - steps_[below(steps_.size())] + step_time / 2) / 1ms;
       const std::string& batch = chain_.stages[below(3)].id;
       const bool fits = below(4) > 0;
-      switch (below(is_for_list ? 16 : 13)) {
+      switch (below(16)) {
         case 0:
         case 1: filter.waiting = true; break;
         case 2: filter.failing = true; break;
@@ -442,6 +439,7 @@ class Trial {
         case 6: filter.sender = control::batch_prefix + batch; break;
         case 7: filter.receiver = fits ? "cut*" : "gluers"; break;
         case 8: filter.message = fits ? "Cut" : "Glue"; break;
+        case 9: filter.sender = fits ? "system/batch/film/*" : "system/batch/film/"; break;
         case 13: filter.batch = batch; break;
         case 14: filter.newer_ms = age_ms; break;
         case 15:
@@ -466,7 +464,9 @@ class Trial {
     };
     if (filter.receiver == "gluers" || filter.message == "Glue" || filter.node == "n9" ||
         names_other(filter.key) || names_other(filter.batch) ||
-        !(control::batch_prefix + batch.id).starts_with(filter.sender) ||
+        (filter.sender.ends_with('*')
+             ? !batch.id.starts_with("film/")
+             : !filter.sender.empty() && filter.sender != control::batch_prefix + batch.id) ||
         age_ms < filter.older_ms || (filter.newer_ms > 0 && age_ms > filter.newer_ms) ||
         (filter.running && !is_running) || (wants_failure && !has_failed) ||
         (filter.waiting &&
@@ -512,11 +512,10 @@ class Trial {
     return done;
   }
   void change_by_filter() {
-    (void)compare_list(random_filter(true));
     control::WorkFilter filter;
     Jobs jobs;
     for (std::size_t tries = 1 + below(3); tries > 0 && jobs.empty(); --tries) {
-      filter = random_filter(false);
+      filter = random_filter();
       jobs = compare_list(filter);
     }
     const std::size_t verb = below(4);
@@ -532,21 +531,13 @@ class Trial {
       return;
     }
     const auto cancel = [&](bool is_dry) { return control::CancelWork{filter, false, is_dry}; };
-    const auto matching = [&](bool is_dry) { return control::CancelMatchingWork{cancel(is_dry)}; };
-    const bool is_of_jobs = filter.running || filter.failing || !filter.failure.empty();
-    // A filter with only names also ends idle batches; see cancel_prefix().
-    if (verb == 1 && !is_of_jobs && (filter.waiting || filter.older_ms > 0)) {
-      const Names cancelled = change_as_planned(cancel).batches;
-      std::set<std::string> expected;
-      for (const auto& [at, job] : jobs) {
-        expected.insert(chain_.stages[at].id);
-        chain_.cancel(at);
-      }
-      EXPECT_EQ(cancelled, Names(expected.begin(), expected.end()));
+    // Newer jobs in pages may lie behind older ones. The comparison then finds them all unchanged.
+    if (filter.newer_ms > 0 && !ask(control::actor_name, cancel(true)).ok()) {
+      EXPECT_EQ(ask(control::actor_name, cancel(false)).error().code, base::Errc::invalid_argument);
       return;
     }
-    EXPECT_EQ((is_of_jobs ? change_as_planned(cancel) : change_as_planned(matching)).changed,
-              jobs.size());
+    const control::WorkChanged done = change_as_planned(cancel);
+    EXPECT_EQ(std::tuple(done.changed, done.batches), std::tuple(jobs.size(), Names{}));
     for (const auto& [at, job] : jobs) {
       chain_.stages[at].jobs[job] = State::cancelled;
     }
@@ -555,6 +546,8 @@ class Trial {
     note(accepts ? "accept" : "retry", "the failed jobs");
     control::SteerFailedJobs order{.receiver = "cutters", .accepts = accepts, .is_dry_run = true};
     const auto planned = ask(control::actor_name, order).value();
+    const control::ListEndedJobs list{.filter = {.receiver = "cutters", .state = "failed"}};
+    EXPECT_EQ(ask_control(list).jobs.size(), planned.matched);
     std::size_t expected = 0;
     for (Batch& batch : chain_.stages) {
       const std::size_t failed = batch.count(State::failed);

@@ -230,7 +230,7 @@ class History : public WorldTest {
     return ask_batch(id, control::ShowJob{.index = index}).value();
   }
   /// The ids of all pages.
-  std::vector<std::string> ended(const control::EndedFilter& filter, std::uint32_t limit = 100) {
+  std::vector<std::string> ended(const control::WorkFilter& filter, std::uint32_t limit = 100) {
     std::vector<std::string> ids;
     control::ListEndedJobs request{.filter = filter, .limit = limit};
     do {
@@ -345,7 +345,7 @@ TEST_F(History, AJobKeepsItsFirstAndItsLastAttempts) {
               ElementsAre("1 failed: cold", "5 failed: wet", "6 failed: wet", "7 failed: raw",
                           "8 succeeded"));
   EXPECT_EQ(story.omitted_attempts, 3U);
-  EXPECT_THAT(ended({.has_failures = true}), ElementsAre("night/0"));
+  EXPECT_THAT(ended({.failing = true}), ElementsAre("night/0"));
   EXPECT_TRUE(ended({.state = "failed"}).empty());
 }
 
@@ -619,7 +619,7 @@ TEST_F(History, AScheduleTellsItsLastRunsAndRunsOnRequest) {
   EXPECT_LT(before.row.next_ms - after.row.next_ms, 10'000);
   EXPECT_GT(before.row.next_ms - after.row.next_ms, 0);
 
-  const control::CancelWork all{.filter = {.waiting = true}, .is_dry_run = true};
+  const control::CancelWork all{.filter = {.kind = "reminder"}, .is_dry_run = true};
   EXPECT_THAT(ask_control(all).value().schedule_ids, ElementsAre(id));
 }
 

@@ -498,7 +498,8 @@ TEST_F(Planned, AFilterForTheSenderAloneLeavesLaterBatches) {
   submit("film/split", seams(1, {.time = 5s}));
   const actors::ActorRef<actors::Protocol<control::CancelWork>> service{world.node("n1").control()};
   auto cancelling = service.ask(
-      control::CancelWork{.filter = {.sender = std::string{control::batch_prefix} + "film/"}}, 30s);
+      control::CancelWork{.filter = {.sender = std::string{control::batch_prefix} + "film/*"}},
+      30s);
   world.run_for(80ms);
   submit("film/parts", seams(1));
   ASSERT_TRUE(world.finish(std::move(cancelling)).ok());

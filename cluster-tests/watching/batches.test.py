@@ -216,8 +216,8 @@ class Batches(StoreTest):
         )
         eventually(lambda: "is running" in node.command("work", "show", "a/0").stdout, "a run")
         cancel = ["work", "cancel", "--waiting"]
-        self.assertIn("--only-matching", node.command(*cancel, "--dry-run").stderr)
-        done = node.command(*cancel, "--only-matching", "--batch=a")
+        self.assertIn("Leave it out", node.command(*cancel, "--only-matching").stderr)
+        done = node.command(*cancel, "--batch=a")
         self.assertIn("cancelled 2 of 2", done.stdout, done.stderr)
         cancel += ["-o", "json"]
         eventually(

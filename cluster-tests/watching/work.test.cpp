@@ -146,9 +146,7 @@ TEST_F(WatchingWork, CountsAndCancelsAlsoTheJobsOfABatchThatAreInNoOutbox) {
   EXPECT_EQ(list().total, 2'201) << "and not the reminder of the batch that is over";
   EXPECT_EQ(list({.key = "long", .waiting = true}).receivers.at(0).waiting, 2'194U);
   const control::WorkChanged plan = look(control::CancelWork{{.key = "long"}, false, true});
-  EXPECT_EQ(std::tuple(plan.changed, plan.batches),
-            std::tuple(2'200U, std::vector<std::string>{"long"}));
-  EXPECT_TRUE(look(control::CancelWork{{.running = true}, false, true}).batches.empty());
+  EXPECT_EQ(std::tuple(plan.changed, plan.batches.size()), std::tuple(2'200U, 0U));
   EXPECT_EQ(look(control::CancelWork{{.key = "long"}}).changed, 2'200U);
   world.run_for(5s);
   EXPECT_EQ(list().total, 1);
@@ -201,7 +199,9 @@ TEST_F(WatchingWork, WakesASenderOnlyToChangeItsReminder) {
   const control::WorkPage page = list({.kind = "reminder"});
   ASSERT_EQ(page.rows.size(), 2U);
   EXPECT_EQ(page.rows[0].id, "film/1@Review/first");
-  EXPECT_EQ(look(control::RetryWork{{.sender = "film/"}}).changed, 0U);
+  EXPECT_EQ(look(control::RetryWork{{.sender = "film/*"}}).changed, 0U);
+  EXPECT_EQ(look(control::CancelWork{.all = true}).matched, 0U) << "it takes only jobs";
+  EXPECT_EQ(look(control::CancelWork{{.kind = "reminder", .sender = "film/"}}).matched, 0U);
   EXPECT_EQ(why("film/1").state, "asleep");
   const control::WorkChanged cancelled = look(control::CancelWork{{.ids = {page.rows[0].id}}});
   EXPECT_EQ(std::tie(cancelled.matched, cancelled.changed), std::tuple(1U, 1U));
@@ -217,7 +217,10 @@ TEST_F(WatchingWork, ShowsAndEndsRemindersAndDeliveriesThatFail) {
   EXPECT_EQ(why("film/1").state, "failing");
   EXPECT_EQ(list({.overdue = true}).rows.at(0).failure, "the actor crashed: no critic");
   EXPECT_EQ(metric(R"(troupe_work_failing{receiver="film/*"})"), 1);
-  EXPECT_EQ(look(control::CancelWork{{.failing = true}}).changed, 2U);
+  EXPECT_EQ(look(control::CancelWork{{.failing = true}}).changed, 0U);
+  for (const char* kind : {"reminder", "delivery"}) {
+    EXPECT_EQ(look(control::CancelWork{{.kind = kind, .failing = true}}).changed, 1U);
+  }
   world.run_for(20s);
   EXPECT_EQ(list().total, 0);
   EXPECT_EQ(ask("film/2", Cancelled{}).value(), 1);

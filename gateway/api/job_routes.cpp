@@ -159,8 +159,8 @@ bool JobRoutes::serve_pools(const Request& request) {
     case Route::What::list_failed_jobs:
       ask_control(request,
                   control::ListEndedJobs{.filter = {.receiver = route.name,
-                                                    .state = "failed",
                                                     .failure = route.failure,
+                                                    .state = "failed",
                                                     .since = route.since,
                                                     .until = route.until},
                                          .after = route.after,

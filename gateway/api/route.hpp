@@ -62,7 +62,7 @@ struct Route {
   bool waits = false;
   std::string prefix{};
   std::string after{};
-  // As in control::EndedFilter.
+  // As in control::WorkFilter.
   std::string failure{};
   std::optional<base::WallTime> since{};
   std::optional<base::WallTime> until{};

@@ -378,8 +378,8 @@ std::shared_ptr<const AwakeSenders::List> AwakeSenders::list(actors::ActorSystem
   std::shared_ptr<const List> all = kept_.lock();
   if (!all || request.after.empty() || filter_ != request.filter) {
     filter_ = request.filter;
-    kept_ = all = std::make_shared<const List>(list_senders(
-        system, [this](const std::string& name) { return is_wanted_sender(filter_, name); }));
+    kept_ = all = std::make_shared<const List>(
+        list_senders(system, [this](const std::string& name) { return filter_.has_sender(name); }));
     (void)system.timers().cancel(timer_);
     timer_ = system.timers().add(system.clock().now() + awake_senders_kept, [all] {});
   }

@@ -4,12 +4,9 @@
 
 #include <algorithm>
 #include <iterator>
-#include <map>
 #include <set>
 #include <utility>
 
-#include "jobs/admin/store_answers.hpp"
-#include "jobs/admin/survey.hpp"
 #include "jobs/batch/steer_paused_jobs.hpp"
 
 namespace troupe::node {
@@ -34,10 +31,10 @@ actors::Task<control::WorkChanged> BatchChanges::change(ScanWork& request) const
   auto changing = change_busy(request, result);
   co_await std::move(changing);
   const WorkDesk::View view = desk_.view();
-  const WorkSelection others{request, system_.clock().wall_now()};
-  if (view.has_store && others.wants_idle_batches()) {
+  if (view.has_store && request.ends_batches) {
+    const WorkSelection others{request, system_.clock().wall_now()};
     const StoredBatches batches{system_, view.store, start + time_max};
-    auto selecting = batches.select_idle(others);
+    auto selecting = batches.select_by_name(others);
     const StoredBatches::Selection selected = co_await std::move(selecting);
     auto ordering = order(selected, request, result);
     co_await std::move(ordering);
@@ -63,55 +60,14 @@ actors::Task<StoredBatches::Selection> BatchChanges::select(const ScanWork& requ
     auto selecting = batches.select_due(selection.busy_batches_due(), selection);
     selected = co_await std::move(selecting);
   }
-  if (selection.cancels_whole_batches()) {
-    auto searching = search_outboxes(selected, request);
-    co_await std::move(searching);
-  }
   co_return selected;
-}
-
-/// A batch is cancelled as a whole only for a job that a list shows. So this reads that list.
-actors::Task<> BatchChanges::search_outboxes(StoredBatches::Selection& selected,
-                                             const ScanWork& request) const {
-  ScanWork list{.filter = request.filter, .limit = control::work_rows_max};
-  if (!is_batch_name(list.filter.sender)) {
-    list.filter.sender = control::batch_prefix;
-  }
-  std::map<std::string, BatchMatch*> undecided;
-  for (BatchMatch& batch : selected.batches) {
-    if (batch.is_whole) {
-      list.skipped.push_back(batch.shared.sender);
-    } else {
-      undecided[batch.shared.sender] = &batch;
-    }
-  }
-  const base::TimePoint deadline = now() + quarter_of_wait(request);
-  Survey::Listed listed;
-  for (bool has_more = true; has_more && !undecided.empty(); has_more = !list.after.empty()) {
-    if (now() >= deadline) {
-      selected.failure = late_store();
-      break;
-    }
-    list.wait_ms = static_cast<std::uint32_t>((deadline - now()) / milliseconds{1});
-    auto listing = Survey::run(system_, desk_.view(), listed, list);
-    const ScanResult found = co_await std::move(listing);
-    for (const control::WorkRow& row : found.page.rows) {
-      if (const auto at = undecided.find(row.sender); at != undecided.end() && !row.is_cancelled) {
-        undecided.extract(at).mapped()->is_whole = true;
-      }
-    }
-    if (!found.page.unknown.empty()) {
-      selected.failure = base::Error{base::Errc::unavailable, found.page.unknown.front()};
-    }
-    list.after = found.page.next;
-  }
 }
 
 actors::Ask<control::BatchStatus> BatchChanges::ask(const BatchMatch& batch,
                                                     const ScanWork& request) const {
   const actors::ActorRef<actors::Protocol<control::CancelBatch, SteerPausedJobs>> actor{
       system_.core().names()->find_any(batch.shared.sender)};
-  if (batch.is_whole) {
+  if (request.ends_batches) {
     return actor.ask(control::CancelBatch{batch.shared.receiver, batch.shared.message},
                      quarter_of_wait(request));
   }
@@ -121,19 +77,26 @@ actors::Ask<control::BatchStatus> BatchChanges::ask(const BatchMatch& batch,
 actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, ScanWork& request,
                                    control::WorkChanged& result) const {
   selected.add_gaps(result.unknown);
+  // Before any order: a cancel that left some of its jobs would pass for a whole one.
+  if (request.verb == WorkVerb::cancel &&
+      std::ranges::any_of(selected.batches, [](auto& batch) { return batch.unreachable > 0; })) {
+    throw actors::Refusal{
+        "nothing is cancelled, because stored jobs that match lie behind older ones that do not: "
+        "cancel them by their ids, or leave out the limit for their age",
+        base::Errc::invalid_argument};
+  }
+  const bool is_whole = request.ends_batches;
   const auto note_change = [&](const BatchMatch& batch) {
-    result.changed += batch.is_whole ? batch.open : batch.count() - batch.unreachable;
-    if (batch.is_whole) {
+    result.changed += is_whole ? batch.open : batch.count() - batch.unreachable;
+    if (is_whole) {
       result.batches.push_back(
           batch.shared.sender.substr(std::string_view{control::batch_prefix}.size()));
     }
   };
-  std::uint64_t unreachable = 0;
   std::vector<std::pair<const BatchMatch*, actors::Ask<control::BatchStatus>>> asks;
   for (const BatchMatch& batch : selected.batches) {
-    unreachable += batch.order.cancels ? batch.unreachable : 0;
-    result.matched += batch.is_whole ? batch.open : batch.count();
-    if (batch.is_whole) {
+    result.matched += is_whole ? batch.open : batch.count();
+    if (is_whole) {
       request.skipped.push_back(batch.shared.sender);
     } else if (batch.count() == batch.unreachable && !batch.lacks_backoff_jobs) {
       continue;
@@ -146,11 +109,6 @@ actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, Sca
     } else {
       asks.emplace_back(&batch, ask(batch, request));
     }
-  }
-  if (unreachable > 0) {
-    result.unknown.push_back(fmt::format(
-        "stored jobs that stay, because they lie behind older ones: {}; cancel them by their ids",
-        unreachable));
   }
   std::ranges::sort(request.skipped);
   std::vector<std::string> silent;

@@ -6,7 +6,8 @@
 
 namespace troupe::node {
 
-/// Brings a cancel or a retry by a filter to the batches, for their jobs that are in no outbox.
+/// Brings a cancel or a retry by a filter to the batches, for their jobs that are in no outbox, or
+/// cancels batches as a whole.
 ///
 /// Belongs to one coroutine, and all references outlive that. A batch that cannot be read or does
 /// not answer is named in the result, and holds up no other.
@@ -33,8 +34,6 @@ class BatchChanges {
   [[nodiscard]] actors::Ask<control::RunningJobsReply> running_jobs() const;
   [[nodiscard]] actors::Task<std::size_t> count_stopping_jobs(const ScanWork& request) const;
   [[nodiscard]] actors::Task<> change_busy(ScanWork& request, control::WorkChanged& result) const;
-  [[nodiscard]] actors::Task<> search_outboxes(StoredBatches::Selection& selected,
-                                               const ScanWork& request) const;
   [[nodiscard]] actors::Ask<control::BatchStatus> ask(const BatchMatch& batch,
                                                       const ScanWork& request) const;
 

@@ -101,7 +101,7 @@ std::optional<BatchMatch> BatchMatch::of(const BatchFields& batch, const WorkSel
   const std::string name = control::batch_prefix + status.id;
   const std::int64_t age_ms = batch.is_held() ? 0 : selection.age_ms(batch.waits_since());
   const bool is_idle = status.open() == 0 && !batch.awaits_start();
-  if (!can_be_cancelled(batch) || (is_idle && !selection.wants_idle_batches()) ||
+  if (!can_be_cancelled(batch) || (is_idle && !selection.request().ends_batches) ||
       age_ms < filter.older_ms || (filter.waiting && batch.is_held()) ||
       !is_wanted_work(filter, {name, status.to, status.message, batch.terms.key})) {
     return std::nullopt;
@@ -117,6 +117,9 @@ std::optional<BatchMatch> BatchMatch::of(const BatchFields& batch, const WorkSel
                    .open = status.open(),
                    .order = order_for_stored_jobs(batch, selection)};
   note_batch(batch, 0, selection.now(), match.shared);
+  if (selection.request().ends_batches) {
+    return match;
+  }
   if (selection.wants_paged_jobs()) {
     match_paged_jobs(batch, selection, match, BatchFields::Pages::inputs);
     match_paged_jobs(batch, selection, match, BatchFields::Pages::retries);
@@ -129,9 +132,6 @@ std::optional<BatchMatch> BatchMatch::of(const BatchFields& batch, const WorkSel
       add_backoff_group(match, kind, age_ms);
     }
   }
-  // A filter with only names selects each job of the batch, also those that are yet to come.
-  match.is_whole =
-      selection.wants_idle_batches() || (selection.cancels_whole_batches() && match.count() > 0);
   return match;
 }
 
@@ -167,7 +167,6 @@ void BackoffSearch::read_from(std::string key) {
       add_backoff_group(match_, kind, oldest_ms_);
     }
     match_.lacks_backoff_jobs = false;
-    match_.is_whole = selection_.cancels_whole_batches() && match_.count() > 0;
   };
   read({BackoffJobs::folder_of(batch().life()), std::move(key), backoff_jobs_a_read,
         batch().pauses.largest},

@@ -31,7 +31,6 @@ struct BatchMatch {
   std::uint64_t unreachable = 0;
   /// The tally cannot tell which jobs in backoff match. A BackoffSearch adds them.
   bool lacks_backoff_jobs = false;
-  bool is_whole = false;  ///< the request cancels the batch instead
   SteerPausedJobs order{};
 };
 

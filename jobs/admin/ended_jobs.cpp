@@ -75,6 +75,12 @@ EndedJobsPage::EndedJobsPage(const StoredValues& store, const StoredBatches& bat
         "no job ends as '" + base::abridged(state) + "': use succeeded, failed or cancelled",
         base::Errc::invalid_argument};
   }
+  if (filter_.needs_open_work()) {
+    throw actors::Refusal{
+        "ended jobs are not selected by ids, kind, waiting, running, overdue or an age: use "
+        "`since` and `until`, or ListWork",
+        base::Errc::invalid_argument};
+  }
   const bool begins_with_open = filter_.wants_trouble() || !filter_.batch.empty();
   skips_open_ = request_.after.starts_with(skips_open_sign);
   const std::optional<Cursor> cursor =
@@ -91,6 +97,11 @@ EndedJobsPage::EndedJobsPage(const StoredValues& store, const StoredBatches& bat
 bool EndedJobsPage::is_wanted(const BatchFields& batch) const {
   const BatchFields::Status& status = batch.status;
   const base::WallTime last_end = status.expires ? *status.expires - batch.terms.retention : now_;
+  // Somebody has dealt with these, so no count has them, and no retry by this filter takes them.
+  if (filter_.state == "failed" && filter_.batch.empty() &&
+      (status.is_accepted || status.is_cancelled)) {
+    return false;
+  }
   return is_wanted_work(filter_, {control::batch_prefix + status.id, status.to, status.message,
                                   batch.terms.key}) &&
          filter_.since.value_or(last_end) <= last_end &&
@@ -341,7 +352,7 @@ EndedJobsPage::Step EndedJobsPage::read_all_batches() {
   }
   const std::string prefix = control::batch_prefix;
   const base::StateStore::PageQuery query{
-      .prefix = is_batch_name(filter_.sender) ? filter_.sender : prefix,
+      .prefix = is_batch_name(filter_.sender_prefix()) ? filter_.sender_prefix() : prefix,
       .after = cursor_.key.empty() ? "" : prefix + cursor_.key,
       .with_fields = true};
   auto listing = store_.page(query);
@@ -484,7 +495,7 @@ EndedJobsPage::Step EndedJobsPage::count_batches(std::vector<std::string> ids) {
 
 bool EndedJobsPage::has_unread_jobs() const {
   return sampled_marks_ >= sampled_batches_max &&
-         filter_ == control::EndedFilter{.receiver = filter_.receiver, .state = filter_.state};
+         filter_ == control::WorkFilter{.receiver = filter_.receiver, .state = filter_.state};
 }
 
 void EndedJobsPage::add_unread_jobs(std::vector<control::JobFailures>& groups,

@@ -75,7 +75,7 @@ class EndedJobsPage {
   const StoredBatches& batches_;
   const base::WallTime now_;
   const control::ListEndedJobs request_;
-  const control::EndedFilter& filter_ = request_.filter;
+  const control::WorkFilter& filter_ = request_.filter;
   const std::size_t limit_;
   Cursor cursor_;
   control::EndedJobs page_;

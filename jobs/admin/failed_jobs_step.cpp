@@ -9,6 +9,8 @@
 #include "actors/observe/work_book.hpp"
 #include "actors/state/job_id.hpp"
 #include "base/text/characters.hpp"
+#include "jobs/admin/job_views.hpp"
+#include "jobs/admin/stored_histories.hpp"
 #include "jobs/batch/failure_sifter.hpp"
 #include "jobs/batch/job_listing.hpp"
 #include "jobs/batch/job_orders.hpp"
@@ -54,8 +56,8 @@ FailedJobsStep::FailedJobsStep(actors::ActorSystem& system, const WorkDesk::View
   if (request_.after.empty()) {
     cursor_.began = system.clock().wall_now();
   }
-  filter_ = {.state = "failed",
-             .failure = request_.failure,
+  filter_ = {.failure = request_.failure,
+             .state = "failed",
              .since = request_.since,
              .until = std::min(request_.until.value_or(cursor_.began), cursor_.began)};
 }
@@ -156,6 +158,19 @@ actors::Task<> FailedJobsStep::count_total() {
   for (const control::ReceiverLoad& row : load.receivers) {
     cursor_.counts.total += row.failed;
   }
+  const StoredHistories histories{values_};
+  const StoredHistories::Query query{
+      pool, {actors::FailureNote::Shelf::failed_jobs}, {}, actors::FailureNote::shelf_notes_max};
+  auto reading = histories.read(query);
+  const auto page = co_await std::move(reading);
+  const auto is_listed = [&](const StoredHistories::Note& note) {
+    return is_wanted_receiver(pool, note.content.receiver, true) &&
+           is_selected_end(filter_, status_of(note.content));
+  };
+  if (page.ok() && std::ranges::any_of(page->notes, is_listed)) {
+    cursor_.counts.skipped =
+        "the failed jobs of deliver() stay, because their senders got them back as Undelivered";
+  }
 }
 
 FailedJobsStep::Step FailedJobsStep::take_marks() {
@@ -177,7 +192,7 @@ FailedJobsStep::Step FailedJobsStep::take_marks() {
   if (!batches.ok()) {
     co_return batches.error();
   }
-  const control::EndedFilter before_start{.until = cursor_.began};
+  const control::WorkFilter before_start{.until = cursor_.began};
   for (const MarkWalk::Found& found : *marks) {
     const auto batch = batches->find(found.batch());
     if (batch == batches->end()) {

@@ -73,7 +73,7 @@ class FailedJobsStep {
   const StoredValues values_;
   const StoredBatches batches_;
   Cursor cursor_;
-  control::EndedFilter filter_;
+  control::WorkFilter filter_;
   std::vector<Order> orders_;
   std::uint64_t seen_before_ = 0;
   bool is_done_ = false;

@@ -30,7 +30,7 @@ class FailedJobs : public testing::MailFixture {
     ADD_FAILURE() << "the steps do not end";
     return 0;
   }
-  Ids listed(const control::EndedFilter& filter = {.state = "failed"}, std::uint32_t limit = 70) {
+  Ids listed(const control::WorkFilter& filter = {.state = "failed"}, std::uint32_t limit = 70) {
     Ids ids;
     control::ListEndedJobs request{.filter = filter, .limit = limit};
     do {

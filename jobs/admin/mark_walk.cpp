@@ -36,7 +36,7 @@ void refuse_cursor() {
                         base::Errc::invalid_argument};
 }
 
-bool may_have_failed_within(const base::QueueMark& mark, const control::EndedFilter& filter) {
+bool may_have_failed_within(const base::QueueMark& mark, const control::WorkFilter& filter) {
   return (!filter.since ||
           filter.since->time_since_epoch() / std::chrono::microseconds{1} <= mark.turn_us) &&
          (!filter.until ||

@@ -29,7 +29,7 @@ template <class Cursor>
 
 /// For a failed mark, and the times of the filter.
 [[nodiscard]] bool may_have_failed_within(const base::QueueMark& mark,
-                                          const control::EndedFilter& filter);
+                                          const control::WorkFilter& filter);
 
 /// Goes through the marks of one state, pool by pool. It jumps over all others.
 ///

@@ -226,7 +226,7 @@ void StoredBatches::Selection::add(const base::StateStore::Row& row,
     damage = std::max(damage, "'" + row.name + "': " + batch.error().context);
   } else if (auto selected = BatchMatch::of(*batch, selection);
              selected && (selected->count() + selected->vague > 0 || selected->lacks_backoff_jobs ||
-                          selection.cancels_whole_batches())) {
+                          selection.request().ends_batches)) {
     batches.push_back(std::move(*selected));
   }
 }
@@ -245,7 +245,7 @@ void StoredBatches::Selection::add_gaps(std::vector<std::string>& unknown) const
   }
   std::uint64_t vague = 0;
   for (const BatchMatch& batch : batches) {
-    vague += batch.is_whole ? 0 : batch.vague;
+    vague += batch.vague;
   }
   if (vague > 0) {
     add_new(
@@ -259,7 +259,7 @@ actors::Task<> StoredBatches::search_backoff_jobs(Selection& found,
                                                   const WorkSelection& selection) const {
   const StoredValues values{system_, store_, deadline_};
   for (BatchMatch& match : found.batches) {
-    if (!match.lacks_backoff_jobs || match.is_whole || found.failure) {
+    if (!match.lacks_backoff_jobs || found.failure) {
       continue;
     }
     const std::string id =
@@ -319,18 +319,15 @@ actors::Task<StoredBatches::Selection> StoredBatches::select_due(
   co_return co_await std::move(selecting);
 }
 
-actors::Task<StoredBatches::Selection> StoredBatches::select_idle(
+actors::Task<StoredBatches::Selection> StoredBatches::select_by_name(
     const WorkSelection& selection) const {
-  const std::string& prefix = selection.request().filter.sender;
-  if (!is_batch_name(prefix)) {
-    auto selecting = select_due(base::ExpiryList::first_due, selection);
-    co_return co_await std::move(selecting);
-  }
+  const control::WorkFilter& filter = selection.request().filter;
   // By name, because 0.3.0 has stored an idle open batch among those that only expire.
   const StoredValues values{system_, store_, deadline_};
-  base::StateStore::PageQuery query{.prefix = prefix, .with_fields = true};
+  base::StateStore::PageQuery query{.prefix = filter.sender_prefix(), .with_fields = true};
   Selection found;
-  for (bool has_more = true; has_more; has_more = !query.after.empty()) {
+  // An id comes before all that begin with it.
+  for (bool has_more = true; has_more; has_more = !query.after.empty() && filter.batch.empty()) {
     auto listing = values.page(query);
     const auto page = co_await std::move(listing);
     if (!page.ok()) {

@@ -65,8 +65,8 @@ class StoredBatches {
   /// Among all that are due by then.
   [[nodiscard]] actors::Task<Selection> select_due(base::WallTime until,
                                                    const WorkSelection& selection) const;
-  /// Also finds the open batches that have no job left.
-  [[nodiscard]] actors::Task<Selection> select_idle(const WorkSelection& selection) const;
+  /// For a cancel of whole batches. Also finds the open ones that have no job left.
+  [[nodiscard]] actors::Task<Selection> select_by_name(const WorkSelection& selection) const;
 
  private:
   using TakeRow = std::function<void(const base::StateStore::Row&)>;

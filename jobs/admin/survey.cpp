@@ -165,7 +165,8 @@ actors::Task<Survey::Senders> Survey::list_other_senders(const StoredSenders& st
         Senders{{control::batch_prefix + request.filter.batch, true}});
   } else if (!all || request.after.empty() || listed_.filter != request.filter ||
              listed_.sleeping_max != request.sleeping_max) {
-    auto listing = store.list(selection.due_until(), request.filter.sender, request.sleeping_max);
+    auto listing =
+        store.list(selection.due_until(), request.filter.sender_prefix(), request.sleeping_max);
     auto listed = co_await std::move(listing);
     if (!listed.ok()) {
       unknown_.push_back("the store has not told the work of sleeping or busy senders: " +

@@ -17,6 +17,7 @@
 #include "jobs/admin/failed_jobs_step.hpp"
 #include "jobs/admin/job_output.hpp"
 #include "jobs/admin/job_views.hpp"
+#include "jobs/admin/later_stages.hpp"
 #include "jobs/admin/named_jobs.hpp"
 #include "jobs/admin/own_jobs.hpp"
 #include "jobs/admin/stored_schedules.hpp"
@@ -82,13 +83,8 @@ ScanWork change_in(const LimitedRequest& request) {
   if (const auto retry = request.as<control::RetryWork>()) {
     return change_of(*retry, WorkVerb::retry);
   }
-  const auto matching = request.as<control::CancelMatchingWork>();
-  ScanWork scan =
-      change_of(matching ? matching->cancel
-                         : request.as<control::CancelWork>().value_or(control::CancelWork{}),
-                WorkVerb::cancel);
-  scan.only_matching = matching.has_value();
-  return scan;
+  return change_of(request.as<control::CancelWork>().value_or(control::CancelWork{}),
+                   WorkVerb::cancel);
 }
 
 /// Returns whether there is a value.
@@ -112,9 +108,6 @@ actors::Task<control::WorkPage> WorkActor::on(control::ListWork request) {
                 .with_totals = request.with_totals,
                 .wait_ms = bounded_wait_ms(request.wait_ms, store_wait_default_ms),
                 .sleeping_max = request.sleeping_max};
-  if (!scan.filter.batch.empty() && scan.filter.sender.empty()) {
-    scan.filter.sender = control::batch_prefix + scan.filter.batch;  // narrows each node's search
-  }
   auto surveying = survey_with_named_jobs(std::move(scan));
   ScanResult result = co_await std::move(surveying);
   result.page.failures.resize(std::min(result.page.failures.size(), failure_groups_shown));
@@ -168,10 +161,7 @@ ReadRunOutputs::Reply WorkActor::on(const ReadRunOutputs& request) {
 }
 
 actors::Task<control::EndedJobs> WorkActor::on(control::ListEndedJobs request) {
-  const WorkDesk::View view = desk_->view();
-  if (!view.store_failure.empty()) {
-    refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);
-  }
+  const WorkDesk::View view = view_with_store();
   const base::TimePoint deadline =
       now() + milliseconds{bounded_wait_ms(request.wait_ms, store_wait_default_ms)};
   const StoredValues values{system(), view.store, deadline};
@@ -193,13 +183,13 @@ actors::Task<control::EndedJobs> WorkActor::on(control::ListEndedJobs request) {
 }
 
 actors::Task<control::FailedJobsSteered> WorkActor::on(control::SteerFailedJobs request) {
-  FailedJobsStep step{system(), view_with_marks(), std::move(request)};
+  FailedJobsStep step{system(), view_with_store(), std::move(request)};
   auto running = step.run();
   co_return co_await std::move(running);
 }
 
 actors::Task<control::BlockedBatches> WorkActor::on(control::ListBlockedBatches request) {
-  if (!view_with_marks().has_store) {
+  if (!view_with_store().has_store) {
     co_return control::BlockedBatches{};
   }
   const StoredValues values = stored_values(store_wait_default_ms);
@@ -227,46 +217,18 @@ actors::Task<control::WorkChanged> WorkActor::on(control::RetryWork request) {
 }
 
 actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
-  const ScanWork scan = change_of(request, WorkVerb::cancel);
-  const base::TimePoint deadline = now() + milliseconds{scan.wait_ms};
-  const std::string& sender = request.filter.sender;
-  const control::WorkFilter only_sender{.sender = sender};
-  // Only on request: with that filter alone, a client cancels what is there, and no more.
-  const bool is_by_prefix =
-      request.all && !request.is_dry_run && is_batch_name(sender) && request.filter == only_sender;
-  const BatchChanges batches{system(), *desk_};
-  FenceBatches fence{random().next() ^
-                     static_cast<std::uint64_t>(wall_now().time_since_epoch().count())};
-  if (is_by_prefix) {
-    fence.prefix = sender.substr(std::string_view{control::batch_prefix}.size());
-    fence.time = milliseconds{scan.wait_ms};
-    auto fencing = batches.set_fence(fence);
-    co_await std::move(fencing);
-  }
-  auto changing = change(scan, request.all);
-  control::WorkChanged changed = co_await std::move(changing);
-  if (is_by_prefix) {
-    auto cancelling = batches.cancel_late_batches(scan, deadline, changed);
-    co_await std::move(cancelling);
-    fence.time = {};
-    auto lifting = batches.set_fence(fence);
-    co_await std::move(lifting);
-  }
-  co_return changed;
-}
-
-actors::Task<control::WorkChanged> WorkActor::on(control::CancelMatchingWork request) {
-  ScanWork scan = change_of(request.cancel, WorkVerb::cancel);
-  scan.only_matching = true;
-  auto changing = change(std::move(scan), request.cancel.all);
+  const control::WorkFilter& filter = request.filter;
+  const bool names_batches = is_batch_name(filter.sender_prefix()) &&
+                             (filter == control::WorkFilter{.sender = filter.sender} ||
+                              filter == control::WorkFilter{.batch = filter.batch});
+  ScanWork scan = change_of(request, WorkVerb::cancel);
+  auto changing = request.all && names_batches ? cancel_batches(std::move(scan))
+                                               : change(std::move(scan), request.all);
   co_return co_await std::move(changing);
 }
 
 actors::Task<control::BatchList> WorkActor::on(control::ListBatches request) {
-  const WorkDesk::View view = desk_->view();
-  if (!view.store_failure.empty()) {
-    refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);
-  }
+  const WorkDesk::View view = view_with_store();
   if (!view.has_store) {
     co_return control::BatchList{};
   }
@@ -280,10 +242,7 @@ actors::Task<control::BatchList> WorkActor::on(control::ListBatches request) {
 }
 
 actors::Task<control::ScheduleList> WorkActor::on(control::ListSchedules request) {
-  const WorkDesk::View view = desk_->view();
-  if (!view.store_failure.empty()) {
-    refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);
-  }
+  const WorkDesk::View view = view_with_store();
   if (!view.has_store) {
     co_return control::ScheduleList{};
   }
@@ -383,11 +342,15 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
                 "the filter is empty; to change all work of the cluster, set 'all'");
   }
   check_scan(request);
-  if (const control::WorkFilter& filter = request.filter;
-      !request.only_matching &&
-      (!filter.batch.empty() || !filter.node.empty() || filter.newer_ms != 0)) {
-    refuse_work(base::Errc::invalid_argument,
-                "`batch`, `node` and `newer_ms` are only for a list: give the ids that it shows");
+  if (!request.filter.sender.empty() && desk_->view().peers.size() > 1 &&
+      !system().core().release().is_at_least(base::Release::v0_7)) {
+    refuse_work(base::Errc::unavailable,
+                "a node of 0.6.0 takes each sender for a prefix: give ids, or finish the upgrade");
+  }
+  // Who empties a queue does not think of reminders, and nothing brings those back.
+  if (request.verb == WorkVerb::cancel && request.filter.ids.empty() &&
+      request.filter.kind.empty()) {
+    request.filter.kind = "job";
   }
   const BatchChanges batches{system(), *desk_};
   control::WorkChanged changed;
@@ -420,9 +383,43 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
   co_return changed;
 }
 
+actors::Task<control::WorkChanged> WorkActor::cancel_batches(ScanWork request) {
+  const base::TimePoint deadline = now() + milliseconds{request.wait_ms};
+  const bool is_by_prefix = request.filter.batch.empty();
+  const std::string prefix = is_by_prefix ? request.filter.sender : request.filter.sender_prefix();
+  request.filter.sender = prefix + '*';
+  request.ends_batches = true;
+  (void)view_with_store();
+  const BatchChanges batches{system(), *desk_};
+  const bool has_fence = is_by_prefix && !request.is_dry_run;
+  FenceBatches fence{random().next() ^
+                     static_cast<std::uint64_t>(wall_now().time_since_epoch().count())};
+  if (has_fence) {
+    fence.prefix = prefix.substr(std::string_view{control::batch_prefix}.size());
+    fence.time = milliseconds{request.wait_ms};
+    auto fencing = batches.set_fence(fence);
+    co_await std::move(fencing);
+  }
+  ScanWork rest = request;
+  auto changing = batches.change(rest);
+  control::WorkChanged changed = co_await std::move(changing);
+  changed.jobs = changed.changed;
+  if (has_fence) {
+    auto cancelling = batches.cancel_late_batches(request, deadline, changed);
+    co_await std::move(cancelling);
+    fence.time = {};
+    auto lifting = batches.set_fence(fence);
+    co_await std::move(lifting);
+  } else if (request.is_dry_run && !changed.batches.empty()) {
+    auto finding = add_later_stages(system(), desk_->view().store, deadline, changed);
+    co_await std::move(finding);
+  }
+  co_return changed;
+}
+
 // Their steps.
 
-WorkDesk::View WorkActor::view_with_marks() const {
+WorkDesk::View WorkActor::view_with_store() const {
   WorkDesk::View view = desk_->view();
   if (!view.store_failure.empty()) {
     refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);

@@ -30,8 +30,7 @@ class WorkActor final : public actors::Actor {
       actors::Protocol<control::ListWork, control::ReadOutput, ReadRunOutputs, control::ShowWork,
                        control::RetryWork, control::CancelWork, control::ListBatches, ScanWork,
                        control::ListEndedJobs, control::OutlineWork, control::ListSchedules,
-                       control::CancelMatchingWork, control::SteerFailedJobs,
-                       control::ListBlockedBatches, LimitedRequest>;
+                       control::SteerFailedJobs, control::ListBlockedBatches, LimitedRequest>;
   static constexpr bool reentrant = true;
 
   explicit WorkActor(std::shared_ptr<const WorkDesk> desk) : desk_(std::move(desk)) {}
@@ -44,7 +43,6 @@ class WorkActor final : public actors::Actor {
   actors::Task<control::EndedJobs> on(control::ListEndedJobs request);
   actors::Task<control::WorkChanged> on(control::RetryWork request);
   actors::Task<control::WorkChanged> on(control::CancelWork request);
-  actors::Task<control::WorkChanged> on(control::CancelMatchingWork request);
   actors::Task<control::FailedJobsSteered> on(control::SteerFailedJobs request);
   actors::Task<control::BlockedBatches> on(control::ListBlockedBatches request);
   actors::Task<control::BatchList> on(control::ListBatches request);
@@ -54,8 +52,8 @@ class WorkActor final : public actors::Actor {
   actors::Task<> on(LimitedRequest request, actors::ReplyTo<void> reply);
 
  private:
-  /// Throws Refusal unless marks can lead to the batches.
-  [[nodiscard]] WorkDesk::View view_with_marks() const;
+  /// Throws Refusal if the store cannot be opened.
+  [[nodiscard]] WorkDesk::View view_with_store() const;
   [[nodiscard]] StoredValues stored_values(std::uint32_t wait_ms) const;
   actors::Task<control::WorkDetails> show(std::string id);
   actors::Task<std::optional<control::WorkDetails>> show_open(std::string id,
@@ -65,6 +63,7 @@ class WorkActor final : public actors::Actor {
                                                   const LimitedRequest* limits = nullptr);
   actors::Task<control::WorkChanged> change(ScanWork request, bool allows_all,
                                             const LimitedRequest* limits = nullptr);
+  actors::Task<control::WorkChanged> cancel_batches(ScanWork request);
   // For a key with patterns. They return nothing if it may not use one of the jobs. `limits`
   // outlives them.
   actors::Task<std::optional<control::WorkDetails>> show_own(std::string id,

@@ -71,9 +71,9 @@ struct ScanWork {
   std::vector<std::string> senders{};
   std::vector<std::string> skipped{};  ///< senders, sorted
   std::uint32_t sleeping_max = 0;
-  bool only_matching = false;  ///< see control::CancelMatchingWork
+  bool ends_batches = false;  ///< the cancel is for whole batches, and so reaches no other node
   TROUPE_MESSAGE(ScanWork, filter, verb, is_dry_run, after, limit, with_totals, wait_ms, runs,
-                 senders, skipped, sleeping_max, only_matching)
+                 senders, skipped, sleeping_max, ends_batches)
 };
 
 /// Stands for the name, because a million names would not fit into a message.

@@ -39,10 +39,7 @@ std::string schedule_text(const actors::ReminderEntry& entry) {
 }
 
 bool is_wanted_receiver(std::string_view wanted, std::string_view receiver, bool is_job) {
-  if (wanted.ends_with('*')) {
-    return receiver.starts_with(wanted.substr(0, wanted.size() - 1));
-  }
-  return wanted.empty() || wanted == receiver ||
+  return control::is_wanted_name(wanted, receiver) ||
          (wanted == actors::kind_name(actors::other_kind) &&
           actors::WorkBook::group_of(receiver, is_job) == wanted);
 }
@@ -55,7 +52,17 @@ bool is_batch_name(std::string_view name) {
   return name.starts_with(control::batch_prefix);
 }
 
+bool is_wanted_work(const control::WorkFilter& filter, const WorkNames& work) {
+  return filter.has_sender(work.sender) &&
+         is_wanted_receiver(filter.receiver, work.receiver, work.is_job) &&
+         (filter.message.empty() || filter.message == work.message) &&
+         (filter.key.empty() || filter.key == work.key);
+}
+
 std::string check_selection(const control::WorkFilter& filter, const std::string& after) {
+  if (filter.needs_ended_jobs()) {
+    return "`state`, `since` and `until` select ended jobs: use ListEndedJobs or SteerFailedJobs";
+  }
   if (!filter.kind.empty() && filter.kind != "job" && filter.kind != "delivery" &&
       filter.kind != "reminder") {
     return "there is no kind '" + base::abridged(filter.kind) + "': use job, delivery or reminder";
@@ -94,7 +101,7 @@ bool WorkSelection::wants_sender(const std::string& sender) const {
       return false;
     }
   }
-  return !is_before_page(sender) && is_wanted_sender(request_.filter, sender) &&
+  return !is_before_page(sender) && request_.filter.has_sender(sender) &&
          (request_.senders.empty() || std::ranges::binary_search(request_.senders, sender)) &&
          !std::ranges::binary_search(request_.skipped, sender);
 }
@@ -107,8 +114,7 @@ bool WorkSelection::is_before_page(const std::string& sender) const {
 bool WorkSelection::wants_reminders() const {
   const control::WorkFilter& filter = request_.filter;
   return (filter.kind.empty() || filter.kind == "reminder") && filter.running_ms == 0 &&
-         filter.quiet_ms == 0 && filter.batch.empty() && filter.node.empty() &&
-         !is_batch_name(filter.sender);
+         filter.quiet_ms == 0 && filter.node.empty() && !is_batch_name(filter.sender_prefix());
 }
 
 bool WorkSelection::wants_reminders_of(const std::string& sender) const {
@@ -147,19 +153,10 @@ bool WorkSelection::wants_backoff_jobs() const {
   return (request_.with_totals || request_.verb != WorkVerb::list) && wants_stored_jobs();
 }
 
-bool WorkSelection::cancels_whole_batches() const {
-  return request_.verb == WorkVerb::cancel && !request_.only_matching && wants_paged_jobs();
-}
-
-bool WorkSelection::wants_idle_batches() const {
-  // Whether a cancel stops a producer must not depend on whether the workers have caught up.
-  return cancels_whole_batches() && !request_.filter.waiting && request_.filter.older_ms == 0;
-}
-
 bool WorkSelection::wants_stored_jobs() const {
   const control::WorkFilter& filter = request_.filter;
-  const bool may_be_batch = is_batch_name(filter.sender) ||
-                            std::string_view{control::batch_prefix}.starts_with(filter.sender);
+  const bool may_be_batch =
+      is_batch_name(filter.sender_prefix()) || filter.has_sender(control::batch_prefix);
   return may_be_batch && filter.ids.empty() && (filter.kind.empty() || filter.kind == "job") &&
          !filter.running && !filter.overdue && filter.running_ms == 0 && filter.quiet_ms == 0;
 }

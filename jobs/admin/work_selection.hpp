@@ -31,21 +31,10 @@ struct WorkNames {
   std::string_view key;
   bool is_job = true;
 };
-/// For a WorkFilter or an EndedFilter. Each list and each change selects by these two.
-template <class Filter>
-[[nodiscard]] bool is_wanted_sender(const Filter& filter, std::string_view sender) {
-  return sender.starts_with(filter.sender) &&
-         (filter.batch.empty() || sender == control::batch_prefix + filter.batch);
-}
-template <class Filter>
-[[nodiscard]] bool is_wanted_work(const Filter& filter, const WorkNames& work) {
-  return is_wanted_sender(filter, work.sender) &&
-         is_wanted_receiver(filter.receiver, work.receiver, work.is_job) &&
-         (filter.message.empty() || filter.message == work.message) &&
-         (filter.key.empty() || filter.key == work.key);
-}
+/// Each list and each change selects by this.
+[[nodiscard]] bool is_wanted_work(const control::WorkFilter& filter, const WorkNames& work);
 
-/// Why a node refuses the filter or the cursor. Empty if it takes them.
+/// Why a node refuses the filter or the cursor for open work. Empty if it takes them.
 [[nodiscard]] std::string check_selection(const control::WorkFilter& filter,
                                           const std::string& after);
 
@@ -86,10 +75,6 @@ class WorkSelection {
   [[nodiscard]] bool wants_paged_jobs() const;
   /// The same for those in backoff in the store. True whenever the paged ones matter.
   [[nodiscard]] bool wants_backoff_jobs() const;
-  /// Whether it cancels each batch that has a selected job.
-  [[nodiscard]] bool cancels_whole_batches() const;
-  /// Whether it cancels an open batch whose jobs have all ended.
-  [[nodiscard]] bool wants_idle_batches() const;
   [[nodiscard]] base::WallTime busy_batches_due() const { return node::busy_batches_due(now_); }
   [[nodiscard]] std::int64_t age_ms(base::WallTime since) const;
 

@@ -9,21 +9,19 @@ WorkSelection cancel_of(control::WorkFilter filter) {
   return {{.filter = std::move(filter), .verb = WorkVerb::cancel}, {}};
 }
 
-TEST(WorkSelection, TakesTheIdOfABatchWholeAndASenderAsAPrefix) {
+TEST(WorkSelection, TakesEachNameWholeUnlessItEndsInAStar) {
   const control::WorkRow row{.kind = "job", .state = "waiting", .sender = "system/batch/film-10"};
   EXPECT_EQ(cancel_of({.batch = "film-1"}).test(row), WorkSelection::Match::no);
   EXPECT_FALSE(cancel_of({.batch = "film-1"}).wants_sender(row.sender));
-  EXPECT_FALSE(is_wanted_sender(control::EndedFilter{.batch = "film-1"}, row.sender));
   EXPECT_EQ(cancel_of({.batch = "film-10"}).test(row), WorkSelection::Match::yes);
-  EXPECT_EQ(cancel_of({.sender = "system/batch/film-1"}).test(row), WorkSelection::Match::yes);
+  EXPECT_EQ(cancel_of({.sender = "system/batch/film-1"}).test(row), WorkSelection::Match::no);
+  EXPECT_EQ(cancel_of({.sender = "system/batch/film-1*"}).test(row), WorkSelection::Match::yes);
 }
 
-TEST(WorkSelection, ReachesIdleBatchesUnlessTheFilterDescribesSingleJobs) {
-  EXPECT_TRUE(cancel_of({.receiver = "mail"}).wants_idle_batches());
-  EXPECT_FALSE(cancel_of({.waiting = true}).wants_idle_batches());
-  EXPECT_FALSE(cancel_of({.failing = true}).wants_idle_batches());
-  EXPECT_FALSE(cancel_of({.older_ms = 1}).wants_idle_batches());
-  EXPECT_FALSE(cancel_of({.kind = "reminder"}).wants_idle_batches());
+TEST(WorkSelection, RefusesTheFieldsOfEndedJobs) {
+  EXPECT_NE(check_selection({.state = "failed"}, {}), "");
+  EXPECT_NE(check_selection({.since = base::WallTime{}}, {}), "");
+  EXPECT_NE(check_selection({.until = base::WallTime{}}, {}), "");
 }
 
 TEST(WorkSelection, CountsTheJobsInBackoffInADryRunToo) {

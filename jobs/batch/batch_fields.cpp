@@ -262,7 +262,8 @@ control::BatchStatus BatchFields::stored_status() const {
                              .expires = expiry(),
                              .is_paused = is_paused(),
                              .is_cut_short = status.is_cut_short,
-                             .is_accepted = status.is_accepted};
+                             .is_accepted = status.is_accepted,
+                             .is_followed = followers.has_value()};
   if (phase_of(*this) == BatchPhase::cut_short && shown.failure.empty()) {
     shown.failure = "it was cancelled before all its jobs were submitted: repeat its submit";
   }

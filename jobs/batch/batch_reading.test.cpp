@@ -54,7 +54,7 @@ class BatchReadingTest : public ::testing::Test {
     EXPECT_LE(serve(lookup), reads_max) << index;
     return lookup.take_found();
   }
-  std::vector<std::string> list(const control::EndedFilter& filter, std::size_t limit) {
+  std::vector<std::string> list(const control::WorkFilter& filter, std::size_t limit) {
     std::vector<std::string> ids;
     std::optional<std::uint64_t> from;
     do {

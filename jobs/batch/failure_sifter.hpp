@@ -20,7 +20,7 @@ struct FailuresSifted {
 /// unavailable while the jobs of a RetryBatch are still being read.
 struct SiftFailures {
   using Reply = FailuresSifted;
-  control::EndedFilter filter{};
+  control::WorkFilter filter{};
   std::uint64_t until = 0;  ///< the end of BatchFields::failures before the first step
   TROUPE_MESSAGE(SiftFailures, filter, until)
 };

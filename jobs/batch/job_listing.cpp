@@ -17,13 +17,13 @@ constexpr base::Duration end_disorder_max = std::chrono::hours{1};
 
 }  // namespace
 
-bool is_selected_end(const control::EndedFilter& filter, const control::JobStatus& job) {
+bool is_selected_end(const control::WorkFilter& filter, const control::JobStatus& job) {
   if ((!filter.state.empty() && filter.state != job.state) ||
       (filter.since && job.ended && *job.ended < *filter.since) ||
       (filter.until && job.ended && *job.ended > *filter.until)) {
     return false;
   }
-  const bool wants_failure = filter.has_failures || !filter.failure.empty();
+  const bool wants_failure = filter.failing || !filter.failure.empty();
   const auto is_wanted = [&](const control::JobAttempt& attempt) {
     const bool has_failed = attempt.outcome != "succeeded" && attempt.outcome != "cancelled";
     return (filter.node.empty() || filter.node == attempt.node) &&
@@ -34,11 +34,11 @@ bool is_selected_end(const control::EndedFilter& filter, const control::JobStatu
   return (filter.node.empty() && is_wanted_anyway) || std::ranges::any_of(job.attempts, is_wanted);
 }
 
-JobListing::JobListing(BatchFields fields, control::EndedFilter filter,
+JobListing::JobListing(BatchFields fields, control::WorkFilter filter,
                        std::optional<std::uint64_t> from, std::size_t limit)
     : BatchReading(std::move(fields)), filter_(std::move(filter)), limit_(limit) {
   const bool wants_failure =
-      filter_.state == "failed" || filter_.has_failures || !filter_.failure.empty();
+      filter_.state == "failed" || filter_.failing || !filter_.failure.empty();
   if (!wants_failure || !has_all_ends()) {
     next_ = std::min(from.value_or(batch().results.end), batch().results.end);
     read_ends();
@@ -112,7 +112,7 @@ void JobListing::take_ends() {
     const bool holds =
         end.outcome == JobOutcome::succeeded ||
         batch().standing_of(end.position, end.failure) == BatchFields::Standing::holds;
-    const control::EndedFilter by_end{
+    const control::WorkFilter by_end{
         .state = filter_.state, .since = filter_.since, .until = filter_.until};
     if (holds && end.has_story && is_selected_end(by_end, job)) {
       read_story(end.index, [this, end](const std::optional<JobStory>& story) {

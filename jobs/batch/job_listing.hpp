@@ -11,7 +11,7 @@
 namespace troupe::node {
 
 /// Whether the fields of the filter that differ between the jobs of one sender select this job.
-[[nodiscard]] bool is_selected_end(const control::EndedFilter& filter,
+[[nodiscard]] bool is_selected_end(const control::WorkFilter& filter,
                                    const control::JobStatus& job);
 
 /// Finds a page of the ended jobs of one batch. Jobs that have had failures come by their index, so
@@ -19,7 +19,7 @@ namespace troupe::node {
 class JobListing final : public BatchReading {
  public:
   /// `from` is next() of the page before.
-  JobListing(BatchFields fields, control::EndedFilter filter, std::optional<std::uint64_t> from,
+  JobListing(BatchFields fields, control::WorkFilter filter, std::optional<std::uint64_t> from,
              std::size_t limit);
 
   /// Both are right between any two reads, so an owner may stop when its time is over. The jobs
@@ -34,7 +34,7 @@ class JobListing final : public BatchReading {
   void take_ends();
   void offer(control::JobStatus job);
 
-  const control::EndedFilter filter_;
+  const control::WorkFilter filter_;
   const std::size_t limit_;
   std::optional<std::uint64_t> next_;  ///< the first index, or the position behind the next end
   std::vector<JobEnd> unseen_;         ///< before that position

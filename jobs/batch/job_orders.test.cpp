@@ -26,7 +26,7 @@ TEST_F(JobOrdersTest, CancelManyPagesThroughAKillAndSpareLaterJobs) {
   control::PlanBatch part = jobs(600, 1h);
   part.part.is_last = false;
   submit("later", part);
-  EXPECT_EQ(ask_control(control::CancelMatchingWork{{.all = true}}).changed, 600U);
+  EXPECT_EQ(ask_control(control::CancelWork{.all = true}).changed, 600U);
   world.crash("n1");
   ASSERT_TRUE(world.start_all());
   submit("later", jobs(605, 1h));

@@ -51,7 +51,7 @@ class ControlActor final : public actors::Actor {
                        control::Listen, control::Publish,
                        control::WorkLoad, control::RunningJobs, control::ListWork,
                        control::ShowWork, control::RetryWork, control::CancelWork, ScanWork,
-                       control::CancelMatchingWork, control::SteerFailedJobs,
+                       control::SteerFailedJobs,
                        control::ListBlockedBatches, SumMarks, MarksChanged,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
                        CountJobs, CountStashed, control::ReadOutput, ReadRunOutputs,

@@ -216,7 +216,7 @@ void recall_delivery(actors::ActorSystem& system, base::ActorId sender,
     reply.refuse("'" + recall.sender +
                      "' does not run, so it has no delivery; only after a stop or a "
                      "failure, one with deliveries pauses for up to 15 s. For the work of many "
-                     "senders, use `troupe work cancel --sender PREFIX`",
+                     "senders, use `troupe work cancel --kind delivery --sender 'PREFIX*'`",
                  base::Errc::not_found);
     return;
   }

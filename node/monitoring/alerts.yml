@@ -274,7 +274,7 @@ groups:
           summary: "{{ $labels.receiver }} is stalled: work waits, and none of it runs"
           description: >-
             'troupe why {{ $labels.receiver }}' says whether any node has a worker for it. If none has,
-            start one, or cancel the work with 'troupe work cancel --receiver' and the name.
+            start one, or cancel the work with 'troupe work cancel', its --kind and its --receiver.
       - alert: TroupeWorkPaused
         # A pause silences the alerts about old and stalled work, so one that is forgotten has its own.
         expr: >-

@@ -9,8 +9,8 @@
 
 namespace troupe::node {
 
-using base::MarkRow;
 using base::JobState;
+using base::MarkRow;
 using base::QueueMark;
 
 namespace {
