@@ -599,7 +599,7 @@ Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
     reply = co_await std::move(with_work);
     auto with_stash = add_stash(std::move(reply));
     reply = co_await std::move(with_stash);
-    auto completed = add_handlers(system(), std::move(reply));
+    auto completed = add_handlers(*core_, std::move(reply));
     co_return co_await std::move(completed);
   }
   if (message.where.actor == 0) {

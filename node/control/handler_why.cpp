@@ -14,6 +14,8 @@
 #include "actors/cell/observer.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "node/control/pool_why.hpp"
+#include "node/control/why.hpp"
+#include "node/node_core.hpp"
 #include "protocol/work_protocol.hpp"
 
 namespace troupe::node {
@@ -73,7 +75,10 @@ void conclude_from_handlers(control::WhyReply& reply, const HandlersView& view) 
         view.oldest.empty() ? "a coroutine" : "its handler of " + view.oldest;
     const std::string others =
         view.coroutines > 1 ? fmt::format(", and so do {} more", view.coroutines - 1) : "";
-    add_finding(reply, "waiting", handler + " waits at a co_await" + others);
+    const std::string wait = reply.waits_for.empty()
+                                 ? " waits at a co_await"
+                                 : " waits for a reply of '" + reply.waits_for + "'";
+    add_finding(reply, "waiting", handler + wait + others);
   }
 }
 
@@ -104,7 +109,8 @@ void add_crashes(control::WhyReply& reply, actors::ActorSystem& system) {
   }
 }
 
-actors::Task<control::WhyReply> add_handlers(actors::ActorSystem& system, control::WhyReply reply) {
+actors::Task<control::WhyReply> add_handlers(NodeCore& core, control::WhyReply reply) {
+  actors::ActorSystem& system = core.system();
   if (!has_own_handlers(reply) || reply.type.empty()) {
     co_return reply;
   }
@@ -117,6 +123,10 @@ actors::Task<control::WhyReply> add_handlers(actors::ActorSystem& system, contro
     (void)system.timers().add(system.clock().now() + handlers_turn_wait_max,
                               [told] { told.close(); });
     const auto view = co_await told.receive();
+    // The handler may have begun since the reply's other fields were read.
+    if (view && view->coroutines > 0 && reply.waits_for.empty()) {
+      reply.waits_for = awaited_name(core, {reply.where.actor});
+    }
     conclude_from_handlers(reply, view.value_or(HandlersView{}));
   }
   add_crashes(reply, system);

@@ -79,6 +79,11 @@ std::string messages(std::int64_t count) {
 
 }  // namespace
 
+std::string awaited_name(NodeCore& core, base::ActorId actor) {
+  const base::ActorId awaited = core.system().requests().awaited_by(actor);
+  return awaited ? label_of(core, awaited) : awaited_elsewhere(core.system(), actor);
+}
+
 void detail::conclude(control::WhyReply& reply) {
   const auto is = [&](const char* state, std::string verdict) {
     reply.state = state;
@@ -173,11 +178,7 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
           reply.store_failing_ms = ms_since(core, store->since);
         }
       }
-      if (const base::ActorId awaited = core.system().requests().awaited_by(actor)) {
-        reply.waits_for = label_of(core, awaited);
-      } else {
-        reply.waits_for = awaited_elsewhere(core.system(), actor);
-      }
+      reply.waits_for = awaited_name(core, actor);
     }
     add_busy_actors(core, actor, reply);
   }

@@ -18,6 +18,8 @@ class NodeCore;
 [[nodiscard]] std::optional<control::WhyReply> explain_end(NodeCore& core, const std::string& name);
 /// Explains a name that has no actor because it has ended processes. Empty for any other name.
 [[nodiscard]] std::optional<control::WhyReply> explain_ban(NodeCore& core, const std::string& name);
+/// The actor for whose reply a handler of this one waits, or empty. Runs on the cluster thread.
+[[nodiscard]] std::string awaited_name(NodeCore& core, base::ActorId actor);
 
 namespace detail {
 
