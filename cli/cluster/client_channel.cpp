@@ -19,6 +19,8 @@ namespace {
 
 /// The node reports at the deadline how a request ended. This allows that report to arrive.
 constexpr base::Duration report_grace = std::chrono::milliseconds{500};
+/// Requests with more bytes in all do not travel together, but one after the other.
+constexpr std::size_t together_bytes_max = std::size_t{4} << 20U;
 
 clients::Request client_request_of(const Request& request, const base::TraceContext& job_trace) {
   // The commands know from the actor's description what they may repeat.
@@ -28,28 +30,9 @@ clients::Request client_request_of(const Request& request, const base::TraceCont
                        .wants_receipt = request.wants_receipt,
                        .timeout = request.timeout,
                        .trace = request.trace,
-                       .repeat = clients::Repeat::never,
-                       .is_repeated_by_asker = request.is_repeated};
+                       .repeat = clients::Repeat::never};
   clients::carry_trace(job_trace, own);
   return own;
-}
-
-base::Result<Answer> answer_for(const Request& request, clients::Answer&& answer) {
-  if (answer.unsent) {
-    return *answer.unsent;
-  }
-  if (answer.receipt) {
-    return Answer{*answer.receipt};
-  }
-  if (!answer.error) {
-    return Answer{std::move(answer.body)};
-  }
-  const actors::AskError& error = *answer.error;
-  return Answer{Failure{static_cast<FailureKind>(error.kind), error.outcome,
-                        error.reason == clients::no_answer_text
-                            ? "no answer came in " + duration_text(request.timeout)
-                            : error.reason,
-                        error.code}};
 }
 
 template <class... Messages>
@@ -69,7 +52,9 @@ bool is_lost_question(const Request& request, const clients::Answer& answer) {
 class ClientCluster final : public Cluster {
  public:
   ClientCluster(const Settings& settings, const base::Clock& clock)
-      : connection_({settings.servers, settings.cluster, settings.keys, "cli"}, report_grace, clock),
+      : connection_(std::make_shared<clients::Connection>(
+            clients::DialerOptions{settings.servers, settings.cluster, settings.keys, "cli"},
+            report_grace, clock)),
         servers_(settings.servers.size()),
         trace_(clients::trace_of_command(settings.job_id, settings.traceparent)) {}
 
@@ -81,14 +66,14 @@ class ClientCluster final : public Cluster {
     if (reads_stream && base::from_wire<ReadStream>(request.body).value_or({}).reader != 0) {
       own.connection = stream_connection_;
     }
-    clients::Answer answer = connection_.ask(std::move(own));
+    clients::Answer answer = connection_->ask(std::move(own));
     for (std::size_t asked = 1; asked < servers_ && is_lost_question(request, answer); ++asked) {
-      answer = connection_.ask(client_request_of(request, trace_));
+      answer = connection_->ask(client_request_of(request, trace_));
     }
     if (reads_stream && !answer.error) {
       stream_connection_ = answer.connection;
     }
-    return answer_for(request, std::move(answer));
+    return answer_for(std::move(answer), request.timeout);
   }
 
   base::Result<std::vector<Answer>> request_all(std::span<const Request> requests) override {
@@ -106,9 +91,9 @@ class ClientCluster final : public Cluster {
     std::vector<Answer> answers;
     std::optional<base::Error> unsent;
     bool was_any_sent = requests.empty();
-    for (const auto& call : connection_.start_all(std::move(all))) {
-      (void)connection_.wait(*call);
-      auto answer = answer_for(requests[answers.size()], std::move(call->answer));
+    for (const auto& call : connection_->start_all(std::move(all))) {
+      (void)connection_->wait(*call);
+      auto answer = answer_for(std::move(call->answer), requests[answers.size()].timeout);
       if (answer.ok()) {
         was_any_sent = true;
         answers.push_back(std::move(*answer));
@@ -121,19 +106,39 @@ class ClientCluster final : public Cluster {
     return was_any_sent ? base::Result<std::vector<Answer>>{std::move(answers)} : *unsent;
   }
 
+  std::shared_ptr<clients::Connection> connection() override { return connection_; }
+
   void pause(base::Duration duration) override {
     const auto time = std::chrono::ceil<std::chrono::milliseconds>(duration);
     poll(nullptr, 0, static_cast<int>(std::max<std::int64_t>(time.count(), 0)));
   }
 
  private:
-  clients::Connection connection_;
+  const std::shared_ptr<clients::Connection> connection_;
   const std::size_t servers_;
   const base::TraceContext trace_;
   std::uint64_t stream_connection_ = 0;
 };
 
 }  // namespace
+
+base::Result<Answer> answer_for(clients::Answer answer, base::Duration timeout) {
+  if (answer.unsent) {
+    return *answer.unsent;
+  }
+  if (answer.receipt) {
+    return Answer{*answer.receipt};
+  }
+  if (!answer.error) {
+    return Answer{std::move(answer.body)};
+  }
+  const actors::AskError& error = *answer.error;
+  return Answer{Failure{static_cast<FailureKind>(error.kind), error.outcome,
+                        error.reason == clients::no_answer_text
+                            ? "no answer came in " + duration_text(timeout)
+                            : error.reason,
+                        error.code}};
+}
 
 std::unique_ptr<Cluster> connect_cluster(const Settings& settings, const base::Clock& clock) {
   return std::make_unique<ClientCluster>(settings, clock);

@@ -5,8 +5,12 @@
 #include "base/clock.hpp"
 #include "cli/arguments.hpp"
 #include "cli/cluster/cluster.hpp"
+#include "clients/cpp/call.hpp"
 
 namespace troupe::cli {
+
+/// The client's answer to a request with this timeout, as Cluster::request() gives it.
+[[nodiscard]] base::Result<Answer> answer_for(clients::Answer answer, base::Duration timeout);
 
 /// The cluster at the servers of the settings. Connects with the first request. `clock` outlives
 /// it.

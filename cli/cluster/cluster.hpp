@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <variant>
@@ -14,6 +15,10 @@
 #include "base/trace_context.hpp"
 #include "cli/problem.hpp"
 
+namespace troupe::clients {
+class Connection;
+}
+
 namespace troupe::cli {
 
 /// A message to a named actor.
@@ -24,7 +29,6 @@ struct Request {
   bool wants_receipt = false;  ///< ask for the outcome instead of a reply
   base::Duration timeout{};    ///< travels with the request as its deadline
   base::TraceContext trace{};
-  bool is_repeated = false;  ///< by the command, if its answer is lost
 };
 
 /// The body of a reply, the outcome of a send, or how it failed.
@@ -33,9 +37,6 @@ using Answer = std::variant<base::Bytes, base::Outcome, Failure>;
 /// The cluster as a client sees it. Not thread-safe.
 class Cluster {
  public:
-  /// Requests with more bytes in all do not travel together, but one after the other.
-  static constexpr std::size_t together_bytes_max = std::size_t{4} << 20U;
-
   virtual ~Cluster() = default;
   /// Sends a request and waits for the answer. Connects first if necessary. An error means that
   /// nothing was sent. After sending, a timeout or a broken connection is a Failure with
@@ -55,6 +56,8 @@ class Cluster {
     }
     return answers;
   }
+  /// The way of the requests, for the parts of the C++ client that send their own.
+  [[nodiscard]] virtual std::shared_ptr<clients::Connection> connection() = 0;
   /// Blocks until the time has passed.
   virtual void pause(base::Duration duration) = 0;
 };

@@ -1,18 +1,19 @@
 #pragma once
 
-#include <deque>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
-#include <vector>
 
 #include "cli/context.hpp"
+#include "clients/cpp/patient_ask.hpp"
 #include "protocol/batch_protocol.hpp"
 
 namespace troupe::cli {
 
-/// Asks one batch or schedule. Once the cluster has answered, it waits for a cluster that is away:
-/// for ever, or until a given --timeout has passed. Not thread-safe.
+/// Asks one batch or schedule through the C++ client, and turns its errors into problems. Once the
+/// cluster has answered, it waits for a cluster that is away: for ever, or until a given --timeout
+/// has passed. Not thread-safe.
 class BatchAsker {
  public:
   /// The kind of actor that it asks, and the words of its errors.
@@ -36,26 +37,37 @@ class BatchAsker {
 
   template <class Message>
   [[nodiscard]] Checked<typename Message::Reply> ask(const Message& message) {
-    return reply_in<typename Message::Reply>(
-        request(request_for(message), requires { Message::idempotent; }));
+    using Reply = typename Message::Reply;
+    const auto repeat =
+        requires { Message::idempotent; } ? clients::Repeat::always : clients::Repeat::if_not_run;
+    return checked([&] {
+      return clients::PatientAsk{session(),
+                                 clients::request_of(subject_.prefix + id_, message, {}, repeat),
+                                 subject_.noun, has_answered_}
+          .get<Reply>();
+    });
   }
-  /// Sends as many of the first parts as travel together, and once. Returns the replies up to the
-  /// first that has failed.
-  [[nodiscard]] std::vector<control::BatchSubmitted> try_all(
-      const std::deque<control::SubmitBatch>& parts);
+  /// For other parts of the client that ask this batch. It must not outlive this object.
+  [[nodiscard]] clients::Session session();
+  /// Runs a step that uses session().
+  template <class Step>
+  [[nodiscard]] auto checked(const Step& step) -> Checked<decltype(step())> {
+    try {
+      if constexpr (std::is_void_v<decltype(step())>) {
+        step();
+        return {};
+      } else {
+        return step();
+      }
+    } catch (const ClientError& error) {
+      return problem_.value_or(problem_of_unreadable_reply(error.cause().reason));
+    }
+  }
 
   [[nodiscard]] const std::string& id() const { return id_; }
 
  private:
-  template <class Message>
-  [[nodiscard]] Request request_for(const Message& message) const {
-    return {.target = subject_.prefix + id_,
-            .type = base::fnv1a(Message::troupe_message_name()),
-            .body = base::to_wire_by_name(message)};
-  }
-  [[nodiscard]] Checked<base::Bytes> request(Request request, bool is_idempotent);
-  [[nodiscard]] base::Duration patience_after(const base::Result<Answer>& answer,
-                                              bool is_idempotent) const;
+  void note_attempt(const clients::Answer& answer, bool is_repeated);
   [[nodiscard]] base::Duration timeout() const;
   [[nodiscard]] Problem problem_of(const base::Result<Answer>& answer) const;
 
@@ -64,6 +76,8 @@ class BatchAsker {
   const Subject subject_;
   bool is_reached_;
   bool has_answered_ = false;  ///< the batch itself, so the cluster is new enough
+  bool is_repeating_ = false;
+  std::optional<Problem> problem_;  ///< of the last attempt
 };
 
 }  // namespace troupe::cli

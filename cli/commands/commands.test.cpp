@@ -201,6 +201,21 @@ TEST(Work, RepeatsOnlyBrieflyAfterAnExceptionOrARefusedKey) {
   EXPECT_EQ(session.waited, std::chrono::seconds{30});
 }
 
+TEST(Work, NotesABreakOnceAndItsEnd) {
+  FailingSubmit session;
+  ASSERT_EQ(session.submit(base::Error{base::Errc::unavailable, "no node"}), ExitCode::done);
+  EXPECT_TRUE(contains(session.err, "(no node); trying again")) << session.err;
+  EXPECT_EQ(session.err.find("trying again"), session.err.rfind("trying again"));
+  EXPECT_TRUE(contains(session.err, "the cluster answers again")) << session.err;
+}
+
+TEST(Work, DoesNotWaitForAClusterThatHasNeverAnswered) {
+  Session session;
+  session.cluster.connection_errors = {{base::Errc::unavailable, "no node"}};
+  EXPECT_EQ(session.run({"work", "wait", "film-7"}), ExitCode::unreachable);
+  EXPECT_FALSE(contains(session.err, "trying again")) << session.err;
+}
+
 TEST(Work, SaysThatAClusterHasNoBatches) {
   Session session;
   session.cluster.on_message = [](const Request& /*unused*/) {
@@ -208,6 +223,7 @@ TEST(Work, SaysThatAClusterHasNoBatches) {
   };
   EXPECT_EQ(session.run({"work", "wait", "film-7"}), ExitCode::version);
   EXPECT_TRUE(contains(session.err, "--store")) << session.err;
+  EXPECT_EQ(session.cluster.messages.size(), 1U);
 }
 
 TEST(Work, SaysWhatIsUnknown) {

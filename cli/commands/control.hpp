@@ -19,6 +19,11 @@ struct Asking {
   base::Duration timeout{};
 };
 
+[[nodiscard]] inline Problem problem_of_unreadable_reply(const std::string& why) {
+  return {ExitCode::internal, "the node's reply cannot be read", why,
+          "use the troupe program of the cluster's release"};
+}
+
 /// Decodes the body of a reply of one of Troupe's own actors.
 template <class Reply>
 [[nodiscard]] Checked<Reply> reply_in(const Checked<base::Bytes>& body) {
@@ -27,8 +32,7 @@ template <class Reply>
   }
   auto reply = base::from_wire<Reply>(*body);
   if (!reply.ok()) {
-    return Problem{ExitCode::internal, "the node's reply cannot be read", reply.error().context,
-                   "use the troupe program of the cluster's release"};
+    return problem_of_unreadable_reply(reply.error().context);
   }
   return std::move(*reply);
 }

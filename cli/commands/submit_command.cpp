@@ -10,8 +10,7 @@
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
-#include "clients/cpp/batch_keep_alive.hpp"
-#include "clients/cpp/batch_parts.hpp"
+#include "clients/cpp/batch_link.hpp"
 
 namespace troupe::cli {
 
@@ -25,89 +24,22 @@ std::string new_batch_id(const base::Clock& clock) {
   return fmt::format("{:x}-{:012x}", wall / std::chrono::seconds{1}, random.next() >> 16U);
 }
 
-/// Collects jobs, and sends them in parts, several at a time. It holds those parts in memory.
-class PartSender final : public JobTaker {
+/// Hands jobs to the client's writer.
+class SubmittedJobs final : public JobTaker {
  public:
-  PartSender(BatchAsker& batch, control::PlanBatch terms, const base::Clock& clock)
-      : batch_(batch),
-        plan_(std::move(terms.plan)),
-        job_(std::move(terms.job)),
-        parts_(std::move(terms.part), new_batch_id(clock)) {}
+  SubmittedJobs(BatchAsker& batch, clients::BatchWriter& writer) : batch_(batch), writer_(writer) {}
 
   [[nodiscard]] Checked<void> add(base::CompactValue job) override {
-    if (!parts_.has_room_for(job.bytes)) {
-      parts_.cut(false);
-      if (auto sent = parts_.must_wait() ? send() : Checked<void>{}; !sent.ok()) {
-        return sent;
-      }
-    }
-    parts_.add(std::move(job));
-    return {};
+    return batch_.checked([&] { writer_.add(std::move(job)); });
   }
   [[nodiscard]] Checked<void> flush() override {
-    if (parts_.count_held() > 0) {
-      parts_.cut(false);
-    }
-    auto sent = send();
-    if (sent.ok() && parts_.count_stored() > 0) {
-      keep_alive_.emplace(parts_.terms(), [this](const control::SubmitBatch& part) {
-        (void)batch_.try_all({part});
-      });
-    }
-    return sent;
+    return batch_.checked([&] { writer_.flush(); });
   }
   [[nodiscard]] bool streams() const override { return true; }
-  [[nodiscard]] Checked<void> close() {
-    parts_.cut(true);
-    return send();
-  }
-
-  /// Empty until a part is stored.
-  [[nodiscard]] const std::optional<control::BatchStatus>& status() const { return status_; }
-  /// Whether the batch had finished before this command came.
-  [[nodiscard]] bool was_over() const { return was_over_; }
 
  private:
-  Checked<void> send() {
-    keep_alive_.reset();  // one thread at a time may use the connection
-    while (!parts_.open().empty()) {
-      const bool has_several = parts_.may_send_ahead() && parts_.open().size() > 1;
-      const auto replies =
-          has_several ? batch_.try_all(parts_.open()) : std::vector<control::BatchSubmitted>{};
-      for (const control::BatchSubmitted& reply : replies) {
-        note_stored(reply);
-      }
-      if (!replies.empty()) {
-        continue;
-      }
-      // A part that has failed in any way is sent again by itself. Only that error counts.
-      const auto stored = send_alone(parts_.open().front());
-      if (!stored.ok()) {
-        return stored.error();
-      }
-      note_stored(*stored);
-    }
-    return {};
-  }
-  Checked<control::BatchSubmitted> send_alone(const control::SubmitBatch& part) {
-    if (status_ || (plan_ == control::BatchPlan{} && job_.empty())) {
-      return batch_.ask(part);
-    }
-    return batch_.ask(control::PlanBatch{part.to, part.message, plan_, part, job_});
-  }
-  void note_stored(const control::BatchSubmitted& reply) {
-    parts_.note_stored(reply);
-    was_over_ = status_ ? was_over_ : reply.was_over;
-    status_ = reply.status;
-  }
-
   BatchAsker& batch_;
-  const control::BatchPlan plan_;
-  const std::string job_;
-  clients::BatchParts parts_;
-  std::optional<control::BatchStatus> status_;
-  bool was_over_ = false;
-  std::optional<clients::BatchKeepAlive> keep_alive_;
+  clients::BatchWriter& writer_;
 };
 
 std::string how_to_complete(const std::string& id) {
@@ -128,12 +60,13 @@ std::string cancelled_submit_sentence(const std::string& id, const control::Batc
 }
 
 /// Adds what has become of the batch.
-Problem with_rest_of_batch(Problem problem, const std::string& id, const PartSender& parts) {
+Problem with_rest_of_batch(Problem problem, const std::string& id,
+                           const std::optional<control::BatchStatus>& status) {
   const bool is_lost = problem.code == ExitCode::unreachable || problem.code == ExitCode::try_again;
   const bool is_input = problem.code == ExitCode::payload || problem.code == ExitCode::input_file;
   if (is_lost) {
     problem.todo = "the batch may be incomplete: " + how_to_complete(id);
-  } else if (const auto& status = parts.status(); status && status->is_cancelled) {
+  } else if (status && status->is_cancelled) {
     problem.todo = fmt::format("the batch {} was cancelled: see troupe work show --batch={}", id,
                                shell_word(id));
   } else if (status) {
@@ -203,26 +136,27 @@ Done run_command(const SubmitCommand& command, Context& context) {
   terms->part.is_typed = pool->is_described;
   const control::BatchPlan plan = terms->plan;
   BatchAsker batch{id, context, true};
-  terms->job = context.settings.job_id;
-  PartSender parts{batch, std::move(*terms), context.clock};
+  clients::BatchWriter writer{batch.session(), id, std::move(*terms)};
   const PartingNote parting;
   parting.renew([&] { return "\nthe batch may be incomplete: " + how_to_complete(id) + "\n"; });
   // Without --id, a job that runs again would submit another batch.
   if (!command.id) {
     parting.part_with(context.report_doubt);
   }
-  auto submitted = read_job_input(command, *pool, parts, context);
-  submitted = submitted.ok() ? parts.close() : submitted;
+  SubmittedJobs jobs{batch, writer};
+  auto submitted = read_job_input(command, *pool, jobs, context);
+  submitted = submitted.ok() ? batch.checked([&] { (void)writer.finish(); }) : submitted;
   if (!submitted.ok()) {
+    (void)batch.checked([&] { writer.settle(); });  // so that the problem says what is stored
     if (!command.id && submitted.error().may_have_run) {
       context.note_doubt();
     }
-    return with_rest_of_batch(submitted.error(), id, parts);
+    return with_rest_of_batch(submitted.error(), id, writer.status());
   }
-  const control::BatchStatus status = parts.status().value_or(control::BatchStatus{});
+  const control::BatchStatus status = writer.status().value_or(control::BatchStatus{});
   const control::BatchStatus shown = with_awaited_states(status, awaited_batches(status, context));
-  const std::string sentence = submit_sentence(id, shown, parts.was_over(), context);
-  const bool runs_nothing = parts.was_over() || status.is_cancelled;
+  const std::string sentence = submit_sentence(id, shown, writer.was_over(), context);
+  const bool runs_nothing = writer.was_over() || status.is_cancelled;
   if (!runs_nothing) {
     note_past_start(plan, context);
   }
@@ -236,7 +170,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
     return follow_batch(batch, status, 0, parting, context);
   }
   Value::Object fields = *to_value(status).object();
-  fields.push_back({"was_over", parts.was_over()});
+  fields.push_back({"was_over", writer.was_over()});
   context.output.done(sentence, id, fields);
   context.output.flush();
   if (status.is_cancelled && !context.output.shows_details()) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
 
 #include "base/random.hpp"
@@ -26,6 +27,7 @@ class TracingCluster final : public Cluster {
     }
     return cluster_.request(traced);
   }
+  std::shared_ptr<clients::Connection> connection() override { return cluster_.connection(); }
   void pause(base::Duration duration) override { cluster_.pause(duration); }
   [[nodiscard]] bool has_sent() const { return has_sent_; }
 

@@ -76,6 +76,7 @@ class Dev : public ::testing::Test {
       }
       return cluster.request(request);
     }
+    std::shared_ptr<clients::Connection> connection() override { return cluster.connection(); }
     void pause(base::Duration duration) override { cluster.pause(duration); }
     FakeCluster& cluster;
     std::function<void()> on_status;

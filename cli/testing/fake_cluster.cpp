@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <utility>
+#include <variant>
+
+#include "clients/cpp/connection.hpp"
 
 namespace troupe::cli::testing {
 
@@ -55,7 +59,57 @@ std::string_view name_of(std::uint32_t type) {
   return "";
 }
 
+clients::Answer client_answer_of(const base::Result<Answer>& answer) {
+  using Fate = actors::AskError::Kind;
+  if (!answer.ok()) {
+    const base::Error& error = answer.error();
+    return {
+        .error = actors::AskError{Fate::not_run, base::Outcome::node_lost, error.context, error.code},
+        .unsent = error};
+  }
+  if (const auto* failure = std::get_if<Failure>(&*answer)) {
+    return {.error = actors::AskError{static_cast<Fate>(failure->kind), failure->outcome,
+                                      failure->text, failure->code}};
+  }
+  return {.body = std::get<base::Bytes>(*answer)};
+}
+
+/// Answers all open calls in their order, once one of them is awaited. Not thread-safe.
+class FakeConnection final : public clients::Connection {
+ public:
+  explicit FakeConnection(FakeCluster& cluster)
+      : Connection(clients::DialerOptions{}, {}, cluster.clock), cluster_(cluster) {}
+
+  clients::SharedCall start(clients::Request&& request) override {
+    open_.emplace_back(std::make_shared<clients::Call>())->request = std::move(request);
+    return open_.back();
+  }
+  using Connection::wait;
+  bool wait(clients::Call& /*call*/, base::TimePoint /*until*/) override {
+    cluster_.requests_at_once_max = std::max(cluster_.requests_at_once_max, open_.size());
+    for (const clients::SharedCall& call : std::exchange(open_, {})) {
+      const clients::Request& own = call->request;
+      if (own.delay > base::Duration{}) {
+        cluster_.pause(own.delay);
+      }
+      call->answer = client_answer_of(cluster_.request(
+          {own.target, own.type, own.body, own.wants_receipt, own.timeout, own.trace}));
+      call->is_done = true;
+    }
+    return true;
+  }
+  [[nodiscard]] bool has_been_connected() const override { return cluster_.has_been_reached; }
+
+ private:
+  FakeCluster& cluster_;
+  std::vector<clients::SharedCall> open_;
+};
+
 }  // namespace
+
+std::shared_ptr<clients::Connection> FakeCluster::connection() {
+  return std::make_shared<FakeConnection>(*this);
+}
 
 FakeCluster::FakeCluster() {
   types.kinds = {{"counter",
@@ -86,6 +140,7 @@ base::Result<Answer> FakeCluster::request(const Request& request) {
     connection_errors.pop_front();
     return error;
   }
+  has_been_reached = true;
   if (request.target == control::actor_name) {
     return answer_control(request);
   }

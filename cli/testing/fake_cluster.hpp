@@ -2,6 +2,7 @@
 
 #include <deque>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ class FakeCluster final : public Cluster {
   FakeCluster();
 
   base::Result<Answer> request(const Request& request) override;
+  std::shared_ptr<clients::Connection> connection() override;
   void pause(base::Duration duration) override;
 
   control::StatusReply status;
@@ -43,6 +45,7 @@ class FakeCluster final : public Cluster {
 
   std::vector<Request> messages;  ///< to other actors than the control service
   std::size_t requests_at_once_max = 0;
+  bool has_been_reached = false;
   std::vector<control::Spawn> spawned;
   std::vector<base::Duration> drain_timeouts;
   base::ManualClock clock;

@@ -68,6 +68,7 @@ class Session {
       cluster.requests_at_once_max = std::max(cluster.requests_at_once_max, requests.size());
       return cluster.request_all(requests);
     }
+    std::shared_ptr<clients::Connection> connection() override { return cluster.connection(); }
     void pause(base::Duration duration) override { cluster.pause(duration); }
     FakeCluster& cluster;
   };

@@ -38,6 +38,22 @@ Request batch_request(const std::string& id, const M& message, Repeat repeat = R
   return request_of(control::batch_prefix + id, message, {}, repeat);
 }
 
+SharedCall start_part(const Session& session, const std::string& id,
+                      const control::SubmitBatch& part, base::Duration timeout) {
+  Request request = batch_request(id, part);
+  request.timeout = timeout;
+  session.mark(request);
+  return session.connection->start(std::move(request));
+}
+
+control::PlanBatch with_batch_options(control::SubmitBatch first, const BatchOptions& options) {
+  control::BatchPlan plan{
+      .delay = options.delay, .start_at = options.start_at, .after = options.after};
+  control::set_job_options(first, plan, control::copy_job_options(options));
+  first.is_typed = true;
+  return {.plan = std::move(plan), .part = std::move(first)};
+}
+
 /// Only these types have nothing but their text, so that a copy with another text loses nothing.
 template <class... Standard>
 void throw_with_note(const std::exception& error, const std::string& note) {
@@ -266,13 +282,14 @@ std::string BatchLink::job_id(std::uint64_t index) const {
 }
 
 BatchWriter::BatchWriter(Session session, control::SubmitBatch first, const BatchOptions& options)
+    : BatchWriter(std::move(session), options.id, with_batch_options(std::move(first), options)) {}
+
+BatchWriter::BatchWriter(Session session, std::string id, control::PlanBatch terms)
     : session_(std::move(session)),
-      id_(options.id),
-      plan_{.delay = options.delay, .start_at = options.start_at, .after = options.after} {
-  control::set_job_options(first, plan_, control::copy_job_options(options));
-  first.is_typed = true;
-  parts_ = std::make_unique<BatchParts>(
-      std::move(first), fmt::format("{:016x}", session_.connection->unique_number()));
+      id_(std::move(id)),
+      plan_(std::move(terms.plan)),
+      parts_(std::make_unique<BatchParts>(
+          std::move(terms.part), fmt::format("{:016x}", session_.connection->unique_number()))) {
   if (id_.empty()) {
     id_ = fmt::format("{:016x}", session_.connection->unique_number());
   }
@@ -286,40 +303,48 @@ std::string BatchWriter::failure() const {
          (stored == 0 ? "" : fmt::format(" beyond its first {} jobs", stored));
 }
 
-void BatchWriter::add(const std::function<void(base::WireWriter&)>& encode) {
-  base::CompactValue job = base::compact_by_name(encode);
+void BatchWriter::add(base::CompactValue job) {
   const base::Bytes& message = job.bytes;
   is_adding_ = true;
   if (message.size() > control::batch_value_bytes_max) {
-    await_all();  // so that the error says what is stored
+    settle();  // so that the error says what is stored
     throw ClientError{failure(), base::Errc::limit_exceeded,
                       fmt::format("message {} takes {} bytes, and may take {}: keep the data in a "
                                   "file or an object store, and pass its path or URL",
                                   count_added_, message.size(), control::batch_value_bytes_max)};
   }
   if (!parts_->has_room_for(message)) {
-    send_part(false);
-    // In a simulation, no time passes while the submitter makes its messages.
-    if (!keep_alive_ && parts_->count_stored() > 0 && !session_.connection->is_simulated()) {
-      keep_alive_ = std::make_unique<BatchKeepAlive>(parts_->terms(), [this](const auto& part) {
-        Request request = batch_request(id_, part);
-        request.timeout = part_time;
-        (void)session_.connection->ask(std::move(request));
-      });
-    }
+    send_part(false, false);
+    keep_alive();
   }
   parts_->add(std::move(job));
   ++count_added_;
   is_adding_ = false;
 }
 
+void BatchWriter::flush() {
+  if (parts_->count_held() > 0) {
+    send_part(false, true);
+    keep_alive();
+  }
+}
+
+void BatchWriter::keep_alive() {
+  // In a simulation, no time passes while the submitter makes its messages.
+  if (!keep_alive_ && parts_->count_stored() > 0 && !session_.connection->is_simulated()) {
+    keep_alive_ = std::make_unique<BatchKeepAlive>(parts_->terms(), [this](const auto& part) {
+      (void)session_.connection->wait(*start_part(session_, id_, part, part_time));
+    });
+  }
+}
+
 void BatchWriter::rethrow_naming_batch() {
   // The errors of add() name the batch, and before the first part there is no batch.
-  if (is_adding_ || !has_stored_part_) {
+  if (is_adding_ || !status_) {
     throw;
   }
   try {
-    await_all();  // so that the text says what is stored
+    settle();  // so that the text says what is stored
   } catch (const ClientError& error) {
     base::log(base::LogLevel::warn, "client", "{}", error.what());
   }
@@ -338,17 +363,16 @@ void BatchWriter::rethrow_naming_batch() {
   }
 }
 
-void BatchWriter::send_part(bool is_last) {
+void BatchWriter::send_part(bool is_last, bool waits) {
   const control::SubmitBatch& part = parts_->cut(is_last);
-  if (parts_->may_send_ahead()) {
-    Request request = batch_request(id_, part);
-    request.timeout = static_cast<int>(BatchParts::open_parts_max) * part_time;
-    session_.mark(request);
-    calls_.push_back(session_.connection->start(std::move(request)));
+  // A part that is awaited by itself needs no early attempt, which would delay its error.
+  if (parts_->may_send_ahead() && !(waits && calls_.empty())) {
+    calls_.push_back(
+        start_part(session_, id_, part, static_cast<int>(BatchParts::open_parts_max) * part_time));
   }
   // After a failure, each later part names one that the batch may not know. So all are sent again.
   while (parts_->must_wait() || calls_.size() < parts_->open().size() ||
-         (!calls_.empty() && calls_.front()->is_done)) {
+         (!calls_.empty() && (waits || calls_.front()->is_done))) {
     await_part();
   }
 }
@@ -374,8 +398,8 @@ control::BatchSubmitted BatchWriter::store_first_open_part() const {
   const control::SubmitBatch& part = parts_->open().front();
   // A lent client knows by itself when its job is cancelled.
   const std::string job = session_.stop.stop_possible() ? "" : session_.job;
-  if (has_stored_part_ || (plan_ == control::BatchPlan{} && job.empty())) {
-    return PatientAsk{session_, batch_request(id_, part), failure(), has_stored_part_}
+  if (status_ || (plan_ == control::BatchPlan{} && job.empty())) {
+    return PatientAsk{session_, batch_request(id_, part), failure(), status_.has_value()}
         .get<control::BatchSubmitted>();
   }
   return PatientAsk{session_,
@@ -390,23 +414,26 @@ void BatchWriter::await_part() {
   if (!reply) {
     reply = store_first_open_part();
   }
-  if (!std::exchange(has_stored_part_, true)) {
+  if (!status_) {
     was_over_ = reply->was_over;
   }
   parts_->note_stored(*reply);
   status_ = std::move(reply->status);
 }
 
-void BatchWriter::await_all() {
+void BatchWriter::settle() {
+  if (calls_.empty()) {
+    return;
+  }
   while (!parts_->open().empty()) {
     await_part();
   }
 }
 
 std::shared_ptr<BatchLink> BatchWriter::finish() {
-  send_part(true);
-  await_all();
-  return std::make_shared<BatchLink>(session_, status_, 0, was_over_);
+  send_part(true, true);
+  keep_alive_.reset();
+  return std::make_shared<BatchLink>(session_, status_.value_or(BatchStatus{}), 0, was_over_);
 }
 
 }  // namespace troupe::clients

@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -14,6 +13,7 @@
 #include <vector>
 
 #include "actors/message/message_type.hpp"
+#include "base/wire/whole_floats.hpp"
 #include "clients/cpp/batch_options.hpp"
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
@@ -109,25 +109,36 @@ class BatchWriter {
  public:
   /// `first` names the pool and the message, and has the message's own priority.
   BatchWriter(Session session, node::control::SubmitBatch first, const BatchOptions& options);
+  /// `terms` is a first part without messages. Its `job` is ignored, since the session has that.
+  BatchWriter(Session session, std::string id, node::control::PlanBatch terms);
   ~BatchWriter();
   BatchWriter(const BatchWriter&) = delete;
   BatchWriter& operator=(const BatchWriter&) = delete;
 
-  void add(const std::function<void(base::WireWriter&)>& encode);
+  void add(base::CompactValue job);
   /// Encodes it as each release has, so that a stored batch can be submitted again.
   template <class M>
   void add_message(const M& message) {
-    add([&](base::WireWriter& out) { base::wire_encode(out, message); });
+    add(base::to_compact_by_name(message));
   }
+  /// Stores all messages so far, so that their jobs begin. The batch stays open.
+  void flush();
+  /// Waits for the parts that are under way, and so does nothing after an error of its own.
+  void settle();
   [[nodiscard]] std::shared_ptr<BatchLink> finish();
   /// For a catch block around the loop that makes and adds the messages. Throws the exception on,
   /// with its type. If the batch stays open, the log names it, and so does a standard exception.
   [[noreturn]] void rethrow_naming_batch();
 
+  /// As of the last part that is known to be stored. Empty before the first one.
+  [[nodiscard]] const std::optional<BatchStatus>& status() const { return status_; }
+  /// Whether the first part has found the batch over.
+  [[nodiscard]] bool was_over() const { return was_over_; }
+
  private:
-  void send_part(bool is_last);
+  void send_part(bool is_last, bool waits);
   void await_part();
-  void await_all();
+  void keep_alive();
   [[nodiscard]] std::optional<node::control::BatchSubmitted> reply_to_call();
   [[nodiscard]] node::control::BatchSubmitted store_first_open_part() const;
   [[nodiscard]] std::string failure() const;
@@ -138,10 +149,9 @@ class BatchWriter {
   std::unique_ptr<BatchParts> parts_;
   std::deque<SharedCall> calls_;  ///< of the open parts, as long as none of them has failed
   std::uint64_t count_added_ = 0;
-  bool has_stored_part_ = false;
   bool was_over_ = false;
   bool is_adding_ = false;  ///< so an exception is this class's own
-  BatchStatus status_;
+  std::optional<BatchStatus> status_;
   std::unique_ptr<BatchKeepAlive> keep_alive_;
 };
 

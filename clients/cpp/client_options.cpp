@@ -93,6 +93,9 @@ void Session::mark(Request& request) const {
   }
   request.stop = stop;
   carry_trace(trace, request);
+  if (on_attempt) {
+    request.is_repeated_by_asker = std::exchange(request.repeat, Repeat::never) == Repeat::always;
+  }
 }
 
 }  // namespace troupe::clients

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -26,6 +27,7 @@ struct ClientOptions {
 
 namespace clients {
 
+struct Answer;
 class Connection;
 struct DialerOptions;
 struct Request;
@@ -41,10 +43,13 @@ struct Session {
   base::TraceContext trace{};  ///< of that job
   const base::EnumUses* enums = nullptr;  ///< as in Request
   std::string receiver{};                 ///< the same
+  /// Hears how each attempt of a PatientAsk has ended, and whether another one follows. It is set
+  /// where a person waits, so the connection then repeats nothing by itself.
+  std::function<void(const Answer&, bool is_repeated)> on_attempt{};
 
   /// A copy for requests with these enums.
   [[nodiscard]] Session with_enums(const base::EnumUses* uses, std::string name = {}) const;
-  /// Gives a request its enums, and the stop and the trace of the job.
+  /// Gives a request its enums, the stop and the trace of the job, and what `on_attempt` needs.
   void mark(Request& request) const;
 };
 

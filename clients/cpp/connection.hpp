@@ -28,7 +28,8 @@ class Simulation;
 /// when nobody else has for a millisecond. Beyond its limits, a call ends as not_run
 /// (mailbox_full).
 ///
-/// In a Simulation it has no thread. That calls advance(), and a wait runs it.
+/// In a Simulation it has no thread. That calls advance(), and a wait runs it. A test without any
+/// node overrides the virtual functions.
 class Connection {
  public:
   static constexpr std::size_t calls_max = 1'000'000;
@@ -38,17 +39,17 @@ class Connection {
   Connection(DialerOptions servers, base::Duration grace, const base::Clock& clock);
   /// Both outlive it.
   Connection(std::size_t servers, Simulation& simulation, const base::Clock& clock);
-  ~Connection();
+  virtual ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
   /// Does not block. Requests leave in the order of their start.
-  [[nodiscard]] SharedCall start(Request&& request);
+  [[nodiscard]] virtual SharedCall start(Request&& request);
   /// The same for requests that must not be parted by a break that comes before they leave.
   [[nodiscard]] std::vector<SharedCall> start_all(std::vector<Request>&& requests);
   /// Blocks, and returns whether the call is done. Only one thread may wait for a call. The stop of
   /// its request ends the call as cancelled.
-  bool wait(Call& call, base::TimePoint until = base::time_never);
+  virtual bool wait(Call& call, base::TimePoint until = base::time_never);
   /// The same with a second stop.
   bool wait(Call& call, base::TimePoint until, const std::stop_token& stop);
   [[nodiscard]] Answer ask(Request&& request);
@@ -58,7 +59,7 @@ class Connection {
   void close();
 
   [[nodiscard]] const base::Clock& clock() const { return clock_; }
-  [[nodiscard]] bool has_been_connected() const { return has_been_connected_; }
+  [[nodiscard]] virtual bool has_been_connected() const { return has_been_connected_; }
   [[nodiscard]] bool is_closed() const { return is_closed_; }
   /// Differs between clients and calls. In a simulation it follows from the seed.
   [[nodiscard]] std::uint64_t unique_number() const;

@@ -44,16 +44,32 @@ base::Duration PatientAsk::patience_after(const actors::AskError& error, bool wa
   if (session_.connection->is_closed() || !session_.connection->has_been_connected()) {
     return {};
   }
+  const base::Duration brief = std::min(session_.timeout, session_.patience);
   switch (node::repetition_after({.error = error,
                                   .may_run_twice = request_.repeat == Repeat::always,
                                   .was_sent = was_sent,
                                   .is_served = is_served_})) {
-    case node::Repetition::never: break;
+    case node::Repetition::never: return {};
     case node::Repetition::at_another_node:  // each attempt asks all servers
-    case node::Repetition::briefly: return std::min(session_.timeout, session_.patience);
-    case node::Repetition::patiently: return session_.patience;
+      return session_.on_attempt ? base::Duration{} : brief;
+    case node::Repetition::briefly: return brief;
+    case node::Repetition::patiently: break;
   }
-  return {};
+  // A script whose key was revoked must end, with the exit code that says so.
+  const bool is_rejected = !was_sent && error.code != base::Errc::unavailable &&
+                           error.code != base::Errc::timed_out && error.code != base::Errc::closed;
+  return session_.on_attempt && is_rejected ? brief : session_.patience;
+}
+
+bool PatientAsk::gives_up(const actors::AskError& error, bool was_sent,
+                          const std::stop_token& stop) {
+  const base::TimePoint now = session_.connection->clock().now();
+  const base::Duration patience = patience_after(error, was_sent);
+  // A short patience counts from its own first error, which may follow a long break.
+  doubted_since_ =
+      patience < session_.patience ? std::optional{doubted_since_.value_or(now)} : std::nullopt;
+  return stop.stop_requested() || session_.stop.stop_requested() ||
+         now - doubted_since_.value_or(since_) >= patience;
 }
 
 std::optional<base::Bytes> PatientAsk::wait_for_body(base::TimePoint until,
@@ -61,17 +77,15 @@ std::optional<base::Bytes> PatientAsk::wait_for_body(base::TimePoint until,
   Connection& connection = *session_.connection;
   while (connection.wait(*call_, until, stop)) {
     Answer& answer = call_->answer;
+    const bool is_repeated = answer.error && !gives_up(*answer.error, !answer.unsent, stop);
+    if (session_.on_attempt) {
+      session_.on_attempt(answer, is_repeated);
+    }
     if (!answer.error) {
       return std::move(answer.body);
     }
     actors::AskError error = *answer.error;
-    const base::TimePoint now = connection.clock().now();
-    const base::Duration patience = patience_after(error, !answer.unsent);
-    // A short patience counts from its own first error, which may follow a long break.
-    doubted_since_ =
-        patience < session_.patience ? std::optional{doubted_since_.value_or(now)} : std::nullopt;
-    if (stop.stop_requested() || session_.stop.stop_requested() ||
-        now - doubted_since_.value_or(since_) >= patience) {
+    if (!is_repeated) {
       if (error.outcome == base::Outcome::no_such_actor && !is_served_) {
         error.code = base::Errc::version_mismatch;
         const bool is_schedule = request_.target.starts_with(node::control::schedule_prefix);
@@ -80,7 +94,8 @@ std::optional<base::Bytes> PatientAsk::wait_for_body(base::TimePoint until,
       }
       throw ClientError{failure_, std::move(error)};
     }
-    if (now - since_ >= session_.timeout && !std::exchange(has_warned_, true)) {
+    if (!session_.on_attempt && connection.clock().now() - since_ >= session_.timeout &&
+        !std::exchange(has_warned_, true)) {
       base::log(base::LogLevel::warn, "client", "{}; trying on",
                 ClientError{failure_, error}.what());
     }

@@ -13,7 +13,8 @@ namespace troupe::clients {
 
 /// A request to a service of the cluster that is repeated through breaks and restarts, for the
 /// session's patience. A cluster that has never answered gets only the session's timeout, because
-/// its address may be wrong.
+/// its address may be wrong. With Session::on_attempt, so does one that rejects this client, and
+/// one that lacks the service gets no second attempt.
 ///
 /// Not thread-safe.
 class PatientAsk {
@@ -49,6 +50,8 @@ class PatientAsk {
   std::optional<base::Bytes> wait_for_body(base::TimePoint until, const std::stop_token& stop);
   void attempt(base::Duration delay);
   [[nodiscard]] base::Duration patience_after(const actors::AskError& error, bool was_sent) const;
+  [[nodiscard]] bool gives_up(const actors::AskError& error, bool was_sent,
+                              const std::stop_token& stop);
 
   Session session_;
   Request request_;

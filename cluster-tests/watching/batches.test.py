@@ -287,6 +287,15 @@ class Batches(StoreTest):
         node.command("schedule", "rm", "nightly").check_returncode()
         self.assertEqual(node.command("schedule", "show", "nightly").returncode, 68)
 
+    def test_a_bad_line_of_a_pipe_says_how_many_jobs_are_stored(self) -> None:
+        node = Node(self, "n1").ready()
+        words = ["later", "Go", "--each-line", "--allow-unhosted", "--id=a"]
+        submitting = self.start(node, "work", "submit", *words)
+        errors = submitting.communicate("{}\n" * 20_001 + "[1]\n")[1]
+        self.assertEqual(submitting.returncode, 65, errors)
+        stored = json.loads(node.command("work", "show", "--batch=a", "-o", "json").stdout)["size"]
+        self.assertRegex(errors.replace(",", ""), f"batch a has {stored} jobs? so far")
+
     def test_a_pipe_is_submitted_and_followed_across_a_restart(self) -> None:
         flags = ["--store", "store", "--listen", f"tcp://{free_address()}"]
         node = Node(self, "n1", *flags).ready()
