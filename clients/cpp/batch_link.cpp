@@ -38,6 +38,13 @@ Request batch_request(const std::string& id, const M& message, Repeat repeat = R
   return request_of(control::batch_prefix + id, message, {}, repeat);
 }
 
+template <class M>
+typename M::Reply ask_batch(const Session& session, const std::string& id, const M& message,
+                            const std::string& failure, Repeat repeat = Repeat::always) {
+  return PatientAsk{session, batch_request(id, message, repeat), failure}
+      .template get<typename M::Reply>();
+}
+
 SharedCall start_part(const Session& session, const std::string& id,
                       const control::SubmitBatch& part, base::Duration timeout) {
   Request request = batch_request(id, part);
@@ -169,7 +176,7 @@ control::BatchResults BatchLink::read_in_order(std::uint64_t index, std::uint32_
                                                bool waits) const {
   const std::string failure = batch_failure(id_, "read");
   const control::ReadBatchInOrder read{to_, message_, index, limit, waits, session_.job};
-  auto page = PatientAsk{session_, batch_request(id_, read), failure}.get<control::BatchResults>();
+  auto page = ask_batch(session_, id_, read, failure);
   // Otherwise a slow reader would join the replies of two batches.
   if (page.status.created != created_) {
     throw ClientError{failure, base::Errc::not_found,
@@ -209,31 +216,25 @@ control::BatchResult BatchLink::result(std::uint64_t index) const {
 }
 
 BatchStatus BatchLink::progress() const {
-  return PatientAsk{session_, batch_request(id_, control::ShowBatch{}), batch_failure(id_, "read")}
-      .get<BatchStatus>();
+  return ask_batch(session_, id_, control::ShowBatch{}, batch_failure(id_, "read"));
 }
 
 BatchStatus BatchLink::cancel() const {
-  return PatientAsk{session_, batch_request(id_, control::CancelBatch{to_, message_}),
-                    batch_failure(id_, "cancel")}
-      .get<BatchStatus>();
+  return ask_batch(session_, id_, control::CancelBatch{to_, message_},
+                   batch_failure(id_, "cancel"));
 }
 
 BatchStatus BatchLink::retry() {
-  auto status =
-      PatientAsk{session_,
-                 batch_request(id_, control::RetryBatch{to_, message_}, Repeat::if_not_run),
-                 batch_failure(id_, "retry")}
-          .get<BatchStatus>();
+  auto status = ask_batch(session_, id_, control::RetryBatch{to_, message_},
+                          batch_failure(id_, "retry"), Repeat::if_not_run);
   ++retries_;
   is_over_ = false;
   return status;
 }
 
 BatchStatus BatchLink::accept() const {
-  return PatientAsk{session_, batch_request(id_, control::AcceptBatch{to_, message_}),
-                    batch_failure(id_, "accept")}
-      .get<BatchStatus>();
+  return ask_batch(session_, id_, control::AcceptBatch{to_, message_},
+                   batch_failure(id_, "accept"));
 }
 
 std::string BatchLink::logs(std::uint64_t index) const {
@@ -241,31 +242,26 @@ std::string BatchLink::logs(std::uint64_t index) const {
 }
 
 BatchStatus BatchLink::pause(bool resumes) const {
-  return PatientAsk{session_, batch_request(id_, control::PauseBatch{to_, message_, resumes}),
-                    batch_failure(id_, resumes ? "resume" : "pause")}
-      .get<BatchStatus>();
+  return ask_batch(session_, id_, control::PauseBatch{to_, message_, resumes},
+                   batch_failure(id_, resumes ? "resume" : "pause"));
 }
 
 control::JobStatus BatchLink::job(std::uint64_t index) const {
-  return PatientAsk{session_, batch_request(id_, control::ShowJob{to_, message_, index}),
-                    "cannot read the job '" + job_id(index) + "'"}
-      .get<control::JobStatus>();
+  return ask_batch(session_, id_, control::ShowJob{to_, message_, index},
+                   "cannot read the job '" + job_id(index) + "'");
 }
 
 bool BatchLink::cancel_job(std::uint64_t index) const {
-  return PatientAsk{session_, batch_request(id_, control::SteerJob{to_, message_, index, true}),
-                    "cannot cancel the job '" + job_id(index) + "'"}
-      .get<control::JobSteered>()
+  return ask_batch(session_, id_, control::SteerJob{to_, message_, index, true},
+                   "cannot cancel the job '" + job_id(index) + "'")
       .is_changed;
 }
 
 bool BatchLink::retry_job(std::uint64_t index) {
   // A repeat would give the job new attempts again, if it has failed since the first request.
   const auto steered =
-      PatientAsk{session_,
-                 batch_request(id_, control::SteerJob{to_, message_, index}, Repeat::if_not_run),
-                 "cannot retry the job '" + job_id(index) + "'"}
-          .get<control::JobSteered>();
+      ask_batch(session_, id_, control::SteerJob{to_, message_, index},
+                "cannot retry the job '" + job_id(index) + "'", Repeat::if_not_run);
   if (steered.is_changed) {
     ++retries_;
     is_over_ = false;
