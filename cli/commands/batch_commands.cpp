@@ -191,9 +191,22 @@ Checked<control::BatchStatus> batch_to_read(BatchAsker& batch, const Context& co
   return status;
 }
 
-Problem problem_of_replaced_batch(const std::string& id) {
-  return {ExitCode::unknown, "the batch " + id + " has expired, and another one has its id",
-          "its other results are gone", "give a batch a longer --retention, or an id of its own"};
+Checked<control::BatchResults> checked_page(Checked<control::BatchResults> page,
+                                            const control::BatchStatus& status,
+                                            const std::string& todo) {
+  if (!page.ok()) {
+    Problem problem = page.error();
+    if (problem.code == ExitCode::unreachable || problem.code == ExitCode::try_again) {
+      problem.todo = todo;
+    }
+    return problem;
+  }
+  if (page->status.created != status.created) {
+    return Problem{
+        ExitCode::unknown, "the batch " + status.id + " has expired, and another one has its id",
+        "its other results are gone", "give a batch a longer --retention, or an id of its own"};
+  }
+  return page;
 }
 
 Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t from,
@@ -230,18 +243,10 @@ Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t 
       notes.show_progress(status);
     }
     request.from = page.next;
-    auto read = batch.ask(request);
+    auto read = checked_page(batch.ask(request), status, how_to_follow(batch.id(), request.from));
     if (!read.ok()) {
       notes.clear();
-      Problem problem = read.error();
-      if (problem.code == ExitCode::unreachable || problem.code == ExitCode::try_again) {
-        problem.todo = how_to_follow(batch.id(), request.from);
-      }
-      return problem;
-    }
-    if (read->status.created != status.created) {
-      notes.clear();
-      return problem_of_replaced_batch(batch.id());
+      return read.error();
     }
     page = std::move(*read);
     status = page.status;

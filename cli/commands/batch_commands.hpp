@@ -29,7 +29,10 @@ void note_missing_jobs(const control::BatchStatus& status, Output& output);
 /// The status of a batch whose results a command will wait for. Notes what may keep it from ending.
 [[nodiscard]] Checked<control::BatchStatus> batch_to_read(BatchAsker& batch,
                                                           const Context& context);
-[[nodiscard]] Problem problem_of_replaced_batch(const std::string& id);
+/// Refuses a page of another batch than that of `status`. `todo` is for a cluster that is lost.
+[[nodiscard]] Checked<control::BatchResults> checked_page(Checked<control::BatchResults> page,
+                                                          const control::BatchStatus& status,
+                                                          const std::string& todo);
 
 /// Prints the results from this position on, until every job has ended.
 [[nodiscard]] Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t from,

@@ -93,14 +93,6 @@ class OrderedResults {
   bool has_failed_ = false;
 };
 
-Problem with_advice_for_results(Problem problem, const std::string& id, std::uint64_t from) {
-  if (problem.code == ExitCode::unreachable || problem.code == ExitCode::try_again) {
-    problem.todo = fmt::format("for the other results: troupe work results --from {} {}", from,
-                               shell_operand(id));
-  }
-  return problem;
-}
-
 }  // namespace
 
 Done run_command(const ResultsCommand& command, Context& context) {
@@ -120,18 +112,17 @@ Done run_command(const ResultsCommand& command, Context& context) {
   for (;;) {
     request.limit =
         static_cast<std::uint32_t>(std::min<std::uint64_t>(left, control::batch_part_messages));
-    const auto page = batch.ask(request);
-    if (page.ok() && page->results.empty() && !page->is_over &&
-        page->status.created == status->created) {
+    const auto page =
+        checked_page(batch.ask(request), *status,
+                     fmt::format("for the other results: troupe work results --from {} {}",
+                                 request.from, shell_operand(command.id)));
+    if (page.ok() && page->results.empty() && !page->is_over) {
       notes.show(page->status);
       continue;
     }
     notes.clear();
     if (!page.ok()) {
-      return with_advice_for_results(page.error(), command.id, request.from);
-    }
-    if (page->status.created != status->created) {
-      return problem_of_replaced_batch(command.id);
+      return page.error();
     }
     if (const auto printed = results.print(*page); !printed.ok()) {
       return printed.error();
