@@ -78,7 +78,7 @@ const std::vector<CommandHelp>& command_helps() {
         "troupe work submit mailers Email @cart.json --delay 1h --start-within 24h"},
        {{Code::done,
          "the batch is stored, or had finished before. With --wait: all jobs have succeeded"},
-        {Code::negative, "a batch with other jobs or options has this id"},
+        {Code::negative, "the batch is cancelled, or one with other jobs or options has this id"},
         {Code::partly_done, "with --wait: a job has failed or was cancelled"},
         {Code::payload, "the JSON does not fit the message"},
         {Code::input_file, "the input cannot be read"},

@@ -182,7 +182,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
     context.output.note(advice);
   }
   context.output.note("for its results: troupe work wait " + shell_operand(id));
-  return ExitCode::done;
+  return status.is_cancelled ? ExitCode::negative : ExitCode::done;
 }
 
 }  // namespace troupe::cli

@@ -478,15 +478,15 @@ TEST(WorkSubmit, SaysThatItsBatchIsCancelled) {
   batch.failure = "the one before";
   const std::string submit = "work submit later Go {} --allow-unhosted --id join";
   session.answer<control::SubmitBatch>({.status = batch});
-  session.type(submit);
+  EXPECT_EQ(session.type(submit), ExitCode::negative);
   EXPECT_TRUE(shows(session.out, "was cancelled at once, so no job begins: the one before"));
   session.answer<control::SubmitBatch>({.status = {.is_cancelled = true}});
-  session.type(submit + " -o name");
+  EXPECT_EQ(session.type(submit + " -o name"), ExitCode::negative);
   EXPECT_TRUE(shows(session.err, "or of a prefix of it"));
   session.answer<control::SubmitBatch>({.status = batch, .was_over = true});
-  session.type(submit);
+  EXPECT_EQ(session.type(submit), ExitCode::negative);
   EXPECT_TRUE(shows(session.out, "join was cancelled, so nothing runs"));
-  session.type(submit + " -q");
+  EXPECT_EQ(session.type(submit + " -q"), ExitCode::negative);
   EXPECT_TRUE(shows(session.err, "join was cancelled, so nothing runs"));
 }
 

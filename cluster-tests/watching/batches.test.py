@@ -267,6 +267,17 @@ class Batches(StoreTest):
         done = node.command("work", "cancel", "--prefix", "a/")
         self.assertIn("cancelled 4 jobs of 2 batches", done.stdout)
 
+    def test_a_submit_behind_a_cancelled_batch_fails(self) -> None:
+        node = Node(self, "n1").ready()
+        node.command(*SQUARES, numbers(0, 2), "--id=a", "--delay=1h").check_returncode()
+        node.command("work", "cancel", "--batch=a").check_returncode()
+        for _ in ("at first", "and again"):
+            done = node.command(*SQUARES, numbers(0, 2), "--id=b", "--after=a")
+            self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+            self.assertIn("b was cancelled", done.stdout)
+        done = node.command(*SQUARES, numbers(0, 2), "--id=c", "--after=a", "--wait")
+        self.assertEqual(done.returncode, 2, done.stderr)
+
     def test_a_schedule_is_set_and_its_failed_run_stands_out(self) -> None:
         node = Node(self, "n1", "--pool", "exists=test -e {file}").ready()
         words = ["exists", "Run", '{"file": "none"}', "--attempts=1", "--zone=Europe/Berlin"]
