@@ -313,8 +313,8 @@ class Work:
         ways, step = ["fine", "throws", "postpones", "hangs"], next(self.numbers)
         batches = [
             (
-                Batch(self.cluster, pool, f"{pool}-going-{step}", ways, timeout=0.5),
-                Batch(self.cluster, pool, f"{pool}-unwanted-{step}", ["throws", "postpones"]),
+                Batch(self.cluster, pool, f"{pool}-going-{step}", ways, attempts=0, timeout=0.5),
+                Batch(self.cluster, pool, f"{pool}-unwanted-{step}", ["throws", "postpones"], attempts=0),
             )
             for pool in ("performers", "helpers")
         ]

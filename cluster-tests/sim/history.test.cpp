@@ -481,11 +481,15 @@ TEST_F(History, FinishedBatchesLeaveMemoryHideNoOtherOneAndExpire) {
       ask_control(control::ListWork{.with_totals = true, .sleeping_max = 10}).value();
   EXPECT_EQ(std::tuple(page.total, page.is_partial), std::tuple(1, false));
 
-  for (const std::string& name : world.running()) {
-    world.set_calendar_error(name, control::batch_retention_default);
-  }
-  world.run_for(30s);
-  EXPECT_EQ(ask_control(control::ListBatches{}).value().batches.size(), 1U);
+  const auto batches_after = [this](base::Duration time) {
+    for (const std::string& name : world.running()) {
+      world.set_calendar_error(name, time);
+    }
+    world.run_for(30s);
+    return ask_control(control::ListBatches{}).value().batches.size();
+  };
+  EXPECT_EQ(batches_after(control::batch_retention_default), 2U);
+  EXPECT_EQ(batches_after(control::failed_batch_retention), 1U);
 }
 
 // Pauses and limits.

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/state/failure_note.hpp"
@@ -234,6 +235,28 @@ class Planned : public WorldTest {
             .cron = cron,
             .messages = {base::to_wire_by_name(job)},
             .options = {.attempts = 1}};
+  }
+  /// As a client of this release does.
+  void submit_with(const std::string& id, const std::vector<Sew>& jobs,
+                   const control::JobOptions& options) {
+    control::PlanBatch batch = planned(jobs, {});
+    control::set_job_options(batch.part, batch.plan, options);
+    const auto submitted = ask_batch(id, batch);
+    ASSERT_TRUE(submitted.ok()) << submitted.error().text();
+  }
+  void set_schedule_with(const std::string& cron, const std::vector<Sew>& jobs,
+                         const control::JobOptions& options) {
+    control::SetSchedule order = schedule(cron);
+    order.messages = planned(jobs, {}).part.messages;
+    control::set_job_options(order.options, options);
+    ASSERT_TRUE(ask_schedule(order).ok());
+  }
+  /// Whether the batch is still there so long after the test's start.
+  bool lasts(const std::string& id, base::Duration time) {
+    set_calendars(time);
+    restart_all();
+    world.run_for(10s);
+    return exists(id);
   }
   std::vector<std::string> outcomes() {
     std::vector<std::string> all;
@@ -755,6 +778,174 @@ class PlannedAlone : public Planned {
     });
   }
 };
+
+// Failures without a number of attempts, or without a retention.
+
+TEST_F(PlannedAlone, AJobWithoutAttemptsGivesUpAfter25FailuresAndOneWithZeroNever) {
+  submit_with("default", {{.time = 100ms, .tears = true}}, {.backoff = 0s});
+  submit_with("endless", {{.time = 100ms, .tears = true}}, {.attempts = 0, .backoff = 0s});
+  world.run_for(10s);
+  EXPECT_EQ(std::ranges::count(shop.jobs(), "default/0"), 25);
+  EXPECT_EQ(job("default").reason, "attempts_used");
+  EXPECT_THAT(job("default").why, HasSubstr("all 25 attempts have failed: "));
+  EXPECT_GT(job("endless").attempt, 30U);
+  EXPECT_FALSE(job("endless").has_ended());
+
+  ASSERT_TRUE(ask_batch("default", control::RetryBatch{}).ok());
+  world.run_for(10s);
+  EXPECT_EQ(std::ranges::count(shop.jobs(), "default/0"), 50);
+}
+
+TEST_F(PlannedAlone, TheBackoffOfAJobWithoutAttemptsGrowsToAnHour) {
+  submit_with("default", {{.tears = true}}, {});
+  base::Duration ahead{};
+  base::Duration pause{};
+  for (int failures = 1; failures < 25; ++failures) {
+    world.run_for(100ms);
+    const control::JobStatus failing = job("default");
+    ASSERT_EQ(failing.attempt, failures);
+    pause = failing.next_time.value() - shop.starts.back().time;
+    const base::Duration usual = std::min<base::Duration>(1s * (1 << (failures - 1)), 1h);
+    EXPECT_TRUE(pause >= usual * 0.8 && pause <= usual * 1.2 + 100ms) << failures;
+    ASSERT_TRUE(ask_batch("default", control::SteerJob{}).ok());  // ends the backoff
+    ahead += pause;
+  }
+  world.run_for(1s);
+  EXPECT_EQ(job("default").reason, "attempts_used");
+  EXPECT_TRUE(ahead > 10h && ahead < 16h);
+}
+
+TEST_F(PlannedAlone, DeathsAndDeploymentsAreNoneOfThe25Failures) {
+  submit_with("default", {{.time = 1h}}, {.backoff = 0s});
+  for (int stop = 0; stop < 26; ++stop) {
+    ASSERT_TRUE(world.run_until([&] { return std::cmp_greater(shop.starts.size(), stop); }, 3min));
+    world.run_for(1s);
+    stop < 2 ? restart_all() : (void)restart();
+  }
+  world.run_for(5s);
+  EXPECT_GT(job("default").attempt, 25U);
+  EXPECT_FALSE(job("default").has_ended());
+}
+
+TEST_F(PlannedAlone, ASubmitWithoutAttemptsRepeatsThatOfAnEarlierReleaseWhichKeepsNoLimit) {
+  const std::vector<Sew> jobs{{.time = 100ms, .tears = true}};
+  control::PlanBatch earlier = planned(jobs, {});
+  earlier.part.attempts = 0;
+  earlier.part.backoff = 0s;
+  ASSERT_TRUE(ask_batch("old", earlier).ok());
+  submit_with("old", jobs, {.backoff = 0s});
+  submit_with("new", jobs, {.backoff = 0s});
+  EXPECT_TRUE(ask_batch("new", earlier).ok());
+  world.run_for(10s);
+  EXPECT_EQ(std::tuple(job("old").has_ended(), job("new").has_ended()), std::tuple(false, true));
+}
+
+TEST_F(PlannedAlone, AFailedJobStaysFor30DaysUnlessARetentionWasGiven) {
+  const std::vector<Sew> torn{{.tears = true}};
+  submit_with("failed", torn, {.attempts = 1});
+  submit_with("given", torn, {.attempts = 1, .retention = 24h});
+  submit_with("whole", seams(1), {});
+  world.run_for(2s);
+  EXPECT_GT(status("failed").expires, status("failed").created + 30 * 24h - 1s);
+  EXPECT_TRUE(lasts("failed", 25h));
+  EXPECT_FALSE(exists("given") || exists("whole"));
+  EXPECT_TRUE(lasts("failed", 30 * 24h - 1h));
+  const control::ListEndedJobs failures{.filter = {.has_failures = true}};
+  EXPECT_EQ(ask_control(failures).value().jobs.size(), 1U);
+
+  base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "");
+  ::testing::internal::CaptureStderr();
+  const bool has_lasted = lasts("failed", 30 * 24h + 1h);
+  const std::string log = ::testing::internal::GetCapturedStderr();
+  base::Log::configure(base::LogLevel::off, base::LogFormat::text, "");
+  EXPECT_FALSE(has_lasted);
+  EXPECT_THAT(log, HasSubstr("the batch 'failed' is deleted with its failed jobs (1)"));
+}
+
+TEST_F(PlannedAlone, FailuresThatWereDealtWithHaveTheUsualRetentionFromThenOn) {
+  submit_with("accepted", {{.tears = true}}, {.attempts = 1});
+  submit_with("retried", {{.tears = true}}, {.attempts = 1});
+  world.run_for(2s);
+  ASSERT_TRUE(lasts("accepted", 63h));
+  shop.is_mended = true;
+  ASSERT_TRUE(ask_batch("accepted", control::AcceptBatch{}).ok());
+  ASSERT_TRUE(ask_batch("retried", control::RetryBatch{}).ok());
+  world.run_for(2s);
+  EXPECT_TRUE(lasts("accepted", 63h + 23h) && exists("retried"));
+  EXPECT_FALSE(lasts("accepted", 63h + 25h) || exists("retried"));
+}
+
+TEST_F(PlannedAlone, AFailedRunStaysFor30DaysUnlessItsScheduleHasARetention) {
+  const auto run_with = [&](std::optional<base::Duration> retention) {
+    set_schedule_with("@yearly", {{.tears = true}}, {.attempts = 1, .retention = retention});
+    std::string id = ask_schedule(control::RunSchedule{}).value().status.runs.at(0).batch;
+    world.run_for(2s);
+    return id;
+  };
+  const std::string kept = run_with({});
+  const std::string week = run_with(7 * 24h);
+  const std::string day = run_with(24h);
+  EXPECT_TRUE(lasts(kept, 8 * 24h));
+  EXPECT_FALSE(exists(week) || exists(day));
+}
+
+TEST_F(PlannedAlone, AJobThatKeepsFailingMakesWayForTheNextRunAndCanBeRetried) {
+  // Each schedule that 0.6.0 has stored without attempts has this 0.
+  set_schedule_with("* * * * *", {{}, {.tears = true}}, {.attempts = 0, .backoff = 1h});
+  world.run_for(125s);
+  EXPECT_THAT(outcomes(), ElementsAre("working", "failed"));
+  const std::string first = "schedule/night/2027-01-15T08:01Z";
+  EXPECT_THAT(job(first, 1).why, HasSubstr("the next run is due: the actor crashed: the cloth"));
+  EXPECT_EQ(job("schedule/night/2027-01-15T08:02Z").state, "succeeded");
+
+  ASSERT_TRUE(ask_batch(first, control::RetryBatch{}).ok());
+  world.run_for(2s);
+  EXPECT_EQ(job(first, 1).state, "failing");
+  shop.is_mended = true;
+  ASSERT_TRUE(ask_batch(first, control::SteerJob{.index = 1}).ok());
+  world.run_for(2s);
+  EXPECT_THAT(outcomes(), ElementsAre("working", "succeeded"));
+}
+
+TEST_F(PlannedAlone, TheNextRunWaitsForTheRunningAttemptOfAFailingJob) {
+  set_schedule_with("* * * * *", {{.time = 40s, .tears = true}}, {});
+  world.run_for(150s);
+  EXPECT_THAT(outcomes(), ElementsAre("working", "failed"));
+  EXPECT_THAT(shop.jobs(),
+              ElementsAre(HasSubstr("08:01Z"), HasSubstr("08:01Z"), HasSubstr("08:02Z")));
+  EXPECT_EQ(shop.most_running, 1);
+}
+
+TEST_F(PlannedAlone, FailingJobsOutsideOfTheOutboxMakeWayToo) {
+  const int count = node::BatchWindow::jobs_max + 100;
+  set_schedule_with("* * * * *", seams(count, {.tears = true}), {.backoff = 1h});
+  ASSERT_TRUE(world.run_until([&] { return std::cmp_greater(shop.starts.size(), count); }, 150s));
+  EXPECT_THAT(outcomes(), ElementsAre("working", "failed"));
+  EXPECT_EQ(status("schedule/night/2027-01-15T08:01Z").failed, count);
+}
+
+TEST_F(PlannedAlone, ARunKeepsItsRetriesBesideAHealthyJobOrWithANumberOfAttempts) {
+  set_schedule_with("* * * * *", {{.time = 90s}, {.tears = true}}, {});
+  world.run_for(125s);
+  EXPECT_THAT(outcomes(), ElementsAre("skipped", "working"));
+  EXPECT_EQ(status("schedule/night/2027-01-15T08:01Z").failed, 0U);
+
+  set_schedule_with("* * * * *", {{.tears = true}}, {.attempts = 2, .backoff = 1h});
+  world.run_for(120s);
+  EXPECT_THAT(outcomes(), ElementsAre("skipped", "working", "skipped", "failed"));
+}
+
+TEST_F(PlannedAlone, OnlyAnotherMeaningOfItsOptionsChangesASchedule) {
+  control::SetSchedule order = schedule("@daily");
+  order.options.retention = 1h;
+  ASSERT_TRUE(ask_schedule(order).ok());
+  control::set_job_options(order.options, {.attempts = 1, .retention = 1h});
+  EXPECT_FALSE(ask_schedule(order).value().is_changed);
+  control::set_job_options(order.options, {.attempts = 0});
+  ASSERT_TRUE(ask_schedule(order).ok());
+  control::set_job_options(order.options, {});
+  EXPECT_TRUE(ask_schedule(order).value().is_changed);
+}
 
 TEST_F(PlannedAlone, ADrainLosesNothingByAMessageThatOnlyWakesABatchOrASchedule) {
   submit("later", seams(1), {.delay = 1h});
