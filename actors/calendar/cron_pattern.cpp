@@ -48,7 +48,7 @@ constexpr bool has_bit(std::uint64_t bits, unsigned number) {
 /// Reads a cron expression from left to right. After a failure, error() describes it.
 class CronReader {
  public:
-  explicit CronReader(std::string_view text) : text_(text) { skip_blanks(); }
+  CronReader(std::string_view text, bool is_new) : text_(text), is_new_(is_new) { skip_blanks(); }
 
   /// Reads a word such as "@daily". Returns the five fields that it stands for.
   std::optional<std::string_view> shorthand() {
@@ -109,10 +109,12 @@ class CronReader {
     at_ = start;
     std::optional<unsigned> first = field.min;
     std::optional<unsigned> last = field.max;
+    bool is_open = false;
     if (!take('*')) {
       first = value(field, field.min);
+      is_open = is_at('/');
       // "5/15" is "5-59/15".
-      last = first && take('-') ? value(field, *first) : is_at('/') ? last : first;
+      last = first && take('-') ? value(field, *first) : is_open ? last : first;
     }
     if (!first || !last) {
       return std::nullopt;
@@ -127,6 +129,14 @@ class CronReader {
     std::uint64_t bits = 0;
     for (unsigned each = *first; each <= *last; each += *step) {
       bits |= std::uint64_t{1} << each;
+    }
+    constexpr unsigned sunday = 7;
+    if (is_new_ && is_open && field.max == sunday && *first % sunday != 0 &&
+        has_bit(bits, sunday)) {
+      const std::string from = std::to_string(*first);
+      const std::string by = std::to_string(*step);
+      return fail(start, "this step would reach Sunday; write " + from + "-6/" + by +
+                             " to end on Saturday, or " + from + "-7/" + by + " to include Sunday");
     }
     return bits;
   }
@@ -191,6 +201,7 @@ class CronReader {
   }
 
   std::string_view text_;
+  bool is_new_;
   std::size_t at_ = 0;
   std::string mistake_;
 };
@@ -198,18 +209,27 @@ class CronReader {
 }  // namespace
 
 base::Result<CronPattern> CronPattern::parse(std::string_view text) {
+  return parse(text, false);
+}
+
+base::Result<void> CronPattern::check_new(std::string_view text) {
+  const base::Result<CronPattern> pattern = parse(text, true);
+  return pattern.ok() ? base::Result<void>{} : pattern.error();
+}
+
+base::Result<CronPattern> CronPattern::parse(std::string_view text, bool is_new) {
   constexpr std::size_t bytes_max = 512;
   if (text.size() > bytes_max) {
     return base::Error{base::Errc::invalid_argument,
                        "a schedule may take " + std::to_string(bytes_max) + " bytes"};
   }
-  CronReader in{text};
+  CronReader in{text, is_new};
   if (in.is_at('@')) {
     const std::optional<std::string_view> fields = in.shorthand();
     if (!fields || !in.expect_end()) {
       return in.error();
     }
-    in = CronReader{*fields};
+    in = CronReader{*fields, is_new};
   }
   CronPattern pattern;
   pattern.takes_either_day_ = true;

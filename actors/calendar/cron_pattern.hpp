@@ -19,6 +19,9 @@ class CronPattern {
   /// Fails with `invalid_argument`, and names the position of the mistake, counted from 1. Also
   /// fails for a text that matches no date.
   [[nodiscard]] static base::Result<CronPattern> parse(std::string_view text);
+  /// For a text that is not stored yet. It also fails for weekdays such as "mon/2", which parse()
+  /// counts up to Sunday, and other schedulers up to Saturday.
+  [[nodiscard]] static base::Result<void> check_new(std::string_view text);
 
   /// The first match that is not before `from`.
   [[nodiscard]] LocalMinutes first_from(LocalMinutes from) const;
@@ -27,6 +30,7 @@ class CronPattern {
  private:
   CronPattern() = default;
 
+  [[nodiscard]] static base::Result<CronPattern> parse(std::string_view text, bool is_new);
   [[nodiscard]] bool has_day(std::chrono::local_days day) const;
   [[nodiscard]] bool has_any_date() const;
 

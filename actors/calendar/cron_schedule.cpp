@@ -5,7 +5,8 @@
 namespace troupe::actors {
 
 base::Result<base::WallTime> CronSchedule::next_after(base::WallTime time) const {
-  const base::Result<CronTimes> times = CronTimes::of(text, zone);
+  const base::Result<void> checked = CronPattern::check_new(text);
+  const base::Result<CronTimes> times = checked.ok() ? CronTimes::of(text, zone) : checked.error();
   if (!times.ok()) {
     return times.error();
   }

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "actors/calendar/cron_pattern.hpp"
+
 namespace troupe::actors {
 namespace {
 
@@ -54,6 +56,9 @@ TEST(CronSchedule, ReadsListsRangesStepsNamesAndShorthands) {
       {{"0 0 * * MON-fri"}, thursday, {"2026-01-02 00:00", "2026-01-05 00:00"}},
       {{"0 0 * * sat-sun"}, thursday, {"2026-01-03 00:00", "2026-01-04 00:00", "2026-01-10 00:00"}},
       {{"0 0 * * sun-mon"}, thursday, {"2026-01-04 00:00", "2026-01-05 00:00", "2026-01-11 00:00"}},
+      {{"0 0 * * tue/2"}, thursday, {"2026-01-03 00:00", "2026-01-06 00:00"}},
+      {{"0 0 * * 0/7"}, thursday, {"2026-01-04 00:00", "2026-01-11 00:00"}},
+      {{"0 0 * * 1-7/6"}, thursday, {"2026-01-04 00:00", "2026-01-05 00:00"}},
       {{"0 0 * * 7"}, thursday, {"2026-01-04 00:00", "2026-01-11 00:00"}},
       {{"0 0 31 * *"}, thursday, {"2026-01-31 00:00", "2026-03-31 00:00"}},
       {{"0 0 L * *"}, thursday, {"2026-01-31 00:00", "2026-02-28 00:00", "2026-03-31 00:00"}},
@@ -144,6 +149,8 @@ TEST(CronSchedule, RefusesABadTextWithItsPosition) {
       {"0 0 * july *", "position 7: expected a month from 1 to 12, or a name such as jan"},
       {"0 0 * * 1#2", "position 10: expected a comma"},
       {"0 0 * * *\n", "'0 0 * * *?' is wrong at position 10"},
+      {"0 0 * * 1/6", "position 9: this step would reach Sunday; write 1-6/6 to end on Saturday"},
+      {"0 0 * * 2,mon/2", "position 11: this step would reach Sunday"},
       {"@reboot", "position 1: expected @hourly"},
       {"@daily 3", "position 8: expected the end"},
       {"0 0 30 2 *", "never matches"},
@@ -153,6 +160,11 @@ TEST(CronSchedule, RefusesABadTextWithItsPosition) {
   for (const auto& [text, expected] : cases) {
     EXPECT_NE(refusal_of({text}).find(expected), std::string::npos) << refusal_of({text});
   }
+}
+
+TEST(CronSchedule, AStoredStepOfWeekdaysKeepsItsSunday) {
+  constexpr std::chrono::local_days sunday{std::chrono::year{2026} / 1 / 4};
+  EXPECT_EQ(CronPattern::parse("0 0 * * mon/2").value().first_from(sunday), sunday);
 }
 
 TEST(CronSchedule, RefusesWhatIsNoZone) {

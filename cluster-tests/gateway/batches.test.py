@@ -518,6 +518,7 @@ class BatchesTest(StoreTest):
             ({"cron": ""}, 400, "a schedule needs"),
             ({"messages": []}, 400, "a schedule needs"),
             ({"cron": "61 * * * *"}, 400, "61"),
+            ({"cron": "0 3 * * mon/2"}, 400, "write 1-6/2"),
             ({"zone": "Mars/Olympus"}, 400, "Mars/Olympus"),
             ({"zone": "europe/berlin"}, 400, "letter case"),
             ({"zone": "Europe/berlin"}, 400, "letter case"),

@@ -132,6 +132,10 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
         fmt::format("the name of a schedule may take {} bytes", control::schedule_name_bytes_max),
         base::Errc::invalid_argument};
   }
+  if (const auto checked = actors::CronPattern::check_new(m.cron);
+      !checked.ok() && m.cron != terms_.cron) {
+    throw actors::Refusal{checked.error().context, base::Errc::invalid_argument};
+  }
   const actors::CronTimes times = checked_times(m);
   control::SetSchedule terms = fitted_schedule(m);
   check_occurrence({.terms = terms}, wall_now());
