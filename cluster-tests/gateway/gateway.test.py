@@ -87,6 +87,15 @@ class GatewayTest(StoreTest):
         rates = {str(number): 0.5 for number in range(50_000)}
         self.assertEqual(door.ask("desk/a/Note", {"rates": rates}).value["rates"], rates)
 
+    def test_a_compressed_body_is_refused(self):
+        door = Door(self, "n1", program="trouped")
+        path, chunks = "counter/a/Get", b"2\r\n{}\r\n0\r\n\r\n"
+        self.assert_problem(door.ask(path, {}, Content_Encoding="gzip"), 415, "Content-Encoding")
+        answer = door.ask(path, chunks, Transfer_Encoding="gzip, chunked")
+        self.assert_problem(answer, 400, "Transfer-Encoding")
+        answer = door.ask(path, chunks, Transfer_Encoding="Chunked", Content_Encoding="identity")
+        self.assertEqual(answer.status, 200)
+
     def test_one_connection_takes_requests_in_any_form(self):
         connection = Door(self, "n1").connect()
         head = f"POST /v1/ask/desk/a/Step{PATIENT} HTTP/1.1\r\n{own_headers()}".encode()

@@ -28,12 +28,18 @@ constexpr std::size_t body_read_bytes = 16'384;
 /// Of all bodies above `header_bytes_max`, from the arrival of their bytes until the answer. Those
 /// above `body_bytes_max` are admitted only up to half of it, so they cannot keep the others out.
 constexpr std::size_t large_bodies_bytes_max = std::size_t{256} << 20U;
-/// Longer than the minute after which most proxies close theirs.
-constexpr std::chrono::seconds idle_time_max{75};
+/// A proxy must close an idle connection first, or it could send a request into one that closes.
+/// Google's load balancer keeps them for 600 s.
+constexpr std::chrono::seconds idle_time_max{620};
 constexpr std::chrono::seconds heartbeat_interval{15};
 
 std::chrono::seconds time_to_send(std::size_t bytes) {
   return HttpServer::request_time_max + std::chrono::seconds{bytes >> 20U};
+}
+
+bool has_coding_but(const http::request_header<>& request, http::field name, const char* coding) {
+  const auto [first, end] = request.equal_range(name);
+  return std::any_of(first, end, [&](const auto& line) { return !iequals(line.value(), coding); });
 }
 
 /// A whole URL is a target too, and its host replaces the header Host (RFC 9112, 3.2.2).
@@ -349,8 +355,10 @@ bool HttpConnection::admit_head() {
     return true;
   }
   // A proxy could understand these in another way than Beast does (RFC 9112, 3.2 and 6.3).
-  if (parser().get().count(http::field::host) > 1 ||
-      (has_header("Transfer-Encoding") && !parser().chunked())) {
+  const auto& head = parser().get();
+  if (head.count(http::field::host) > 1 ||
+      (has_header("Transfer-Encoding") && !parser().chunked()) ||
+      has_coding_but(head, http::field::transfer_encoding, "chunked")) {
     refuse(400, Errc::malformed, "a request has one Host, and no Transfer-Encoding but chunked");
     return false;
   }
@@ -359,6 +367,10 @@ bool HttpConnection::admit_head() {
 }
 
 bool HttpConnection::admit_body() {
+  if (has_coding_but(parser().get(), http::field::content_encoding, "identity")) {
+    refuse(415, Errc::invalid_argument, "send the body uncompressed, without Content-Encoding");
+    return false;
+  }
   body_limit_ = choose_body_limit();
   parser().body_limit(body_limit_);
   const std::size_t announced = parser().content_length().value_or(0);
