@@ -514,6 +514,16 @@ struct RunSchedule {
   std::string message{};
   TROUPE_MESSAGE(RunSchedule, to, message)
 };
+/// The same, but a repeat with this `key` gets the first answer. It is a message of its own, so
+/// that a node of 0.6.0 refuses it, and does not ignore the key.
+struct RunScheduleOnce {
+  using Reply = ScheduleChanged;
+  std::string to{};
+  std::string message{};
+  std::string key{};
+  static constexpr auto once = &RunScheduleOnce::key;
+  TROUPE_MESSAGE(RunScheduleOnce, to, message, key)
+};
 /// The occurrences during a pause are left out. Batches that were submitted go on.
 struct PauseSchedule {
   using Reply = ScheduleChanged;

@@ -149,8 +149,8 @@ KnownOperations all_operations() {
                                                                                  true);
   add_operations<CancelBatch, RetryBatch, PauseBatch, AcceptBatch, SteerJob>(all, batch_prefix,
                                                                              true);
-  add_operations<SetSchedule, RunSchedule, PauseSchedule, RemoveSchedule>(all, schedule_prefix,
-                                                                          true);
+  add_operations<SetSchedule, RunSchedule, RunScheduleOnce, PauseSchedule, RemoveSchedule>(
+      all, schedule_prefix, true);
   add_operations<ShowWork, ReadOutput, States, ReadState, Listen, Publish, Work>(all, actor_name,
                                                                                  false);
   add_operations<SubmitBatch, PlanBatch, ShowJob>(all, batch_prefix, false);

@@ -43,8 +43,8 @@ Role least_role(std::string_view name, std::uint32_t type) {
                : Role::member;
   }
   if (name.starts_with(schedule_prefix)) {
-    return is_one_of<SetSchedule, ShowSchedule, ReadSchedule, RunSchedule, PauseSchedule,
-                     RemoveSchedule>(type)
+    return is_one_of<SetSchedule, ShowSchedule, ReadSchedule, RunSchedule, RunScheduleOnce,
+                     PauseSchedule, RemoveSchedule>(type)
                ? Role::operate
                : Role::member;
   }

@@ -195,6 +195,10 @@ actors::Task<control::ScheduleChanged> ScheduleActor::on(control::RunSchedule m)
   co_return changed;
 }
 
+actors::Task<control::ScheduleChanged> ScheduleActor::on(control::RunScheduleOnce m) {
+  return on(control::RunSchedule{std::move(m.to), std::move(m.message)});
+}
+
 control::ScheduleChanged ScheduleActor::on(const control::PauseSchedule& m) {
   require(m.to, m.message);
   const bool is_changed = course_.next.has_value() != m.resumes;

@@ -21,13 +21,14 @@ class ScheduleActor final : public actors::Actor {
  public:
   using Protocol =
       actors::Protocol<control::SetSchedule, control::ShowSchedule, control::ReadSchedule,
-                       control::RunSchedule, control::PauseSchedule, control::RemoveSchedule,
-                       LookAtSchedule, BatchNews>;
+                       control::RunSchedule, control::RunScheduleOnce, control::PauseSchedule,
+                       control::RemoveSchedule, LookAtSchedule, BatchNews>;
 
   control::ScheduleChanged on(const control::SetSchedule& m);
   actors::Task<control::ScheduleStatus> on(control::ShowSchedule /*unused*/);
   control::ScheduleMessages on(const control::ReadSchedule& m);
   actors::Task<control::ScheduleChanged> on(control::RunSchedule m);
+  actors::Task<control::ScheduleChanged> on(control::RunScheduleOnce m);
   control::ScheduleChanged on(const control::PauseSchedule& m);
   control::ScheduleChanged on(const control::RemoveSchedule& m);
   actors::Task<> on(LookAtSchedule /*unused*/);
