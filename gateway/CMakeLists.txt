@@ -2,17 +2,17 @@ troupe_module(gateway PART_OF node
   HEADERS
     http/http.hpp http/http_exchange.hpp
   SOURCES
-    api/access.cpp api/answer_queue.cpp api/answer_room.cpp api/batch_json.cpp api/batch_reads.cpp
+    api/access.cpp api/answer_json.cpp api/answer_queue.cpp api/answer_room.cpp api/batch_reads.cpp
     api/batch_routes.cpp api/calls.cpp api/converter.cpp api/event_cursor.cpp api/event_source.cpp
     api/event_text.cpp api/feed.cpp api/gateway.cpp api/http_port.cpp api/identifiers.cpp
-    api/job_json.cpp api/job_routes.cpp api/json_schemas.cpp api/json_thread.cpp
-    api/message_body.cpp api/openapi.cpp api/pages.cpp api/pool_json.cpp api/problem.cpp
-    api/route.cpp api/route_operation.cpp api/schedule_json.cpp api/schedule_routes.cpp
+    api/job_routes.cpp api/json_fields.cpp api/json_schemas.cpp api/json_thread.cpp
+    api/message_body.cpp api/openapi.cpp api/pages.cpp api/problem.cpp api/request_json.cpp
+    api/route.cpp api/route_operation.cpp api/route_table.cpp api/schedule_routes.cpp
     api/schemas.cpp
     http/connection_table.cpp
   TESTS
     api/access.test.cpp api/answer_room.test.cpp api/converter.test.cpp api/event_text.test.cpp
-    api/openapi.test.cpp api/route.test.cpp api/shared_asks.test.cpp
+    api/json_fields.test.cpp api/openapi.test.cpp api/route.test.cpp api/shared_asks.test.cpp
     http/connection_table.test.cpp http/http.test.cpp
   LINKS troupe::actors troupe::transport
   PRIVATE_LINKS troupe_beast

@@ -29,7 +29,7 @@ foreach(module base transport registry)
 endforeach()
 
 set(sources gateway/api/message_body gateway/api/problem gateway/api/route
-  cluster-tests/fuzz/gateway)
+  gateway/api/route_table cluster-tests/fuzz/gateway)
 list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1.cpp\"")
 list(JOIN sources "\n" text)
 file(CONFIGURE OUTPUT gateway.cpp CONTENT "${text}\n" @ONLY)

@@ -13,6 +13,7 @@ from doors import PATIENT, Door, next_event, own_headers
 from nodes import StoreTest, eventually, keys
 
 CLIENT = Path(__file__).resolve().parents[2] / "clients/python"
+MANUAL = CLIENT.parents[1] / "docs/gateway.md"
 BATCHES = "/v1/batches" + PATIENT
 SCHEDULES = "/v1/schedules" + PATIENT
 # A job of Wait ends once its file exists.
@@ -450,6 +451,10 @@ class BatchesTest(StoreTest):
         for verb in ("cancel", "retry"):
             answer = door.fetch(f"/v1/batches/cancel/{verb}", {"dry_run": True})
             self.assertEqual(answer.status, 400, verb)
+        self.submit(door, squares([1], id="first", delay="1h"))
+        self.submit(door, squares([1], id="join", after=["first"]))
+        stages = door.fetch(target, {"prefix": "first", "dry_run": True}).value["later_stages"]
+        self.assertEqual([(one["id"], one["cause"]) for one in stages], [("join", "first")])
         for dry_run in (True, False):
             self.assertFalse(door.fetch("/v1/batches/crawl%2F1").value["is_cancelled"])
             done = door.fetch(target, {"prefix": "crawl/", "dry_run": dry_run}).value
@@ -511,6 +516,66 @@ class BatchesTest(StoreTest):
         self.assertEqual(door.fetch(path).status, 404)
         self.assertEqual(door.fetch(f"{path}/run", {}).status, 404)
 
+    def test_each_route_honours_an_idempotency_key_or_refuses_it_as_the_manual_says(self):
+        door = self.door()
+        table = MANUAL.read_text().split("| a POST to | with a key |")[1].split("\n\n")[0]
+        is_refused = {}
+        for routes, effect in (row.split("|")[1:3] for row in table.splitlines()[2:]):
+            for route in re.findall("`(.+?)`", routes):
+                is_refused["/v1/" + re.sub("[A-Z]+", "7", route)] = effect.startswith(" gets 400")
+        seen = {}
+        for path, item in door.fetch("/openapi.json").value["paths"].items():
+            if re.match("/v1/(ask|send)/[^{]", path):
+                continue
+            path = re.sub("{.+?}", "7", path)
+            if "get" in item:
+                self.assertNotEqual(door.open(path + PATIENT, Idempotency_Key="k").status, 400)
+            if "post" in item:
+                answer = door.fetch(path + PATIENT, {}, Idempotency_Key="k")
+                seen[path] = answer.status == 400 and "Idempotency-Key" in answer.text
+        self.assertEqual(seen, is_refused)
+
+    def test_a_schedule_runs_once_for_each_idempotency_key(self):
+        door = self.door()
+        door.fetch(SCHEDULES, squares([2], name="a", cron="0 3 29 2 *", overlap=True))
+
+        def run(key):
+            return door.fetch(f"/v1/schedules/a/run{PATIENT}", {}, Idempotency_Key=key)
+
+        first = run("k").value
+        self.assertEqual(run('"k"').value, first)
+        self.assertEqual(run("").status, 400)
+        door.kill()
+        door = self.door()
+        self.assertEqual(run("k").value, first)
+        self.assertEqual(len(run("other").value["status"]["runs"]), 2)
+
+    def test_a_filter_that_cannot_apply_is_refused(self):
+        door = self.door()
+        for target in ("failed-jobs?pool=a&pool=b", "batches?pool=a", "pools?failure=a"):
+            self.assertEqual(door.fetch(f"/v1/{target}").status, 400, target)
+        for target in ("pools/squares/retry?failure=a", "batches/cancel?dry_run=true"):
+            self.assertEqual(door.fetch(f"/v1/{target}", {}).status, 400, target)
+        connection = door.connect()
+        body = '{"failure": "a"}'
+        head = f"GET /v1/failed-jobs HTTP/1.1\r\n{own_headers()}Content-Length: {len(body)}\r\n"
+        connection.sendall(f"{head}\r\n{body}".encode())
+        with connection.makefile() as answer:
+            self.assertIn(" 400 ", answer.readline())
+
+    def test_options_that_are_not_given_reach_the_node_so(self):
+        door = self.door()
+        for given, wanted in [
+            ({}, [None, True, False]),
+            ({"attempts": None, "retention": None}, [None, True, False]),
+            ({"attempts": 0, "retention": "7d"}, [0, False, True]),
+        ]:
+            schedule = squares([2], name="a", cron="0 3 29 2 *", **given)
+            shown = door.fetch(SCHEDULES, schedule).value["status"]
+            stored = door.ask("system/schedule/a/ShowSchedule").value["options"]
+            flags = [stored["has_default_attempts"], stored["has_own_retention"]]
+            self.assertEqual([shown["attempts"], *flags], wanted)
+
     def test_a_bad_schedule_is_explained_and_not_stored(self):
         door = self.door()
         large = {"pool": "echo", "message": "Say", "messages": [{"text": "x" * 600_000}]}
@@ -523,6 +588,7 @@ class BatchesTest(StoreTest):
             ({"zone": "europe/berlin"}, 400, "letter case"),
             ({"zone": "Europe/berlin"}, 400, "letter case"),
             ({"start_within": "0s"}, 400, "leave it out"),
+            ({"priority": 128}, 400, "priority"),
             ({"name": "a/"}, 400, "1 to 200 bytes"),
             ({"overlaps": True}, 400, "did you mean 'overlap'"),
             ({"delay": "1h"}, 400, "delay"),

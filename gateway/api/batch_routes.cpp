@@ -6,10 +6,10 @@
 #include <limits>
 #include <utility>
 
+#include "gateway/api/answer_json.hpp"
 #include "gateway/api/event_cursor.hpp"
 #include "gateway/api/event_text.hpp"
 #include "gateway/api/feed.hpp"
-#include "gateway/api/job_json.hpp"
 
 namespace troupe::node::gateway {
 
@@ -40,7 +40,7 @@ template <class Message>
 void BatchRoutes::relay(const Request& request, Call call, const Message& message) {
   calls_.ask(std::move(call), message, [this, request](const auto& reply) {
     if (reply.ok()) {
-      answer(request, batch_json(*reply));
+      answer(request, answer_json(*reply));
     } else {
       answer_batch(request, response_of(reply.error()));
     }
@@ -64,18 +64,6 @@ void BatchRoutes::handle(Request request) {
     relay(request, call_to(request, route.name, true), control::ShowBatch{});
   } else if (route.what == Route::What::cancel_batches) {
     cancel_prefix(request);
-  } else if (route.what == Route::What::cancel_batch || route.what == Route::What::retry_batch) {
-    // A field such as "dry_run" must not lead to a real change.
-    const std::string_view body = request.http->body();
-    converter_.run(
-        body.size(), request.http, [body] { return check_no_fields(body); },
-        [this, request](const Checked<void>& checked) {
-          if (checked.ok()) {
-            find(request);
-          } else {
-            answer_batch(request, checked.error());
-          }
-        });
   } else {
     find(request);
   }
@@ -184,7 +172,7 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
     if (!reply.ok()) {
       answer_batch(upload->request, problem_of_upload(reply.error(), *upload));
     } else if (is_last) {
-      HttpResponse accepted{202, batch_json(*reply) + "\n", "application/json"};
+      HttpResponse accepted{202, answer_json(*reply) + "\n", "application/json"};
       accepted.headers.emplace_back("Location", batch_path(upload->id));
       answer_batch(upload->request, accepted);
     } else {
@@ -243,7 +231,7 @@ void BatchRoutes::read(const Request& request, const control::BatchStatus& statu
     converter_.run(
         page->bytes, request.http,
         [results = std::move(page->results)]() mutable {
-          return batch_json(std::exchange(results, {}));
+          return answer_json(std::exchange(results, {}));
         },
         [this, request, booking = std::move(page->booking)](std::string json) mutable {
           answer(request, std::move(json), std::move(booking));

@@ -5,10 +5,10 @@
 #include <string>
 
 #include "base/random.hpp"
-#include "gateway/api/batch_json.hpp"
 #include "gateway/api/batch_reads.hpp"
 #include "gateway/api/calls.hpp"
 #include "gateway/api/converter.hpp"
+#include "gateway/api/request_json.hpp"
 #include "gateway/api/route.hpp"
 #include "gateway/api/schemas.hpp"
 

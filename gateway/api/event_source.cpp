@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/api/batch_json.hpp"
+#include "gateway/api/answer_json.hpp"
 #include "gateway/api/event_cursor.hpp"
 #include "gateway/api/event_text.hpp"
 #include "gateway/api/message_body.hpp"
@@ -172,7 +172,7 @@ class BatchSource final : public EventSource {
     // The first status follows the results that were there at the beginning.
     const bool is_cut =
         last_status_.empty() && page.results.size() == request_.limit && page.next < batch_.ended();
-    if (std::string status = batch_json(batch_);
+    if (std::string status = answer_json(batch_);
         page.is_over || (status != last_status_ && !is_cut)) {
       last_event = event_text(page.is_over ? "end" : "status", status);
       last_status_ = std::move(status);
@@ -181,7 +181,7 @@ class BatchSource final : public EventSource {
       EventBatch batch{.is_last = page.is_over};
       for (const control::BatchResult& result : std::exchange(page.results, {})) {
         batch.text += fmt::format("id: {}\n{}", result.position,
-                                  event_text("result", batch_json(result, page.status.id)));
+                                  event_text("result", result_json(result, page.status.id)));
         // The event keeps its position as its id. An id without data is no event, but it is the
         // one that a reader sends when it connects again.
         batch.text += fmt::format("id: {}\n\n", cursor_of(page.status, result.position));

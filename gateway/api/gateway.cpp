@@ -10,6 +10,7 @@
 #include "gateway/api/openapi.hpp"
 #include "gateway/api/pages.hpp"
 #include "gateway/api/route_operation.hpp"
+#include "gateway/api/route_table.hpp"
 #include "protocol/permissions.hpp"
 #include "protocol/watch_protocol.hpp"
 
@@ -137,29 +138,36 @@ void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
     case What::events: follow(request); break;
     case What::openapi: with_types(&Gateway::describe_routes); break;
     case What::file: answer(request, serve_file(request.route.name, parts_.options.pages)); break;
-    case What::pause_batch:
-    case What::resume_batch:
-    case What::accept_batch:
-    case What::show_job:
-    case What::read_output:
-    case What::retry_job:
-    case What::cancel_job:
-    case What::pause_pool:
-    case What::list_pools:
-    case What::show_pool:
-    case What::list_failed_jobs:
-    case What::retry_pool:
-    case What::accept_pool:
-    case What::resume_pool:
-    case What::limit_pool: jobs_.handle(batch_request(request)); break;
-    case What::set_schedule:
-    case What::list_schedules:
-    case What::show_schedule:
-    case What::run_schedule:
-    case What::pause_schedule:
-    case What::resume_schedule:
-    case What::remove_schedule: schedules_.handle(batch_request(request)); break;
-    default: batches_.handle(batch_request(request));
+    default: check_body_and_manage(request);
+  }
+}
+
+/// A field such as "dry_run" must not lead to a real change, nor a filter to a longer list.
+void Gateway::check_body_and_manage(const Request& request) {
+  const std::string_view wanted = form_of(request.route.what).body;
+  const std::string_view body = wanted.empty() || wanted == no_fields ? request.http->body() : "";
+  if (body.empty()) {
+    manage(request);
+    return;
+  }
+  converter_.run(
+      body.size(), request.http, [body] { return check_no_fields(body); },
+      [this, request](const Checked<void>& checked) {
+        if (checked.ok()) {
+          manage(request);
+        } else {
+          answer(request, checked.error());
+        }
+      });
+}
+
+void Gateway::manage(const Request& request) {
+  if (request.route.is_for_schedules()) {
+    schedules_.handle(batch_request(request));
+  } else if (request.route.what >= What::pause_batch) {
+    jobs_.handle(batch_request(request));
+  } else {
+    batches_.handle(batch_request(request));
   }
 }
 
@@ -178,6 +186,11 @@ Checked<void> Gateway::admit(Request& request) {
     if (!checked.ok()) {
       return logged(checked, *request.http, route);
     }
+  }
+  if (form_of(route.what).key == KeyUse::refuses && request.http->has_header("Idempotency-Key")) {
+    return Problem{400, "invalid_argument",
+                   "Idempotency-Key: this route cannot recognise a repeat, and would act twice; "
+                   "send the request without that header"};
   }
   if (route.name != control::actor_name || route.is_for_batches() || route.is_for_schedules()) {
     return check_member();
@@ -372,7 +385,7 @@ void Gateway::call(Request&& request, MessageBody body) {
                              Feed::Pace::wait)
           ->add(reader_of(request));
     } else {
-      answer_json(std::move(request), std::move(*reply));
+      answer_reply(std::move(request), std::move(*reply));
     }
   };
   calls_.start(std::move(message), std::move(answered));
@@ -389,14 +402,14 @@ void Gateway::read_batch(const Request& request, Call message) {
               [this, reader = request](Checked<BatchReads::Page> page) mutable {
                 if (page.ok()) {
                   reader.booking = std::move(page->booking);
-                  answer_json(std::move(reader), base::to_wire_by_name(page->results));
+                  answer_reply(std::move(reader), base::to_wire_by_name(page->results));
                 } else {
                   answer(reader, page.error());
                 }
               });
 }
 
-void Gateway::answer_json(Request&& request, base::Bytes reply) {
+void Gateway::answer_reply(Request&& request, base::Bytes reply) {
   const Route& route = request.route;
   const bool has_states = route.name == control::actor_name &&
                           (route.message == "ReadState" || route.message == "States");
@@ -414,11 +427,6 @@ void Gateway::answer_json(Request&& request, base::Bytes reply) {
 }
 
 void Gateway::publish(const Request& request, const control::TypesReply& types) {
-  if (message_text(*request.http, request.route.message).idempotency_key) {
-    answer(request, Problem{400, "invalid_argument",
-                            "Idempotency-Key: a topic would pass the message on twice"});
-    return;
-  }
   auto work = [&client = *request.http, message = request.route.message, kinds = types.kinds] {
     MessageText text = message_text(client, message);
     text.is_published = true;

@@ -91,9 +91,11 @@ class Gateway {
   void call(Request&& request, MessageBody body);
   template <class Read>
   void read_batch(const Request& request, Call message);
-  void answer_json(Request&& request, base::Bytes reply);
+  void answer_reply(Request&& request, base::Bytes reply);
   void publish(const Request& request, const control::TypesReply& types);
   void follow(const Request& request);
+  void check_body_and_manage(const Request& request);
+  void manage(const Request& request);
   [[nodiscard]] BatchRoutes::Request batch_request(const Request& request);
   void describe_routes(const Request& request, const control::TypesReply& types);
 

@@ -3,49 +3,45 @@
 #include <type_traits>
 #include <utility>
 
-#include "gateway/api/job_json.hpp"
-#include "gateway/api/message_body.hpp"
-#include "gateway/api/pool_json.hpp"
+#include "gateway/api/answer_json.hpp"
+#include "gateway/api/request_json.hpp"
 
 namespace troupe::node::gateway {
 
-namespace {
-
-/// The order of a route for a pool. For any other route, only the check of the body counts.
-Checked<control::SteerPool> order_in_body(Route::What what, std::string_view body) {
-  if (what == Route::What::limit_pool) {
-    return parse_limits(body);
+void JobRoutes::handle(const Request& request) {
+  if (request.route.is_for_pools()) {
+    serve_pools(request);
+  } else {
+    find_batch(request);
   }
-  if (const auto checked = check_no_fields(body); !checked.ok()) {
-    return checked.error();
-  }
-  return control::SteerPool{.pauses = what == Route::What::pause_pool};
 }
 
-}  // namespace
+template <class Message>
+void JobRoutes::relay(const Request& request, Call call, Message message) {
+  calls_.ask(std::move(call), std::move(message), [this, request](const auto& reply) {
+    answer(request, reply.ok() ? Checked<std::string>{answer_json(*reply)} : reply.error());
+  });
+}
 
-void JobRoutes::handle(const Request& request) {
-  if (request.route.what == Route::What::show_job ||
-      request.route.what == Route::What::read_output) {
-    find_batch(request);
-    return;
-  }
-  if (serve_pools(request)) {
-    return;
-  }
-  const std::string_view body = request.http->body();
-  converter_.run(
-      body.size(), request.http,
-      [what = request.route.what, body] { return order_in_body(what, body); },
-      [this, request](Checked<control::SteerPool> order) {
-        if (!order.ok()) {
-          answer(request, order.error());
-        } else if (request.route.is_for_pools()) {
-          steer_pool(request, std::move(*order));
-        } else {
-          find_batch(request);
-        }
-      });
+template <class Message>
+void JobRoutes::ask_control(const Request& request, Message message) {
+  // A repeated first step would also retry the jobs that have failed again meanwhile.
+  Call call = call_for(request, !std::is_same_v<Message, control::SteerFailedJobs>);
+  call.name = control::actor_name;
+  relay(request, std::move(call), std::move(message));
+}
+
+template <class Message, class Parse>
+void JobRoutes::order(const Request& request, std::string Message::* pool, Parse parse) {
+  converter_.run(request.http->body().size(), request.http, std::move(parse),
+                 [this, request, pool](Checked<Message> message) {
+                   if (!message.ok()) {
+                     answer(request, message.error());
+                     return;
+                   }
+                   (*message).*pool = request.route.name;
+                   ask_control(request, std::move(*message));
+                 });
 }
 
 /// Only the batch knows its pool, by which the patterns of a key decide.
@@ -64,41 +60,23 @@ void JobRoutes::find_batch(const Request& request) {
 
 void JobRoutes::use(const Request& request, const control::BatchStatus& batch) {
   const Route& route = request.route;
-  const auto give_status = [this, request](const Checked<control::BatchStatus>& done) {
-    answer(request, done.ok() ? Checked<std::string>{batch_json(*done)} : done.error());
-  };
   if (route.what == Route::What::show_job) {
     show(request, {batch.to, batch.message, route.index});
   } else if (route.what == Route::What::read_output) {
-    read_output(request, batch);
+    ask_control(request,
+                control::ReadOutput{batch.to, batch.message,
+                                    route.name + '/' + std::to_string(route.index), route.after});
   } else if (route.what == Route::What::retry_job || route.what == Route::What::cancel_job) {
     const bool cancels = route.what == Route::What::cancel_job;
     // A second retry could give new attempts to a job that has failed again meanwhile.
-    calls_.ask(call_for(request, cancels),
-               control::SteerJob{batch.to, batch.message, route.index, cancels},
-               [this, request](const Checked<control::JobSteered>& done) {
-                 answer(request, done.ok() ? Checked<std::string>{job_json(*done)} : done.error());
-               });
+    relay(request, call_for(request, cancels),
+          control::SteerJob{batch.to, batch.message, route.index, cancels});
   } else if (route.what == Route::What::accept_batch) {
-    calls_.ask(call_for(request, true), control::AcceptBatch{batch.to, batch.message}, give_status);
+    relay(request, call_for(request, true), control::AcceptBatch{batch.to, batch.message});
   } else {
-    calls_.ask(
-        call_for(request, true),
-        control::PauseBatch{batch.to, batch.message, route.what == Route::What::resume_batch},
-        give_status);
+    relay(request, call_for(request, true),
+          control::PauseBatch{batch.to, batch.message, route.what == Route::What::resume_batch});
   }
-}
-
-void JobRoutes::read_output(const Request& request, const control::BatchStatus& batch) {
-  const Route& route = request.route;
-  Call call = call_for(request, true);
-  call.name = control::actor_name;
-  calls_.ask(std::move(call),
-             control::ReadOutput{batch.to, batch.message,
-                                 route.name + '/' + std::to_string(route.index), route.after},
-             [this, request](const Checked<control::JobOutput>& read) {
-               answer(request, read.ok() ? reply_json(base::to_wire_by_name(*read)) : read.error());
-             });
 }
 
 /// A reply may be as large as a page of results, so it waits for room in the same way.
@@ -112,7 +90,7 @@ void JobRoutes::show(const Request& request, const control::ShowJob& question) {
     booking->resize(bytes);
     converter_.run(
         bytes, request.http,
-        [status = std::move(*job)]() mutable { return job_json(std::exchange(status, {})); },
+        [status = std::move(*job)]() mutable { return answer_json(std::exchange(status, {})); },
         [this, request, held = std::move(booking)](std::string json) mutable {
           answer(request, std::move(json), std::move(held));
         });
@@ -130,60 +108,43 @@ void JobRoutes::show(const Request& request, const control::ShowJob& question) {
   });
 }
 
-template <class Message, class ToJson>
-void JobRoutes::ask_control(const Request& request, Message message, ToJson to_json) {
-  // A repeated first step would also retry the jobs that have failed again meanwhile.
-  Call call = call_for(request, !std::is_same_v<Message, control::SteerFailedJobs>);
-  call.name = control::actor_name;
-  calls_.ask(
-      std::move(call), std::move(message),
-      [this, request, convert = std::move(to_json)](const Checked<typename Message::Reply>& reply) {
-        answer(request, reply.ok() ? Checked<std::string>{convert(*reply)} : reply.error());
-      });
-}
-
-void JobRoutes::steer_pool(const Request& request, control::SteerPool order) {
-  order.pool = request.route.name;
-  ask_control(request, std::move(order), [](const auto& done) { return job_json(done); });
-}
-
-bool JobRoutes::serve_pools(const Request& request) {
+void JobRoutes::serve_pools(const Request& request) {
   const Route& route = request.route;
   const std::string_view body = request.http->body();
   switch (route.what) {
-    case Route::What::list_pools: ask_control(request, control::WorkLoad{}, pools_json); break;
-    case Route::What::show_pool:
-      ask_control(request, control::WorkLoad{.receiver = route.name},
-                  [name = route.name](const auto& load) { return pool_json(load, name); });
-      break;
+    case Route::What::list_pools: ask_control(request, control::WorkLoad{}); break;
+    case Route::What::show_pool: show_pool(request); break;
     case Route::What::list_failed_jobs:
-      ask_control(request,
-                  control::ListEndedJobs{.filter = {.receiver = route.name,
-                                                    .failure = route.failure,
-                                                    .state = "failed",
-                                                    .since = route.since,
-                                                    .until = route.until},
-                                         .after = route.after,
-                                         .limit = route.limit},
-                  failed_jobs_json);
+      ask_control(request, control::ListEndedJobs{.filter = {.receiver = route.name,
+                                                             .failure = route.failure,
+                                                             .state = "failed",
+                                                             .since = route.since,
+                                                             .until = route.until},
+                                                  .after = route.after,
+                                                  .limit = route.limit});
       break;
     case Route::What::retry_pool:
     case Route::What::accept_pool:
-      converter_.run(
-          body.size(), request.http, [body] { return parse_failed_jobs_step(body); },
-          [this, request](Checked<control::SteerFailedJobs> step) {
-            if (!step.ok()) {
-              answer(request, step.error());
-              return;
-            }
-            step->receiver = request.route.name;
-            step->accepts = request.route.what == Route::What::accept_pool;
-            ask_control(request, std::move(*step), failed_jobs_step_json);
-          });
+      order(request, &control::SteerFailedJobs::receiver,
+            [body, accepts = route.what == Route::What::accept_pool] {
+              return parse_failed_jobs_step(body, accepts);
+            });
       break;
-    default: return false;
+    case Route::What::limit_pool:
+      order(request, &control::SteerPool::pool, [body] { return parse_limits(body); });
+      break;
+    default:
+      ask_control(request, control::SteerPool{route.name, route.what == Route::What::pause_pool});
   }
-  return true;
+}
+
+void JobRoutes::show_pool(const Request& request) {
+  Call call = call_for(request, true);
+  call.name = control::actor_name;
+  calls_.ask(std::move(call), control::WorkLoad{.receiver = request.route.name},
+             [this, request](const Checked<control::WorkLoadReply>& load) {
+               answer(request, load.ok() ? pool_json(*load, request.route.name) : load.error());
+             });
 }
 
 void JobRoutes::answer(const Request& request, Checked<std::string> json,

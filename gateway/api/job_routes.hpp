@@ -21,13 +21,17 @@ class JobRoutes {
  private:
   void find_batch(const Request& request);
   void use(const Request& request, const control::BatchStatus& batch);
-  void read_output(const Request& request, const control::BatchStatus& batch);
   void show(const Request& request, const control::ShowJob& question);
-  void steer_pool(const Request& request, control::SteerPool order);
-  /// Returns false if the route is none of those that pool_json.hpp answers.
-  [[nodiscard]] bool serve_pools(const Request& request);
-  template <class Message, class ToJson>
-  void ask_control(const Request& request, Message message, ToJson to_json);
+  void serve_pools(const Request& request);
+  void show_pool(const Request& request);
+  /// The reply is the answer.
+  template <class Message>
+  void relay(const Request& request, Call call, Message message);
+  template <class Message>
+  void ask_control(const Request& request, Message message);
+  /// Sends what `parse` makes of the body, with the route's name in the field `pool`.
+  template <class Message, class Parse>
+  void order(const Request& request, std::string Message::* pool, Parse parse);
   void answer(const Request& request, Checked<std::string> json,
               AnswerRoom::Booking booking = nullptr);
   [[nodiscard]] Call call_for(const Request& request, bool may_repeat) const;

@@ -1,6 +1,7 @@
 #include "gateway/api/json_schemas.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/json/json_payload.hpp"
@@ -43,7 +44,11 @@ std::string deep_shape(const control::KindRow& kind, const base::StructSchema& o
 
 Value integer_schema(const json::TypeText& type, bool is_request) {
   if (type.max < json::TypeText{}.max) {
-    return Object{{"type", "integer"}, {"minimum", type.min}, {"maximum", type.max}};
+    Object bounded{{"type", "integer"}, {"minimum", type.min}, {"maximum", type.max}};
+    if (std::cmp_greater(type.max, std::numeric_limits<std::int32_t>::max())) {
+      bounded.push_back({"format", "int64"});  // generators take 32 bits with a sign otherwise
+    }
+    return bounded;
   }
   // Many tools read a bound as a double, which these are too large for.
   Value number = type.min < 0 ? Object{{"type", "integer"}, {"format", "int64"}}

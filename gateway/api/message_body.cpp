@@ -61,9 +61,6 @@ base::Bytes with_body_hash(const base::Bytes& message, Value payload, std::strin
 std::string fill_once(Value& payload, std::string_view key, const control::MessageRow& message,
                       const json::Structs& structs) {
   key = unquoted_key(key);
-  if (key.empty() || key.size() > idempotency_key_bytes_max) {
-    return fmt::format("it has 1 to {} bytes", idempotency_key_bytes_max);
-  }
   if (message.once.empty()) {
     return message.is_idempotent
                ? ""
@@ -109,6 +106,14 @@ MessageText message_text(const HttpExchange& http, std::string_view message) {
 std::string_view unquoted_key(std::string_view key) {
   const bool has_quotes = key.size() >= 2 && key.front() == '"' && key.back() == '"';
   return has_quotes ? key.substr(1, key.size() - 2) : key;
+}
+
+Checked<void> check_idempotency_key(std::string_view key) {
+  if (key = unquoted_key(key); key.empty() || key.size() > idempotency_key_bytes_max) {
+    return Problem{400, "invalid_argument",
+                   fmt::format("Idempotency-Key: it has 1 to {} bytes", idempotency_key_bytes_max)};
+  }
+  return {};
 }
 
 Checked<Value> parse_body(std::string_view text) {
@@ -161,6 +166,9 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
     return Problem{400, "invalid_argument", "the body must be an object with the message's fields"};
   }
   if (text.idempotency_key) {
+    if (const auto checked = check_idempotency_key(*text.idempotency_key); !checked.ok()) {
+      return checked.error();
+    }
     const std::string why = is_described
                                 ? fill_once(*payload, *text.idempotency_key, *found, kind.structs)
                                 : "the fields of this message are not known, so it could run twice";

@@ -33,6 +33,7 @@ struct MessageText {
 [[nodiscard]] MessageText message_text(const HttpExchange& http, std::string_view message);
 /// The header Idempotency-Key may have quotes.
 [[nodiscard]] std::string_view unquoted_key(std::string_view key);
+[[nodiscard]] Checked<void> check_idempotency_key(std::string_view key);
 [[nodiscard]] Checked<base::json::Value> parse_body(std::string_view text);
 /// The body of one of the gateway's own routes. An unknown field is an error.
 template <class Fields>

@@ -2,6 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+#include <ranges>
+#include <string_view>
+#include <variant>
+
 #include "base/json/json.hpp"
 
 namespace troupe::node::gateway {
@@ -60,6 +65,35 @@ TEST(OpenApi, ClosesRequestsAndRequiresTheFieldsOfReplies) {
   EXPECT_EQ(of("ItemOutput", "required"), R"(["name"])");
   EXPECT_EQ(of("Receipt", "required"), R"(["items"])");
   EXPECT_NE(of("Receipt", "properties").find("schemas/ItemOutput"), std::string::npos);
+}
+
+void check_schemas_in(const Value& part, const Value& document) {
+  if (const Value* type = part.find("type"); type != nullptr && *type == Value{"integer"}) {
+    const Value* max = part.find("maximum");
+    EXPECT_TRUE(part.find("format") != nullptr ||
+                (max != nullptr && std::get<std::int64_t>(max->data) < std::int64_t{1} << 31))
+        << base::json::to_json(part);
+  }
+  if (const Value* reference = part.find("$ref")) {
+    const Value* target = &document;
+    for (const auto name : std::views::split(std::string_view{*reference->text()}.substr(2), '/')) {
+      target = target != nullptr ? target->find(std::string_view{name}) : nullptr;
+    }
+    EXPECT_NE(target, nullptr) << *reference->text();
+  }
+  for (const Value& element : part.list() != nullptr ? *part.list() : Value::List{}) {
+    check_schemas_in(element, document);
+  }
+  for (const Value::Field& field : part.object() != nullptr ? *part.object() : Value::Object{}) {
+    check_schemas_in(field.value, document);
+  }
+}
+
+TEST(OpenApi, GivesEachWideIntegerAFormatAndEachReferenceATarget) {
+  const std::vector<control::KindRow> kinds{
+      {.kind = "shop", .messages = {{"Put", "Put"}}, .structs = {{"Put", {{"n", "uint32"}}}}}};
+  const Value document = base::json::parse_json(openapi_document("c", kinds, false)).value();
+  check_schemas_in(document, document);
 }
 
 TEST(OpenApi, AllowsOtherNamesAndEachFormOfAValue) {

@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <limits>
 #include <optional>
-#include <span>
+#include <set>
 #include <utility>
 
 #include "base/text/characters.hpp"
@@ -15,71 +14,16 @@
 #include "base/text/percent_encoding.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
+#include "gateway/api/route_table.hpp"
 #include "protocol/batch_protocol.hpp"
 
 namespace troupe::node::gateway {
 
 namespace {
 
-struct RouteForm {
-  std::string_view method;
-  std::string_view path;  ///< a name follows if it ends in a slash
-  Route::What what;
-};
-constexpr std::array<RouteForm, 6> route_forms{{{"POST", "/v1/ask/", Route::What::ask},
-                                                {"POST", "/v1/send/", Route::What::send},
-                                                {"POST", "/v1/topics/", Route::What::publish},
-                                                {"GET", "/v1/topics/", Route::What::listen},
-                                                {"GET", "/v1/events", Route::What::events},
-                                                {"GET", "/openapi.json", Route::What::openapi}}};
-
 constexpr std::string_view batches_path = "/v1/batches";
 constexpr std::string_view schedules_path = "/v1/schedules";
-struct BatchRouteForm {
-  std::string_view method;
-  std::string_view path;  ///< behind `batches_path` or `schedules_path`
-  Route::What what;
-  std::string_view parameters;  ///< each is followed by a blank
-};
-constexpr std::array<BatchRouteForm, 16> batch_route_forms{
-    {{"POST", "", Route::What::submit_batch, "timeout= "},
-     {"GET", "", Route::What::list_batches, "prefix= after= limit= timeout= "},
-     {"GET", "/ID", Route::What::show_batch, "timeout= "},
-     {"GET", "/ID/results", Route::What::read_batch, "from= limit= wait= job= timeout= "},
-     {"GET", "/ID/replies", Route::What::read_replies, "from= limit= wait= job= timeout= "},
-     {"GET", "/ID/events", Route::What::follow_batch, "from= timeout= "},
-     {"POST", "/ID/cancel", Route::What::cancel_batch, "timeout= "},
-     {"POST", "/cancel", Route::What::cancel_batches, "timeout= "},
-     {"POST", "/ID/retry", Route::What::retry_batch, "timeout= "},
-     {"POST", "/ID/pause", Route::What::pause_batch, "timeout= "},
-     {"POST", "/ID/resume", Route::What::resume_batch, "timeout= "},
-     {"POST", "/ID/accept", Route::What::accept_batch, "timeout= "},
-     {"GET", "/ID/jobs/INDEX", Route::What::show_job, "timeout= "},
-     {"GET", "/ID/jobs/INDEX/output", Route::What::read_output, "after= timeout= "},
-     {"POST", "/ID/jobs/INDEX/retry", Route::What::retry_job, "timeout= "},
-     {"POST", "/ID/jobs/INDEX/cancel", Route::What::cancel_job, "timeout= "}}};
-
-constexpr std::array<BatchRouteForm, 7> schedule_route_forms{
-    {{"POST", "", Route::What::set_schedule, "timeout= "},
-     {"GET", "", Route::What::list_schedules, "prefix= after= limit= timeout= "},
-     {"GET", "/ID", Route::What::show_schedule, "timeout= "},
-     {"POST", "/ID/run", Route::What::run_schedule, "timeout= "},
-     {"POST", "/ID/pause", Route::What::pause_schedule, "timeout= "},
-     {"POST", "/ID/resume", Route::What::resume_schedule, "timeout= "},
-     {"POST", "/ID/remove", Route::What::remove_schedule, "timeout= "}}};
-
 constexpr std::string_view pools_path = "/v1/pools/";
-constexpr std::array<std::pair<std::string_view, Route::What>, 5> pool_route_forms{
-    {{"/pause", Route::What::pause_pool},
-     {"/resume", Route::What::resume_pool},
-     {"/limit", Route::What::limit_pool},
-     {"/retry", Route::What::retry_pool},
-     {"/accept", Route::What::accept_pool}}};
-/// These have their whole paths.
-constexpr std::array<BatchRouteForm, 2> pool_list_forms{
-    {{"GET", "/v1/pools", Route::What::list_pools, "timeout= "},
-     {"GET", "/v1/failed-jobs", Route::What::list_failed_jobs,
-      "pool= failure= since= until= after= limit= timeout= "}}};
 
 /// `allowed` has the methods that the path takes.
 Problem missing_route(const std::string& allowed) {
@@ -114,40 +58,6 @@ bool has_dot_segment(std::string_view encoded_path) {
     }
   }
   return false;
-}
-
-Checked<Route> with_query(Route route, std::string_view query) {
-  constexpr std::string_view key = "timeout=";
-  if (query.empty()) {
-    return route;
-  }
-  const auto timeout = query.starts_with(key) ? timeout_in(query.substr(key.size())) : std::nullopt;
-  if (!timeout) {
-    return Problem{400, "invalid_argument",
-                   "the only parameter is a timeout from 1ms to 1h, such as ?timeout=2s; got '" +
-                       base::abridged(query) + "'"};
-  }
-  route.timeout = *timeout;
-  return route;
-}
-
-Checked<Route> route_of(const RouteForm& form, std::string_view rest, std::string_view query) {
-  Route route{.what = form.what, .name = std::string{rest}};
-  const bool has_message = form.method == "POST";
-  if (const std::size_t slash = rest.rfind('/'); has_message && slash != std::string_view::npos) {
-    route.name.resize(slash);
-    route.message = rest.substr(slash + 1);
-  }
-  if ((form.path.ends_with('/') && route.name.empty()) || (has_message && route.message.empty())) {
-    return Problem{404, "not_found",
-                   fmt::format("write it as {} {}NAME{}", form.method, form.path,
-                               has_message ? "/MESSAGE" : "")};
-  }
-  if (std::max(route.name.size(), route.message.size()) > base::record_name_bytes_max) {
-    return Problem{400, "limit_exceeded",
-                   fmt::format("a name has at most {} bytes", base::record_name_bytes_max)};
-  }
-  return with_query(std::move(route), query);
 }
 
 /// Returns what the value should be, or nothing if it is set.
@@ -188,18 +98,24 @@ std::string_view set_parameter(Route& route, std::string_view name, const std::s
   return count ? "" : "a whole number from 0 on";
 }
 
-Checked<Route> with_parameters(Route route, const BatchRouteForm& form, std::string_view query) {
+/// A parameter that would be ignored is refused, and so is the second one of a name.
+Checked<Route> with_parameters(Route route, std::string_view query) {
+  const std::string_view own = form_of(route.what).parameters;
+  const std::string known = fmt::format("{}{}timeout", own, own.empty() ? "" : " ");
+  std::set<std::string> given;
   while (!query.empty()) {
     std::string pair{query.substr(0, query.find('&'))};
     query.remove_prefix(std::min(pair.size() + 1, query.size()));
     std::ranges::replace(pair, '+', ' ');
     const std::string name = pair.substr(0, pair.find('='));
     const auto value = base::percent_decoded(pair.substr(std::min(name.size() + 1, pair.size())));
-    if (!value ||
-        (" " + std::string{form.parameters}).find(" " + name + "= ") == std::string::npos) {
-      return Problem{
-          400, "invalid_argument",
-          fmt::format("this route takes {}and no '{}'", form.parameters, base::abridged(pair))};
+    if (!value || name.contains(' ') || !(" " + known + " ").contains(" " + name + " ")) {
+      return Problem{400, "invalid_argument",
+                     fmt::format("this route takes no '{}', but only: {}, as in ?timeout=2s",
+                                 base::abridged(pair), known)};
+    }
+    if (!given.insert(name).second) {
+      return Problem{400, "invalid_argument", "give the parameter " + name + " only once"};
     }
     if (const std::string_view wanted = set_parameter(route, name, *value); !wanted.empty()) {
       return Problem{400, "invalid_argument",
@@ -209,16 +125,39 @@ Checked<Route> with_parameters(Route route, const BatchRouteForm& form, std::str
   return route;
 }
 
-/// `rest` follows the path of the forms. It is still encoded, because an id may have slashes.
-Checked<Route> route_among(std::span<const BatchRouteForm> forms, std::string_view method,
-                           std::string_view rest, std::string_view query) {
+/// `stem` is the path of the form up to its name, and `rest` follows it.
+Checked<Route> route_of(const RouteForm& form, std::string_view stem, std::string_view rest,
+                        std::string_view query) {
+  Route route{.what = form.what, .name = std::string{rest}};
+  const bool has_message = form.method == "POST";
+  if (const std::size_t slash = rest.rfind('/'); has_message && slash != std::string_view::npos) {
+    route.name.resize(slash);
+    route.message = rest.substr(slash + 1);
+  }
+  if ((stem != form.path && route.name.empty()) || (has_message && route.message.empty())) {
+    return Problem{
+        404, "not_found",
+        fmt::format("write it as {} {}NAME{}", form.method, stem, has_message ? "/MESSAGE" : "")};
+  }
+  if (std::max(route.name.size(), route.message.size()) > base::record_name_bytes_max) {
+    return Problem{400, "limit_exceeded",
+                   fmt::format("a name has at most {} bytes", base::record_name_bytes_max)};
+  }
+  return with_parameters(std::move(route), query);
+}
+
+/// `rest` follows `batches_path` or `schedules_path`, which is `root`. It is still encoded, because
+/// an id may have slashes.
+Checked<Route> route_below(std::string_view root, std::string_view method, std::string_view rest,
+                           std::string_view query) {
+  const std::string id = root == batches_path ? "/{id}" : "/{name}";
   const std::size_t id_end = std::min(rest.find('/', 1), rest.size());
-  std::string path = rest.empty() ? "" : "/ID" + std::string{rest.substr(id_end)};
+  std::string path = rest.empty() ? "" : id + std::string{rest.substr(id_end)};
   std::optional<std::uint64_t> index = 0;
-  if (constexpr std::string_view jobs = "/ID/jobs/"; path.starts_with(jobs)) {
+  if (constexpr std::string_view jobs = "/{id}/jobs/"; path.starts_with(jobs)) {
     const std::size_t digits = std::min(path.find('/', jobs.size()), path.size()) - jobs.size();
     index = parse_count(std::string_view{path}.substr(jobs.size(), digits));
-    path.replace(jobs.size(), digits, "INDEX");
+    path.replace(jobs.size(), digits, "{index}");
   }
   if (!index) {
     return Problem{400, "invalid_argument",
@@ -226,10 +165,14 @@ Checked<Route> route_among(std::span<const BatchRouteForm> forms, std::string_vi
                    "/v1/batches/night/jobs/7"};
   }
   std::string allowed;
-  for (const BatchRouteForm& form : forms) {
+  for (const RouteForm& form : route_forms()) {
+    if (!form.path.starts_with(root)) {
+      continue;
+    }
+    const std::string_view end = form.path.substr(root.size());
     // "/cancel" is a route for a POST, and the id of a batch for a GET.
-    const bool has_id = form.path.starts_with("/ID");
-    const bool has_path = form.path == (has_id ? std::string_view{path} : rest);
+    const bool has_id = end.starts_with(id);
+    const bool has_path = end == (has_id ? std::string_view{path} : rest);
     if (has_path && form.method == method) {
       Route route{.what = form.what, .index = *index};
       if (has_id) {
@@ -240,7 +183,7 @@ Checked<Route> route_among(std::span<const BatchRouteForm> forms, std::string_vi
           return checked.error();
         }
       }
-      return with_parameters(std::move(route), form, query);
+      return with_parameters(std::move(route), query);
     }
     if (has_path) {
       add_allowed(allowed, form.method);
@@ -255,18 +198,19 @@ Checked<Route> route_among(std::span<const BatchRouteForm> forms, std::string_vi
 
 /// `rest` follows `pools_path`, and is decoded. The name may have slashes, as that of an actor.
 Checked<Route> pool_route(std::string_view method, std::string_view rest, std::string_view query) {
-  for (const auto& [end, what] : pool_route_forms) {
-    if (!rest.ends_with(end)) {
+  for (const RouteForm& form : route_forms()) {
+    const std::string_view end = form.path.substr(form.path.rfind('/'));
+    if (!form.path.starts_with("/v1/pools/{pool}/") || !rest.ends_with(end)) {
       continue;
     }
     if (method != "POST") {
       return missing_route("POST");
     }
     rest.remove_suffix(end.size());
-    return with_query({.what = what, .name = std::string{rest}}, query);
+    return with_parameters({.what = form.what, .name = std::string{rest}}, query);
   }
   if (method == "GET" && !rest.empty()) {
-    return with_query({.what = Route::What::show_pool, .name = std::string{rest}}, query);
+    return with_parameters({.what = Route::What::show_pool, .name = std::string{rest}}, query);
   }
   return missing_route("");
 }
@@ -298,34 +242,31 @@ Checked<Route> parse_route(std::string_view method, std::string_view target) {
   }
   const std::string_view query = target.substr(std::min(mark + 1, target.size()));
   const std::string_view encoded = target.substr(0, mark);
-  if (encoded.substr(0, encoded.find('/', batches_path.size())) == batches_path) {
-    return route_among(batch_route_forms, method, encoded.substr(batches_path.size()), query);
-  }
-  if (encoded.substr(0, encoded.find('/', schedules_path.size())) == schedules_path) {
-    return route_among(schedule_route_forms, method, encoded.substr(schedules_path.size()), query);
+  for (const std::string_view root : {batches_path, schedules_path}) {
+    if (encoded.substr(0, encoded.find('/', root.size())) == root) {
+      return route_below(root, method, encoded.substr(root.size()), query);
+    }
   }
   const std::string_view path = *decoded;
-  if (const auto* form = std::ranges::find(pool_list_forms, path, &BatchRouteForm::path);
-      form != pool_list_forms.end()) {
-    return method == "GET" ? with_parameters({.what = form->what}, *form, query)
-                           : missing_route("GET, HEAD");
-  }
   // So a pool whose name ends in "/pause" can be shown too, with that slash as %2F.
   if (method == "GET" && encoded.starts_with(pools_path) && encoded.size() > pools_path.size() &&
       encoded.find('/', pools_path.size()) == std::string_view::npos) {
-    return with_query({.what = Route::What::show_pool, .name = decoded->substr(pools_path.size())},
-                      query);
+    return with_parameters(
+        {.what = Route::What::show_pool, .name = decoded->substr(pools_path.size())}, query);
   }
   if (path.starts_with(pools_path)) {
     return pool_route(method, path.substr(pools_path.size()), query);
   }
   std::string allowed;
-  for (const RouteForm& form : route_forms) {
-    if (form.path.ends_with('/') ? !path.starts_with(form.path) : path != form.path) {
+  for (const RouteForm& form : route_forms()) {
+    const std::string_view stem = form.path.substr(0, form.path.find('{'));
+    if (form.what == Route::What::file || stem.starts_with(batches_path) ||
+        stem.starts_with(schedules_path) ||
+        (stem == form.path ? path != stem : !path.starts_with(stem))) {
       continue;
     }
     if (form.method == method) {
-      return route_of(form, path.substr(form.path.size()), query);
+      return route_of(form, stem, path.substr(stem.size()), query);
     }
     add_allowed(allowed, form.method);
   }

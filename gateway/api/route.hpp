@@ -12,6 +12,7 @@ namespace troupe::node::gateway {
 
 /// What the method and the URL of a request ask for.
 struct Route {
+  /// Each has its row in route_table.cpp.
   enum class What : std::uint8_t {
     ask,
     send,

@@ -2,8 +2,35 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+
+#include "gateway/api/route_table.hpp"
+
 namespace troupe::node::gateway {
 namespace {
+
+TEST(Route, EachOneOfTheTableTakesATimeoutAndIgnoresNoParameter) {
+  for (const RouteForm& form : route_forms()) {
+    if (form.what == Route::What::file) {
+      continue;
+    }
+    std::string path{form.path};
+    for (std::size_t at = path.find('{'); at != std::string::npos; at = path.find('{')) {
+      path.replace(at, path.find('}') + 1 - at, "7");
+    }
+    const auto route = parse_route(form.method, path + "?timeout=1%2E5s");
+    ASSERT_TRUE(route.ok()) << path << ": " << route.error().detail;
+    EXPECT_EQ(route->what, form.what) << path;
+    EXPECT_EQ(route->timeout, std::chrono::milliseconds{1500}) << path;
+    for (const char* query :
+         {"?dry_run=true", "?timeout=1s&timeout=2s", "?=1", "?limit+timeout=1"}) {
+      EXPECT_FALSE(parse_route(form.method, path + query).ok()) << path << query;
+    }
+    EXPECT_EQ(parse_route(form.method, path + "?failure=a").ok(),
+              form.what == Route::What::list_failed_jobs)
+        << path;
+  }
+}
 
 TEST(Route, TakesHeadWhereItTakesGet) {
   for (const char* target : {"/", "/openapi.json", "/v1/events", "/v1/topics/a", "/v1/batches/a"}) {

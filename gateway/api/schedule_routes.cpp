@@ -2,14 +2,14 @@
 
 #include <utility>
 
-#include "gateway/api/job_json.hpp"
+#include "gateway/api/answer_json.hpp"
 
 namespace troupe::node::gateway {
 
 template <class Message>
 void ScheduleRoutes::relay(const Request& request, Call call, Message message) {
   calls_.ask(std::move(call), std::move(message), [this, request](const auto& reply) {
-    answer(request, reply.ok() ? Checked<std::string>{schedule_json(*reply)} : reply.error());
+    answer(request, reply.ok() ? Checked<std::string>{answer_json(*reply)} : reply.error());
   });
 }
 
@@ -20,19 +20,8 @@ void ScheduleRoutes::handle(const Request& request) {
   } else if (route.what == Route::What::list_schedules) {
     relay(request, {.name = control::actor_name, .deadline = calls_.now() + route.timeout},
           control::ListSchedules{route.prefix, route.after, route.limit, 1});
-  } else if (route.what == Route::What::show_schedule) {
-    find(request);
   } else {
-    const std::string_view body = request.http->body();
-    converter_.run(
-        body.size(), request.http, [body] { return check_no_fields(body); },
-        [this, request](const Checked<void>& checked) {
-          if (checked.ok()) {
-            find(request);
-          } else {
-            answer(request, checked.error());
-          }
-        });
+    find(request);
   }
 }
 
@@ -80,7 +69,7 @@ void ScheduleRoutes::set(const Request& request, const Schemas::Schema& pool) {
     calls_.ask(call_to(request, order->name, true), std::move(order->terms),
                [this, request, headers](const Checked<control::ScheduleChanged>& done) {
                  if (done.ok()) {
-                   answer(request, schedule_json(*done), headers);
+                   answer(request, answer_json(*done), headers);
                  } else {
                    answer(request, done.error());
                  }
@@ -148,9 +137,7 @@ void ScheduleRoutes::steer(const Request& request, const control::ScheduleStatus
   if (const auto allowed = request.check(status.to, status.message); !allowed.ok()) {
     answer(request, allowed.error());
   } else if (route.what == Route::What::run_schedule) {
-    // A second one would submit a second batch.
-    relay(request, call_to(request, route.name, false),
-          control::RunSchedule{status.to, status.message});
+    run(request, status);
   } else if (route.what == Route::What::remove_schedule) {
     relay(request, call_to(request, route.name, false),
           control::RemoveSchedule{status.to, status.message});
@@ -158,6 +145,20 @@ void ScheduleRoutes::steer(const Request& request, const control::ScheduleStatus
     relay(request, call_to(request, route.name, true),
           control::PauseSchedule{status.to, status.message,
                                  route.what == Route::What::resume_schedule});
+  }
+}
+
+void ScheduleRoutes::run(const Request& request, const control::ScheduleStatus& status) {
+  const auto key = message_text(*request.http, {}).idempotency_key;
+  // Without a key, a repeat would submit a second batch.
+  Call call = call_to(request, request.route.name, key.has_value());
+  if (!key) {
+    relay(request, std::move(call), control::RunSchedule{status.to, status.message});
+  } else if (const auto checked = check_idempotency_key(*key); !checked.ok()) {
+    answer(request, checked.error());
+  } else {
+    relay(request, std::move(call),
+          control::RunScheduleOnce{status.to, status.message, std::string{unquoted_key(*key)}});
   }
 }
 

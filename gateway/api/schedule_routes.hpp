@@ -3,7 +3,7 @@
 #include <string>
 
 #include "gateway/api/batch_routes.hpp"
-#include "gateway/api/schedule_json.hpp"
+#include "gateway/api/request_json.hpp"
 
 namespace troupe::node::gateway {
 
@@ -26,6 +26,7 @@ class ScheduleRoutes {
   void show(const Request& request, const control::ScheduleStatus& status,
             const std::optional<control::ScheduleCheck>& check);
   void steer(const Request& request, const control::ScheduleStatus& status);
+  void run(const Request& request, const control::ScheduleStatus& status);
   /// The reply is the answer.
   template <class Message>
   void relay(const Request& request, Call call, Message message);

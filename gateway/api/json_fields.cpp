@@ -1,0 +1,82 @@
+#include "gateway/api/json_fields.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/check.hpp"
+#include "base/json/json.hpp"
+#include "gateway/api/message_body.hpp"
+
+namespace troupe::node::gateway {
+
+using base::json::Value;
+
+void JsonFields::explain(std::initializer_list<Note> notes) {
+  if (schemas_ == nullptr) {
+    return;
+  }
+  for (const Note& note : notes) {
+    const auto field = std::ranges::find(properties_, note.field, &Value::Field::name);
+    TROUPE_CHECK(field != properties_.end(), "a note names no field");
+    if (!note.schema.empty()) {
+      field->value = base::json::parse_json(note.schema).value();
+    }
+    if (!note.description.empty()) {
+      std::get<Object>(field->value.data).push_back({"description", std::string{note.description}});
+    }
+  }
+}
+
+void JsonFields::set_keyword(const std::string& keyword, Value value) {
+  keywords_.push_back({keyword, std::move(value)});
+}
+
+std::string_view JsonFields::renamed(std::string_view field, std::initializer_list<Renaming> all) {
+  const auto* const found = std::ranges::find(all, field, &Renaming::field);
+  return found == all.end() ? field : found->name;
+}
+
+void JsonFields::write_value(std::string& text, const Value& value) {
+  text += base::json::to_json(value);
+}
+
+void JsonFields::write_wire(std::string& text, const base::Bytes& value) {
+  text += reply_json(value).value_or("null");
+}
+
+/// No count reaches 2^63, and no rate is NaN. So they get the plain types that all generators know.
+Value JsonFields::plain_schema(const std::string& type, JsonSchemas::Way way) {
+  if (type == "float") {
+    return Object{{"type", "number"}, {"format", "double"}};
+  }
+  return JsonSchemas{std::vector<control::KindRow>{}}.of({}, type == "uint64" ? "int" : type, way);
+}
+
+void JsonFields::require(std::string_view name) {
+  if (schemas_ != nullptr) {
+    required_.emplace_back(std::string{name});
+  }
+}
+
+Value JsonFields::define() {
+  Object schema{{"type", "object"},
+                schemas_->way == JsonSchemas::Way::reply
+                    ? Value::Field{"required", std::move(required_)}
+                    : Value::Field{"additionalProperties", false},
+                {"properties", std::move(properties_)}};
+  for (Value::Field& keyword : keywords_) {
+    std::erase_if(schema, [&](const Value::Field& one) { return one.name == keyword.name; });
+    if (!keyword.value.is_null()) {
+      schema.push_back(std::move(keyword));
+    }
+  }
+  const std::string name = "troupe." + std::string{name_};
+  if (std::ranges::count(schemas_->all, name, &Value::Field::name) == 0) {
+    schemas_->all.push_back({name, std::move(schema)});
+  }
+  return Object{{"$ref", "#/components/schemas/" + name}};
+}
+
+}  // namespace troupe::node::gateway
