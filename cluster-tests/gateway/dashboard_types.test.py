@@ -11,7 +11,7 @@ from nodes import StoreTest
 
 FILE = Path(__file__).resolve().parents[2] / "gateway/dashboard/protocol.d.ts"
 HEAD = """\
-// Generated from protocol/: the filters and replies of the messages that the scripts name.
+// Generated from protocol/: the replies and filters, with the messages and fields that the scripts name.
 // To write it again: TEST_REWRITES=1 ctest --preset dev -R gateway.dashboard_types
 
 """
@@ -36,8 +36,13 @@ def interface(name, members):
     return f"export interface {name} {{{body}}}\n".replace("\0", " ")
 
 
-def declarations(service, asked):
-    structs = {one["name"]: one["fields"] for one in service["structs"]}
+def declarations(service, scripts):
+    asked = {one["name"] for one in service["messages"] if f'"{one["name"]}"' in scripts}
+    words = set(re.findall(r"\w+", scripts))
+    structs = {
+        one["name"]: [field for field in one["fields"] if field["name"] in words]
+        for one in service["structs"]
+    }
 
     def reached(kinds):
         names = {re.sub(r".*<|>", "", kind) for kind in kinds} & structs.keys()
@@ -64,8 +69,7 @@ class DashboardTypesTest(StoreTest):
         door = Door(self, "n1", program="trouped")
         service = door.ask("system/control/Describe", {"name": "system/control"}).value["kind"]
         scripts = "".join(path.read_text() for path in FILE.parent.glob("*.js"))
-        asked = {one["name"] for one in service["messages"] if f'"{one["name"]}"' in scripts}
-        text = declarations(service, asked)
+        text = declarations(service, scripts)
         if os.environ.get("TEST_REWRITES"):
             FILE.write_text(text)
         self.assertEqual(FILE.read_text(), text, HEAD)

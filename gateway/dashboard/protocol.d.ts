@@ -1,9 +1,9 @@
-// Generated from protocol/: the filters and replies of the messages that the scripts name.
+// Generated from protocol/: the replies and filters, with the messages and fields that the scripts name.
 // To write it again: TEST_REWRITES=1 ctest --preset dev -R gateway.dashboard_types
 
 export interface ActorLoad {
-  name: string; kind: string; node: string; busy: number; mailbox: number; waiting_ms: number; waits_for: string;
-  failures: number; note: string;
+  name: string; kind: string; node: string; busy: number; mailbox: number; waiting_ms: number; failures: number;
+  note: string;
 }
 export interface AwaitedActor { name: string; node: string; state: string; verdict: string; }
 export interface AwaitedBatch { id: string; state: string; }
@@ -23,43 +23,34 @@ export interface BlockedBatches { batches: Array<BlockedBatch>; next: string; un
 export interface Condition { code: string; since_ms: number; text: string; }
 export interface CountsGap { code: string; text: string; }
 export interface DeliveryRow {
-  to: string; count: number; message: string; age_ms: number; failures: number; failure: string; is_recalled: boolean;
-  running: number;
+  to: string; count: number; message: string; age_ms: number; failures: number; failure: string; running: number;
 }
 export interface DescribeReply { where: NameRow; kind: KindRow; }
-export interface EndedFilter {
-  batch?: string; receiver?: string; sender?: string; key?: string; message?: string; state?: string;
-  has_failures?: boolean; failure?: string; node?: string; since?: string | null; until?: string | null;
-}
 export interface EndedJobs {
   jobs: Array<JobStatus>; next: string; failures: Array<JobFailures>; unknown: Array<string>; omitted: Array<string>;
 }
-export interface EnumSchema { name: string; map: number; enumerators: Array<Enumerator>; }
-export interface EnumUse { type: string; places: Array<string>; enumerators: Array<Enumerator>; }
-export interface Enumerator { name: string; number: number; }
 export interface EventRow {
   node: string; id: number; what: string; actor: string; kind: string; message: string; sender: string; text: string;
   count: number; first_unix_ms: number; last_unix_ms: number; job: string;
 }
 export interface EventsReply { events: Array<EventRow>; next: string; unanswered: Array<string>; }
 export interface FailedJobsSteered {
-  next: string; total: number; seen: number; matched: number; changed: number; unknown: Array<string>;
+  next: string; total: number; seen: number; matched: number; changed: number; unknown: Array<string>; skipped: string;
 }
 export interface FailureGroup {
   receiver: string; message: string; text: string; example: string; count: number; id: string; job: string;
   nodes: Array<NodeFailures>;
 }
-export interface FieldSchema { name: string; type: string; is_far: boolean; enums: Array<EnumSchema>; }
+export interface FieldSchema { name: string; type: string; }
 export interface HealthCause { state: string; text: string; work: string; job: string; site: string; }
-export interface HeldWorker { worker: number; actor: number; name: string; type: string; held_ms: number; }
 export interface HistoryPoint {
   unix_ms: number; messages_per_second: number; failures_per_second: number; lost_per_second: number; busy: number;
   commit_ms: number; actors: number;
 }
 export interface HistoryReply { points: Array<HistoryPoint>; unanswered: Array<string>; }
 export interface Job {
-  number: number; type: number; body: string; place: number; is_stop_requested: boolean; attempt: number; key: string;
-  traceparent: string; ticket: string; keeps_place: boolean; timeout_ms: number; id: string; checkpoint: string;
+  number: number; type: number; body: string; place: number; attempt: number; key: string; timeout_ms: number;
+  id: string;
 }
 export interface JobAttempt {
   number: number; outcome: string; node: string; began: string | null; ended: string; why: string; output: string;
@@ -70,53 +61,43 @@ export interface JobFailures {
   nodes: Array<NodeFailures>; last: string;
 }
 export interface JobOutput {
-  parts: Array<OutputPart>; next: string; state: string; is_over: boolean; note: string; unanswered: Array<string>;
+  parts: Array<OutputPart>; next: string; state: string; note: string; unanswered: Array<string>;
 }
 export interface JobStatus {
   id: string; state: string; to: string; message: string; key: string; attempt: number; attempts_max: number;
   node: string; began: string | null; ended: string | null; next_time: string | null; done: number; total: number;
   is_cancelled: boolean; reason: string; why: string; code: number; attempts: Array<JobAttempt>;
   omitted_attempts: number; input: string; is_input_cut: boolean; reply: string; checkpoint_bytes: number;
-  added: string | null; batch_created: string | null;
 }
 export interface KindLoad {
   kind: string; actors: number; messages_per_second: number; busy: number; p99_ms: number; failures_per_second: number;
   lost_per_second: number;
 }
-export interface KindRow {
-  kind: string; args: string; messages: Array<MessageRow>; structs: Array<StructSchema>; enums: Array<EnumUse>;
-}
+export interface KindRow { kind: string; messages: Array<MessageRow>; structs: Array<StructSchema>; }
 export interface ListReply { names: Array<NameRow>; next: string; total: number; unanswered: Array<string>; }
-export interface LostMessage { message: string; sender: number; reason: string; cause: string; }
 export interface MemberRow {
-  name: string; incarnation: number; state: string; address: string; actors: number; messages_per_second: number;
-  mailbox_messages: number; uptime_ms: number; conditions: Array<Condition>; version: string; build: string;
-  labels: Array<string>; load_percent: number; workers: number; weight: number; takes_load: boolean;
-  commands: Array<string>;
+  name: string; state: string; address: string; actors: number; messages_per_second: number; mailbox_messages: number;
+  uptime_ms: number; conditions: Array<Condition>; version: string; workers: number; weight: number;
 }
-export interface MessageRow { name: string; reply: string; is_idempotent: boolean; once: string; }
-export interface NameRow { name: string; kind: string; node: string; epoch: number; actor: number; state: string; }
+export interface MessageRow { name: string; reply: string; once: string; }
+export interface NameRow { name: string; kind: string; node: string; actor: number; state: string; }
 export interface NodeFailures { node: string; count: number; }
-export interface OutputPart {
-  attempt: number; node: string; is_first: boolean; text: string; skipped_bytes: number; gap: string;
-}
+export interface OutputPart { attempt: number; node: string; is_first: boolean; text: string; gap: string; }
 export interface PastEnd { reason: string; text: string; ago_ms: number; }
-export interface PendingWork { deliveries: Array<DeliveryRow>; reminders: Array<ReminderRow>; has_more: boolean; }
+export interface PendingWork { deliveries: Array<DeliveryRow>; reminders: Array<ReminderRow>; }
 export interface PoolRule {
   pool: string; paused_since: string | null; running_jobs_max: number | null; jobs_per_second: number | null;
 }
-export interface PoolSteered { before: PoolRule; after: PoolRule; is_known: boolean; unanswered: Array<string>; }
+export interface PoolSteered { before: PoolRule; after: PoolRule; unanswered: Array<string>; }
 export interface ReasonCount { reason: string; count: number; }
 export interface ReceiverLoad {
   receiver: string; is_pool: boolean; waiting: number; running: number; failing: number; oldest_ms: number;
-  failed_attempts: number; outcomes: Array<ReasonCount>; paused: number; rule: PoolRule | null; scheduled: number;
-  blocked: number; behind_failure: number; failed: number; oldest_waiting_ms: number; workers: number;
-  busy_workers: number; typical_ms: number; quarantined: Array<string>; has_recent_end: boolean;
-  has_recent_failure: boolean; health: string; causes: Array<HealthCause>;
+  outcomes: Array<ReasonCount>; paused: number; rule: PoolRule | null; scheduled: number; blocked: number;
+  failed: number; workers: number; busy_workers: number; typical_ms: number; health: string; causes: Array<HealthCause>;
 }
 export interface ReminderRow {
-  message: string; key: string; time: string; in_ms: number; failures: number; failure: string; schedule: string;
-  last_outcome: string; last_why: string; last_ago_ms: number;
+  message: string; key: string; time: string; failures: number; failure: string; schedule: string; last_outcome: string;
+  last_why: string; last_ago_ms: number;
 }
 export interface RunStage {
   id: string; to: string; state: string; size: number; replied: number; failed: number; why: string;
@@ -137,9 +118,7 @@ export interface ScheduleList {
   schedules: Array<ScheduleStatus>; next: string; unknown: Array<string>; checks: Array<ScheduleCheck>;
 }
 export interface ScheduleOptions {
-  attempts: number; backoff: string; timeout: string; priority: number; key: string; retention: string;
-  start_within: string; running_max: number; overlaps: boolean; is_typed: boolean; free_stops: boolean;
-  has_default_attempts: boolean; has_own_retention: boolean;
+  attempts: number; timeout: string; priority: number; key: string; running_max: number; overlaps: boolean;
 }
 export interface ScheduleRun {
   due: string; outcome: string; batch: string; why: string; ended: string | null; is_run_by_operator: boolean;
@@ -150,8 +129,7 @@ export interface ScheduleStatus {
 }
 export interface StateReply { fields: string; cut_fields: Array<string>; pending: PendingWork; }
 export interface StatusReply {
-  cluster: string; node: string; ready: boolean; epoch: number; members: Array<MemberRow>; names: string;
-  unanswered: Array<string>;
+  cluster: string; node: string; members: Array<MemberRow>; names: string; unanswered: Array<string>;
 }
 export interface StructSchema { name: string; fields: Array<FieldSchema>; is_variant: boolean; }
 export interface TopReply {
@@ -161,11 +139,9 @@ export interface TreeReply { names: Array<TreeRow>; unanswered: Array<string>; }
 export interface TreeRow { name: string; wanted: string; state: string; node: string; since_ms: number; why: string; }
 export interface WhyReply {
   where: NameRow; state: string; verdict: string; type: string; mailbox_messages: number; mailbox_messages_max: number;
-  held_ms: number; own_thread_ms: number; waits_for: string; workers: number; held_workers: Array<HeldWorker>;
-  dead_letters: Array<LostMessage>; last_end: PastEnd | null; store_problem: string; store_failing_ms: number;
-  deliveries: Array<DeliveryRow>; conditions: Array<Condition>; reminders: Array<ReminderRow>;
-  chain: Array<AwaitedActor>; work: ReceiverLoad | null; running_jobs: Array<RunningJob>; unknown: Array<string>;
-  has_more: boolean; jobs_behind_keys: number;
+  workers: number; last_end: PastEnd | null; store_problem: string; deliveries: Array<DeliveryRow>;
+  conditions: Array<Condition>; reminders: Array<ReminderRow>; chain: Array<AwaitedActor>; work: ReceiverLoad | null;
+  running_jobs: Array<RunningJob>; unknown: Array<string>;
 }
 export interface WorkChanged {
   matched: number; changed: number; examples: Array<WorkRow>; unanswered: Array<string>; unknown: Array<string>;
@@ -178,7 +154,8 @@ export interface WorkDetails {
 export interface WorkFilter {
   ids?: Array<string>; kind?: string; receiver?: string; sender?: string; key?: string; message?: string;
   failure?: string; waiting?: boolean; running?: boolean; failing?: boolean; overdue?: boolean; older_ms?: number;
-  running_ms?: number; quiet_ms?: number; batch?: string; node?: string; newer_ms?: number;
+  running_ms?: number; quiet_ms?: number; batch?: string; node?: string; newer_ms?: number; state?: string;
+  since?: string | null; until?: string | null;
 }
 export interface WorkLoadReply {
   receivers: Array<ReceiverLoad>; unanswered: Array<string>; age_ms: number; partial: Array<CountsGap>;
@@ -198,7 +175,7 @@ export interface WorkRow {
 }
 export interface WorkTotal {
   receiver: string; kind: string; waiting: number; running: number; failing: number; overdue: number; oldest_ms: number;
-  paused: number; scheduled: number; blocked: number; behind_failure: number; failed: number;
+  paused: number; scheduled: number; blocked: number; failed: number;
 }
 export interface Replies {
   CancelWork: WorkChanged; Describe: DescribeReply; Events: EventsReply; History: HistoryReply; List: ListReply;
