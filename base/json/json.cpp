@@ -75,7 +75,7 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
     if (open_.size() == 1) {  // inner objects may be very many
       fields.reserve(8);
     }
-    fields.push_back({std::move(name), {}});
+    fields.emplace_back().name = std::move(name);
     return true;
   }
 

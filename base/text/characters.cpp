@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstring>
 
 namespace troupe::base {
 
@@ -24,12 +25,16 @@ std::size_t printable_length(std::string_view text) {
 
 bool is_valid_utf8(std::string_view text) {
   while (!text.empty()) {
-    const std::string_view two = text.substr(0, 2);
-    std::size_t length = printable_length(text);
-    if (static_cast<unsigned char>(text.front()) < 0x80) {
-      length = 1;
-    } else if (two >= "\xC2\x80" && two <= "\xC2\x9F") {  // the controls U+0080 to U+009F
-      length = 2;
+    // Most text is ASCII, which passes eight bytes at a time.
+    std::uint64_t word = 0x80;
+    if (text.size() >= sizeof word) {
+      std::memcpy(&word, text.data(), sizeof word);
+    }
+    std::size_t length = (word & 0x8080'8080'8080'8080U) == 0 ? sizeof word : 1;
+    if (static_cast<unsigned char>(text.front()) >= 0x80) {
+      // The controls U+0080 to U+009F are valid, but not printable.
+      const bool is_control = text.size() > 1 && text[0] == '\xC2' && (text[1] & 0xE0) == 0x80;
+      length = is_control ? 2 : printable_length(text);
     }
     if (length == 0) {
       return false;
