@@ -38,7 +38,7 @@ troupe_module(cli INTERNAL
     witness/run_command.cpp witness/witness.cpp
     payload/cell_parser.cpp payload/input_form.cpp payload/json_splitter.cpp
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
-    payload/text_encoding.cpp payload/utf8_buffer.cpp
+    payload/column_sums.cpp payload/text_decoder.cpp
     payload/table_header.cpp store/node_settings.cpp commands/command_ids.cpp
     argument_values.cpp secrets.cpp commands/ledger_command.cpp commands/line_tally.cpp
   TESTS
@@ -51,8 +51,8 @@ troupe_module(cli INTERNAL
     payload/exact_json.test.cpp testing/fake_cluster.cpp
     new/new_command.test.cpp
     payload/cell_parser.test.cpp payload/json_splitter.test.cpp payload/payload_reader.test.cpp
-    payload/row_splitter.test.cpp payload/table_columns.test.cpp payload/text_encoding.test.cpp
-    payload/utf8_buffer.test.cpp store/batch_check.test.cpp
+    payload/row_splitter.test.cpp payload/table_columns.test.cpp payload/text_decoder.test.cpp
+    payload/column_sums.test.cpp store/batch_check.test.cpp
     argument_values.test.cpp secrets.test.cpp commands/line_tally.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe::client troupe::registry troupe::store troupe::transport

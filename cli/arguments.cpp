@@ -293,6 +293,14 @@ class Parser {
                    "For lines and nul: the field that each entry fills, such as file or n:int")
         ->needs(lines)
         ->option_text("FIELD");
+    sub.add_option("--input-encoding", input.encoding,
+                   "Of an input without a byte order mark, such as windows-1250 (UTF-8)")
+        ->needs(lines)
+        ->option_text("ENCODING");
+    sub.add_option("--skip-lines", input.skipped_lines, "Leave out the first lines, such as a title")
+        ->needs(lines)
+        ->check(CLI::Range(0, 1'000'000'000))
+        ->option_text("COUNT");
   }
 
   static void message_options(CLI::App& sub, MessageCommand& command) {

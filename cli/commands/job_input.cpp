@@ -109,7 +109,6 @@ Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
   ProgressBar bar{context.output.terminal(), context.clock};
   InputTerms terms = input_terms(pool, command.payload.value_or("-"), context.output);
   terms.options = command.input;
-  terms.lookahead = taker.streams() ? InputTerms::Lookahead::titles : InputTerms::Lookahead::whole;
   terms.note = [&](const std::string& text) {
     bar.clear();
     context.output.note(text);

@@ -17,8 +17,6 @@ class JobTaker {
   [[nodiscard]] virtual Checked<void> add(base::CompactValue job) = 0;
   /// The input is a pipe, and has nothing more for now.
   [[nodiscard]] virtual Checked<void> flush() { return {}; }
-  /// Whether jobs begin before the input has ended.
-  [[nodiscard]] virtual bool streams() const { return false; }
 };
 
 [[nodiscard]] Checked<control::JobOptions> job_options_of(const SubmitCommand& command);

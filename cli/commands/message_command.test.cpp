@@ -290,6 +290,25 @@ TEST(Send, TakesATableAndPlainLines) {
   EXPECT_EQ(sent_json(session, 2), R"({"name":"007","email":"a@b"})");
 }
 
+TEST(Send, TakesTheEncodingAndTheTitleFromFlags) {
+  Session session;
+  const auto send = [&](std::vector<std::string> words) {
+    words.insert(words.begin(), {"send", "people", "Create", "--each-line"});
+    return session.run(words, "a,b\nname,email\n\xA3\xF3,c\n");
+  };
+  EXPECT_EQ(send({"--skip-lines", "1"}), ExitCode::payload);
+  EXPECT_TRUE(contains(session.err, "line 3: the line is not text in UTF-8")) << session.err;
+  EXPECT_TRUE(contains(session.err, "--input-encoding")) << session.err;
+  EXPECT_EQ(send({"--input-encoding", "cp1250"}), ExitCode::payload);
+  EXPECT_TRUE(contains(session.err, "--skip-lines")) << session.err;
+  EXPECT_EQ(send({"--input-encoding", "polish"}), ExitCode::usage);
+  EXPECT_EQ(send({"--input-encoding", "cp1250", "--input-format", "nul"}), ExitCode::usage);
+  EXPECT_EQ(send({"--skip-lines=-1"}), ExitCode::usage);
+  EXPECT_EQ(send({"--input-encoding", "cp1250", "--skip-lines", "1"}), ExitCode::done);
+  ASSERT_EQ(session.cluster.messages.size(), 1U);
+  EXPECT_EQ(sent_json(session, 0), R"({"name":"Łó","email":"c"})");
+}
+
 TEST(Send, EndsWhenTheConnectionIsLost) {
   Session session;
   session.cluster.on_message = [&](const Request&) -> base::Result<Answer> {

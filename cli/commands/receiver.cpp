@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text/suggest.hpp"
+#include "cli/payload/text_decoder.hpp"
 
 namespace troupe::cli {
 
@@ -85,6 +86,15 @@ Checked<void> check_input_options(const InputOptions& options) {
   if (!options.field.empty() && !options.is_list()) {
     return Problem{ExitCode::usage, "--input-field needs --input-format lines or nul",
                    "JSON and tables name their fields themselves", "add that, or leave it out"};
+  }
+  if (!TextDecoder::knows(options.encoding)) {
+    return Problem{ExitCode::usage, "wrong value for --input-encoding",
+                   "'" + options.encoding + "' is no encoding of this system",
+                   "write it like windows-1250; 'iconv -l' lists all"};
+  }
+  if (options.format == InputFormat::nul && options.encoding != InputOptions{}.encoding) {
+    return Problem{ExitCode::usage, "--input-encoding does not go with --input-format nul",
+                   "a file is found only by the very bytes of its name", "leave it out"};
   }
   return {};
 }

@@ -35,7 +35,6 @@ class SubmittedJobs final : public JobTaker {
   [[nodiscard]] Checked<void> flush() override {
     return batch_.checked([&] { writer_.flush(); });
   }
-  [[nodiscard]] bool streams() const override { return true; }
 
  private:
   BatchAsker& batch_;

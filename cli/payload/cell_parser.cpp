@@ -1,7 +1,11 @@
 #include "cli/payload/cell_parser.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
+#include <ctime>
+#include <initializer_list>
 #include <utility>
 
 #include "base/text/characters.hpp"
@@ -67,6 +71,20 @@ Checked<Value> parse_boolean_cell(std::string_view text) {
   return Value{is_true};
 }
 
+/// The text with its date as in ISO 8601. Empty if it begins with no date in one of these forms.
+std::string with_iso_date(const std::string& text, std::initializer_list<const char*> forms) {
+  for (const char* form : forms) {
+    std::tm date{};
+    const char* rest = strptime(text.c_str(), form, &date);
+    // A year of two digits may as well be a day.
+    if (rest != nullptr && (*rest == 0 || *rest == ' ') && date.tm_year + 1900 >= 1000) {
+      return fmt::format("{}-{:02}-{:02}{}", date.tm_year + 1900, date.tm_mon + 1, date.tm_mday,
+                         rest);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string folded_name(std::string_view name) {
@@ -88,9 +106,9 @@ Checked<Value> CellParser::parse(const std::string& cell, const TypeText& type) 
     case Kind::integer: return parse_integer_cell(without_plus(text));
     case Kind::floating: return parse_float(without_plus(text));
     case Kind::boolean: return parse_boolean_cell(text);
+    case Kind::time: return parse_date(std::string{text});
     case Kind::bytes:
     case Kind::duration:
-    case Kind::time:
     case Kind::ref: return Value{std::string{text}};
     case Kind::list:
     case Kind::map:
@@ -118,20 +136,41 @@ Checked<Value> CellParser::parse_float(std::string_view text) {
   if (at == std::string_view::npos) {
     return Value{number};
   }
-  const char* todo = "write all numbers with a decimal point, and without a mark for thousands";
-  if (decimal_mark_ != 0 && decimal_mark_ != text[at]) {
-    return misfit_cell("float", text, "the numbers above have another decimal mark", todo);
-  }
-  const bool is_doubtful = !is_mark_sure_ && may_mean_thousands(text);
-  if (is_doubtful && text[at] == ',' && !expects_comma_) {
-    return misfit_cell("float", text, "its comma may mark thousands or a fraction", todo);
-  }
-  if (is_doubtful && expects_comma_ && doubtful_number_.empty()) {
-    doubtful_number_ = text;
+  const bool is_usual = text[at] == usual_mark_ || !may_mean_thousands(text);
+  if (decimal_mark_ != 0 ? decimal_mark_ != text[at] : !is_usual) {
+    is_in_doubt_ = true;
+    return misfit_cell("float", text,
+                       decimal_mark_ != 0 ? "the numbers above have another decimal mark"
+                                          : "its mark may stand for thousands or for a fraction",
+                       fmt::format("write all numbers like 1234{}5", usual_mark_));
   }
   decimal_mark_ = text[at];
-  is_mark_sure_ = !is_doubtful;
   return Value{number};
+}
+
+Checked<Value> CellParser::parse_date(std::string text) {
+  if (text.size() >= 10 && text[4] == '-' && text[7] == '-') {
+    return Value{std::move(text)};
+  }
+  const std::string day_first = with_iso_date(text, {"%d/%m/%Y", "%d-%m-%Y"});
+  const std::string month_first = with_iso_date(text, {"%m/%d/%Y", "%m-%d-%Y"});
+  if (day_first == month_first) {
+    const std::string date =
+        with_iso_date(text, {"%d/%m/%Y", "%d-%m-%Y", "%Y/%m/%d", "%Y-%m-%d", "%Y.%m.%d", "%d.%m.%Y",
+                             "%d %b %Y", "%d-%b-%Y", "%b %d, %Y", "%b %d %Y"});
+    return Value{date.empty() ? text : date};
+  }
+  if (!is_day_first_ && (day_first.empty() || month_first.empty())) {
+    is_day_first_ = month_first.empty();
+  }
+  if (!is_day_first_ || (*is_day_first_ ? day_first : month_first).empty()) {
+    is_in_doubt_ = true;
+    return misfit_cell("time", text,
+                       is_day_first_ ? "the dates above have day and month in the other order"
+                                     : "it may be " + day_first + " or " + month_first,
+                       "write all dates like 2026-12-03");
+  }
+  return Value{*is_day_first_ ? day_first : month_first};
 }
 
 }  // namespace troupe::cli

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -11,25 +12,26 @@ namespace troupe::cli {
 /// With ASCII letters in lower case, and without blanks, '_' and '-'. Names are compared like this.
 [[nodiscard]] std::string folded_name(std::string_view name);
 
-/// Turns the cells of one input into values of their fields' types. It remembers whether the
-/// input's numbers have a decimal point or a decimal comma. Not thread-safe.
+/// Turns the cells of one input into values of their fields' types. It holds the input to one
+/// decimal mark, and to one order of day and month. Not thread-safe.
 class CellParser {
  public:
-  /// With ';' between the cells, "1,234" is taken for a fraction.
-  explicit CellParser(char separator) : expects_comma_(separator == ';') {}
+  /// Spreadsheets put ';' between the cells where the comma is their decimal mark.
+  explicit CellParser(char separator) : usual_mark_(separator == ';' ? ',' : '.') {}
 
   /// Checks only the spelling. encode_payload() checks ranges, times and inner fields.
   [[nodiscard]] Checked<Value> parse(const std::string& cell, const TypeText& type);
-  /// The first number that might also have meant thousands. Empty if there is none.
-  [[nodiscard]] const std::string& doubtful_number() const { return doubtful_number_; }
+  /// Whether a cell was refused because it, or one above it, has two readings.
+  [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
 
  private:
   Checked<Value> parse_float(std::string_view text);
+  Checked<Value> parse_date(std::string text);
 
-  bool expects_comma_;
-  char decimal_mark_ = 0;      ///< of the numbers so far
-  bool is_mark_sure_ = false;  ///< one of them could not mean thousands
-  std::string doubtful_number_;
+  char usual_mark_;
+  char decimal_mark_ = 0;  ///< of the numbers so far
+  std::optional<bool> is_day_first_;
+  bool is_in_doubt_ = false;
 };
 
 }  // namespace troupe::cli

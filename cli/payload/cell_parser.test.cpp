@@ -36,8 +36,33 @@ TEST(CellParser, ReadsEachTypeAndRefusesWhatIsAmbiguous) {
 TEST(CellParser, HoldsAnInputToOneDecimalMark) {
   CellParser parser{';'};
   EXPECT_EQ(parsed_cell(parser, "1,234", "float"), "1.234");
-  EXPECT_EQ(parser.doubtful_number(), "1,234");
+  EXPECT_FALSE(parser.is_in_doubt());
   EXPECT_EQ(parsed_cell(parser, "1.5", "float"), "refused");
+  EXPECT_TRUE(parser.is_in_doubt());
+  CellParser other{';'};
+  EXPECT_EQ(parsed_cell(other, "1.234", "float"), "refused");
+  EXPECT_EQ(parsed_cell(other, "0.5", "float"), "0.5");
+  EXPECT_EQ(parsed_cell(other, "1.234", "float"), "1.234");
+}
+
+TEST(CellParser, ReadsADateThatHasOnlyOneReading) {
+  for (const char* date : {"2027-03-25", "25/03/2027", "3/25/2027", "25.3.2027", "2027/03/25",
+                           "25 Mar 2027", "25-MAR-2027", "March 25, 2027"}) {
+    CellParser parser{','};
+    EXPECT_EQ(parsed_cell(parser, date, "time"), R"("2027-03-25")") << date;
+  }
+  CellParser parser{','};
+  EXPECT_EQ(parsed_cell(parser, "3/3/2027 10:00:00Z", "time"), R"("2027-03-03 10:00:00Z")");
+  EXPECT_EQ(parsed_cell(parser, "25/03/27", "time"), R"("25/03/27")");
+  EXPECT_EQ(parsed_cell(parser, "02/01/2027", "time"), "refused");
+  EXPECT_TRUE(parser.is_in_doubt());
+}
+
+TEST(CellParser, HoldsAnInputToOneOrderOfDayAndMonth) {
+  CellParser parser{','};
+  EXPECT_EQ(parsed_cell(parser, "3/25/2027", "time"), R"("2027-03-25")");
+  EXPECT_EQ(parsed_cell(parser, "2/1/2027", "time"), R"("2027-02-01")");
+  EXPECT_EQ(parsed_cell(parser, "25/3/2027", "time"), "refused");
 }
 
 }  // namespace

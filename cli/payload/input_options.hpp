@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -11,6 +12,8 @@ enum class InputFormat : std::uint8_t { detected, json, csv, tsv, lines, nul };
 struct InputOptions {
   InputFormat format = InputFormat::detected;
   std::string field{};  ///< NAME or NAME:TYPE, which each entry of a list fills
+  std::string encoding = "UTF-8";
+  std::size_t skipped_lines = 0;
 
   [[nodiscard]] bool is_list() const {
     return format == InputFormat::lines || format == InputFormat::nul;

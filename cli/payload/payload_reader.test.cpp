@@ -35,7 +35,7 @@ struct SlowestPipe final : std::streambuf {
 std::string read_payloads(std::streambuf&& bytes, InputTerms terms) {
   std::string seen;
   terms.note = [&](const std::string& note) { seen += "(" + note + ")"; };
-  terms.lookahead = InputTerms::Lookahead::titles;
+  terms.note_loss = terms.note;
   std::istream input{&bytes};
   PayloadReader reader{input, std::move(terms)};
   while (const auto next = reader.next(PayloadReader::Wait::yes)) {
@@ -86,12 +86,38 @@ TEST(PayloadReader, GivesTheSamePayloadsForEachWayToSaveThem) {
        }) {
     EXPECT_EQ(read_payloads(text, place_terms()), expected) << text;
   }
-  for (const char* title : {"Places\n", "Size\n", "Places,\n,\n", "Made, today\n\n", "#TYPE A\n"}) {
+  for (const char* title :
+       {"Places\n", "Size,large\n\n", "Places,\n,\n", "Made, today\n\n", "#TYPE A\n"}) {
     expect_read(title + std::string{"zip_code,size\n007,1.5\né,2.5"}, place_terms(),
                 "as a title)" + expected);
   }
   expect_read("zip_code,Notes,size\n007,x,1.5\né,,2.5", place_terms(), "out: Notes)" + expected);
-  expect_read("zip_code,size\n\xE9\x80,2.5", place_terms(), R"(1252){"zip_code":"é€")");
+}
+
+TEST(PayloadReader, ReadsTheEncodingThatIsNamedAndGuessesNone) {
+  using namespace std::string_literals;
+  InputTerms terms = terms_with({{"city", "string"}});
+  const std::string refusal = "the line is not text in UTF-8, so the rest is not read>";
+  for (const char* text : {"city\n\xA3\xF3\n", "Rome\n\xA3\n", "{}\n\xA3\n{}", "[\n\"\xC5"}) {
+    EXPECT_EQ(read_payloads(text, terms), "<line 2: " + refusal);
+  }
+  EXPECT_EQ(read_payloads("a\0\n\0"s, terms), "<line 1: " + refusal);
+  EXPECT_EQ(read_payloads("\xFF\xFE\x41\x01\n\0"s, terms), R"({"city":"Ł"})");
+  terms.options.encoding = "windows-1250";
+  for (const char* text : {"city\n\xA3\xF3", "\xA3\xF3\n", "{\"city\":\"\xA3\xF3\"}"}) {
+    EXPECT_EQ(read_payloads(text, terms), R"({"city":"Łó"})");
+  }
+}
+
+TEST(PayloadReader, StopsAtADoubtButNotAtABadCell) {
+  const InputTerms terms = terms_with({{"n", "float"}, {"at", "time"}, {"who", "string"}});
+  const std::string above = "who,n,at\na,1,\nb,2,\n";
+  for (const char* row : {"Total,3,", "c,\"1,234\",", "c,1,01/02/2027"}) {
+    const std::string seen = read_payloads(above + row + "\nd,9,\n", terms);
+    EXPECT_TRUE(seen.contains(R"("n":2.0}<line 4: )") && seen.ends_with('>')) << seen;
+  }
+  expect_read(above + "c,x,\nd,9,\n", terms, R"(>{"who":"d")");
+  EXPECT_EQ(read_payloads("who,n\n,kg\na,1\n", terms), "<line 2: n: expected float, got 'kg'>");
 }
 
 TEST(PayloadReader, NamesTheFileTheLineAndTheCause) {
@@ -105,23 +131,26 @@ TEST(PayloadReader, NamesTheFileTheLineAndTheCause) {
            {"zip_code,size\n\"a\nb\",1\n1,2,5\n", "line 4: cell 3, '5', has no column"},
            {"zip_code,size\n1\n", "line 2: the row has 1 of 2 cells"},
            {"zip_code,size\n\"1,2\n3,4\n", "line 2: a quote in this row is never closed"},
-           {"zip_code,size\né,1\n\xE9,2\n", "line 3: the input mixes encodings"},
+           {"zip_code,size\né,1\n\xE9,2\n", "a.csv, line 3: the line is not text in UTF-8"},
+           {"Size\nzip_code,size\n1,2", "line 2: the first row has more cells than the header"},
            {"[\n{},\n{}", "line 3: the array has no end"},
-           {"PK\x03\x04", "line 1: the line is not text"}}) {
+           {std::string{"PK\x03\x04\x14\0", 6}, "line 1: the line is not text"}}) {
     expect_read(text, terms, part);
   }
 }
 
 TEST(PayloadReader, TakesPlainLinesForOneField) {
   InputTerms terms = terms_with({{"file", "string"}});
-  EXPECT_EQ(only_payloads("[1] a,b \n\n\"c\"\n", terms), R"({"file":"[1] a,b "}{"file":"\"c\""})");
+  EXPECT_EQ(read_payloads("[1] a \n\nb\n\"c,\"\n", terms),
+            R"({"file":"[1] a "}{"file":"b"}{"file":"\"c,\""})");
   EXPECT_EQ(only_payloads("File\na,b\nfile\n", terms), R"({"file":"a,b"}{"file":"file"})");
   EXPECT_EQ(read_payloads(R"(["a", "b"])", terms), R"({"file":"a"}{"file":"b"})");
   expect_read("a\nfile\nb\n", terms, "<line 1: this line may be a title or a message>");
   expect_read("a\nb,file\nc,d\n", terms, "<line 1: this line may be a title or a message>");
   terms.file = "a.CSV";
   expect_read("name\na\n", terms, "neither JSON nor a header");
-  expect_read("Title\nn\n7\n", terms_with({{"n", "int"}}), R"(title){"n":7})");
+  terms.fields = terms_with({{"n", "int"}}).fields;
+  expect_read("Title\nn\n7\n", terms, R"(title){"n":7})");
 }
 
 TEST(PayloadReader, GuessesNoTypesForUnknownFields) {
@@ -138,21 +167,18 @@ TEST(PayloadReader, TakesAnyTextForTheNameOfAColumn) {
   for (const auto& [text, payloads] : std::vector<std::pair<std::string, std::string>>{
            {"First Name,City\n\nAda,Rome\n", R"({"First Name":"Ada","City":"Rome"})"},
            {"e-mail,user.id:int,-\na,1,b\n", R"({"e-mail":"a","user.id":1,"-":"b"})"},
-           {"Name;Price, net, €\na;1\n", R"({"Name":"a","Price, net, €":"1"})"},
+           {"Name;\"Price, net\"\na;1\n", R"({"Name":"a","Price, net":"1"})"},
+           {"sep=;\nName;Price, net\na;1\n", R"({"Name":"a","Price, net":"1"})"},
+           {",\nUser Name,Team\n\nada,sales\n", R"({"User Name":"ada","Team":"sales"})"},
            {"a,\"b\nc\"\n1,2\n", R"({"a":"1","b\nc":"2"})"},
            {",a b\n0,x\n1,y\n", R"({"a b":"x"}{"a b":"y"})"},
-           {"\"\",\"a\"\n\"x\",\"y\"\n", R"({"a":"y"})"},
-           {"\"a\"\t\"b\"\n\"1\"\tx\ty\n", R"({"a":"x","b":"y"})"},
-           {"Export of March\n\na b,c\nx,y\n", R"({"a b":"x","c":"y"})"},
-           {"# Made today\n# By Ada\na b,c\nx,y\n", R"({"a b":"x","c":"y"})"},
-           {"Sales, March 2027\n\na,b\nx,y\n", R"({"a":"x","b":"y"})"},
-           {"Exported:,2027-03-01\n\na,b\nx,y\n", R"({"a":"x","b":"y"})"}}) {
+           {"\"\",\"a\"\n\"x\",\"y\"\n", R"({"a":"y"})"}}) {
     EXPECT_EQ(only_payloads(text, {}), payloads);
     EXPECT_EQ(only_payloads(text, {.file = "a.csv"}), payloads);
   }
   const InputTerms csv{.options = {InputFormat::csv}};
   EXPECT_EQ(only_payloads("{id},2027\na,1\n", csv), R"({"{id}":"a","2027":"1"})");
-  EXPECT_EQ(only_payloads("First Name\n\nAda\n", csv), R"({"First Name":"Ada"})");
+  EXPECT_EQ(only_payloads("Name\n\nAda\n", csv), R"({"Name":"Ada"})");
   expect_read(",zip_code,size\n0,a,1.5\n", place_terms(), R"(index){"zip_code":"a","size":1.5})");
 }
 
@@ -170,33 +196,25 @@ TEST(PayloadReader, TakesNoRowOfFilesForAHeader) {
     expect_read(text, {.file = "a.csv"}, "neither JSON nor a header");
     EXPECT_FALSE(has_input_problem(read_payloads(text, {.options = {InputFormat::csv}})));
   }
-  EXPECT_EQ(only_payloads("No.,PM2.5\n1.,7.5\n", {}), R"({"No.":"1.","PM2.5":"7.5"})");
 }
 
-TEST(PayloadReader, LeavesOutTheNumbersOfRowsThatHaveNoColumn) {
+TEST(PayloadReader, RefusesNumbersOfRowsThatHaveNoColumn) {
   const std::string header = "\"a\",\"b\"\n";
-  EXPECT_EQ(only_payloads(header + R"("1","x","")", {}), R"({"a":"x","b":""})");
-  EXPECT_EQ(only_payloads(header + R"("37","x",2)", {}), R"({"a":"x","b":"2"})");
+  EXPECT_TRUE(only_payloads(header + R"("1","x","")", {}).starts_with("<line 2: the first row"));
+  EXPECT_TRUE(only_payloads(header + R"("37","x",2)", {}).starts_with("<line 2: cell 3"));
   EXPECT_EQ(only_payloads(header + R"("1","x",)", {}), R"({"a":"1","b":"x"})");
 }
 
-TEST(PayloadReader, LeavesOutATitleThatIsAsWideAsItsTable) {
-  EXPECT_EQ(only_payloads("Made by,Ada\n\na,b\nx,y\n", {}), R"({"a":"x","b":"y"})");
-  EXPECT_EQ(only_payloads("Made by,Ada\n\nA,B\nx,1\n", {}), R"({"A":"x","B":"1"})");
-  EXPECT_TRUE(read_payloads(std::stringbuf{"Made by,Ada\nSent to,Bob\n\nA,B\nx.jpg,1\n"}, {})
-                  .ends_with(R"(){"A":"x.jpg","B":"1"})"));
-  expect_read("a b,c\r\r\nx,y\r\r\nz,1\r\r\n", {}, R"({"a b":"x","c":"y"}{"a b":"z","c":"1"})");
-  expect_read("a b,c\n\nAda,Rome\nBob,New York\n", {}, R"({"a b":"Ada","c":"Rome"})");
-  EXPECT_EQ(only_payloads("file\n\nb, c.jpg\n", {.file = "a.csv"}), R"({"file":"b, c.jpg"})");
-}
-
-TEST(PayloadReader, TakesNoTitleForAHeaderOfFreeText) {
-  for (const char* text :
-       {"Export of March\n\nFile\nx\n", "Title one\nTitle two\n\nFile\nx\n",
-        "Report name,Sales\nMade by,Ada\n\nFile\nx\n", "Report name,Sales\nFile,b,c\nx,1,2\n"}) {
-    const std::string seen = read_payloads(std::stringbuf{text}, {.file = "a.csv"});
-    EXPECT_NE(seen.find(R"(){"File":"x")"), std::string::npos) << seen;
+TEST(PayloadReader, PassesATitleAboveUnknownFieldsOnlyWhenItIsTold) {
+  for (const std::string title :
+       {"Export of March\n\n", "Export of March,\n,\n", "Places\n\n", "Sales, March 2027\n\n",
+        "Exported:,today\n\n", "# made by Ada, do not edit\n# today\n", "a;b,c\n\n"}) {
+    const std::string text = title + "a,b\nx,y\n";
+    const std::string seen = only_payloads(text, {.file = "a.csv"});
+    EXPECT_TRUE(seen.starts_with('<') && !seen.contains('{')) << seen;
+    EXPECT_EQ(only_payloads(text, {.options = {.skipped_lines = 2}}), R"({"a":"x","b":"y"})");
   }
+  expect_read("a\n{}\n{x\n", {.options = {.skipped_lines = 1}}, "{}<line 3: ");
 }
 
 TEST(PayloadReader, GuessesNothingAboutAFormThatIsNamed) {
@@ -211,8 +229,8 @@ TEST(PayloadReader, GuessesNothingAboutAFormThatIsNamed) {
   EXPECT_EQ(read_payloads(" \0a\r\n\0\0f"s, named(InputFormat::nul)),
             R"({"f":" "}{"f":"a\r\n"}{"f":"f"})");
   EXPECT_EQ(read_payloads("f\n{}\n", named(InputFormat::csv)), R"({"f":"{}"})");
-  expect_read("a\nb\n", named(InputFormat::nul), "no zero byte at its end>");
-  expect_read("\xE9\n", named(InputFormat::lines), "<line 1: the line is not in UTF-8");
+  expect_read("a\nb\n", named(InputFormat::nul), "no zero byte at its end, so");
+  expect_read("\xE9\n", named(InputFormat::lines), "<line 1: the line is not text in UTF-8");
   expect_read("name,size\na,1\n", named(InputFormat::csv), "is no header>");
   expect_read("f\na\n", named(InputFormat::json), "<line 1: the payload is not JSON");
   EXPECT_EQ(only_payloads("a,b,c\td\n1,2,3\t4\n", {.options = {InputFormat::tsv}}),
@@ -222,23 +240,20 @@ TEST(PayloadReader, GuessesNothingAboutAFormThatIsNamed) {
   expect_read("7\n", {.options = {InputFormat::lines}}, "which field this fills>");
 }
 
-TEST(PayloadReader, SaysHowItHasReadADoubtfulInput) {
-  using namespace std::string_literals;
+TEST(PayloadReader, SendsNothingOfPlainLinesThatMayBeSomethingElse) {
   const InputTerms terms = terms_with({{"file", "string"}});
-  for (const char* text :
-       {"filename,size\na,1\n", "path\na.jpg\n", "Filename\na\n", "\"a.jpg\"\n"}) {
-    expect_read(text, terms, "each whole line is a value");
+  for (const char* text : {"filename,size\na,1\n", "Title\n\nname;size\n", "\"a.jpg\"\n",
+                           "oops\n{\"file\":\"a\"}\n"}) {
+    const std::string seen = read_payloads(text, terms);
+    EXPECT_TRUE(seen.starts_with('<') && seen.ends_with("a row or JSON>")) << seen;
   }
-  expect_read("file\ngame\n", terms, "read as a header");
-  expect_read("a\0b\0"s, terms, "read as UTF-16");
-  expect_read(".\0./a.jpg\0"s, terms, "<line 1: the line is not text>");
-  EXPECT_EQ(read_payloads("a b.jpg\nc\n", terms), R"({"file":"a b.jpg"}{"file":"c"})");
 }
 
 TEST(PayloadReader, NeverSucceedsWithOtherPayloadsFromASlowPipe) {
   const InputTerms one = terms_with({{"size", "string"}});
-  for (const std::string above : {"sep=;\n", "#TYPE A\n", "Export of March\nBy Ada\n\n"}) {
-    EXPECT_EQ(only_payloads(above + "size;b\nx;y\n", one), R"({"size":"x"})");
+  for (const std::string above : {"sep=;\n", "Export of March\nBy Ada\n\n"}) {
+    EXPECT_TRUE(
+        read_payloads(std::stringbuf{above + "size;b\nx;y\n"}, one).ends_with(R"(b){"size":"x"})"));
   }
   const std::vector<std::string> lines{"",      "sep=;",   "A title", "size", "zip_code,size",
                                        "a b,c", "a;b c;d", "1,2",     "7",    "a.jpg",
@@ -260,7 +275,7 @@ TEST(PayloadReader, NeverSucceedsWithOtherPayloadsFromASlowPipe) {
 
 TEST(PayloadReader, KeepsTheMeaningOfJsonLines) {
   EXPECT_EQ(read_payloads("[1,2]\n7\n", {.takes_any_json = true}), "[1,2]7");
-  for (const std::string first : {"oops", "{", "{\"a\":"}) {
+  for (const std::string first : {"{oops", "{\"a\":"}) {
     const std::string seen =
         read_payloads(first + "\n{\"a\":\"b\"}", terms_with({{"a", "string"}}));
     EXPECT_TRUE(seen.starts_with("<line 1: the payload is not JSON")) << seen;
@@ -300,32 +315,19 @@ TEST(PayloadReader, GivesAPayloadBeforeTheNextOneArrives) {
   }
 }
 
-TEST(PayloadReader, HoldsBackNoLineButTheTitleOfJobs) {
+TEST(PayloadReader, HoldsBackNoLineOfAList) {
   using namespace std::string_literals;
-  const auto streams = [](const std::string& text, const InputTerms& terms) {
-    OpenPipe pipe{text};
-    std::istream input{&pipe};
-    return PayloadReader{input, terms}.next(PayloadReader::Wait::yes).value_or(Problem{}).ok();
-  };
   InputTerms terms = terms_with({{"f", "string"}});
-  EXPECT_TRUE(streams("Good morning\n", terms));
-  terms.lookahead = InputTerms::Lookahead::titles;
-  for (const char* text : {"Ada\n", "a b\n", "My Song.mp3\n", "a,b\n", "A b\nC d\nE f\n"}) {
-    EXPECT_TRUE(streams(text, terms));
+  for (const auto format : {InputFormat::detected, InputFormat::lines, InputFormat::nul}) {
+    terms.options.format = format;
+    OpenPipe pipe{format == InputFormat::nul ? "a\0"s : "Good morning\n"};
+    std::istream input{&pipe};
+    EXPECT_TRUE(
+        PayloadReader(input, terms).next(PayloadReader::Wait::yes).value_or(Problem{}).ok());
   }
-  EXPECT_TRUE(streams("First Name,Age\nAda L,36\n", {.lookahead = terms.lookahead}));
-  terms.options.format = InputFormat::lines;
-  EXPECT_TRUE(streams("Good morning\n", terms));
-  terms.options.format = InputFormat::nul;
-  EXPECT_TRUE(streams("a\0"s, terms));
 }
 
-TEST(PayloadReader, TakesNoCommentForTheHeader) {
-  for (const std::string above : {"# made by export.py, do not edit\n", "// made,unchecked\n",
-                                  "# a b, c\n# d e, f\n", "Made by Ada, do not edit\n"}) {
-    expect_read(above + "file,width\na.jpg,640\n", {}, "a comment or the header");
-    expect_read(above + "file,width\na.jpg,640\n", {.file = "a.csv"}, "a comment or the header");
-  }
+TEST(PayloadReader, TakesAHeaderThatBeginsWithAMark) {
   EXPECT_EQ(only_payloads("#name,city\nAda,Rome\n", {}), R"({"#name":"Ada","city":"Rome"})");
   EXPECT_EQ(only_payloads("#,name\n1,Ada\n", {}), R"({"#":"1","name":"Ada"})");
   EXPECT_EQ(only_payloads("\"# a b\", c\nx,y\n", {}), R"({"# a b":"x","c":"y"})");

@@ -1,5 +1,6 @@
 #include "cli/payload/payload_source.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -8,28 +9,19 @@
 #include <utility>
 
 #include "cli/payload/json.hpp"
+#include "cli/payload/text_decoder.hpp"
 
 namespace troupe::cli {
 
 namespace {
 
-/// The problem of a text that begins like UTF-16, with or without a byte order mark.
-std::optional<Problem> problem_of_encoding(std::string_view text, const std::string& name) {
-  using namespace std::string_view_literals;
-  for (const std::string_view start : {"\xFF\xFE"sv, "\xFE\xFF"sv, "{\0"sv, "\0{"sv}) {
-    if (text.starts_with(start)) {
-      return Problem{ExitCode::payload, name + " is in UTF-16", "JSON must be in UTF-8",
-                     "save it as UTF-8, or convert it with 'iconv -f UTF-16 -t UTF-8'"};
-    }
-  }
-  return std::nullopt;
-}
-
 Checked<std::string> read_all(std::istream& from, const std::string& name) {
+  TextDecoder decoder{from, "UTF-8"};
+  std::istream decoded{&decoder};
   std::string text;
   char buffer[4096];
-  while (from.read(buffer, sizeof buffer) || from.gcount() > 0) {
-    text.append(buffer, static_cast<std::size_t>(from.gcount()));
+  while (decoded.read(buffer, sizeof buffer) || decoded.gcount() > 0) {
+    text.append(buffer, static_cast<std::size_t>(decoded.gcount()));
     if (text.size() > payload_bytes_max) {
       return Problem{ExitCode::payload, "the payload in " + name + " is too large",
                      "a message has at most 16 MiB", "send less"};
@@ -38,8 +30,13 @@ Checked<std::string> read_all(std::istream& from, const std::string& name) {
   if (from.bad()) {
     return Problem{ExitCode::input_file, "cannot read " + name, std::strerror(errno), {}};
   }
-  if (auto problem = problem_of_encoding(text, name)) {
-    return std::move(*problem);
+  if (const std::size_t zero = text.find('\0'); decoder.has_failed() || zero != text.npos) {
+    const auto line = std::ranges::count(std::string_view{text}.substr(0, zero), '\n') + 1;
+    return Problem{ExitCode::payload,
+                   "line " + std::to_string(line) + " of " + name + " is not text in " +
+                       decoder.encoding(),
+                   "JSON is in UTF-8, unless it begins with a byte order mark",
+                   "save it as UTF-8. With --each-line, --input-encoding names another encoding"};
   }
   return text;
 }
@@ -94,7 +91,7 @@ Checked<Value> parse_payload_line(std::string_view text, const std::string& fits
   if (const auto at = problem.what.find(only_line); at != std::string::npos) {
     problem.what.erase(at, only_line.size());
   }
-  problem.todo = "write one JSON object on each line";
+  problem.todo = "write one JSON object on each line, or name another --input-format";
   return problem;
 }
 

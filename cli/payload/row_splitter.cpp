@@ -8,13 +8,14 @@
 namespace troupe::cli {
 
 std::string_view without_blanks(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
-  return text.substr(0, text.find_last_not_of(" \t") + 1);
+  const auto is_filled = [](char c) { return c != ' ' && c != '\t'; };
+  const auto end = std::find_if(text.rbegin(), text.rend(), is_filled).base();
+  return {std::find_if(text.begin(), end, is_filled), end};
 }
 
 std::size_t count_filled(const Cells& cells) {
   const auto is_filled = [](const std::string& cell) { return !without_blanks(cell).empty(); };
-  return static_cast<std::size_t>(std::count_if(cells.begin(), cells.end(), is_filled));
+  return static_cast<std::size_t>(std::ranges::count_if(cells, is_filled));
 }
 
 std::optional<Checked<Cells>> RowSplitter::add(std::string_view line) {

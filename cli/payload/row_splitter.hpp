@@ -14,6 +14,9 @@ using Cells = std::vector<std::string>;
 
 [[nodiscard]] std::string_view without_blanks(std::string_view text);
 [[nodiscard]] std::size_t count_filled(const Cells& cells);
+[[nodiscard]] inline bool has_separator(std::string_view line) {
+  return line.find_first_of(",;|\t") != std::string_view::npos;
+}
 
 /// Cuts lines into rows of cells, with the quotes of RFC 4180. A quote within a cell that begins
 /// without one is text. A line end within quotes becomes LF. Not thread-safe. Holds one row.

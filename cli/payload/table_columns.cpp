@@ -120,7 +120,8 @@ Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) co
           ExitCode::payload,
           fmt::format("cell {}, '{}', has no column", at + 1, base::abridged(row[at], 40)),
           "the header has no name at this place",
-          "put a cell that contains the separator between quotes, or name or remove the column"};
+          "put a cell that contains the separator between quotes, name or remove the column, or "
+          "pass a title with --skip-lines"};
     }
     const Column& column = columns_[at];
     if (column.is_unused || (is_empty && column.type.kind != TypeText::Kind::text)) {
@@ -145,7 +146,7 @@ Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) co
       problem.what = column.field + ": " + problem.what;
       return problem;
     }
-    payload.push_back({column.field, std::move(*value)});
+    payload.emplace_back(column.field, std::move(*value));
   }
   return Value{std::move(payload)};
 }

@@ -7,18 +7,13 @@
 
 #include "cli/payload/input_form.hpp"
 
-// Which of an input's first lines is the header of a table, and what separates its cells.
-
 namespace troupe::cli {
 
-/// Empty if these lines have no header. The form may also be unreadable, or JSON lines of which
-/// the first is bad.
+/// The header is the first line that names the fields. If they are unknown, it is the first line
+/// that is not empty. Empty if these lines have none. The form is unreadable if it is in doubt.
 [[nodiscard]] std::optional<InputForm> find_table(const std::vector<std::string>& head,
                                                   const InputTerms& terms, bool is_last);
-/// Whether an option, the file's name, or a first line of Excel or PowerShell says so.
-[[nodiscard]] bool is_declared_table(const std::vector<std::string>& head, const InputTerms& terms);
-[[nodiscard]] bool is_empty_row(std::string_view line);
-/// Whether the message has one field, and the line does not fit its type.
-[[nodiscard]] bool is_no_value(const std::string& line, const InputTerms& terms);
+/// Whether an option, the file's name, or Excel's first line "sep=;" says so.
+[[nodiscard]] bool is_declared_table(std::string_view first, const InputTerms& terms);
 
 }  // namespace troupe::cli

@@ -74,12 +74,17 @@ class ScriptsTest(StoreTest):
         errors = door.command(*ask).stderr
         self.assertRegex(errors, r"(?s)2: .*is missing.*3: .*is empty.*4: .*at column 1.*line 5")
         self.assertNotIn("nothing was sent", errors)
-        for encoding in ["utf-16", "utf-16-le", "utf-16-be"]:
+        for encoding in ["utf-16-le", "utf-16-be", "cp1250"]:
             Path("lines").write_text('{"text": "é"}\n', encoding)
-            self.assertEqual(json.loads(door.command(*ask).stdout)["text"], "é")
-            done = door.command("ask", "desk/a", "Note", "@lines")
-            self.assertEqual((done.returncode, done.stderr.count("error:")), (65, 1))
-            self.assertIn("is in UTF-16", done.stderr)
+            named = door.command(*ask, "--input-encoding", encoding.replace("6-", "6"))
+            self.assertEqual(json.loads(named.stdout)["text"], "é")
+            for words in ask, ["ask", "desk/a", "Note", "@lines"]:
+                done = door.command(*words)
+                self.assertEqual((done.returncode, done.stderr.count("error:")), (65, 1))
+                self.assertRegex(done.stderr, r"(?s)line 1.* is not text in UTF-8.*--input-encoding")
+        Path("lines").write_text('{"text": "é"}\n', "utf-16")
+        for words in ask, ["ask", "desk/a", "Note", "@lines"]:
+            self.assertEqual(json.loads(door.command(*words).stdout)["text"], "é")
 
     def test_a_limited_key_is_listed_as_such(self):
         self.assertNotIn("PATTERNS", keys("ls"))
