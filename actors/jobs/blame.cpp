@@ -82,7 +82,9 @@ std::shared_ptr<const SiteRun> Blame::note_start(std::string_view site, JobOffer
       {.began = now,
        .suspicion = offer.forgives_losses ? std::uint8_t{0} : suspicion_of(offer),
        .has_failed_here = has_failed_at(offer, site),
-       .is_trial = quarantine_.standing_of(site) != Quarantine::Standing::clean});
+       .is_trial = quarantine_.standing_of(site) != Quarantine::Standing::clean ||
+                   !offer.failed_at.empty(),
+       .failed_at = offer.failed_at.empty() ? std::string{} : offer.failed_at.back()});
 }
 
 void Blame::note_end(const std::string& site, const SiteRun& run, RunReport::State state) {

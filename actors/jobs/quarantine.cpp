@@ -81,6 +81,7 @@ void Quarantine::note_end(const std::string& site, const SiteRun& run, RunReport
         at != strikes_.end() && run.began >= at->second.first_began) {
       acquit(site);
     }
+    compare_with(site, run);
   } else if ((state == RunReport::State::failed || state == RunReport::State::timed_out) &&
              sites_.contains(site)) {
     strike(site, run, now);
@@ -103,9 +104,13 @@ Quarantine::Strikes& Quarantine::strike(const std::string& site, const SiteRun& 
   if (own.count == 0 || (own.count < strikes_max && !run.has_failed_here)) {
     ++own.count;
   }
+  // If the other site has failed since, the jobs have changed.
+  const bool is_news =
+      !own.is_blamed && !own.outdone_by.empty() && standing_of(own.outdone_by) < Standing::struck;
+  own.is_blamed |= is_news;
   // Not with each failure, because a pool whose jobs all fail would visit all its sites each time.
   if (const base::TimePoint until = now + own.probe_pause + shown_time;
-      own.count >= strikes_max && until >= own.shown_until + probe_pause_min) {
+      own.count >= strikes_max && (is_news || until >= own.shown_until + probe_pause_min)) {
     own.shown_until = until;
     update_text();
   }
@@ -128,6 +133,19 @@ void Quarantine::acquit(const std::string& site) {
     });
   }
   update_text();
+}
+
+void Quarantine::compare_with(const std::string& site, const SiteRun& success) {
+  for (auto& [name, other] : strikes_) {
+    if (name == site || other.count == 0 || other.is_blamed) {
+      continue;
+    }
+    other.outdone_by = site;
+    if (name == success.failed_at) {
+      other.is_blamed = true;
+      update_text();
+    }
+  }
 }
 
 void Quarantine::look(base::TimePoint now) {
@@ -157,8 +175,10 @@ void Quarantine::update_text() {
     if (strikes.count < strikes_max) {
       continue;
     }
-    base::TimePoint& until = bad[std::string{name_of_site(name)}];
-    until = std::max(until, strikes.shown_until);
+    if (strikes.is_blamed) {
+      base::TimePoint& until = bad[std::string{name_of_site(name)}];
+      until = std::max(until, strikes.shown_until);
+    }
     if (++count <= named_sites_max) {
       text.append(count == 1 ? "" : ", ").append(name_of_site(name));
     }

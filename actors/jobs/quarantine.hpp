@@ -21,6 +21,9 @@ namespace troupe::actors {
 /// however long jobs take. Sites are only compared with each other, so none is left out if all
 /// fail.
 ///
+/// Strikes may also come from bad inputs. So operators hear of a site only if jobs succeed
+/// elsewhere: one that has failed there, or any between two of its failures.
+///
 /// Not thread-safe. `sites` outlive it.
 class Quarantine {
  public:
@@ -39,7 +42,7 @@ class Quarantine {
     struck,
     failing,  ///< it has `strikes_max`
   };
-  /// The names of the sites that get only probes, and until when operators should see each.
+  /// The names of the sites that are to blame, and until when operators should see each.
   using BadSites = std::map<std::string, base::TimePoint>;
   /// Gets them whenever they change.
   using Listener = std::function<void(const BadSites& sites)>;
@@ -87,11 +90,14 @@ class Quarantine {
     /// Until then, better sites may not have reached this dispatcher yet.
     base::TimePoint awaits_others_until = base::TimePoint::min();
     base::TimePoint shown_until{};
+    std::string outdone_by{};  ///< the site of the last success since its first strike
+    bool is_blamed = false;
   };
 
   [[nodiscard]] bool has_better(std::string_view site, std::uint32_t type) const;
   Strikes& strike(const std::string& site, const SiteRun& run, base::TimePoint now);
   void acquit(const std::string& site);
+  void compare_with(const std::string& site, const SiteRun& success);
   void update_text();
 
   const Sites& sites_;

@@ -12,6 +12,8 @@ using namespace std::chrono_literals;
 
 class QuarantineTest : public testing::SitesTest {
  protected:
+  /// The site b replies to a job that has failed at the site a.
+  void succeed_after_a() { blame.note_end("b", *begin("b", job(2, {"a"})), RunReport::State::replied); }
   /// The seconds at which the site a gets a job, and fails it.
   std::string probes_within(int seconds) {
     std::string text;
@@ -35,6 +37,7 @@ TEST_F(QuarantineTest, ALastRetryWaitsForABetterSiteAsLongAsOneHasWorkers) {
 
 TEST_F(QuarantineTest, ABadSiteGetsEverRarerProbesUntilOneSucceeds) {
   fail("a", 3);
+  succeed_after_a();
   EXPECT_EQ(told, "a");
   EXPECT_EQ(probes_within(100), "0 1 3 7 15 31 61 91 ");
   succeed("a");
@@ -42,10 +45,29 @@ TEST_F(QuarantineTest, ABadSiteGetsEverRarerProbesUntilOneSucceeds) {
   EXPECT_EQ(told, "");
 }
 
+TEST_F(QuarantineTest, BadInputsBlameNoSite) {
+  succeed("b");
+  fail("a", 4);
+  EXPECT_EQ(told, "") << "nothing has succeeded since";
+  succeed("b");
+  EXPECT_EQ(told, "") << "a has not had such a job";
+  fail("b");
+  fail("a");
+  EXPECT_EQ(told, "") << "b fails too";
+}
+
+TEST_F(QuarantineTest, ASiteIsBlamedIfAnotherSucceedsBetweenItsFailures) {
+  fail("a", 3);
+  succeed("b");
+  fail("a");
+  EXPECT_EQ(told, "a");
+}
+
 TEST_F(QuarantineTest, AnIdlePoolStopsNamingASiteButStaysWaryOfIt) {
   const auto book = std::make_shared<WorkBook>();
   blame.set_listener([book](const auto& sites) { book->set_quarantined("pool", sites); });
   fail("a", 3);
+  succeed_after_a();
   EXPECT_EQ(book->quarantined(clock.now())["pool"], std::vector<std::string>{"a"});
   pass(Quarantine::shown_time);
   EXPECT_TRUE(book->quarantined(clock.now()).empty());
@@ -101,6 +123,7 @@ TEST_F(QuarantineTest, NorIsTheOnlyOneWithAHandler) {
 
 TEST_F(QuarantineTest, OneBadJobNeitherBeginsNorEndsAQuarantine) {
   fail("a", 4);
+  succeed_after_a();
   fail("b", 100, job(2, {"b"}));
   fail("c", 100, job(2, {"c"}));
   EXPECT_EQ(told, "a");

@@ -19,7 +19,8 @@ struct SiteRun {
   base::TimePoint began{};
   std::uint8_t suspicion = 0;    ///< see Blame::suspicion_of()
   bool has_failed_here = false;  ///< in an earlier attempt
-  bool is_trial = false;         ///< its success would clear the site, so the pool must hear of it
+  bool is_trial = false;  ///< its success would clear or blame a site, so the pool must hear of it
+  std::string failed_at{};  ///< the site of the job's last failure
 };
 
 /// A process with workers of one pool: a node, or a program such as one in Python.
