@@ -4,7 +4,7 @@ troupe_module(base
     blocked_signals.hpp line_writer.hpp log.hpp log_hook.hpp log_tap.hpp log_to_spdlog.hpp
     log_level.hpp mutex.hpp name_hash.hpp outcome.hpp process_death.hpp random.hpp state_store.hpp
     json/base64.hpp json/json.hpp json/json_payload.hpp json/type_text.hpp json/value.hpp
-    text/characters.hpp text/percent_encoding.hpp text/suggest.hpp text/time_text.hpp
+    text/characters.hpp text/output_text.hpp text/percent_encoding.hpp text/suggest.hpp text/time_text.hpp
     histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp traceparent.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/former_fields.hpp wire/former_names.hpp wire/listed_fields.hpp wire/losses.hpp wire/field_count.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
@@ -15,7 +15,7 @@ troupe_module(base
   SOURCES
     backoff.cpp check.cpp clock.cpp errors.cpp line_writer.cpp log.cpp log_hook.cpp mutex.cpp name_hash.cpp
     packed_entries.cpp queue_mark.cpp state_store.cpp thread_name.cpp transit_budget.cpp wake_signal.cpp
-    text/characters.cpp text/suggest.cpp text/time_text.cpp histogram.cpp trace_context.cpp
+    text/characters.cpp text/output_text.cpp text/suggest.cpp text/time_text.cpp histogram.cpp trace_context.cpp
     wire/enum_names.cpp wire/enum_record.cpp wire/enumerators.cpp
     wire/field_types.cpp wire/struct_codec.cpp
     wire/former_fields.cpp wire/losses.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp

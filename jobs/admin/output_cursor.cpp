@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/json/base64.hpp"
-#include "jobs/admin/output_text.hpp"
+#include "base/text/output_text.hpp"
 
 namespace troupe::node {
 
@@ -39,7 +39,7 @@ void add_lost_ends(OutputCursor& cursor, const OutputCursor::RunsByNode& runs, O
 
 control::OutputPart part_of_run(const actors::RunOutput& run, OutputCursor::AtNode& at) {
   const bool is_first = run.start.serial != at.place.serial;
-  OutputText read = text_of_output(base::as_text(run.bytes), run.has_ended);
+  base::OutputText read = base::text_of_output(base::as_text(run.bytes), run.has_ended);
   control::OutputPart part{
       .attempt = run.attempt,
       .is_first = is_first,

@@ -1,13 +1,12 @@
 #include "jobs/batch/job_status.hpp"
 
 #include <algorithm>
-#include <string_view>
 
 #include "actors/state/attempt_log.hpp"
 #include "actors/state/job_id.hpp"
 #include "actors/state/large_body.hpp"
 #include "actors/state/work_phase.hpp"
-#include "base/text/characters.hpp"
+#include "base/text/output_text.hpp"
 
 namespace troupe::node {
 
@@ -15,23 +14,6 @@ namespace {
 
 base::WallTime time_at_ms(std::int64_t ms) {
   return base::WallTime{std::chrono::milliseconds{ms}};
-}
-
-/// A process may print any bytes, and readers in JSON and Python take only UTF-8.
-std::string printable_lines(std::string_view output) {
-  std::string text;
-  while (!output.empty()) {
-    const std::size_t end = std::min(output.find_first_of("\r\n"), output.size());
-    std::string line{output.substr(0, end)};
-    std::ranges::replace(line, '\t', ' ');
-    text += base::escaped(line);
-    output.remove_prefix(end);
-    if (!output.empty()) {
-      text += '\n';
-      output.remove_prefix(output.starts_with("\r\n") ? 2 : 1);
-    }
-  }
-  return text;
 }
 
 }  // namespace
@@ -45,7 +27,7 @@ std::vector<control::JobAttempt> attempts_of(const actors::AttemptLog& log, bool
              .node = past.node,
              .ended = time_at_ms(past.ended_ms),
              .why = past.why,
-             .output = printable_lines(past.output),
+             .output = base::text_of_output(past.output, true).text,
              .is_before_retry = past.has_operator && !is_schedule,
              .is_run_by_operator = past.has_operator && is_schedule};
     if (past.ran_ms >= 0) {

@@ -64,6 +64,7 @@ TEST_F(ChildProcessTest, KeepsOnlyTheEndOfItsOutput) {
   const std::string input = std::string(1'000'000, 'x') + "the end";
   EXPECT_EQ(output_of("cat", {.input = input, .output_bytes_max = 9}), "xxthe end");
   EXPECT_EQ(with_last_words("it failed", "one\r\n\ntwo\x01\n"), "it failed: one | two\\x01");
+  EXPECT_EQ(with_last_words("it failed", "\x1b[1;31mred\n\x1b[0m"), "it failed: red");
   EXPECT_LT(with_last_words("it failed", std::string(5'000, '\1')).size(), 1'000U);
 }
 

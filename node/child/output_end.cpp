@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/characters.hpp"
+#include "base/text/output_text.hpp"
 
 namespace troupe::node {
 
@@ -29,16 +30,16 @@ std::string_view OutputEnd::text() const {
 }
 
 std::string with_last_words(const std::string& what, std::string_view output) {
-  output = output.substr(0, output.find_last_not_of(" \t\r\n") + 1);
+  std::string text = base::text_of_output(output, true).text;
+  text.erase(text.find_last_not_of(" \t\n") + 1);
   std::string line;
-  for (const char letter : last_bytes(output, 2 * last_words_bytes_max)) {
-    if (letter != '\n' && letter != '\r') {
+  for (const char letter : last_bytes(text, 2 * last_words_bytes_max)) {
+    if (letter != '\n') {
       line += letter == '\t' ? ' ' : letter;
     } else if (!line.empty() && !line.ends_with(" | ")) {
       line += " | ";
     }
   }
-  line = base::escaped(line);
   std::string_view words = last_bytes(line, last_words_bytes_max);
   while (!words.empty() && base::printable_length(words) == 0) {
     words.remove_prefix(1);  // the cut was inside a character

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::node {
+namespace troupe::base {
 
 struct OutputText {
   std::string text{};
@@ -18,4 +18,4 @@ struct OutputText {
 /// the text is the same wherever the output is cut.
 [[nodiscard]] OutputText text_of_output(std::string_view output, bool is_whole);
 
-}  // namespace troupe::node
+}  // namespace troupe::base

@@ -1,10 +1,10 @@
-#include "jobs/admin/output_text.hpp"
+#include "base/text/output_text.hpp"
 
 #include <algorithm>
 
 #include "base/text/characters.hpp"
 
-namespace troupe::node {
+namespace troupe::base {
 
 namespace {
 
@@ -34,7 +34,7 @@ bool may_be_unfinished(std::string_view rest) {
   const auto is_high = [](char byte) { return static_cast<unsigned char>(byte) >= 0x80; };
   return rest == "\r" || rest == "\x1b" ||
          (rest.size() < 4 && std::ranges::all_of(rest, is_high) &&
-          base::printable_length(rest) == 0);
+          printable_length(rest) == 0);
 }
 
 }  // namespace
@@ -48,12 +48,12 @@ OutputText text_of_output(std::string_view output, bool is_whole) {
       text += '\n';
       length = rest.starts_with("\r\n") ? 2 : 1;
     } else if (length == 0) {
-      length = std::max<std::size_t>(base::printable_length(rest), 1);
-      text += base::escaped(rest.substr(0, length), "\n\t");
+      length = std::max<std::size_t>(printable_length(rest), 1);
+      text += escaped(rest.substr(0, length), "\n\t");
     }
     rest.remove_prefix(length);
   }
   return {std::move(text), output.size() - rest.size()};
 }
 
-}  // namespace troupe::node
+}  // namespace troupe::base
