@@ -795,6 +795,9 @@ class Parser {
     };
     add_cordon("cordon", "Give a node no new actors or jobs. Running ones continue", true);
     add_cordon("uncordon", "Give a node new actors and jobs again", false);
+    auto& remove = add(
+        "rm", "Forget a node that is down and will not return", [this] { return remove_node_; }, node);
+    place(remove, "NODE", remove_node_.node, "The node's name")->required();
   }
 
   void keys_commands() {
@@ -1075,6 +1078,7 @@ class Parser {
   WaitCommand wait_;
   DrainCommand drain_;
   CordonCommand cordon_;
+  RemoveNodeCommand remove_node_;
   RebalanceCommand rebalance_;
   NewCommand new_;
   DevCommand dev_;

@@ -215,6 +215,9 @@ struct NodeListCommand {};
 struct DrainCommand {
   std::string node;
 };
+struct RemoveNodeCommand {
+  std::string node;
+};
 struct CordonCommand {
   std::string node;
   bool is_cordoned = true;
@@ -277,6 +280,7 @@ using Command =
     std::variant<HelpCommand, MessageCommand, SpawnCommand, StartCommand, StopCommand, ListCommand,
                  StateCommand, WhereCommand, WhyCommand, TypesCommand, StatusCommand, HealthCommand,
                  WaitCommand, NodeListCommand, DrainCommand, CordonCommand, RebalanceCommand,
+                 RemoveNodeCommand,
                  LedgerCommand, DevCommand, KeysCommand, CompletionCommand, CompleteCommand,
                  VersionCommand, RecallCommand, StoreCommand, TopCommand, EventsCommand, SubCommand,
                  PubCommand, NewCommand, WorkCommand, SubmitCommand, FollowBatchCommand, RunCommand,

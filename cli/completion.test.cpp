@@ -30,7 +30,7 @@ TEST(Completion, OffersTheChoicesOfEachArgument) {
   };
   const Case cases[] = {
       {{"st"}, {"start", "stop", "state", "status", "store"}},
-      {{"node", ""}, {"ls", "drain", "cordon", "uncordon"}},
+      {{"node", ""}, {"ls", "drain", "cordon", "uncordon", "rm"}},
       {{"node", "drain", "n"}, {"n1", "n2", "n3"}},
       {{"where", ""}, {"grid", "hits", "people"}},
       {{"stop", "-o", "json", "p"}, {"people"}},

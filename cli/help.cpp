@@ -305,6 +305,7 @@ const std::vector<CommandHelp>& command_helps() {
        Sort::asks,
        {"troupe node uncordon n2"},
        {{Code::unknown, "there is no such node"}}},
+      {"node rm", Sort::asks, {"troupe node rm n2"}, {{Code::unknown, "no such node is down"}}},
       {"rebalance",
        Sort::asks,
        {"troupe rebalance --dry-run", "troupe rebalance --pinned"},

@@ -50,7 +50,7 @@ troupe_module(node
     routing/peer/stream_check.hpp routing/peer/stream_grants.hpp
     sleep/evictor.hpp sleep/expirer.hpp sleep/memory_meter.hpp sleep/queued_senders.hpp
     sleep/sleeper_queues.hpp sleep/waiting_lists.hpp sleep/wake_pacer.hpp sleep/waker.hpp
-    sleep/page_pacer.hpp child/doubt_socket.hpp control/ledger_audit.hpp
+    sleep/page_pacer.hpp child/doubt_socket.hpp control/ledger_audit.hpp control/lost_nodes.hpp
   SOURCES
     demo_actors.cpp hosting.cpp name_pages.cpp node.cpp node_core.cpp program.cpp
     node_drain.cpp rejoining.cpp rule_keeper.cpp store_choice.cpp
@@ -66,7 +66,7 @@ troupe_module(node
     control/handler_why.cpp
     control/overload.cpp control/named_values.cpp control/pool_why.cpp control/pool_workers.cpp control/stash_why.cpp
     control/state_control.cpp control/stream_relay.cpp control/tree_control.cpp control/why.cpp
-    control/work.cpp
+    control/lost_nodes.cpp control/work.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/crews.cpp
     hosting/enum_book.cpp
     hosting/hosted_kinds.cpp hosting/kinds.cpp hosting/locator.cpp hosting/orders.cpp
@@ -110,7 +110,7 @@ troupe_module(node
     check/batch_jobs.test.cpp check/work_trial.test.cpp monitoring/unreadable_watch.test.cpp
     child/child_process.test.cpp child/command_template.test.cpp child/worker_channel.test.cpp
     config/config.test.cpp config/pool_settings.test.cpp config/config_flags.test.cpp
-    control/conditions.test.cpp control/overload.test.cpp control/why.test.cpp
+    control/conditions.test.cpp control/lost_nodes.test.cpp control/overload.test.cpp control/why.test.cpp
     hosting/enum_book.test.cpp hosting/hosted_kinds.test.cpp hosting/kinds.test.cpp
     loop/cluster_thread.test.cpp
     migration/failing_slots.test.cpp migration/pinned_slots.test.cpp

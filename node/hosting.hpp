@@ -162,9 +162,10 @@ class Hosting {
   [[nodiscard]] const FailingSlots& failing_slots() const { return failing_; }
   [[nodiscard]] std::uint64_t moves_by_load() const { return rebalancer_.moves_by_load(); }
   [[nodiscard]] const Evictor& evictor() const { return evictor_; }
-  /// See registry::Cluster::set(). The caller sees in the settings whether it has worked.
-  void set(registry::Settings change) {
-    claims_.set(std::move(change), [](const base::Result<control::NameRow>& /*unused*/) {});
+  /// See registry::Cluster::set().
+  void set(
+      registry::Settings change, Claims::Done done = [](const auto& /*unused*/) {}) {
+    claims_.set(std::move(change), std::move(done));
   }
   [[nodiscard]] Expirer::Figures expiry() const { return waker_.expiry(); }
   /// See WaitingLists::size().

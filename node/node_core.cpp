@@ -860,8 +860,16 @@ void NodeCore::cut(const base::NodeId& peer, const std::string& reason) {
 void NodeCore::on_member_down(const registry::MemberDown& down) {
   base::log(LogLevel::warn, "node", "{} is down: {}", down.member.id.text(), down.reason);
   note_member(down.member, "is down", down.reason);
+  if (down.was_member) {
+    lost_nodes_.note_down(down.member, clock_.wall_now());
+  }
   cut(down.member.id, down.reason);
   publish(actors::NodeDown{public_member(down.member)});
+}
+
+LostNodes& NodeCore::lost_nodes() {
+  lost_nodes_.follow(cluster_->find(registry::settings_record));
+  return lost_nodes_;
 }
 
 void NodeCore::on_member_left(const registry::MemberLeft& left) {
@@ -929,6 +937,12 @@ void NodeCore::sample_rate() {
   }
   follow_address();
   joins_.forget_old_dials();
+  // Here, and not at the death, so that no failover waits for it.
+  if (knows_names_ && clock_.now() < cluster_->acts_until() && !lost_nodes().is_empty()) {
+    if (registry::Settings change = lost_nodes_.change(cluster_->members()); !change.empty()) {
+      hosting_.set(std::move(change));
+    }
+  }
   tell_witness();
   note_conditions();
   const control::HealthReply present = health();

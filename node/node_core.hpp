@@ -19,6 +19,7 @@
 #include "node/loop/cluster_loop.hpp"
 #include "node/config/config.hpp"
 #include "node/control/conditions.hpp"
+#include "node/control/lost_nodes.hpp"
 #include "node/control/overload.hpp"
 #include "node/hosting/crews.hpp"
 #include "node/hosting/enum_book.hpp"
@@ -137,6 +138,8 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] Crews& crews() { return crews_; }
   [[nodiscard]] NamesAccess& names_access() { return names_access_; }
   [[nodiscard]] DeathBook& deaths() { return deaths_; }
+  /// Up to date with the settings.
+  [[nodiscard]] LostNodes& lost_nodes();
   [[nodiscard]] EnumBook& enums() { return enums_; }
   void take_report(const control::ReportDeath& report);
   /// Whether this node gets no new names.
@@ -263,6 +266,7 @@ class NodeCore final : public RouterListener {
   std::string last_end_;              ///< why the last life has ended
   JoinReport joins_{clock_};
   Steadiness steadiness_;
+  LostNodes lost_nodes_;
   const std::function<void(const registry::StoreId&)> remember_store_;
   NamesAccess names_access_;
   DeathBook deaths_{system_.core().suspects(),

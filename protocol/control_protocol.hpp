@@ -59,6 +59,14 @@ struct MemberRow {
                  mailbox_messages, uptime_ms, conditions, version, build, labels, load_percent,
                  workers, weight, takes_load, commands)
 };
+/// A node that went down, and has neither returned nor been removed.
+struct LostNode {
+  std::string name;
+  std::uint64_t incarnation = 0;
+  std::string address;
+  base::WallTime since{};
+  TROUPE_MESSAGE(LostNode, name, incarnation, address, since)
+};
 struct StatusReply {
   std::string cluster;
   std::string node;  ///< the node that answers
@@ -67,7 +75,8 @@ struct StatusReply {
   std::vector<MemberRow> members;
   std::string names;                      ///< where the store of names is, as a text
   std::vector<std::string> unanswered{};  ///< the nodes that did not answer
-  TROUPE_MESSAGE(StatusReply, cluster, node, ready, epoch, members, names, unanswered)
+  std::vector<LostNode> lost{};
+  TROUPE_MESSAGE(StatusReply, cluster, node, ready, epoch, members, names, unanswered, lost)
 };
 struct Status {
   using Reply = StatusReply;
@@ -598,6 +607,13 @@ struct Drain {
   using Reply = DrainReply;
   std::string node;
   TROUPE_MESSAGE(Drain, node)
+};
+
+/// Takes a node out of StatusReply::lost. Refused with not_found unless it is there.
+struct RemoveNode {
+  using Reply = LostNode;
+  std::string node;
+  TROUPE_MESSAGE(RemoveNode, node)
 };
 
 struct CordonReply {

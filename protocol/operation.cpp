@@ -145,8 +145,8 @@ KnownOperations all_operations() {
   using namespace control;
   KnownOperations all;
   add_operations<Spawn, Start, Stop, EraseState, SetState, Recall, Drain, Cordon, Rebalance,
-                 ReportDeath, RetryWork, CancelWork, SteerFailedJobs, SteerPool>(all, actor_name,
-                                                                                 true);
+                 ReportDeath, RetryWork, CancelWork, SteerFailedJobs, SteerPool, RemoveNode>(
+      all, actor_name, true);
   add_operations<CancelBatch, RetryBatch, PauseBatch, AcceptBatch, SteerJob>(all, batch_prefix,
                                                                              true);
   add_operations<SetSchedule, RunSchedule, RunScheduleOnce, PauseSchedule, RemoveSchedule>(

@@ -166,7 +166,7 @@ const std::vector<Permission>& control_permissions() {
     add<ShowWork, RetryWork, CancelWork, SteerPool>(all, Role::operate);
     add<ReadOutput, States, ReadState, ReadStream, Listen, Publish>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);
-    add<SetState, ReportDeath>(all, Role::admin);
+    add<SetState, ReportDeath, RemoveNode>(all, Role::admin);
     return all;
   }();
   return table;

@@ -44,6 +44,7 @@ struct MemberLeft {
 struct MemberDown {
   Member member;
   std::string reason;
+  bool was_member = false;
 };
 /// This node is a member now. Sent once. `store` keeps the names of its cluster: open it, or, if
 /// its folder cannot be reached from here, send the requests through a member that can.

@@ -3,10 +3,12 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <iterator>
 #include <map>
 #include <utility>
 
+#include "base/text/time_text.hpp"
 #include "cli/commands/command_ids.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/pool_rules.hpp"
@@ -96,6 +98,11 @@ std::vector<std::string> troubles_of(const control::StatusReply& status) {
   for (const std::string& node : status.unanswered) {
     lines.push_back(node + ": did not answer");
   }
+  for (const control::LostNode& node : status.lost) {
+    lines.push_back(fmt::format(
+        "{0} went down at {1}, and has not come back; 'troupe node rm {0}' forgets it", node.name,
+        base::exact_text(std::chrono::floor<std::chrono::seconds>(node.since))));
+  }
   return lines;
 }
 
@@ -128,7 +135,7 @@ Done run_command(const StatusCommand&, Context& context) {
   add_pool_rules(report, context);
   report.headline = fmt::format("cluster {}   {}   {}/{} nodes   epoch {}", status->cluster,
                                 status->ready ? "ready" : "not ready", count_up(*status),
-                                status->members.size(), status->epoch);
+                                status->members.size() + status->lost.size(), status->epoch);
   if (!status->names.empty()) {
     report.headline += "   names in " + status->names;
   }
@@ -187,6 +194,15 @@ Done run_command(const DrainCommand& command, Context& context) {
     context.output.alert(sentence);
   }
   return drained->lost == 0 ? ExitCode::done : ExitCode::partly_done;
+}
+
+Done run_command(const RemoveNodeCommand& command, Context& context) {
+  const auto removed = ask_control(context.asking(), control::RemoveNode{command.node});
+  if (!removed.ok()) {
+    return removed.error();
+  }
+  context.output.done("removed " + removed->name, removed->name, to_value(*removed));
+  return ExitCode::done;
 }
 
 Done run_command(const CordonCommand& command, Context& context) {

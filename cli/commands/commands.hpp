@@ -40,6 +40,7 @@ ExitCode report_unknown(const std::vector<std::string>& sentences, Output& outpu
 [[nodiscard]] Done run_command(const WaitCommand& command, Context& context);
 [[nodiscard]] Done run_command(const NodeListCommand& command, Context& context);
 [[nodiscard]] Done run_command(const DrainCommand& command, Context& context);
+[[nodiscard]] Done run_command(const RemoveNodeCommand& command, Context& context);
 [[nodiscard]] Done run_command(const CordonCommand& command, Context& context);
 [[nodiscard]] Done run_command(const RebalanceCommand& command, Context& context);
 [[nodiscard]] Done run_command(const LedgerCommand& command, Context& context);

@@ -54,6 +54,7 @@ template Checked<control::WhyReply> ask_control(const Asking&, const control::Wh
 template Checked<control::NameRow> ask_control(const Asking&, const control::Spawn&);
 template Checked<control::NameRow> ask_control(const Asking&, const control::Stop&);
 template Checked<control::DrainReply> ask_control(const Asking&, const control::Drain&);
+template Checked<control::LostNode> ask_control(const Asking&, const control::RemoveNode&);
 template Checked<control::CordonReply> ask_control(const Asking&, const control::Cordon&);
 template Checked<control::RebalanceReply> ask_control(const Asking&, const control::Rebalance&);
 template Checked<control::LedgerReply> ask_control(const Asking&, const control::Ledger&);
@@ -97,6 +98,7 @@ template Value to_value(const control::StartReply&);
 template Value to_value(const control::WhyReply&);
 template Value to_value(const control::TypesReply&);
 template Value to_value(const control::DrainReply&);
+template Value to_value(const control::LostNode&);
 template Value to_value(const control::CordonReply&);
 template Value to_value(const control::RebalanceReply&);
 template Value to_value(const control::StatesReply&);

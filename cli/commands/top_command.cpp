@@ -1,7 +1,5 @@
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <map>
 
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
@@ -18,7 +16,6 @@ namespace {
 
 constexpr std::string_view clear_screen = "\033[H\033[2J";
 constexpr base::Duration redraw_interval = std::chrono::seconds{1};
-constexpr std::chrono::milliseconds lost_node_shown = std::chrono::hours{1};
 
 std::string share_text(double share) {
   return fmt::format("{:.0f}%", 100 * share);
@@ -28,46 +25,14 @@ std::string rate_text(double rate) {
   return rate > 0 && rate < 10 ? fmt::format("{:.1f}", rate) : fmt::format("{:.0f}", rate);
 }
 
-/// A line for each node that went down lately, and that the members no longer list.
-std::vector<std::string> lost_nodes(const control::StatusReply& status, Context& context) {
-  // Does not wait once more for a silent node.
-  const control::Events request{.actor = "node", .here = !status.unanswered.empty()};
-  auto reply = ask_control(context.asking(), request);
-  if (!reply.ok()) {
-    return {};
-  }
-  std::ranges::stable_sort(reply->events, {}, &control::EventRow::last_unix_ms);
-  std::map<std::string, std::int64_t> down_at;
-  for (const control::EventRow& row : reply->events) {
-    const std::string name = row.text.substr(0, row.text.find(' '));
-    if (row.what == "node" && row.text.starts_with(name + " is down")) {
-      down_at[name] = row.last_unix_ms;
-    } else if (row.what == "node" && row.text.starts_with(name + " has left")) {
-      down_at.erase(name);
-    }
-  }
-  const auto now_ms = context.clock.wall_now().time_since_epoch() / std::chrono::milliseconds{1};
-  std::vector<std::string> lines;
-  for (const auto& [name, unix_ms] : down_at) {
-    const auto age_ms = std::max<std::int64_t>(now_ms - unix_ms, 0);
-    if (age_ms < lost_node_shown.count() &&
-        std::ranges::count(status.members, name, &control::MemberRow::name) == 0) {
-      lines.push_back(name + " went down " + uptime_text(age_ms) + " ago, and has not come back");
-    }
-  }
-  return lines;
-}
-
-Report cluster_report(const control::StatusReply& status, const control::TopReply& top,
-                      const std::vector<std::string>& lost) {
+Report cluster_report(const control::StatusReply& status, const control::TopReply& top) {
   Report report;
   report.headline = fmt::format("{}   {}/{} nodes", status.cluster, count_up(status),
-                                status.members.size() + lost.size());
+                                status.members.size() + status.lost.size());
   if (top.commit_ms >= 0) {
     report.headline += "   commits take " + ms_text(top.commit_ms);
   }
   report.remarks = troubles_of(status);
-  report.remarks.insert(report.remarks.end(), lost.begin(), lost.end());
   return report;
 }
 
@@ -148,8 +113,7 @@ Done show_top(const TopCommand& command, WaitingWork& waiting, Context& context,
     if (!status.ok()) {
       return status.error();
     }
-    const std::vector<std::string> lost = lost_nodes(*status, context);
-    Report cluster = cluster_report(*status, *top, lost);
+    Report cluster = cluster_report(*status, *top);
     add_pool_rules(cluster, context);
     waiting.add_to(cluster, *status, context);
     output.text(first);

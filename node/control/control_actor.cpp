@@ -215,6 +215,11 @@ Task<control::StatusReply> ControlActor::on(control::Status) {
   reply.epoch = core_->view_version();
   reply.names = core_->names_access().place();
   const auto members = live_members(*core_);
+  reply.lost = core_->lost_nodes().all(core_->cluster().members());
+  // The store may tell of a death before the members do.
+  std::erase_if(reply.lost, [&](const control::LostNode& lost) {
+    return std::ranges::any_of(members, [&](const auto& one) { return one.id.name == lost.name; });
+  });
   const auto nodes = node_names();
   auto asking = ask_all(control::NodeStats{});
   const auto told = co_await std::move(asking);
@@ -397,6 +402,23 @@ void ControlActor::on(const control::Cordon& message, actors::ReplyTo<control::C
   }
   core_->cordon(message.is_cordoned);
   reply.send({system().node().name, message.is_cordoned});
+}
+
+void ControlActor::on(const control::RemoveNode& message,
+                      actors::ReplyTo<control::LostNode> reply) {
+  if (is_refused(reply, [this] { check_joined(); })) {
+    return;
+  }
+  const auto all = core_->lost_nodes().all(core_->cluster().members());
+  const auto lost = std::ranges::find(all, message.node, &control::LostNode::name);
+  if (lost == all.end()) {
+    const std::string why = "no node '" + message.node + "' is down; drain one that runs";
+    return answer<control::LostNode>(reply, base::Error{Errc::not_found, why});
+  }
+  core_->hosting().set(core_->lost_nodes().remove(message.node),
+                       [node = *lost, done = answering(std::move(reply))](const auto& stored) {
+                         done(stored.ok() ? base::Result<control::LostNode>{node} : stored.error());
+                       });
 }
 
 Task<control::RebalanceReply> ControlActor::on(control::Rebalance message) {

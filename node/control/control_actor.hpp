@@ -58,7 +58,8 @@ class ControlActor final : public actors::Actor {
                        control::ListBatches, control::ReportDeath, control::ListEndedJobs,
                        control::OutlineWork, control::SteerPool, AwaitRules, control::ListSchedules, FenceBatches,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames,
-                       LimitedRequest, HasStreamGrant, control::Enums, DoesKindStart, HasNameStarted>;
+                       LimitedRequest, HasStreamGrant, control::Enums, DoesKindStart, HasNameStarted,
+                       control::RemoveNode>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;
 
@@ -76,6 +77,7 @@ class ControlActor final : public actors::Actor {
   actors::Task<control::TreeReply> on(control::Tree message);
   void on(const control::Drain& message, actors::ReplyTo<control::DrainReply> reply);
   void on(const control::Cordon& message, actors::ReplyTo<control::CordonReply> reply);
+  void on(const control::RemoveNode& message, actors::ReplyTo<control::LostNode> reply);
   actors::Task<control::RebalanceReply> on(control::Rebalance message);
   actors::Task<control::LedgerReply> on(control::Ledger message);
   bool on(const control::ReportDeath& message);

@@ -493,7 +493,7 @@ void Membership::bury(Entry& entry, MemberState state, std::string reason, Now n
   if (was_member && state == MemberState::left) {
     out.event(MemberLeft{entry.member});
   } else {
-    out.event(MemberDown{entry.member, std::move(reason)});
+    out.event(MemberDown{entry.member, std::move(reason), was_member});
   }
 }
 
