@@ -1,7 +1,9 @@
 // Chromium, and the cluster that browser.test.py has started.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import axe from "axe-core";
 import { chromium } from "playwright-core";
 
@@ -31,7 +33,8 @@ export function inBrowser(subject, steps) {
 }
 
 async function inTab(browser, step) {
-  const page = await browser.newPage({ baseURL: given.url, viewport: { width: 1280, height: 760 } });
+  const ignoreHTTPSErrors = Boolean(given.proxy); // the test has signed its own certificate
+  const page = await browser.newPage({ baseURL: given.url, viewport: { width: 1280, height: 760 }, ignoreHTTPSErrors });
   const faults = [];
   page.setDefaultTimeout(WAIT_MS);
   page.on("pageerror", (error) => faults.push(error.stack));
@@ -59,12 +62,31 @@ export async function ask(name, message, fields = {}) {
   return response.status === 204 ? null : response.json();
 }
 
+export async function submit(id, pool, messages, options = {}) {
+  const body = JSON.stringify({ id, pool, message: "Run", messages, ...options });
+  const response = await fetch(`${given.url}/v1/batches?timeout=60s`, { method: "POST", headers, body });
+  assert(response.ok, await response.text());
+}
+
+export async function until(holds) {
+  for (const end = Date.now() + WAIT_MS; !(await holds()); await setTimeout(100)) assert(Date.now() < end, `waited in vain for ${holds}`);
+}
+
+export const troupe = (...words) =>
+  execFileSync(given.troupe, ["-s", given.address, "--timeout", "60s", ...words], { encoding: "utf8", stdio: "pipe" });
+
+/** Runs the command that the page shows, which must succeed. */
+export async function runCommand(page) {
+  const script = `troupe() { "$0" -s ${given.address} "$@"; }; ${await page.textContent("#command")}`;
+  return execFileSync("sh", ["-c", script, given.troupe], { encoding: "utf8", stdio: "pipe" });
+}
+
 export const card = (page, name) => page.getByRole("region", { name, exact: true });
 
 /** Waits until a part of the page has this text. */
 export const shows = (part, hasText) => part.filter({ hasText }).first().waitFor();
 
-const dialog = (page) => page.getByRole("dialog");
+export const dialog = (page) => page.getByRole("dialog");
 export const rowOf = (part, hasText) => part.locator("tbody tr").filter({ hasText }).first();
 
 /** Presses a button, confirms the dialog that has `question`, and closes the one that has `result`. */

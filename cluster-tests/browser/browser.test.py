@@ -6,6 +6,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
+from nginx import start_nginx
 from nodes import PROGRAMS, Node, StoreTest, eventually, keys
 from servers import TOOLS, Server
 from shop import SLOW_COMMITS, Shop, fetch
@@ -33,7 +34,7 @@ sleep 0.1; printf rendered
 
 def browse(script, node, **given):
     given["url"] = node.ready().says(r"serving (http://[\d.:]+)/")[1]
-    run_script(script, **given)
+    run_script(script, troupe=str(PROGRAMS / "troupe"), address=node.address(), **given)
 
 
 def run_script(script, **given):
@@ -54,7 +55,10 @@ class Browser(StoreTest):
         keys("add", "shop", "operate")
         node = Node(self, "n1", *HTTP)
         address = node.ready().says(r"serving http://([\d.:]+)/")[1]
-        fetch(address, "/v1/batches", batch, Authorization="Bearer " + keys("token", "shop"))
+        for each in (batch, batch | {"id": "later", "delay": "1h"}):
+            fetch(address, "/v1/batches", each, Authorization="Bearer " + keys("token", "shop"))
+        schedule = ["nightly", "0 3 1 1 *", "squares", "Square", "{}"]
+        node.command("schedule", "set", *schedule).check_returncode()
         browse("keys.test.js", node, token=keys("token", "viewer"))
 
     def test_incidents(self):
@@ -65,8 +69,58 @@ class Browser(StoreTest):
         browse("incidents.test.js", shop.nodes[0], actors=ACTORS, slowDown=slow_down)
 
     def test_work(self) -> None:
-        node = Shop(self, count=1).nodes[0]
-        browse("work.test.js", node, troupe=str(PROGRAMS / "troupe"), address=node.address())
+        browse("work.test.js", Shop(self, count=1).nodes[0])
+
+    def test_actions(self):
+        Path("long.sh").write_text("grep -q fails && exit 1; exec sleep 1d")
+        Path("fetch.sh").write_text('echo "$1" >&2; exit 1')
+        pools = ["--pool", "long=sh long.sh", "--pool-option", "long.workers=3"]
+        pools += ["--pool", "later=true", "--pool", "fetch=sh fetch.sh {text}"]
+        browse("actions.test.js", Node(self, "n1", "--store", Server(self).url(), *HTTP, *pools))
+
+    def test_nodes(self):
+        def start(name, *flags):
+            pool = f"render=sh render.sh {name} {{file}}"
+            return Node(self, name, "--store", "s", "--pool", pool, *flags).ready()
+
+        Path("render.sh").write_text(RENDER)
+        first = start("n1", *HTTP)
+        second = start("n2", "--seeds", first.address())
+        first.command("wait", "--for", "nodes=2").check_returncode()
+        browse("nodes.test.js", first, pid=second.process.pid)
+
+    def test_lost_nodes(self):
+        def start(name, *flags):
+            return Node(self, name, "--store", "s", *flags).ready()
+
+        def lost(node):
+            status = json.loads(node.command("status", "-o", "json").stdout)
+            return [each["name"] for each in status["lost"]]
+
+        first = start("n1")
+        others = [start(f"n{number}", "--seeds", first.address()) for number in range(2, 6)]
+        first.command("wait", "--for", "nodes=5").check_returncode()
+        others.pop().stop()
+        for node in others:
+            node.kill()
+        eventually(lambda: lost(first) == ["n2", "n3", "n4"], "their deaths")
+        returned = start("n4", "--seeds", first.address())
+        eventually(lambda: lost(returned) == ["n2", "n3"], "the store to know them")
+        returned.stop()
+        first.stop()
+        first = start("n1", *HTTP)
+        start("n4", "--seeds", first.address())
+        browse("lost_nodes.test.js", first)
+
+    def test_store(self):
+        server = Server(self)
+        node = Node(self, "n1", "--store", server.url(), *HTTP)
+        browse("store.test.js", node, pid=server.process.pid)
+
+    def test_proxy(self):
+        node = Node(self, "n1", "--store", "s", *HTTP, "--gateway")
+        port = start_nginx(self, int(node.says(r"serving http://[\d.]+:(\d+)/")[1]))
+        browse("proxy.test.js", node, proxy=f"https://localhost:{port}/troupe/", pid=node.process.pid)
 
     def test_history(self):
         def start():

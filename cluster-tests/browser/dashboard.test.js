@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { ask, card, given, inBrowser, MARKUP, refreshed, review, shows, tabTo } from "./browser.js";
+import { ask, card, given, inBrowser, MARKUP, refreshed, review, shows, submit, tabTo } from "./browser.js";
 
 const actorPage = (name) => `/#actor?${new URLSearchParams({ name })}`;
 
@@ -23,6 +23,8 @@ inBrowser("The dashboard", {
     const large = "9007199254740993";
     await page.goto("/");
     await page.keyboard.type("/counter/1\n");
+    await tabTo(page, page.getByRole("link", { name: "Open the name counter/1" }));
+    await page.keyboard.press("Enter");
     await tabTo(page, page.getByLabel("by int"));
     await page.keyboard.type(large);
     await refreshed(page);
@@ -33,6 +35,46 @@ inBrowser("The dashboard", {
     await tabTo(page, page.getByRole("button", { name: "Ask" }));
     await page.keyboard.press("Enter");
     await shows(page.locator("output"), large);
+  },
+
+  async "asks once for a double click, and again later"(page) {
+    await page.clock.setFixedTime(0);
+    await page.goto(actorPage("counter/twice"));
+    await page.getByLabel("by int").fill("100");
+    const sums = [];
+    for (const time of [0, 150, 5000]) {
+      await page.clock.setFixedTime(time);
+      await page.getByRole("button", { name: "Ask" }).click();
+      await shows(page.locator("output"), "Done");
+      sums.push(await ask("counter/twice", "Get"));
+    }
+    assert.deepEqual(sums, [100, 100, 200]);
+  },
+
+  async "finds actors, batches and schedules by their beginning, and names with any end"(page) {
+    const search = async (text) => {
+      await page.locator("#search input").fill(text);
+      await page.keyboard.press("Enter");
+    };
+    for (const name of ["counter/c1", "counter/c2", "counter/end/", "counter/end "]) await ask(name, "Increment", { by: 7 });
+    await ask("system/control", "Stop", { name: "counter/c2" });
+    for (const id of ["night-1", "night-2"]) await submit(id, "squares", [{ number: 2 }], { message: "Square" });
+    await ask("system/schedule/nightly", "SetSchedule", { to: "squares", message: "Square", cron: "0 3 1 1 *", messages: ["gA=="] });
+    await page.goto("/");
+    await search("counter/c");
+    await shows(card(page, "Names").locator("tbody"), /^counter\/c1.*running\s*counter\/c2\s*asleep$/);
+    await search("night");
+    await shows(card(page, "Jobs, batches and schedules"), /nightly.*night-1.*night-2/);
+    await review(page, "search");
+    await search("nightly");
+    await shows(page.locator("h1"), "Schedule nightly");
+    for (const name of ["counter/end/", "counter/end "]) {
+      await search(name);
+      await page.locator(`ask-form[data-key="${name}"]`).getByLabel("by int").fill("10");
+      await page.keyboard.press("Enter");
+      await shows(page.locator("output"), "Done");
+      assert.equal(await ask(name, "Get"), 17);
+    }
   },
 
   async "draws a supervision tree"(page) {
@@ -53,7 +95,7 @@ inBrowser("The dashboard", {
     };
     const name = `counter/${MARKUP}`;
     await ask(name, "Increment", { by: 41 });
-    await page.goto(actorPage("counter/"));
+    await page.goto("/#actor?find=counter/");
     await page.getByRole("link", { name }).click();
     await showsAsText(page.locator("h1"), name);
     await page.getByRole("button", { name: "Ask" }).click();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { ask, card, given, inBrowser, MARKUP, refreshed, review, shows, tabTo } from "./browser.js";
+import { ask, card, dialog, given, inBrowser, MARKUP, refreshed, review, runCommand, shows, tabTo } from "./browser.js";
 
 const FAILING = 60;
 
@@ -23,14 +23,7 @@ function alter(page, message, change) {
   });
 }
 
-const dialog = (page) => page.getByRole("dialog");
 const press = (part, name) => part.getByRole("button", { name }).click();
-
-/** Runs the command that the page shows, which must succeed. */
-async function runCommand(page) {
-  const script = `troupe() { "$0" -s ${given.address} "$@"; }; ${await page.textContent("#command")}`;
-  return execFileSync("sh", ["-c", script, given.troupe], { encoding: "utf8", stdio: "pipe" });
-}
 
 /** @param {string} id @param {string} input a line for each job @param {...string} flags */
 function submit(id, input, ...flags) {
@@ -70,7 +63,7 @@ inBrowser("With stuck jobs, the dashboard", {
     await page.getByRole("link", { name: "Next page" }).click();
     await page.getByRole("link", { name: "First page" }).waitFor();
     assert.equal(await card(page, "List").locator("tbody tr").count(), FAILING - 50);
-    await filterBy(page, "Sender prefix", "hop/f5");
+    await filterBy(page, "Sender", "hop/f5*");
     await shows(card(page, "List"), "11 of 11");
     await page.getByLabel("Older than").selectOption("10m");
     await shows(card(page, "List"), "No job, delivery or reminder fits.");
@@ -89,14 +82,25 @@ inBrowser("With stuck jobs, the dashboard", {
     }
   },
 
-  async "retries a group of failures after it has said how many, and which other groups"(page) {
-    await alter(page, "ListWork", ({ failures }) =>
-      failures.length > 0 && failures.push({ ...failures[0], text: `${failures[0].text} in tray #`, example: "tray 2" }));
+  async "retries a group of failures after it has said how many"(page) {
     await page.goto("/#work?view=all");
-    await press(card(page, "Failures").locator("tbody tr").first(), "Retry");
-    await shows(dialog(page), /Retry \d+ jobs?\?.*includes other groups.*tray 2/);
+    await press(card(page, "Failures"), "Retry");
+    await shows(dialog(page), /Retry \d+ jobs?\?/);
     await press(dialog(page), /^Retry/);
     await shows(dialog(page), /Retried \d+ jobs?/);
+  },
+
+  async "offers no action that would reach into another group, or leave out a kind"(page) {
+    await alter(page, "ListWork", ({ failures, receivers }) => {
+      if (failures.length === 0) return;
+      failures.push({ ...failures[0], text: `${failures[0].text} in tray #`, example: "tray 2" });
+      receivers.push({ ...receivers[0], receiver: "mailer", kind: "delivery" });
+    });
+    await page.goto("/#work?sender=hop/*");
+    await shows(card(page, "List"), "choose a kind");
+    assert.equal(await page.getByRole("button", { name: "all that fit" }).count(), 0);
+    const buttons = await card(page, "Failures").locator("tbody tr").evaluateAll((rows) => rows.map((row) => row.querySelectorAll("button").length));
+    assert.deepEqual(buttons, [0, 2]);
   },
 
   async "names a job that hangs, with its node and progress, also on the pool's screen"(page) {
@@ -121,7 +125,7 @@ inBrowser("With stuck jobs, the dashboard", {
   },
 
   async "cancels a selection by keyboard, and nothing else"(page) {
-    await page.goto("/#work?sender=hop/f1");
+    await page.goto("/#work?sender=hop/f1*");
     await press(card(page, "List"), "Cancel selected");
     await shows(dialog(page), "Select rows first");
     await page.keyboard.press("Escape");
@@ -132,7 +136,7 @@ inBrowser("With stuck jobs, the dashboard", {
     await shows(dialog(page), "Cancel 2 jobs?");
     await page.keyboard.press("Enter");
     await dialog(page).waitFor({ state: "hidden" });
-    assert.equal(await total({ sender: "hop/f" }), FAILING);
+    assert.equal(await total({ sender: "hop/f*" }), FAILING);
     await page.keyboard.press("c");
     await shows(dialog(page), "Cancel 2 jobs?");
     await review(page, "confirmation");
@@ -140,7 +144,7 @@ inBrowser("With stuck jobs, the dashboard", {
     await shows(dialog(page), "Cancelled 2 jobs");
     await page.keyboard.press("Escape");
     await shows(card(page, "List"), "9 of 9");
-    assert.equal(await total({ sender: "hop/f" }), FAILING - 2);
+    assert.equal(await total({ sender: "hop/f*" }), FAILING - 2);
     assert.equal(await total({ sender: "hop/f11" }), 0);
   },
 
@@ -155,7 +159,7 @@ inBrowser("With stuck jobs, the dashboard", {
     await page.goto("/#work?view=all");
     await shows(card(page, "Failures"), MARKUP);
     assert.equal(await page.locator("main :is(img, b)").count(), 0);
-    await filterBy(page, "Sender prefix", `hop/${MARKUP}`);
+    await filterBy(page, "Sender", `hop/${MARKUP}`);
     await shows(card(page, "List"), "1 of 1");
     await press(card(page, "List"), "Cancel all that fit");
     await shows(dialog(page), `Mail ${MARKUP} from hop/${MARKUP}`);
@@ -231,12 +235,12 @@ inBrowser("With stuck jobs, the dashboard", {
     await shows(row, /working\s*3 of 4/);
   },
 
-  async "says that a filter cancels a whole batch, and counts the jobs that have no row"(page) {
+  async "counts the jobs that have no row"(page) {
     submit("long", '{"waits": true}\n'.repeat(2500));
     await page.goto("/#work?key=long");
     await shows(card(page, "List"), "50 of 2,500");
     await press(card(page, "List"), "Cancel all that fit");
-    await shows(dialog(page), /Cancel 2,500 jobs\?.*whole batches.*long/);
+    await shows(dialog(page), "Cancel 2,500 jobs?");
   },
 
   async "shows the batches as unknown if the node refuses to list them"(page) {

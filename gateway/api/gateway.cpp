@@ -419,7 +419,13 @@ void Gateway::answer_reply(Request&& request, base::Bytes reply) {
       [reply = std::move(reply), has_states] {
         return json_response(reply_json(reply, has_states));
       },
-      [this, request = std::move(request)](const Checked<HttpResponse>& response) mutable {
+      [this, request = std::move(request)](Checked<HttpResponse> response) mutable {
+        // So a page can leave out what its key may not do, without trying it.
+        if (response.ok() && request.route.name == control::actor_name) {
+          if (const auto client = access_.identify(request.http->header("Authorization")); client.ok()) {
+            response->headers.emplace_back("Troupe-Role", transport::to_string((*client)->role));
+          }
+        }
         room_.hold(request.http, response.ok() ? response->body.size() : 0,
                    std::move(request.booking));
         answer(request, response);

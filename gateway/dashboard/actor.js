@@ -1,28 +1,18 @@
-// The screen of one actor, and the search for it.
+// The screen of one actor.
 import { askForm } from "./ask_form.js";
 import { backlogOf, gapsOf } from "./backlog.js";
 import { backlogCard, incomplete } from "./backlog_parts.js";
 import { h } from "./dom.js";
 import { command, count, duration, indented, words } from "./format.js";
-import { ask, control, Failure, orFailure } from "./gateway.js";
+import { ask, control, Failure, mayOperate, orFailure } from "./gateway.js";
 import { actorLink, address, badge, banner, card, facts, kindLink, note, table, workBadge } from "./parts.js";
 import { eventTable } from "./problems.js";
+import { searchScreen } from "./search.js";
 import { ancestors, chainOfWaits, supervisionTree } from "./tree.js";
 import { runningCard } from "./work.js";
 /** @import { Child } from "./dom.js" */
-/** @import { Replies, WhyReply } from "./protocol.js" */
+/** @import { WhyReply } from "./protocol.js" */
 
-/** The address of the job or the batch with this id, or "". @param {string} id */
-async function screenOfWork(id) {
-  const [job, listed] = await Promise.all([
-    /\/\d+$|@/.test(id) && orFailure(control("OutlineWork", { id })),
-    orFailure(control("ListBatches", { prefix: id, limit: 1 })),
-  ]);
-  if (job && !(job instanceof Failure)) return address("job", { id });
-  return !(listed instanceof Failure) && listed.batches[0]?.id === id ? address("batch", { id }) : "";
-}
-
-const NAMES_MAX = 50;
 const STATE_TIMEOUT_S = 2; // a stalled store must not hold up the rest of the screen
 
 /** @param {WhyReply} why */
@@ -73,10 +63,8 @@ function pendingWork({ deliveries, reminders }, sender) {
   ];
 }
 
-/** @param {string} name */
-async function storedState(name) {
-  const reply = await orFailure(
-    ask("system/control", "ReadState", JSON.stringify({ name }), STATE_TIMEOUT_S));
+/** @param {string | Failure} reply */
+function storedState(reply) {
   if (reply instanceof Failure) {
     return note(reply.code === "not_found" ? "Nothing is stored for this name." : reply.message);
   }
@@ -100,44 +88,26 @@ async function family(name) {
   return null;
 }
 
-/** @param {Replies["List"]} page @param {string} name */
-function nameList({ names, next }, name) {
-  return card(name ? `Names that begin with ${name}` : "Names", table(names, (row) => row.name, [
-    ["Actor", (row) => actorLink(row.name)],
-    ["Kind", (row) => kindLink(row.kind)],
-    ["Node", (row) => row.node],
-    ["State", (row) => badge(row.state)],
-  ], "None is awake. A sleeping actor is found by its whole name."),
-  next && h("a", { href: address("actor", { name, after: next }) }, "Next page"));
-}
-
 /** @param {Record<string, string>} options @returns {import("./parts.js").Screen} */
-export function actorScreen({ name = "", after = "" }) {
-  /** Asked for once, because each node looks through all its names. @type {Replies["List"]} */
-  let page;
-  const search = async () =>
-    nameList(page ??= await control("List", { prefix: name, after, limit: NAMES_MAX }), name);
-  if (name === "" || name.endsWith("/")) {
-    const line = name ? command("ls", name) : command("ls");
-    return { title: "Actors", command: line, load: async () => [await search()] };
-  }
+export function actorScreen({ name = "", ...options }) {
+  const search = searchScreen(name ? { find: name } : options);
+  if (!name) return search;
+  /** A key with patterns may be refused, and each refusal goes into the audit log. @type {Failure | undefined} */
+  let refusal;
   return {
     title: name,
     command: command("why", name),
-    async load() {
+    async load(status) {
       const [why, { events }, state, tree] = await Promise.all([
         orFailure(control("Why", { name })), control("Events", { actor: name }),
-        storedState(name), family(name),
+        refusal ?? (mayOperate() && orFailure(ask("system/control", "ReadState", JSON.stringify({ name }), STATE_TIMEOUT_S))),
+        family(name),
       ]);
+      if (state instanceof Failure && state.status === 403) refusal = state;
       const eventCard = card("Events", eventTable(events));
       const isExplained = !(why instanceof Failure);
       if (!isExplained && why.code === "not_found") {
-        const work = await screenOfWork(name);
-        if (work) {
-          location.replace(work);
-          return [];
-        }
-        return [banner("warn", why.message), events.length > 0 && eventCard, await search()];
+        return [banner("warn", why.message), events.length > 0 && eventCard, ...await search.load(status)];
       }
       return [
         ...(isExplained ? receivedWork(why, name) : []),
@@ -146,8 +116,8 @@ export function actorScreen({ name = "", after = "" }) {
             card("Now", isExplained ? verdict(why) : note(why.message)),
             isExplained && why.chain.length > 0 && card("Waits for", chainOfWaits(why.chain)),
             tree,
-            card("Stored state", state)),
-          card("Ask", askForm(name), h("span", { class: "quiet" }, "An empty field has its default."))),
+            card("Stored state", state ? storedState(state) : note("It needs a key with the role operate."))),
+          mayOperate() && card("Ask", askForm(name), h("span", { class: "quiet" }, "An empty field has its default."))),
         ...(isExplained ? pendingWork(why, name) : []),
         eventCard,
       ];

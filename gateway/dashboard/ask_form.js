@@ -1,11 +1,13 @@
 // A form, made from the messages of an actor, that asks it.
 import { h, show } from "./dom.js";
-import { indented, words } from "./format.js";
+import { clock, indented, words } from "./format.js";
 import { ask, control, Failure, orFailure } from "./gateway.js";
 import { banner, note } from "./parts.js";
 /** @import { FieldSchema, KindRow } from "./protocol.js" */
 
 const RETRY_MS = 3000;
+/** The same message within this time is a double click. */
+const BOUNCE_MS = 1000;
 /** The types that are typed without quotes, each with a hint. All others are JSON. */
 const TEXTS = new Map([
   ["string", ""], ["bytes", "base64"], ["duration", "1.5s"], ["time", "2030-01-31T12:00:00Z"],
@@ -53,7 +55,7 @@ function editorFor({ name, type }, kind) {
 
 /** @param {string | Failure} reply */
 function answer(reply) {
-  if (!(reply instanceof Failure)) return h("pre", {}, reply ? indented(reply) : "Done.");
+  if (!(reply instanceof Failure)) return h("pre", {}, reply ? indented(reply) : `Done at ${clock(Date.now())}.`);
   return banner("bad", h("strong", {}, `${words(reply.outcome)}: `), reply.message);
 }
 
@@ -66,6 +68,7 @@ function formFor(name, kind) {
     h("label", {}, "Message", message), inputs, h("button", { class: "primary" }, "Ask"), output);
   /** @type {ReturnType<typeof editorFor>[]} */
   let editors = [];
+  let last = { text: "", time: 0 };
   const choose = () => {
     const fields = kind.structs.find((one) => one.name === message.value)?.fields ?? [];
     editors = fields.map((field) => editorFor(field, kind));
@@ -75,10 +78,12 @@ function formFor(name, kind) {
   message.addEventListener("change", choose);
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
-    if (output.ariaBusy) return;
+    const body = `{${editors.map((editor) => editor.entry()).filter(Boolean).join(", ")}}`;
+    const text = message.value + body;
+    if (output.ariaBusy || (text === last.text && Math.abs(Date.now() - last.time) < BOUNCE_MS)) return;
+    last = { text, time: Date.now() };
     output.ariaBusy = "true";
     show(output, "Asking …");
-    const body = `{${editors.map((editor) => editor.entry()).filter(Boolean).join(", ")}}`;
     const reply = await orFailure(ask(name, message.value, body));
     output.ariaBusy = null;
     show(output, answer(reply));

@@ -26,8 +26,8 @@ export class Attention {
   /** Each is asked only while a pool is in the state of its name. */
   #details = {
     failing: new Listing(() => list("ListWork", { limit: 1, with_totals: true, sleeping_max: SLEEPING_MAX })),
-    failed: endedListing({ state: "failed" }, 0, { limit: 1, with_totals: true }),
-    quarantine: endedListing({ has_failures: true }, LATELY_MS, { limit: 1, with_totals: true }),
+    failed: endedListing({ state: "failed" }, { limit: 1, with_totals: true }),
+    quarantine: endedListing({ failing: true, newer_ms: LATELY_MS }, { limit: 1, with_totals: true }),
     stuck: new Listing(() => control("ListBlockedBatches", { limit: BLOCKED_BATCHES_MAX })),
   };
 

@@ -65,8 +65,10 @@ export const worseFirst = (a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.s
  * @param {ReceiverLoad} load @param {boolean} isPartial @returns {Backlog}
  */
 export function backlogOf(load, isPartial) {
-  const history = record(load, isPartial);
   const since = load.rule?.paused_since;
+  // The counters know only the pauses of batches, but the rows of a paused pool say "paused" too.
+  if (since) load = { ...load, paused: load.paused + load.waiting + load.failing, waiting: 0, failing: 0 };
+  const history = record(load, isPartial);
   // Only the browser knows the zone of its user.
   const causes = (load.causes ?? []).map((cause) => (cause.state === "paused" && since ? { ...cause, text: pauseText(since) } : cause));
   const state = load.health && (causes.length > 0 || !isPartial) ? load.health : "unknown";

@@ -5,11 +5,11 @@ import { awaitedCard, isHeld, startFacts, waitOf, waitText } from "./batch_start
 import { scheduleOfBatch } from "./client_schedules.js";
 import { h } from "./dom.js";
 import { clock, command, count } from "./format.js";
-import { control, Failure } from "./gateway.js";
+import { control, Failure, mayOperate, orFailure } from "./gateway.js";
 import { list, Listing } from "./listing.js";
 import { actorLink, address, banner, buttons, card, facts, jobLink, note } from "./parts.js";
 import { selectionButtons } from "./work_actions.js";
-import { askBatch, batchButtons, isOver, openJobs, stateBadge } from "./work_batches.js";
+import { askBatch, batchButtons, failedJobs, isOver, openJobs, stateBadge } from "./work_batches.js";
 import { canRetry, endedFailureTable, endedGaps, endedListing, endedTable, nodeTable } from "./work_ended.js";
 import { ruleBanners } from "./work_pools.js";
 import { failureTable, workTable } from "./work_tables.js";
@@ -26,7 +26,7 @@ const LIST_PAUSE_MIN_MS = 2000;
 async function loadBatch(id) {
   const { batches } = await control("ListBatches", { prefix: id, limit: 1 });
   const batch = batches.find((one) => one.id === id);
-  const live = batch?.to && !isOver(batch) ? await askBatch(id, "ShowBatch") : undefined;
+  const live = batch?.to && !isOver(batch) && mayOperate() ? await orFailure(askBatch(id, "ShowBatch")) : undefined;
   return live && !(live instanceof Failure) ? { batch: live, isLive: true } : { batch, isLive: false };
 }
 
@@ -35,8 +35,8 @@ function nowCard(batch, running, isPoolPaused) {
   const { size, replied, failed, progress_done: done, progress_total: total } = batch;
   /** @type {[string, number, string][]} */
   const figures = [
-    ["succeeded", replied, "good"], ["failed or cancelled", failed, "bad"], ["running", running, "accent"],
-    [waitOf(batch) || "waiting", Math.max(openJobs(batch) - running, 0), "quiet"],
+    ["succeeded", replied, "good"], ["failed", failedJobs(batch), "bad"], ["cancelled", failed - failedJobs(batch), "warn"],
+    ["running", running, "accent"], [waitOf(batch) || "waiting", Math.max(openJobs(batch) - running, 0), "quiet"],
   ];
   let before = 0;
   const shares = figures.slice(0, -1).map(([, jobs, tone]) => {
@@ -102,8 +102,8 @@ function openCard(listing, batch) {
 export function batchScreen({ id = "" }) {
   const status = new Listing(() => loadBatch(id), STATUS_PAUSE_MIN_MS);
   const open = new Listing(() => list("ListWork", { filter: { batch: id }, limit: ROWS_MAX, with_totals: true }), LIST_PAUSE_MIN_MS);
-  const failed = endedListing({ batch: id, state: "failed" }, 0, { limit: ROWS_MAX }, LIST_PAUSE_MIN_MS);
-  const ended = endedListing({ batch: id }, 0, { limit: ROWS_MAX }, LIST_PAUSE_MIN_MS);
+  const failed = endedListing({ batch: id, state: "failed" }, { limit: ROWS_MAX }, LIST_PAUSE_MIN_MS);
+  const ended = endedListing({ batch: id }, { limit: ROWS_MAX }, LIST_PAUSE_MIN_MS);
   return {
     title: `Batch ${id}`,
     command: command("work", "show", "--batch", id),
@@ -124,7 +124,7 @@ export function batchScreen({ id = "" }) {
         nowCard(batch, running, rules.some((rule) => rule.paused_since)),
         awaitedCard(batch),
         ...failureCards(batch, work?.failures ?? []),
-        batch.failures.some((group) => group.jobs > 0) && endedCard("Failed jobs", failed, { batch: id, state: "failed" }),
+        failedJobs(batch) > 0 && endedCard("Failed jobs", failed, { batch: id, state: "failed" }),
         // The jobs of a batch that has not started have no rows, and "Now" says all about them.
         hasOpen && !waitOf(batch) && openCard(open, id),
         batch.replied + batch.failed > 0 && endedCard("Ended jobs", ended, { batch: id, state: "ended" }),

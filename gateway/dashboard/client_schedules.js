@@ -1,11 +1,11 @@
 // The schedules that clients have set. Each of their runs is a batch.
 import { isReceiver } from "./backlog.js";
 import { timeText } from "./batch_start.js";
-import { Dialog } from "./dialog.js";
+import { actionButton } from "./dialog.js";
 import { h } from "./dom.js";
 import { clock, command, count, duration, plural } from "./format.js";
-import { ask, control, Failure, orFailure } from "./gateway.js";
-import { Listing, noteChange } from "./listing.js";
+import { ask, control, Failure, mayOperate, orFailure } from "./gateway.js";
+import { Listing } from "./listing.js";
 import { actorLink, address, banner, batchLink, buttons, card, facts, note, table, workBadge, workTone } from "./parts.js";
 /** @import { RunStages, ScheduleCheck, ScheduleRun, ScheduleStatus } from "./protocol.js" */
 
@@ -99,11 +99,12 @@ const causeOf = ({ why, runs: [last] }) => why || (last && last.outcome !== "suc
 
 /** @param {ScheduleStatus} schedule */
 function scheduleButtons({ name, to, message, is_paused: isPaused }) {
-  return ["Run", isPaused ? "Resume" : "Pause"].map((verb) => {
-    const text = verb === "Run" ? "Run now" : verb;
-    const order = { "data-schedule": name, "data-to": to, "data-message": message, "data-verb": verb };
-    return h("button", { ...order, "aria-label": `${text}: ${name}` }, text);
-  });
+  return ["Run", isPaused ? "Resume" : "Pause"].map((verb) => actionButton(verb === "Run" ? "Run now" : verb, name, async (dialog) => {
+    const action = ACTIONS[verb];
+    await dialog.confirm(verb, `the schedule ${name}`, [h("p", {}, action.effect)]);
+    await askSchedule(name, action.message, { to, message, ...action.fields });
+    dialog.say(`${action.past} the schedule ${name}`);
+  }));
 }
 
 /**
@@ -137,7 +138,7 @@ export function clientScheduleCard(listing, { onlyTroubled = false, showsAll = f
 
 /** @param {string} name @param {string} message */
 const askSchedule = (name, message, fields = {}) =>
-  orFailure(ask(PREFIX + name, message, JSON.stringify(fields), TIMEOUT_S).then(JSON.parse));
+  ask(PREFIX + name, message, JSON.stringify(fields), TIMEOUT_S).then(JSON.parse);
 
 /**
  * The store tells any key the last five runs. Only the schedule itself tells all.
@@ -147,7 +148,7 @@ async function loadSchedule(name) {
   const { schedules, checks } = await control("ListSchedules", { prefix: name, limit: 1, checked_runs: RUNS_MAX }, TIMEOUT_S);
   const stored = schedules.find((one) => one.name === name);
   if (!stored) return null;
-  const live = await askSchedule(name, "ShowSchedule");
+  const live = mayOperate() ? await orFailure(askSchedule(name, "ShowSchedule")) : stored;
   return withCheck(live instanceof Failure ? stored : live, checks[0]);
 }
 
@@ -208,25 +209,3 @@ export function scheduleScreen({ name = "" }) {
     },
   };
 }
-
-/** @param {Dialog} dialog @param {string} verb @param {string} name @param {object} receiver for a key's patterns */
-async function carryOut(dialog, verb, name, receiver) {
-  const action = ACTIONS[verb];
-  dialog.say("Working …", [h("p", {}, "This goes on if you close the dialog.")]);
-  const done = await askSchedule(name, action.message, { ...receiver, ...action.fields });
-  noteChange();
-  if (!(done instanceof Failure)) return dialog.say(`${action.past} the schedule ${name}`);
-  const isUnchanged = done.outcome === "not_run" || done.outcome === "refusal";
-  dialog.say(isUnchanged ? "Nothing was changed" : "It is unknown whether the schedule was changed",
-    [banner("bad", done.message)]);
-}
-
-// A refresh keeps the buttons that are shown, with their old listeners. So the document listens.
-document.addEventListener("click", ({ target }) => {
-  const { schedule, to, message, verb } = target instanceof HTMLButtonElement ? target.dataset : {};
-  if (!schedule || !verb) return;
-  const dialog = new Dialog();
-  const confirm = h("button", { class: "primary" }, verb);
-  confirm.addEventListener("click", () => carryOut(dialog, verb, schedule, { to, message }));
-  dialog.say(`${verb} the schedule ${schedule}?`, [h("p", {}, ACTIONS[verb].effect)], confirm);
-});

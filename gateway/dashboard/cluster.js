@@ -2,15 +2,16 @@
 import { loadBacklogs } from "./backlog.js";
 import { backlogTable } from "./backlog_parts.js";
 import { clientScheduleCard, clientScheduleListing } from "./client_schedules.js";
+import { actionButton } from "./dialog.js";
 import { h } from "./dom.js";
 import { command, count, duration } from "./format.js";
-import { control, Failure, orFailure } from "./gateway.js";
+import { control, Failure, orFailure, role } from "./gateway.js";
 import { historyChart } from "./history_chart.js";
 import { address, badge, card, note, table } from "./parts.js";
 import { supervisionTree } from "./tree.js";
 import { latelyCard, latelyListing } from "./work_ended.js";
 import { scheduleCard, scheduleListing } from "./work_schedules.js";
-/** @import { HistoryPoint, MemberRow, Replies } from "./protocol.js" */
+/** @import { HistoryPoint, Replies, StatusReply } from "./protocol.js" */
 
 /** @param {HistoryPoint[]} points */
 function charts(points) {
@@ -21,11 +22,19 @@ function charts(points) {
     historyChart("Commit time", points, "commit_ms", "accent"));
 }
 
-/** @param {MemberRow[]} members */
-function nodes(members) {
-  return table(members, (row) => row.name, [
+/** @param {string} node */
+const removeButton = (node) => actionButton("Remove", node, async (dialog) => {
+  await dialog.confirm("Remove", `the node ${node}`, [h("p", {}, "The cluster forgets that it went down. It can still join again.")]);
+  await control("RemoveNode", { node });
+  dialog.say(`Removed the node ${node}`);
+});
+
+/** @param {StatusReply} status */
+function nodes({ members, lost = [] }) {
+  const unknown = { state: "down", version: "", actors: -1, messages_per_second: -1, mailbox_messages: -1, uptime_ms: -1 };
+  return table([...lost.map((node) => ({ ...node, ...unknown })), ...members], (row) => row.name, [
     ["Node", (row) => h("strong", {}, row.name)],
-    ["State", (row) => badge(row.state)],
+    ["State", (row) => [badge(row.state), " ", row.state === "down" && role() === "admin" && removeButton(row.name)]],
     ["Address", (row) => h("code", {}, row.address)],
     ["Version", (row) => row.version],
     ["Actors", (row) => count(row.actors), "number"],
@@ -58,7 +67,7 @@ export function clusterScreen() {
     title: "Cluster",
     command: command("status"),
     async load(status) {
-      const [{ members }, history, tree, work] = await Promise.all([
+      const [cluster, history, tree, work] = await Promise.all([
         status, orFailure(control("History")), orFailure(control("Tree")), orFailure(loadBacklogs()),
         failures.refresh(), schedules.refresh(), clientSchedules.refresh(),
       ]);
@@ -68,7 +77,7 @@ export function clusterScreen() {
         clientScheduleCard(clientSchedules, { onlyTroubled: true }),
         scheduleCard(schedules, { onlyTroubled: true }),
         card("Backlog", backlog(work), h("a", { href: address("work") }, "Show the work")),
-        card("Nodes", nodes(members)),
+        card("Nodes", nodes(cluster)),
         card("Supervision trees", trees(tree)),
       ];
     },

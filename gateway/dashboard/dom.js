@@ -14,7 +14,7 @@ const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padSta
 
 /**
  * @template {string} Tag
- * @param {Tag} tag @param {Record<string, string | false | undefined>} attributes
+ * @param {Tag} tag @param {Record<string, string | false | undefined | ((event: Event) => unknown)>} attributes only `onclick` is a function
  * @param {...(Child | Child[])} children
  * @returns {Tag extends keyof HTMLElementTagNameMap ? HTMLElementTagNameMap[Tag] : HTMLElement}
  */
@@ -22,11 +22,23 @@ export function h(tag, attributes = {}, ...children) {
   const element = SVG_TAGS.includes(tag) ? document.createElementNS(SVG, tag) : document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
     if (typeof value === "string") element.setAttribute(name, value);
+    if (typeof value === "function") element.onclick = value;
   }
   for (const child of children.flat()) {
     if (child) element.append(typeof child === "string" ? child.replace(UNSEEN, escaped) : child);
   }
   return /** @type {never} */ (element);
+}
+
+/** Returns what brings the focus back. If its element is gone, it goes to a like one of the same card, or to the title. */
+export function focusKeeper() {
+  const focused = document.activeElement;
+  const card = focused?.closest("section");
+  return () => {
+    if (focused === document.activeElement) return;
+    const heir = [focused, card?.querySelector(focused?.localName ?? ""), document.querySelector("h1")].find((one) => one?.isConnected);
+    if (heir instanceof HTMLElement) heir.focus({ preventScroll: true });
+  };
 }
 
 /**
@@ -35,11 +47,9 @@ export function h(tag, attributes = {}, ...children) {
  * @param {Element} parent @param {...(Child | Child[])} children
  */
 export function show(parent, ...children) {
-  const focused = document.activeElement;
+  const refocus = focusKeeper();
   updateChildren(parent, h("div", {}, ...children));
-  if (focused instanceof HTMLElement && focused !== document.activeElement) {
-    focused.focus({ preventScroll: true });
-  }
+  refocus();
 }
 
 /** @param {Node} node */
@@ -71,5 +81,6 @@ function update(shown, wanted) {
   for (const { name, value } of wanted.attributes) {
     if (shown.getAttribute(name) !== value) shown.setAttribute(name, value);
   }
+  if (shown instanceof HTMLElement && wanted instanceof HTMLElement) shown.onclick = wanted.onclick;
   if (!customElements.get(shown.localName)) updateChildren(shown, wanted);
 }

@@ -5,6 +5,10 @@ const TIMEOUT_S = 5;
 /** Relative, because a proxy may serve the node below a path. README.md explains /pages/dashboard/. */
 const ROOT = location.pathname === "/pages/dashboard/" ? "/" : "./";
 
+/** The role of the key is known once the control service has answered. A request that it forbids would fill the audit log. */
+export const role = () => document.body.dataset.role;
+export const mayOperate = () => role() === "operate" || role() === "admin";
+
 export class Failure extends Error {
   /** @param {number} status 0 without an answer @param {string} detail */
   constructor(status, detail, outcome = "may_have_run", code = "") {
@@ -23,7 +27,7 @@ export class Failure extends Error {
 export async function ask(name, message, body, seconds = TIMEOUT_S) {
   const token = sessionStorage.getItem("token");
   const path = [name, message].map(encodeURIComponent).join("/");
-  let response, text;
+  let response, text = "";
   try {
     response = await fetch(`${ROOT}v1/ask/${path}?timeout=${seconds}s`, {
       method: "POST",
@@ -36,10 +40,15 @@ export async function ask(name, message, body, seconds = TIMEOUT_S) {
     });
     text = await response.text();
   } catch {
-    throw new Failure(0, `The node at ${location.host} does not answer.`);
+    response = undefined;
   }
+  const isJson = response?.headers.get("Content-Type")?.includes("json");
+  // A proxy answers in place of a node that is away.
+  if (!response || (response.status >= 502 && !isJson)) throw new Failure(0, `The node at ${location.host} does not answer.`);
+  const granted = response.headers.get("Troupe-Role");
+  if (granted) document.body.dataset.role = granted;
   if (response.ok) return text;
-  const problem = response.headers.get("Content-Type")?.includes("json") ? JSON.parse(text) : {};
+  const problem = isJson ? JSON.parse(text) : {};
   const detail = problem.detail?.replace(`${problem.code}: `, "") ?? `HTTP status ${response.status}`;
   throw new Failure(response.status, detail, problem.outcome, problem.code);
 }

@@ -95,7 +95,7 @@ class HistoryChart extends HTMLElement {
         x: {
           type: "linear", min, max,
           grid: { display: false, drawBorder: false },
-          ticks: { ...ticks, count: 2, align: "inner", callback: (x) => clock(Number(x)) },
+          ticks: { ...ticks, count: 2, align: "inner", callback: (x) => clock(Number(x)).slice(-"00:00:00".length) },
         },
         y: {
           min: 0, suggestedMax: 1,

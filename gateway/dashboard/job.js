@@ -2,7 +2,7 @@
 import { timeLine } from "./attempts.js";
 import { h } from "./dom.js";
 import { clock, command, count, duration, indented, plural, words } from "./format.js";
-import { control, Failure, orFailure } from "./gateway.js";
+import { control, Failure, mayOperate, orFailure } from "./gateway.js";
 import { Listing } from "./listing.js";
 import { actorLink, address, banner, batchLink, buttons, card, facts, note, workBadge, workTone } from "./parts.js";
 import { actionButtons } from "./work_actions.js";
@@ -134,6 +134,7 @@ export function jobScreen({ id = "" }) {
   const output = new OutputEnd();
   const listing = new Listing(async () => {
     try {
+      isOutline ||= !mayOperate();
       if (!isOutline) {
         const details = await control("ShowWork", { id }, TIMEOUT_S);
         if (showsOutput(details.job)) await output.read(id);

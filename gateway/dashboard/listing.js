@@ -12,7 +12,10 @@ export const SLEEPING_MAX = 2000;
 
 let changes = 0;
 /** Makes all listings out of date, as after a retry or cancel. */
-export const noteChange = () => ++changes;
+export function noteChange() {
+  ++changes;
+  dispatchEvent(new Event("clusterchange"));
+}
 
 /**
  * Asks for a list seldom and one at a time, because the nodes visit each sender or read the store for it.
@@ -41,7 +44,8 @@ export class Listing {
 
   /** Why there is no value. @param {string} waiting */
   absence(waiting) {
-    return this.reply instanceof Failure ? `Unknown: ${this.reply.message}` : waiting;
+    if (!(this.reply instanceof Failure)) return waiting;
+    return `${this.reply.code === "invalid_argument" ? "Refused" : "Unknown"}: ${this.reply.message}`;
   }
 
   /** Does not wait for a slow reply, which a later refresh shows. */

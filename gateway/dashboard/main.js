@@ -5,17 +5,17 @@ import { scheduleScreen } from "./client_schedules.js";
 import { clusterScreen } from "./cluster.js";
 import { h, show } from "./dom.js";
 import { clock, duration, words } from "./format.js";
-import { control, Failure } from "./gateway.js";
+import { control, Failure, orFailure, role } from "./gateway.js";
 import { jobScreen } from "./job.js";
 import { address, banner, tab, toneOf } from "./parts.js";
 import { problemsScreen } from "./problems.js";
 import { topScreen } from "./top.js";
 import { workScreen } from "./work.js";
 import { schedulesScreen } from "./work_schedules.js";
-/** @import { EventRow, StatusReply } from "./protocol.js" */
+/** @import { StatusReply } from "./protocol.js" */
 
 const REFRESH_MS = 1000;
-const LOST_NODE_SHOWN_MS = 3_600_000;
+const LOST_NAMES_MAX = 3;
 const SCREENS = [
   { path: "cluster", label: "Cluster", open: clusterScreen },
   { path: "top", label: "Top", open: topScreen },
@@ -37,21 +37,8 @@ const isPressed = (id) => part(id).ariaPressed === "true";
 let screen;
 let shownAt = 0;
 
-/** The nodes that went down lately, and when. @param {EventRow[]} events */
-function wentDown(events) {
-  /** @type {Map<string, number>} */
-  const times = new Map();
-  for (const row of events.toSorted((a, b) => a.last_unix_ms - b.last_unix_ms)) {
-    const [, name, news] = (row.what === "node" && row.text.match(/^(\S+) (is down|has left)/)) || [];
-    if (news === "is down") times.set(name, row.last_unix_ms);
-    if (news === "has left") times.delete(name);
-  }
-  return [...times].filter(([, time]) => Date.now() - time < LOST_NODE_SHOWN_MS);
-}
-
-/** @param {StatusReply} status @param {EventRow[]} events */
-function showStatus({ cluster, node, members, unanswered }, events) {
-  const lost = wentDown(events).filter(([name]) => !members.some((one) => one.name === name));
+/** @param {StatusReply} status */
+function showStatus({ cluster, node, members, unanswered, lost = [] }) {
   const total = members.length + lost.length;
   const up = members.filter((member) => member.state === "up").length;
   show(part("summary"), `${cluster} · ${up} of ${total} nodes up · seen from ${node}`);
@@ -63,8 +50,10 @@ function showStatus({ cluster, node, members, unanswered }, events) {
     return banner(toneOf(code), h("strong", {}, words(code)),
       `${where} for ${duration(oldest.since_ms)}: ${oldest.text}`);
   });
-  const losses = lost.map(([name, time]) =>
-    banner("warn", h("strong", {}, name), ` went down at ${clock(time)}, and has not come back.`));
+  const latest = lost.toSorted((a, b) => Date.parse(b.since) - Date.parse(a.since)).slice(0, LOST_NAMES_MAX);
+  const losses = lost.length > 0 && banner("warn",
+    ...latest.flatMap(({ name, since }) => [h("strong", {}, name), ` went down at ${clock(Date.parse(since))}, and has not come back. `]),
+    lost.length > latest.length && `Cluster lists ${lost.length - latest.length} more.`);
   show(part("conditions"), banners, losses, unanswered.length > 0 &&
     banner("warn", `No answer from ${unanswered.join(", ")}. The figures below are incomplete.`));
 }
@@ -88,12 +77,10 @@ function showFailure(error) {
 async function refresh(isWanted) {
   if (!isWanted()) return;
   const asking = control("Status");
-  const [status, content, news] = await Promise.allSettled([
-    asking, screen.load(asking), control("Events", { actor: "node" }),
-  ]);
+  if (!role()) await orFailure(asking);
+  const [status, content] = await Promise.allSettled([asking, screen.load(asking)]);
   if (!isWanted()) return;
-  const events = news.status === "fulfilled" ? news.value.events : [];
-  if (status.status === "fulfilled") showStatus(status.value, events);
+  if (status.status === "fulfilled") showStatus(status.value);
   if (content.status === "rejected") return showFailure(content.reason);
   if (status.status === "rejected") return showFailure(status.reason);
   show(part("failure"));
@@ -114,6 +101,7 @@ async function navigate() {
     part("title").focus();
   }
   screen = opened;
+  document.querySelector("dialog")?.close();
   document.title = `${screen.title} · Troupe`;
   show(part("screens"), SCREENS.map((one) => tab(one.label, address(one.path), one === chosen)));
   show(part("title"), screen.title);
@@ -139,14 +127,15 @@ function applyTheme() {
 function onSubmit(id, take) {
   part(id).addEventListener("submit", (event) => {
     event.preventDefault();
-    take(inputOf(id).value.trim());
+    take(inputOf(id).value);
     inputOf(id).value = "";
   });
 }
 
-onSubmit("search", (name) => location.assign(address("actor", { name })));
+onSubmit("search", (find) => location.assign(address("actor", { find })));
 onSubmit("sign-in", (token) => {
-  sessionStorage.setItem("token", token);
+  sessionStorage.setItem("token", token.trim());
+  delete document.body.dataset.role;
   navigate();
 });
 part("sign-out").addEventListener("click", () => {
@@ -156,6 +145,8 @@ part("sign-out").addEventListener("click", () => {
 part("pause").addEventListener("click", () => {
   part("pause").ariaPressed = String(!isPressed("pause"));
 });
+// The screen must not go on showing what the user has just changed.
+addEventListener("clusterchange", () => (part("pause").ariaPressed = "false"));
 part("dark").addEventListener("click", () => {
   localStorage.setItem("theme", isPressed("dark") ? "light" : "dark");
   applyTheme();

@@ -16,7 +16,7 @@ const TONES = Object.entries({
   quiet: ["asleep", "stopped", "node", "waiting"],
   accent: ["working"],
   bad: ["failure", "given up", "stuck", "gone", "ended", "suspect", "paused", "store failing",
-    "stalled", "failing", "overdue", "jobs stuck"],
+    "stalled", "failing", "overdue", "jobs stuck", "down"],
 });
 
 /** @param {string} state */
@@ -53,6 +53,13 @@ export const banner = (tone, ...text) => h("p", { class: `banner ${tone}` }, tex
 
 /** A figure that should be 0. @param {number} value */
 export const trouble = (value) => h("span", { class: value > 0 ? "bad" : "quiet" }, count(value));
+
+/** The first of `all` lines. @param {string[]} lines @param {number} all */
+export function shortList(lines, all, linesMax = 20) {
+  const shown = lines.slice(0, linesMax);
+  return shown.length > 0 && h("ul", { class: "examples" }, shown.map((line) => h("li", { class: "line name" }, line)),
+    all > shown.length && h("li", {}, `and ${count(all - shown.length)} more`));
+}
 
 /** @param {string} screen @param {Record<string, string>} options */
 export function address(screen, options = {}) {

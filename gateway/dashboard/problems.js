@@ -75,7 +75,7 @@ export function eventTable(events) {
       ["Sender", (row) => firstOf(row.senders, actorLink)],
       ["Text", (row) => [...firstOf(row.texts, String),
         row.jobs.length > 0 && h("div", { class: "quiet" }, "Job ", jobLink(row.jobs[0]))], "prose"],
-      ["Node", (row) => firstOf(row.nodes, String)],
+      ["Node", (row) => firstOf(row.nodes, (node) => h("span", { class: "name" }, node))],
       ["First", (row) => clock(row.first_unix_ms), "number"],
       ["Last", (row) => clock(row.last_unix_ms), "number"],
     ], "No failures, dead letters or slow handlers."),

@@ -28,9 +28,6 @@ const BATCHES_PAUSE_MIN_MS = 500;
 
 /** @typedef {Replies["ListWork"]} List */
 
-/** The nodes take the other fields only for a list. @param {WorkFilter} filter */
-const canChangeAll = ({ batch, node, newer_ms: newer }) => !(batch || node || newer);
-
 /** @param {Record<string, string>} options @param {string} after @param {string} next */
 const pageLinks = (options, after, next) => (next || after) && h("nav", { class: "padded", "aria-label": "Pages" },
   after && h("a", { href: address("work", options) }, "First page"),
@@ -54,27 +51,27 @@ export function runningCard(reply, receiver) {
   ], jobs.length > 0 && buttons(selectionButtons()));
 }
 
-/** Narrows a filter to the one kind that it has matched, so that a dialog can name it. @param {List} list */
-function kindOf({ receivers: rows }, receiver = "") {
-  const own = rows.filter((row) => row.receiver === receiver);
-  const kinds = new Set((own.length > 0 ? own : rows).map((row) => row.kind));
-  return kinds.size === 1 ? { kind: [...kinds][0] } : {};
+/**
+ * An action takes one kind of work. So this is the filter with the kind that it lists, or nothing if it lists several.
+ * @param {List} list @param {WorkFilter} filter
+ */
+function withKind({ receivers: rows }, filter) {
+  const own = rows.filter((row) => row.receiver === filter.receiver);
+  const [kind, ...others] = new Set((own.length > 0 ? own : rows).map((row) => row.kind));
+  return kind && others.length === 0 ? { kind, ...filter } : undefined;
 }
 
 /** @param {List} list @param {Record<string, string>} options @param {Child} time */
 function failureCard(list, options, time) {
   const empty = gapsOf(list).length > 0 ? "Unknown: the list is incomplete." : "Nothing that waits or runs has failed.";
-  /** @param {Record<string, string>} group */
-  const filter = (group) => ({ ...kindOf(list, group.receiver), ...filterOf(group) });
-  const rows = failureTable(list.failures, empty, options, canChangeAll(filterOf(options)) ? filter : undefined);
-  return card("Failures", rows, time);
+  return card("Failures", failureTable(list.failures, empty, options, (group) => withKind(list, filterOf(group))), time);
 }
 
 /** @param {List} list @param {Record<string, string>} options @param {string} after */
 function listCard(list, options, after) {
   const filter = filterOf(options);
   const isPartial = gapsOf(list).length > 0;
-  const isFiltered = Object.keys(filter).length > 0;
+  const all = withKind(list, filter);
   const isLowerBound = isPartial || (list.is_partial && !list.has_true_totals);
   const later = laterText(list.receivers, isLowerBound);
   const noRows = later ? `Only jobs that begin later: ${later}. Their batches say when.` : "No job, delivery or reminder fits.";
@@ -88,7 +85,8 @@ function listCard(list, options, after) {
     list.total > 0 && h("span", { class: "quiet" }, `${count(list.rows.length)} of ${atLeast(list.total, isLowerBound)}`,
       later && ` (${later})`),
     selectionButtons(),
-    isFiltered && canChangeAll(filter) && list.total > 0 && actionButtons("all that fit", { ...kindOf(list), ...filter })));
+    Object.keys(filter).length > 0 && list.total > 0 &&
+      (all ? actionButtons("all that fit", all) : h("span", { class: "action quiet" }, "To change all that fit, choose a kind."))));
 }
 
 /**
@@ -96,18 +94,11 @@ function listCard(list, options, after) {
  * @param {Record<string, string>} options @param {string} after
  */
 function endedJobs(options, after) {
-  const { batch, receiver, sender, key, message, failure, node, newer_ms: newer = 0 } = filterOf(options);
   const isPaged = ENDS.includes(options.state);
-  const state = options.state || (failure || node ? "troubled" : "failed");
-  const filter = {
-    batch, receiver, sender, key, message, failure, node,
-    state: state === "failed" ? state : "", has_failures: state === "troubled",
-  };
-  const listing = endedListing(filter, newer, { after, limit: isPaged ? ROWS_MAX : ENDED_ROWS_MAX, with_totals: !after });
+  const state = options.state || (options.failure || options.node ? "troubled" : "failed");
+  const page = { after, limit: isPaged ? ROWS_MAX : ENDED_ROWS_MAX, with_totals: !after };
+  const listing = endedListing(filterOf({ ...options, state }), page);
   const title = { failed: "Failed jobs", ended: "Ended jobs" }[state] ?? "Ended jobs that have had failures";
-  // The nodes select all failed jobs by these three only, and the button must not reach further than the list.
-  const retryAll = () => state === "failed" && !(batch || sender || key || message || node) &&
-    failedJobsButton("Retry all that fit", { receiver: receiver ?? "*", failure, newer_ms: newer });
   const cards = () => {
     const reply = listing.value;
     if (!reply) return [card(title, note(listing.absence("Reading the store …")))];
@@ -118,7 +109,7 @@ function endedJobs(options, after) {
       (hasNews || isPaged) && card(title, [
         endedTable(reply.jobs, hasNews || after ? "This page is empty." : "No ended job fits."), endedGaps(reply),
         isPaged ? pageLinks(options, after, reply.next) : reply.next && note(all),
-      ], reply.jobs.some(canRetry) && buttons(selectionButtons(["r"]), retryAll())),
+      ], reply.jobs.some(canRetry) && buttons(selectionButtons(["r"]), state === "failed" && failedJobsButton("Retry all that fit", reply.filter))),
     ];
   };
   return { listing, cards };

@@ -1,12 +1,11 @@
 // The batches on the screen Work: their progress, and the buttons that steer them.
-import { isReceiver } from "./backlog.js";
+import { gapsOf, isReceiver } from "./backlog.js";
 import { isHeld, waitOf, waitText } from "./batch_start.js";
-import { Dialog } from "./dialog.js";
+import { actionButton } from "./dialog.js";
 import { h } from "./dom.js";
 import { count, duration, plural } from "./format.js";
 import { ask, control, Failure, orFailure } from "./gateway.js";
-import { noteChange } from "./listing.js";
-import { actorLink, badge, banner, batchLink, card, note, table, trouble } from "./parts.js";
+import { actorLink, badge, banner, batchLink, card, note, shortList, table, trouble } from "./parts.js";
 import { ruleBadges } from "./work_pools.js";
 /** @import { BatchStatus, ReceiverLoad } from "./protocol.js" */
 
@@ -20,6 +19,10 @@ const TIMEOUT_S = 30;
 export const openJobs = ({ size, replied, failed }) => size - replied - failed;
 /** @param {BatchStatus} batch */
 export const isOver = (batch) => batch.is_closed && openJobs(batch) === 0;
+/** Without the cancelled ones. Batches of 0.2.0 have no groups of failures. @param {BatchStatus} batch */
+export const failedJobs = (batch) => (batch.failures.length === 0 && batch.failure && isOver(batch) && !batch.is_cancelled
+  ? batch.failed
+  : Math.min(batch.failed, batch.failures.reduce((sum, group) => sum + group.jobs, 0)));
 /** @param {BatchStatus} batch */
 const isActive = (batch) => !isOver(batch) && !batch.is_cancelled;
 
@@ -54,14 +57,13 @@ const ACTIONS = {
   },
   Cancel: {
     message: "CancelBatch", past: "Cancelled", jobs: openJobs, fits: isActive,
-    effect: "Waiting jobs never begin, running ones are asked to stop, and the batch takes no further jobs. " +
-      "Its results stay. Batches that wait for it are cancelled too.",
+    effect: "Waiting jobs never begin, running ones are asked to stop, and the batch takes no further jobs. Its results stay.",
   },
 };
 
 /** Many batches that only wait for their start must not hide one that has failed. @param {BatchStatus} batch */
 function rank(batch) {
-  if (isOver(batch)) return batch.failed > 0 && !batch.is_cancelled && !batch.is_accepted ? 2 : 4;
+  if (isOver(batch)) return failedJobs(batch) > 0 && !batch.is_cancelled && !batch.is_accepted ? 2 : 4;
   if (isHeld(batch)) return 0;
   return waitOf(batch) ? 3 : 1;
 }
@@ -83,7 +85,8 @@ export function stateBadge(batch, isPoolPaused) {
   if (batch.is_accepted) return badge("accepted", "warn");
   if (batch.is_cancelled) return isOver(batch) ? badge("cancelled", "quiet") : badge("cancelling");
   if (isOver(batch) && batch.is_cut_short) return badge("incomplete", "bad");
-  if (isOver(batch)) return batch.failed > 0 ? badge("failed", "bad") : badge("done", "good");
+  if (isOver(batch) && failedJobs(batch) > 0) return badge("failed", "bad");
+  if (isOver(batch)) return batch.failed > 0 ? badge(batch.replied > 0 ? "partly cancelled" : "cancelled", "quiet") : badge("done", "good");
   if (batch.is_paused || isPoolPaused) return badge("paused", "warn");
   if (waitOf(batch)) return badge(waitOf(batch), isHeld(batch) ? "bad" : "quiet");
   return badge(batch.is_closed ? "working" : "open", "accent");
@@ -98,10 +101,36 @@ function progress({ size, replied, failed }) {
 /** The calendars of the browser and of the node may differ. @param {number} ms */
 const span = (ms) => duration(Math.max(ms, 1000));
 
-/** @param {BatchStatus} batch */
-export const batchButtons = (batch, isInList = false) => Object.entries(ACTIONS).map(([verb, action]) =>
-  batch.to && action.fits(batch) && !(isInList && action.isRare) &&
-  h("button", { "data-batch": batch.id, "data-verb": verb, "data-key": verb, "aria-label": `${verb}: ${batch.id}` }, verb));
+/** @param {string} id @param {string} message @returns {Promise<BatchStatus>} */
+export const askBatch = (id, message, fields = {}) => ask(PREFIX + id, message, JSON.stringify(fields), TIMEOUT_S).then(JSON.parse);
+
+/** The batches that a cancel of this one ends too. @param {BatchStatus} batch */
+async function laterStages({ id, is_followed: isFollowed }) {
+  const request = { filter: { batch: id }, all: true, is_dry_run: true };
+  const plan = isFollowed && await orFailure(control("CancelWork", request, TIMEOUT_S));
+  if (!plan) return [];
+  // A key with patterns may cancel its batch, but not look at those of other pools.
+  const gaps = plan instanceof Failure ? [plan.message] : gapsOf(plan);
+  const stages = plan instanceof Failure ? [] : plan.later_stages;
+  const jobs = stages.reduce((sum, stage) => sum + stage.jobs, 0);
+  return [
+    stages.length > 0 && h("div", { class: "banner bad" },
+      h("strong", {}, `This also cancels ${plural(jobs, "job")} of ${plural(stages.length, "later stage")}:`),
+      shortList(stages.map((stage) => `${stage.id}: ${plural(stage.jobs, "job")} of ${stage.to}`), stages.length)),
+    gaps.length > 0 && banner("warn", "Batches that wait for it are cancelled too, and not all of them are known. ", gaps.join(" ")),
+  ];
+}
+
+/** @param {BatchStatus} shown */
+export const batchButtons = (shown, isInList = false) => Object.entries(ACTIONS).map(([verb, action]) =>
+  shown.to && action.fits(shown) && !(isInList && action.isRare) && actionButton(verb, shown.id, async (dialog) => {
+    const batch = await askBatch(shown.id, "ShowBatch");
+    if (!action.fits(batch)) return dialog.say(`Found nothing to ${verb.toLowerCase()}`);
+    await dialog.confirm(`${verb} ${plural(action.jobs(batch), "job")}`, `of the batch ${batch.id}`,
+      [...(verb === "Cancel" ? await laterStages(batch) : []), h("p", {}, action.effect)]);
+    await askBatch(batch.id, action.message, { to: batch.to, message: batch.message, ...action.fields });
+    dialog.say(`${action.past} the batch ${batch.id}`);
+  }));
 
 /** Nothing, if the cluster has no batch. @param {Batches | Failure} reply @param {ReceiverLoad[]} pools */
 export function batchCard(reply, pools) {
@@ -113,7 +142,7 @@ export function batchCard(reply, pools) {
     ["Batch", ({ id }) => batchLink(id)],
     ["State", (batch) => stateBadge(batch, Boolean(ruleOf(batch)?.paused_since))],
     ["Ended", progress],
-    ["Failed", (batch) => trouble(batch.failed), "number"],
+    ["Failed", (batch) => trouble(failedJobs(batch)), "number"],
     ["Cause", (batch) => (waitOf(batch) ? waitText(batch) : batch.failure), "text"],
     ["Pool", (batch) => [actorLink(batch.to), ...ruleBadges(ruleOf(batch))]],
     ["Age", (batch) => batch.to && span(Date.now() - Date.parse(batch.created)), "number"],
@@ -126,39 +155,3 @@ export function batchCard(reply, pools) {
     omitted.length > 0 && note(`There are many batches: ${omitted.join("; ")}. The filter finds a batch by its id.`),
   ]);
 }
-
-/** @param {string} id @param {string} message @returns {Promise<BatchStatus | Failure>} */
-export const askBatch = (id, message, fields = {}) =>
-  orFailure(ask(PREFIX + id, message, JSON.stringify(fields), TIMEOUT_S).then(JSON.parse));
-
-/** @param {Dialog} dialog @param {Action} action @param {BatchStatus} batch */
-async function carryOut(dialog, action, batch) {
-  dialog.say("Working …", [h("p", {}, "This goes on if you close the dialog.")]);
-  const done = await askBatch(batch.id, action.message, { to: batch.to, message: batch.message, ...action.fields });
-  noteChange();
-  if (!(done instanceof Failure)) return dialog.say(`${action.past} the batch ${batch.id}`);
-  const isUnchanged = done.outcome === "not_run" || done.outcome === "refusal";
-  dialog.say(isUnchanged ? "Nothing was changed" : "It is unknown whether the batch was changed",
-    [banner("bad", done.message)]);
-}
-
-/** Counts anew, and asks. @param {string} verb @param {string} id */
-async function confirmAction(verb, id) {
-  const action = ACTIONS[verb];
-  const dialog = new Dialog();
-  dialog.say("Counting …");
-  const batch = await askBatch(id, "ShowBatch");
-  if (!dialog.isOpen) return;
-  if (batch instanceof Failure) return dialog.say("Nothing was changed", [banner("bad", batch.message)]);
-  if (!action.fits(batch)) return dialog.say(`Found nothing to ${verb.toLowerCase()}`);
-  const order = `${verb} ${plural(action.jobs(batch), "job")}`;
-  const confirm = h("button", { class: action === ACTIONS.Cancel ? "danger" : "primary" }, order);
-  confirm.addEventListener("click", () => carryOut(dialog, action, batch));
-  dialog.say(`${order} of the batch ${id}?`, [h("p", {}, action.effect)], confirm);
-}
-
-// A refresh keeps the buttons that are shown, with their old listeners. So the document listens.
-document.addEventListener("click", ({ target }) => {
-  const { batch, verb } = target instanceof HTMLButtonElement ? target.dataset : {};
-  if (batch && verb) confirmAction(verb, batch);
-});

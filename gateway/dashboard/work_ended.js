@@ -5,7 +5,7 @@ import { list, Listing } from "./listing.js";
 import { address, card, jobLink, note, table, trouble, workBadge } from "./parts.js";
 import { selectBox } from "./work_actions.js";
 /** @import { Child } from "./dom.js" */
-/** @import { EndedFilter, JobFailures, JobStatus, NodeFailures, Replies } from "./protocol.js" */
+/** @import { JobFailures, JobStatus, NodeFailures, Replies, WorkFilter } from "./protocol.js" */
 
 const NODES_MAX = 3;
 const EMPTY_PAGES_MAX = 10;
@@ -19,12 +19,14 @@ export const batchOfJob = (id) => /^(.+)\/\d+$/s.exec(id)?.[1] ?? "";
 /**
  * A search that has used its time gives an empty page with a `next`. A list goes on from there, unless its `limit` is 1:
  * then only the totals are wanted.
- * @param {EndedFilter} filter @param {number} newerMs 0: any time
+ * The reply comes with the filter that was sent, in which ages have become times of the end.
+ * @param {WorkFilter} wanted
  * @param {{after?: string, limit: number, with_totals?: boolean}} page @param {number} [pauseMinMs]
  */
-export const endedListing = (filter, newerMs, page, pauseMinMs) => new Listing(async () => {
-  const since = newerMs > 0 ? new Date(Date.now() - newerMs).toISOString() : undefined;
-  const request = { ...page, filter: { ...filter, since } };
+export const endedListing = ({ newer_ms: newer, older_ms: older, ...rest }, page, pauseMinMs) => new Listing(async () => {
+  const ago = (/** @type {number} */ ms) => new Date(Date.now() - ms).toISOString();
+  const filter = { ...rest, ...(newer && { since: ago(newer) }), ...(older && { until: ago(older) }) };
+  const request = { ...page, filter };
   const reply = await list("ListEndedJobs", request);
   for (let pages = 1; page.limit > 1 && reply.jobs.length === 0 && reply.next && pages < EMPTY_PAGES_MAX; ++pages) {
     const { jobs, next, unknown, omitted } = await list("ListEndedJobs", { ...request, after: reply.next, with_totals: false });
@@ -32,7 +34,7 @@ export const endedListing = (filter, newerMs, page, pauseMinMs) => new Listing(a
       jobs, next, unknown: [...new Set([...reply.unknown, ...unknown])], omitted: [...new Set([...reply.omitted, ...omitted])],
     });
   }
-  return reply;
+  return { ...reply, filter };
 }, pauseMinMs);
 
 /** What a reply lacks. @param {Replies["ListEndedJobs"]} reply */
@@ -54,11 +56,14 @@ export function nodeList(nodes, options) {
   ];
 }
 
+/** The text of a group, unless it reaches beyond that of the filter. @param {string} text @param {Record<string, string>} options */
+export const narrower = (text, { failure = "" }) => (text.includes(failure) ? text : failure);
+
 /** @param {JobFailures[]} groups @param {Record<string, string>} options of the screen Work, which a group narrows */
 export function endedFailureTable(groups, options) {
   /** No failure has the dots behind a text that is cut, or the name of the rest. @param {JobFailures} group */
   const optionsOf = ({ to, message, text }) =>
-    ({ ...options, receiver: options.batch ? "" : to, message, failure: text.replace(/\.\.\.$|^other failures$/, "") });
+    ({ ...options, receiver: options.batch ? "" : to, message, failure: narrower(text.replace(/\.\.\.$|^other failures$/, ""), options) });
   return table(groups, (group) => JSON.stringify([group.to, group.message, group.text]), [
     ["Attempts", (group) => group.attempts > 0 && h("strong", { class: "bad" }, count(group.attempts)), "number"],
     ["On", (group) => nodeList(group.nodes, optionsOf(group))],
@@ -118,7 +123,7 @@ export function endedTable(jobs, empty) {
 }
 
 export const latelyListing = () =>
-  endedListing({ state: "failed" }, LATELY_MS, { limit: 1, with_totals: true }, LATELY_PAUSE_MS);
+  endedListing({ state: "failed", newer_ms: LATELY_MS }, { limit: 1, with_totals: true }, LATELY_PAUSE_MS);
 
 /** Nothing while no job has failed. @param {ReturnType<typeof latelyListing>} listing */
 export function latelyCard(listing) {

@@ -9,7 +9,7 @@ import { address } from "./parts.js";
 
 /** The fields of text: option, label and flag. */
 const TEXTS = [
-  ["receiver", "Receiver", "--receiver"], ["sender", "Sender prefix", "--sender"], ["key", "Key", "--key"],
+  ["receiver", "Receiver", "--receiver"], ["sender", "Sender", "--sender"], ["key", "Key", "--key"],
   ["message", "Message", "--message"], ["failure", "Failure has", "--failure"], ["node", "Node", "--node"],
   ["batch", "Batch", "--batch"],
 ];
@@ -24,8 +24,6 @@ const ageChoice = ([text, minutes]) =>
 /** @param {[string, number]} age in hours @returns {[string, Choice]} */
 const sinceChoice = ([text, hours]) =>
   [text, { label: `${text} ago`, filter: { newer_ms: hours * 3_600_000 }, flags: ["--since", text] }];
-/** @param {string} state @returns {[string, Choice]} */
-const endChoice = (state) => [state, { label: state, filter: {}, flags: [`--${state}`] }];
 
 /** The choices of `state` that show ended jobs only. */
 export const ENDS = ["failed", "troubled", "ended"];
@@ -37,9 +35,9 @@ const CHOICES = [
     ["quiet", {
       label: "no progress", filter: { quiet_ms: QUIET_MS }, flags: ["--quiet-for", `${QUIET_MS / 1000}s`],
     }],
-    endChoice("failed"),
-    ["troubled", { label: "ended after failures", filter: {}, flags: ["--ended", "--failing"] }],
-    endChoice("ended"),
+    ["failed", { label: "failed", filter: { state: "failed" }, flags: ["--failed"] }],
+    ["troubled", { label: "ended after failures", filter: { failing: true }, flags: ["--ended", "--failing"] }],
+    ["ended", { label: "ended", filter: {}, flags: ["--ended"] }],
   ])],
   ["kind", "Kind", new Map(["job", "delivery", "reminder"].map(kindChoice))],
   ["older", "Older than", new Map(Object.entries({ "1m": 1, "10m": 10, "1h": 60, "24h": 1440 }).map(ageChoice))],
@@ -58,7 +56,8 @@ export function filterOf(options) {
 /** @param {Record<string, string>} options */
 export function commandOf(options) {
   const texts = TEXTS.flatMap(([name, , flag]) => (options[name] ? [flag, options[name]] : []));
-  return command("work", "ls", ...texts, ...chosen(options).flatMap((choice) => choice.flags));
+  const flags = chosen(options).flatMap((choice) => choice.flags);
+  return command("work", "ls", ...texts, ...flags.map((flag) => (flag === "--older-than" && ENDS.includes(options.state) ? "--until" : flag)));
 }
 
 /** A custom element, so that a refresh of the screen leaves alone what was typed. */

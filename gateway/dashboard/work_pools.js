@@ -1,9 +1,8 @@
 // The pauses and limits of pools, and the buttons that pause and resume them.
-import { Dialog } from "./dialog.js";
+import { actionButton } from "./dialog.js";
 import { h } from "./dom.js";
 import { clock, count } from "./format.js";
-import { control, Failure, orFailure } from "./gateway.js";
-import { noteChange } from "./listing.js";
+import { control } from "./gateway.js";
 import { badge, banner } from "./parts.js";
 /** @import { PoolRule } from "./protocol.js" */
 
@@ -30,8 +29,19 @@ export const ruleBadges = (rule) => [
 
 /** @param {string} pool @param {PoolRule | null | undefined} rule */
 export function poolButton(pool, rule) {
-  const verb = rule?.paused_since ? "Resume" : "Pause";
-  return h("button", { "data-pool": pool, "data-verb": verb, "aria-label": `${verb} pool ${pool}` }, `${verb} pool`);
+  const pauses = !rule?.paused_since;
+  const verb = pauses ? "Pause" : "Resume";
+  return actionButton(`${verb} pool`, pool, async (dialog) => {
+    await dialog.confirm(verb, `the pool ${pool}`, [h("p", {}, pauses
+      ? "No further job begins until the pool is resumed, also after a restart. Running jobs and asks go on."
+      : "Its waiting jobs begin again.")]);
+    const { after, unanswered } = await control("SteerPool", { pool, pauses }, TIMEOUT_S);
+    if (!pauses && after.paused_since) {
+      return dialog.say(`${pool} is still paused`, [h("p", {}, "A pattern that covers it is paused. Resume that.")]);
+    }
+    dialog.say(`${verb}d the pool ${pool}`, [unanswered.length > 0 &&
+      banner("warn", `No answer from ${unanswered.join(", ")}. A node obeys once it has read the store.`)]);
+  });
 }
 
 /** For screens without the cards of the pools. @param {PoolRule[]} rules */
@@ -41,31 +51,3 @@ export function ruleBanners(rules) {
     h("span", {}, [rule.paused_since && pauseText(rule.paused_since), limitText(rule)].filter(Boolean).join(". ")),
     rule.paused_since && poolButton(rule.pool, rule)));
 }
-
-/** @param {Dialog} dialog @param {string} pool @param {boolean} pauses */
-async function carryOut(dialog, pool, pauses) {
-  dialog.say("Working …", [h("p", {}, "This goes on if you close the dialog.")]);
-  const done = await orFailure(control("SteerPool", { pool, pauses }, TIMEOUT_S));
-  noteChange();
-  if (done instanceof Failure) {
-    const title = done.outcome === "may_have_run" ? "It is unknown whether the pool was changed" : "Nothing was changed";
-    return dialog.say(title, [banner("bad", done.message)]);
-  }
-  if (!pauses && done.after.paused_since) {
-    return dialog.say(`${pool} is still paused`, [h("p", {}, "A pattern that covers it is paused. Resume that.")]);
-  }
-  dialog.say(`${pauses ? "Paused" : "Resumed"} the pool ${pool}`, [done.unanswered.length > 0 &&
-    banner("warn", `No answer from ${done.unanswered.join(", ")}. A node obeys once it has read the store.`)]);
-}
-
-// A refresh keeps the buttons that are shown, with their old listeners. So the document listens.
-document.addEventListener("click", ({ target }) => {
-  const { pool, verb } = target instanceof HTMLButtonElement ? target.dataset : {};
-  if (!pool) return;
-  const dialog = new Dialog();
-  const confirm = h("button", { class: "primary" }, verb);
-  confirm.addEventListener("click", () => carryOut(dialog, pool, verb === "Pause"));
-  dialog.say(`${verb} the pool ${pool}?`, [h("p", {}, verb === "Pause"
-    ? "No further job begins until the pool is resumed, also after a restart. Running jobs and asks go on."
-    : "Its waiting jobs begin again.")], confirm);
-});

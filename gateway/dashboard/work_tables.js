@@ -4,7 +4,7 @@ import { h } from "./dom.js";
 import { count, duration } from "./format.js";
 import { actorLink, address, badge, batchLink, jobLink, table, workBadge } from "./parts.js";
 import { actionButtons, selectBox } from "./work_actions.js";
-import { batchOfJob, nodeList } from "./work_ended.js";
+import { batchOfJob, narrower, nodeList } from "./work_ended.js";
 import { dueText, hasFailedLast } from "./work_schedules.js";
 /** @import { FailureGroup, RunningJob, WorkFilter, WorkRow } from "./protocol.js" */
 
@@ -86,24 +86,25 @@ export function workTable(rows, empty) {
 /**
  * @param {FailureGroup[]} groups @param {string} empty
  * @param {Record<string, string>} options of the screen, which a group only narrows
- * @param {(options: Record<string, string>) => WorkFilter} [filterOf] without it, a group has no buttons
+ * @param {(options: Record<string, string>) => WorkFilter | undefined} [filterOf] without a filter, a group has no buttons
  */
 export function failureTable(groups, empty, options, filterOf) {
   /** @param {FailureGroup} group */
   const optionsOf = ({ receiver, message, text }) => ({
-    ...options, message, failure: text,
+    ...options, message, failure: narrower(text, options),
     // A group names the pattern of its receivers, which is wider than a name in the filter.
     receiver: options.receiver?.startsWith(receiver.replace(/\*.*/s, "")) ? options.receiver : receiver,
   });
-  /** A filter asks for a part of the text, so it may reach beyond its group. @param {FailureGroup} group */
-  const warning = (group) => {
-    const other = groups.find((one) => one !== group && one.receiver === group.receiver &&
-      one.message === group.message && (one.text.includes(group.text) || one.example.includes(group.text)));
-    return other && `This includes other groups whose text contains that of this one, such as: ${other.example}`;
+  /** A filter asks for a part of the text, so none may select just this group. @param {FailureGroup} group */
+  const buttonsOf = (group) => {
+    const own = optionsOf(group);
+    const reachesOthers = groups.some((one) => one !== group && one.receiver === group.receiver && one.message === group.message &&
+      (own.failure === options.failure || one.text.includes(own.failure) || one.example.includes(own.failure)));
+    const filter = !reachesOthers && filterOf?.(own);
+    return filter && actionButtons("", filter, { subject: group.example });
   };
-  /** @type {[string, (group: FailureGroup) => HTMLElement[], "actions"][]} */
-  const actions = filterOf ? [["Whole group", (group) =>
-    actionButtons("", filterOf(optionsOf(group)), { subject: group.example, warning: warning(group) }), "actions"]] : [];
+  /** @type {[string, typeof buttonsOf, "actions"][]} */
+  const actions = filterOf ? [["Whole group", buttonsOf, "actions"]] : [];
   return table(groups, (group) => JSON.stringify([group.receiver, group.message, group.text]), [
     ["Count", (group) => h("strong", { class: "bad" }, count(group.count)), "number"],
     ["On", (group) => nodeList(group.nodes, optionsOf(group))],
