@@ -67,6 +67,10 @@ void Observer::note(const ActorCell& cell, Incident incident) {
 
 void Observer::note_failure(const ActorCell& cell, std::uint32_t message_type,
                             const std::string& text, const detail::JobState* job) {
+  // Its sender reports a time limit, and a cancel is no failure.
+  if (job != nullptr && !job->id.empty() && job->stop.stop_requested()) {
+    return;
+  }
   note(cell, {.what = "failure",
               .message = message_type != 0 ? message_name(message_type) : "",
               .text = text,
