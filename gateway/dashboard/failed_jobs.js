@@ -9,7 +9,6 @@ import { banner } from "./parts.js";
 /** @import { WorkFilter } from "./protocol.js" */
 
 const TIMEOUT_S = 120;
-const REASONS_MAX = 5;
 /** The nodes select failed jobs by these parts of a filter only. */
 const FIELDS = ["state", "kind", "receiver", "failure", "since", "until"];
 
@@ -24,19 +23,16 @@ async function walk(dialog, title, request) {
   const bar = h("progress", { class: "wide", "aria-label": "Failed jobs that were looked at" });
   const figures = h("p", { role: "status" });
   dialog.say(title, [bar, figures, h("p", {}, "It stops if you close the dialog. You can repeat it for the rest.")]);
-  const reasons = new Set();
-  let [after, changed] = ["", 0];
-  do {
+  for (let [after, changed] = ["", 0]; ;) {
     const step = await control("SteerFailedJobs", { ...request, after }, TIMEOUT_S).catch((error) => {
       throw changed > 0 ? new Failure(error.status, `It has stopped after ${plural(changed, "job")}: ${error.message}`) : error;
     });
     [after, changed] = [step.next, step.changed];
-    for (const reason of gapsOf({ unknown: [...step.unknown, ...step.skipped] })) reasons.add(reason);
     bar.value = step.seen / Math.max(step.seen, step.total, 1);
     figures.textContent = `${count(step.seen)} of ${count(step.total)} looked at`;
-  } while (after && dialog.isOpen);
-  const notes = [...reasons].slice(0, REASONS_MAX).map((reason) => banner("warn", reason));
-  return { changed, notes: after ? [h("p", {}, "It has stopped before the end."), ...notes] : notes };
+    const unknown = [after && "It has stopped before the end", step.skipped, ...step.unknown].filter(Boolean);
+    if (!after || !dialog.isOpen) return { changed, notes: gapsOf({ unknown }).map((text) => banner("warn", text)) };
+  }
 }
 
 /** Nothing, if the action would reach further than the filter. @param {string} text @param {WorkFilter} filter */
