@@ -163,8 +163,7 @@ class Hosting {
   [[nodiscard]] std::uint64_t moves_by_load() const { return rebalancer_.moves_by_load(); }
   [[nodiscard]] const Evictor& evictor() const { return evictor_; }
   /// See registry::Cluster::set().
-  void set(
-      registry::Settings change, Claims::Done done = [](const auto& /*unused*/) {}) {
+  void set(registry::Settings change, Claims::Done done = [](const auto& /*unused*/) {}) {
     claims_.set(std::move(change), std::move(done));
   }
   [[nodiscard]] Expirer::Figures expiry() const { return waker_.expiry(); }

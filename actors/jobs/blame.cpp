@@ -82,8 +82,8 @@ std::shared_ptr<const SiteRun> Blame::note_start(std::string_view site, JobOffer
       {.began = now,
        .suspicion = offer.forgives_losses ? std::uint8_t{0} : suspicion_of(offer),
        .has_failed_here = has_failed_at(offer, site),
-       .is_trial = quarantine_.standing_of(site) != Quarantine::Standing::clean ||
-                   !offer.failed_at.empty(),
+       .is_trial =
+           quarantine_.standing_of(site) != Quarantine::Standing::clean || !offer.failed_at.empty(),
        .failed_at = offer.failed_at.empty() ? std::string{} : offer.failed_at.back()});
 }
 

@@ -13,7 +13,9 @@ using namespace std::chrono_literals;
 class QuarantineTest : public testing::SitesTest {
  protected:
   /// The site b replies to a job that has failed at the site a.
-  void succeed_after_a() { blame.note_end("b", *begin("b", job(2, {"a"})), RunReport::State::replied); }
+  void succeed_after_a() {
+    blame.note_end("b", *begin("b", job(2, {"a"})), RunReport::State::replied);
+  }
   /// The seconds at which the site a gets a job, and fails it.
   std::string probes_within(int seconds) {
     std::string text;

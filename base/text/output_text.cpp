@@ -33,8 +33,7 @@ bool may_be_unfinished(std::string_view rest) {
   }
   const auto is_high = [](char byte) { return static_cast<unsigned char>(byte) >= 0x80; };
   return rest == "\r" || rest == "\x1b" ||
-         (rest.size() < 4 && std::ranges::all_of(rest, is_high) &&
-          printable_length(rest) == 0);
+         (rest.size() < 4 && std::ranges::all_of(rest, is_high) && printable_length(rest) == 0);
 }
 
 }  // namespace

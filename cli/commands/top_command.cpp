@@ -1,6 +1,5 @@
 #include <fmt/format.h>
 
-
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/figure_text.hpp"

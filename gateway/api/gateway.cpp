@@ -422,7 +422,8 @@ void Gateway::answer_reply(Request&& request, base::Bytes reply) {
       [this, request = std::move(request)](Checked<HttpResponse> response) mutable {
         // So a page can leave out what its key may not do, without trying it.
         if (response.ok() && request.route.name == control::actor_name) {
-          if (const auto client = access_.identify(request.http->header("Authorization")); client.ok()) {
+          if (const auto client = access_.identify(request.http->header("Authorization"));
+              client.ok()) {
             response->headers.emplace_back("Troupe-Role", transport::to_string((*client)->role));
           }
         }
