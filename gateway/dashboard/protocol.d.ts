@@ -16,7 +16,7 @@ export interface BatchStatus {
   id: string; to: string; message: string; size: number; replied: number; failed: number; running: number;
   is_closed: boolean; is_cancelled: boolean; failure: string; created: string; expires: string | null;
   is_paused: boolean; progress_done: number; progress_total: number; failures: Array<JobFailures>;
-  start: BatchStart | null; is_cut_short: boolean; is_accepted: boolean;
+  start: BatchStart | null; is_cut_short: boolean; is_accepted: boolean; is_followed: boolean;
 }
 export interface BlockedBatch { id: string; to: string; jobs: number; cause: string; why: string; }
 export interface BlockedBatches { batches: Array<BlockedBatch>; next: string; unknown: Array<string>; }
@@ -75,6 +75,7 @@ export interface KindLoad {
 }
 export interface KindRow { kind: string; messages: Array<MessageRow>; structs: Array<StructSchema>; }
 export interface ListReply { names: Array<NameRow>; next: string; total: number; unanswered: Array<string>; }
+export interface LostNode { name: string; address: string; since: string; }
 export interface MemberRow {
   name: string; state: string; address: string; actors: number; messages_per_second: number; mailbox_messages: number;
   uptime_ms: number; conditions: Array<Condition>; version: string; workers: number; weight: number;
@@ -128,8 +129,11 @@ export interface ScheduleStatus {
   is_paused: boolean; next_time: string | null; runs: Array<ScheduleRun>; skipped: number; created: string;
 }
 export interface StateReply { fields: string; cut_fields: Array<string>; pending: PendingWork; }
+export interface StateRow { name: string; changes: number; bytes: number; fields: string; }
+export interface StatesReply { states: Array<StateRow>; next: string; }
 export interface StatusReply {
   cluster: string; node: string; members: Array<MemberRow>; names: string; unanswered: Array<string>;
+  lost: Array<LostNode>;
 }
 export interface StructSchema { name: string; fields: Array<FieldSchema>; is_variant: boolean; }
 export interface TopReply {
@@ -146,7 +150,7 @@ export interface WhyReply {
 export interface WorkChanged {
   matched: number; changed: number; examples: Array<WorkRow>; unanswered: Array<string>; unknown: Array<string>;
   batches: Array<string>; jobs: number; deliveries: number; reminders: number; schedules: number;
-  schedule_ids: Array<string>;
+  schedule_ids: Array<string>; later_stages: Array<BlockedBatch>;
 }
 export interface WorkDetails {
   row: WorkRow; body: string; job: JobStatus | null; reply: string; runs: Array<JobAttempt>;
@@ -180,7 +184,8 @@ export interface WorkTotal {
 export interface Replies {
   CancelWork: WorkChanged; Describe: DescribeReply; Events: EventsReply; History: HistoryReply; List: ListReply;
   ListBatches: BatchList; ListBlockedBatches: BlockedBatches; ListEndedJobs: EndedJobs; ListSchedules: ScheduleList;
-  ListWork: WorkPage; OutlineWork: WorkDetails; ReadOutput: JobOutput; ReadState: StateReply; RetryWork: WorkChanged;
-  RunningJobs: RunningJobsReply; ShowWork: WorkDetails; Status: StatusReply; SteerFailedJobs: FailedJobsSteered;
-  SteerPool: PoolSteered; Top: TopReply; Tree: TreeReply; Why: WhyReply; Work: Job; WorkLoad: WorkLoadReply;
+  ListWork: WorkPage; OutlineWork: WorkDetails; ReadOutput: JobOutput; ReadState: StateReply; RemoveNode: LostNode;
+  RetryWork: WorkChanged; RunningJobs: RunningJobsReply; ShowWork: WorkDetails; States: StatesReply;
+  Status: StatusReply; SteerFailedJobs: FailedJobsSteered; SteerPool: PoolSteered; Top: TopReply; Tree: TreeReply;
+  Why: WhyReply; Work: Job; WorkLoad: WorkLoadReply;
 }
