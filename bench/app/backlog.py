@@ -19,7 +19,7 @@ from works import Row
 
 # isort: split
 import troupe  # backlog_rig has put it on the path
-from troupe.async_worker import AsyncWorker
+from troupe.work_plan import WorkPlan
 
 BOUND_MIB = 256
 WORKERS = 64
@@ -273,7 +273,7 @@ async def count_requests(address: str, workers: int, requests: mock.Mock) -> flo
 
 def python() -> Iterator[Row]:
     workers = scaled(256)
-    counted = mock.patch.object(AsyncWorker, "_ask", autospec=True, side_effect=AsyncWorker._ask)
+    counted = mock.patch.object(WorkPlan, "request", autospec=True, side_effect=WorkPlan.request)
     with rig() as cluster, counted as requests:
         cluster.add()
         each = asyncio.run(count_requests(cluster.addresses[0], workers, requests))

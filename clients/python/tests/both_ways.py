@@ -6,13 +6,18 @@ import sys
 import tempfile
 import unittest
 import warnings
-from unittest.mock import patch
+from unittest.mock import Mock, patch
 
 import troupe
 from test_client import KEYS, Node, own_address
 
 LONG_S = 60
 FEW_PLACES = 20  # a call with no more has opened no socket
+
+
+def runner_with(**methods):
+    """Takes steps without a node. `methods` stand for those of a BlockingExchange."""
+    return troupe.steps.Runner(Mock(call=lambda use, steps: use(Mock(**methods), steps)))
 
 
 def interrupted_everywhere(call, after_each=lambda: None):

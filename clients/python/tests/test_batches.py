@@ -22,10 +22,12 @@ from pathlib import Path
 from unittest.mock import Mock, patch
 
 import troupe
+from both_ways import runner_with
 from test_client import BIN, Node, own_address
 from test_wire_forms import Array
 from test_worker import LONG_S, eventually
 from troupe import job_encoder, protocol, states, steps, submission
+from troupe.blocking_exchange import BlockingExchange
 
 VECTORS = Path(__file__).parents[3] / "docs/repeat-vectors.txt"
 
@@ -74,7 +76,7 @@ class ValuesAndFailuresTest(WithNode):
     def setUp(self):
         super().setUp()
         self.enterContext(patch("sys.stderr", io.StringIO()))
-        self.enterContext(patch.object(troupe.worker, "HANDOVER_S", 0.05))
+        self.enterContext(patch.object(troupe.place_steps, "HANDOVER_S", 0.05))
 
     def test_takes_dataclasses_and_numbers_of_numpy_as_jobs(self):
         for jobs in (Square(Array(3)), [Square(3)], [{"number": Array(3)}]):
@@ -193,7 +195,7 @@ class ValuesAndFailuresTest(WithNode):
 class JobsTest(WithNode):
     def setUp(self):
         super().setUp()
-        self.enterContext(patch.object(troupe.worker, "HANDOVER_S", 0.05))
+        self.enterContext(patch.object(troupe.place_steps, "HANDOVER_S", 0.05))
 
     def test_a_job_tells_its_attempts_and_is_retried_alone(self):
         errors = ["no disk", "no font"]
@@ -315,15 +317,15 @@ class BatchTest(WithNode):
 
     def test_sends_parts_ahead_and_sends_them_again_if_the_batch_has_forgotten_a_label(self):
         self.work(Square=lambda m: m["number"] ** 2)
-        start, afters = self.cluster._runner.start, []
+        start, afters = BlockingExchange.start, []
 
-        def start_and_spoil(ask, seconds):
+        def start_and_spoil(exchange, ask, *terms):
             afters.append(ask.fields["after"])
             if len(afters) == 12:
                 ask.fields["after"] = "@forgotten"
-            return start(ask, seconds)
+            return start(exchange, ask, *terms)
 
-        self.cluster._runner = self.cluster._runner._replace(start=start_and_spoil)
+        self.enterContext(patch.object(BlockingExchange, "start", start_and_spoil))
         with patch.object(submission, "PART_S", LONG_S):
             self.assert_squares(list(self.cluster.submit(self.name, "Square", numbers(1000))), 1000)
         self.assertEqual(len(afters), 24, "all but the first part")
@@ -528,7 +530,7 @@ class RepeatingTest(unittest.TestCase):
         """The reply or the error, and how often the client went to the next of two servers."""
         left = []
 
-        def ask(_):
+        def ask(*_):
             if isinstance(answer := answers.pop(0), Exception):
                 raise answer
             return answer
@@ -540,7 +542,7 @@ class RepeatingTest(unittest.TestCase):
         with patch.object(steps, "RETRY_S", 0):
             call = steps.repeated(steps.Ask("system/batch/a", "ShowBatch", {}), **options)
             try:
-                return steps.Runner(ask, next_server, Mock(), Mock()).run(call), len(left)
+                return runner_with(ask=ask, next_server=next_server).run(call), len(left)
             except troupe.TroupeError as error:
                 return f"{type(error).__name__}: {error}", len(left)
 

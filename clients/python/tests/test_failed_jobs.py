@@ -5,9 +5,9 @@ from datetime import UTC, datetime
 from unittest.mock import Mock
 
 import troupe
-from both_ways import LONG_S, Asyncio, Blocking
+from both_ways import LONG_S, Asyncio, Blocking, runner_with
 from test_worker import eventually
-from troupe import batches, pools, steps
+from troupe import batches, pools
 
 
 class FailedJobs:
@@ -56,7 +56,7 @@ class AsyncioTest(FailedJobs, Asyncio):
 
 
 def answered(call, *answers):
-    return steps.Runner(Mock(side_effect=answers), lambda: 1, Mock(), Mock()).run(call)
+    return runner_with(ask=Mock(side_effect=answers)).run(call)
 
 
 class StepsTest(unittest.TestCase):

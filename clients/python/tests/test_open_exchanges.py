@@ -10,7 +10,7 @@ from both_ways import LONG_S, Asyncio
 class OpenExchangesTest(Asyncio):
     async def socket_of(self, client):
         await client.ask(self.desk, "Note", timeout=LONG_S)
-        return client._exchange._link.connection.socket
+        return client._exchanges.main()._link.connection.socket
 
     def test_closes_with_the_last_reference(self):
         socket = self.done(self.socket_of(troupe.AsyncClient(self.address)))

@@ -27,7 +27,8 @@ HOUR = timedelta(hours=1)
 
 def quicken(test):
     for module in (work_plan, troupe.worker, troupe.async_worker):
-        test.enterContext(patch.multiple(module, SIGN_S=0.05, HANDOVER_S=0.05))
+        test.enterContext(patch.object(module, "SIGN_S", 0.05))
+    test.enterContext(patch.object(troupe.place_steps, "HANDOVER_S", 0.05))
     test.enterContext(patch("sys.stderr", io.StringIO()))
 
 

@@ -4,10 +4,9 @@ from collections import namedtuple
 from datetime import date, timedelta
 
 import troupe
-from both_ways import LONG_S, Asyncio, Blocking
+from both_ways import LONG_S, Asyncio, Blocking, runner_with
 from troupe import protocol
 from troupe.job_encoder import JobEncoder
-from troupe.steps import Runner
 
 try:
     from pydantic import BaseModel
@@ -102,7 +101,7 @@ class BlockingTest(Records, Blocking):
         for row in description["kind"]["messages"]:
             row["is_idempotent"] = True
         encoder = JobEncoder(self.desk, "Note", self.client._schemas)
-        Runner(lambda _: description, None, None, None).run(encoder.begin())
+        runner_with(ask=lambda *_: description).run(encoder.begin())
         for given, sent in (
             (Note(text="a", when=DAY), {"text": "a", "when": MIDNIGHT}),
             ({"inner": [Swapped(7, "a")]}, {"inner": [{"large": 7, "text": "a"}]}),

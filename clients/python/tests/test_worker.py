@@ -48,7 +48,8 @@ class WithSender(unittest.TestCase):
         self.cluster = self.enterContext(troupe.Client(self.address))
         self.pool = self.enterContext(ThreadPoolExecutor(8))
         for module in (work_plan, troupe.worker, troupe.async_worker):
-            self.enterContext(patch.multiple(module, SIGN_S=0.05, HANDOVER_S=0.05))
+            self.enterContext(patch.object(module, "SIGN_S", 0.05))
+        self.enterContext(patch.object(troupe.place_steps, "HANDOVER_S", 0.05))
 
     def work(self, **handlers):
         worker = troupe.Client(self.address)

@@ -6,10 +6,9 @@
         cluster.send("counter/hits", "Increment", {"by": 2})
         print(cluster.ask("counter/hits", "Get"))
 """
-from troupe.async_client import AsyncClient
 from troupe.batches import (AsyncBatch, AwaitedBatch, Batch, BatchProgress, BatchResult,
                             BatchStart, BatchStatus, JobFailed)
-from troupe.client import Client
+from troupe.client import AsyncClient, Client
 from troupe.errors import (MayHaveRun, Mistyped, NotConnected, NotRun, Refused, TroupeError,
                            TimedOut)
 from troupe.job_status import JobAttempt, JobFailures, JobStatus

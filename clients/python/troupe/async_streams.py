@@ -6,13 +6,12 @@ import asyncio
 import contextlib
 import time
 import weakref
-from collections.abc import Iterator
 from typing import Any
 
 from troupe import protocol
-from troupe.arguments import deadline_after
+from troupe.async_exchange import AsyncExchange
+from troupe.caller import never
 from troupe.errors import TimedOut
-from troupe.exchange import Exchange, Request
 from troupe.node_link import Pin
 from troupe.open_exchanges import OpenExchanges
 from troupe.pages import AsyncPages, Page
@@ -27,12 +26,9 @@ class AsyncStreamReader:
     the connection of the first: on another node, the reader's number is another actor's.
     """
 
-    def __init__(
-        self, owner: OpenExchanges, exchange: Exchange, numbers: Iterator[int], handle: Any
-    ) -> None:
+    def __init__(self, owner: OpenExchanges, exchange: AsyncExchange, handle: Any) -> None:
         self._owner = owner  # the program may keep the stream, and drop its client
         self._exchange = exchange
-        self._numbers = numbers
         self._pin = Pin()
         self._number = 0
         self._answer = self._ask(stream=protocol.PACKERS.pack(handle))
@@ -59,13 +55,9 @@ class AsyncStreamReader:
             self._ask(reader=last.result()["reader"], close=True)
 
     def _ask(self, **fields: Any) -> asyncio.Future[Any]:
-        number, deadline = next(self._numbers), deadline_after(REQUEST_S)
-        records = protocol.request(
-            number, protocol.CONTROL, "ReadStream", fields, int(deadline * 1e6)
-        )
-        answer = self._exchange.loop.create_future()
+        ask = (protocol.CONTROL, "ReadStream", fields)
+        answer = self._exchange.ask(ask, REQUEST_S, b"", never, self._pin)
         answer.add_done_callback(self._note_end)
-        self._exchange.submit_pinned(Request(number, records, deadline, answer, pin=self._pin))
         return answer
 
     def _note_end(self, answer: asyncio.Future[Any]) -> None:

@@ -7,36 +7,20 @@ import concurrent.futures
 import contextlib
 import contextvars
 import inspect
-import itertools
 import math
 import threading
 import time
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from troupe import handler_tasks, protocol, termination
-from troupe.arguments import deadline_after
+from troupe import handler_tasks, termination
+from troupe.async_exchange import AsyncExchange
 from troupe.errors import TroupeError
-from troupe.exchange import TICK_S, Exchange, Request
+from troupe.exchange import TICK_S
 from troupe.failure_texts import HandlerExit
+from troupe.place_steps import PlaceSteps, work
 from troupe.servers import Servers
-from troupe.work_plan import (
-    ANSWER_S,
-    HANDOVER_S,
-    LEFT_MAX,
-    PROMPT_S,
-    REPORT_S,
-    SIGN_S,
-    WORK_S,
-    Fields,
-    Requests,
-    Run,
-    WorkPlan,
-    is_large,
-    left_runs,
-)
-
-if TYPE_CHECKING:
-    from troupe.job_clients import JobClients
+from troupe.steps import AsyncRunner
+from troupe.work_plan import ANSWER_S, LEFT_MAX, PROMPT_S, SIGN_S, Fields, Run, WorkPlan, left_runs
 
 
 async def call_in_thread(run: Run) -> Any:
@@ -105,28 +89,21 @@ class AsyncWorker:
     Belongs to one event loop.
     """
 
-    def __init__(self, servers: Servers, plan: WorkPlan, clients: JobClients) -> None:
-        self._servers = servers.copy()
-        self._clients = clients
+    def __init__(self, servers: Servers, plan: WorkPlan) -> None:
+        exchange = self._exchange = AsyncExchange(servers.copy(), plan.question)
+        self._run = AsyncRunner(lambda: exchange).run
         self._plan = plan
-        self._numbers = itertools.count(1)
         self._left: set[asyncio.Task[Any]] = set()
         self._blocked_since: dict[int, float] = {}  # by place: it waits for a left handler
         self._has_ended = False
-        self._requests = {1 + i: Requests() for i in range(plan.concurrency)}  # by place
+        places = range(1, plan.concurrency + 1)
+        self._steps = {place: PlaceSteps(plan, place, plan.is_finishing) for place in places}
 
     async def run(self) -> None:
-        async with self._clients:
-            await self._keep_places()
-
-    async def _keep_places(self) -> None:
-        self._exchange = Exchange(self._servers, self._plan.question)
         self._finishing: asyncio.Future[None] = self._exchange.loop.create_future()
         containing = handler_tasks.containing(self._exchange.loop)
         with termination.handled(), termination.awaited(), containing:
-            places = [
-                asyncio.create_task(self._serve(1 + i)) for i in range(self._plan.concurrency)
-            ]
+            places = [asyncio.create_task(self._serve(place)) for place in self._steps]
             ended = asyncio.gather(*places)
             try:
                 while not ended.done():
@@ -142,72 +119,29 @@ class AsyncWorker:
                 for task in [*places, *self._left]:
                     task.cancel()
                 await asyncio.gather(ended, *places, return_exceptions=True)
-                await self._exchange.close()
+                self._exchange.drop()
 
     def _is_full(self) -> bool:
-        since = max(self._blocked_since.get(place, math.inf) for place in self._requests)
+        since = max(self._blocked_since.get(place, math.inf) for place in self._steps)
         return time.monotonic() > since + self._plan.stuck_s and not self._finishing.done()
 
     def _end_left_tasks(self) -> None:
         """They ignore a cancel, so asyncio.run() would wait for them instead of raising."""
         for task in self._left:
             task.add_done_callback(lambda done: done.cancelled() or done.exception())
-            work: Any = task.get_coro()
+            coroutine: Any = task.get_coro()
             with contextlib.suppress(Exception):  # from a handler that ignores even this
-                work.close()
+                coroutine.close()
 
-    def _ask(self, fields: Fields, timeout: float) -> asyncio.Future[Any]:
-        number, deadline = next(self._numbers), deadline_after(timeout)
-        records = protocol.request(number, protocol.CONTROL, "Work", fields, int(deadline * 1e6))
-        request = Request(number, records, deadline, self._exchange.loop.create_future())
-        self._exchange.submit(request)
-        return request.answer
+    def _ask(self, fields: Fields) -> asyncio.Future[Any]:
+        return self._exchange.ask(work(fields), ANSWER_S)
 
     async def _serve(self, place: int) -> None:
         result: Fields = {}
         while not self._plan.is_finishing():
-            job = await self._fetch(place, result)
+            job = await self._run(self._steps[place].fetch(result))
             result = await self._handle(place, job) if job.get("number") else {}
-        await self._report(place, result)
-
-    async def _fetch(self, place: int, result: Fields) -> Fields:
-        """The next job, if one comes. Either way, the result has been told."""
-        if not is_large(result):
-            asked_at = time.monotonic()
-            requests = self._requests[place]
-            answer = self._ask(self._plan.request(place, {**result, **requests.begin()}), WORK_S)
-            try:
-                await asyncio.wait([answer, self._finishing], return_when=asyncio.FIRST_COMPLETED)
-                if not answer.done():
-                    await asyncio.wait([answer], timeout=asked_at + HANDOVER_S - time.monotonic())
-                if answer.done():
-                    requests.note_answer()
-                    return answer.result()
-            except TroupeError as error:
-                if not self._finishing.done() and time.monotonic() < asked_at + WORK_S / 2:
-                    await asyncio.sleep(self._plan.trouble.note(error))
-            finally:
-                answer.cancel()
-        await self._report(place, result)
-        return {}
-
-    async def _report(self, place: int, result: Fields) -> None:
-        """Tries until a node answers. A worker that finishes gives up after a while."""
-        end = math.inf
-        while True:
-            if self._plan.is_finishing():
-                end = min(end, time.monotonic() + (REPORT_S if result else 0))
-            try:
-                fields = {**result, **self._requests[place].unanswered()}
-                await self._ask(self._plan.report(place, fields), REPORT_S if result else ANSWER_S)
-                self._plan.trouble.end()
-                return
-            except TroupeError as error:
-                if time.monotonic() >= end:
-                    if result:
-                        self._plan.trouble.lose_result(result, error)
-                    return
-                await asyncio.sleep(self._plan.trouble.note(error))
+        await self._run(self._steps[place].report(result))
 
     async def _handle(self, place: int, job: Fields) -> Fields:
         run = self._plan.begin(job)
@@ -222,7 +156,7 @@ class AsyncWorker:
                     task.cancel()
                 # The next sign may find a node, and the next request for work raises a refusal.
                 with contextlib.suppress(TroupeError):
-                    answer = await self._ask(self._plan.request(place, run.sign()), ANSWER_S)
+                    answer = await self._ask(self._plan.request(place, run.sign()))
                     if run.take_answer(answer):
                         task.cancel()
         except asyncio.CancelledError:
@@ -238,7 +172,7 @@ class AsyncWorker:
         self._left.add(task)
         left_runs.add(run.number)
         task.add_done_callback(lambda _: self._note_return(run, task))
-        await self._report(place, run.leave(self._plan.name, len(self._left)))
+        await self._run(self._steps[place].report(run.leave(self._plan.name, len(self._left))))
         self._blocked_since[place] = time.monotonic()
         while len(self._left) >= LEFT_MAX and not self._finishing.done():
             await asyncio.wait([*self._left, self._finishing], return_when=asyncio.FIRST_COMPLETED)
@@ -251,5 +185,5 @@ class AsyncWorker:
         left_runs.discard(run.number)
         if not self._has_ended:
             spare_place = self._plan.concurrency + 1  # a word of another one would end its job
-            answer = self._ask(self._plan.report(spare_place, {}), ANSWER_S)
+            answer = self._ask(self._plan.report(spare_place, {}))
             answer.add_done_callback(lambda done: done.cancelled() or done.exception())

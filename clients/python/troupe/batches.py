@@ -18,10 +18,10 @@ from troupe.caller import Caller
 from troupe.conversions import Convert
 from troupe.errors import MayHaveRun, Refused, TimedOut, TroupeError
 from troupe.job_output import read_output
-from troupe.job_status import JobFailures, JobStatus, failures_of, job_of, outcome_of, time_of
+from troupe.job_status import JobFailures, JobStatus, failures_of, job_of, outcome_of
 from troupe.pages import AsyncPages, Page, Pages, read_by
 from troupe.schemas import AS_IS, Conversion, Kind
-from troupe.steps import Ask, AsyncRunner, Runner, Steps, repeated
+from troupe.steps import Ask, AsyncRunner, Runner, Steps, awaited, repeated
 from troupe.timeouts import end_of, until
 
 PREFIX = "system/batch/"
@@ -153,6 +153,11 @@ def start_of(row: dict[str, Any]) -> BatchStart:
     return BatchStart(**fields)
 
 
+def status_of(row: dict[str, Any]) -> BatchStatus:
+    created = datetime.fromisoformat(row["created"])
+    return BatchStatus(row["id"], row["to"], row["message"], created, progress_of(row))
+
+
 def check_prefix(prefix: object) -> None:
     if not isinstance(prefix, str):
         raise TypeError(f"the prefix of ids is a text, not {reprlib.repr(prefix)}")
@@ -162,11 +167,7 @@ def read_list(prefix: str, after: str) -> Steps[Page]:
     check_prefix(prefix)
     fields = {"prefix": prefix, "after": after}
     page = yield from repeated(Ask(protocol.CONTROL, "ListBatches", fields))
-    rows = [
-        BatchStatus(row["id"], row["to"], row["message"], time_of(row["created"]), progress_of(row))
-        for row in page["batches"]
-    ]
-    return Page(rows, page["next"] or None)
+    return Page([status_of(row) for row in page["batches"]], page["next"] or None)
 
 
 def cancel_all(prefix: str) -> Steps[list[str]]:
@@ -315,11 +316,11 @@ class BatchReader:
         self._is_last_page = False  # after a retry, the next loop gets further results
         return None
 
-    def _order(self, message: str) -> Steps[BatchProgress]:
+    def _order(self, message: str, **fields: Any) -> Steps[BatchProgress]:
         is_retry = message == "RetryBatch"
         try:
             status = yield from repeated(
-                self._ask(message), may_run_twice=not is_retry, is_served=True
+                self._ask(message, **fields), may_run_twice=not is_retry, is_served=True
             )
         finally:
             if is_retry:
@@ -330,16 +331,6 @@ class BatchReader:
     def _drop_page(self) -> None:
         """After a retry, the page may hold failures that no longer count."""
         self._next, self._is_last_page, self._rows = self.position, False, deque()
-
-    def _pause(self, resumes: bool) -> Steps[BatchProgress]:
-        status = yield from repeated(self._ask("PauseBatch", resumes=resumes), is_served=True)
-        self._check_life(status)
-        return progress_of(status)
-
-    def _accept(self) -> Steps[BatchProgress]:
-        status = yield from repeated(self._ask("AcceptBatch"), is_served=True)
-        self._check_life(status)
-        return progress_of(status)
 
     def _read_output(self, index: int) -> Steps[str]:
         return read_output(f"{self.id}/{checked_index(index)}")
@@ -412,14 +403,14 @@ class Batch(BatchReader, Iterator[BatchResult]):
 
     def accept(self) -> BatchProgress:
         """Lets the batches behind it begin despite failed jobs. Raises Refused until it is over."""
-        return self._run(self._accept())
+        return self._run(self._order("AcceptBatch"))
 
     def pause(self) -> BatchProgress:
         """No further job begins until `resume`. Running jobs go on."""
-        return self._run(self._pause(resumes=False))
+        return self._run(self._order("PauseBatch", resumes=False))
 
     def resume(self) -> BatchProgress:
-        return self._run(self._pause(resumes=True))
+        return self._run(self._order("PauseBatch", resumes=True))
 
     def job(self, index: int) -> JobStatus:
         """One job, in any state. Raises Refused if the batch has no such job."""
@@ -467,38 +458,17 @@ class AsyncBatch(BatchReader, AsyncIterator[BatchResult]):
             read_by(self._run, self._read_in_order), checked_index(start), self._reply_of, timeout
         )
 
-    async def reply(self, index: int = 0, timeout: float | timedelta | None = None) -> Any:
-        return await self._run(self._read_reply_until(end_of(timeout), index))
-
-    async def progress(self) -> BatchProgress:
-        return await self._run(self._order("ShowBatch"))
-
-    async def cancel(self) -> BatchProgress:
-        return await self._run(self._order("CancelBatch"))
-
-    async def retry(self) -> BatchProgress:
-        return await self._run(self._order("RetryBatch"))
-
-    async def accept(self) -> BatchProgress:
-        return await self._run(self._accept())
-
-    async def pause(self) -> BatchProgress:
-        return await self._run(self._pause(resumes=False))
-
-    async def resume(self) -> BatchProgress:
-        return await self._run(self._pause(resumes=True))
-
-    async def job(self, index: int) -> JobStatus:
-        return await self._run(self._show_job(index))
-
-    async def logs(self, index: int = 0) -> str:
-        return await self._run(self._read_output(index))
-
-    async def retry_job(self, index: int) -> bool:
-        return await self._run(self._steer_job(index, cancels=False))
-
-    async def cancel_job(self, index: int) -> bool:
-        return await self._run(self._steer_job(index, cancels=True))
+    reply = awaited(Batch.reply)
+    progress = awaited(Batch.progress)
+    cancel = awaited(Batch.cancel)
+    retry = awaited(Batch.retry)
+    accept = awaited(Batch.accept)
+    pause = awaited(Batch.pause)
+    resume = awaited(Batch.resume)
+    job = awaited(Batch.job)
+    logs = awaited(Batch.logs)
+    retry_job = awaited(Batch.retry_job)
+    cancel_job = awaited(Batch.cancel_job)
 
 
 @dataclass

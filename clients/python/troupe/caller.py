@@ -6,9 +6,12 @@ import os
 from collections.abc import Callable
 from typing import NamedTuple
 
-from troupe.blocking_exchange import never
 from troupe.errors import NotRun, TroupeError
 from troupe.protocol import trace_record
+
+
+def never() -> bool:
+    return False
 
 
 class JobStopped(NotRun):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import secrets
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import zmq
@@ -71,6 +71,7 @@ class Connection:
         self.read_bytes = 0
         self._process = os.getpid()
         self._sequence = 0
+        self._has_written = False  # since the last `read`
         self._tcp: tuple[int, int] | None = None  # its descriptor and file
         self._parts = protocol.Parts()
         self._hello = protocol.hello(
@@ -108,7 +109,7 @@ class Connection:
 
     def put(self, frame: bytes) -> bool:
         """Returns whether the connection takes the frame."""
-        self.said_at = time.monotonic()
+        self.said_at, self._has_written = time.monotonic(), True
         if not self.problem:
             try:
                 self.socket.send(frame, zmq.DONTWAIT)
@@ -118,7 +119,7 @@ class Connection:
                 return False
         return not self.problem
 
-    def write(self, requests: Iterable[bytes]) -> None:
+    def write(self, requests: Sequence[bytes]) -> None:
         for records in protocol.fill_frames(requests):
             self._sequence += 1
             self.put(protocol.batch(records, self._sequence, sent=int(time.monotonic() * 1e6)))
@@ -126,8 +127,8 @@ class Connection:
     def read(self) -> list[tuple[int, bytes]]:
         """The kind and content of each record that has arrived.
 
-        The socket's descriptor signals only changes, and a write may swallow one. So call this
-        after writing, before waiting for the descriptor.
+        The socket's descriptor signals only changes, and a write may swallow one. So ask
+        `has_news` after writing, before waiting for the descriptor.
         """
         records: list[tuple[int, bytes]] = []
         unacknowledged: dict[int, int] = {}
@@ -148,13 +149,13 @@ class Connection:
                 if batch.sequence:
                     unacknowledged[batch.lane] = batch.sequence
                     records += self._parts.take(batch.records)
-            elif unacknowledged:
-                lane, sequence = unacknowledged.popitem()
-                self.put(protocol.batch(acknowledgement=sequence, lane=lane))
             elif (events & WRITABLE and not has_ended) or not self.is_welcome:
                 break
             else:
                 self.problem = "the connection broke"
+        self._has_written = False
+        for lane, sequence in unacknowledged.items():
+            self.put(protocol.batch(acknowledgement=sequence, lane=lane))
         return records
 
     def probe(self) -> None:
@@ -178,6 +179,10 @@ class Connection:
         is_heard = self.is_welcome and self.put(protocol.goodbye("closed"))
         self._end_monitor()
         self.socket.close(linger=LINGER_MS if is_heard else 0)
+
+    def has_news(self) -> bool:
+        """Whether a frame or a break waits, whose signal a write has swallowed."""
+        return self._has_written and self.socket.get(zmq.EVENTS) != WRITABLE
 
     def is_fresh(self) -> bool:
         return not self.problem and time.monotonic() < self._heard_at + FRESH_S

@@ -3,23 +3,21 @@
 from __future__ import annotations
 
 import contextlib
-import threading
+import time
 from collections.abc import Callable, Iterator
-from functools import partial
 from typing import Any
 
 from troupe import protocol
-from troupe.arguments import deadline_after
-from troupe.blocking_exchange import BlockingExchange
+from troupe.blocking_exchange import Answer, BlockingExchange
 from troupe.caller import Caller
+from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
+from troupe.node_link import Request, checked_request
+from troupe.schemas import AS_IS, Schemas
 from troupe.servers import Servers
-from troupe.steps import REQUEST_S, Ask, Runner, T, at_most
+from troupe.steps import T
+from troupe.streams import Stream, StreamReader
 
 IDLE_MAX = 32  # connections that stay open after a burst of calls, with three descriptors each
-
-
-class Held(threading.local):
-    exchange: BlockingExchange | None = None
 
 
 class ExchangePool:
@@ -32,73 +30,73 @@ class ExchangePool:
     def __init__(self, servers: Servers) -> None:
         self._servers = servers
         self._idle: list[BlockingExchange] = []
-        self._held = Held()
         self._life = object()  # until the next close()
 
+    def connect(self, deadline: float, keeps_dialing: bool) -> None:
+        request = Request(0, b"", deadline, Answer(), keeps_dialing=keeps_dialing)
+        self.call(BlockingExchange.request, request)
+
+    def ask(
+        self,
+        kind: int,
+        ask: tuple[str, str, Any],
+        deadline: float,
+        keeps_dialing: bool,
+        schemas: Schemas | None,
+        caller: Caller,
+    ) -> Any:
+        """Checks a message, and sends it again as far as that is safe. Returns the reply."""
+        convert = schemas.known_fit(*ask) if schemas else AS_IS
+        if convert is None:
+            description = self._describe(ask[0], deadline, keeps_dialing, caller)
+            convert = schemas.check(description, *ask) if schemas and description else AS_IS
+        request = checked_request(
+            kind, ask, deadline, keeps_dialing, convert, Answer(), caller.trace, caller.gives_up()
+        )
+        reply = self.call(BlockingExchange.request, request)
+        is_stream = convert.is_stream and kind == protocol.REQUEST
+        return Stream(StreamReader(self._servers, caller, reply)) if is_stream else reply
+
     def call(self, use: Callable[..., T], *arguments: Any) -> T:
-        """Calls `use` with a connection, which the thread also gets for calls inside that one.
+        """Calls `use` with a connection.
 
         This is no context manager, because an interrupt can keep one from ever ending.
         """
-        held = self._held
-        if held.exchange:
-            return use(held.exchange, *arguments)
         life = self._life
         exchange = self._take_idle() or BlockingExchange(self._servers)
         try:
-            held.exchange = exchange
             return use(exchange, *arguments)
         finally:
-            held.exchange = None
             self._take_back(exchange, life)
 
     @contextlib.contextmanager
-    def reserved(self) -> Iterator[Callable[[Callable[[], Any]], Any]]:
-        """Gives a `Runner.hold` for one connection. Threads must take turns with it."""
+    def reserved(self) -> Iterator[BlockingExchange]:
+        """For several calls. Threads must take turns with it."""
         life = self._life
         exchange = self._take_idle() or BlockingExchange(self._servers)
-
-        def hold(run: Callable[[], T]) -> T:
-            before = self._held.exchange
-            try:
-                self._held.exchange = exchange
-                return run()
-            finally:
-                self._held.exchange = before
-
         try:
-            yield hold
+            yield exchange
         finally:
             self._take_back(exchange, life)
-
-    def runner(self, caller: Caller, patience: float | None = None) -> Runner:
-        def ask(step: Ask, timeout: float = REQUEST_S) -> Any:
-            limits = (deadline_after(timeout), caller.gives_up())
-            request = partial(BlockingExchange.request, trace=caller.trace)
-            return self.call(request, protocol.REQUEST, *step, *limits)
-
-        def next_server() -> int:
-            return self.call(BlockingExchange.next_server)
-
-        def start(step: Ask, timeout: float) -> int:
-            limits = (timeout, at_most(timeout, patience))
-            return self.call(BlockingExchange.start, step, *limits, caller.trace)
-
-        def finish(number: int, timeout: float) -> Any:
-            return self.call(BlockingExchange.finish, number, timeout, caller.gives_up())
-
-        def hold(run: Callable[[], T]) -> T:
-            return self.call(lambda _: run())
-
-        return Runner(ask, next_server, start, finish, caller, hold, patience)
 
     def close(self) -> None:
         """The calls of other threads go on, and close their connections when they end."""
         self._life = object()
-        if self._held.exchange:
-            self._held.exchange.close()
         while exchange := self._take_idle():
             exchange.close()
+
+    def _describe(self, actor: str, deadline: float, keeps_dialing: bool, caller: Caller) -> Any:
+        ask, gives_up = (protocol.CONTROL, "Describe", {"name": actor}), caller.gives_up()
+        while time.monotonic() < deadline and not gives_up():
+            try:
+                return self.ask(protocol.REQUEST, ask, deadline, keeps_dialing, None, caller)
+            except MayHaveRun:
+                continue  # the node was lost, or the time is over
+            except NotConnected:
+                raise
+            except (NotRun, Refused):
+                return None  # the answer to the message itself says what is wrong
+        raise NotRun(f"the cluster did not describe '{actor}' in time")
 
     def _take_back(self, exchange: BlockingExchange, life: object) -> None:
         if life is self._life and len(self._idle) < IDLE_MAX:

@@ -18,7 +18,6 @@ from troupe.job_check import JobCheck
 from troupe.schemas import AS_IS, Schemas, hint
 from troupe.steps import Ask, Pause, Steps, repeated
 from troupe.terms import duration, flag
-from troupe.untyped_values import pack_for_any_reader
 from troupe.wire_forms import is_dataclass_object, iterates_as_model, unwrapped
 
 VALUE_BYTES_MAX = 16 * 1024 * 1024 - 4096
@@ -115,7 +114,7 @@ class JobEncoder:
             convert = known or self._schemas.check(
                 self._description, self.pool, self.message, fields
             )
-        pack = pack_for_any_reader if self._is_unhosted else protocol.PACKERS.pack
+        pack = protocol.PACKERS.for_any_reader if self._is_unhosted else protocol.PACKERS.pack
         body: bytes = pack(convert.fields(fields))
         if len(body) > VALUE_BYTES_MAX:
             raise ValueError(

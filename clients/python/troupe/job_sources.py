@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import threading
-from collections.abc import AsyncIterable, Callable, Iterable
+from collections.abc import AsyncIterable, Iterable
 from typing import Any
 
 from troupe.errors import TroupeError
@@ -15,17 +15,10 @@ from troupe.submission import Submission
 LOOK_S = 0.25  # between two looks for jobs that have waited too long
 
 
-def feed(
-    submission: Submission,
-    jobs: Iterable[Any],
-    runner: Runner,
-    runner_until: Callable[[Callable[[], bool]], Runner],
-) -> None:
-    """The iterable stays in the calling thread, as a cursor of SQLite must.
-
-    `runner_until` makes a runner for the same connection, which gives up once its argument says so.
-    """
+def feed(submission: Submission, jobs: Iterable[Any], runner: Runner) -> None:
+    """The iterable stays in the calling thread, as a cursor of SQLite must."""
     turn, ended = threading.Lock(), threading.Event()
+    aside = runner._replace(caller=runner.caller.until(ended.is_set))
 
     def flush() -> None:
         with contextlib.suppress(TroupeError):  # the next part meets it again, and raises
@@ -33,7 +26,7 @@ def feed(
                 if submission.is_overdue() and turn.acquire(blocking=False):
                     try:
                         if not ended.is_set():
-                            runner_until(ended.is_set).run(submission.flush())
+                            aside.run(submission.flush())
                     finally:
                         turn.release()
 

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
+from datetime import datetime
 from typing import Any
 
 from troupe import protocol
 from troupe.conversions import Convert
-
-UTC = timezone.utc  # noqa: UP017, because Python 3.9 has no datetime.UTC
 
 
 @dataclass(frozen=True)
@@ -81,16 +78,8 @@ class JobFailures:
     nodes: dict[str, int] = field(hash=False)  # the attempts by node, the most first
 
 
-def time_of(text: str) -> datetime:
-    """Nodes write UTC with up to nine decimals, which older Pythons do not read."""
-    *whole, decimals = [*re.findall(r"\d+", text), ""][:7]
-    year, month, day, hour, minute, second = map(int, whole)
-    micros = int(decimals.ljust(6, "0")[:6])
-    return datetime(year, month, day, hour, minute, second, micros, UTC)
-
-
 def time_or_none(text: str | None) -> datetime | None:
-    return time_of(text) if text else None
+    return datetime.fromisoformat(text) if text else None
 
 
 def outcome_of(row: dict[str, Any], convert: Convert) -> dict[str, Any]:
@@ -107,7 +96,7 @@ def outcome_of(row: dict[str, Any], convert: Convert) -> dict[str, Any]:
 
 def attempt_of(row: dict[str, Any]) -> JobAttempt:
     fields = {name: row[name] for name in JobAttempt.__dataclass_fields__}
-    fields["began"], fields["ended"] = time_or_none(row["began"]), time_of(row["ended"])
+    fields |= {name: time_or_none(row[name]) for name in ("began", "ended")}
     return JobAttempt(**fields)
 
 

@@ -66,7 +66,7 @@ class JobContext:
         self.key = key
         self.traceparent = traceparent
         self.last_progress = (0, 0)
-        self._stop = threading.Event()
+        self._is_stopped = False
         self._checkpoints = checkpoints.Checkpoints()
         self._lend_client: Callable[[JobContext], Any] = no_client
 
@@ -86,11 +86,11 @@ class JobContext:
     @property
     def stop_requested(self) -> bool:
         """The job's time is over, or it was cancelled. Return soon: the result is dropped."""
-        return self._stop.is_set()
+        return self._is_stopped
 
     def wait(self, seconds: float | None = None) -> bool:
         """Blocks like `time.sleep`, but only until a stop is requested. Returns whether one is."""
-        return self._stop.wait(seconds)
+        return self._stop().wait(seconds)
 
     def progress(self, done: int, total: int) -> None:
         """Tells operators how far the job is. Does not block, so call it as often as you like."""
@@ -109,4 +109,10 @@ class JobContext:
             self._checkpoints.put(packed)
 
     def request_stop(self) -> None:
-        self._stop.set()
+        self._is_stopped = True
+        self._stop().set()
+
+    def _stop(self) -> threading.Event:
+        """Made at its first use, because an event costs a short job a few percent of its time."""
+        event: threading.Event = vars(self).setdefault("_event", threading.Event())
+        return event

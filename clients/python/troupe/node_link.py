@@ -1,15 +1,21 @@
-"""The requests that an asyncio client has written to one node."""
+"""The requests that a client has written to one node."""
 
 from __future__ import annotations
 
-import asyncio
+import itertools
+import time
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from troupe import protocol, repeats
+from troupe.arguments import deadline_after
+from troupe.caller import never
 from troupe.connection import Connection
 from troupe.conversions import Convert, unchanged
 from troupe.errors import MayHaveRun, NotRun, TroupeError
+from troupe.schemas import Conversion
+
+numbers = itertools.count(1)  # of requests
 
 
 class Pin:
@@ -20,15 +26,16 @@ class Pin:
 
 class Request(NamedTuple):
     number: int
-    records: bytes
+    records: bytes  # without any, it only asks for a connection
     deadline: float
-    answer: asyncio.Future[Any]
+    answer: Any  # has `done`, `set_result` and `set_exception`, as a future does
+    gives_up: Callable[[], bool] = never  # then it ends as at its deadline
+    pin: Pin | None = None
     convert: Convert = unchanged  # the reply
     repeats_until: float = 0  # by default, the exchange sends it only once
     may_run_twice: bool = False
     keeps_dialing: bool = False  # until its deadline, instead of for one round
     may_have_run: bool = False  # in an earlier try
-    pin: Pin | None = None
     turned_away_on: int = 0  # the number of the last link whose node was leaving
 
     def actor(self) -> bytes:
@@ -44,6 +51,9 @@ class Request(NamedTuple):
         is_for_service = self.records.startswith(b"system/", protocol.TO_NAME_START.size)
         return self.may_run_twice or (is_for_service and not self.pin)
 
+    def is_over(self, now: float) -> bool:
+        return self.deadline <= now or self.gives_up()
+
     def fail(self, error: Exception) -> None:
         if self.may_have_run and isinstance(error, NotRun):
             error = repeats.after_possible_run(error)
@@ -52,7 +62,7 @@ class Request(NamedTuple):
 
     def repeat_or_fail(self, error: Exception) -> Request | None:
         """The next try, if there is one."""
-        until = min(self.deadline, self.repeats_until)
+        until = 0 if self.gives_up() else min(self.deadline, self.repeats_until)
         if repeats.should_repeat(error, self.may_run_twice, self.may_have_run, until):
             may_have_run = self.may_have_run or isinstance(error, MayHaveRun)
             return self._replace(deadline=until, may_have_run=may_have_run)
@@ -60,8 +70,42 @@ class Request(NamedTuple):
         return None
 
 
+def request_of(
+    ask: tuple[str, str, Any],
+    timeout: float,
+    answer: Any,
+    trace: bytes = b"",
+    gives_up: Callable[[], bool] = never,
+    pin: Pin | None = None,
+) -> Request:
+    """One that is sent only once. `ask` has the actor, the message and its fields."""
+    number, deadline = next(numbers), deadline_after(timeout)
+    records = protocol.request(number, *ask, int(deadline * 1e6), protocol.REQUEST, trace)
+    return Request(number, records, deadline, answer, gives_up, pin)
+
+
+def checked_request(
+    kind: int,
+    ask: tuple[str, str, Any],
+    deadline: float,
+    keeps_dialing: bool,
+    convert: Conversion,
+    answer: Any,
+    trace: bytes,
+    gives_up: Callable[[], bool] = never,
+) -> Request:
+    """One that is sent again as far as its `convert` says that this is safe."""
+    actor, message, fields = ask
+    number, fields = next(numbers), convert.fields(fields)
+    records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind, trace)
+    end, safe = time.monotonic() + repeats.REPEAT_S_MAX, convert.may_run_twice(fields)
+    return Request(
+        number, records, deadline, answer, gives_up, None, convert.reply, end, safe, keeps_dialing
+    )
+
+
 class NodeLink:
-    """Gives each written request its reply. Belongs to one event loop."""
+    """Gives each written request its reply. Not thread-safe."""
 
     def __init__(self, connection: Connection, number: int) -> None:
         self.connection = connection
@@ -74,10 +118,10 @@ class NodeLink:
         return sum(len(request.records) for request in self.written.values())
 
     def write(self, requests: list[Request]) -> None:
-        wanted = [request for request in requests if not request.answer.done()]
-        self.written |= {request.number: request for request in wanted}
+        wanted = {request.number: request for request in requests if not request.answer.done()}
+        self.written |= wanted
         requests.clear()  # before an interrupt could leave them in both places
-        self.connection.write([request.records for request in wanted])
+        self.connection.write([request.records for request in wanted.values()])
 
     def read(
         self,

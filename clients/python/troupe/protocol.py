@@ -15,7 +15,7 @@ from troupe.arguments import check_message
 from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
 from troupe.exact_values import may_have_exact_values, with_plain_values
 from troupe.failure_texts import describe
-from troupe.untyped_values import pack_for_any_reader
+from troupe.untyped_values import packer_for_any_reader
 from troupe.wire_forms import wire_form, wire_form_with_zone
 
 VERSION = 2
@@ -34,6 +34,7 @@ HELLO_LABELS = {"troupe/release": "0.7.0"}
 HELLO, WELCOME, REFUSE, BATCH, GOODBYE = 1, 2, 3, 4, 5
 REQUEST, REPLY, FAILURE, CHUNK, TO_NAME, OFFER, RECEIPT = 3, 4, 5, 8, 9, 14, 15
 TRACE = 18
+ANSWERS = (REPLY, FAILURE, RECEIPT)
 
 HELLO_FIELDS = ("version_min", "version_max", "cluster", "node", "incarnation", "address", "role",
                 "lane", "session", "types", "labels")
@@ -62,6 +63,7 @@ class Packers(threading.local):
 
     def __init__(self):
         self.pack = msgpack.Packer(default=wire_form).pack
+        self.for_any_reader = packer_for_any_reader(wire_form)
 
 
 PACKERS = Packers()
@@ -126,21 +128,24 @@ def request(number, actor, message, fields, deadline, kind=REQUEST, trace=b""):
 def publication(topic, message, fields):
     """The fields of `Publish`."""
     check_message(topic, message, fields)
-    packed = pack_for_any_reader(fields or {}, form_of=wire_form_with_zone)
+    packed = packer_for_any_reader(wire_form_with_zone)(fields or {})
     return {"topic": topic, "message": message, "body": packed}
 
 
 def fill_frames(requests):
     """The records of each frame, for many requests in their order."""
-    together, size = [], 0
+    if len(requests) == 1:
+        return split(requests[0])
+    frames: list[bytes] = []
+    together: list[bytes] = []
+    size = 0
     for records in requests:
         size += len(records)
         if together and size > RECORDS_BYTES_MAX:
-            yield from split(b"".join(together))
+            frames += split(b"".join(together))
             together, size = [], len(records)
         together.append(records)
-    if together:
-        yield from split(b"".join(together))
+    return frames + split(b"".join(together)) if together else frames
 
 
 def split(records):
@@ -188,7 +193,7 @@ class ReplyCannotTravel(ValueError):
 def body(reply):
     """The body of a reply; empty for None. Raises ReplyCannotTravel."""
     try:
-        packed = b"" if reply is None else pack_for_any_reader(reply)
+        packed = b"" if reply is None else PACKERS.for_any_reader(reply)
     except MemoryError:
         raise  # another attempt may have more
     except Exception as error:  # also from the reply's own code, such as its tolist()
@@ -230,11 +235,11 @@ def read_batch(frame):
 def read_records(data):
     """Pairs of kind and content."""
     records = []
-    at = 0
-    while at < len(data):
+    at, size = 0, len(data)
+    while at < size:
         head = int.from_bytes(data[at:at + 4], "little")
         end = at + 4 + (head >> 8)
-        if at + 4 > len(data) or end > len(data):
+        if end > size:
             raise ValueError("a record goes beyond its frame")
         records.append((head & 0xFF, data[at + 4:end]))
         at = end
@@ -263,9 +268,7 @@ class Parts:
 
 def answered_request(kind, content):
     """The number of the request that a record answers, or None."""
-    if kind not in (REPLY, FAILURE, RECEIPT):
-        return None
-    return int.from_bytes(content[:8], "little")
+    return int.from_bytes(content[:8], "little") if kind in ANSWERS else None
 
 
 def read_answer(kind, content):

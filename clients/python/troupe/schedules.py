@@ -9,7 +9,7 @@ from typing import Any
 
 from troupe import protocol, steps
 from troupe.job_encoder import BAD_JOB, JobEncoder
-from troupe.job_status import time_of, time_or_none
+from troupe.job_status import time_or_none
 from troupe.orders import ScheduleOrder
 from troupe.pages import Page
 from troupe.schemas import Schemas
@@ -63,13 +63,13 @@ def actor_of(name: object) -> str:
 
 def run_of(row: dict[str, Any]) -> ScheduleRun:
     fields = {name: row[name] for name in ScheduleRun.__dataclass_fields__}
-    fields["due"], fields["ended"] = time_of(row["due"]), time_or_none(row["ended"])
+    fields |= {name: time_or_none(row[name]) for name in ("due", "ended")}
     return ScheduleRun(**fields)
 
 
 def status_of(row: dict[str, Any]) -> ScheduleStatus:
     fields = row | {"pool": row["to"], "overlap": row["options"]["overlaps"]}
-    fields |= {"next_time": time_or_none(row["next_time"]), "created": time_of(row["created"])}
+    fields |= {name: time_or_none(row[name]) for name in ("next_time", "created")}
     fields["runs"] = tuple(map(run_of, row["runs"]))
     return ScheduleStatus(**{name: fields[name] for name in ScheduleStatus.__dataclass_fields__})
 

@@ -84,8 +84,8 @@ class Scout:
         if (number := protocol.answered_request(kind, content)) in self._answers:
             self._answers[number] = (kind, content)
 
-    def advance(self) -> bool:
-        """Read the connection before. Returns whether a check is under way, which may write."""
+    def advance(self) -> None:
+        """Read the connection before. A check that is under way may write to it."""
         if self._check and not next(self._check, False):
             self._check = None
         now = self._clock()
@@ -95,7 +95,6 @@ class Scout:
             self._checked_at, self._has_doubt = now, False
             self._check = self._compare_nodes()
             next(self._check)
-        return self._check is not None
 
     def holds_requests(self) -> bool:
         return self._check is not None and self._clock() < self._holds_until

@@ -8,7 +8,7 @@ import re
 from collections.abc import Collection, Sequence
 from functools import partial
 
-from troupe.arguments import DEFAULT_TIMEOUT, addresses_of, timeout_of_environment
+from troupe.arguments import addresses_of, timeout_of_environment
 from troupe.connection import Connection
 from troupe.dial import Dial
 from troupe.endpoint_dial import EndpointDial
@@ -43,11 +43,7 @@ class Servers:
         keys = keys or os.environ.get("TROUPE_KEYS")
         self._keys = Keys(os.fspath(keys)) if keys else None
         self._endpoints: dict[str, list[str]] = {}  # of each server, the most promising first
-        self._timeout = timeout_of_environment()
-
-    def seconds_for(self, timeout: float) -> float:
-        """How long a call with this argument waits for these servers."""
-        return self._timeout if timeout is DEFAULT_TIMEOUT else timeout
+        self.timeout = timeout_of_environment()  # of a call that gives none
 
     def copy(self) -> Servers:
         """With an order of its own."""

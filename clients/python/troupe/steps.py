@@ -6,20 +6,22 @@ Such a call is a generator. It yields what it wants done, and gets the reply or 
 from __future__ import annotations
 
 import asyncio
+import functools
 import logging
 import math
 import time
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Coroutine, Generator
 from enum import Enum, auto
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import Any, Concatenate, NamedTuple, ParamSpec, TypeVar
 
-from troupe.caller import Caller, JobStopped
+from troupe.caller import Caller, JobStopped, never
 from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
 
 REQUEST_S = 30
 PATIENCE_S = 60  # for a cluster that does not answer, as while it restarts
 DOUBT_S = 60  # for an error that is repeated briefly
 RETRY_S = 0.2
+START_S = 5  # for the connection of a Start, whose request can be sent again
 QUIET_S = 10  # of trouble, before the log tells of it
 REMINDER_S = 60
 
@@ -33,10 +35,11 @@ class Ask(NamedTuple):
 
 
 class Within(NamedTuple):
-    """An Ask that has less than REQUEST_S."""
+    """An Ask that has another time than REQUEST_S."""
 
     ask: Ask
     seconds: float
+    gives_up: Callable[[], bool] | None = None  # in place of the caller's reasons
 
 
 class Start(NamedTuple):
@@ -64,10 +67,10 @@ class Patience:
     """The reply is the client's option of that name, in seconds, or None."""
 
 
+P = ParamSpec("P")
 T = TypeVar("T")
-if TYPE_CHECKING:
-    Step = Ask | Within | Start | Finish | Pause | NextServer | Patience
-Steps = Generator["Step", Any, T]
+Step = Ask | Within | Start | Finish | Pause | NextServer | Patience
+Steps = Generator[Step, Any, T]
 
 
 class Repetition(Enum):
@@ -158,20 +161,15 @@ def at_most(seconds: float, patience: float | None) -> float:
 class Runner(NamedTuple):
     """Takes steps for a blocking client."""
 
-    ask: Callable[..., Any]  # takes an Ask, and perhaps its seconds
-    next_server: Callable[[], int]
-    start: Callable[[Ask, float], int]
-    finish: Callable[[int, float], Any]
+    exchanges: Any  # an ExchangePool, or one BlockingExchange. All steps of a call use the same
     caller: Caller = Caller()
-    # Keeps one connection for the thread: NextServer and Finish mean that of the step before them.
-    hold: Callable[[Callable[[], Any]], Any] = lambda run: run()
     patience: float | None = None
 
     def run(self, steps: Steps[T]) -> T:
-        result: T = self.hold(lambda: self._run(steps))
+        result: T = self.exchanges.call(self._run, steps)
         return result
 
-    def _run(self, steps: Steps[T]) -> T:
+    def _run(self, exchange: Any, steps: Steps[T]) -> T:
         reply: Any = None
         while True:
             try:
@@ -180,32 +178,33 @@ class Runner(NamedTuple):
                 result: T = end.value
                 return result
             try:
-                reply = self._take(step)
+                reply = self._take(exchange, step)
             except TroupeError as error:
                 self.caller.add_advice(error)
                 reply = error
 
-    def _take(self, step: Step) -> Any:
-        if isinstance(step, Patience):
-            return self.patience
-        if isinstance(step, Within):
-            return self.ask(*step)
+    def _take(self, exchange: Any, step: Step) -> Any:
+        caller = self.caller
+        if isinstance(step, (Ask, Within)):
+            ask, seconds, gives_up = step if isinstance(step, Within) else Within(step, REQUEST_S)
+            gives_up = gives_up or caller.gives_up()
+            return exchange.ask(ask, seconds, caller.trace, gives_up)
         if isinstance(step, Pause):
-            self.caller.check()
+            caller.check()
             return time.sleep(step.seconds)
         if isinstance(step, Start):
-            return self.start(*step)
+            return exchange.start(*step, at_most(START_S, self.patience), caller.trace)
         if isinstance(step, Finish):
-            return self.finish(step.handle, at_most(REQUEST_S, self.patience))
-        return self.ask(step) if isinstance(step, Ask) else self.next_server()
+            seconds = at_most(REQUEST_S, self.patience)
+            return exchange.finish(step.handle, seconds, caller.gives_up())
+        return self.patience if isinstance(step, Patience) else exchange.next_server()
 
 
 class AsyncRunner(NamedTuple):
     """Takes steps for an asyncio client. A call fails if the client is closed meanwhile."""
 
-    ask: Callable[[Ask, float], asyncio.Future[Any]]
-    next_server: Callable[[], int]
-    count_closings: Callable[[], int]
+    exchange: Callable[[], Any]  # gives the AsyncExchange of the running loop
+    count_closings: Callable[[], int] = lambda: 0
     caller: Caller = Caller()
     patience: float | None = None
 
@@ -227,12 +226,12 @@ class AsyncRunner(NamedTuple):
                 raise MayHaveRun("the client was closed")
 
     async def _take(self, step: Step) -> Any:
-        if isinstance(step, Patience):
-            return self.patience
-        if isinstance(step, Within):
-            return await self.ask(*step)
+        trace = self.caller.trace
+        if isinstance(step, (Ask, Within)):
+            ask, seconds, gives_up = step if isinstance(step, Within) else Within(step, REQUEST_S)
+            return await self.exchange().ask(ask, seconds, trace, gives_up or never)
         if isinstance(step, Start):
-            answer = self.ask(*step)
+            answer = self.exchange().ask(*step, trace)
             # An error is no news if nobody waits for the answer any more.
             answer.add_done_callback(lambda done: done.cancelled() or done.exception())
             await asyncio.sleep(0)  # it leaves now, although the caller may not await for long
@@ -245,4 +244,19 @@ class AsyncRunner(NamedTuple):
         if isinstance(step, Pause):
             self.caller.check()
             return await asyncio.sleep(step.seconds)
-        return await self.ask(step, REQUEST_S) if isinstance(step, Ask) else self.next_server()
+        return self.patience if isinstance(step, Patience) else self.exchange().next_server()
+
+
+def awaited(
+    method: Callable[Concatenate[Any, P], T],
+) -> Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]:
+    """Makes a method for asyncio of a blocking one, with the same signature and documentation.
+
+    That method must end by returning what its runner or its exchanges give, which here is awaited.
+    """
+
+    async def call(self: Any, *arguments: Any, **keywords: Any) -> Any:
+        pending: Any = method(self, *arguments, **keywords)
+        return await pending
+
+    return functools.update_wrapper(call, method)

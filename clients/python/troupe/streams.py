@@ -11,9 +11,11 @@ import weakref
 from typing import Any
 
 from troupe import protocol
-from troupe.blocking_exchange import SIGN_OF_LIFE_S, BlockingExchange
-from troupe.caller import Caller
+from troupe.blocking_exchange import BlockingExchange
+from troupe.caller import Caller, never
 from troupe.errors import MayHaveRun, NotRun, TimedOut
+from troupe.exchange import TICK_S
+from troupe.node_link import Pin
 from troupe.pages import Page, Pages
 from troupe.servers import Servers
 from troupe.steps import REQUEST_S
@@ -40,6 +42,7 @@ class StreamReader:
 
     def __init__(self, servers: Servers, caller: Caller, handle: Any) -> None:
         self._exchange = BlockingExchange(servers)
+        self._pin = Pin()  # on another node, the reader's number is another actor's
         self._caller = caller
         self._process = os.getpid()
         self._wishes: queue.SimpleQueue[int | None] = queue.SimpleQueue()  # None closes
@@ -59,7 +62,7 @@ class StreamReader:
             if (left := end - time.monotonic()) <= 0:
                 raise TimedOut("no item came in time")
             with contextlib.suppress(queue.Empty):
-                self._news.get(timeout=min(left, SIGN_OF_LIFE_S))
+                self._news.get(timeout=min(left, TICK_S))
         return self._page
 
     def close(self) -> None:
@@ -75,19 +78,21 @@ class StreamReader:
             self._exchange.close()
 
     def _read_pages(self, handle: Any) -> None:
-        fields = {"stream": protocol.PACKERS.pack(handle)}
+        reply = self._ask(stream=protocol.PACKERS.pack(handle))
         while True:
-            reply = self._exchange.control("ReadStream", fields, REQUEST_S)
-            self._exchange.pin()  # on another node, the reader's number is another actor's
-            fields = {"reader": reply["reader"]}
             self._page = page_of(self._number + 1, reply)
             self._number += 1
             self._news.put(None)
             if reply["is_over"]:
                 return
             if not self._await_wish():
-                self._exchange.control("ReadStream", {**fields, "close": True}, REQUEST_S)
+                self._ask(reader=reply["reader"], close=True)
                 raise MayHaveRun("the stream was closed")
+            reply = self._ask(reader=reply["reader"])
+
+    def _ask(self, **fields: Any) -> Any:
+        ask = (protocol.CONTROL, "ReadStream", fields)
+        return self._exchange.ask(ask, REQUEST_S, b"", never, self._pin)
 
     def _await_wish(self) -> bool:
         """Returns False if the stream is closed."""

@@ -236,7 +236,7 @@ class Submission:
         )
         if error is not self._explained:
             steps.log.warning("%s", note)  # for a program that catches the error
-        with contextlib.suppress(AttributeError):  # it may be frozen, and notes need Python 3.11
+        with contextlib.suppress(AttributeError):  # it may be frozen
             if not hasattr(error, "batch_id"):
                 error.batch_id = self._id
             if error is not self._explained:

@@ -5,11 +5,10 @@ from __future__ import annotations
 import reprlib
 import time
 from collections.abc import Iterable, Set
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from troupe.batches import BatchReader, actor_of
-from troupe.job_status import UTC
 from troupe.jobs import SECONDS_MAX, seconds_of
 from troupe.wire_forms import check_zone
 

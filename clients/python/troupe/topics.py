@@ -9,8 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from troupe import protocol
-from troupe.blocking_exchange import never
-from troupe.caller import Caller
+from troupe.caller import Caller, never
 from troupe.errors import TroupeError
 from troupe.pages import Page
 from troupe.steps import Ask, Pause, Repetition, Steps, Within, repetition_after

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 import msgpack
 
 from troupe.errors import Mistyped
-from troupe.wire_forms import NATIVE, wire_form
+from troupe.wire_forms import NATIVE
 
 # A subclass, such as an Enum, may have another str() than the value that MessagePack writes.
 EXACT_COPIES: dict[type, Callable[[Any], Any]] = {
@@ -23,24 +24,23 @@ EXACT_COPIES: dict[type, Callable[[Any], Any]] = {
 }
 
 
-def pack_for_any_reader(value: object, form_of: Callable[[object], Any] = wire_form) -> bytes:
-    """The usual bytes. Raises Mistyped for a named tuple, which may mean a struct or a list."""
+def exact_form(form_of: Callable[[object], Any], given: Any) -> Any:
+    if type(given) is tuple:
+        return list(given)
+    is_subclass = isinstance(given, NATIVE) and type(given) is not int  # that one is too large
+    form = given if is_subclass else form_of(given)
+    if isinstance(form, tuple) and hasattr(form, "_fields"):
+        raise Mistyped(
+            f"the named tuple {type(form).__name__}({', '.join(map(str, form._fields))}) would "
+            "lose its names; give its _asdict() for a struct, or tuple() of it for a list"
+        )
+    for base in type(form).__mro__:
+        if copy := EXACT_COPIES.get(base):
+            return form if type(form) is bool else copy(form)
+    return form
 
-    def exact_form(given: Any) -> Any:
-        if type(given) is tuple:
-            return list(given)
-        is_subclass = isinstance(given, NATIVE) and type(given) is not int  # that one is too large
-        form = given if is_subclass else form_of(given)
-        if isinstance(form, tuple) and hasattr(form, "_fields"):
-            raise Mistyped(
-                f"the named tuple {type(form).__name__}({', '.join(map(str, form._fields))}) would "
-                "lose its names; give its _asdict() for a struct, or tuple() of it for a list"
-            )
-        for base in type(form).__mro__:
-            if copy := EXACT_COPIES.get(base):
-                return form if type(form) is bool else copy(form)
-        return form
 
+def packer_for_any_reader(form_of: Callable[[object], Any]) -> Any:
+    """It gives the usual bytes. A named tuple may mean a struct or a list, so it is Mistyped."""
     # With strict_types, the packer finds the tuples. A walk in Python would take far longer.
-    packed: bytes = msgpack.Packer(default=exact_form, strict_types=True).pack(value)
-    return packed
+    return msgpack.Packer(default=partial(exact_form, form_of), strict_types=True).pack

@@ -31,12 +31,9 @@ from troupe.terms import duration, flag
 
 STORED_JOB = 1 << 63  # in the number of a job of `deliver`
 NO_JOB = 1  # as `running`: the worker has no job, and wants none
-WORK_S = 60  # how long a worker waits for a message before it asks again
-HANDOVER_S = 1  # after a request for work, in which a message may be on its way
 SIGN_S = 0.5  # between two signs of life while a handler runs
 PROMPT_S = 0.1  # the least time between two signs that checkpoints have brought forward
 ANSWER_S = 2  # for the answer to a sign
-REPORT_S = 30  # for the answer to a result, and for all tries of a worker that finishes
 STOP_GRACE_S = 2  # in which a handler has to return once it is asked to stop
 LEFT_MAX = 4  # handlers that have not, and still run
 STUCK_S = 600  # for which a worker without a place waits for one of them, unless it has stuck_max

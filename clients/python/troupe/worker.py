@@ -12,20 +12,17 @@ from troupe import termination
 from troupe.blocking_exchange import BlockingExchange
 from troupe.errors import TroupeError
 from troupe.interruptions import interruptible
+from troupe.place_steps import PlaceSteps, work
 from troupe.servers import Servers
+from troupe.steps import Runner
 from troupe.work_plan import (
     ANSWER_S,
-    HANDOVER_S,
     LEFT_MAX,
     PROMPT_S,
-    REPORT_S,
     SIGN_S,
-    WORK_S,
     Fields,
-    Requests,
     Run,
     WorkPlan,
-    is_large,
     left_runs,
     log,
 )
@@ -51,20 +48,19 @@ class Place:
         self._on_left = on_left
         self._lock = threading.Lock()  # no sign follows the result of its run
         self._run: Run | None = None
-        self._asked_at = 0.0
-        self._requests = Requests()
         self._has_news = threading.Event()  # for the thread that gives the signs
 
     def serve(self) -> None:
         has_ended = threading.Event()
         threading.Thread(target=self._give_signs, args=[has_ended], daemon=True).start()
         try:
+            steps, run = PlaceSteps(self._plan, PLACE, self._should_end), Runner(self._exchange).run
             result: Fields = {}
             while not self._should_end():
-                job = self._fetch(result)
+                job = run(steps.fetch(result))
                 result = self._handle(job) if job.get("number") else {}
             if not self.is_left:
-                self._report(result)
+                run(steps.report(result))
             elif not self._plan.is_finishing():
                 self._tell_return()
         finally:
@@ -75,42 +71,6 @@ class Place:
 
     def _should_end(self) -> bool:
         return self.is_left or self.is_retiring or self._plan.is_finishing()
-
-    def _gives_up(self) -> bool:
-        return self._should_end() and time.monotonic() > self._asked_at + HANDOVER_S
-
-    def _fetch(self, result: Fields) -> Fields:
-        """The next job, if one comes. Either way, the result has been told."""
-        if not is_large(result):
-            self._asked_at = time.monotonic()
-            try:
-                request = self._plan.request(PLACE, {**result, **self._requests.begin()})
-                job: Fields = self._exchange.control("Work", request, WORK_S, self._gives_up)
-                self._requests.note_answer()
-                return job
-            except TroupeError as error:
-                if not self._should_end() and time.monotonic() < self._asked_at + WORK_S / 2:
-                    time.sleep(self._plan.trouble.note(error))
-        self._report(result)
-        return {}
-
-    def _report(self, result: Fields) -> None:
-        """Tries until a node answers. A place that ends gives up after a while."""
-        end = math.inf
-        while True:
-            if self._should_end():
-                end = min(end, time.monotonic() + (REPORT_S if result else 0))
-            try:
-                request = self._plan.report(PLACE, {**result, **self._requests.unanswered()})
-                self._exchange.control("Work", request, REPORT_S if result else ANSWER_S)
-                self._plan.trouble.end()
-                return
-            except TroupeError as error:
-                if time.monotonic() >= end:
-                    if result:
-                        self._plan.trouble.lose_result(result, error)
-                    return
-                time.sleep(self._plan.trouble.note(error))
 
     def _handle(self, job: Fields) -> Fields:
         run = self._run = self._plan.begin(job)
@@ -128,7 +88,7 @@ class Place:
     def _tell_return(self) -> None:
         """Its job may wait for the left handler. Any later request says the same."""
         with contextlib.suppress(TroupeError):
-            self._exchange.control("Work", self._plan.report(PLACE, {}), ANSWER_S)
+            self._exchange.ask(work(self._plan.report(PLACE, {})), ANSWER_S)
 
     def _give_signs(self, has_ended: threading.Event) -> None:
         while not self.is_left and self._await_sign(has_ended):
@@ -139,7 +99,7 @@ class Place:
                 elif run := self._run:
                     run.stop_if_overdue(self._plan.is_overdue())  # also while no node answers
                     request = self._plan.request(PLACE, run.sign())
-                    run.take_answer(self._exchange.control("Work", request, ANSWER_S))
+                    run.take_answer(self._exchange.ask(work(request), ANSWER_S))
 
     def _await_sign(self, has_ended: threading.Event) -> bool:
         """Until the next sign is due, or a checkpoint comes. Returns whether the place goes on."""
@@ -154,7 +114,7 @@ class Place:
         left_runs.add(run.number)
         try:
             request = self._plan.report(PLACE, self._on_left(self, run))
-            self._exchange.control("Work", request, ANSWER_S)
+            self._exchange.ask(work(request), ANSWER_S)
         finally:
             self._exchange.close()
 
