@@ -314,7 +314,13 @@ class Work:
         batches = [
             (
                 Batch(self.cluster, pool, f"{pool}-going-{step}", ways, attempts=0, timeout=0.5),
-                Batch(self.cluster, pool, f"{pool}-unwanted-{step}", ["throws", "postpones"], attempts=0),
+                Batch(
+                    self.cluster,
+                    pool,
+                    f"{pool}-unwanted-{step}",
+                    ["throws", "postpones"],
+                    attempts=0,
+                ),
             )
             for pool in ("performers", "helpers")
         ]
