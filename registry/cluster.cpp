@@ -328,8 +328,9 @@ Effects Cluster::keep(Claim slot, const Keep& keep, Now now) {
   return parts_->step(now, [&](Outbox& out) {
     const std::uint64_t token = slot.token;
     using Wish = Names::Wish;
-    parts_->names.claim(token, record_of(std::move(slot)),
-                        {keep.always ? Wish::Kind::keep : Wish::Kind::let_go, keep.name}, now, out);
+    const Wish::Kind kind = keep.always ? Wish::Kind::keep : Wish::Kind::let_go;
+    parts_->names.claim(token, record_of(std::move(slot)), {kind, keep.name, keep.needs_holder},
+                        now, out);
   });
 }
 
@@ -341,6 +342,17 @@ Effects Cluster::withdraw(std::uint64_t token, const std::string& name, Now now)
     Record record;
     record.name = name;
     parts_->names.claim(token, std::move(record), {Names::Wish::Kind::withdraw, {}}, now, out);
+  });
+}
+
+Effects Cluster::look_up(std::uint64_t token, const std::string& name, Now now) {
+  if (parts_->ended) {
+    return parts_->refuse_claim(token);
+  }
+  return parts_->step(now, [&](Outbox& out) {
+    Record record;
+    record.name = name;
+    parts_->names.claim(token, std::move(record), {Names::Wish::Kind::look_up, {}}, now, out);
   });
 }
 

@@ -49,6 +49,8 @@ struct Claim {
 struct Keep {
   std::string name;
   bool always = true;
+  /// For a stop that the next holder has to finish, if there is none now; see Record::stopped.
+  bool needs_holder = false;
 };
 
 /// Finds out which nodes are alive, and which node holds which name, together with the store of the
@@ -128,6 +130,8 @@ class Cluster {
   /// Ends the name for all: its actor is stopped wherever it is and not started again. Ends in a
   /// ClaimDone with the last record, or not_found.
   Effects withdraw(std::uint64_t token, const std::string& name, Now now);
+  /// Changes nothing. Ends in a ClaimDone when find() is at least as new as this call.
+  Effects look_up(std::uint64_t token, const std::string& name, Now now);
   /// Notes what has happened to a name of a tree. TreeChanged follows if that changes the tree.
   Effects note(TreeEvent event, Now now);
   /// Changes these settings. An empty value removes one. Ends in a ClaimDone once the store has them.

@@ -66,8 +66,11 @@ struct Record {
   std::vector<std::string> resumed{};
   /// With was_moved_for_load(): it was moved because its starts failed, and this node should have it.
   base::NodeId avoids{};
+  /// Until it is bound: the names of a slot that were stopped while no node held it.
+  std::vector<std::string> stopped{};
   TROUPE_MESSAGE(Record, name, epoch, holder, actor, state, kind, args, options, respawn, placement,
-                 claim, failures, ran, text, revision, is_started, former, resumed, avoids)
+                 claim, failures, ran, text, revision, is_started, former, resumed, avoids,
+                 stopped)
 };
 
 /// What operators have set for the whole cluster. The registry gives keys and values no meaning.

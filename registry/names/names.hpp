@@ -74,9 +74,14 @@ class Names {
       withdraw,  ///< end it
       keep,      ///< always run the actor of `name`
       let_go,    ///< the opposite of keep
+      look_up,   ///< only read it
     };
     Kind kind = Kind::hold;
     std::string name{};
+    bool needs_holder = false;  ///< see Keep
+
+    /// Whether the slot's record still has to get the name; see Record::stopped.
+    [[nodiscard]] bool lacks_note_in(const Record* slot) const;
   };
   /// `record` has name, actor, kind, args, options, respawn and placement.
   void claim(std::uint64_t token, Record record, Wish wish, Now now, Outbox& out);

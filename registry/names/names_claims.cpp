@@ -8,6 +8,11 @@
 
 namespace troupe::registry {
 
+bool Names::Wish::lacks_note_in(const Record* slot) const {
+  return needs_holder && (slot == nullptr ||
+                          (!is_held(slot->state) && !std::ranges::contains(slot->stopped, name)));
+}
+
 /// The last handlers of a node that leaves may still start, stop and send to hosted names.
 bool Names::outlasts_leaving(const Record& record, const Wish& wish) {
   return wish.kind != Wish::Kind::hold || is_slot(record.name) ||
@@ -52,8 +57,9 @@ void Names::answer_claims(const std::string& name, const Record* row, Outbox& ou
     }
     const ClaimResult result = waiting.wish.kind == Wish::Kind::withdraw
                                    ? result_of_withdrawal(waiting, row)
-                               : !waiting.wish.name.empty() ? result_of_keeping(waiting, row, kept)
-                                                            : result_of_claim(waiting, row);
+                               : waiting.wish.kind != Wish::Kind::hold
+                                   ? result_of_keeping(waiting, row, kept)
+                                   : result_of_claim(waiting, row);
     if (!result) {
       ++at;
       continue;
@@ -98,7 +104,9 @@ Names::ClaimResult Names::result_of_keeping(const Waiting& waiting, const Record
     return is_slot(row->name) ? std::binary_search(kept.begin(), kept.end(), waiting.wish.name)
                               : row->state != NameState::moving && (row->is_started || !keeps);
   };
-  if (answered_ < waiting.request || is_kept() != keeps) {
+  const bool is_done = waiting.wish.kind == Wish::Kind::look_up ||
+                       (is_kept() == keeps && !waiting.wish.lacks_note_in(row));
+  if (answered_ < waiting.request || !is_done) {
     unsettled_.insert(waiting.record.name);
     return std::nullopt;
   }

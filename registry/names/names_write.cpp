@@ -67,6 +67,7 @@ std::optional<Record> Names::write_hold(const Record& row) const {
       next.failures = 0;
       next.former = {};
       next.resumed.clear();
+      next.stopped.clear();
       return next;
     case Phase::stopped:
       if (hold->second.was_granted) {
@@ -133,6 +134,9 @@ bool Names::is_arriving(const Record& row) const {
 }
 
 std::optional<Record> Names::write_claim(const Record* row, const Waiting& waiting) const {
+  if (waiting.wish.kind == Wish::Kind::look_up) {
+    return std::nullopt;
+  }
   if (!waiting.wish.name.empty() && is_slot(waiting.record.name)) {
     return write_kept(row, waiting);
   }
@@ -183,6 +187,10 @@ std::optional<Record> Names::write_kept(const Record* row, const Waiting& waitin
         is_changed = true;
       }
       is_changed |= !keeps && std::erase(next.resumed, wish.name) > 0;
+      if (wish.lacks_note_in(row)) {
+        next.stopped.push_back(wish.name);
+        is_changed = true;
+      }
     }
   }
   if (!is_changed) {
