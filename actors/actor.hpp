@@ -1,6 +1,7 @@
 #pragma once
 
 #include <concepts>
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
@@ -55,8 +56,7 @@ struct Terminated {
   std::string text;  ///< to read, not to parse: for example what a handler threw
   /// Of an actor below this one that failed too often. Otherwise empty.
   std::string name{};
-  /// The actor was a child of the watcher, spawned or in its subtree, and the watcher's restart has
-  /// ended it. If on_start() makes the children, do not replace such a one.
+  /// The actor was started below the watcher, which is about to restart with its subtree.
   bool is_by_own_restart = false;
 };
 
@@ -188,7 +188,8 @@ struct ActorType {
 /// - Any other exception: the ask fails, and so does the actor. This includes the WrongResult that
 ///   a Result throws when a handler reads a value that it does not hold.
 ///
-/// With TROUPE_STATE, each of these undoes the handler, and so does an error that it returns.
+/// With TROUPE_STATE, each of these undoes the handler, and so does an error that it returns. The undo
+/// includes become(), watch() and unwatch(). Timers stay, like the plain members with their numbers.
 ///
 /// The protected member functions may be called only from the actor's own handlers.
 class Actor {
@@ -198,8 +199,13 @@ class Actor {
   Actor(const Actor&) = delete;
   Actor& operator=(const Actor&) = delete;
 
+  // A class may hide these three with public members of its own; see above.
+  static constexpr bool reentrant = false;
+  static constexpr base::Duration stream_drain_time = ActorType::stream_drain_time_default;
+  static constexpr std::nullptr_t on_unhandled = nullptr;
+
   /// Called before the first message, and again after each restart.
-  virtual void on_start() {}  // No coroutine. To await, call handle_first(): <troupe/sessions.hpp>
+  virtual void on_start() {}  // No coroutine. To await, call handle_first().
   /// Called after a crash, on the new object, before on_start(). `why` is the text of the
   /// exception.
   virtual void on_restart(const std::string& why) { (void)why; }  // No coroutine; see on_start().
@@ -243,7 +249,7 @@ class Actor {
   template <class A, class... Key>
   ActorRef<A> start(const std::string& name, const Key&... key) const {
     const std::string full = Names::joined(name, key...);
-    Names::check_start(full);
+    names().check_start(full, key...);
     const ActorRef<A> started{names().find_any(full)};
     give_order(Names::Order::start, full);
     return started;
@@ -272,7 +278,7 @@ class Actor {
   /// - If it misses messages, for example because its mailbox is full, it gets one Missed before
   ///   the next message, if its protocol has that.
   /// - A second subscription to the topic has no effect.
-  /// - To leave the topic earlier, call unsubscribe() of <troupe/sessions.hpp>.
+  /// - To leave the topic earlier, call unsubscribe().
   ///
   /// Throws std::logic_error if the protocol lacks M, and Refusal unless the topic has 1 to 242 bytes.
   template <base::Message M>
@@ -287,6 +293,17 @@ class Actor {
     detail::Subscribed subscribed{timeout};
     subscribe_any(topic, message_type<M>, subscribed.on_joined());
     return subscribed;
+  }
+  /// Ends this actor's subscriptions to a topic. Does nothing if it has none.
+  ///
+  /// From its next handler on, the topic puts nothing more into its mailbox. Messages that are there
+  /// already are still handled. Like subscribe(), it is not undone if the handler throws.
+  void unsubscribe(const std::string& topic) { unsubscribe_any(topic, Subscription::any_type); }
+  /// The same for the messages M only.
+  template <base::Message M>
+  void unsubscribe(const std::string& topic) {
+    message_type<M>.visit_names(
+        [&](std::string_view name) { unsubscribe_any(topic, base::fnv1a(name)); });
   }
   /// The nodes of the cluster, sorted by name.
   [[nodiscard]] std::vector<Member> members() const { return names().members(); }
@@ -309,7 +326,8 @@ class Actor {
   /// handler.
   ///
   /// A watch of a name follows this actor's earlier messages to it, and an earlier start(). It wakes
-  /// no actor: if none runs then, the notice says no_such_actor.
+  /// no actor: if none runs then, the notice says no_such_actor. A restart of this actor ends its
+  /// watches of the spawned children that it stops, and no others.
   ///
   /// The notice comes behind the other actor's messages that are in the mailbox already. It comes at
   /// once if a node is lost, and while this actor takes no messages, as during a co_await. With
@@ -467,6 +485,21 @@ class Actor {
     });
   }
 
+  /// Has this actor handle a message before all that wait in its mailbox or its stash. With it,
+  /// on_start() can begin a coroutine, for which other messages wait unless the class is reentrant:
+  ///
+  ///   void on_start() override { handle_first(Load{}); }
+  ///   troupe::Task<> on(Load) { prices_ = (co_await shop_.ask<GetPrices>()).value(); }
+  ///
+  /// Several calls keep their order. The message ends with the actor's object. If on_start() has
+  /// called this, and the handler throws or stops the actor, then the start has failed. Throws
+  /// std::logic_error if the protocol lacks M.
+  template <base::Message M>
+  void handle_first(M message) {
+    handle_first_any(
+        Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes));
+  }
+
   /// Lets a behaviour handle some of the protocol's messages, from the next message on. `actor` is
   /// `*this`. Include cell/behaviour.hpp to use it.
   template <class B, class... Args>
@@ -523,6 +556,8 @@ class Actor {
   void subscribe_any(const std::string& topic, const MessageType& message);
   void subscribe_any(const std::string& topic, const MessageType& message,
                      std::function<void()> joined);
+  void unsubscribe_any(const std::string& topic, std::uint32_t type);
+  void handle_first_any(Envelope message);
   void pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler);
   void become_any(std::unique_ptr<BehaviourBase> behaviour);
   [[nodiscard]] base::Outcome stash_any(Envelope message);

@@ -95,6 +95,15 @@ base::Error already_hosted(const std::string& names) {
   return {base::Errc::already_exists, "'" + names + "' is already hosted"};
 }
 
+base::Error hosted_too_late(const std::string& names) {
+  return {base::Errc::refused,
+          "'" + names +
+              "' is hosted too late"
+              "\n  why: the node has told the cluster what it hosts, so no message would start its "
+              "actors here"
+              "\n  try: call host() before the first find(), spawn(), publish() or start()"};
+}
+
 std::string why_wrong_class(const std::string& name, const ActorType& type,
                             const Names::Expected& as,
                             const std::function<bool(std::string_view)>& has_besides) {

@@ -8,7 +8,7 @@
 #include "actors/spawn_options.hpp"
 #include "base/errors.hpp"
 
-// What a node refuses when a program hosts, spawns or finds. The test kit warns of the same.
+// What a node refuses when a program hosts, spawns or finds. The test kit refuses the same.
 
 namespace troupe::actors {
 
@@ -26,6 +26,7 @@ inline constexpr std::string_view actor_name_rule =
 /// Fails with invalid_argument if an option would have no effect in spawn().
 [[nodiscard]] base::Result<void> check_spawn(const SpawnOptions& options);
 [[nodiscard]] base::Error already_hosted(const std::string& names);
+[[nodiscard]] base::Error hosted_too_late(const std::string& names);
 
 /// Why a name that is hosted with `type` cannot be found as `as`. Empty if it can. `has_besides`
 /// tells by its name whether the host takes a message that its class lacks, as a pool does.

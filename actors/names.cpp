@@ -1,18 +1,21 @@
 #include "actors/names.hpp"
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "base/wire/record.hpp"
 
 namespace troupe::actors {
 
-void Names::check_start(const std::string& name) {
-  // A key may end in a slash, as a URL does. Only the nodes know where in such a name it begins.
-  const bool may_have_key =
-      name.size() <= base::record_name_bytes_max && name.find('/') + 1 < name.size();
-  if (const std::string rule = broken_key_rule(name); !rule.empty() && !may_have_key) {
-    throw Refusal{"start() fails: " + rule, base::Errc::invalid_argument};
+void Names::check_started_name(const std::string& name, bool has_key) const {
+  // A key may end in a slash, as a URL does.
+  if (name.size() > base::record_name_bytes_max ||
+      (name.ends_with('/') && !has_key && key_of(name).empty())) {
+    throw Refusal{"start() fails: " + broken_key_rule(name), base::Errc::invalid_argument};
+  }
+  if (Simulation* const simulation = Simulation::current()) {
+    simulation->note_start(name);
   }
 }
 

@@ -113,7 +113,7 @@ class Names {
   template <class A, class... Key>
   ActorRef<A> start(const std::string& name, const Key&... key) {
     const std::string full = joined(name, key...);
-    check_start(full);
+    check_start(full, key...);
     start_any(full);
     return ActorRef<A>{find_any(full)};
   }
@@ -210,7 +210,14 @@ class Names {
  private:
   friend class Actor;
 
-  static void check_start(const std::string& name);
+  /// `name` ends with the keys.
+  template <class... Key>
+  void check_start(const std::string& name, const Key&... key) const {
+    bool has_key = false;
+    ((has_key = !text_of(key).empty()), ...);
+    check_started_name(name, has_key);
+  }
+  void check_started_name(const std::string& name, bool has_key) const;
   template <class... Key>
   static std::string joined(std::string name, const Key&... key) {
     ((name += '/', name += text_of(key)), ...);

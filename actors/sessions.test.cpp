@@ -1,5 +1,3 @@
-#include "actors/sessions.hpp"
-
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -42,7 +40,7 @@ class Guest : public Actor {
  public:
   using Protocol = actors::Protocol<Word, Nod, Cue>;
   using Actor::after, Actor::every, Actor::set_receive_timeout, Actor::stash, Actor::subscribe;
-  using Actor::self, Actor::start;
+  using Actor::handle_first, Actor::self, Actor::start, Actor::unsubscribe;
   explicit Guest(Script* script) : script_(*script) {}
   void on_start() override { script_.at_start(*this); }
   void on(const Cue& /*cue*/) { script_.on_cue(*this); }
@@ -71,6 +69,10 @@ class Hoarder : public Actor {
 
 class SessionTools : public ::testing::Test {
  protected:
+  SessionTools() {
+    test.host<Guest>("guest/*", {}, &other);
+    guest = test.spawn<Guest>({}, &script);
+  }
   bool act(Deed deed) {
     script.on_cue = std::move(deed);
     const bool is_done = test.ask(guest, Cue{}).ok();
@@ -96,11 +98,11 @@ class SessionTools : public ::testing::Test {
   Script script;
   Script other;
   testing::TestSystem test;
-  ActorRef<Guest> guest = test.spawn<Guest>({}, &script);
+  ActorRef<Guest> guest;
 };
 
 TEST_F(SessionTools, UnsubscribeEndsOneTypeOrAllOfOneTopicAndOneActor) {
-  EXPECT_TRUE(act([](Guest& me) { unsubscribe(me, "before any subscription"); }));
+  EXPECT_TRUE(act([](Guest& me) { me.unsubscribe("before any subscription"); }));
   other.at_start = [](Guest& me) {
     me.subscribe<Word>("a");
     me.subscribe<Nod>("a");
@@ -108,25 +110,19 @@ TEST_F(SessionTools, UnsubscribeEndsOneTypeOrAllOfOneTopicAndOneActor) {
   };
   act(other.at_start);
   test.spawn<Guest>({}, &other);
-  act([](Guest& me) { unsubscribe<Word>(me, "a"); });
+  act([](Guest& me) { me.unsubscribe<Word>("a"); });
   EXPECT_EQ(heard_of_topics(), "+b");
   act(other.at_start);
   EXPECT_EQ(heard_of_topics(), "a+b");
-  act([](Guest& me) { unsubscribe(me, "a"); });
+  act([](Guest& me) { me.unsubscribe("a"); });
   EXPECT_EQ(heard_of_topics(), "b");
-  act([](Guest& me) { unsubscribe(me, "ab"); });
+  act([](Guest& me) { me.unsubscribe("ab"); });
   EXPECT_EQ(heard_of_topics(), "");
   EXPECT_EQ(other.heard, "a+ba+ba+ba+b");
 }
 
-TEST_F(SessionTools, RefuseCallsFromOutsideAndForeignMessages) {
-  const Guest* object = nullptr;
-  act([&](Guest& me) {
-    object = &me;
-    EXPECT_THROW(handle_first(me, Unlisted{}), std::logic_error);
-  });
-  EXPECT_THROW(unsubscribe(*object, "a"), std::logic_error);
-  EXPECT_THROW(handle_first(*object, Nod{}), std::logic_error);
+TEST_F(SessionTools, RefuseAForeignFirstMessage) {
+  act([](Guest& me) { EXPECT_THROW(me.handle_first(Unlisted{}), std::logic_error); });
 }
 
 TEST_F(SessionTools, FirstMessageIsAwaitedOnceBeforeMailboxAndStash) {
@@ -134,7 +130,7 @@ TEST_F(SessionTools, FirstMessageIsAwaitedOnceBeforeMailboxAndStash) {
   test.allow_exception("a failed start");
   int starts = 0;
   script.at_start = [&](Guest& me) {
-    handle_first(me, Word{"load ", 1s});
+    me.handle_first(Word{"load ", 1s});
     if (++starts == 2) {
       throw std::runtime_error{"a failed start"};
     }
@@ -219,10 +215,12 @@ TEST_F(SessionTools, ReferencesToOneSpawnedNameAreOneKey) {
 }
 
 TEST_F(SessionTools, StartTakesAKeyThatEndsInASlash) {
-  test.host<Guest>("guest/*", {}, &other);
   act([](Guest& me) {
     EXPECT_TRUE(me.start<Guest>("guest", "https://example.org/"));
+    EXPECT_TRUE(me.start<Guest>("guest/https://example.org/"));
     EXPECT_THROW((void)me.start<Guest>("guest", ""), Refusal);
+    EXPECT_THROW((void)me.start<Guest>("hotel/guest", ""), Refusal);
+    EXPECT_THROW((void)me.start<Guest>("hotel/guest/"), Refusal);
   });
 }
 

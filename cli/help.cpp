@@ -231,7 +231,7 @@ const std::vector<CommandHelp>& command_helps() {
       {"start",
        Sort::asks,
        {"troupe start plant/north"},
-       {{Code::negative, "the node has refused the start"},
+       {{Code::negative, "the node has refused the start, or the actor has not started in time"},
         {Code::unknown, "no node hosts this name"}}},
       {"stop",
        Sort::asks,

@@ -2,7 +2,6 @@
 // slow for some of the updates. See docs/topics.md.
 #include <iostream>
 #include <map>
-#include <troupe/sessions.hpp>
 #include <troupe/troupe.hpp>
 
 using namespace std::chrono_literals;
@@ -59,7 +58,7 @@ class Board : public troupe::Actor {
   using Protocol = troupe::Protocol<GetPrices>;
   using Internal = troupe::Protocol<Begin, Price, troupe::Missed>;
 
-  void on_start() override { troupe::handle_first(*this, Begin{}); }
+  void on_start() override { handle_first(Begin{}); }
   troupe::Task<> on(Begin /*start*/) {
     const troupe::Outcome outcome = co_await subscribe<Price>("prices", 30s);
     if (outcome != troupe::Outcome::accepted) {

@@ -15,7 +15,6 @@
 #include <iostream>
 #include <thread>
 #include <troupe/boost_asio.hpp>
-#include <troupe/sessions.hpp>
 #include <troupe/troupe.hpp>
 #include <utility>  // Boost 1.74 needs it first
 
@@ -116,7 +115,7 @@ class Reader : public troupe::Actor {
   Reader(std::shared_ptr<Connection> connection, const Owner& session)
       : connection_(std::move(connection)), session_(session) {}
 
-  void on_start() override { troupe::handle_first(*this, Begin{}); }
+  void on_start() override { handle_first(Begin{}); }
   troupe::Task<> on(Begin) {
     auto& in = connection_->in;
     for (;; in.clear()) {
@@ -151,7 +150,7 @@ class Session : public troupe::Actor {
               [connection = connection_] { connection->stream.next_layer().close(); });
   }
 
-  void on_start() override { troupe::handle_first(*this, Begin{}); }
+  void on_start() override { handle_first(Begin{}); }
   troupe::Task<> on(Begin) {
     auto handshake = connection_->stream.async_accept(troupe::use_troupe.keeping(connection_));
     const auto error = co_await handshake;
@@ -165,7 +164,7 @@ class Session : public troupe::Actor {
     if (m.actor == reader_) {
       stop();
     } else {  // the room is lost, so it may have taken this session for dead too
-      troupe::handle_first(*this, Rejoin{});
+      handle_first(Rejoin{});
     }
   }
   troupe::Task<> on(Rejoin) { co_await join(); }
@@ -193,7 +192,7 @@ class Session : public troupe::Actor {
   troupe::ActorRef<Room> room() { return find<Room>("room", room_); }
   troupe::Task<> change_room(std::string next) {
     if (!room_.empty()) {
-      troupe::unsubscribe(*this, "room/" + room_);
+      unsubscribe("room/" + room_);
       unwatch(room());
       const Leave leave{self()};
       (co_await room().ask(leave, 20s)).value();
@@ -225,7 +224,7 @@ class Door : public troupe::Actor {
   using Protocol = troupe::Protocol<Begin>;
   Door(net::io_context& io, net::ip::tcp::acceptor& acceptor) : io_(io), acceptor_(acceptor) {}
 
-  void on_start() override { troupe::handle_first(*this, Begin{}); }
+  void on_start() override { handle_first(Begin{}); }
   troupe::Task<> on(Begin) {
     const troupe::SpawnOptions options{.mailbox_messages_max = 1000,
                                        .restart = {.restart = troupe::Restart::temporary}};

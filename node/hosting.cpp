@@ -7,6 +7,7 @@
 
 #include "actors/cell/absent_receivers.hpp"
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/simulation.hpp"
 #include "actors/host_rules.hpp"
 #include "actors/state/unknown_fields.hpp"
 #include "actors/state/work_entries.hpp"
@@ -114,18 +115,30 @@ void Hosting::give_order(actors::Names::Order order, const std::string& name,
   // Only stored actors want to know that an order is recorded.
   const auto origin = recorded ? Claims::Origin{parts_.system.core().lease().boot()} : std::nullopt;
   const auto verb = order == actors::Names::Order::start ? Orders::Verb::start : Orders::Verb::stop;
-  give(verb, name, origin, [this, verb, name, recorded = std::move(recorded)](const auto& result) {
-    if (!result.ok() && result.error().code == Errc::limit_exceeded) {
-      orders_.note_unstarted(name, result.error().context);  // its caller has returned long ago
-    } else if (!result.ok() && result.error().code == Errc::refused &&
-               verb == Orders::Verb::start) {
-      base::log(base::LogLevel::error, "node", "start() of '{}' has failed: {}", name,
-                result.error().context);
+  give(verb, name, origin, [=, this, recorded = std::move(recorded)](const auto& result) {
+    if (verb == Orders::Verb::start && !result.ok()) {
+      report_failed_start(name, result.error(), origin);
     }
     if (recorded && (result.ok() || result.error().code != Errc::closed)) {
       recorded();
     }
   });
+}
+
+/// Its caller has returned long ago.
+void Hosting::report_failed_start(const std::string& name, const Error& error,
+                                  Claims::Origin origin) {
+  if (error.code == Errc::limit_exceeded) {
+    orders_.note_unstarted(name, error.context);
+  } else if (error.code == Errc::refused) {
+    base::log(base::LogLevel::error, "node", "start() of '{}' has failed: {}", name, error.context);
+  } else {
+    return;
+  }
+  if (auto* const kit = actors::Simulation::of(parts_.system.core());
+      kit != nullptr && !claims_.may_be_lost(origin)) {
+    kit->note_refused_start(name, error.context);
+  }
 }
 
 void Hosting::start(const std::string& name, Done done) {

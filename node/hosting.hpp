@@ -189,10 +189,15 @@ class Hosting {
   [[nodiscard]] std::string obstacle_of(const std::string& name) {
     return down_names_.obstacle_of(name);
   }
+  [[nodiscard]] bool is_started(const std::string& name) const {
+    return down_names_.is_started(name);
+  }
 
  private:
   void give(Orders::Verb verb, const std::string& name, Claims::Origin origin, Done then);
   void await_start(const std::string& name, int looks, const std::function<void()>& then);
+  void report_failed_start(const std::string& name, const base::Error& error,
+                           Claims::Origin origin);
   void on_start_here(const registry::StartHere& order);
   void on_record(const registry::Record& record);
   void tell_pools_of_hosts();

@@ -868,7 +868,11 @@ void Node::give_order(Order order, const std::string& name, std::function<void()
 }
 
 std::string Node::key_of(const std::string& name) const {
-  return std::string{registry::key_of(name, core_->hosting().host_of(name))};
+  std::string kind = core_->hosting().host_of(name);
+  if (const auto own = kind.empty() ? core_->kinds().host_of(name) : nullptr) {
+    kind = own->name;  // the node has not joined yet
+  }
+  return std::string{registry::key_of(name, kind)};
 }
 
 std::optional<bool> Node::hosts_message(const std::string& name, std::uint32_t type_id) const {

@@ -147,7 +147,8 @@ struct StartReply {
   std::string name;
   TROUPE_MESSAGE(StartReply, name)
 };
-/// Lets the actor of a hosted name always run. Refused with not_found.
+/// Lets the actor of a hosted name always run, and waits until it has started. Refused with
+/// not_found, or with the reason why it has not started.
 struct Start {
   using Reply = StartReply;
   std::string name;

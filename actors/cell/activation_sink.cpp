@@ -42,13 +42,21 @@ bool ActivationSink::follows_name() {
 
 base::Outcome ActivationSink::deliver(Envelope&& envelope) {
   const bool is_message = envelope->kind == BlockKind::message;
-  if (!is_message || !may_sleep_unseen() || !has_heir()) {
-    envelope->target = address_.actor;
-    const base::Outcome outcome = actual().deliver(std::move(envelope));
-    const bool is_gone = outcome == base::Outcome::stopped || outcome == base::Outcome::node_lost;
-    if (!is_gone || !is_message || !has_heir()) {
-      return outcome;
+  if (!is_local_ && is_message) {
+    // Its node would take the message for one to the name, because a singleton is sent to by
+    // number.
+    if (is_stopped()) {
+      return base::Outcome::stopped;
     }
+    if (may_sleep_unseen() && has_heir()) {
+      return by_name_.deliver(std::move(envelope));
+    }
+  }
+  envelope->target = address_.actor;
+  const base::Outcome outcome = actual().deliver(std::move(envelope));
+  const bool is_gone = outcome == base::Outcome::stopped || outcome == base::Outcome::node_lost;
+  if (!is_gone || !is_message || !has_heir()) {
+    return outcome;
   }
   // NOLINTNEXTLINE(bugprone-use-after-move): a refused message stays with the caller
   return by_name_.deliver(std::move(envelope));

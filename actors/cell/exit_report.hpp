@@ -17,6 +17,7 @@ struct ExitReport {
   /// Its state could not be loaded, or its last object threw or stopped before the first message.
   bool has_failed_start = false;
   bool is_start_refused = false;  ///< what that object threw was a Refusal
+  bool has_state = false;         ///< in the store, so an actor of its name has run before
   /// It waited for something that starts no actor: a timer, a watch, a topic or a piped reply.
   bool was_waiting = false;
   bool is_handed_over = false;  ///< see ActorSystem::hand_over()

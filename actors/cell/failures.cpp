@@ -181,7 +181,7 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
 /// Comes again until the restart.
 void ActorCell::refuse_requests() {
   if (state_ != State::failed || epoch() == 0 || parts_->deferred ||
-      parts_->failed_starts <= RestartPolicy{}.restarts_max) {
+      parts_->failed_starts <= RestartPolicy::restarts_max_default) {
     return;
   }
   for (std::uint32_t left = queued(); left > 0 && parts_->use_stash().size() < queued_max(); --left) {

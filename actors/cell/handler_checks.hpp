@@ -22,7 +22,7 @@ struct BehaviourGetsNoNotice {
 
 template <class Actor>
 struct MemberIsNotPublic {
-  MemberIsNotPublic() = delete;  // Make `reentrant`, `stream_drain_time` and `void on_unhandled(Envelope&&)` public: Troupe cannot see them otherwise.
+  MemberIsNotPublic() = delete;  // Make `reentrant`, `stream_drain_time` and `void on_unhandled(Envelope&&)` public. If a base beside Actor has one, add `using Base::reentrant;` or the like.
 };
 
 template <class Message, class Actor>
@@ -98,31 +98,20 @@ constexpr bool check_notice_handlers() {
 #endif
 }
 
-struct OptionalMembers {
-  int reentrant;
-  int stream_drain_time;
-  int on_unhandled;
-};
-/// One of those names is ambiguous here if A has it, whether it is public or not.
+/// Actor has each of these names. So one is out of reach only if A hides it with a member that is
+/// not public, or has it from two bases.
 template <class A>
-struct MemberProbe : A, OptionalMembers {};
+concept HasPublicMembers =
+    requires {
+      A::reentrant;
+      &A::stream_drain_time;
+    } && (requires { requires std::is_null_pointer_v<decltype(A::on_unhandled)>; } ||
+          requires(A& actor, Envelope&& message) { actor.on_unhandled(std::move(message)); });
 
 template <class A>
 constexpr bool check_public_members() {
-  if constexpr (!std::is_final_v<A>) {
-    using Probe = MemberProbe<A>;
-    if constexpr (!(
-                      requires { &Probe::reentrant; } || requires { A::reentrant; }) ||
-                  !(
-                      requires { &Probe::stream_drain_time; } ||
-                      requires { A::stream_drain_time; }) ||
-                  !(
-                      requires { &Probe::on_unhandled; } ||
-                      requires(A& actor, Envelope&& message) {
-                        actor.on_unhandled(std::move(message));
-                      })) {
-      (void)mistake::MemberIsNotPublic<A>{};
-    }
+  if constexpr (!HasPublicMembers<A>) {
+    (void)mistake::MemberIsNotPublic<A>{};
   }
   return true;
 }

@@ -45,6 +45,11 @@ class Simulation {
   /// Tells the simulation of this thread, if there is one.
   static void note_exception(const ActorCell* cell, std::string_view text);
 
+  /// The test or the running actor calls start().
+  virtual void note_start(const std::string& /*name*/) {}
+  /// The cluster has refused such a start, whose caller has returned long ago.
+  virtual void note_refused_start(const std::string& /*name*/, const std::string& /*why*/) {}
+
   /// Whether the test has asked for faults.
   [[nodiscard]] virtual bool has_faults() const { return false; }
 

@@ -134,6 +134,7 @@ class StoredWorkTest : public ::testing::Test {
   StoredWorkTest() {
     system_.host<Till>("till/*", {.idle = 5s, .store = &store_}, &script_);
     system_.host<Clerk>("pool", {.workers = 1}, &script_);
+    system_.host<Clerk>("clerk", {}, &script_);
     system_.spawn<Deaf>({.name = "deaf"});
   }
   Int act(const std::string& name, const std::function<void(Till&)>& function = [](Till&) {}) {
@@ -313,7 +314,6 @@ TEST_F(StoredWorkTest, ANoticeThatThrowsPausesAndHoldsUpNoOtherMessage) {
 
 TEST_F(StoredWorkTest, JobsThatThrowHoldUpNoOtherAtAPlainActor) {
   system_.allow_exception("a bug");
-  system_.host<Clerk>("clerk", {}, &script_);
   for (int i = 0; i < 20; ++i) {
     deliver(Chore{"throw", i % 2 == 0}, {}, "clerk");
   }

@@ -6,19 +6,28 @@
 
 namespace troupe::actors {
 
-RestartPolicy worker_restarts(RestartPolicy given) {
-  constexpr RestartPolicy usual;
-  given.restart = Restart::permanent;
-  if (given.restarts_max == usual.restarts_max) {
-    given.restarts_max = RestartPolicy::restarts_unlimited;
-  }
-  if (given.backoff_min == usual.backoff_min) {
-    given.backoff_min = std::chrono::milliseconds{10};
-  }
-  if (given.backoff_max == usual.backoff_max) {
-    given.backoff_max = std::max<base::Duration>(std::chrono::seconds{1}, given.backoff_min);
-  }
+namespace {
+
+RestartPolicy filled(RestartPolicy given, std::uint32_t restarts_max, base::Duration backoff_min,
+                     base::Duration backoff_max) {
+  given.restarts_max = given.restarts_max.value_or(restarts_max);
+  backoff_min = given.backoff_min.value_or(backoff_min);
+  given.backoff_min = backoff_min;
+  given.backoff_max = given.backoff_max.value_or(std::max(backoff_min, backoff_max));
   return given;
+}
+
+}  // namespace
+
+RestartPolicy with_defaults(RestartPolicy given) {
+  return filled(given, RestartPolicy::restarts_max_default, std::chrono::milliseconds{100},
+                std::chrono::seconds{10});
+}
+
+RestartPolicy worker_restarts(RestartPolicy given) {
+  given.restart = Restart::permanent;
+  return filled(given, RestartPolicy::restarts_unlimited, std::chrono::milliseconds{10},
+                std::chrono::seconds{1});
 }
 
 RestartTracker::Decision RestartTracker::on_exit(ExitReason reason, base::TimePoint now,
@@ -61,11 +70,7 @@ base::Duration RestartTracker::extend(Streak& streak, base::TimePoint now,
     streak.failures = 0;
   }
   streak.failures = std::min(streak.failures, RestartPolicy::restarts_unlimited - 1) + 1;
-  // Only the default of the longest wait gives way to the first one.
-  const base::Duration longest = policy_.backoff_max == RestartPolicy{}.backoff_max
-                                     ? std::max(policy_.backoff_min, policy_.backoff_max)
-                                     : policy_.backoff_max;
-  const base::Backoff backoff{policy_.backoff_min, longest, policy_.jitter};
+  const base::Backoff backoff{*policy_.backoff_min, *policy_.backoff_max, policy_.jitter};
   const base::Duration delay = backoff.delay(streak.failures, random);
   // With the full backoff, this message would have waited for the last restart. A default mailbox
   // full of bad ones would have taken a little more than a day.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <limits>
+#include <optional>
 
 #include "actors/rules/exit_reason.hpp"
 #include "base/clock.hpp"
@@ -11,12 +12,12 @@
 
 namespace troupe::actors {
 
-/// After which exits a supervisor restarts a child. A name below Strategy::one_for_all or
-/// rest_for_one is always `permanent`, because the others of its group depend on it.
+/// After which exits a supervisor restarts a child. Below Strategy::one_for_all or rest_for_one,
+/// `transient` acts like `permanent`, because the others of the group depend on it.
 enum class Restart : std::uint8_t {
   permanent,  ///< after every exit
   transient,  ///< after every exit but `stopped`
-  temporary,  ///< never, unless it is in such a group
+  temporary,  ///< never
 };
 
 /// Whether a child restarts after an exit with this reason.
@@ -39,19 +40,20 @@ enum class Strategy : std::uint8_t {
 /// When and how often a failed child restarts.
 struct RestartPolicy {
   static constexpr std::uint32_t restarts_unlimited = std::numeric_limits<std::uint32_t>::max();
+  static constexpr std::uint32_t restarts_max_default = 3;
 
   Restart restart = Restart::transient;
   /// How many restarts are allowed within `window`. After the next failure the parent fails, too.
   /// Higher values survive longer outages, lower ones report them sooner. restarts_unlimited: the
-  /// parent never fails.
-  std::uint32_t restarts_max = 3;
+  /// parent never fails. By default 3, and for the workers of a pool unlimited.
+  std::optional<std::uint32_t> restarts_max{};
   /// Older restarts no longer count. If `restarts_max` waits of `backoff_max` take longer than
   /// this, a child that always fails restarts forever.
   base::Duration window = std::chrono::seconds{5};
   /// The wait before a restart. It is `backoff_min` after the first failure, and doubles with each
-  /// further one, up to `backoff_max`.
-  base::Duration backoff_min = std::chrono::milliseconds{100};
-  base::Duration backoff_max = std::chrono::seconds{10};
+  /// further one, up to `backoff_max`. By default 100 ms and 10 s, and for workers 10 ms and 1 s.
+  std::optional<base::Duration> backoff_min{};
+  std::optional<base::Duration> backoff_max{};
   /// Multiplies each wait by a random number from [1 - jitter, 1 + jitter], so that children that
   /// failed together do not restart together. From 0 to 1.
   double jitter = 0.2;
@@ -61,9 +63,10 @@ struct RestartPolicy {
   bool operator==(const RestartPolicy&) const = default;
 };
 
-/// The policy of a pool's workers. They are `permanent`. Where `given` has the defaults, they restart
-/// without a limit, after 10 ms to 1 s. That backoff is for a worker that cannot start: one that has
-/// failed at a message of the pool restarts at once.
+/// The same policy, with a value in each field.
+[[nodiscard]] RestartPolicy with_defaults(RestartPolicy given);
+/// Likewise for a pool's workers, which are `permanent`. Their backoff is for a worker that cannot
+/// start: one that has failed at a message of the pool restarts at once.
 [[nodiscard]] RestartPolicy worker_restarts(RestartPolicy given);
 
 /// What has made an actor fail.
@@ -93,7 +96,7 @@ class RestartTracker {
   };
 
   RestartTracker(RestartPolicy policy, base::TimePoint started)
-      : policy_(policy), all_{started}, own_{started} {}
+      : policy_(with_defaults(policy)), all_{started}, own_{started} {}
 
   /// Decides about an exit that the parent did not order. A backoff cannot cure a caller's
   /// message, and would punish the other callers. So the child then waits only for `backoff_min`,

@@ -186,7 +186,9 @@ TEST(WorkerRestarts, KeepTheirDefaultsForTheFieldsThatAPolicyLeavesOut) {
   EXPECT_EQ(expected.restarts_max, RestartPolicy::restarts_unlimited);
   expected.backoff_max = 5s;
   EXPECT_EQ(worker_restarts({.backoff_max = 5s}), expected);
-  EXPECT_EQ(worker_restarts({.restarts_max = 7}).restarts_max, 7U);
+  const RestartPolicy as_others{
+      .restart = Restart::permanent, .restarts_max = 3, .backoff_min = 100ms, .backoff_max = 10s};
+  EXPECT_EQ(worker_restarts(as_others), as_others);
   EXPECT_EQ(worker_restarts({.backoff_min = 2s}).backoff_max, 2s);
 }
 

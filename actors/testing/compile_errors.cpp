@@ -131,6 +131,17 @@ class Secretive : public Actor {
 void use(ActorSystem& system) { (void)system.spawn<Secretive>({}); }
 #endif
 
+#ifdef PRIVATE_REENTRANT_IN_A_FINAL_CLASS
+// error: MemberIsNotPublic Secretive
+class Secretive final : public Actor {
+  [[maybe_unused]] static constexpr bool reentrant = true;
+
+ public:
+  using Protocol = actors::Protocol<>;
+};
+void use(ActorSystem& system) { (void)system.spawn<Secretive>({}); }
+#endif
+
 #ifdef BEHAVIOUR_HANDLES_NOTICE
 // error: BehaviourGetsNoNotice Terminated Opened
 struct Door : Actor {

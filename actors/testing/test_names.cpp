@@ -32,6 +32,9 @@ void TestNames::host(const std::string& names, Host host) {
   if (hosts_.contains(names)) {
     base::Result<void>{actors::already_hosted(names)}.value();
   }
+  if (is_in_use_) {
+    base::Result<void>{actors::hosted_too_late(names)}.value();
+  }
   if (std::exchange(host.options.own_process, false)) {
     host.options.own_thread = true;
     detail::check_process_messages(names, *host.type);

@@ -33,6 +33,8 @@ class TestNames final : public actors::Names, public actors::RefResolver {
 
   /// `names` is a name or a pattern such as "account/*". Throws what a node throws.
   void host(const std::string& names, Host host);
+  /// The test does what would start a node, so host() fails from now on.
+  void note_use() { is_in_use_ = true; }
   /// Fails if a node would not spawn an actor under this name.
   [[nodiscard]] base::Result<void> check_spawn(const std::string& name) const;
   // These return the actor as find() does.
@@ -84,6 +86,7 @@ class TestNames final : public actors::Names, public actors::RefResolver {
   std::set<std::pair<std::string, std::uintptr_t>> checked_finds_;  ///< the host and the class
   std::unique_ptr<HostedName> nobody_;
   MemoryStore states_;
+  bool is_in_use_ = false;
 };
 
 }  // namespace troupe::testing

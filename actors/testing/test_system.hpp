@@ -58,6 +58,7 @@ class TestSystem {
   /// Spawns an actor, which starts when the system runs next. Other actors find it by its name.
   template <class A, class... Args>
   actors::ActorRef<A> spawn(actors::SpawnOptions options = {}, Args... args) {
+    names_.note_use();
     const std::string name = options.name;
     if (const auto checked = names_.check_spawn(name); !checked.ok()) {
       fail("spawn: " + checked.error().text());
@@ -72,6 +73,7 @@ class TestSystem {
     return actors::ActorRef<A>{names_.set_spawned(name, spawned.value())};
   }
   /// Lets the actors under test find actors by name, as Node::host() does. find() starts them.
+  /// As on a node, it throws after the first spawn(), find() or publish().
   template <class A, class... Given>
   void host(const std::string& names, actors::SpawnOptions options = {}, Given... given) {
     names_.host(names, {&actors::actor_type<A>(), std::move(options),
@@ -80,11 +82,13 @@ class TestSystem {
   /// The actor or probe with this name, as the actors under test find it.
   template <class A, class... Key>
   [[nodiscard]] actors::ActorRef<A> find(const std::string& name, const Key&... key) {
+    names_.note_use();
     return names_.find<A>(name, key...);
   }
   /// Publishes a message to a topic, as a node does.
   template <base::Message M>
   void publish(const std::string& topic, M message) {
+    names_.note_use();
     if (names_.publish(topic, std::move(message)) != base::Outcome::accepted) {
       fail("the topic '" + topic + "' has no room");
     }

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <functional>
 
-#include "actors/sessions.hpp"
 #include "cluster-tests/all-features/application.hpp"
 
 namespace troupe::all_features {
@@ -24,7 +23,7 @@ class Lounge final : public actors::Actor {
   explicit Lounge(History& history) : history_(history) {}
 
   void on_start() override {
-    handle_first(*this, Furnish{});
+    handle_first(Furnish{});
     every(std::chrono::milliseconds{500}, Tick{});
     listen();
   }
@@ -40,7 +39,7 @@ class Lounge final : public actors::Actor {
   }
   void on(const actors::ReceiveTimeout& /*unused*/) {
     if (history_.phase() == Phase::load) {
-      unsubscribe(*this, name());
+      unsubscribe(name());
       listen();
     }
   }

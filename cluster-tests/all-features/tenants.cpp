@@ -33,11 +33,12 @@ class Tenant final : public actors::Actor {
       throw std::runtime_error{"the price list has no answer"};
     }
   }
-  void on(const Consult& /*unused*/) {}
+  void on(const Consult& /*unused*/) { is_known_ = true; }
 
  private:
   const std::string& broken_;
-  TROUPE_STATE()
+  bool is_known_ = false;  ///< a stored state tells a failing tenant from a bad key
+  TROUPE_STATE(is_known_)
 };
 
 struct Sage final : actors::Actor {

@@ -344,10 +344,14 @@ std::vector<Scenario> refusals() {
       {"HostAfterStart", refusal, "'late' is hosted too late",
        [](const Stage& stage) {
          host_echo(stage);
-         stage.names().start<Echo>("echo");
+         if (stage.system != nullptr) {
+           (void)stage.system->find<Echo>("echo");
+         } else {
+           stage.names().start<Echo>("echo");
+         }
          stage.host<Echo>("late");
        },
-       nothing, Place::system},
+       nothing},
       {"FindInOwnProcess", refusal, "does not work in a worker with .own_process", host_processes,
        says("pool", "find"), Place::node},
       {"PublishInOwnProcess", refusal, "does not work in a worker with .own_process",

@@ -15,14 +15,11 @@ namespace differs {
 
 inline constexpr Difference self_ends_with_stop{
     "`self()` ends when its actor stops.",
-    "a message to a member that has left would start it again; nodes reach a singleton by number"};
+    "a message to a member that has left would start it again"};
 inline constexpr Difference child_name_is_label{"The name of a child is only a label.",
                                                 "a name in the cluster costs a write to the store"};
 inline constexpr Difference watch_wakes_nobody{"A watch does not wake an actor.",
                                                "a watch would keep each idle actor awake"};
-inline constexpr Difference notice_of_old_children{
-    "After a restart, the new object hears of the children of the old one.",
-    "G8 promises a notice for each watch"};
 inline constexpr Difference stop_cuts_coroutine{
     "`stop()` ends a coroutine at its next `co_await`.",
     "a coroutine that loops would never let its actor stop"};
@@ -44,8 +41,7 @@ inline constexpr Difference delivery_waits_for_stash{
 inline constexpr Difference deliver_needs_name{"`deliver` needs a receiver with a name.",
                                                "the message has to outlive its node"};
 inline constexpr Difference refusal_keeps_timers{
-    "A refused delivery keeps its timers, its watches and its `become`.",
-    "they belong to the members that no undo restores"};
+    "A refused handler keeps its timers.", "their numbers are in members that no undo restores"};
 
 // Those of trees.test.cpp.
 inline constexpr Difference parent_restarts_alone{
@@ -53,19 +49,17 @@ inline constexpr Difference parent_restarts_alone{
 inline constexpr Difference children_start_at_once{
     "The children of `one_for_one` start all at once.",
     "an order would slow large trees, and a child without a host would hold up the later ones"};
-inline constexpr Difference group_stays_whole{"A group restarts a `temporary` child too.",
-                                              "the others of its group depend on it"};
 inline constexpr Difference started_child_returns{
     "A started child that calls `stop()` begins again.", "a started name runs until stop(name)"};
 inline constexpr Difference hanging_child_stays{"A child that hangs is not killed.",
                                                 "a handler cannot be interrupted"};
 
 inline constexpr std::array all{
-    self_ends_with_stop, child_name_is_label,   watch_wakes_nobody,    notice_of_old_children,
-    stop_cuts_coroutine, stop_passes_mail,      name_outlives_actor,   worker_is_not_pool,
-    worker_takes_one,    abandoned_ask,         reply_waits_for_store, delivery_waits_for_stash,
-    deliver_needs_name,  refusal_keeps_timers,  parent_restarts_alone, children_start_at_once,
-    group_stays_whole,   started_child_returns, hanging_child_stays};
+    self_ends_with_stop,  child_name_is_label,    watch_wakes_nobody,    stop_cuts_coroutine,
+    stop_passes_mail,     name_outlives_actor,    worker_is_not_pool,    worker_takes_one,
+    abandoned_ask,        reply_waits_for_store,  deliver_needs_name,    delivery_waits_for_stash,
+    refusal_keeps_timers, children_start_at_once, parent_restarts_alone, started_child_returns,
+    hanging_child_stays};
 
 }  // namespace differs
 

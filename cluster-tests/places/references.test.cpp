@@ -77,8 +77,7 @@ TEST(ReferencesAnywhere, FromSelfOutliveTheSleepOfTheirKeeper) {
 }
 
 TEST(ReferencesAnywhere, FromSelfEndWithAStop) {
-  const Row row{"not_run", actor, {{singleton & there, "ok", differs::self_ends_with_stop}}};
-  check(row, [](Stage& s) {
+  check({"not_run", actor}, [](Stage& s) {
     s.ref = s.self_of(s.other);
     s.in(s.other, quit);
     s.run();

@@ -166,7 +166,8 @@ TEST_F(FatalHandlers, GiveUpAStartedName) {
     start_all();
   }
   (void)cluster_.write_file("mended", "");
-  EXPECT_EQ(cluster_.troupe({"start", "victim/start"}).exit_code, 0);
+  // It waits for the actor, whose start may have a backoff of 10 s.
+  EXPECT_EQ(cluster_.troupe({"start", "victim/start", "--timeout", "30s"}).exit_code, 0);
   repeat_until({"ask", "victim/start", "Do", how("fine")}, "done");
   EXPECT_EQ(cluster_.running().size(), 4U);
 }

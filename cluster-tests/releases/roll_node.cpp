@@ -1,6 +1,6 @@
 // The node of roll.test.py: a bank, workers whose jobs end in every way, a tree, and actors that
 // exchange values and watches. It is compiled with today's library and with the last release, so
-// only Till uses what one of them lacks.
+// what one of them lacks stands under #if.
 //   roll-node --label build=old|new [--label tills=yes] [flags of a node]
 #include <chrono>
 #include <cstdint>
@@ -10,11 +10,14 @@
 #include <stdexcept>
 #include <stop_token>
 #include <string>
-#include <troupe/sessions.hpp>
 #include <troupe/troupe.hpp>
 #include <utility>
 #include <variant>
 #include <vector>
+
+#if __has_include("actors/sessions.hpp")
+#include <troupe/sessions.hpp>
+#endif
 
 /// Writes other bytes than Troupe's own codec for pairs.
 template <>
@@ -282,7 +285,11 @@ class Room : public troupe::Actor {
       subscribe<Line>(key());
       return;
     }
+#if __has_include("actors/sessions.hpp")
     troupe::unsubscribe(*this, key());
+#else
+    unsubscribe(key());
+#endif
   }
   std::vector<int> on(const SetSize& m) {
     const auto [width, depth] = std::exchange(size_, m.size);

@@ -17,7 +17,6 @@
 #include <utility>
 #include <vector>
 
-#include "actors/sessions.hpp"
 #include "base/log.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 #include "node/control/control_actor.hpp"
@@ -99,7 +98,7 @@ class Part : public actors::Actor {
     diary_.running.insert(who_ = who);
     diary_.note('+', who_);
     if (program_.starts_in_first_handler) {
-      troupe::handle_first(*this, StartChildren{});
+      handle_first(StartChildren{});
     } else {
       start_children();
     }

@@ -66,12 +66,14 @@ class Tenant : public actors::Actor {
     if (defects_.tenants.contains(system().node().name)) {
       throw std::runtime_error{"no such file"};
     }
+    ++visits_;
     return system().node().name;
   }
 
  private:
   const Defects& defects_;
-  TROUPE_STATE()
+  int visits_ = 0;
+  TROUPE_STATE(visits_)
 };
 
 /// Starts on each node, and its child may not.
@@ -344,7 +346,7 @@ TEST(UnknownNames, ThatAreRefusedRaiseNoConditionOnAWarmCluster) {
   }
 }
 
-TEST(UnknownNames, GetNoNodeDrainedAndFillNoLog) {
+TEST(UnknownNames, RaiseNoConditionOnAWarmClusterAndFillNoLog) {
   Estate estate{seed(1), 3};
   (void)estate.finish(estate.ask_tenants(150));
   estate.world.run_for(20s);
@@ -354,8 +356,7 @@ TEST(UnknownNames, GetNoNodeDrainedAndFillNoLog) {
     estate.ask_unknown(60);
     estate.world.run_for(3s);
     for (const std::string& node : estate.world.running()) {
-      const std::string text = estate.complaint_of(node) + estate.complaint_of(node, "crashing");
-      EXPECT_EQ(text.find("drain"), std::string::npos) << text;
+      EXPECT_EQ(estate.complaint_of(node) + estate.complaint_of(node, "crashing"), "");
     }
   }
   const auto lines = std::ranges::count(::testing::internal::GetCapturedStderr(), '\n');
@@ -413,14 +414,32 @@ TEST(FailingStarts, LeaveASlotWithRunningActorsAndSaySo) {
     neighbour =
         registry::slot_of(name, "tenant/*") == estate.record_of("tenant/0").name ? name : "";
   }
+  ASSERT_EQ(estate.keep_asking(neighbour, 1), holder) << "its state shows that it is no bad key";
+  estate.world.node("n1").stop(neighbour);
   estate.defects.starts = {holder};
   estate.world.run_for(node::FailingSlots::without_start_min);
   EXPECT_EQ(estate.keep_asking(neighbour, 5), "failed");
   EXPECT_EQ(estate.record_of("tenant/0").epoch, epoch);
   const std::string complaint = estate.complaint_of(holder);
-  EXPECT_EQ(complaint.find("drain"), std::string::npos) << "it may be a bad key: " << complaint;
+  EXPECT_EQ(complaint.find("drain"), std::string::npos) << "it may fail anywhere: " << complaint;
   EXPECT_NE(complaint.find("troupe why " + neighbour), std::string::npos) << complaint;
   EXPECT_TRUE(estate.world.node(holder).health().ready);
+}
+
+TEST(FailingStarts, FailTheCommandThatStartsThem) {
+  Estate estate{seed(1), 3};
+  const actors::ActorRef<node::ControlActor> control{estate.world.node("n1").control()};
+  const auto start = [&](const std::string& name) {
+    const auto reply = estate.world.finish(control.ask(node::control::Start{name}));
+    return reply.ok() ? "started" : reply.error().reason;
+  };
+  estate.defects.poison = {"porter", "house/flat"};
+  EXPECT_EQ(start("tenant/1"), "started");
+  EXPECT_EQ(start("probers"), "started");
+  for (const char* name : {"tenant/unknown", "porter", "house/flat"}) {
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, "could not start: no such file", start(name));
+  }
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "no such tenant", start("tenant/refused"));
 }
 
 TEST(FailingStarts, MoveAPoisonNameOnceAMinute) {

@@ -84,7 +84,7 @@ TEST_P(Lifecycle, MessagesBehindAStopReachTheNextActorInOrder) {
 }
 
 TEST_P(Lifecycle, AnActorThatFailsTooOftenReturnsLateIfItWasStarted) {
-  for (std::uint32_t i = 0; i <= actors::RestartPolicy{}.restarts_max; ++i) {
+  for (std::uint32_t i = 0; i <= actors::RestartPolicy::restarts_max_default; ++i) {
     tell(Fail{});
   }
   world.run_for(9s);

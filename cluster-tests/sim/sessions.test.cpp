@@ -1,7 +1,5 @@
 // Rooms that fail over and leave topics. No test sends a message to a room that has to wake.
 
-#include "actors/sessions.hpp"
-
 #include <functional>
 #include <map>
 #include <stdexcept>
@@ -45,7 +43,7 @@ class Hall : public actors::Actor {
  public:
   using Protocol = actors::Protocol<Knock, Unlock, Rumour, actors::Missed>;
   using Actor::deliver, Actor::erase_state, Actor::find, Actor::remind, Actor::set_receive_timeout,
-      Actor::stop, Actor::subscribe, Actor::watch;
+      Actor::handle_first, Actor::stop, Actor::subscribe, Actor::unsubscribe, Actor::watch;
   static constexpr bool restores_on_start = true;
 
   explicit Hall(HallBook* book) : book_(*book), page_(book->pages[name()]) {
@@ -97,8 +95,8 @@ class Rooms : protected HallBook, public WorldTest {
     EXPECT_EQ(any_node().publish("news", Rumour{number}), base::Outcome::accepted);
   }
   static void listen(Hall& me) { me.subscribe<Rumour>("news"); }
-  static void unlock_first(Hall& me) { handle_first(me, Unlock{}); }
-  static void leave(Hall& me) { unsubscribe(me, "news"); }
+  static void unlock_first(Hall& me) { me.handle_first(Unlock{}); }
+  static void leave(Hall& me) { me.unsubscribe("news"); }
 
   HallBook* const book = this;
   Page& hall = pages["hall/1"];
@@ -270,6 +268,35 @@ TEST_F(Rooms, StayAwayIfStoppedWhileTheirFirstHostJoins) {
   }
 }
 
+TEST_F(Rooms, StayAwayIfStoppedWhileNoNodeCanRunThem) {
+  at_start = [](Hall& me) { me.set_receive_timeout(1h); };
+  const auto host = world.prepare;
+  for (const bool is_cordoned_host : {false, true}) {
+    ASSERT_TRUE(knock("hall/1").ok() && knock("hall/2").ok());
+    const int starts = hall.starts;
+    const std::vector<std::string> hosts = world.running();
+    world.prepare = is_cordoned_host ? host : [](node::Node& /*node*/) {};
+    world.start("stopper").core().cordon(true);
+    world.run_for(2s);
+    for (const std::string& name : hosts) {
+      world.crash(name);
+    }
+    world.run_for(10s);
+    world.node("stopper").stop("hall/1");
+    world.run_for(1s);
+    world.crash("stopper");
+    world.prepare = host;
+    ASSERT_TRUE(world.start_all()) << world.differences();
+    world.run_for(10s);
+    EXPECT_EQ(pages["hall/2"].objects, 1) << is_cordoned_host;
+    restart_all();
+    EXPECT_EQ(hall.starts, starts) << is_cordoned_host;
+  }
+  ASSERT_TRUE(knock("hall/1").ok());
+  restart_all();
+  EXPECT_EQ(hall.objects, 1) << "the stop counts once";
+}
+
 TEST_F(Rooms, StayAwayIfStoppedWhileTheStoreIsAwayAndKeepTheirReminders) {
   ASSERT_TRUE(knock("hall/1", [](Hall& me) { me.remind(40s, Rumour{7}); }).ok());
   world.states().is_away = true;
@@ -336,7 +363,7 @@ TEST_F(Rooms, HearOfTheirGapIfTheirFirstHandlerSubscribes) {
 TEST_F(Rooms, HandleTheirFirstMessagesInTheOrderOfTheCalls) {
   at_start = [](Hall& me) {
     for (const int number : {1, 2, 3}) {
-      handle_first(me, Rumour{number});
+      me.handle_first(Rumour{number});
     }
   };
   (void)any_node().find<Hall>("hall/1").tell(Rumour{4});
@@ -345,7 +372,7 @@ TEST_F(Rooms, HandleTheirFirstMessagesInTheOrderOfTheCalls) {
 }
 
 TEST_F(Rooms, HandleTheirFirstMessageBeforeADeliveryThatPassesTheMailbox) {
-  at_start = [](Hall& me) { handle_first(me, Rumour{1}); };
+  at_start = [](Hall& me) { me.handle_first(Rumour{1}); };
   const actors::UrgentDelivery urgent{{.key = {"plain/1", 1, 1},
                                        .type_id = actors::message_type<Rumour>.id,
                                        .body = base::to_wire(Rumour{2})}};

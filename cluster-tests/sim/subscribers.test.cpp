@@ -2,7 +2,6 @@
 
 #include <map>
 
-#include "actors/sessions.hpp"
 #include "base/transit_budget.hpp"
 #include "node/testing/cluster.hpp"
 
@@ -81,7 +80,7 @@ class Trader : public actors::Actor {
     if (m.what == "erase") {
       erase_state();
     } else if (m.what == "leave") {
-      unsubscribe(*this, "quotes");
+      unsubscribe("quotes");
     }
   }
 

@@ -48,8 +48,8 @@ endif()
 file(GLOB_RECURSE installed ${prefix}/include/*.hpp)
 list(FILTER installed INCLUDE REGEX "/include/troupe-[0-9]+/troupe/")
 # Only a user who asks for one of these compiles it. That is checked below.
-string(JOIN "|" optional "(codec|json|protobuf|boost_asio|log_hook|spdlog|sessions)"
-  "actors/codec/(codec|json|protobuf)" "actors/patterns/asio_(operation|boost)" "actors/sessions"
+string(JOIN "|" optional "(codec|json|protobuf|boost_asio|log_hook|spdlog)"
+  "actors/codec/(codec|json|protobuf)" "actors/patterns/asio_(operation|boost)"
   "base/log_(hook|to_spdlog)" "node/(actor|batch_protocol|control_protocol)")
 set(optional "/troupe/(${optional})\\.hpp")
 list(FILTER installed EXCLUDE REGEX "${optional}$")

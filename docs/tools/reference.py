@@ -37,7 +37,6 @@ HEADERS = (
         "ClientBatch BatchOptions BatchResult node::control::BatchStatus StateScan ScannedState "
         "clients::ScheduleOptions clients::JobClient",
     ),
-    Header("sessions", "actors/sessions.hpp", "unsubscribe handle_first"),
     Header("program", "node/program.hpp"),
     Header("asio", "node/asio.hpp"),
     Header(

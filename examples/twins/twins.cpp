@@ -7,7 +7,6 @@
 #include <memory>
 #include <mutex>
 #include <stdexcept>
-#include <troupe/sessions.hpp>
 
 #include "messages.hpp"
 
@@ -77,7 +76,7 @@ class Twin : public troupe::Actor {
   using Internal = troupe::Protocol<Load>;
   static constexpr bool restores_on_start = true;
 
-  void on_start() override { troupe::handle_first(*this, Load{}); }
+  void on_start() override { handle_first(Load{}); }
   troupe::Task<> on(Load) {
     const GetOwner question{key()};
     owner_ = (co_await find<Database>("db").ask(question, 30s)).value();

@@ -73,7 +73,7 @@ class ControlActor final : public actors::Actor {
   control::EnumsReply on(const control::Enums& message) const;
   void on(const control::Spawn& message, actors::ReplyTo<control::NameRow> reply);
   void on(const control::Stop& message, actors::ReplyTo<control::NameRow> reply);
-  void on(const control::Start& message, actors::ReplyTo<control::StartReply> reply);
+  actors::Task<> on(control::Start message, actors::ReplyTo<control::StartReply> reply);
   actors::Task<control::TreeReply> on(control::Tree message);
   void on(const control::Drain& message, actors::ReplyTo<control::DrainReply> reply);
   void on(const control::Cordon& message, actors::ReplyTo<control::CordonReply> reply);
@@ -150,6 +150,8 @@ class ControlActor final : public actors::Actor {
   /// Adds the deliveries and reminders of the explained name, if it can have any.
   actors::Task<control::WhyReply> add_own_work(control::WhyReply reply);
   actors::Task<control::WhyReply> add_stash(control::WhyReply reply);
+  /// Waits until the actor of a started name runs. Returns why it does not by `end`, or no text.
+  actors::Task<std::string> await_start(std::string name, base::TimePoint end);
   /// Answers a Why without its chain.
   actors::Task<control::WhyReply> explain_one(control::Why message);
   /// Asks all nodes how the last actor with this name ended. Empty if none knows.

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/coroutine/channel.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"
@@ -15,6 +16,15 @@ namespace troupe::node {
 namespace {
 
 constexpr std::size_t tree_rows_max = 1'000;
+constexpr base::Duration start_wait_max = std::chrono::hours{1};
+constexpr base::Duration start_poll = std::chrono::milliseconds{20};
+constexpr base::Duration start_answer_time = std::chrono::milliseconds{500};
+
+/// An actor that keeps its thread cannot answer, and a node of 0.6.0 does not know the question.
+bool cannot_tell(const actors::AskError& error) {
+  return error.kind != actors::AskError::Kind::refusal &&
+         (error.outcome == base::Outcome::expired || error.outcome == base::Outcome::refused);
+}
 
 std::string wanted(const registry::TreeName& name) {
   return name.is_stopped || name.want == registry::Want::gone ? "stop"
@@ -100,28 +110,68 @@ actors::Task<control::TreeReply> ControlActor::on(control::Tree message) {
   co_return reply;
 }
 
-void ControlActor::on(const control::Start& message, actors::ReplyTo<control::StartReply> reply) {
+actors::Task<> ControlActor::on(control::Start message,
+                                actors::ReplyTo<control::StartReply> reply) {
   try {
     check_joined();
   } catch (const actors::Refusal& refusal) {
     reply.fail(refusal.error());
-    return;
+    co_return;
   }
   if (core_->hosting().host_of(message.name).empty()) {
     const std::string rule = actors::broken_key_rule(message.name);
     reply.refuse(rule.empty() ? "no node hosts '" + message.name + "'" : rule,
                  base::Errc::not_found);
-    return;
+    co_return;
   }
+  // The reason of a failure has to reach the asker before it gives up.
+  const base::TimePoint end = now() + std::min(reply.deadline() - now(), start_wait_max) * 3 / 4;
   core_->deaths().pardon(message.name);
-  const auto shared = std::make_shared<actors::ReplyTo<control::StartReply>>(std::move(reply));
-  core_->hosting().start(message.name, [shared, name = message.name](const auto& result) {
-    if (result.ok()) {
-      shared->send({name});
-    } else if (result.error().code != base::Errc::closed) {  // else the order may still hold
-      shared->refuse(result.error().context, result.error().code);
+  const actors::Channel<base::Result<control::NameRow>> recorded{1};
+  core_->hosting().start(message.name,
+                         [recorded](const auto& result) { (void)recorded.try_send(result); });
+  const auto result = co_await recorded.receive();
+  if (!result->ok()) {
+    if (result->error().code != base::Errc::closed) {  // else the order may still hold
+      reply.refuse(result->error().context, result->error().code);
     }
-  });
+    co_return;
+  }
+  auto waiting = await_start(message.name, end);
+  const std::string why = co_await std::move(waiting);
+  if (why.empty()) {
+    reply.send({message.name});
+  } else {
+    reply.refuse(why + ". The name stays started, until `troupe stop`");
+  }
+}
+
+actors::Task<std::string> ControlActor::await_start(std::string name, base::TimePoint end) {
+  Hosting& hosting = core_->hosting();
+  std::string failure;
+  for (bool is_last = false; !is_last;) {
+    co_await delay(start_poll);
+    is_last = now() >= end;
+    const registry::Record* const slot = hosting.record_of(name);
+    if (slot == nullptr || !registry::is_held(slot->state)) {
+      continue;
+    }
+    const actors::ActorRef<ControlActor> holder{core_->control_of(slot->holder)};
+    auto asking = holder.ask(HasNameStarted{name}, std::max(end - now(), start_answer_time));
+    const auto started = co_await std::move(asking);
+    if (started.ok() ? started.value() : failure.empty() && cannot_tell(started.error())) {
+      co_return "";
+    }
+    if (!started.ok() && started.error().kind == actors::AskError::Kind::refusal) {
+      failure = started.error().reason;
+    }
+  }
+  if (!failure.empty() || !hosting.is_started(name)) {  // it may have run, and stopped its name
+    co_return failure;
+  }
+  const std::string obstacle = hosting.obstacle_of(name);
+  co_return "'" + name + "' has not started: " +
+      (obstacle.empty() ? "`troupe why` tells what it waits for" : obstacle);
 }
 
 std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string& name) {

@@ -104,7 +104,14 @@ void Catalog::open(const registry::Record& record, const OwnActor* own) {
   } else if (slot.is_single) {
     activate_in(record.name, record.name, own);
   } else {
-    claims_.report_bound(record.name, record.epoch, {});
+    for (const std::string& name : record.stopped) {
+      if (claims_.place_of(name).slot == record.name && !stop(name) && actor_of(name)) {
+        slot.stopping.insert(name);
+      }
+    }
+    if (slot.stopping.empty()) {
+      claims_.report_bound(record.name, record.epoch, {});
+    }
   }
 }
 
@@ -496,8 +503,10 @@ void Catalog::on_exit(const std::string& name, const actors::ExitReport& exit,
   const Activation ended = activations_.at(name);
   TROUPE_CHECK(has_actor(ended.state), "only an activation that runs or stops can exit");
   remove(name);
-  const Slot& slot = slot_at(*ended.slot);
+  const std::string slot_name = *ended.slot;
+  Slot& slot = slot_at(slot_name);
   const bool is_alone = slot.is_single;
+  const bool was_last_to_stop = slot.stopping.erase(name) > 0 && slot.stopping.empty();
   if (is_alone || exit.reason != ExitReason::stopped) {
     past_ends_.add({{name, slot.kind, system_.node().name, slot.epoch, exit.actor.value, "ended"},
                     exit.reason,
@@ -507,7 +516,10 @@ void Catalog::on_exit(const std::string& name, const actors::ExitReport& exit,
   if (!is_alone) {
     forget_later(exit.actor);
   }
-  after_end(std::string{*ended.slot}, name, exit, ended.state == Activation::State::stopping);
+  after_end(slot_name, name, exit, ended.state == Activation::State::stopping);
+  if (const Slot* held = was_last_to_stop ? find_slot(slot_name) : nullptr) {
+    claims_.report_bound(slot_name, held->epoch, {});
+  }
   if (is_alone && !slots_.contains(name) && claims_.cluster().find(name) != nullptr) {
     releasing_.emplace(name, std::pair{exit.actor, proceed});
     run_after(system_, release_wait_max,
@@ -540,7 +552,8 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
   if (on_failed_start_ && !moves && end.failed_starts > 0 &&
       (exit.reason == ExitReason::crashed || !exit.actor) &&
       (verdict == Verdict::in_no_tree || verdict == Verdict::given_up)) {
-    on_failed_start_({slot, name, verdict == Verdict::given_up, exit.is_start_refused});
+    on_failed_start_(
+        {slot, name, verdict == Verdict::given_up, exit.is_start_refused, exit.has_state});
   }
   if (base::WaitingList::holds(exit.due) || base::ExpiryList::holds(exit.due)) {
     if (on_listed_) {

@@ -64,6 +64,8 @@ class Catalog {
     std::set<std::string> resumed{};    ///< see registry::Record
     std::set<std::string> continued{};  ///< they ran on the last holder, and not yet here
     std::set<std::string> stopped{};    ///< by name, in a drain or move: not resumed
+    /// Of Record::stopped, until their states say so. The slot is bound only after that.
+    std::set<std::string> stopping{};
     std::string why_closed{};
     base::NodeId relief{};     ///< while it moves for its load: the node that gets it
     bool is_failing = false;   ///< that move is for failed starts instead
@@ -118,6 +120,7 @@ class Catalog {
     std::string name;
     bool is_given_up = false;  ///< by its tree
     bool is_refused = false;   ///< by a Refusal
+    bool has_state = false;    ///< see actors::ExitReport
   };
   /// The function learns of each activation in an open slot whose start has thrown, or whose actor
   /// could not be made. It must not call the Catalog at once.

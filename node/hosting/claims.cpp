@@ -117,6 +117,16 @@ void Claims::withdraw(const std::string& name, Done done) {
   }
 }
 
+void Claims::look_up(const std::string& record, std::function<void()> then) {
+  const Done done = [then = std::move(then)](const auto& /*result*/) { then(); };
+  if (const std::uint64_t token = open(done, Lasts::process)) {
+    run_lazily(system_, grant_wait_max, [this, token] {
+      finish({token, Error{Errc::timed_out, "the store has not answered"}});
+    });
+    registry_.carry_out(registry_.cluster().look_up(token, record, now()));
+  }
+}
+
 bool Claims::may_be_lost(Origin origin) const {
   return origin && *origin != system_.core().lease().boot();
 }

@@ -63,6 +63,8 @@ class Claims {
   void keep(const Place& place, const registry::Keep& keep, Done done);
   /// Ends when the name is free.
   void withdraw(const std::string& name, Done done);
+  /// Calls `then` when the record is as new as this call, or after grant_wait_max.
+  void look_up(const std::string& record, std::function<void()> then);
   /// `done` may be empty. An event that was lost keeps its request when it is noted again.
   void note(registry::TreeEvent event, Done done = nullptr, Origin origin = {});
   /// See registry::Cluster::set().

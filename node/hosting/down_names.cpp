@@ -166,13 +166,19 @@ std::string DownNames::obstacle_of(const std::string& name) {
   if (orders_.unstarted().contains(name)) {
     return std::string{full_tree};
   }
+  const bool is_wanted = trees_.supervises(name) || is_started(name);
+  return is_wanted && !catalog_.actor_of(name) ? obstacle_of_started(name) : "";
+}
+
+bool DownNames::is_started(const std::string& name) const {
+  if (trees_.supervises(name)) {
+    return !trees_.tree_of(name)->is_stopped(name);
+  }
   const registry::Record* const record = claims_.record_of(name);
-  const bool is_started =
-      trees_.supervises(name) || orders_.unhosted().contains(name) ||
-      (record != nullptr &&
-       (is_single(record->name) ? record->is_started
-                                : registry::kept_names(*record).contains(name)));
-  return is_started && !catalog_.actor_of(name) ? obstacle_of_started(name) : "";
+  return orders_.unhosted().contains(name) ||
+         (record != nullptr &&
+          (is_single(record->name) ? record->is_started
+                                   : registry::kept_names(*record).contains(name)));
 }
 
 std::string DownNames::obstacle_of_started(const std::string& name) {

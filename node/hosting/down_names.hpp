@@ -33,6 +33,8 @@ class DownNames {
   /// What keeps a started name from beginning. Empty if it runs, is not started, or has only its
   /// own start ahead.
   [[nodiscard]] std::string obstacle_of(const std::string& name);
+  /// Whether the name is to run always. That includes one that its tree has given up.
+  [[nodiscard]] bool is_started(const std::string& name) const;
 
  private:
   struct Down {

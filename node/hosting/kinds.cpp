@@ -120,10 +120,7 @@ base::Result<void> Kinds::check_in_time(const std::string& kind) const {
   if (!is_announced_ || kinds_.contains(kind) || kind.starts_with("system/")) {
     return {};
   }
-  return base::Error{base::Errc::refused,
-                     "'" + kind + "' is hosted too late"
-                     "\n  why: the node has told the cluster what it hosts, so no message would start its actors here"
-                     "\n  try: call host() before the first find(), spawn(), publish() or start()"};
+  return actors::hosted_too_late(kind);
 }
 
 void Kinds::let_all_give_way() {

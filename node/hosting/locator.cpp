@@ -73,6 +73,26 @@ void Locator::start_for_message(const std::string& name) {
   loop_.post([this, own = name] { reach(own); });
 }
 
+void Locator::find_holder(const std::string& name, const OnHolder& then) {
+  loop_.post([this, name, then] {
+    const std::string slot = claims_.place_of(name).slot;
+    const auto held = [this, slot] {
+      const registry::Record* const record = claims_.cluster().find(slot);
+      return record != nullptr && registry::is_held(record->state) ? record : nullptr;
+    };
+    const auto answer = [this, held, then] {
+      const registry::Record* const record = held();
+      then(record != nullptr && record->holder != system_.node() ? router_.ref(record->holder, {})
+                                                                 : actors::AnyRef{});
+    };
+    if (slot.empty() || held() != nullptr) {
+      answer();
+    } else {
+      claims_.look_up(slot, answer);
+    }
+  });
+}
+
 void Locator::reach(const std::string& name) {
   const Place place = claims_.place_of(name);
   if (claims_.is_closed() || place.kind.empty() || catalog_.actor_of(name)) {

@@ -29,6 +29,7 @@ class Locator final : public NameStarter {
   [[nodiscard]] std::string slot_of(const std::string& name) const override;
   [[nodiscard]] std::vector<std::string> hosted() const override { return hosted_.all(); }
   void start_for_message(const std::string& name) override;
+  void find_holder(const std::string& name, const OnHolder& then) override;
 
   /// Opens the way to the actor of a name: starts it here, finds its node, or claims its slot.
   void reach(const std::string& name);

@@ -6,6 +6,7 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/name_watch.hpp"
 #include "base/log.hpp"
+#include "base/wire/record.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
 
@@ -20,17 +21,11 @@ constexpr base::Duration order_interval = std::chrono::milliseconds{300};
 constexpr base::Duration one_stamp = std::chrono::microseconds{1};
 constexpr base::Duration record_poll = std::chrono::milliseconds{2};
 
-/// Whether a stop has to wait until its slot has a holder. The store may say that the name is
-/// awake, and only a holder can change that.
-bool stop_needs_holder(const registry::Cluster& cluster, const std::string& kind, bool fails_over) {
-  if (fails_over && registry::is_placeable(cluster.self())) {
-    return true;
-  }
-  // Only a host knows the options of a kind. With no host in sight, a wait might never end.
-  const bool may_fail_over = fails_over || !registry::does_host(cluster.self(), kind);
-  return may_fail_over && std::ranges::any_of(cluster.members(), [&kind](const auto& member) {
-           return registry::is_placeable(member) && registry::does_host(member, kind);
-         });
+/// Empty if a node that joins later may host the name. Its key may end in a slash.
+std::string rule_against(const std::string& name) {
+  const bool may_have_key = name.ends_with('/') && name.find('/') + 1 < name.size() &&
+                            name.size() <= base::record_name_bytes_max;
+  return may_have_key ? "" : actors::broken_key_rule(name);
 }
 
 }  // namespace
@@ -171,7 +166,7 @@ void Orders::carry_out(const std::string& name) {
 }
 
 bool Orders::pass_to_tree(const Order& order) {
-  if (claims_.place_of(order.name).kind.empty() && !actors::broken_key_rule(order.name).empty()) {
+  if (claims_.place_of(order.name).kind.empty() && !rule_against(order.name).empty()) {
     return false;
   }
   if (order.verb == Verb::start) {
@@ -200,7 +195,7 @@ void Orders::start(const std::string& name) {
   const Place place = claims_.place_of(name);
   if (!place.kind.empty()) {
     claims_.keep(place, {name, true}, [this, name](const auto& result) { finish(name, result); });
-  } else if (const std::string rule = actors::broken_key_rule(name); !rule.empty()) {
+  } else if (const std::string rule = rule_against(name); !rule.empty()) {
     base::log(base::LogLevel::error, "node", "'{:.60}' is not started: {}", name, rule);
     finish(name, Error{Errc::invalid_argument, rule});
   } else {
@@ -224,7 +219,8 @@ void Orders::stop(const std::string& name, Verb verb) {
   } else {
     const registry::Record* slot = claims_.cluster().find(place.slot);
     const bool was_kept = slot != nullptr && registry::kept_names(*slot).contains(name);
-    claims_.keep(place, {name, false}, [this, name, was_kept](const auto& result) {
+    const registry::Keep let_go{name, false, may_fail_over(place.kind)};
+    claims_.keep(place, let_go, [this, name, was_kept](const auto& result) {
       if (result.ok()) {
         end_activation(name, was_kept);
       } else {
@@ -232,6 +228,12 @@ void Orders::stop(const std::string& name, Verb verb) {
       }
     });
   }
+}
+
+/// Then the store may say that a name is awake, and only a holder can change that. Only a host
+/// knows the options of a kind.
+bool Orders::may_fail_over(const std::string& kind) const {
+  return catalog_.fails_over(kind) || !registry::does_host(claims_.cluster().self(), kind);
 }
 
 void Orders::end_activation(const std::string& name, bool was_kept) {
@@ -255,17 +257,9 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
     finish(name, Error{Errc::unavailable, "its slot moves"});  // and may resume it elsewhere
     return;
   }
-  if (!is_held &&
-      stop_needs_holder(claims_.cluster(), place.kind, catalog_.fails_over(place.kind))) {
-    claims_.claim_slot(place, "spread", [this, name, was_kept](const auto& result) {
-      if (const auto* now = claims_.record_of(name);
-          now != nullptr && registry::is_held(now->state)) {
-        end_activation(name, was_kept);
-        return;
-      }
-      const bool has_holder = result.ok() || result.error().code == Errc::already_exists;
-      finish(name, has_holder ? Error{Errc::unavailable, "its slot is new"} : result.error());
-    });
+  if (!is_held && may_fail_over(place.kind) &&
+      (slot == nullptr || !std::ranges::contains(slot->stopped, name))) {
+    finish(name, Error{Errc::unavailable, "its slot has lost its holder"});
     return;
   }
   // A start before the stop keeps every actor of the name awake, whatever has begun it.

@@ -90,6 +90,7 @@ class Orders {
   bool pass_to_tree(const Order& order);
   void start(const std::string& name);
   void stop(const std::string& name, Verb verb);
+  [[nodiscard]] bool may_fail_over(const std::string& kind) const;
   void end_activation(const std::string& name, bool was_kept);
   void finish(const std::string& name, const base::Result<control::NameRow>& result);
 

@@ -350,7 +350,8 @@ bool TreeSupervisor::take_over_restarts(const TreeName& name, const actors::Spaw
   own.ends_at_failure = true;
   if (!own.restarts) {
     actors::RestartPolicy policy = options.restart;
-    policy.restart = actors::Restart::permanent;
+    own.is_temporary = policy.restart == actors::Restart::temporary;
+    policy.restart = own.is_temporary ? policy.restart : actors::Restart::permanent;
     own.restarts.emplace(policy, system_.clock().now());
   }
   return true;
@@ -387,6 +388,12 @@ Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const acto
     return Verdict::goes_on;
   }
   if (found->want != Want::run || (is_ordered && own.begun != found->order)) {
+    // As in Erlang, it also stays down if it has ended for the restart of its group.
+    if (ends_at_failure && own.is_temporary && found->want == Want::halt &&
+        !found->halts_with_parent) {
+      claims_.note({.kind = TreeEvent::Kind::stop, .name = name});
+      return Verdict::goes_on;
+    }
     return found->want == Want::gone ? Verdict::gone : Verdict::goes_on;  // as ordered
   }
   const base::TimePoint now = system_.clock().now();
@@ -396,7 +403,7 @@ Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const acto
     base::Random random{system_.core().seed() ^ own.begun};
     const auto decision = own.restarts->on_exit(
         exit.reason, now, random, exit.cause);
-    is_given_up = decision.action == actors::RestartTracker::Action::escalate;
+    is_given_up = decision.action != actors::RestartTracker::Action::restart;
     back_off = decision.delay;
   }
   if (is_given_up) {

@@ -42,8 +42,8 @@ void FailingSlots::on_failed_start(const Catalog::FailedStart& failed) {
   seen_until_ = now + 2 * rest_time;
   // Callers choose the keys of a pattern, and bad ones must not make the node look sick.
   const auto started = last_start(record->kind);
-  const bool is_bad_key = failed.is_refused || (started && now < *started + without_start_min);
-  if (is_bad_key && !is_single(failed.slot) && !failed.is_given_up) {
+  const bool is_key = !is_single(failed.slot) && !failed.is_given_up;
+  if (is_key && (failed.is_refused || (started && now < *started + without_start_min))) {
     return;
   }
   kinds_[record->kind].failed_at = now;
@@ -51,6 +51,7 @@ void FailingSlots::on_failed_start(const Catalog::FailedStart& failed) {
   Slot& slot = slots_[failed.slot];
   slot.kind = record->kind;
   slot.name = failed.name;
+  slot.may_be_bad_key = is_key && !failed.has_state;
   slot.failed_at = now;
   // The tree has tried several times, and a second round could use up the parent's restarts.
   slot.failures += failed.is_given_up ? failures_to_move : 1;
@@ -71,12 +72,27 @@ void FailingSlots::on_changed(const registry::Record& record) {
 void FailingSlots::on(const HasNameStarted& question, actors::ReplyTo<bool> reply) const {
   const base::ActorId actor = catalog_.actor_of(question.name);
   if (!actor) {
-    reply.send(false);
+    const auto pause = catalog_.activations().find(question.name);
+    if (pause != catalog_.activations().end() &&
+        pause->second.state == Catalog::Activation::State::backing_off) {
+      const PastEnds::End* const end = catalog_.past_ends().find(question.name);
+      reply.refuse(actors::failed_start_text(question.name, end != nullptr ? end->text : ""));
+    } else {
+      reply.send(false);
+    }
     return;
   }
-  system_.run_in_turn(actor, [shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply))] {
+  system_.run_in_turn(actor, [name = question.name,
+                              shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply))] {
     actors::ActorCell& cell = *actors::ActorCell::current();
-    shared->send(cell.has_object() && !cell.parts().is_starting && cell.parts().failed_starts == 0);
+    // A stored actor would keep the answer until its next commit, or be undone by it.
+    actors::ActorCell::call_outside([&] {
+      if (cell.parts().failed_starts > 0) {
+        shared->refuse(actors::failed_start_text(name, cell.parts().rare().crash_text));
+      } else {
+        shared->send(cell.has_object() && !cell.parts().is_starting);
+      }
+    });
   });
 }
 
@@ -229,10 +245,14 @@ void FailingSlots::try_home(Trials& trials, std::vector<std::string> slots) {
 
 std::string FailingSlots::text() const {
   const base::TimePoint now = system_.clock().now();
+  const auto starts_elsewhere = [&](const Slot& slot) {
+    return now < kinds_.at(slot.kind).started_elsewhere_at + rest_time;
+  };
   std::map<Fate, std::size_t> counts;
   const Slot* worst = nullptr;
   for (const auto& [name, slot] : slots_) {
-    if (slot.fate != Fate::open && now < slot.failed_at + rest_time && is_failing(slot.kind)) {
+    if (slot.fate != Fate::open && now < slot.failed_at + rest_time && is_failing(slot.kind) &&
+        (!slot.may_be_bad_key || starts_elsewhere(slot))) {
       ++counts[slot.fate];
       worst = worst == nullptr || worst->fate < slot.fate ? &slot : worst;
     }
@@ -248,7 +268,7 @@ std::string FailingSlots::text() const {
   switch (worst->fate) {
     case Fate::has_actors:
       return start + fmt::format("It keeps {} in which other actors run. ", slots) +
-             (now < kinds_.at(worst->kind).started_elsewhere_at + rest_time
+             (starts_elsewhere(*worst)
                   ? fmt::format("The same names start on other nodes, so mend this one, or run "
                                 "`troupe node drain {}`",
                                 node)

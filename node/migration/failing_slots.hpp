@@ -20,6 +20,7 @@ struct DoesKindStart {
   TROUPE_MESSAGE(DoesKindStart, kind)
 };
 /// Between nodes: whether an actor of this name runs on the node, and has got through its start.
+/// Refused with the reason if its last start has failed.
 struct HasNameStarted {
   using Reply = bool;
   std::string name{};
@@ -66,7 +67,8 @@ class FailingSlots {
   void on(const HasNameStarted& question, actors::ReplyTo<bool> reply) const;
   /// Whether this class has lately judged a failed start, whatever it has found.
   [[nodiscard]] bool has_seen_failure() const { return system_.clock().now() < seen_until_; }
-  /// What fails here, and the cure. Empty if nothing has failed repeatedly within `rest_time`.
+  /// What fails here, and the cure. Empty if nothing has failed repeatedly within `rest_time`, or
+  /// only keys that are not known to start anywhere.
   [[nodiscard]] std::string text() const;
 
   /// The hosts stand in a ring, in an order of the slot's own. Returns the one after `from`, or a
@@ -80,8 +82,9 @@ class FailingSlots {
   enum class Fate : std::uint8_t { open, moves, has_just_come, has_no_other_host, has_actors };
   struct Slot {
     std::string kind{};
-    std::string name{};          ///< that has failed last
-    std::uint32_t failures = 0;  ///< since the last decision
+    std::string name{};           ///< that has failed last
+    bool may_be_bad_key = false;  ///< nothing shows that this name has ever run
+    std::uint32_t failures = 0;   ///< since the last decision
     std::uint32_t moves = 0;
     base::TimePoint failed_at{};
     base::TimePoint decides_at = base::TimePoint::min();  ///< at the earliest

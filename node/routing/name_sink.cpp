@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <iterator>
+#include <memory>
 #include <utility>
 
 #include "actors/actor_system.hpp"
@@ -349,7 +350,7 @@ Outcome NameSink::deliver_or_park(Envelope&& envelope, Origin origin, bool may_s
     return start_for(std::move(envelope), origin);
   }
   if (is_unknown && is_watch && !waits_anyway) {
-    actors::answer_name_watch(std::move(envelope), {});
+    watch_unknown(std::move(envelope), origin);
     return Outcome::accepted;
   }
   if (is_unknown && !is_watch) {
@@ -359,6 +360,26 @@ Outcome NameSink::deliver_or_park(Envelope&& envelope, Origin origin, bool may_s
   flush();  // there may be a holder by now
   check_later(std::min(deadline, system().clock().now() + parked_time_max));
   return Outcome::accepted;
+}
+
+/// An actor's messages can get here before the news that its slot has a holder (G8).
+void NameSink::watch_unknown(Envelope&& watch, Origin origin) {
+  if (origin != Origin::sender || directory_.starter_ == nullptr || directory_.is_closed_.load()) {
+    actors::answer_name_watch(std::move(watch), {});
+    return;
+  }
+  const auto pass_on = [this, alive = actors::AnyRef{*this, {}},
+                        held = std::make_shared<Envelope>(std::move(watch))](
+                           const actors::AnyRef& node) {
+    Envelope& request = *held;
+    if (!node) {
+      actors::answer_name_watch(std::move(request), {});
+    } else if (const Outcome outcome = give(node, request); outcome != Outcome::accepted) {
+      actors::ReplyRight{request->reply(), request->by_name, request->deadline}.fail(
+          {AskError::Kind::not_run, outcome, "the watch was not accepted"});
+    }
+  };
+  directory_.starter_->find_holder(std::string{name()}, pass_on);
 }
 
 /// For a message to a name without a holder.

@@ -37,6 +37,10 @@ class NameStarter {
   [[nodiscard]] virtual std::vector<std::string> hosted() const { return {}; }
   /// A message waits for the name, which has no holder. Bind the name when its actor runs.
   virtual void start_for_message(const std::string& name) = 0;
+  /// For a name whose holder this node does not know. Calls `then` with the other node that holds
+  /// its slot, also if that has got it a moment ago; else with an empty reference.
+  using OnHolder = std::function<void(const actors::AnyRef& node)>;
+  virtual void find_holder(const std::string& /*name*/, const OnHolder& then) { then({}); }
 };
 
 /// Sends messages to the actor that holds a name. While the name has no holder, or the holder
@@ -154,6 +158,7 @@ class NameSink final : public actors::CountedSink {
   [[nodiscard]] actors::AnyRef here(std::uint64_t actor) const;
   [[nodiscard]] static std::uint64_t as_direct(const actors::AnyRef& holder);
   base::Outcome deliver_or_park(actors::Envelope&& envelope, Origin origin, bool may_start = false);
+  void watch_unknown(actors::Envelope&& watch, Origin origin);
   base::Outcome start_for(actors::Envelope&& envelope, Origin origin);
   base::Outcome fail_request(actors::Envelope&& request, actors::AskError error);
   /// Gives the message to the holder. If the holder has just ended and the name is hosted, the

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <type_traits>
+#include <utility>
 
 #include "base/wire/message.hpp"
 
@@ -9,7 +10,8 @@ namespace troupe::node {
 
 namespace {
 
-/// Calls `visit` with every option that travels, in the order of the wire.
+/// Calls `visit` with every option that travels, in the order of the wire. The policy has
+/// all its values.
 template <class Options, class Visit>
 void visit_options(Options& options, Visit visit) {
   visit(options.mailbox_messages_max);
@@ -17,10 +19,10 @@ void visit_options(Options& options, Visit visit) {
   visit(options.overflow);
   visit(options.mailbox_by_priority);
   visit(options.restart.restart);
-  visit(options.restart.restarts_max);
+  visit(*options.restart.restarts_max);
   visit(options.restart.window);
-  visit(options.restart.backoff_min);
-  visit(options.restart.backoff_max);
+  visit(*options.restart.backoff_min);
+  visit(*options.restart.backoff_max);
   visit(options.restart.jitter);
   visit(options.restart.stable_after);
   visit(options.keep_mailbox);
@@ -29,9 +31,10 @@ void visit_options(Options& options, Visit visit) {
   visit(options.own_thread);
 }
 
-base::Bytes encode_all(const actors::SpawnOptions& options) {
+base::Bytes encode_all(actors::SpawnOptions options) {
+  options.restart = actors::with_defaults(options.restart);
   base::WireWriter writer;
-  visit_options(options, [&](const auto& option) {
+  visit_options(std::as_const(options), [&](const auto& option) {
     if constexpr (std::is_same_v<decltype(option), const base::Duration&>) {
       base::wire_encode(writer, std::int64_t{option.count()});
     } else {
@@ -53,6 +56,7 @@ base::Result<actors::SpawnOptions> decode_options(base::ByteView bytes) {
   if (bytes.empty()) {
     return options;
   }
+  options.restart = actors::with_defaults({});
   base::WireReader reader{bytes};
   visit_options(options, [&](auto& option) {
     if constexpr (std::is_same_v<decltype(option), base::Duration&>) {

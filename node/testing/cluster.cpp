@@ -86,6 +86,7 @@ Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare,
 
 Cluster::~Cluster() {
   simulation_->on_exception = nullptr;  // the nodes are killed after the members that it uses
+  simulation_->check_hosts_of_starts();
   world_->check_ledgers();
   for (const std::string& problem : world_->problems()) {
     detail::report(problem);

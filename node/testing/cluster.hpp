@@ -69,6 +69,7 @@ class Cluster {
   Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, std::size_t nodes = 3);
   Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, const Options& options);
   /// Reports unexpected exceptions, and what the nodes found wrong, such as a message that got lost.
+  /// A start() counts as an exception if the cluster has refused it, or no node has hosted its name.
   ~Cluster();
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;

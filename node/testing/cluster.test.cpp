@@ -65,6 +65,42 @@ TEST(ClusterKit, FailsAtAnExceptionBeforeANodeHasJoined) {
   EXPECT_THROW(cluster.check_exceptions(), testing::Failure);
 }
 
+class Idler : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<>;
+};
+
+void host_idlers(node::Node& node) {
+  node.host<Idler>("app");
+  node.host<Idler>("app/db");
+}
+
+TEST(ClusterKit, FailsAtTheStartOfANameThatNoNodeHasHosted) {
+  for (const char* const name : {"apq", "app/bd"}) {
+    const auto test = [name] {
+      Cluster cluster{1, host_idlers};
+      cluster.node("n1").start<Idler>("app");
+      cluster.node("n1").start<Idler>(name);
+      cluster.run_for(seconds{1});
+      cluster.kill("n1");
+    };
+    EXPECT_NONFATAL_FAILURE(test(), "no node hosts it");
+  }
+}
+
+TEST(ClusterKit, FailsAtAStartBelowAStoppedName) {
+  Cluster cluster{1, host_idlers};
+  node::Node& node = cluster.node("n1");
+  node.start<Idler>("app");
+  node.start<Idler>("app/db");
+  node.stop("app");
+  cluster.run_for(seconds{2});
+  cluster.check_exceptions();
+  node.start<Idler>("app/db");
+  cluster.run_for(seconds{2});
+  EXPECT_THROW(cluster.check_exceptions(), testing::Failure);
+}
+
 TEST(ClusterKit, RefusesToCutOffANodeThatDoesNotRun) {
   Cluster cluster{1, [](node::Node& /*unused*/) {}};
   EXPECT_THROW(cluster.cut({"n33"}), testing::Failure);

@@ -3,9 +3,14 @@
 #include <string>
 #include <utility>
 
+#include "actors/cell/actor_cell.hpp"
+#include "actors/rules/name_rule.hpp"
 #include "actors/testing/own_process.hpp"
+#include "actors/testing/unexpected_exceptions.hpp"
 #include "node/testing/cluster.hpp"
 #include "node/testing/fault_injector.hpp"
+#include "registry/slots.hpp"
+#include "registry/tree.hpp"
 
 namespace troupe::testing {
 
@@ -44,6 +49,31 @@ void ClusterSimulation::prepare(node::Node& node,
     throw;
   }
   is_preparing_ = false;
+  for (const auto& kind : node.kinds().all()) {
+    hosted_.insert(kind->name);
+  }
+}
+
+void ClusterSimulation::note_start(const std::string& name) {
+  const actors::ActorCell* const caller = actors::ActorCell::current();
+  started_[name] = caller != nullptr && registry::is_below(name, caller->label());
+}
+
+void ClusterSimulation::note_refused_start(const std::string& name, const std::string& why) {
+  // A parent runs on while its children stop, and cannot know that it is stopped itself.
+  const bool is_by_stopped_parent = started_[name] && why.contains("is stopped");
+  if (on_exception && !is_by_stopped_parent) {
+    cluster_.unexpected_->note("start()", why);
+  }
+}
+
+void ClusterSimulation::check_hosts_of_starts() {
+  for (const auto& [name, is_by_parent] : started_) {
+    if (!name.starts_with("system/") && registry::host_of(name, hosted_).empty()) {
+      cluster_.unexpected_->note(
+          "start()", actors::explain_unknown_name(name, {hosted_.begin(), hosted_.end()}));
+    }
+  }
 }
 
 bool ClusterSimulation::has_faults() const {

@@ -1,6 +1,9 @@
 #pragma once
 
 #include <functional>
+#include <map>
+#include <set>
+#include <string>
 
 #include "actors/cell/simulation.hpp"
 #include "node/node.hpp"
@@ -18,6 +21,10 @@ class ClusterSimulation final : public actors::Simulation {
   /// For each node before it starts. Calls the test's function, which may be empty.
   void prepare(node::Node& node, const std::function<void(node::Node&)>& function);
   [[nodiscard]] bool has_faults() const override;
+  void note_start(const std::string& name) override;
+  void note_refused_start(const std::string& name, const std::string& why) override;
+  /// At the end of the test, when no host can come any more.
+  void check_hosts_of_starts();
 
  private:
   bool run_until(const std::function<bool()>& is_over, base::Duration limit) override;
@@ -25,6 +32,8 @@ class ClusterSimulation final : public actors::Simulation {
 
   Cluster& cluster_;
   bool is_preparing_ = false;
+  std::set<std::string, std::less<>> hosted_;  ///< by any node so far
+  std::map<std::string, bool> started_;  ///< with whether an actor above it was the last caller
 };
 
 }  // namespace troupe::testing

@@ -64,6 +64,12 @@ void Watchers::watch(const AnyRef& self, const AnyRef& actor) {
   }
 }
 
+bool Watchers::watches(const AnyRef& actor) {
+  const AnyRef name = name_in(actor);
+  return watched_.find(actor) != nullptr ||
+         (name && named_ && (awaits_end_of(name) || named_->lookups.contains(name)));
+}
+
 void Watchers::watch_name(const AnyRef& self, const AnyRef& given, const AnyRef& name) {
   const MessageSink::Reached reached = name.sink()->reached({});
   const AnyRef holder = reached.actor ? AnyRef{*reached.sink, reached.actor} : AnyRef{};
@@ -194,7 +200,7 @@ std::optional<Terminated> Watchers::take_notice(const AnyRef& self, const Ending
     return std::nullopt;
   }
   const Ending end = watch->known_end ? *watch->known_end : ending;
-  Terminated notice{watch->given.front(), end.reason, end.text, {}, watch->is_by_own_restart};
+  Terminated notice{watch->given.front(), end.reason, end.text};
   watch->given.erase(watch->given.begin());
   if (watch->given.empty()) {
     forget(ending.actor);
@@ -207,9 +213,8 @@ std::optional<Terminated> Watchers::take_notice(const AnyRef& self, const Ending
 void Watchers::note_restart(const AnyRef& self, const std::vector<base::ActorId>& children) {
   for (const base::ActorId child : children) {
     MessageSink& cell = *self.sink()->system().sink_of(child);
-    Watch* const watch = watched_.find({cell, child});
-    if (watch != nullptr && cell.prospect(child) == base::Outcome::accepted) {
-      watch->is_by_own_restart = true;
+    if (watched_.find({cell, child}) != nullptr && cell.prospect(child) == base::Outcome::accepted) {
+      unwatch(self, {cell, child});
     }
   }
   if (named_) {

@@ -29,6 +29,8 @@ class Watchers {
   /// watches it already.
   void watch(const AnyRef& self, const AnyRef& actor);
   void unwatch(const AnyRef& self, const AnyRef& actor);
+  /// Whether this actor or one of its name is watched, and the handler has not heard of the end.
+  [[nodiscard]] bool watches(const AnyRef& actor);
   void take_found(const AnyRef& self, const FoundActor& found);
   /// Undoes a watch that has reached `actor` by its name, and is not wanted any more.
   static void withdraw(const AnyRef& self, const AnyRef& actor);
@@ -36,7 +38,7 @@ class Watchers {
   [[nodiscard]] bool note_end(const Ending& ending);
   /// The notice for the handler of an actor that has a running object; none if the watch is over.
   [[nodiscard]] std::optional<Terminated> take_notice(const AnyRef& self, const Ending& ending);
-  /// `self` restarts, and is about to stop these children.
+  /// `self` restarts, and is about to stop these children. Its next object hears nothing of them.
   void note_restart(const AnyRef& self, const std::vector<base::ActorId>& children);
   /// Keeps an end for the object that the restart makes.
   void keep(const Ending& ending) { kept_.push_back(ending); }
@@ -59,7 +61,6 @@ class Watchers {
     std::vector<AnyRef> given;
     AnyRef name{};  ///< if one of them has it
     bool has_ended = false;
-    bool is_by_own_restart = false;
     std::shared_ptr<const Ending> known_end{};  ///< see tell_known_end()
   };
   /// Only for a watcher of named actors.
