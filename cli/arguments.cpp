@@ -260,6 +260,11 @@ class Parser {
     return *sub;
   }
 
+  /// Adds a command such as `work`, which one of its own commands must follow.
+  CLI::App* add_parent(const char* name, const char* text) {
+    return app_.add_subcommand(name, text)->group("Commands")->require_subcommand(1);
+  }
+
   /// Adds one of the commands that share their values in `command`, and differ in `what`.
   template <class Shared>
   CLI::App& add_to(CLI::App* parent, const char* name, const char* text, Shared& command,
@@ -275,6 +280,12 @@ class Parser {
   template <class Value>
   static CLI::Option* place(CLI::App& sub, const char* name, Value& value, const char* text) {
     return sub.add_option(name, value, text)->type_name("");
+  }
+
+  template <class Number>
+  static CLI::Option* count_option(CLI::App& sub, const char* name, Number& value, const char* text,
+                                   int min, int max = 1'000'000'000) {
+    return sub.add_option(name, value, text)->check(CLI::Range(min, max))->option_text("COUNT");
   }
 
   static void input_options(CLI::App& sub, CLI::Option* lines, InputOptions& input) {
@@ -297,10 +308,9 @@ class Parser {
                    "Of an input without a byte order mark, such as windows-1250 (UTF-8)")
         ->needs(lines)
         ->option_text("ENCODING");
-    sub.add_option("--skip-lines", input.skipped_lines, "Leave out the first lines, such as a title")
-        ->needs(lines)
-        ->check(CLI::Range(0, 1'000'000'000))
-        ->option_text("COUNT");
+    count_option(sub, "--skip-lines", input.skipped_lines,
+                 "Leave out the first lines, such as a title", 0)
+        ->needs(lines);
   }
 
   static void message_options(CLI::App& sub, MessageCommand& command) {
@@ -338,10 +348,8 @@ class Parser {
   void topic_commands() {
     auto& sub = add("sub", "Subscribe to a topic, and print its messages", [this] { return sub_; });
     place(sub, "TOPIC", sub_.topic, "The topic's name")->required();
-    sub.add_option("--count", sub_.count,
-                   "Exit after this number of messages. --timeout then limits the wait for each")
-        ->check(CLI::Range(1, 1'000'000'000))
-        ->option_text("COUNT");
+    count_option(sub, "--count", sub_.count,
+                 "Exit after this number of messages. --timeout then limits the wait for each", 1);
 
     auto& pub = add("pub", "Publish a message to a topic", [this] { return pub_; });
     place(pub, "TOPIC", pub_.topic, "The topic's name")->required();
@@ -354,9 +362,7 @@ class Parser {
     top.add_option("--kind", top_.kind, "Only this kind")->type_name("KIND");
     top.add_option("--by", top_.by, "Sort by busy, mailbox, waiting or failures (busy)")
         ->type_name("ORDER");
-    top.add_option("--limit", top_.limit, "Number of actors (10)")
-        ->check(CLI::Range(1, 100))
-        ->option_text("COUNT");
+    count_option(top, "--limit", top_.limit, "Number of actors (10)", 1, 100);
     top.add_flag("--once", top_.once, "Do not redraw on a terminal");
 
     auto& events =
@@ -396,9 +402,7 @@ class Parser {
                      [this] { return list_; });
     place(list, "NAME", list_.name,
           "A prefix of the names. For a supervision tree, also shows why an actor does not run");
-    list.add_option("--limit", list_.limit, "Maximum number of names")
-        ->check(CLI::Range(1, 1'000'000'000))
-        ->option_text("COUNT");
+    count_option(list, "--limit", list_.limit, "Maximum number of names", 1);
 
     auto& where = add("where", "Show the node of an actor", [this] { return where_; });
     place(where, "NAME", where_.name, "The actor's name")->required();
@@ -422,9 +426,7 @@ class Parser {
 
   void state_commands() {
     using What = StateCommand::What;
-    CLI::App* state =
-        app_.add_subcommand("state", "Show, set and delete the state of actors")->group("Commands");
-    state->require_subcommand(1);
+    CLI::App* state = add_parent("state", "Show, set and delete the state of actors");
     auto& list =
         add_to(state, "ls", "List stored states, without waking actors", state_, What::list);
     place(list, "NAME", state_.name, "A prefix of the names");
@@ -435,9 +437,7 @@ class Parser {
         ->allow_extra_args(false)
         ->delimiter(',')
         ->type_name("FIELDS");
-    list.add_option("--limit", state_.limit, "Maximum number of states")
-        ->check(CLI::Range(1, 1'000'000'000))
-        ->option_text("COUNT");
+    count_option(list, "--limit", state_.limit, "Maximum number of states", 1);
     const auto add_state = [&](const char* name, const char* text, What what) -> CLI::App& {
       CLI::App& sub = add_to(state, name, text, state_, what);
       place(sub, "NAME", state_.name, "The actor's name")->required();
@@ -459,10 +459,8 @@ class Parser {
     auto* lines = sub.add_flag("--each-line", jobs.each_line,
                                "One job for each line of the input: JSON, CSV or plain");
     input_options(sub, lines, jobs.input);
-    sub.add_option("--attempts", jobs.options.attempts,
-                   "Maximum attempts of each job, the first included (25 failures). 0: no limit")
-        ->check(CLI::Range(0, 1'000'000'000))
-        ->option_text("COUNT");
+    count_option(sub, "--attempts", jobs.options.attempts,
+                 "Maximum attempts of each job, the first included (25 failures). 0: no limit", 0);
     sub.add_flag("--free-stops", jobs.options.free_stops,
                  "A run that a drain or a worker's shutdown stops uses no attempt");
     sub.add_option("--backoff", jobs.backoff,
@@ -474,10 +472,8 @@ class Parser {
     sub.add_option("--start-within", jobs.start_within,
                    "Fail jobs that have not begun within this time of the batch's start (no limit)")
         ->type_name("TIME");
-    sub.add_option("--running-max", jobs.options.running_max,
-                   "Concurrency limit: maximum running jobs of the batch (0: no limit)")
-        ->check(CLI::Range(0, 1'000'000'000))
-        ->option_text("COUNT");
+    count_option(sub, "--running-max", jobs.options.running_max,
+                 "Concurrency limit: maximum running jobs of the batch (0: no limit)", 0);
     sub.add_option("--priority", jobs.options.priority, "From -128 to 127. Higher ones begin first (0)")
         ->check(CLI::Range(-128, 127))
         ->option_text("NUMBER");
@@ -491,9 +487,7 @@ class Parser {
 
   void schedule_commands() {
     using What = ScheduleCommand::What;
-    CLI::App* schedule = app_.add_subcommand("schedule", "Run periodic jobs by a cron expression")
-                             ->group("Commands");
-    schedule->require_subcommand(1);
+    CLI::App* schedule = add_parent("schedule", "Run periodic jobs by a cron expression");
     const auto add_named = [&](const char* name, const char* text, What what) -> CLI::App& {
       CLI::App& sub = add_to(schedule, name, text, schedule_, what);
       place(sub, "SCHEDULE", schedule_.name, "The schedule's name")->required();
@@ -569,27 +563,29 @@ class Parser {
                           const char* about) {
       sub.add_option(name, value, about)->type_name(type);
     };
-    place(sub, "ID", work_.ids, "Only the work with these ids");
-    text("--kind", work_.kind, "WORK", "Only job, delivery or reminder");
-    text("--receiver,--pool,--to", work_.receiver, "RECEIVER",
+    place(sub, "ID", work_.filter.ids, "Only the work with these ids");
+    text("--kind", work_.filter.kind, "WORK", "Only job, delivery or reminder");
+    text("--receiver,--pool,--to", work_.filter.receiver, "RECEIVER",
          "Only for this pool or actor, or a pattern such as 'render/*'");
-    text("--sender", work_.sender, "NAME", "Only from this actor, or a pattern such as 'film/*'");
-    text("--key", work_.key, "TEXT", "Only with this key");
-    text("--message", work_.message, "TEXT", "Only messages of this type");
-    text("--failure", work_.failure, "TEXT",
+    text("--sender", work_.filter.sender, "NAME",
+         "Only from this actor, or a pattern such as 'film/*'");
+    text("--key", work_.filter.key, "TEXT", "Only with this key");
+    text("--message", work_.filter.message, "TEXT", "Only messages of this type");
+    text("--failure", work_.filter.failure, "TEXT",
          "Only if the last error contains this text. # matches a word with a digit");
-    sub.add_flag("--waiting", work_.waiting,
+    sub.add_flag("--waiting", work_.filter.waiting,
                  "Only work that has neither begun nor failed, and is not scheduled or blocked");
-    sub.add_flag("--running", work_.running, "Only running work");
-    sub.add_flag("--failing", work_.failing,
+    sub.add_flag("--running", work_.filter.running, "Only running work");
+    sub.add_flag("--failing", work_.filter.failing,
                  "Only work that has failed an attempt, and is being retried");
-    sub.add_flag("--overdue", work_.overdue, "Only late reminders, and jobs that ignore a stop");
+    sub.add_flag("--overdue", work_.filter.overdue,
+                 "Only late reminders, and jobs that ignore a stop");
     text("--older-than", work_.older_than, "TIME", "Only work of at least this age: 10m, 2h");
     text("--running-for", work_.runs_for, "TIME",
          "Only jobs whose attempt has run for at least this time");
     text("--quiet-for", work_.quiet_for, "TIME",
          "Only running jobs without progress or output for at least this time");
-    text("--node", work_.node, "NODE", "Only jobs that run, have run or have failed there");
+    text("--node", work_.filter.node, "NODE", "Only jobs that run, have run or have failed there");
     text("--since", work_.since, "TIME",
          "Only work added since 12h or '2026-12-28 22:00' (UTC). For finished jobs: ended since");
     text("--until", work_.until, "TIME", "As --since, but up to this time");
@@ -597,9 +593,8 @@ class Parser {
 
   void work_list_options(CLI::App& list) {
     work_filters(list);
-    list.add_option("--limit", work_.limit, "Maximum number of rows (20 in a table, else all)")
-        ->check(CLI::Range(1, 1'000'000'000))
-        ->option_text("COUNT");
+    count_option(list, "--limit", work_.limit, "Maximum number of rows (20 in a table, else all)",
+                 1);
     list.add_option("--after", work_.after,
                     "The next page: an id, or the cursor that the last page printed")
         ->type_name("ID");
@@ -610,7 +605,7 @@ class Parser {
                   "List finished jobs. With --failing: those that had a failed attempt");
     const auto add_end = [&](const std::string& state, const char* about) {
       return list.add_flag_callback(
-          "--" + state, [this, state] { work_.end_state = state; }, about);
+          "--" + state, [this, state] { work_.filter.state = state; }, about);
     };
     CLI::Option* failed = add_end("failed", "List the jobs that have failed permanently");
     CLI::Option* succeeded = add_end("succeeded", "List the jobs of batches that have succeeded");
@@ -634,16 +629,14 @@ class Parser {
   void work_commands() {
     using What = WorkCommand::What;
     CLI::App* work =
-        app_.add_subcommand("work", "Submit jobs, read their results, and manage jobs and pools")
-            ->group("Commands");
-    work->require_subcommand(1);
+        add_parent("work", "Submit jobs, read their results, and manage jobs and pools");
     batch_commands(work);
     work_list_options(add_to(work, "ls", "List and count unfinished work, or list finished jobs",
                              work_, What::list));
 
     auto& logs =
         add_to(work, "logs", "Print the latest output of a job's process", work_, What::logs);
-    place(logs, "ID", work_.ids, "The id of a job, such as BATCH/INDEX")
+    place(logs, "ID", work_.filter.ids, "The id of a job, such as BATCH/INDEX")
         ->required()
         ->expected(1)
         ->allow_extra_args(false);
@@ -651,7 +644,7 @@ class Parser {
 
     auto& show = add_to(work, "show", "Show a job with its attempts, other work, or a batch", work_,
                         What::show);
-    place(show, "ID", work_.ids, "An id that 'troupe work ls' shows, such as BATCH/INDEX")
+    place(show, "ID", work_.filter.ids, "An id that 'troupe work ls' shows, such as BATCH/INDEX")
         ->expected(1)
         ->allow_extra_args(false);
     show.add_option("--batch", work_.batch, "Show this batch instead")->type_name("BATCH");
@@ -659,7 +652,7 @@ class Parser {
     auto& retry = add_to(work, "retry", "Retry failing work now, or run failed jobs again", work_,
                          What::retry);
     work_change_options(retry, "Run the failed and cancelled jobs of this batch again");
-    const auto select_failed = [this] { work_.end_state = "failed"; };
+    const auto select_failed = [this] { work_.filter.state = "failed"; };
     retry.add_flag_callback("--failed", select_failed,
                             "Run all permanently failed jobs of --pool again");
 
@@ -685,7 +678,7 @@ class Parser {
         ->type_name("BATCH");
     CLI::Option* failed =
         accept.add_flag_callback("--failed", select_failed, "Dismiss all failed jobs of --pool");
-    accept.add_option("--receiver,--pool,--to", work_.receiver, "The pool, or a pattern")
+    accept.add_option("--receiver,--pool,--to", work_.filter.receiver, "The pool, or a pattern")
         ->needs(failed)
         ->type_name("RECEIVER");
     accept.add_flag("--dry-run", work_.is_dry_run, "Only show what would change")->needs(failed);
@@ -693,7 +686,7 @@ class Parser {
     auto& run =
         add_to(work, "run", "Run an actor's reminder now. A periodic one keeps its next time",
                work_, What::run);
-    place(run, "REMINDER", work_.ids, "Ids that 'troupe work ls --kind reminder' shows")
+    place(run, "REMINDER", work_.filter.ids, "Ids that 'troupe work ls --kind reminder' shows")
         ->required();
     run.add_flag("--dry-run", work_.is_dry_run, "Only show what would run");
     pool_commands(work);
@@ -728,9 +721,7 @@ class Parser {
 
   void store_commands() {
     using What = StoreCommand::What;
-    CLI::App* store =
-        app_.add_subcommand("store", "Back up, restore and check a store")->group("Commands");
-    store->require_subcommand(1);
+    CLI::App* store = add_parent("store", "Back up, restore and check a store");
     const auto add_store = [&](const char* name, const char* text, What what) -> CLI::App& {
       CLI::App& sub = add_to(store, name, text, store_, what);
       sub.add_option("--store", store_.store, "The nodes' folder or PostgreSQL URL (TROUPE_STORE)")
@@ -776,8 +767,7 @@ class Parser {
     rebalance.add_flag("--pinned", rebalance_.moves_pinned,
                        "Also move actors that lose timers, children or memory, as a drain does");
 
-    CLI::App* node = app_.add_subcommand("node", "Show, cordon and drain nodes")->group("Commands");
-    node->require_subcommand(1);
+    CLI::App* node = add_parent("node", "Show, cordon and drain nodes");
     add("ls", "List the nodes", [] { return NodeListCommand{}; }, node);
     auto& drain = add(
         "drain", "Shut a node down gracefully: move its actors away, then stop it",
@@ -802,10 +792,7 @@ class Parser {
 
   void keys_commands() {
     CLI::App* keys =
-        app_.add_subcommand("keys",
-                            "Make and revoke the keys of a cluster, in the folder of --keys")
-            ->group("Commands");
-    keys->require_subcommand(1);
+        add_parent("keys", "Make and revoke the keys of a cluster, in the folder of --keys");
     const auto add_keys = [&](const char* name, const char* text, KeysCommand::What what) {
       return &add_to(keys, name, text, keys_, what);
     };
@@ -841,9 +828,7 @@ class Parser {
            "PROGRAM", [this](const std::string& path) { dev_.program = path; },
            "The path of your own program (trouped). Each node also gets the words after --")
         ->type_name("");
-    dev.add_option("--nodes", dev_.nodes, "Number of nodes (3)")
-        ->check(CLI::Range(1, 9))
-        ->option_text("COUNT");
+    count_option(dev, "--nodes", dev_.nodes, "Number of nodes (3)", 1, 9);
     dev.add_option("--port", dev_.port, "Port of the first node (7400, or free ones)")
         ->check(CLI::Range(1, 65535))
         ->option_text("PORT");

@@ -11,6 +11,7 @@
 #include "cli/payload/input_options.hpp"
 #include "cli/problem.hpp"
 #include "protocol/job_options.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::cli {
 
@@ -84,21 +85,11 @@ struct RecallCommand {
   std::string sender;
   std::string receiver;
 };
-/// For `troupe work ls`, `show`, `retry`, `cancel` and `run`. See control::WorkFilter.
+/// For `troupe work ls`, `show`, `retry`, `cancel` and `run`.
 struct WorkCommand {
   enum class What { list, show, retry, cancel, run, accept, logs };
   What what = What::list;
-  std::vector<std::string> ids{};
-  std::string kind{};
-  std::string receiver{};
-  std::string sender{};
-  std::string key{};
-  std::string message{};
-  std::string failure{};
-  bool waiting = false;
-  bool running = false;
-  bool failing = false;
-  bool overdue = false;
+  node::control::WorkFilter filter{};  ///< without its times and its batch; see work_filter_of()
   // Times, as they were written.
   std::string older_than{};
   std::string runs_for{};
@@ -111,8 +102,6 @@ struct WorkCommand {
   std::string batch{};  ///< its id. Without a further filter, it means the whole batch
   std::string prefix{};  ///< for `cancel`: of the ids of batches, instead of a filter
   bool is_ended = false;
-  std::string end_state{};  ///< not empty: only the jobs that have ended so
-  std::string node{};
   std::string since{};
   std::string until{};
   bool only_open = false;      ///< for `list`

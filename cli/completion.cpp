@@ -87,53 +87,43 @@ std::vector<Choice> work_choices(const CompleteCommand& command, const Asking& a
 std::vector<Choice> living_choices(const CompleteCommand& command, const Asking& asking) {
   using Living = CompleteCommand::Living;
   std::vector<Choice> choices;
-  const auto add = [&](const auto& reply, auto rows, const auto& choice_of) {
-    if (reply.ok()) {
-      for (const auto& row : (*reply).*rows) {
-        choices.push_back(choice_of(row));
-      }
-    }
-  };
+  const auto ask = [&](const auto& request) { return ask_control(asking, request).value_or({}); };
   switch (command.living) {
     case Living::nothing: break;
     case Living::actors: {
       const control::List list{
           .prefix = command.typed.substr(std::min(command.before.size(), command.typed.size()))};
-      add(ask_control(asking, list), &control::ListReply::names, [](const auto& row) {
-        return Choice{row.name, row.kind + " on " + row.node};
-      });
+      for (const auto& row : ask(list).names) {
+        choices.push_back({row.name, row.kind + " on " + row.node});
+      }
       break;
     }
     case Living::nodes:
-      add(ask_control(asking, control::Status{}), &control::StatusReply::members,
-          [](const auto& row) {
-            return Choice{row.name, row.state + " at " + row.address};
-          });
+      for (const auto& row : ask(control::Status{}).members) {
+        choices.push_back({row.name, row.state + " at " + row.address});
+      }
       break;
     case Living::kinds:
-      add(ask_control(asking, control::Types{}), &control::TypesReply::kinds, [](const auto& row) {
-        return Choice{row.kind, {}};
-      });
+      for (const auto& row : ask(control::Types{}).kinds) {
+        choices.push_back({row.kind, {}});
+      }
       break;
     case Living::receivers:
-      add(ask_control(asking, control::WorkLoad{}), &control::WorkLoadReply::receivers,
-          [](const auto& row) {
-            return Choice{row.receiver, std::to_string(row.waiting) + " waiting"};
-          });
+      for (const auto& row : ask(control::WorkLoad{}).receivers) {
+        choices.push_back({row.receiver, std::to_string(row.waiting) + " waiting"});
+      }
       break;
     case Living::work:
     case Living::reminders: return work_choices(command, asking);
     case Living::batches:
-      add(ask_control(asking, control::ListBatches{.prefix = command.typed}),
-          &control::BatchList::batches, [](const auto& row) {
-            return Choice{row.id, name_text(row.message + " for " + row.to)};
-          });
+      for (const auto& row : ask(control::ListBatches{.prefix = command.typed}).batches) {
+        choices.push_back({row.id, name_text(row.message + " for " + row.to)});
+      }
       break;
     case Living::schedules:
-      add(ask_control(asking, control::ListSchedules{.prefix = command.typed}),
-          &control::ScheduleList::schedules, [](const auto& row) {
-            return Choice{row.name, name_text(row.cron + ": " + row.message + " for " + row.to)};
-          });
+      for (const auto& row : ask(control::ListSchedules{.prefix = command.typed}).schedules) {
+        choices.push_back({row.name, name_text(row.cron + ": " + row.message + " for " + row.to)});
+      }
       break;
     case Living::messages:
       if (const auto actor = ask_control(asking, control::Describe{.name = command.actor});

@@ -94,7 +94,7 @@ TEST(Help, RefusesAnUnknownCommand) {
 TEST(Help, MayStillBeTheNameOfAnActorOrABatch) {
   EXPECT_EQ(std::get<MessageCommand>(parse_example("ask help Get")->command).actor, "help");
   EXPECT_EQ(std::get<ListCommand>(parse_example("ls help")->command).name, "help");
-  EXPECT_EQ(std::get<WorkCommand>(parse_example("work ls help")->command).ids.at(0), "help");
+  EXPECT_EQ(std::get<WorkCommand>(parse_example("work ls help")->command).filter.ids.at(0), "help");
 }
 
 TEST(Help, NamesTheServerOnlyForCommandsThatConnect) {

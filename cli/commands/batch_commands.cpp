@@ -28,6 +28,13 @@ std::string how_to_follow(const std::string& id, std::uint64_t from) {
                      from == 0 ? "" : fmt::format("--from {} ", from), shell_operand(id));
 }
 
+Checked<control::BatchStatus> ask_batch_status(BatchAsker& batch) {
+  if (auto problem = BatchAsker::problem_of_id(batch.id())) {
+    return std::move(*problem);
+  }
+  return batch.ask(control::ShowBatch{});
+}
+
 /// The message of a failed job often shows the cause, so the report has one.
 void show_batch(const control::BatchStatus& status, const Context& context) {
   Output& output = context.output;
@@ -171,11 +178,8 @@ void keep_failed_job(const std::string& batch, const control::BatchResult& resul
 }
 
 Checked<control::BatchStatus> batch_to_read(BatchAsker& batch, const Context& context) {
-  if (auto problem = BatchAsker::problem_of_id(batch.id())) {
-    return std::move(*problem);
-  }
   // A key with patterns must name the pool and the message to read results.
-  auto status = batch.ask(control::ShowBatch{});
+  auto status = ask_batch_status(batch);
   if (!status.ok()) {
     return with_advice_for_batch(status.error(), batch.id(), context);
   }
@@ -278,11 +282,8 @@ Done run_command(const FollowBatchCommand& command, Context& context) {
 }
 
 Done steer_batch(const WorkCommand& command, Context& context) {
-  if (auto problem = BatchAsker::problem_of_id(command.batch)) {
-    return std::move(*problem);
-  }
   BatchAsker batch{command.batch, context};
-  const auto status = batch.ask(control::ShowBatch{});
+  const auto status = ask_batch_status(batch);
   if (!status.ok()) {
     return status.error();
   }
@@ -300,11 +301,8 @@ Done steer_batch(const WorkCommand& command, Context& context) {
 }
 
 Done pause_batch(const std::string& id, bool resumes, Context& context) {
-  if (auto problem = BatchAsker::problem_of_id(id)) {
-    return std::move(*problem);
-  }
   BatchAsker batch{id, context};
-  const auto before = batch.ask(control::ShowBatch{});
+  const auto before = ask_batch_status(batch);
   if (!before.ok()) {
     return before.error();
   }

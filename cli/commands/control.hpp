@@ -1,5 +1,9 @@
 #pragma once
 
+#include <ranges>
+#include <vector>
+
+#include "base/wire/whole_floats.hpp"
 #include "cli/cluster/cluster.hpp"
 #include "cli/payload/json.hpp"
 #include "cli/problem.hpp"
@@ -37,18 +41,34 @@ template <class Reply>
   return std::move(*reply);
 }
 
-/// As ask_control(), but does not decode the reply.
-template <class Message>
-[[nodiscard]] Checked<base::Bytes> ask_control_body(const Asking& asking, const Message& message);
+/// The body of the reply, or a problem.
+[[nodiscard]] Checked<base::Bytes> control_reply_to(const Asking& asking, const Request& request);
 
-/// Asks the connected node's control service. Defined for the messages of node::control.
+/// As ask_control(), but does not decode the reply, and may ask another of Troupe's own actors.
+template <class Message>
+[[nodiscard]] Checked<base::Bytes> ask_control_body(const Asking& asking, const Message& message,
+                                                    std::string target = control::actor_name) {
+  return control_reply_to(asking, {.target = std::move(target),
+                                   .type = base::fnv1a(Message::troupe_message_name()),
+                                   .body = base::to_wire_by_name(message),
+                                   .timeout = asking.timeout});
+}
+
+/// Asks the connected node's control service.
 template <class Message>
 [[nodiscard]] Checked<typename Message::Reply> ask_control(const Asking& asking,
-                                                           const Message& message);
+                                                           const Message& message) {
+  return reply_in<typename Message::Reply>(ask_control_body(asking, message));
+}
 
-/// A control message as it is printed: its fields by name. Defined for the replies of
-/// node::control.
+/// A control message as it is printed: its fields by name.
 template <class Message>
-[[nodiscard]] Value to_value(const Message& message);
+[[nodiscard]] Value to_value(const Message& message) {
+  return decode_value(base::to_compact_by_name(message).bytes).value();
+}
+template <class Message>
+[[nodiscard]] Value::List to_values(const std::vector<Message>& messages) {
+  return messages | std::views::transform(to_value<Message>) | std::ranges::to<Value::List>();
+}
 
 }  // namespace troupe::cli

@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "cli/commands/history_text.hpp"
@@ -86,7 +86,7 @@ void print_ended_tables(const WorkCommand& command, const control::EndedJobs& en
   Output& output = context.output;
   const base::WallTime now = context.clock.wall_now();
   if (ended.jobs.empty()) {
-    const std::string state = command.end_state.empty() ? "ended" : command.end_state;
+    const std::string state = command.filter.state.empty() ? "ended" : command.filter.state;
     output.note(ended.unknown.empty() ? "no " + state + " job matches"
                                       : "no match is known, but there may be some");
     note_similar_names(command, context);
@@ -106,9 +106,7 @@ void print_ended_tables(const WorkCommand& command, const control::EndedJobs& en
 
 /// Job by job, because all of them may be more than one message can hold.
 Value ended_jobs_value(const control::EndedJobs& page) {
-  Value::List jobs;
-  jobs.reserve(page.jobs.size());
-  std::ranges::transform(page.jobs, std::back_inserter(jobs), job_value);
+  auto jobs = page.jobs | std::views::transform(job_value) | std::ranges::to<Value::List>();
   const control::EndedJobs rest{{}, page.next, page.failures, page.unknown, page.omitted};
   Value::Object fields = *to_value(rest).object();
   std::ranges::find(fields, "jobs", &Value::Field::name)->value = std::move(jobs);
@@ -125,10 +123,7 @@ Done list_ended_jobs(const WorkCommand& command, const control::WorkFilter& filt
                    "shows one job"};
   }
   Output& output = context.output;
-  const bool has_tables = output.options().has_tables();
-  const std::uint64_t limit = command.limit > 0 ? command.limit
-                              : has_tables      ? work_rows_in_table
-                                                : ~std::uint64_t{0};
+  const std::uint64_t limit = rows_limit(command, output);
   const auto ended = read_ended_pages({filter, command.after}, limit, context);
   if (!ended.ok() && ended.error().code == ExitCode::usage && !command.after.empty()) {
     return Problem{ExitCode::usage, "wrong value for --after", "for ended jobs, it is no id",
@@ -137,7 +132,7 @@ Done list_ended_jobs(const WorkCommand& command, const control::WorkFilter& filt
   if (!ended.ok()) {
     return ended.error();
   }
-  if (has_tables) {
+  if (output.options().has_tables()) {
     print_ended_tables(command, *ended, context);
   } else if (output.options().format == Format::json || output.options().format == Format::yaml) {
     output.report({.value = ended_jobs_value(*ended)});

@@ -102,22 +102,12 @@ Report job_failures_report(std::vector<control::JobFailures> groups, base::WallT
           fmt::format("and {} more; -o wide shows them", groups.size() - report.rows.size())};
       break;
     }
-    if (group.job.empty() && group.attempts == 0) {  // the jobs that were only counted
-      report.rows.push_back({std::to_string(group.jobs),
-                             "?",
-                             name_text(group.to),
-                             group.message,
-                             {},
-                             {},
-                             {},
-                             group.text,
-                             group.example});
-      continue;
-    }
-    report.rows.push_back({std::to_string(group.jobs), std::to_string(group.attempts),
-                           name_text(group.to), group.message, failure_nodes_text(group.nodes),
-                           time_between_text(group.last, now) + " ago", name_text(group.job),
-                           group.text, group.example});
+    const bool is_only_counted = group.job.empty() && group.attempts == 0;
+    report.rows.push_back(
+        {std::to_string(group.jobs), is_only_counted ? "?" : std::to_string(group.attempts),
+         name_text(group.to), group.message, is_only_counted ? "" : failure_nodes_text(group.nodes),
+         is_only_counted ? "" : time_between_text(group.last, now) + " ago", name_text(group.job),
+         group.text, group.example});
   }
   return report;
 }

@@ -13,6 +13,7 @@
 #include "base/text/suggest.hpp"
 #include "base/text/time_text.hpp"
 #include "cli/commands/batch_asker.hpp"
+#include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/payload/payload_reader.hpp"
 #include "cli/payload/payload_source.hpp"
@@ -28,12 +29,7 @@ constexpr const char* pass_a_path =
 /// A pool that has not started yet is only among the kinds.
 std::string similar_kind(const std::string& pool, const Context& context) {
   const auto types = ask_control(context.asking(), control::Types{}).value_or({});
-  std::vector<std::string> names;
-  names.reserve(types.kinds.size());
-  for (const control::KindRow& kind : types.kinds) {
-    names.push_back(kind.kind);
-  }
-  return base::did_you_mean(pool, names);
+  return base::did_you_mean(pool, names_in(types.kinds, &control::KindRow::kind));
 }
 
 /// For a message that the pool lacks, so that the advice names none that could not be a job.
@@ -219,14 +215,6 @@ Checked<void> check_job_input(const SubmitCommand& command, const std::string& w
   return check_input_options(command.input);
 }
 
-void note_timeout_flag(const SubmitCommand& command, Output& output) {
-  if (command.has_timeout_flag && command.attempt_timeout.empty()) {
-    output.note(
-        "--timeout is how long this command waits for a node; the time limit of a job is "
-        "--attempt-timeout");
-  }
-}
-
 Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context) {
   const auto kind = find_kind(command.pool, context);
   if (!kind.ok()) {
@@ -259,6 +247,11 @@ Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context
 
 Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool, JobTaker& taker,
                              const Context& context) {
+  if (command.has_timeout_flag && command.attempt_timeout.empty()) {
+    context.output.note(
+        "--timeout is how long this command waits for a node; the time limit of a job is "
+        "--attempt-timeout");
+  }
   const std::string source = command.payload.value_or("-");
   if (command.each_line && source == "-") {
     return read_job_lines(context.input, command, pool, taker, context);

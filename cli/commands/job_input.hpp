@@ -26,8 +26,7 @@ class JobTaker {
 [[nodiscard]] Checked<void> check_job_input(const SubmitCommand& command, const std::string& words);
 /// Fails unless the pool can take the message as a job.
 [[nodiscard]] Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context);
-/// Points to --attempt-timeout, if --timeout was probably taken for it.
-void note_timeout_flag(const SubmitCommand& command, Output& output);
+/// Also points to --attempt-timeout, if --timeout was probably taken for it.
 [[nodiscard]] Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
                                            JobTaker& taker, const Context& context);
 

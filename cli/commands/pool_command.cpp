@@ -58,7 +58,7 @@ control::PoolRule rule_for_pool(const std::vector<control::PoolRule>& rules,
     if (rule.pool == pool) {
       return rule;
     }
-    if (rule.pool.ends_with('*') && pool.starts_with(rule.pool.substr(0, rule.pool.size() - 1)) &&
+    if (rule.pool.ends_with('*') && control::is_wanted_name(rule.pool, pool) &&
         rule.pool.size() > found.pool.size()) {
       found = rule;
     }

@@ -28,13 +28,13 @@ Checked<control::SteerFailedJobs> failed_jobs_order(const WorkCommand& command,
                    "it selects by --receiver, and for a retry by --failure, --since and --until",
                    "for one batch, give only --batch; for single jobs, give only their ids"};
   }
-  if (command.receiver.empty() && !command.all) {
+  if (filter.receiver.empty() && !command.all) {
     return Problem{ExitCode::usage,
                    "--failed needs a pool",
                    {},
                    "add --receiver POOL, or --receiver '*' for all pools"};
   }
-  return control::SteerFailedJobs{.receiver = command.receiver.empty() ? "*" : command.receiver,
+  return control::SteerFailedJobs{.receiver = filter.receiver.empty() ? "*" : filter.receiver,
                                   .failure = taken.failure,
                                   .since = taken.since,
                                   .until = taken.until,
@@ -94,14 +94,12 @@ Done list_blocked_batches(const WorkCommand& command, const control::WorkFilter&
                    "it lists whole batches", "leave the others out"};
   }
   Output& output = context.output;
-  const std::uint64_t usual =
-      output.options().has_tables() ? work_rows_in_table : ~std::uint64_t{0};
-  const std::uint64_t limit = command.limit > 0 ? command.limit : usual;
+  const std::uint64_t limit = rows_limit(command, output);
   Report report;
   report.columns = {{"BATCH"}, {"POOL"}, {"JOBS", true}, {"BEHIND"}, {"WHY"}};
   Value::List values;
   std::vector<std::string> unknown;
-  control::ListBlockedBatches request{command.receiver, command.after};
+  control::ListBlockedBatches request{filter.receiver, command.after};
   do {
     request.limit = static_cast<std::uint32_t>(
         std::min<std::uint64_t>(limit - values.size(), control::work_rows_max));

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <utility>
+#include <ranges>
 
 #include "cli/commands/work_text.hpp"
 
@@ -36,12 +36,8 @@ std::string pool_rule_text(const control::PoolRule& rule, base::WallTime now) {
 
 std::vector<std::string> pool_rule_lines(const std::vector<control::PoolRule>& rules,
                                          base::WallTime now) {
-  std::vector<std::string> lines;
-  lines.reserve(rules.size());
-  for (const control::PoolRule& rule : rules) {
-    lines.push_back(pool_rule_text(rule, now));
-  }
-  return lines;
+  const auto text_of = [now](const control::PoolRule& rule) { return pool_rule_text(rule, now); };
+  return rules | std::views::transform(text_of) | std::ranges::to<std::vector>();
 }
 
 Checked<std::vector<control::PoolRule>> ask_pool_rules(const Context& context) {
@@ -62,19 +58,15 @@ void add_pool_rules(Report& report, const Context& context) {
   // The status is shown also if the rules cannot be read.
   const auto rules = ask_pool_rules(context).value_or({});
   constexpr std::size_t lines_max = 10;
-  Value::List values;
-  for (const control::PoolRule& rule : rules) {
-    if (values.size() < lines_max) {
-      report.remarks.push_back(pool_rule_text(rule, context.clock.wall_now()));
-    }
-    values.push_back(to_value(rule));
+  for (const control::PoolRule& rule : rules | std::views::take(lines_max)) {
+    report.remarks.push_back(pool_rule_text(rule, context.clock.wall_now()));
   }
   if (rules.size() > lines_max) {
     report.remarks.push_back(fmt::format("{} more pools have a pause or a limit; -o json lists all",
                                          rules.size() - lines_max));
   }
   if (auto* const fields = std::get_if<Value::Object>(&report.value.data)) {
-    fields->push_back({"rules", std::move(values)});
+    fields->push_back({"rules", to_values(rules)});
   }
 }
 

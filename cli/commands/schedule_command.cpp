@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
-#include <variant>
 
 #include "base/text/characters.hpp"
 #include "base/text/suggest.hpp"
@@ -11,6 +10,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/job_input.hpp"
 #include "cli/commands/schedule_text.hpp"
+#include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
 
@@ -62,7 +62,6 @@ Done set_schedule(const ScheduleCommand& command, Context& context) {
   if (!pool.ok()) {
     return pool.error();
   }
-  note_timeout_flag(command.jobs, context.output);
   ScheduleJobs jobs;
   if (const auto read = read_job_input(command.jobs, *pool, jobs, context); !read.ok()) {
     return read.error();
@@ -96,18 +95,14 @@ void add_reasons_of_open_runs(std::vector<control::ScheduleStatus>& schedules,
     if (schedule.runs.empty() || schedule.runs.front().outcome != "working") {
       continue;
     }
-    const auto answer =
-        asking.cluster.request({.target = control::schedule_prefix + schedule.name,
-                                .type = base::fnv1a(control::ShowSchedule::troupe_message_name()),
-                                .body = base::to_wire_by_name(control::ShowSchedule{}),
-                                .timeout = asking.timeout});
-    const auto* body = answer.ok() ? std::get_if<base::Bytes>(&*answer) : nullptr;
+    const auto body =
+        ask_control_body(asking, control::ShowSchedule{}, control::schedule_prefix + schedule.name);
     // A key that only observes is refused each time, and an outage would cost a timeout each time.
-    if (body == nullptr) {
+    if (!body.ok()) {
       return;
     }
     control::ScheduleRun& last = schedule.runs.front();
-    const auto shown = reply_in<control::ScheduleStatus>(*body).value_or({});
+    const auto shown = reply_in<control::ScheduleStatus>(body).value_or({});
     const auto run = std::ranges::find(shown.runs, last.batch, &control::ScheduleRun::batch);
     if (run != shown.runs.end()) {
       last = *run;
@@ -259,8 +254,7 @@ Problem with_similar_schedule(Problem problem, const std::string& name, const Co
     return problem;
   }
   const auto page = ask_control(context.asking(), control::ListSchedules{}).value_or({});
-  std::vector<std::string> names;
-  std::ranges::transform(page.schedules, std::back_inserter(names), &control::ScheduleStatus::name);
+  const auto names = names_in(page.schedules, &control::ScheduleStatus::name);
   if (std::string hint = base::did_you_mean(name, names); !hint.empty()) {
     problem.todo = std::move(hint);
   }

@@ -131,7 +131,6 @@ Done run_command(const SubmitCommand& command, Context& context) {
   if (!pool.ok()) {
     return pool.error();
   }
-  note_timeout_flag(command, context.output);
   terms->part.is_typed = pool->is_described;
   const control::BatchPlan plan = terms->plan;
   BatchAsker batch{id, context, true};

@@ -71,10 +71,6 @@ std::string advice_for_sender(const std::string& name, const Context& context) {
              : as_batch;
 }
 
-std::string advice_among(const std::string& word, const std::vector<std::string>& known) {
-  return std::ranges::count(known, word) > 0 ? "" : base::did_you_mean(word, known);
-}
-
 std::string advice_for_message(const std::string& message, const Context& context) {
   const auto types = ask_control(context.asking(), control::Types{}).value_or({});
   std::vector<std::string> names;
@@ -83,16 +79,12 @@ std::string advice_for_message(const std::string& message, const Context& contex
       names.push_back(one.name);
     }
   }
-  return advice_among(message, names);
+  return std::ranges::count(names, message) > 0 ? "" : base::did_you_mean(message, names);
 }
 
 std::string advice_for_node(const std::string& node, const Context& context) {
   const auto status = ask_control(context.asking(), control::Status{}).value_or({});
-  std::vector<std::string> names;
-  names.reserve(status.members.size());
-  for (const control::MemberRow& member : status.members) {
-    names.push_back(member.name);
-  }
+  const auto names = names_in(status.members, &control::MemberRow::name);
   if (names.empty() || std::ranges::count(names, node) > 0) {
     return {};
   }
@@ -139,11 +131,7 @@ Problem with_advice_for_batch(Problem problem, const std::string& batch, const C
 std::string advice_for_receiver(const std::string& name, const Context& context) {
   const auto types = ask_control(context.asking(), control::Types{}).value_or({});
   const auto load = ask_control(context.asking(), control::WorkLoad{}).value_or({});
-  std::vector<std::string> names;
-  names.reserve(types.kinds.size() + load.receivers.size());
-  for (const control::KindRow& kind : types.kinds) {
-    names.push_back(kind.kind);
-  }
+  auto names = names_in(types.kinds, &control::KindRow::kind);
   for (const control::ReceiverLoad& row : load.receivers) {
     // A rule alone does not make a name right. The mistyped name may just have got one.
     if (!row.rule || row.waiting + row.running + row.failing + row.paused + row.scheduled > 0) {
@@ -206,11 +194,11 @@ void note_similar_names(const WorkCommand& command, const Context& context) {
       context.output.note(fmt::format("{} {}: {}", option, shell_word(value), advice));
     }
   };
-  note("--receiver", command.receiver, advice_for_receiver);
-  note("--sender", command.sender, advice_for_sender);
+  note("--receiver", command.filter.receiver, advice_for_receiver);
+  note("--sender", command.filter.sender, advice_for_sender);
   note("--batch", command.batch.ends_with('*') ? "" : command.batch, advice_for_batch);
-  note("--message", command.message, advice_for_message);
-  note("--node", command.node, advice_for_node);
+  note("--message", command.filter.message, advice_for_message);
+  note("--node", command.filter.node, advice_for_node);
 }
 
 void note_ended_matches(const WorkCommand& command, const Context& context) {
@@ -223,7 +211,7 @@ void note_ended_matches(const WorkCommand& command, const Context& context) {
   // Those that have failed for good come first. Neither kind needs a search through all batches.
   for (const bool wants_failed : {true, false}) {
     filter->state = wants_failed ? "failed" : "";
-    filter->failing = !wants_failed || command.failing;
+    filter->failing = !wants_failed || command.filter.failing;
     const control::ListEndedJobs request{.filter = *filter, .limit = 1, .wait_ms = advice_wait_ms};
     const auto page = ask_control(context.asking(), request).value_or({});
     if (!page.jobs.empty()) {
@@ -231,7 +219,7 @@ void note_ended_matches(const WorkCommand& command, const Context& context) {
           "jobs that have {}, such as {}, are not among the rows: add {}",
           wants_failed ? "failed for good" : "ended after a failed attempt",
           name_text(page.jobs.front().id),
-          wants_failed ? "--failed" : (command.failing ? "--ended" : "--ended --failing")));
+          wants_failed ? "--failed" : (command.filter.failing ? "--ended" : "--ended --failing")));
       return;
     }
   }

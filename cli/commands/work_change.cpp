@@ -81,6 +81,12 @@ Checked<control::WorkChanged> send_change(const WorkCommand& command,
                                                      command.what == WorkVerb::run});
 }
 
+Checked<control::WorkChanged> cancel_whole_batches(const control::WorkFilter& batches,
+                                                   bool is_dry_run, const Context& context) {
+  const WorkAsking work{context};
+  return ask_control(work.asking, control::CancelWork{batches, true, is_dry_run, work.wait_ms});
+}
+
 void print_change(const WorkCommand& command, const control::WorkChanged& result, Output& output) {
   if (output.options().format == Format::name) {
     output.note("-o name has no ids here; 'troupe work ls -o name' with the same filter has them");
@@ -113,20 +119,18 @@ void advise_after_change(const WorkCommand& command, const control::WorkFilter& 
   if (command.what != WorkVerb::retry) {
     return;
   }
-  if (command.ids.empty()) {
+  if (filter.ids.empty()) {
     note_failed_batches(filter, context);
-  } else if (result.changed == 0 && is_reminder_id(command.ids.front())) {
+  } else if (result.changed == 0 && is_reminder_id(filter.ids.front())) {
     context.output.note("to run it before its time: troupe work run " +
-                        shell_operand(command.ids.front()));
+                        shell_operand(filter.ids.front()));
   }
 }
 
 }  // namespace
 
 Checked<void> announce_later_stages(const control::WorkFilter& batches, const Context& context) {
-  const WorkAsking work{context};
-  const auto plan =
-      ask_control(work.asking, control::CancelWork{batches, true, true, work.wait_ms});
+  const auto plan = cancel_whole_batches(batches, true, context);
   if (!plan.ok()) {
     return plan.error();
   }
@@ -148,13 +152,10 @@ Checked<void> announce_later_stages(const control::WorkFilter& batches, const Co
 }
 
 Done cancel_by_prefix(const WorkCommand& command, Context& context) {
-  const WorkAsking work{context};
-  const control::CancelWork request{.filter = {.sender = control::batch_prefix + command.prefix},
-                                    .all = true,
-                                    .is_dry_run = command.is_dry_run,
-                                    .wait_ms = work.wait_ms};
-  const auto named = announce_later_stages(request.filter, context);
-  const auto result = named.ok() ? ask_control(work.asking, request) : named.error();
+  const control::WorkFilter batches{.sender = control::batch_prefix + command.prefix};
+  const auto named = announce_later_stages(batches, context);
+  const auto result =
+      named.ok() ? cancel_whole_batches(batches, command.is_dry_run, context) : named.error();
   if (!result.ok()) {
     return result.error();
   }
@@ -188,10 +189,10 @@ Done change_work(const WorkCommand& command, const control::WorkFilter& filter, 
   if (!result.ok()) {
     return result.error();
   }
-  if (!command.ids.empty() && result->matched == 0 && result->unanswered.empty() &&
+  if (!filter.ids.empty() && result->matched == 0 && result->unanswered.empty() &&
       result->unknown.empty()) {
     return Problem{ExitCode::unknown,
-                   fmt::format("no work with such an id matches: {}", fmt::join(command.ids, ", ")),
+                   fmt::format("no work with such an id matches: {}", fmt::join(filter.ids, ", ")),
                    "it may have ended; then only the job of a batch can run again",
                    "'troupe work ls' shows the work that is left"};
   }

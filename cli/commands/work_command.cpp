@@ -1,3 +1,4 @@
+#include <cstdint>
 #include <utility>
 
 #include "cli/commands/batch_commands.hpp"
@@ -18,7 +19,7 @@ Done run_work_command(const WorkCommand& command, Context& context) {
   if (!filter.ok()) {
     return filter.error();
   }
-  if (command.what == What::show && !command.batch.empty() && !command.ids.empty()) {
+  if (command.what == What::show && !command.batch.empty() && !command.filter.ids.empty()) {
     return Problem{ExitCode::usage, "--batch takes no id", "it means the whole batch",
                    "for one of its jobs, give only an id such as BATCH/7"};
   }
@@ -26,11 +27,11 @@ Done run_work_command(const WorkCommand& command, Context& context) {
     return list_blocked_batches(command, *filter, context);
   }
   if (command.what == What::list) {
-    return command.is_ended || !command.end_state.empty()
+    return command.is_ended || !command.filter.state.empty()
                ? list_ended_jobs(command, *filter, context)
                : list_open_work(command, std::move(*filter), context);
   }
-  if (!command.end_state.empty()) {
+  if (!command.filter.state.empty()) {
     return steer_failed_jobs(command, *filter, context);
   }
   if (command.what == What::accept && command.batch.empty()) {
@@ -55,16 +56,21 @@ Done run_work_command(const WorkCommand& command, Context& context) {
   if (command.what != What::show) {
     return change_work(command, *filter, context);
   }
-  if (command.ids.empty()) {
+  if (command.filter.ids.empty()) {
     return Problem{ExitCode::usage,
                    "troupe work show needs an ID, or --batch",
                    {},
                    "'troupe work ls' shows the ids"};
   }
-  return show_work(command.ids.front(), context);
+  return show_work(command.filter.ids.front(), context);
 }
 
 }  // namespace
+
+std::uint64_t rows_limit(const WorkCommand& command, const Output& output) {
+  const std::uint64_t usual = output.options().has_tables() ? work_rows_in_table : UINT64_MAX;
+  return command.limit > 0 ? command.limit : usual;
+}
 
 Done run_command(const WorkCommand& command, Context& context) {
   Done done = run_work_command(command, context);
@@ -74,8 +80,8 @@ Done run_command(const WorkCommand& command, Context& context) {
   if (!command.batch.empty()) {
     return with_advice_for_batch(done.error(), command.batch, context);
   }
-  if (command.ids.size() == 1) {
-    return with_advice_for_id(done.error(), command.ids.front(), context);
+  if (command.filter.ids.size() == 1) {
+    return with_advice_for_id(done.error(), command.filter.ids.front(), context);
   }
   return done;
 }

@@ -10,6 +10,8 @@ namespace troupe::cli {
 
 /// Without --limit.
 inline constexpr std::uint64_t work_rows_in_table = 20;
+/// How many rows a list prints at most.
+[[nodiscard]] std::uint64_t rows_limit(const WorkCommand& command, const Output& output);
 
 /// `ls`.
 [[nodiscard]] Done list_open_work(const WorkCommand& command, control::WorkFilter filter,

@@ -166,15 +166,13 @@ WorkSurroundings surroundings_of(const control::ListWork& request,
   if (!batches.unknown.empty()) {
     unknown.push_back(batches.unknown);
   }
-  const control::ListEndedJobs failed_ones{
-      .filter = {.receiver = filter.receiver,
-                 .sender = filter.sender,
-                 .message = filter.message,
-                 .batch = filter.batch,
-                 .state = "failed"},
+  control::ListEndedJobs failed_ones{
+      .filter = filter,
       .limit = filter.batch.empty() ? 1 : static_cast<std::uint32_t>(work_rows_in_table),
       .with_totals = true,
       .wait_ms = work.wait_ms};
+  failed_ones.filter.kind.clear();
+  failed_ones.filter.state = "failed";
   auto failed = ask_control(work.asking, failed_ones);
   if (!failed.ok()) {
     // The list of open work is complete for a key that may not read the history.
@@ -202,12 +200,8 @@ Value page_value(control::WorkPage page, const WorkSurroundings& around) {
   Value::Object fields = *to_value(page).object();
   std::ranges::find(fields, "rows", &Value::Field::name)->value = std::move(rows);
   const std::optional<ListedBatches>& listed = around.batches;
-  Value::List batches;
-  for (std::size_t at = 0; listed && at < listed->batches.size(); ++at) {
-    batches.push_back(to_value(listed->batches[at]));
-  }
   const bool is_known = listed && listed->unknown.empty();
-  fields.push_back({"batches", is_known ? Value{std::move(batches)} : Value{}});
+  fields.push_back({"batches", is_known ? Value{to_values(listed->batches)} : Value{}});
   fields.push_back({"failed", around.failed ? ended_jobs_value(*around.failed) : Value{}});
   return fields;
 }
@@ -381,9 +375,7 @@ void note_what_is_missing(const WorkCommand& command, const control::WorkPage& p
 Done list_open_work(const WorkCommand& command, control::WorkFilter filter, Context& context) {
   Output& output = context.output;
   const bool has_tables = output.options().has_tables();
-  const std::uint64_t limit = command.limit > 0 ? command.limit
-                              : has_tables      ? work_rows_in_table
-                                                : ~std::uint64_t{0};
+  const std::uint64_t limit = rows_limit(command, output);
   const auto request = list_request_of(command, std::move(filter), context);
   auto page = request.ok() ? read_pages(*request, limit, context) : request.error();
   if (!page.ok()) {
@@ -407,7 +399,7 @@ Done list_open_work(const WorkCommand& command, control::WorkFilter filter, Cont
   }
   output.flush();
   // For a single id, the empty list says it.
-  if (command.ids.size() > 1) {
+  if (command.filter.ids.size() > 1) {
     warn_of_ids(ids_without_match(request->filter, context), output);
   }
   for (const std::string& remark :

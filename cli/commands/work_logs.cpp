@@ -68,7 +68,7 @@ class JobOutputPrinter {
 
 Done print_job_output(const WorkCommand& command, Context& context) {
   const Asking asking = WorkAsking{context}.asking;
-  control::ReadOutput request{.id = command.ids.front()};
+  control::ReadOutput request{.id = command.filter.ids.front()};
   auto read = ask_control(asking, request);
   if (!read.ok()) {
     Problem problem = read.error();

@@ -59,16 +59,12 @@ WorkAsking::WorkAsking(const Context& context) : asking(context.asking()) {
 }
 
 Checked<control::WorkFilter> work_filter_of(const WorkCommand& command, base::WallTime now) {
-  control::WorkFilter filter{command.ids,     command.kind,    command.receiver, command.sender,
-                             command.key,     command.message, command.failure,  command.waiting,
-                             command.running, command.failing, command.overdue};
+  control::WorkFilter filter = command.filter;
   if (command.batch.ends_with('*')) {
     filter.sender = control::batch_prefix + command.batch;
   } else {
     filter.batch = command.batch;
   }
-  filter.node = command.node;
-  filter.state = command.end_state;
   struct Time {
     const char* option;
     const std::string& text;

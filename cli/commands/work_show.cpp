@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <iterator>
 #include <sstream>
 #include <utility>
 
@@ -17,10 +16,6 @@
 namespace troupe::cli {
 
 namespace {
-
-bool is_batch_job_id(const std::string& id) {
-  return actors::BatchJobId::parse(id).has_value();
-}
 
 Problem with_advice_for_show(Problem problem) {
   if (problem.code == ExitCode::unknown) {
@@ -104,9 +99,7 @@ Value work_details_value(const control::WorkDetails& details, const std::string&
   fields.push_back({"body", parse_json(details.body).value_or({})});
   fields.push_back({"reply", parse_json(details.reply).value_or({})});
   fields.push_back({"status", details.job ? job_value(*details.job) : Value{}});
-  Value::List runs;
-  std::ranges::transform(details.runs, std::back_inserter(runs), to_value<control::JobAttempt>);
-  fields.push_back({"runs", std::move(runs)});
+  fields.push_back({"runs", to_values(details.runs)});
   fields.push_back({"output", printed});
   return fields;
 }
@@ -141,10 +134,11 @@ Done show_work(const std::string& id, Context& context) {
   output.flush();
   if (is_outline) {
     const control::WorkRow& row = details->row;
+    const bool is_of_batch = actors::BatchJobId::parse(row.job).has_value();
     output.note(
         "the message, the reply and the output are hidden: they need the role operate, and a key "
         "that allows " +
-        (is_batch_job_id(row.job) ? row.receiver + ":" + row.message : "system/control:ShowWork"));
+        (is_of_batch ? row.receiver + ":" + row.message : "system/control:ShowWork"));
   }
   return ExitCode::done;
 }
