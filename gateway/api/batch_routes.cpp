@@ -3,55 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <utility>
 
 #include "gateway/api/answer_json.hpp"
 #include "gateway/api/event_cursor.hpp"
-#include "gateway/api/event_text.hpp"
 #include "gateway/api/feed.hpp"
 
 namespace troupe::node::gateway {
-
-namespace {
-
-void answer_batch(const BatchRoutes::Request& request, const HttpResponse& response) {
-  request.answered(response.status);
-  request.http->respond(response);
-}
-
-void answer_batch(const BatchRoutes::Request& request, const Problem& problem) {
-  request.answered(problem.status);
-  request.http->respond(response_for(*request.http, problem));
-}
-
-}  // namespace
-
-Call BatchRoutes::call_to(const Request& request, const std::string& id, bool may_repeat) const {
-  return {.name = control::batch_prefix + id,
-          .deadline = calls_.now() + request.route.timeout,
-          .may_repeat = may_repeat,
-          .traceparent = std::string{request.http->header("traceparent")},
-          .client = request.http,
-          .key = request.key};
-}
-
-template <class Message>
-void BatchRoutes::relay(const Request& request, Call call, const Message& message) {
-  calls_.ask(std::move(call), message, [this, request](const auto& reply) {
-    if (reply.ok()) {
-      answer(request, answer_json(*reply));
-    } else {
-      answer_batch(request, response_of(reply.error()));
-    }
-  });
-}
-
-void BatchRoutes::answer(const Request& request, std::string json, AnswerRoom::Booking booking) {
-  json += '\n';
-  room_.hold(request.http, json.size(), std::move(booking));
-  answer_batch(request, HttpResponse{200, std::move(json), "application/json"});
-}
 
 void BatchRoutes::handle(Request request) {
   const Route& route = request.route;
@@ -61,26 +21,12 @@ void BatchRoutes::handle(Request request) {
     relay(request, {.name = control::actor_name, .deadline = calls_.now() + route.timeout},
           control::ListBatches{route.prefix, route.after, route.limit});
   } else if (route.what == Route::What::show_batch) {
-    relay(request, call_to(request, route.name, true), control::ShowBatch{});
+    relay(request, call_to_batch(request, true), control::ShowBatch{});
   } else if (route.what == Route::What::cancel_batches) {
     cancel_prefix(request);
   } else {
-    find(request);
+    find_batch(request, std::bind_front(&BatchRoutes::use, this));
   }
-}
-
-/// Only the batch knows its pool, by which the patterns of a key decide.
-void BatchRoutes::find(const Request& request) {
-  calls_.ask(call_to(request, request.route.name, true), control::ShowBatch{},
-             [this, request](const Checked<control::BatchStatus>& status) {
-               const auto allowed =
-                   status.ok() ? request.check(status->to, status->message) : status.error();
-               if (allowed.ok()) {
-                 use(request, *status);
-               } else {
-                 answer_batch(request, allowed.error());
-               }
-             });
 }
 
 void BatchRoutes::cancel_prefix(const Request& request) {
@@ -89,7 +35,7 @@ void BatchRoutes::cancel_prefix(const Request& request) {
       body.size(), request.http, [body] { return parse_cancel_of_prefix(body); },
       [this, request](Checked<control::CancelWork> order) {
         if (!order.ok()) {
-          answer_batch(request, order.error());
+          answer(request, order.error());
           return;
         }
         // The service has to give up before this request does, or a partial answer would be lost.
@@ -110,7 +56,7 @@ void BatchRoutes::submit(const std::shared_ptr<Upload>& upload) {
         if (batch.ok()) {
           encode(upload, std::move(*batch));
         } else {
-          answer_batch(upload->request, batch.error());
+          answer(upload->request, batch.error());
         }
       });
 }
@@ -127,7 +73,7 @@ void BatchRoutes::encode(const std::shared_ptr<Upload>& upload, PostedBatch batc
   auto then = [this, upload, allowed,
                allows_unhosted = batch.allows_unhosted](Checked<PostedParts> parts) {
     if (!allowed.ok()) {
-      answer_batch(upload->request, allowed.error());
+      answer(upload->request, allowed.error());
     } else if (parts.ok()) {
       if (upload->id.empty()) {
         upload->id = fmt::format("http-{:016x}", random_.next());
@@ -135,7 +81,7 @@ void BatchRoutes::encode(const std::shared_ptr<Upload>& upload, PostedBatch batc
       upload->parts = std::move(*parts);
       send_part(upload);
     } else if (upload->fresh_schema != nullptr) {
-      answer_batch(upload->request, parts.error());
+      answer(upload->request, parts.error());
     } else {
       // A remembered schema refuses nothing. The body is parsed again afterwards, so that only one
       // request at a time holds parsed JSON.
@@ -144,7 +90,7 @@ void BatchRoutes::encode(const std::shared_ptr<Upload>& upload, PostedBatch batc
           upload->fresh_schema = *described;
           submit(upload);
         } else {
-          answer_batch(upload->request, described.error());
+          answer(upload->request, described.error());
         }
       };
       schemas_.describe_pool(upload->pool, allows_unhosted, take);
@@ -170,18 +116,19 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
   part.after = upload->after;
   auto take = [this, upload, is_last](const Checked<control::BatchSubmitted>& reply) {
     if (!reply.ok()) {
-      answer_batch(upload->request, problem_of_upload(reply.error(), *upload));
+      answer(upload->request, problem_of_upload(reply.error(), *upload));
     } else if (is_last) {
       HttpResponse accepted{202, answer_json(*reply) + "\n", "application/json"};
       accepted.headers.emplace_back("Location", batch_path(upload->id));
-      answer_batch(upload->request, accepted);
+      upload->request.answered(accepted.status);
+      upload->request.http->respond(accepted);
     } else {
       upload->after = reply->next;
       upload->has_begun = true;
       send_part(upload);
     }
   };
-  Call call = call_to(upload->request, upload->id, true);
+  Call call = call_to(upload->request, control::batch_prefix + upload->id, true);
   if (!part.after.empty() || upload->plan == control::BatchPlan{}) {
     calls_.ask(std::move(call), std::move(part), std::move(take));
     return;
@@ -209,7 +156,7 @@ Problem BatchRoutes::problem_of_upload(Problem problem, const Upload& upload) {
 
 void BatchRoutes::use(const Request& request, const control::BatchStatus& status) {
   const Route& route = request.route;
-  Call call = call_to(request, status.id, route.what != Route::What::retry_batch);
+  Call call = call_to_batch(request, route.what != Route::What::retry_batch);
   if (route.what == Route::What::cancel_batch) {
     relay(request, std::move(call), control::CancelBatch{status.to, status.message});
   } else if (route.what == Route::What::retry_batch) {
@@ -225,7 +172,7 @@ void BatchRoutes::read(const Request& request, const control::BatchStatus& statu
   const Route& route = request.route;
   const auto take = [this, request](Checked<BatchReads::Page> page) {
     if (!page.ok()) {
-      answer_batch(request, response_of(page.error()));
+      answer(request, page.error());
       return;
     }
     converter_.run(
@@ -237,7 +184,7 @@ void BatchRoutes::read(const Request& request, const control::BatchStatus& statu
           answer(request, std::move(json), std::move(booking));
         });
   };
-  Call call = call_to(request, status.id, true);
+  Call call = call_to_batch(request, true);
   if (route.what == Route::What::read_replies) {
     reads_.read(std::move(call),
                 control::ReadBatchInOrder{status.to, status.message, route.from, route.limit,
@@ -249,7 +196,7 @@ void BatchRoutes::read(const Request& request, const control::BatchStatus& statu
         control::ReadBatch{status.to, status.message, *from, route.limit, route.waits, route.job},
         status.ended(), take);
   } else {
-    answer_batch(request, from.error());
+    answer(request, from.error());
   }
 }
 
@@ -258,15 +205,15 @@ void BatchRoutes::follow(const Request& request, const control::BatchStatus& sta
   if (const std::string_view text = request.http->header("Last-Event-ID"); !text.empty()) {
     const auto last = parse_count(text);
     if (!last || *last == std::numeric_limits<std::uint64_t>::max()) {
-      answer_batch(request,
-                   Problem{400, "invalid_argument", "Last-Event-ID is the position of a result"});
+      answer(request,
+             Problem{400, "invalid_argument", "Last-Event-ID is the position of a result"});
       return;
     }
     from = *last + 1;
   }
   const auto position = position_in(status, from);
   if (!position.ok()) {
-    answer_batch(request, position.error());
+    answer(request, position.error());
     return;
   }
   auto check = [check = request.check, status] { return check(status.to, status.message); };

@@ -510,7 +510,7 @@ Feed::Reader Gateway::reader_of(const Request& request) {
           [this, schema = request.schema](int status) { count(schema, status); }};
 }
 
-BatchRoutes::Request Gateway::batch_request(const Request& request) {
+RelayedRoutes::Request Gateway::batch_request(const Request& request) {
   const std::string_view header = request.http->header("Authorization");
   auto check = [this, authorization = std::string{header}, http = request.http,
                 route = request.route](const std::string& pool, const std::string& message) {

@@ -96,7 +96,7 @@ class Gateway {
   void follow(const Request& request);
   void check_body_and_manage(const Request& request);
   void manage(const Request& request);
-  [[nodiscard]] BatchRoutes::Request batch_request(const Request& request);
+  [[nodiscard]] RelayedRoutes::Request batch_request(const Request& request);
   void describe_routes(const Request& request, const control::TypesReply& types);
 
   [[nodiscard]] Feed::Reader reader_of(const Request& request);

@@ -1,5 +1,6 @@
 #include "gateway/api/job_routes.hpp"
 
+#include <functional>
 #include <type_traits>
 #include <utility>
 
@@ -12,23 +13,15 @@ void JobRoutes::handle(const Request& request) {
   if (request.route.is_for_pools()) {
     serve_pools(request);
   } else {
-    find_batch(request);
+    find_batch(request, std::bind_front(&JobRoutes::use, this));
   }
-}
-
-template <class Message>
-void JobRoutes::relay(const Request& request, Call call, Message message) {
-  calls_.ask(std::move(call), std::move(message), [this, request](const auto& reply) {
-    answer(request, reply.ok() ? Checked<std::string>{answer_json(*reply)} : reply.error());
-  });
 }
 
 template <class Message>
 void JobRoutes::ask_control(const Request& request, Message message) {
   // A repeated first step would also retry the jobs that have failed again meanwhile.
-  Call call = call_for(request, !std::is_same_v<Message, control::SteerFailedJobs>);
-  call.name = control::actor_name;
-  relay(request, std::move(call), std::move(message));
+  constexpr bool may_repeat = !std::is_same_v<Message, control::SteerFailedJobs>;
+  relay(request, call_to(request, control::actor_name, may_repeat), std::move(message));
 }
 
 template <class Message, class Parse>
@@ -44,20 +37,6 @@ void JobRoutes::order(const Request& request, std::string Message::* pool, Parse
                  });
 }
 
-/// Only the batch knows its pool, by which the patterns of a key decide.
-void JobRoutes::find_batch(const Request& request) {
-  calls_.ask(call_for(request, true), control::ShowBatch{},
-             [this, request](const Checked<control::BatchStatus>& batch) {
-               const auto allowed =
-                   batch.ok() ? request.check(batch->to, batch->message) : batch.error();
-               if (allowed.ok()) {
-                 use(request, *batch);
-               } else {
-                 answer(request, allowed.error());
-               }
-             });
-}
-
 void JobRoutes::use(const Request& request, const control::BatchStatus& batch) {
   const Route& route = request.route;
   if (route.what == Route::What::show_job) {
@@ -69,12 +48,12 @@ void JobRoutes::use(const Request& request, const control::BatchStatus& batch) {
   } else if (route.what == Route::What::retry_job || route.what == Route::What::cancel_job) {
     const bool cancels = route.what == Route::What::cancel_job;
     // A second retry could give new attempts to a job that has failed again meanwhile.
-    relay(request, call_for(request, cancels),
+    relay(request, call_to_batch(request, cancels),
           control::SteerJob{batch.to, batch.message, route.index, cancels});
   } else if (route.what == Route::What::accept_batch) {
-    relay(request, call_for(request, true), control::AcceptBatch{batch.to, batch.message});
+    relay(request, call_to_batch(request, true), control::AcceptBatch{batch.to, batch.message});
   } else {
-    relay(request, call_for(request, true),
+    relay(request, call_to_batch(request, true),
           control::PauseBatch{batch.to, batch.message, route.what == Route::What::resume_batch});
   }
 }
@@ -101,7 +80,7 @@ void JobRoutes::show(const Request& request, const control::ShowJob& question) {
       answer(request, Problem{503, "cancelled", "the client has gone"});
       return;
     }
-    calls_.ask(call_for(request, true), question,
+    calls_.ask(call_to_batch(request, true), question,
                [take, held = std::move(booking)](Checked<control::JobStatus> job) mutable {
                  take(std::move(job), std::move(held));
                });
@@ -139,35 +118,11 @@ void JobRoutes::serve_pools(const Request& request) {
 }
 
 void JobRoutes::show_pool(const Request& request) {
-  Call call = call_for(request, true);
-  call.name = control::actor_name;
+  Call call = call_to(request, control::actor_name, true);
   calls_.ask(std::move(call), control::WorkLoad{.receiver = request.route.name},
              [this, request](const Checked<control::WorkLoadReply>& load) {
                answer(request, load.ok() ? pool_json(*load, request.route.name) : load.error());
              });
-}
-
-void JobRoutes::answer(const Request& request, Checked<std::string> json,
-                       AnswerRoom::Booking booking) {
-  if (!json.ok()) {
-    const Problem& problem = json.error();
-    request.answered(problem.status);
-    request.http->respond(response_of(problem));
-    return;
-  }
-  *json += '\n';
-  room_.hold(request.http, json->size(), std::move(booking));
-  request.answered(200);
-  request.http->respond(HttpResponse{200, std::move(*json), "application/json"});
-}
-
-Call JobRoutes::call_for(const Request& request, bool may_repeat) const {
-  return {.name = control::batch_prefix + request.route.name,
-          .deadline = calls_.now() + request.route.timeout,
-          .may_repeat = may_repeat,
-          .traceparent = std::string{request.http->header("traceparent")},
-          .client = request.http,
-          .key = request.key};
 }
 
 }  // namespace troupe::node::gateway

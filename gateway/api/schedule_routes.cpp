@@ -6,13 +6,6 @@
 
 namespace troupe::node::gateway {
 
-template <class Message>
-void ScheduleRoutes::relay(const Request& request, Call call, Message message) {
-  calls_.ask(std::move(call), std::move(message), [this, request](const auto& reply) {
-    answer(request, reply.ok() ? Checked<std::string>{answer_json(*reply)} : reply.error());
-  });
-}
-
 void ScheduleRoutes::handle(const Request& request) {
   const Route& route = request.route;
   if (route.what == Route::What::set_schedule) {
@@ -66,10 +59,11 @@ void ScheduleRoutes::set(const Request& request, const Schemas::Schema& pool) {
       return;
     }
     const HttpHeaders headers{{"Location", schedule_path(order->name)}};
-    calls_.ask(call_to(request, order->name, true), std::move(order->terms),
+    calls_.ask(call_to(request, control::schedule_prefix + order->name, true),
+               std::move(order->terms),
                [this, request, headers](const Checked<control::ScheduleChanged>& done) {
                  if (done.ok()) {
-                   answer(request, answer_json(*done), headers);
+                   answer(request, answer_json(*done), nullptr, headers);
                  } else {
                    answer(request, done.error());
                  }
@@ -80,7 +74,7 @@ void ScheduleRoutes::set(const Request& request, const Schemas::Schema& pool) {
 
 /// Only the schedule knows its pool, by which the patterns of a key decide.
 void ScheduleRoutes::find(const Request& request) {
-  calls_.ask(call_to(request, request.route.name, true), control::ShowSchedule{},
+  calls_.ask(call_to_schedule(request, true), control::ShowSchedule{},
              [this, request](const Checked<control::ScheduleStatus>& status) {
                if (!status.ok()) {
                  answer(request, status.error());
@@ -128,8 +122,8 @@ void ScheduleRoutes::show(const Request& request, const control::ScheduleStatus&
         },
         [this, request](std::string json) { answer(request, std::move(json)); });
   };
-  calls_.ask(call_to(request, request.route.name, true),
-             control::ReadSchedule{status.to, status.message}, take);
+  calls_.ask(call_to_schedule(request, true), control::ReadSchedule{status.to, status.message},
+             take);
 }
 
 void ScheduleRoutes::steer(const Request& request, const control::ScheduleStatus& status) {
@@ -139,10 +133,10 @@ void ScheduleRoutes::steer(const Request& request, const control::ScheduleStatus
   } else if (route.what == Route::What::run_schedule) {
     run(request, status);
   } else if (route.what == Route::What::remove_schedule) {
-    relay(request, call_to(request, route.name, false),
+    relay(request, call_to_schedule(request, false),
           control::RemoveSchedule{status.to, status.message});
   } else {
-    relay(request, call_to(request, route.name, true),
+    relay(request, call_to_schedule(request, true),
           control::PauseSchedule{status.to, status.message,
                                  route.what == Route::What::resume_schedule});
   }
@@ -151,7 +145,7 @@ void ScheduleRoutes::steer(const Request& request, const control::ScheduleStatus
 void ScheduleRoutes::run(const Request& request, const control::ScheduleStatus& status) {
   const auto key = message_text(*request.http, {}).idempotency_key;
   // Without a key, a repeat would submit a second batch.
-  Call call = call_to(request, request.route.name, key.has_value());
+  Call call = call_to_schedule(request, key.has_value());
   if (!key) {
     relay(request, std::move(call), control::RunSchedule{status.to, status.message});
   } else if (const auto checked = check_idempotency_key(*key); !checked.ok()) {
@@ -162,28 +156,8 @@ void ScheduleRoutes::run(const Request& request, const control::ScheduleStatus& 
   }
 }
 
-void ScheduleRoutes::answer(const Request& request, Checked<std::string> json,
-                            HttpHeaders headers) {
-  if (!json.ok()) {
-    request.answered(json.error().status);
-    request.http->respond(response_of(json.error()));
-    return;
-  }
-  *json += '\n';
-  room_.hold(request.http, json->size(), nullptr);
-  request.answered(200);
-  request.http->respond(
-      HttpResponse{200, std::move(*json), "application/json", std::move(headers)});
-}
-
-Call ScheduleRoutes::call_to(const Request& request, const std::string& name,
-                             bool may_repeat) const {
-  return {.name = control::schedule_prefix + name,
-          .deadline = calls_.now() + request.route.timeout,
-          .may_repeat = may_repeat,
-          .traceparent = std::string{request.http->header("traceparent")},
-          .client = request.http,
-          .key = request.key};
+Call ScheduleRoutes::call_to_schedule(const Request& request, bool may_repeat) const {
+  return call_to(request, control::schedule_prefix + request.route.name, may_repeat);
 }
 
 }  // namespace troupe::node::gateway

@@ -1,20 +1,19 @@
 #pragma once
 
-#include <string>
+#include <optional>
 
-#include "gateway/api/batch_routes.hpp"
+#include "gateway/api/relayed_routes.hpp"
 #include "gateway/api/request_json.hpp"
+#include "gateway/api/schemas.hpp"
 
 namespace troupe::node::gateway {
 
 /// Answers the routes /v1/schedules. Owned by one HTTP thread.
-class ScheduleRoutes {
+/// A schedule needs the rights of its submit, so Request::check() decides as for a batch.
+class ScheduleRoutes : public RelayedRoutes {
  public:
-  /// A schedule needs the rights of its submit, so Request::check() decides as for a batch.
-  using Request = BatchRoutes::Request;
-
   ScheduleRoutes(Calls& calls, Schemas& schemas, AnswerRoom& room, Converter& converter)
-      : calls_(calls), schemas_(schemas), room_(room), converter_(converter) {}
+      : RelayedRoutes(calls, room, converter), schemas_(schemas) {}
 
   void handle(const Request& request);
 
@@ -27,17 +26,10 @@ class ScheduleRoutes {
             const std::optional<control::ScheduleCheck>& check);
   void steer(const Request& request, const control::ScheduleStatus& status);
   void run(const Request& request, const control::ScheduleStatus& status);
-  /// The reply is the answer.
-  template <class Message>
-  void relay(const Request& request, Call call, Message message);
-  void answer(const Request& request, Checked<std::string> json, HttpHeaders headers = {});
-  [[nodiscard]] Call call_to(const Request& request, const std::string& name,
-                             bool may_repeat) const;
+  /// For the schedule that the route names.
+  [[nodiscard]] Call call_to_schedule(const Request& request, bool may_repeat) const;
 
-  Calls& calls_;
   Schemas& schemas_;
-  AnswerRoom& room_;
-  Converter& converter_;
 };
 
 }  // namespace troupe::node::gateway
