@@ -33,7 +33,7 @@ actors::Task<control::WorkChanged> BatchChanges::change(ScanWork& request) const
   const WorkDesk::View view = desk_.view();
   if (view.has_store && request.ends_batches) {
     const WorkSelection others{request, system_.clock().wall_now()};
-    const StoredBatches batches{system_, view.store, start + time_max};
+    const StoredBatches batches{StoredValues{system_, view.store, start + time_max}};
     auto selecting = batches.select_by_name(others);
     const StoredBatches::Selection selected = co_await std::move(selecting);
     auto ordering = order(selected, request, result);
@@ -56,7 +56,8 @@ actors::Task<StoredBatches::Selection> BatchChanges::select(const ScanWork& requ
   const WorkSelection selection{request, system_.clock().wall_now()};
   StoredBatches::Selection selected;
   if (view.has_store && selection.wants_backoff_jobs()) {
-    const StoredBatches batches{system_, view.store, now() + quarter_of_wait(request)};
+    const base::TimePoint deadline = now() + quarter_of_wait(request);
+    const StoredBatches batches{StoredValues{system_, view.store, deadline}};
     auto selecting = batches.select_due(selection.busy_batches_due(), selection);
     selected = co_await std::move(selecting);
   }
@@ -89,8 +90,7 @@ actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, Sca
   const auto note_change = [&](const BatchMatch& batch) {
     result.changed += is_whole ? batch.open : batch.count() - batch.unreachable;
     if (is_whole) {
-      result.batches.push_back(
-          batch.shared.sender.substr(std::string_view{control::batch_prefix}.size()));
+      result.batches.push_back(batch_id_of(batch.shared.sender));
     }
   };
   std::vector<std::pair<const BatchMatch*, actors::Ask<control::BatchStatus>>> asks;
@@ -133,22 +133,17 @@ actors::Task<> BatchChanges::set_fence(FenceBatches fence) const {
   const WorkDesk::View view = desk_.view();
   asks.reserve(view.peers.size());
   for (const WorkDesk::Peer& peer : view.peers) {
-    asks.push_back(actors::ActorRef<actors::Protocol<FenceBatches>>{peer.control}.ask(
-        fence, scan_answer_time));
+    asks.push_back(ask_node(peer.control, fence));
   }
   for (actors::Ask<void>& open : asks) {
     (void)co_await std::move(open);
   }
 }
 
-actors::Ask<control::RunningJobsReply> BatchChanges::running_jobs() const {
-  return actors::ActorRef<actors::Protocol<control::RunningJobs>>{desk_.view().own_control}.ask(
-      control::RunningJobs{{}, control::work_rows_max}, scan_answer_time);
-}
-
 /// Of the batches that the request skips.
 actors::Task<std::size_t> BatchChanges::count_stopping_jobs(const ScanWork& request) const {
-  auto asking = running_jobs();
+  const control::RunningJobs question{{}, control::work_rows_max};
+  auto asking = ask_node(desk_.view().own_control, question);
   const auto told = co_await std::move(asking);
   const control::RunningJobsReply running = told.value_or({});
   std::set<std::string> stopping;

@@ -31,7 +31,6 @@ class BatchChanges {
 
  private:
   [[nodiscard]] base::TimePoint now() const { return system_.clock().now(); }
-  [[nodiscard]] actors::Ask<control::RunningJobsReply> running_jobs() const;
   [[nodiscard]] actors::Task<std::size_t> count_stopping_jobs(const ScanWork& request) const;
   [[nodiscard]] actors::Task<> change_busy(ScanWork& request, control::WorkChanged& result) const;
   [[nodiscard]] actors::Ask<control::BatchStatus> ask(const BatchMatch& batch,

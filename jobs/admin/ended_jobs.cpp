@@ -62,10 +62,9 @@ std::optional<EndedJobsPage::Cursor> EndedJobsPage::Cursor::parse(const std::str
   return cursor;
 }
 
-EndedJobsPage::EndedJobsPage(const StoredValues& store, const StoredBatches& batches,
-                             base::WallTime now, control::ListEndedJobs request)
+EndedJobsPage::EndedJobsPage(const StoredValues& store, base::WallTime now,
+                             control::ListEndedJobs request)
     : store_(store),
-      batches_(batches),
       now_(now),
       request_(std::move(request)),
       limit_(request_.limit == 0 ? ended_jobs_default : std::min(request_.limit, ended_jobs_max)) {
@@ -209,10 +208,9 @@ EndedJobsPage::Step EndedJobsPage::read_histories() {
   // The order of a batch that is begun has to come again. Orders all have the same length.
   const std::string after =
       cursor_.within ? cursor_.key.substr(0, cursor_.key.size() - 1) + '!' : cursor_.key;
-  const StoredHistories histories{store_};
   const StoredHistories::Query query{filter_.receiver, shelves(false), after,
                                      std::max(limit_, notes_a_read_min)};
-  auto reading = histories.read(query);
+  auto reading = histories_.read(query);
   const auto page = co_await std::move(reading);
   if (!page.ok()) {
     co_return page.error();
@@ -257,10 +255,9 @@ EndedJobsPage::Step EndedJobsPage::read_histories() {
 }
 
 EndedJobsPage::Step EndedJobsPage::read_noted_ids(std::string pool) {
-  const StoredHistories histories{store_};
   const StoredHistories::Query query{
       pool, {actors::FailureNote::Shelf::failed_batches}, {}, actors::FailureNote::shelf_notes_max};
-  auto reading = histories.read(query);
+  auto reading = histories_.read(query);
   const auto page = co_await std::move(reading);
   if (!page.ok()) {
     co_return page.error();
@@ -421,9 +418,8 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
   }
   auto listing = batches_.busy_ids({}, false, sampled_batches_max + 1);
   auto ids = co_await std::move(listing);
-  const StoredHistories histories{store_};
   const StoredHistories::Query query{filter_.receiver, shelves(true), {}, counted_notes_max};
-  auto reading = histories.read(query);
+  auto reading = histories_.read(query);
   const auto page = co_await std::move(reading);
   if (!ids.ok() || !page.ok()) {
     co_return ids.ok() ? page.error() : ids.error();

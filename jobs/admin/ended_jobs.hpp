@@ -22,9 +22,8 @@ namespace troupe::node {
 /// Belongs to one coroutine. At the deadline, the page ends where it is.
 class EndedJobsPage {
  public:
-  /// Throws Refusal if the request is not valid. The first two arguments outlive it.
-  EndedJobsPage(const StoredValues& store, const StoredBatches& batches, base::WallTime now,
-                control::ListEndedJobs request);
+  /// Throws Refusal if the request is not valid. `store` outlives it.
+  EndedJobsPage(const StoredValues& store, base::WallTime now, control::ListEndedJobs request);
 
   /// Throws Refusal if the request names a batch that does not exist.
   [[nodiscard]] actors::Task<control::EndedJobs> read();
@@ -72,7 +71,8 @@ class EndedJobsPage {
   void count(control::JobFailures group);
 
   const StoredValues& store_;
-  const StoredBatches& batches_;
+  const StoredBatches batches_{store_};
+  const StoredHistories histories_{store_};
   const base::WallTime now_;
   const control::ListEndedJobs request_;
   const control::WorkFilter& filter_ = request_.filter;

@@ -39,7 +39,6 @@ FailedJobsStep::FailedJobsStep(actors::ActorSystem& system, const WorkDesk::View
       request_(std::move(request)),
       began_(system.clock().now()),
       values_(system, view.store, began_ + failed_step_store_time),
-      batches_(system, view.store, began_ + failed_step_store_time),
       cursor_(cursor_in<Cursor>(request_.after)),
       seen_before_(cursor_.counts.seen),
       is_done_(!view.has_store) {
@@ -151,8 +150,7 @@ actors::Task<> FailedJobsStep::count_total() {
   const std::string& pool = request_.receiver;
   const control::WorkLoad question{
       .receiver = pool.ends_with('*') ? pool : actors::WorkBook::group_of(pool, true)};
-  auto asking = actors::ActorRef<actors::Protocol<control::WorkLoad>>{control_}.ask(
-      question, scan_answer_time);
+  auto asking = ask_node(control_, question);
   const auto told = co_await std::move(asking);
   const control::WorkLoadReply load = told.value_or({});
   for (const control::ReceiverLoad& row : load.receivers) {

@@ -87,8 +87,7 @@ actors::Task<control::JobOutput> gather_output(std::vector<WorkDesk::Peer> peers
     const ReadRunOutputs question{
         job.id.empty() ? request.id : job.id,
         at != cursor.nodes.end() ? at->second.place : actors::OutputPlace{}};
-    asked.push_back(actors::ActorRef<actors::Protocol<ReadRunOutputs>>{peer.control}.ask(
-        question, scan_answer_time));
+    asked.push_back(ask_node(peer.control, question));
   }
   auto gathering = actors::gather(std::move(asked));
   auto answers = co_await std::move(gathering);
@@ -105,9 +104,7 @@ actors::Task<control::JobOutput> gather_output(std::vector<WorkDesk::Peer> peers
                 (!request.message.empty() && run.type_id != base::fnv1a(request.message)));
       });
       drop_runs_before_batch(runs[node], node, job, clock.wall_now());
-    } else if (!is_known_runner(node, job, cursor)) {
-      continue;
-    } else {
+    } else if (is_known_runner(node, job, cursor)) {
       output.unanswered.push_back(node);
     }
   }
@@ -115,7 +112,7 @@ actors::Task<control::JobOutput> gather_output(std::vector<WorkDesk::Peer> peers
   if (output.unanswered.empty()) {
     output.parts = cursor.advance(job, runs);
     output.is_over = job.id.empty() || job.has_ended();
-    output.note = output.note.empty() ? note_on_silence(job, runs) : output.note;
+    output.note = note_on_silence(job, runs);
   }
   output.next = cursor.text();
   co_return output;

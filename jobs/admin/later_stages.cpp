@@ -4,7 +4,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -24,8 +23,7 @@ class FollowerSearch final : public BatchReading {
     const auto take = [this, &found](std::uint64_t /*position*/, base::ByteView record) {
       const std::string name = base::from_wire<std::string>(record).value();
       if (is_batch_name(name)) {
-        found[name.substr(std::string_view{control::batch_prefix}.size())].push_back(
-            batch().status.id);
+        found[batch_id_of(name)].push_back(batch().status.id);
       }
       return true;
     };
@@ -50,10 +48,8 @@ std::string cause_of_end(const BatchFields& batch, const std::vector<std::string
 
 }  // namespace
 
-actors::Task<> add_later_stages(actors::ActorSystem& system, std::weak_ptr<base::StateStore> store,
-                                base::TimePoint deadline, control::WorkChanged& plan) {
-  const StoredBatches batches{system, store, deadline};
-  const StoredValues values{system, store, deadline};
+actors::Task<> add_later_stages(const StoredValues& store, control::WorkChanged& plan) {
+  const StoredBatches batches{store};
   const auto note_gap = [&plan](const base::Error& error) {
     plan.unknown.push_back("the store has not told all later stages: " + error.context);
   };
@@ -82,7 +78,7 @@ actors::Task<> add_later_stages(actors::ActorSystem& system, std::weak_ptr<base:
         plan.later_stages.push_back({id, batch->status.to, batch->status.open(), std::move(cause)});
       }
       FollowerSearch search{std::move(batch).value(), followers};
-      auto serving = values.serve(id, search);
+      auto serving = store.serve(id, search);
       if (const auto served = co_await std::move(serving); !served.ok()) {
         note_gap(served.error());
         co_return;

@@ -44,9 +44,7 @@ bool may_have_failed_within(const base::QueueMark& mark, const control::WorkFilt
 }
 
 std::string MarkWalk::Found::batch() const {
-  return is_batch_name(row.sender)
-             ? row.sender.substr(std::string_view{control::batch_prefix}.size())
-             : "";
+  return is_batch_name(row.sender) ? batch_id_of(row.sender) : "";
 }
 
 void MarkWalk::Position::pass(const Found& found, bool may_move) {

@@ -35,8 +35,9 @@ template <class M>
 actors::Ask<typename M::Reply> NamedJobs::ask(const std::string& batch, M message) const {
   const actors::ActorRef<actors::Protocol<M>> actor{
       system_.core().names()->find_any(control::batch_prefix + batch)};
-  return actor.ask(std::move(message), std::max<base::Duration>(deadline_ - system_.clock().now(),
-                                                                std::chrono::milliseconds{1}));
+  const base::Duration left = store_.deadline() - system_.clock().now();
+  return actor.ask(std::move(message),
+                   std::max<base::Duration>(left, std::chrono::milliseconds{1}));
 }
 
 actors::Task<base::Result<NamedJobs::Job>> NamedJobs::find(actors::BatchJobId id) const {

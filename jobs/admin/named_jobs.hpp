@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/state/job_id.hpp"
@@ -20,11 +21,9 @@ class NamedJobs {
     control::WorkRow row;
   };
 
-  /// With `limits`, serve() passes over the jobs that its key may not use. `store` and `limits`
-  /// outlive it.
-  NamedJobs(actors::ActorSystem& system, const StoredValues& store, base::TimePoint deadline,
-            const LimitedRequest* limits = nullptr)
-      : system_(system), store_(store), deadline_(deadline), limits_(limits) {}
+  /// With `limits`, serve() passes over the jobs that its key may not use. They outlive it.
+  explicit NamedJobs(StoredValues store, const LimitedRequest* limits = nullptr)
+      : store_(std::move(store)), limits_(limits) {}
 
   /// Fails with not_found if there is no such batch or job.
   [[nodiscard]] actors::Task<base::Result<Job>> find(actors::BatchJobId id) const;
@@ -40,9 +39,8 @@ class NamedJobs {
   template <class M>
   [[nodiscard]] actors::Ask<typename M::Reply> ask(const std::string& batch, M message) const;
 
-  actors::ActorSystem& system_;
-  const StoredValues& store_;
-  const base::TimePoint deadline_;
+  const StoredValues store_;
+  actors::ActorSystem& system_ = store_.system();
   const LimitedRequest* const limits_;
 };
 

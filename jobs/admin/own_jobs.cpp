@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "actors/state/job_id.hpp"
-#include "jobs/admin/work_id.hpp"
+#include "jobs/admin/work_selection.hpp"
 #include "protocol/permissions.hpp"
 
 namespace troupe::node {
@@ -14,16 +14,15 @@ std::optional<std::string> batch_of_job(const std::string& id) {
     return std::move(named->batch);
   }
   const std::optional<WorkId> listed = WorkId::parse(id);
-  if (!listed || listed->part != WorkId::Part::outbox ||
-      !listed->sender.starts_with(actors::batch_sender_prefix)) {
+  if (!listed || listed->part != WorkId::Part::outbox || !is_batch_name(listed->sender)) {
     return std::nullopt;
   }
-  return listed->sender.substr(actors::batch_sender_prefix.size());
+  return batch_id_of(listed->sender);
 }
 
 bool is_own_job(const control::WorkRow& row, const LimitedRequest& limits) {
   // A job that an actor has given to the same pool is that actor's.
-  return row.kind == "job" && row.sender.starts_with(actors::batch_sender_prefix) &&
+  return row.kind == "job" && is_batch_name(row.sender) &&
          may_use_batches(limits, row.receiver, row.message);
 }
 

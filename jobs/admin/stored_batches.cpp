@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <string_view>
 
 #include "base/expiry_list.hpp"
 #include "base/waiting_list.hpp"
@@ -41,7 +40,7 @@ control::BatchStatus batch_status_in(const base::StateStore::Row& row) {
   if (fields.ok()) {
     return listed_status(*fields);
   }
-  return {.id = row.name.substr(std::string_view{control::batch_prefix}.size()),
+  return {.id = batch_id_of(row.name),
           .failure = "its state cannot be read: " + fields.error().context};
 }
 
@@ -49,21 +48,16 @@ control::BatchStatus batch_status_in(const base::StateStore::Row& row) {
 
 actors::Task<base::Result<control::BatchList>> StoredBatches::list(
     control::ListBatches request) const {
-  const StoreAnswers<base::Result<base::StateStore::Page>> answers{system_, deadline_};
-  if (const auto store = store_.lock()) {
-    store->list_page(
-        {control::batch_prefix + request.prefix, request.after,
-         request.limit == 0 ? batches_a_page : std::min(request.limit, batches_a_page), true},
-        [to = answers.channel](auto page) { (void)to.try_send(std::move(page)); });
-  } else {
-    co_return closed_store();
+  const base::StateStore::PageQuery query{
+      control::batch_prefix + request.prefix, request.after,
+      request.limit == 0 ? batches_a_page : std::min(request.limit, batches_a_page), true};
+  auto listing = store_.page(query);
+  const auto page = co_await std::move(listing);
+  if (!page.ok()) {
+    co_return page.error();
   }
-  auto page = co_await answers.channel.receive();
-  if (!page || !page->ok()) {
-    co_return page ? page->error() : late_store();
-  }
-  control::BatchList list{.next = page->value().next};
-  for (const base::StateStore::Row& row : page->value().rows) {
+  control::BatchList list{.next = page->next};
+  for (const base::StateStore::Row& row : page->rows) {
     if (control::BatchStatus status = batch_status_in(row); !status.id.empty()) {
       list.batches.push_back(std::move(status));
     }
@@ -73,9 +67,8 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::list(
 
 actors::Task<base::Result<std::vector<std::string>>> StoredBatches::busy_ids(
     std::string prefix, bool with_unstarted, std::size_t count_max) const {
-  const StoredSenders senders{system_, store_, deadline_};
-  auto listing = senders.list(busy_batches_due(system_.clock().wall_now()),
-                              control::batch_prefix + prefix, count_max);
+  auto listing = senders_.list(busy_batches_due(store_.system().clock().wall_now()),
+                               control::batch_prefix + prefix, count_max);
   auto listed = co_await std::move(listing);
   if (!listed.ok()) {
     co_return listed.error();
@@ -98,7 +91,7 @@ actors::Task<base::Result<std::vector<std::string>>> StoredBatches::busy_ids(
   }
   std::vector<std::string> ids;
   for (const StoredSenders::Sender& sender : *listed) {
-    ids.push_back(sender.name.substr(std::string_view{control::batch_prefix}.size()));
+    ids.push_back(batch_id_of(sender.name));
   }
   co_return ids;
 }
@@ -110,8 +103,7 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::stri
   if (!first.ok() || first->next.empty()) {
     co_return first;
   }
-  const StoredValues values{system_, store_, deadline_};
-  const StoredHistories histories{values};
+  const StoredHistories histories{store_};
   const StoredHistories::Query latest{.shelves = {actors::FailureNote::Shelf::failed_batches},
                                       .count = overview_failed_max};
   auto reading = histories.read(latest);
@@ -126,7 +118,7 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::stri
     shown.omitted.emplace_back("so are further batches with open jobs");
     ids->resize(overview_open_max);
     // A backlog must not hide the batches that need a person.
-    const MarkWalk walk{values, {}, base::JobState::behind_failure};
+    const MarkWalk walk{store_, {}, base::JobState::behind_failure};
     auto sampling = walk.sample({overview_failed_max, overview_batches_max});
     const auto stuck = co_await std::move(sampling);
     if (!stuck.ok()) {
@@ -169,8 +161,7 @@ actors::Task<base::Result<StoredBatches::FieldsById>> StoredBatches::fields(
   FieldsById all;
   const TakeRow add = [&all](const base::StateStore::Row& row) {
     if (auto batch = batch_in(row); !batch.ok() || !batch->status.id.empty()) {
-      all.emplace(row.name.substr(std::string_view{control::batch_prefix}.size()),
-                  std::move(batch));
+      all.emplace(batch_id_of(row.name), std::move(batch));
     }
   };
   auto reading = read_each(std::move(ids), add);
@@ -184,7 +175,7 @@ actors::Task<base::Result<StoredBatches::FieldsById>> StoredBatches::fields(
 actors::Task<base::Result<void>> StoredBatches::read_each(std::vector<std::string> ids,
                                                           const TakeRow& take) const {
   using Answer = std::pair<std::string, base::Result<base::StateStore::State>>;
-  const StoreAnswers<Answer> answers{system_, deadline_};
+  const StoreAnswers<Answer> answers{store_.system(), store_.deadline()};
   auto next = ids.begin();
   for (std::size_t open = 0;; --open) {
     for (; next != ids.end() && open < open_store_reads_max; ++next, ++open) {
@@ -257,19 +248,17 @@ void StoredBatches::Selection::add_gaps(std::vector<std::string>& unknown) const
 
 actors::Task<> StoredBatches::search_backoff_jobs(Selection& found,
                                                   const WorkSelection& selection) const {
-  const StoredValues values{system_, store_, deadline_};
   for (BatchMatch& match : found.batches) {
     if (!match.lacks_backoff_jobs || found.failure) {
       continue;
     }
-    const std::string id =
-        match.shared.sender.substr(std::string_view{control::batch_prefix}.size());
-    auto reading = values.batch(id);
+    const std::string id = batch_id_of(match.shared.sender);
+    auto reading = store_.batch(id);
     auto batch = co_await std::move(reading);
     base::Result<void> read;
     if (batch.ok()) {
       BackoffSearch search{std::move(batch).value(), selection, match};
-      auto serving = values.serve(id, search);
+      auto serving = store_.serve(id, search);
       read = co_await std::move(serving);
     } else if (batch.error().code != base::Errc::not_found) {
       read = batch.error();
@@ -289,7 +278,7 @@ actors::Task<StoredBatches::Selection> StoredBatches::select(
   std::vector<std::string> ids;
   for (const StoredSenders::Sender& sender : senders) {
     if (is_batch_name(sender.name) && sender.due <= until && selection.wants_sender(sender.name)) {
-      ids.push_back(sender.name.substr(std::string_view{control::batch_prefix}.size()));
+      ids.push_back(batch_id_of(sender.name));
     }
   }
   Selection found;
@@ -307,12 +296,10 @@ actors::Task<StoredBatches::Selection> StoredBatches::select(
 
 actors::Task<StoredBatches::Selection> StoredBatches::select_due(
     base::WallTime until, const WorkSelection& selection) const {
-  const StoredSenders senders{system_, store_, deadline_};
-  auto listing = senders.list(until, control::batch_prefix);
+  auto listing = senders_.list(until, control::batch_prefix);
   const auto listed = co_await std::move(listing);
   if (!listed.ok()) {
-    Selection none;
-    none.failure = listed.error();
+    Selection none{.failure = listed.error()};
     co_return none;
   }
   auto selecting = select(*listed, until, selection);
@@ -323,12 +310,11 @@ actors::Task<StoredBatches::Selection> StoredBatches::select_by_name(
     const WorkSelection& selection) const {
   const control::WorkFilter& filter = selection.request().filter;
   // By name, because 0.3.0 has stored an idle open batch among those that only expire.
-  const StoredValues values{system_, store_, deadline_};
   base::StateStore::PageQuery query{.prefix = filter.sender_prefix(), .with_fields = true};
   Selection found;
   // An id comes before all that begin with it.
   for (bool has_more = true; has_more; has_more = !query.after.empty() && filter.batch.empty()) {
-    auto listing = values.page(query);
+    auto listing = store_.page(query);
     const auto page = co_await std::move(listing);
     if (!page.ok()) {
       found.failure = page.error();

@@ -3,14 +3,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "actors/actor_system.hpp"
-#include "actors/coroutine/task.hpp"
 #include "jobs/admin/batch_match.hpp"
 #include "jobs/admin/stored_senders.hpp"
 #include "jobs/admin/stored_values.hpp"
@@ -22,27 +19,22 @@ namespace troupe::node {
   return "the store has not told the batches: " + error.context;
 }
 
-/// Reads batches from the store, and wakes none. Each function ends at the deadline, also if the
-/// store hangs.
-///
-/// Belongs to one coroutine. It does not keep the store alive.
+/// Reads batches from the store, and wakes none. Belongs to one coroutine.
 class StoredBatches {
  public:
   /// What a search has found, as far as it has got.
   struct Selection {
-    std::vector<BatchMatch> batches;  ///< sorted
+    std::vector<BatchMatch> batches{};  ///< sorted
     std::size_t unreadable = 0;
-    std::string damage;                  ///< of one of those
-    std::optional<base::Error> failure;  ///< why it has ended early
+    std::string damage{};                  ///< of one of those
+    std::optional<base::Error> failure{};  ///< why it has ended early
 
     void add(const base::StateStore::Row& row, const WorkSelection& selection);
     /// Adds a sentence for each kind of gap, unless `unknown` has it.
     void add_gaps(std::vector<std::string>& unknown) const;
   };
 
-  StoredBatches(actors::ActorSystem& system, std::weak_ptr<base::StateStore> store,
-                base::TimePoint deadline)
-      : system_(system), store_(std::move(store)), deadline_(deadline) {}
+  explicit StoredBatches(StoredValues store) : store_(std::move(store)) {}
 
   [[nodiscard]] actors::Task<base::Result<control::BatchList>> list(
       control::ListBatches request) const;
@@ -76,9 +68,8 @@ class StoredBatches {
   [[nodiscard]] actors::Task<> search_backoff_jobs(Selection& found,
                                                    const WorkSelection& selection) const;
 
-  actors::ActorSystem& system_;
-  const std::weak_ptr<base::StateStore> store_;
-  const base::TimePoint deadline_;
+  const StoredValues store_;
+  const StoredSenders senders_{store_};
 };
 
 }  // namespace troupe::node

@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "jobs/admin/store_answers.hpp"
-#include "jobs/admin/stored_values.hpp"
 #include "jobs/schedule/schedule_checker.hpp"
 #include "jobs/schedule/schedule_fields.hpp"
 
@@ -33,24 +31,17 @@ actors::Task<bool> serve_checker(const StoredValues& values, ScheduleChecker& ch
 }  // namespace
 
 actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
-    actors::ActorSystem& system, std::weak_ptr<base::StateStore> store, base::TimePoint deadline,
-    control::ListSchedules request) {
-  const StoreAnswers<base::Result<base::StateStore::Page>> answers{system, deadline};
-  if (const auto open = store.lock()) {
-    open->list_page(
-        {control::schedule_prefix + request.prefix, request.after,
-         request.limit == 0 ? schedules_a_page : std::min(request.limit, schedules_a_page), true},
-        [to = answers.channel](auto page) { (void)to.try_send(std::move(page)); });
-  } else {
-    co_return closed_store();
+    StoredValues store, control::ListSchedules request) {
+  const base::StateStore::PageQuery query{
+      control::schedule_prefix + request.prefix, request.after,
+      request.limit == 0 ? schedules_a_page : std::min(request.limit, schedules_a_page), true};
+  auto listing = store.page(query);
+  const auto page = co_await std::move(listing);
+  if (!page.ok()) {
+    co_return page.error();
   }
-  auto page = co_await answers.channel.receive();
-  if (!page || !page->ok()) {
-    co_return page ? page->error() : late_store();
-  }
-  control::ScheduleList list{.next = page->value().next};
-  const StoredValues values{system, store, deadline};
-  for (const base::StateStore::Row& row : page->value().rows) {
+  control::ScheduleList list{.next = page->next};
+  for (const base::StateStore::Row& row : page->rows) {
     // One that was removed has no fields, while its last batch is on its way.
     if (row.damage.empty() && row.fields.empty()) {
       continue;
@@ -62,14 +53,14 @@ actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
     } else if (!fields->course.name.empty()) {
       if (request.checked_runs > 0) {
         ScheduleChecker checker{*fields, request.checked_runs};
-        auto serving = serve_checker(values, checker);
+        auto serving = serve_checker(store, checker);
         const bool is_read = co_await std::move(serving);
         // The page ends early, so that this schedule gets the whole time of the next request.
         if (!is_read && !list.schedules.empty()) {
           list.next = control::schedule_prefix + list.schedules.back().name;
           break;
         }
-        list.checks.push_back(checker.result(system.clock().wall_now()));
+        list.checks.push_back(checker.result(store.system().clock().wall_now()));
       }
       list.schedules.push_back(fields->status(listed_runs));
     }

@@ -110,7 +110,8 @@ base::Result<void> SenderReading::add_reminder(const base::Bytes& bytes) {
 
 actors::Task<base::Result<std::vector<StoredSenders::Sender>>> StoredSenders::list(
     base::WallTime until, std::string prefix, std::size_t count_max) const {
-  const StoreAnswers<base::Result<std::vector<Store::Due>>> answers{system_, deadline_};
+  const StoreAnswers<base::Result<std::vector<Store::Due>>> answers{store_.system(),
+                                                                    store_.deadline()};
   const bool is_bounded = count_max != 0;
   Store::DueQuery query{.until = std::min(until, base::ExpiryList::first_due - base::Duration{1}),
                         .count_max = is_bounded ? std::min(count_max, names_a_page) : names_a_page};
@@ -148,8 +149,7 @@ actors::Task<base::Result<std::vector<StoredSenders::Sender>>> StoredSenders::li
   }
   // A name that is saved between two pages may come twice.
   std::ranges::stable_sort(senders, {}, &Sender::name);
-  const auto is_same = [](const Sender& a, const Sender& b) { return a.name == b.name; };
-  senders.erase(std::unique(senders.begin(), senders.end(), is_same), senders.end());
+  senders.erase(std::ranges::unique(senders, {}, &Sender::name).begin(), senders.end());
   co_return senders;
 }
 
@@ -158,14 +158,13 @@ actors::Task<StoredSenders::Outcome> StoredSenders::read(const std::vector<Sende
                                                          const WorkFindings& findings,
                                                          Take take) const {
   using Answer = std::pair<std::size_t, base::Result<Store::EntryPage>>;
-  const StoreAnswers<Answer> answers{system_, deadline_};
+  const StoreAnswers<Answer> answers{store_.system(), store_.deadline()};
   std::map<std::size_t, SenderReading> open;
   const auto ask = [&](std::size_t at) {
     const auto tell = [at, to = answers.channel](base::Result<Store::EntryPage> page) {
       (void)to.try_send(Answer{at, std::move(page)});
     };
-    const auto store = store_.lock();
-    if (store) {
+    if (const auto store = store_.lock()) {
       store->read_entries(open.at(at).query, tell);
     } else {
       tell(closed_store());

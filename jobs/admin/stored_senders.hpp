@@ -2,20 +2,16 @@
 
 #include <cstddef>
 #include <functional>
-#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "actors/actor_system.hpp"
-#include "actors/coroutine/task.hpp"
+#include "jobs/admin/stored_values.hpp"
 #include "jobs/admin/work_findings.hpp"
 
 namespace troupe::node {
 
-/// Reads the work of senders from the store, and wakes none of them. Each function ends at the
-/// deadline, also if the store hangs.
-///
-/// Belongs to one coroutine. It does not keep the store alive.
+/// Reads the work of senders from the store, and wakes none of them. Belongs to one coroutine.
 class StoredSenders {
  public:
   struct Sender {
@@ -32,9 +28,7 @@ class StoredSenders {
     bool is_late = false;
   };
 
-  StoredSenders(actors::ActorSystem& system, std::weak_ptr<base::StateStore> store,
-                base::TimePoint deadline)
-      : system_(system), store_(std::move(store)), deadline_(deadline) {}
+  explicit StoredSenders(StoredValues store) : store_(std::move(store)) {}
 
   /// The names with this prefix that have something to do by `until`, sorted. Unless `count_max` is
   /// 0, it ends when it has so many. It never passes over the states that only expire.
@@ -46,9 +40,7 @@ class StoredSenders {
                                            const WorkFindings& findings, Take take) const;
 
  private:
-  actors::ActorSystem& system_;
-  const std::weak_ptr<base::StateStore> store_;
-  const base::TimePoint deadline_;
+  const StoredValues store_;
 };
 
 }  // namespace troupe::node

@@ -1,5 +1,6 @@
 #include "jobs/admin/stored_values.hpp"
 
+#include <functional>
 #include <stdexcept>
 
 #include "actors/cell/observer.hpp"
@@ -7,15 +8,15 @@
 
 namespace troupe::node {
 
-template <class T>
-actors::Task<base::Result<T>> StoredValues::ask(Call<T> call) const {
+template <class T, class Call, class Query>
+actors::Task<base::Result<T>> StoredValues::ask(Call call, Query query) const {
   if (system_.clock().now() >= deadline_) {
     co_return late_store();
   }
   const StoreAnswers<base::Result<T>> answers{system_, deadline_};
   if (const auto store = store_.lock()) {
-    call(*store,
-         [to = answers.channel](base::Result<T> got) { (void)to.try_send(std::move(got)); });
+    std::invoke(call, *store, query,
+                [to = answers.channel](base::Result<T> got) { (void)to.try_send(std::move(got)); });
   } else {
     co_return closed_store();
   }
@@ -28,25 +29,16 @@ actors::Task<base::Result<T>> StoredValues::ask(Call<T> call) const {
 
 actors::Task<base::Result<StoredValues::Store::Page>> StoredValues::page(
     Store::PageQuery query) const {
-  return ask<Store::Page>(
-      [query = std::move(query)](Store& store, Store::Callback<Store::Page> done) {
-        store.list_page(query, std::move(done));
-      });
+  return ask<Store::Page>(&Store::list_page, std::move(query));
 }
 
 actors::Task<base::Result<StoredValues::Store::EntryPage>> StoredValues::entries(
     Store::EntryQuery query) const {
-  return ask<Store::EntryPage>(
-      [query = std::move(query)](Store& store, Store::Callback<Store::EntryPage> done) {
-        store.read_entries(query, std::move(done));
-      });
+  return ask<Store::EntryPage>(&Store::read_entries, std::move(query));
 }
 
 actors::Task<base::Result<base::MarkPage>> StoredValues::marks(base::MarkQuery query) const {
-  return ask<base::MarkPage>(
-      [query = std::move(query)](Store& store, const Store::Callback<base::MarkPage>& done) {
-        store.list_marks(query, done);
-      });
+  return ask<base::MarkPage>(&Store::list_marks, std::move(query));
 }
 
 bool StoredValues::has_all_marks() const {
@@ -77,10 +69,7 @@ actors::Task<base::Result<StoredValues::Values>> StoredValues::values(
 }
 
 actors::Task<base::Result<BatchFields>> StoredValues::batch(std::string id) const {
-  const Call<Store::State> call = [&id](Store& store, Store::Callback<Store::State> done) {
-    store.read(control::batch_prefix + id, std::move(done));
-  };
-  auto reading = ask<Store::State>(call);
+  auto reading = ask<Store::State>(&Store::read, control::batch_prefix + id);
   const auto state = co_await std::move(reading);
   const base::Error absent{base::Errc::not_found, "there is no batch '" + id +
                                                       "': it was never submitted, or has expired"};

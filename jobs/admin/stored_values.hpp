@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,7 +14,8 @@ namespace troupe::node {
 /// Reads the fields and the values of any actor from the store, and wakes none. Each function ends
 /// at the deadline, also if the store hangs.
 ///
-/// Belongs to one coroutine. It does not keep the store alive.
+/// Belongs to one coroutine. It does not keep the store alive. All other readers of the store have
+/// theirs, and their deadline, from one of these.
 class StoredValues {
  public:
   using Store = base::StateStore;
@@ -26,6 +26,11 @@ class StoredValues {
 
   StoredValues(actors::ActorSystem& system, std::weak_ptr<Store> store, base::TimePoint deadline)
       : system_(system), store_(std::move(store)), deadline_(deadline) {}
+
+  [[nodiscard]] actors::ActorSystem& system() const { return system_; }
+  [[nodiscard]] base::TimePoint deadline() const { return deadline_; }
+  /// Null once the store is closed.
+  [[nodiscard]] std::shared_ptr<Store> lock() const { return store_.lock(); }
 
   [[nodiscard]] actors::Task<base::Result<Store::Page>> page(Store::PageQuery query) const;
   [[nodiscard]] actors::Task<base::Result<Store::EntryPage>> entries(Store::EntryQuery query) const;
@@ -41,10 +46,9 @@ class StoredValues {
   [[nodiscard]] actors::Task<base::Result<void>> serve(std::string id, BatchReading& search) const;
 
  private:
-  template <class T>
-  using Call = std::function<void(Store&, Store::Callback<T>)>;
-  template <class T>
-  [[nodiscard]] actors::Task<base::Result<T>> ask(Call<T> call) const;
+  /// `call` is a function of the store that takes the query and a callback.
+  template <class T, class Call, class Query>
+  [[nodiscard]] actors::Task<base::Result<T>> ask(Call call, Query query) const;
 
   actors::ActorSystem& system_;
   const std::weak_ptr<Store> store_;

@@ -62,12 +62,11 @@ void Survey::add(ScanResult part) {
 actors::Task<ScanResult> Survey::run(actors::ActorSystem& system, WorkDesk::View view,
                                      Listed& listed, ScanWork request) {
   const control::RunningJobs question{request.filter.receiver, control::work_rows_max};
-  auto asking = actors::ActorRef<actors::Protocol<control::RunningJobs>>{view.own_control}.ask(
-      question, scan_answer_time);
+  auto asking = ask_node(view.own_control, question);
   std::optional<actors::Ask<control::WorkLoadReply>> counting;
   if (has_counted_totals(request)) {
-    counting.emplace(actors::ActorRef<actors::Protocol<control::WorkLoad>>{view.own_control}.ask(
-        control::WorkLoad{.receiver = request.filter.receiver}, scan_answer_time));
+    counting.emplace(
+        ask_node(view.own_control, control::WorkLoad{.receiver = request.filter.receiver}));
   }
   auto told = co_await std::move(asking);
   control::RunningJobsReply running = told.value_or({});
@@ -131,8 +130,8 @@ actors::Task<> Survey::ask_nodes(ScanWork request) {
   std::vector<actors::Ask<ScanResult>> asks;
   asks.reserve(peers.size());
   for (const WorkDesk::Peer& peer : peers) {
-    asks.push_back(actors::ActorRef<actors::Protocol<ScanWork>>{peer.control}.ask(
-        request, milliseconds{request.wait_ms} + scan_answer_time));
+    asks.push_back(
+        ask_node(peer.control, request, milliseconds{request.wait_ms} + scan_answer_time));
   }
   for (std::size_t i = 0; i < peers.size(); ++i) {
     auto told = co_await std::move(asks[i]);
@@ -157,8 +156,7 @@ actors::Task<Survey::Senders> Survey::list_other_senders(const StoredSenders& st
       named.push_back({WorkId::parse(id).value_or(WorkId{}).sender, true});
     }
     std::ranges::sort(named, {}, &StoredSenders::Sender::name);
-    const auto is_same = [](const auto& a, const auto& b) { return a.name == b.name; };
-    named.erase(std::unique(named.begin(), named.end(), is_same), named.end());
+    named.erase(std::ranges::unique(named, {}, &StoredSenders::Sender::name).begin(), named.end());
     all = std::make_shared<const Senders>(std::move(named));
   } else if (!request.filter.batch.empty()) {
     all = std::make_shared<const Senders>(
@@ -221,8 +219,7 @@ actors::Task<Survey::Senders> Survey::sample_batches(Senders all) {
     }
   }
   std::ranges::sort(all, {}, &StoredSenders::Sender::name);
-  const auto is_same = [](const auto& a, const auto& b) { return a.name == b.name; };
-  all.erase(std::unique(all.begin(), all.end(), is_same), all.end());
+  all.erase(std::ranges::unique(all, {}, &StoredSenders::Sender::name).begin(), all.end());
   co_return all;
 }
 
@@ -233,7 +230,7 @@ actors::Task<> Survey::read_other_senders() {
   if (!view_.has_store) {
     co_return;
   }
-  const StoredSenders store{system_, view_.store, deadline_};
+  const StoredSenders store{StoredValues{system_, view_.store, deadline_}};
   auto listing = list_other_senders(store);
   const Senders others = co_await std::move(listing);
   const auto take = [this](const StoredSenders::Sender& sender, WorkFindings&& found) {
@@ -271,7 +268,8 @@ actors::Task<> Survey::count_paged_jobs() {
     co_return;
   }
   // Sleeping senders may have used up the time.
-  const StoredBatches store{system_, view_.store, std::max(deadline_, now() + paged_jobs_wait_min)};
+  const base::TimePoint deadline = std::max(deadline_, now() + paged_jobs_wait_min);
+  const StoredBatches store{StoredValues{system_, view_.store, deadline}};
   auto selecting = store.select(*stored_, selection_.busy_batches_due(), selection_);
   const StoredBatches::Selection selected = co_await std::move(selecting);
   selected.add_gaps(unknown_);

@@ -162,20 +162,17 @@ ReadRunOutputs::Reply WorkActor::on(const ReadRunOutputs& request) {
 
 actors::Task<control::EndedJobs> WorkActor::on(control::ListEndedJobs request) {
   const WorkDesk::View view = view_with_store();
-  const base::TimePoint deadline =
-      now() + milliseconds{bounded_wait_ms(request.wait_ms, store_wait_default_ms)};
-  const StoredValues values{system(), view.store, deadline};
-  const StoredBatches batches{system(), view.store, deadline};
+  const StoredValues values =
+      stored_values(bounded_wait_ms(request.wait_ms, store_wait_default_ms));
   const control::WorkLoad question{.receiver = request.filter.receiver};
-  EndedJobsPage page{values, batches, wall_now(), std::move(request)};
+  EndedJobsPage page{values, wall_now(), std::move(request)};
   if (!view.has_store) {
     co_return control::EndedJobs{};
   }
   auto reading = page.read();
   control::EndedJobs ended = co_await std::move(reading);
   if (page.has_unread_jobs()) {
-    auto asking = actors::ActorRef<actors::Protocol<control::WorkLoad>>{view.own_control}.ask(
-        question, scan_answer_time);
+    auto asking = ask_node(view.own_control, question);
     const auto load = co_await std::move(asking);
     page.add_unread_jobs(ended.failures, load.value_or({}));
   }
@@ -228,11 +225,10 @@ actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
 }
 
 actors::Task<control::BatchList> WorkActor::on(control::ListBatches request) {
-  const WorkDesk::View view = view_with_store();
-  if (!view.has_store) {
+  if (!view_with_store().has_store) {
     co_return control::BatchList{};
   }
-  const StoredBatches store{system(), view.store, now() + milliseconds{store_wait_default_ms}};
+  const StoredBatches store{stored_values(store_wait_default_ms)};
   auto listing = request.is_overview ? store.overview(request.prefix) : store.list(request);
   auto list = co_await std::move(listing);
   if (!list.ok()) {
@@ -242,12 +238,10 @@ actors::Task<control::BatchList> WorkActor::on(control::ListBatches request) {
 }
 
 actors::Task<control::ScheduleList> WorkActor::on(control::ListSchedules request) {
-  const WorkDesk::View view = view_with_store();
-  if (!view.has_store) {
+  if (!view_with_store().has_store) {
     co_return control::ScheduleList{};
   }
-  auto listing = list_stored_schedules(
-      system(), view.store, now() + milliseconds{store_wait_default_ms}, std::move(request));
+  auto listing = list_stored_schedules(stored_values(store_wait_default_ms), std::move(request));
   auto list = co_await std::move(listing);
   if (!list.ok()) {
     refuse_work(base::Errc::unavailable,
@@ -395,7 +389,7 @@ actors::Task<control::WorkChanged> WorkActor::cancel_batches(ScanWork request) {
   FenceBatches fence{random().next() ^
                      static_cast<std::uint64_t>(wall_now().time_since_epoch().count())};
   if (has_fence) {
-    fence.prefix = prefix.substr(std::string_view{control::batch_prefix}.size());
+    fence.prefix = batch_id_of(prefix);
     fence.time = milliseconds{request.wait_ms};
     auto fencing = batches.set_fence(fence);
     co_await std::move(fencing);
@@ -411,7 +405,8 @@ actors::Task<control::WorkChanged> WorkActor::cancel_batches(ScanWork request) {
     auto lifting = batches.set_fence(fence);
     co_await std::move(lifting);
   } else if (request.is_dry_run && !changed.batches.empty()) {
-    auto finding = add_later_stages(system(), desk_->view().store, deadline, changed);
+    const StoredValues values{system(), desk_->view().store, deadline};
+    auto finding = add_later_stages(values, changed);
     co_await std::move(finding);
   }
   co_return changed;
@@ -438,8 +433,7 @@ actors::Task<control::WorkDetails> WorkActor::show(std::string id) {
   std::string absence = "no work has the id '" + base::abridged(id) + "'; it may have ended";
   std::vector<std::string> unknown;
   if (const auto of_batch = actors::BatchJobId::parse(id); of_batch && has_store) {
-    const StoredValues values = stored_values(store_wait_default_ms);
-    const NamedJobs jobs{system(), values, now() + milliseconds{store_wait_default_ms}};
+    const NamedJobs jobs{stored_values(store_wait_default_ms)};
     auto finding = jobs.find(*of_batch);
     auto found = co_await std::move(finding);
     if (found.ok()) {
@@ -506,8 +500,7 @@ actors::Task<ScanResult> WorkActor::survey_with_named_jobs(ScanWork request,
                                                            const LimitedRequest* limits) {
   check_scan(request);
   ScanResult named;
-  const StoredValues values = stored_values(request.wait_ms);
-  const NamedJobs jobs{system(), values, now() + milliseconds{request.wait_ms}, limits};
+  const NamedJobs jobs{stored_values(request.wait_ms), limits};
   bool selects_more = true;
   if (desk_->view().has_store) {
     auto serving = jobs.serve(request, named);

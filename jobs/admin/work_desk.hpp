@@ -19,6 +19,13 @@ inline constexpr std::uint32_t scan_wait_default_ms = 20'000;
 /// Beyond the time that a node may wait itself.
 inline constexpr base::Duration scan_answer_time = std::chrono::seconds{2};
 
+/// `control` is the control service of a node.
+template <class Message>
+[[nodiscard]] auto ask_node(const actors::AnyRef& control, const Message& message,
+                            base::Duration timeout = scan_answer_time) {
+  return actors::ActorRef<actors::Protocol<Message>>{control}.ask(message, timeout);
+}
+
 /// What the WorkActor needs of the cluster thread, which renews it with each request. Thread-safe.
 class WorkDesk {
  public:

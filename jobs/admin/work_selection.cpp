@@ -52,6 +52,10 @@ bool is_batch_name(std::string_view name) {
   return name.starts_with(control::batch_prefix);
 }
 
+std::string batch_id_of(std::string_view name) {
+  return std::string{name.substr(actors::batch_sender_prefix.size())};
+}
+
 bool is_wanted_work(const control::WorkFilter& filter, const WorkNames& work) {
   return filter.has_sender(work.sender) &&
          is_wanted_receiver(filter.receiver, work.receiver, work.is_job) &&
@@ -150,15 +154,12 @@ bool WorkSelection::wants_paged_jobs() const {
 }
 
 bool WorkSelection::wants_backoff_jobs() const {
-  return (request_.with_totals || request_.verb != WorkVerb::list) && wants_stored_jobs();
-}
-
-bool WorkSelection::wants_stored_jobs() const {
   const control::WorkFilter& filter = request_.filter;
   const bool may_be_batch =
       is_batch_name(filter.sender_prefix()) || filter.has_sender(control::batch_prefix);
-  return may_be_batch && filter.ids.empty() && (filter.kind.empty() || filter.kind == "job") &&
-         !filter.running && !filter.overdue && filter.running_ms == 0 && filter.quiet_ms == 0;
+  return (request_.with_totals || request_.verb != WorkVerb::list) && may_be_batch &&
+         filter.ids.empty() && (filter.kind.empty() || filter.kind == "job") && !filter.running &&
+         !filter.overdue && filter.running_ms == 0 && filter.quiet_ms == 0;
 }
 
 std::int64_t WorkSelection::age_ms(base::WallTime since) const {

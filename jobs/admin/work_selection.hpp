@@ -22,6 +22,8 @@ namespace troupe::node {
 /// No batch that is due later has jobs.
 [[nodiscard]] base::WallTime busy_batches_due(base::WallTime now);
 [[nodiscard]] bool is_batch_name(std::string_view name);
+/// Precondition: is_batch_name().
+[[nodiscard]] std::string batch_id_of(std::string_view name);
 
 /// What stays the same for the whole life of a job, a delivery or a reminder.
 struct WorkNames {
@@ -88,7 +90,6 @@ class WorkSelection {
   [[nodiscard]] bool would_change(const control::WorkRow& row) const;
 
  private:
-  [[nodiscard]] bool wants_stored_jobs() const;
   [[nodiscard]] bool has_wanted_texts(const control::WorkRow& row) const;
 
   const ScanWork request_;
