@@ -12,13 +12,9 @@ namespace {
 
 constexpr std::size_t backoff_jobs_a_read = 2'000;
 
-std::int64_t age_of_added(const WorkSelection& selection, std::int64_t added_ms) {
-  return selection.age_ms(base::WallTime{std::chrono::milliseconds{added_ms}});
-}
-
 SteerPausedJobs order_for_stored_jobs(const BatchFields& batch, const WorkSelection& selection) {
   const control::WorkFilter& filter = selection.request().filter;
-  const std::int64_t now_ms = selection.now().time_since_epoch() / std::chrono::milliseconds{1};
+  const std::int64_t now_ms = ms_since_1970(selection.now());
   SteerPausedJobs order{selection.request().verb == WorkVerb::cancel, filter.failure,
                         filter.waiting};
   order.inputs_until = order.retries_until = 0;
@@ -44,7 +40,7 @@ void match_paged_jobs(const BatchFields& batch, const WorkSelection& selection, 
   for (const auto& [span, count] : batch.paged_groups(pages, selection.now())) {
     control::WorkRow row = match.shared;
     const auto selects = [&](std::int64_t added_ms) {
-      row.age_ms = batch.is_held() ? 0 : age_of_added(selection, added_ms);
+      row.age_ms = batch.is_held() ? 0 : selection.age_ms(time_at_ms(added_ms));
       return selection.test(row) == WorkSelection::Match::yes;
     };
     const bool has_newest = selects(span.last_ms);
@@ -156,7 +152,7 @@ void BackoffSearch::read_from(std::string key) {
       const auto job = base::from_wire<BackoffJobs::Job>(value.bytes).value();
       if (order.selects(job) && batch().pauses.verb_for(job) != BackoffJobs::Verb::cancel) {
         (void)selected_.add(job.pause);
-        oldest_ms_ = std::max(oldest_ms_, age_of_added(selection_, job.pause.added_ms));
+        oldest_ms_ = std::max(oldest_ms_, selection_.age_ms(time_at_ms(job.pause.added_ms)));
       }
     }
     if (!values.empty()) {

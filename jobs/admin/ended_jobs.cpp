@@ -33,10 +33,6 @@ constexpr std::size_t counted_notes_max = 1'000;
 constexpr FailureTally::Bounds counted_bounds{.groups = 200, .nodes = 20};
 constexpr std::size_t ended_groups_shown = 50;
 
-base::WallTime end_of_note(const actors::FailureNote& note) {
-  return base::WallTime{std::chrono::milliseconds{note.ended_ms}};
-}
-
 }  // namespace
 
 std::string EndedJobsPage::Cursor::text() const {
@@ -108,7 +104,7 @@ bool EndedJobsPage::is_wanted(const BatchFields& batch) const {
 }
 
 bool EndedJobsPage::is_too_old(const actors::FailureNote& note) const {
-  return filter_.since && end_of_note(note) < *filter_.since;
+  return filter_.since && time_at_ms(note.ended_ms) < *filter_.since;
 }
 
 std::vector<actors::FailureNote::Shelf> EndedJobsPage::shelves(bool for_totals) const {
@@ -442,7 +438,7 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
                    .example = note.why,
                    .job = note.id,
                    .jobs = note.shelf == actors::FailureNote::Shelf::failed_jobs ? 1U : 0U,
-                   .last = end_of_note(note)},
+                   .last = time_at_ms(note.ended_ms)},
                   actors::AttemptLog::in(note.attempts), {});
       std::ranges::for_each(own.groups, std::bind_front(&EndedJobsPage::count, this));
     }

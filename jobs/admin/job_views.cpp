@@ -40,7 +40,7 @@ control::JobStatus status_of(const actors::FailureNote& note) {
       .key = note.key,
       .attempt = note.runs,
       .attempts_max = note.attempts_max,
-      .ended = base::WallTime{std::chrono::milliseconds{note.ended_ms}},
+      .ended = time_at_ms(note.ended_ms),
       .reason = note.reason,
       .why = note.why,
       .code = note.code,

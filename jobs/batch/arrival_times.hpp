@@ -4,9 +4,18 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/clock.hpp"
 #include "base/wire/message.hpp"
 
 namespace troupe::node {
+
+/// The form in which the times of jobs are stored.
+[[nodiscard]] inline std::int64_t ms_since_1970(base::WallTime time) {
+  return time.time_since_epoch() / std::chrono::milliseconds{1};
+}
+[[nodiscard]] inline base::WallTime time_at_ms(std::int64_t ms) {
+  return base::WallTime{std::chrono::milliseconds{ms}};
+}
 
 /// When the jobs in a PagedLog were added. It is a part of the batch's state, so a filter knows
 /// their ages without reading a page.

@@ -160,8 +160,7 @@ void BatchActor::create(const control::SubmitBatch& part, const control::BatchPl
   terms_.has_own_retention = part.has_own_retention;  // see BatchFields::awaits_operator()
   terms_.key = part.key.empty() ? status_.id : part.key;
   // Pages of an expired batch with this id may still lie in the store.
-  const std::string life =
-      fmt::format("{:x}", status_.created.time_since_epoch() / std::chrono::milliseconds{1});
+  const std::string life = fmt::format("{:x}", ms_since_1970(status_.created));
   inputs_ = {"in-" + life, input_page_bytes};
   results_ = {"out-" + life, result_page_bytes};
   failures_ = {"failed-" + life, result_page_bytes};
@@ -547,14 +546,13 @@ void BatchActor::note_rest() {
 /// Only the history of its pool leads views to the failures of a batch that is over.
 void BatchActor::tell_history(base::WallTime ended) {
   using Shelf = actors::FailureNote::Shelf;
-  constexpr std::chrono::milliseconds ms{1};
   if (status_.failed > 0 || (trouble_ && !trouble_->tally.groups.empty())) {
     const bool has_failed = trouble_ && trouble_->tally.has_failed_jobs();
     outbox().note({.shelf = has_failed ? Shelf::failed_batches : Shelf::other_batches,
                    .id = status_.id,
                    .receiver = status_.to,
-                   .ended_ms = ended.time_since_epoch() / ms,
-                   .expires_ms = fields_.expiry().value_or(ended).time_since_epoch() / ms});
+                   .ended_ms = ms_since_1970(ended),
+                   .expires_ms = ms_since_1970(fields_.expiry().value_or(ended))});
   }
 }
 

@@ -32,18 +32,14 @@ std::uint64_t cancel_marks_between(const BatchFields& batch, std::uint64_t from,
       std::distance(marks.lower_bound(from), marks.lower_bound(until)));
 }
 
-std::int64_t arrival_ms(base::WallTime time) {
-  return time.time_since_epoch() / std::chrono::milliseconds{1};
-}
-
 /// For the paged jobs without a stored time: those of an earlier release, and a batch's only job.
 ArrivalTimes::Span untimed_span(const BatchFields& batch, BatchFields::Pages pages,
                                 base::WallTime now) {
   const BatchFields::Status& status = batch.status;
   const bool is_input = pages == BatchFields::Pages::inputs;
   const base::WallTime first = std::max(status.created, is_input ? status.paged : status.retried);
-  return {is_input ? status.size : batch.retried_failures, arrival_ms(first),
-          arrival_ms(status.size == 1 ? first : std::max(first, now))};
+  return {is_input ? status.size : batch.retried_failures, ms_since_1970(first),
+          ms_since_1970(status.size == 1 ? first : std::max(first, now))};
 }
 
 /// Those from this position on that await a retry, and were cancelled one by one.
@@ -104,7 +100,7 @@ base::WallTime BatchFields::added_at(std::uint64_t index, std::optional<std::uin
   const ArrivalTimes::Span span =
       known != nullptr ? *known
                        : untimed_span(*this, failure ? Pages::retries : Pages::inputs, now);
-  return std::max(base::WallTime{std::chrono::milliseconds{span.last_ms}}, waits_since());
+  return std::max(time_at_ms(span.last_ms), waits_since());
 }
 
 std::vector<std::pair<ArrivalTimes::Span, std::uint64_t>> BatchFields::paged_groups(
@@ -121,7 +117,7 @@ std::vector<std::pair<ArrivalTimes::Span, std::uint64_t>> BatchFields::paged_gro
         is_input ? status.size - span.end - cancel_marks_between(*this, span.end, status.size)
                  : retries_from(*this, span.end) - marked_retries_from(*this, span.end);
     if (behind < left) {
-      span.first_ms = std::max(span.first_ms, arrival_ms(waits_since()));
+      span.first_ms = std::max(span.first_ms, ms_since_1970(waits_since()));
       span.last_ms = std::max(span.last_ms, span.first_ms);
       groups.emplace_back(span, std::exchange(left, behind) - behind);
     }

@@ -37,7 +37,6 @@ control::BatchResult result_of_end(BatchFields& batch, std::uint64_t index,
 
 void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_t index,
                 base::ByteView message, const actors::DeliveryEnd& end, base::WallTime now) {
-  constexpr std::chrono::milliseconds ms{1};
   const actors::AttemptLog log = actors::AttemptLog::in(end.attempts);
   if (!end.is_reply && end.reason != actors::Undelivered::Reason::cancelled) {
     BatchFields::Status& status = batch.status;
@@ -53,7 +52,7 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
   batch.results.append(values, base::to_wire(result));
 
   JobEnd brief{.position = result.position, .index = index};
-  std::int64_t ended_ms = now.time_since_epoch() / ms;
+  std::int64_t ended_ms = ms_since_1970(now);
   if (!end.is_reply) {
     brief.outcome = end.reason == actors::Undelivered::Reason::cancelled ? JobOutcome::cancelled
                                                                          : JobOutcome::failed;
@@ -65,7 +64,7 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
     brief.node = last.node;
     ended_ms = end.is_reply ? last.ended_ms : ended_ms;
   }
-  brief.ended_ms = ended_ms - batch.status.created.time_since_epoch() / ms;
+  brief.ended_ms = ended_ms - ms_since_1970(batch.status.created);
   // Most jobs succeed at once. Their JobEnd says all, so they cost no stored value of their own.
   const bool is_plain = end.is_reply && log.kept.size() <= 1 && end.runs <= 1 && result.why.empty();
   brief.has_story = brief.outcome == JobOutcome::failed || (!is_plain && !log.kept.empty());
@@ -83,7 +82,7 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
   if (!brief.has_story) {
     return;
   }
-  const base::WallTime ended{std::chrono::milliseconds{ended_ms}};
+  const base::WallTime ended = time_at_ms(ended_ms);
   values.put(JobStory::key_of_end(batch.life(), index, result.position),
              base::to_wire(JobStory{.index = index,
                                     .outcome = brief.outcome,

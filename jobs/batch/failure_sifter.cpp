@@ -86,7 +86,7 @@ FailuresSifted FailureSifter::apply(BatchFields& present, actors::DeferredValues
     }
     ++sifted.retried;
     uncount_failure(present, status);
-    actors::JobPause start{.added_ms = now.time_since_epoch() / std::chrono::milliseconds{1},
+    actors::JobPause start{.added_ms = ms_since_1970(now),
                            .setbacks = {.attempts = record_retry(present, values, job.record),
                                         .checkpoint = std::move(job.record.checkpoint)}};
     start.retry.not_before = std::chrono::floor<std::chrono::milliseconds>(now);

@@ -78,8 +78,7 @@ void JobLookup::take_story(const JobStory& story) {
            if (!values.empty()) {
              in_backoff_ = base::from_wire<BackoffJobs::Job>(values[0].bytes).value();
              set_input(found_.job, in_backoff_->body);
-             found_.job.added =
-                 base::WallTime{std::chrono::milliseconds{in_backoff_->pause.added_ms}};
+             found_.job.added = time_at_ms(in_backoff_->pause.added_ms);
            }
          });
   }

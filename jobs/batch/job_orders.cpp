@@ -83,7 +83,7 @@ void JobOrders::retry_all() {
     batch_.status.retried = now;
   }
   if (batch_.retried_failures < batch_.failures.end) {
-    const std::int64_t now_ms = now.time_since_epoch() / std::chrono::milliseconds{1};
+    const std::int64_t now_ms = ms_since_1970(now);
     batch_.status.retry_times.add({batch_.failures.end, now_ms, now_ms});
   }
   batch_.retried_failures = batch_.failures.end;

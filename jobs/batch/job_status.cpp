@@ -10,14 +10,6 @@
 
 namespace troupe::node {
 
-namespace {
-
-base::WallTime time_at_ms(std::int64_t ms) {
-  return base::WallTime{std::chrono::milliseconds{ms}};
-}
-
-}  // namespace
-
 std::vector<control::JobAttempt> attempts_of(const actors::AttemptLog& log, bool is_schedule) {
   std::vector<control::JobAttempt> all;
   for (const actors::PastAttempt& past : log.kept) {
@@ -117,8 +109,7 @@ control::JobStatus status_of(const BatchFields& batch, const JobEnd& end) {
   if (!end.ended_ms) {
     return job;
   }
-  const std::int64_t ended_ms =
-      batch.status.created.time_since_epoch() / std::chrono::milliseconds{1} + *end.ended_ms;
+  const std::int64_t ended_ms = ms_since_1970(batch.status.created) + *end.ended_ms;
   job.ended = time_at_ms(ended_ms);
   if (end.outcome == JobOutcome::succeeded && !end.has_story) {
     job.attempt = 1;
