@@ -329,8 +329,8 @@ TEST_P(PoolHistory, FailuresAreGroupedByTextAndNode) {
   ASSERT_EQ(group.nodes.size(), 1U);
   EXPECT_EQ(std::tuple(group.nodes[0].node, group.nodes[0].count, group.jobs),
             std::tuple("n2", failed, failed));
-  EXPECT_EQ(ended({.state = "failed", .node = "n2"}, 2).size(), failed);
-  EXPECT_TRUE(ended({.state = "failed", .node = "n1"}).empty());
+  EXPECT_EQ(ended({.node = "n2", .state = "failed"}, 2).size(), failed);
+  EXPECT_TRUE(ended({.node = "n1", .state = "failed"}).empty());
   EXPECT_EQ(ended({.batch = "night", .state = "succeeded"}, 4).size(), 30 - failed);
   EXPECT_EQ(ended({}, 5).size(), 42U);
   EXPECT_TRUE(ended({.since = world.wall_now() - 1s}).empty());

@@ -850,7 +850,7 @@ TEST_F(PlannedAlone, AFailedJobStaysFor30DaysUnlessARetentionWasGiven) {
   EXPECT_TRUE(lasts("failed", 25h));
   EXPECT_FALSE(exists("given") || exists("whole"));
   EXPECT_TRUE(lasts("failed", 30 * 24h - 1h));
-  const control::ListEndedJobs failures{.filter = {.has_failures = true}};
+  const control::ListEndedJobs failures{.filter = {.failing = true}};
   EXPECT_EQ(ask_control(failures).value().jobs.size(), 1U);
 
   base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "");
