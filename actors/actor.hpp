@@ -188,8 +188,7 @@ struct ActorType {
 /// - Any other exception: the ask fails, and so does the actor. This includes the WrongResult that
 ///   a Result throws when a handler reads a value that it does not hold.
 ///
-/// With TROUPE_STATE, each of these undoes the handler, and so does an error that it returns. The undo
-/// includes become(), watch() and unwatch(). Timers stay, like the plain members with their numbers.
+/// With TROUPE_STATE, each of these undoes the handler, and so does an error that it returns.
 ///
 /// The protected member functions may be called only from the actor's own handlers.
 class Actor {

@@ -17,7 +17,7 @@ namespace troupe::actors {
 enum class Restart : std::uint8_t {
   permanent,  ///< after every exit
   transient,  ///< after every exit but `stopped`
-  temporary,  ///< never
+  temporary,  ///< never after its own exit
 };
 
 /// Whether a child restarts after an exit with this reason.

@@ -41,7 +41,8 @@ inline constexpr Difference delivery_waits_for_stash{
 inline constexpr Difference deliver_needs_name{"`deliver` needs a receiver with a name.",
                                                "the message has to outlive its node"};
 inline constexpr Difference refusal_keeps_timers{
-    "A refused handler keeps its timers.", "their numbers are in members that no undo restores"};
+    "A refused handler keeps its timers, its watches and its `become`.",
+    "they belong to the members that no undo restores"};
 
 // Those of trees.test.cpp.
 inline constexpr Difference parent_restarts_alone{

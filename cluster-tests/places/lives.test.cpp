@@ -274,8 +274,9 @@ TEST(LivesAnywhere, MailOutlivesTwoFailedStarts) {
 }
 
 TEST(LivesAnywhere, ARefusedDeliveryChangesNothing) {
-  const Row row{
-      "undelivered 0", stored, {{stored, "undelivered tick 0", differs::refusal_keeps_timers}}};
+  const Row row{"undelivered 0",
+                stored,
+                {{stored, "undelivered masked:tick 0", differs::refusal_keeps_timers}}};
   check(row, [](Stage& s) {
     s.in(s.stored_observer, [&s](Puppet& p) {
       p.deliver(s.other, s.job([](Puppet& other) {
@@ -287,31 +288,6 @@ TEST(LivesAnywhere, ARefusedDeliveryChangesNothing) {
     });
     s.run(1s);
     s.in(s.other, [](Puppet& p) { p.note(std::to_string(p.count)); });
-  });
-}
-
-TEST(LivesAnywhere, ARefusalUndoesWatchAndUnwatch) {
-  check({"kept kept", stored}, [](Stage& s) {
-    std::vector<Ref> children;  // the first two are watched
-    s.on_terminated = [&children](Puppet& p, const actors::Terminated& end) {
-      p.note(end.actor == children[2] ? "undone" : "kept");
-    };
-    s.in(s.other, [&children](Puppet& p) {
-      children = {p.child("child"), p.child("child"), p.child("child")};
-      p.watch(children[0]);
-      p.watch(children[1]);
-    });
-    (void)s.world.finish(s.other.ask(s.step([&children](Puppet& p) {
-      p.unwatch(children[0]);
-      p.watch(children[1]);
-      p.watch(children[2]);
-      throw actors::Refusal{"no"};
-    })));
-    for (const Ref& child : children) {
-      s.tell(child, s.step(quit));
-    }
-    s.run();
-    s.on_terminated = nullptr;
   });
 }
 

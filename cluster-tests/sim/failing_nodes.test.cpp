@@ -442,6 +442,18 @@ TEST(FailingStarts, FailTheCommandThatStartsThem) {
   EXPECT_PRED_FORMAT2(::testing::IsSubstring, "no such tenant", start("tenant/refused"));
 }
 
+TEST(FailingStarts, IncludeThoseOfWhichNoAnswerComes) {
+  Estate estate{seed(1), 3};
+  const auto start = [&](const std::string& from) {
+    const actors::ActorRef<node::ControlActor> control{estate.world.node(from).control()};
+    return estate.world.finish(control.ask(node::control::Start{"tenant/1"}, 2s));
+  };
+  ASSERT_TRUE(start("n1").ok());
+  const std::string holder = estate.record_of("tenant/1").holder.name;
+  estate.world.freeze(holder);
+  EXPECT_FALSE(start(holder == "n1" ? "n2" : "n1").ok());
+}
+
 TEST(FailingStarts, MoveAPoisonNameOnceAMinute) {
   Estate estate{seed(1), 3};
   estate.defects.poison = {"tenant/0"};

@@ -20,12 +20,6 @@ constexpr base::Duration start_wait_max = std::chrono::hours{1};
 constexpr base::Duration start_poll = std::chrono::milliseconds{20};
 constexpr base::Duration start_answer_time = std::chrono::milliseconds{500};
 
-/// An actor that keeps its thread cannot answer, and a node of 0.6.0 does not know the question.
-bool cannot_tell(const actors::AskError& error) {
-  return error.kind != actors::AskError::Kind::refusal &&
-         (error.outcome == base::Outcome::expired || error.outcome == base::Outcome::refused);
-}
-
 std::string wanted(const registry::TreeName& name) {
   return name.is_stopped || name.want == registry::Want::gone ? "stop"
          : !name.failure.empty()                              ? "run"
@@ -159,11 +153,16 @@ actors::Task<std::string> ControlActor::await_start(std::string name, base::Time
     const actors::ActorRef<ControlActor> holder{core_->control_of(slot->holder)};
     auto asking = holder.ask(HasNameStarted{name}, std::max(end - now(), start_answer_time));
     const auto started = co_await std::move(asking);
-    if (started.ok() ? started.value() : failure.empty() && cannot_tell(started.error())) {
-      co_return "";
-    }
-    if (!started.ok() && started.error().kind == actors::AskError::Kind::refusal) {
+    if (started.ok()) {
+      if (started.value()) {
+        co_return "";
+      }
+    } else if (started.error().kind == actors::AskError::Kind::refusal) {
       failure = started.error().reason;
+    } else if (started.error().outcome == base::Outcome::refused) {
+      co_return "";  // a node of 0.6.0 does not know the question
+    } else if (failure.empty() && started.error().outcome == base::Outcome::expired) {
+      failure = "'" + name + "' does not answer, so its start may not have ended";
     }
   }
   if (!failure.empty() || !hosting.is_started(name)) {  // it may have run, and stopped its name

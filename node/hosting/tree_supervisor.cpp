@@ -350,8 +350,9 @@ bool TreeSupervisor::take_over_restarts(const TreeName& name, const actors::Spaw
   own.ends_at_failure = true;
   if (!own.restarts) {
     actors::RestartPolicy policy = options.restart;
-    own.is_temporary = policy.restart == actors::Restart::temporary;
-    policy.restart = own.is_temporary ? policy.restart : actors::Restart::permanent;
+    if (policy.restart == actors::Restart::transient) {
+      policy.restart = actors::Restart::permanent;  // the others of its group depend on it
+    }
     own.restarts.emplace(policy, system_.clock().now());
   }
   return true;
@@ -388,12 +389,6 @@ Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const acto
     return Verdict::goes_on;
   }
   if (found->want != Want::run || (is_ordered && own.begun != found->order)) {
-    // As in Erlang, it also stays down if it has ended for the restart of its group.
-    if (ends_at_failure && own.is_temporary && found->want == Want::halt &&
-        !found->halts_with_parent) {
-      claims_.note({.kind = TreeEvent::Kind::stop, .name = name});
-      return Verdict::goes_on;
-    }
     return found->want == Want::gone ? Verdict::gone : Verdict::goes_on;  // as ordered
   }
   const base::TimePoint now = system_.clock().now();

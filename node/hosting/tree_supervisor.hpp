@@ -88,7 +88,6 @@ class TreeSupervisor final : public Supervision {
     std::optional<Told> told;
     std::optional<actors::RestartTracker> restarts;
     bool ends_at_failure = false;  ///< its present actor leaves the restart to the tree
-    bool is_temporary = false;     ///< the policy of `restarts`
     base::ActorId awaited{};       ///< see note_when_started()
     std::uint64_t awaited_order = 0;
     base::ActorId halting{};  ///< it was told to end

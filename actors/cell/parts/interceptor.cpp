@@ -1,7 +1,6 @@
 #include "actors/cell/parts/interceptor.hpp"
 
 #include <map>
-#include <utility>
 
 #include "actors/cell/cell_parts.hpp"
 #include "base/mutex.hpp"
@@ -34,9 +33,8 @@ const ActorType& Interceptor::type() const {
   return type_;
 }
 
-std::shared_ptr<BehaviourBase> Interceptor::set_behaviour(
-    std::shared_ptr<BehaviourBase> behaviour) {
-  return std::exchange(behaviour_, std::move(behaviour));
+void Interceptor::set_behaviour(std::unique_ptr<BehaviourBase> behaviour) {
+  behaviour_ = std::move(behaviour);
 }
 
 Handled Interceptor::dispatch(Actor& actor, MessageBlock& block) {

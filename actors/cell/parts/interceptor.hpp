@@ -19,8 +19,8 @@ class Interceptor {
   /// The copy of the actor's type.
   [[nodiscard]] const ActorType& type() const;
   [[nodiscard]] IdleTimer& idle_timer() { return idle_timer_; }
-  /// Null: only the actor's own handlers. Returns the former one.
-  std::shared_ptr<BehaviourBase> set_behaviour(std::shared_ptr<BehaviourBase> behaviour);
+  /// Null: only the actor's own handlers.
+  void set_behaviour(std::unique_ptr<BehaviourBase> behaviour);
 
   [[nodiscard]] bool is_in_use() const { return behaviour_ != nullptr || idle_timer_.is_set(); }
   [[nodiscard]] bool has_behaviour() const { return behaviour_ != nullptr; }

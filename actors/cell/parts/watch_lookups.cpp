@@ -139,10 +139,6 @@ void WatchLookups::cancel(const AnyRef& name, const AnyRef& given) {
   }
 }
 
-bool WatchLookups::contains(const AnyRef& name) const {
-  return by_name_.lower_bound(key_of(name, 0)) != by_name_.upper_bound(key_of(name, last_));
-}
-
 void WatchLookups::note_end(const Ending& ending, bool is_told) {
   if (!open_.empty() && ends_.find(ending.actor) == nullptr) {
     ends_.add(ending.actor, {ending, is_told});

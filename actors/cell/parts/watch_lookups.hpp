@@ -44,7 +44,6 @@ class WatchLookups {
   /// The watcher has failed, and what its handler has sent is dropped. Its watches still hold.
   void send_held();
 
-  [[nodiscard]] bool contains(const AnyRef& name) const;
   [[nodiscard]] bool is_empty() const { return open_.empty(); }
 
  private:

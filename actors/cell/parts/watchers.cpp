@@ -64,12 +64,6 @@ void Watchers::watch(const AnyRef& self, const AnyRef& actor) {
   }
 }
 
-bool Watchers::watches(const AnyRef& actor) {
-  const AnyRef name = name_in(actor);
-  return watched_.find(actor) != nullptr ||
-         (name && named_ && (awaits_end_of(name) || named_->lookups.contains(name)));
-}
-
 void Watchers::watch_name(const AnyRef& self, const AnyRef& given, const AnyRef& name) {
   const MessageSink::Reached reached = name.sink()->reached({});
   const AnyRef holder = reached.actor ? AnyRef{*reached.sink, reached.actor} : AnyRef{};

@@ -29,8 +29,6 @@ class Watchers {
   /// watches it already.
   void watch(const AnyRef& self, const AnyRef& actor);
   void unwatch(const AnyRef& self, const AnyRef& actor);
-  /// Whether this actor or one of its name is watched, and the handler has not heard of the end.
-  [[nodiscard]] bool watches(const AnyRef& actor);
   void take_found(const AnyRef& self, const FoundActor& found);
   /// Undoes a watch that has reached `actor` by its name, and is not wanted any more.
   static void withdraw(const AnyRef& self, const AnyRef& actor);
