@@ -120,7 +120,8 @@ struct BatchStatus {
   /// It was cancelled before its last part came. No batch behind it begins until that is submitted.
   bool is_cut_short = false;
   bool is_accepted = false;  ///< see AcceptBatch
-  bool is_followed = false;  ///< a batch or a schedule has ever waited for it
+  /// A batch or a schedule has ever waited for it. Also true if a node of 0.6.0 does not tell.
+  bool is_followed = true;
 
   [[nodiscard]] std::uint64_t ended() const { return replied + failed; }
   [[nodiscard]] bool is_over() const { return is_closed && ended() >= size; }

@@ -99,7 +99,7 @@ Done cancel_batch(BatchAsker& batch, const control::BatchStatus& before, bool is
     // A key with patterns may cancel its own batch, but not read those of others.
     const auto named = announce_later_stages({.batch = before.id}, context);
     if (!named.ok()) {
-      context.output.alert("later stages end too, but are unknown: " + named.error().what);
+      context.output.alert("any later stages end too, and are unknown: " + named.error().what);
     }
   }
   const auto after = is_dry_run ? Checked<control::BatchStatus>{before}

@@ -50,7 +50,8 @@ Done run_work_command(const WorkCommand& command, Context& context) {
   // With any further filter, --batch is one too.
   const bool steers_jobs = command.what == What::retry || command.what == What::cancel;
   if (!command.batch.empty() &&
-      (!steers_jobs || *filter == control::WorkFilter{.batch = command.batch})) {
+      (!steers_jobs ||
+       (*filter == control::WorkFilter{.batch = command.batch} && command.until.empty()))) {
     return steer_batch(command, context);
   }
   if (command.what != What::show) {

@@ -1,5 +1,6 @@
 #include "cli/payload/text_decoder.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
@@ -75,9 +76,14 @@ void TextDecoder::convert() {
   const std::size_t result = iconv(converter_.get(), is_last ? nullptr : &from, &left, &to, &room);
   // EINVAL is half a character, whose rest may still come.
   has_failed_ = result == static_cast<std::size_t>(-1) && (errno != EINVAL || !source_.good());
+  // glibc also takes numbers beyond Unicode.
+  char* const end = std::adjacent_find(
+      decoded_.data() + copied, to,
+      [](unsigned char lead, unsigned char next) { return lead * 0x100 + next >= 0xF490; });
+  has_failed_ = has_failed_ || end != to;
   is_over_ = is_last || has_failed_;
   raw_.erase(0, raw_.size() - left);
-  setg(decoded_.data(), decoded_.data(), to);
+  setg(decoded_.data(), decoded_.data(), end);
 }
 
 }  // namespace troupe::cli

@@ -40,6 +40,7 @@ TEST(TextDecoder, EndsBeforeBytesThatAreNoCharacter) {
   EXPECT_EQ(decoded_text("a\xE9 and more"), "a!");
   EXPECT_EQ(decoded_text("a\n\xE9\nb\n"), "a\n!");
   EXPECT_EQ(decoded_text("a\xC3"), "a!");
+  EXPECT_EQ(decoded_text("a\xF4\x90\x80\x80\n"), "a!");
   EXPECT_EQ(decoded_text("a\x81", "CP1252"), "a!");
 }
 

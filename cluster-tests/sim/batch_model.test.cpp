@@ -467,7 +467,8 @@ class Trial {
         (filter.sender.ends_with('*')
              ? !batch.id.starts_with("film/")
              : !filter.sender.empty() && filter.sender != control::batch_prefix + batch.id) ||
-        age_ms < filter.older_ms || (filter.newer_ms > 0 && age_ms > filter.newer_ms) ||
+        age_ms < filter.older_ms ||
+        (filter.newer_ms > 0 && (age_ms > filter.newer_ms || !batch.has_started)) ||
         (filter.running && !is_running) || (wants_failure && !has_failed) ||
         (filter.waiting &&
          (is_running || !batch.has_started || batch.jobs[job] == State::backoff))) {

@@ -907,6 +907,25 @@ TEST_F(PlannedAlone, AJobThatKeepsFailingMakesWayForTheNextRunAndCanBeRetried) {
   EXPECT_THAT(outcomes(), ElementsAre("working", "succeeded"));
 }
 
+TEST_F(PlannedAlone, SeveralFailingRunsMakeWayAtOnce) {
+  set_schedule_with("* * * * *", {{.tears = true}}, {.backoff = 1h});
+  world.run_for(185s);
+  for (const char* minute : {"08:01Z", "08:02Z"}) {
+    ASSERT_TRUE(
+        ask_batch(std::string{"schedule/night/2027-01-15T"} + minute, control::RetryBatch{}).ok());
+  }
+  world.run_for(60s);
+  EXPECT_THAT(outcomes(), ElementsAre("working", "failed", "failed", "failed"));
+}
+
+TEST_F(PlannedAlone, TheFailingJobsOfAPausedPoolKeepTheirAttempts) {
+  set_schedule_with("* * * * *", {{.tears = true}}, {.backoff = 1h});
+  world.run_for(65s);
+  ASSERT_TRUE(ask_control(control::SteerPool{.pool = "tailors", .pauses = true}).ok());
+  world.run_for(60s);
+  EXPECT_THAT(outcomes(), ElementsAre("skipped", "working"));
+}
+
 TEST_F(PlannedAlone, TheNextRunWaitsForTheRunningAttemptOfAFailingJob) {
   set_schedule_with("* * * * *", {{.time = 40s, .tears = true}}, {});
   world.run_for(150s);

@@ -262,10 +262,12 @@ WorkSelection::Match WorkSelection::test(const control::WorkRow& row) const {
   const control::WorkFilter& filter = request_.filter;
   const bool is_running = phase_of(row) == JobState::running;
   const bool has_failed = phase_of(row) == JobState::failing || !row.failure.empty();
+  // Its age begins with its time, so it must not pass for new work.
+  const bool has_no_age = row.age_ms == 0 && (row.kind == "reminder" || is_held(phase_of(row)));
+  const bool is_too_old = filter.newer_ms > 0 && (row.age_ms > filter.newer_ms || has_no_age);
   if ((filter.waiting && phase_of(row) != JobState::waiting) || (filter.running && !is_running) ||
       (filter.failing && !has_failed) || (filter.overdue && !row.is_overdue) ||
-      row.age_ms < filter.older_ms || (filter.newer_ms > 0 && row.age_ms > filter.newer_ms) ||
-      !has_wanted_texts(row)) {
+      row.age_ms < filter.older_ms || is_too_old || !has_wanted_texts(row)) {
     return Match::no;
   }
   if (filter.running_ms == 0 && filter.quiet_ms == 0) {

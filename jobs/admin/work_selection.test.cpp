@@ -18,6 +18,14 @@ TEST(WorkSelection, TakesEachNameWholeUnlessItEndsInAStar) {
   EXPECT_EQ(cancel_of({.sender = "system/batch/film-1*"}).test(row), WorkSelection::Match::yes);
 }
 
+TEST(WorkSelection, TakesNoWorkForNewThatWaitsForItsTime) {
+  const WorkSelection recent = cancel_of({.newer_ms = 1'000});
+  EXPECT_EQ(recent.test({.kind = "job", .state = "waiting"}), WorkSelection::Match::yes);
+  EXPECT_EQ(recent.test({.kind = "job", .state = "scheduled"}), WorkSelection::Match::no);
+  EXPECT_EQ(recent.test({.kind = "job", .state = "blocked"}), WorkSelection::Match::no);
+  EXPECT_EQ(recent.test({.kind = "reminder", .state = "waiting"}), WorkSelection::Match::no);
+}
+
 TEST(WorkSelection, RefusesTheFieldsOfEndedJobs) {
   EXPECT_NE(check_selection({.state = "failed"}, {}), "");
   EXPECT_NE(check_selection({.since = base::WallTime{}}, {}), "");

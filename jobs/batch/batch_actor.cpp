@@ -315,6 +315,7 @@ BatchStanding BatchActor::on(const FollowBatch& m) {
 bool BatchActor::on(const GiveUpFailingJobs& /*unused*/) {
   require({}, {});
   gives_up_ = terms_.attempts == 0 && status_.is_closed && !fields_.is_paused() &&
+              !system().core().runs().rules().is_paused(status_.to) &&
               outbox().failing_jobs() + pauses_.tally.failing() == status_.open();
   if (gives_up_) {
     backoff_.give_order({.verb = BackoffJobs::Verb::resume});  // they end in the outbox

@@ -256,6 +256,7 @@ void ScheduleActor::follow_clock() {
 }
 
 actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
+  const std::string told = fields_.open_run() != nullptr ? fields_.open_run()->shown.batch : "";
   auto giving_up = give_up_failing_run();
   const bool is_run_ending = co_await std::move(giving_up);
   auto checking =
@@ -284,7 +285,8 @@ actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
   }
   // The occurrence stays due, and end_run() brings it back.
   if (is_run_ending && fields_.open_run() != nullptr) {
-    remind(now + ending_run_look_interval, LookAtSchedule{});
+    const bool is_told = fields_.open_run()->shown.batch == told;  // retries reopen earlier runs
+    remind(is_told ? now + ending_run_look_interval : now, LookAtSchedule{});
     co_return;
   }
   course_.last = due;
