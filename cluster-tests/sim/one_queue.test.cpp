@@ -136,7 +136,7 @@ class OneQueue : public WorldTest {
     Counts all;
     for (const base::MarkRow& row : marks()) {
       const base::QueueMark mark = base::QueueMark::parse(row.key).value_or(base::QueueMark{});
-      all[static_cast<char>(mark.state)] += mark.count;
+      all[row.key.at(base::QueueMark::prefix_of(mark.pool).size())] += mark.count;
     }
     for (const std::string& name : world.running()) {
       for (const actors::WorkFigures& figures : book(name).figures()) {
