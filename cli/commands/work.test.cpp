@@ -133,9 +133,8 @@ TEST(WorkRetry, TakesAllStepsThroughFailedJobsAndIgnoresNoFilter) {
   EXPECT_TRUE(shows(session.out + session.err, "retried 7 of 9 failed jobs"));
   for (const char* line :
        {"work retry --failed", "work retry --failed --to mail --key a",
-        "work retry --failed --to mail a/1", "work accept",
-        "work accept --batch a --dry-run", "work accept --failed --to mail --batch a",
-        "work ls --behind-failure --key a"}) {
+        "work retry --failed --to mail a/1", "work accept", "work accept --batch a --dry-run",
+        "work accept --failed --to mail --batch a", "work ls --behind-failure --key a"}) {
     EXPECT_EQ(session.type(line), ExitCode::usage) << line;
   }
 }

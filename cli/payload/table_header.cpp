@@ -64,10 +64,10 @@ InputForm below_title(InputForm form, const Head& head, std::size_t first,
     const auto cells = RowSplitter{form.separator}.add(line);
     return cells && count_filled(cells->value_or(Cells{})) >= count_filled(form.header);
   };
-  for (std::size_t at = form.at; at-- > first && !is_empty_row(head[at]);) {
-    if (may_be_message(head[at])) {
+  for (std::size_t below = form.at; below > first && !is_empty_row(head[below - 1]); --below) {
+    if (may_be_message(head[below - 1])) {
       return InputForm::unreadable(
-          at, "this line may be a title or a message",
+          below - 1, "this line may be a title or a message",
           "'" + base::abridged(head[form.at], 40) + "' below it names the fields",
           "pass a title with --skip-lines; for a plain list, add --input-format lines");
     }
@@ -92,7 +92,7 @@ std::optional<InputForm> header_of_fields(const Head& head, std::size_t first,
       }
     }
     if (names > 0 && (!terms.key.empty() || names == count_filled(best.header) ||
-                      names >= terms.fields->size())) {
+                      (terms.fields && names >= terms.fields->size()))) {
       return below_title(std::move(best), head, first, terms);
     }
     misspelt = misspelt || names == 0 ? misspelt : best;

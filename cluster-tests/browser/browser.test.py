@@ -120,7 +120,8 @@ class Browser(StoreTest):
     def test_proxy(self):
         node = Node(self, "n1", "--store", "s", *HTTP, "--gateway")
         port = start_nginx(self, int(node.says(r"serving http://[\d.]+:(\d+)/")[1]))
-        browse("proxy.test.js", node, proxy=f"https://localhost:{port}/troupe/", pid=node.process.pid)
+        proxy = f"https://localhost:{port}/troupe/"
+        browse("proxy.test.js", node, proxy=proxy, pid=node.process.pid)
 
     def test_history(self):
         def start():

@@ -11,7 +11,7 @@ from nodes import StoreTest
 
 FILE = Path(__file__).resolve().parents[2] / "gateway/dashboard/protocol.d.ts"
 HEAD = """\
-// Generated from protocol/: the replies and filters, with the messages and fields that the scripts name.
+// Generated from protocol/: the replies and filters, with the fields that the scripts name.
 // To write it again: TEST_REWRITES=1 ctest --preset dev -R gateway.dashboard_types
 
 """

@@ -81,7 +81,7 @@ class ScriptsTest(StoreTest):
             for words in ask, ["ask", "desk/a", "Note", "@lines"]:
                 done = door.command(*words)
                 self.assertEqual((done.returncode, done.stderr.count("error:")), (65, 1))
-                self.assertRegex(done.stderr, r"(?s)line 1.* is not text in UTF-8.*--input-encoding")
+                self.assertRegex(done.stderr, r"(?s)line 1.* not text in UTF-8.*--input-encoding")
         Path("lines").write_text('{"text": "é"}\n', "utf-16")
         for words in ask, ["ask", "desk/a", "Note", "@lines"]:
             self.assertEqual(json.loads(door.command(*words).stdout)["text"], "é")

@@ -804,7 +804,7 @@ TEST_F(PlannedAlone, TheBackoffOfAJobWithoutAttemptsGrowsToAnHour) {
     world.run_for(100ms);
     const control::JobStatus failing = job("default");
     ASSERT_EQ(failing.attempt, failures);
-    pause = failing.next_time.value() - shop.starts.back().time;
+    pause = failing.next_time.value_or(base::WallTime{}) - shop.starts.back().time;
     const base::Duration usual = std::min<base::Duration>(1s * (1 << (failures - 1)), 1h);
     EXPECT_TRUE(pause >= usual * 0.8 && pause <= usual * 1.2 + 100ms) << failures;
     ASSERT_TRUE(ask_batch("default", control::SteerJob{}).ok());  // ends the backoff

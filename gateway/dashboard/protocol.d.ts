@@ -1,4 +1,4 @@
-// Generated from protocol/: the replies and filters, with the messages and fields that the scripts name.
+// Generated from protocol/: the replies and filters, with the fields that the scripts name.
 // To write it again: TEST_REWRITES=1 ctest --preset dev -R gateway.dashboard_types
 
 export interface ActorLoad {
