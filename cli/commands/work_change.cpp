@@ -113,7 +113,7 @@ void advise_after_change(const WorkCommand& command, const control::WorkFilter& 
     note_similar_names(command, context);
   }
   if (command.what == WorkVerb::cancel && result.matched == 0 && filter.ids.empty() &&
-      filter.kind.empty() && filter.batch.empty()) {
+      filter.kind.empty() && filter.batch.empty() && filter.running_ms + filter.quiet_ms == 0) {
     context.output.note("without an id or --kind, a cancel takes no delivery or reminder");
   }
   if (command.what != WorkVerb::retry) {
