@@ -115,7 +115,7 @@ static void list_fields(JsonFields& out, const ResultInBatch& shown) {
   out.add_if(!has_reply, "reason", reply.ok() ? result.reason : std::string{"undecodable"});
   out.add_if(!has_reply, "why", reply.ok() ? result.why : reply.error().detail);
   out.add_if(result.reason == "refused", "code", std::string{base::to_string(result.code)});
-  out.add_if(has_reply, "reply", reply.ok() ? RawJson{std::move(reply).value()} : RawJson{});
+  out.add_if(has_reply, "reply", reply.ok() ? RawJson{std::exchange(*reply, {})} : RawJson{});
   out.explain({{"id", "Of the job: BATCH/INDEX"},
                {"warning", "Beside a reply, if processes of the job were cut off"},
                {"reason", "In place of a reply, such as refused, attempts_used or cancelled"},
@@ -160,8 +160,8 @@ static void list_fields(JsonFields& out, const control::JobStatus& job) {
   out.add("why", reply.ok() ? job.why : reply.error().detail);
   out.add("code", std::string{job.reason == "refused" ? base::to_string(job.code) : ""});
   out.add("is_input_cut", job.is_input_cut || !input.ok());
-  out.add("input", input.ok() ? RawJson{std::move(input).value()} : RawJson{});
-  out.add("reply", reply.ok() ? RawJson{std::move(reply).value()} : RawJson{});
+  out.add("input", input.ok() ? RawJson{std::exchange(*input, {})} : RawJson{});
+  out.add("reply", reply.ok() ? RawJson{std::exchange(*reply, {})} : RawJson{});
   out.explain(
       {{"id", "BATCH/INDEX"},
        {"state", "", job_state_schema},
