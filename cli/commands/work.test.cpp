@@ -289,7 +289,7 @@ TEST(WorkCancel, SendsTheFilterOfTheListAndNeverAsksForWholeBatchesByIt) {
   });
   for (const std::string filter :
        {"--waiting", "--batch a --kind job", "--batch a*", "--node n2 --since 1h",
-        "--batch a --until 2999-01-01", "--sender system/batch/a"}) {
+        "--batch a --until 2200-01-01", "--sender system/batch/a"}) {
     session.type("work ls " + filter);
     EXPECT_EQ(session.type("work cancel --all " + filter), ExitCode::done) << filter;
     EXPECT_EQ(session.out, "cancelled 4 of 4 that match: 4 jobs\n");

@@ -1,6 +1,7 @@
 #include "node/names/cluster_store.hpp"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <filesystem>
@@ -42,7 +43,8 @@ class ClusterStoreTest : public ::testing::Test {
 
   base::SteadyClock clock;
   std::string folder;
-  std::uint64_t seeds = 0;
+  /// A seed names a temporary store, and other processes run these tests at the same time.
+  std::uint64_t seeds = static_cast<std::uint64_t>(::getpid()) << 16U;
 };
 
 TEST_F(ClusterStoreTest, IsTheSameForAllWithOneFolder) {
@@ -177,7 +179,8 @@ TEST_F(ClusterStoreTest, KeepsStatesInATemporaryFolderOnlyIfThatWasAskedFor) {
   EXPECT_NE(joiner->open_names(unasked->own(), {"n", 1}), nullptr);
   EXPECT_EQ(joiner->open_states(unasked->own()).error().code, base::Errc::refused);
 
-  const ClusterStore asked{{.where = "temporary:", .data = {}, .cluster = "shop", .seed = 9}, clock};
+  const ClusterStore asked{{.where = "temporary:", .data = {}, .cluster = "shop", .seed = ++seeds},
+                           clock};
   EXPECT_TRUE(registry::is_temporary(asked.own()));
   EXPECT_TRUE(reaches(*joiner, asked.own()));
 }
