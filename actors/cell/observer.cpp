@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/cell/cell_parts.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/state/job_messages.hpp"
@@ -71,8 +72,11 @@ void Observer::note_failure(const ActorCell& cell, std::uint32_t message_type,
   if (job != nullptr && !job->id.empty() && job->stop.stop_requested()) {
     return;
   }
+  auto& failed = const_cast<ActorCell&>(cell);  // it has its parts already
+  const bool is_start = message_type == 0 && failed.parts().failed_starts > 0;
   note(cell, {.what = "failure",
               .message = message_type != 0 ? message_name(message_type) : "",
+              .reason = is_start ? "start" : "",
               .text = text,
               .job = job != nullptr ? job->id : ""});
   const base::MutexLock lock{mutex_};

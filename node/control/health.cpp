@@ -215,8 +215,7 @@ void NodeCore::note_conditions() {
                     .down_names = hosting_.down_names(),
                     .shortage = system_.core().runs().shortage()};
   crashes_.look(system_.core().observer().events(), clock_.now());
-  // A start may have failed for its key, or its slot has moved on. Then a drain is the wrong advice.
-  symptoms.crashes = crashes_.text(id().name, hosting_.failing_slots().has_seen_failure());
+  symptoms.crashes = crashes_.text(id().name);
   unreadable_.look(system_.core().observer().events(), system_.core().peer_types(), clock_.now());
   symptoms.unreadable_work = unreadable_.text();
   symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());

@@ -39,7 +39,6 @@ void FailingSlots::on_failed_start(const Catalog::FailedStart& failed) {
     return;
   }
   const base::TimePoint now = system_.clock().now();
-  seen_until_ = now + 2 * rest_time;
   // Callers choose the keys of a pattern, and bad ones must not make the node look sick.
   const auto started = last_start(record->kind);
   const bool is_key = !is_single(failed.slot) && !failed.is_given_up;

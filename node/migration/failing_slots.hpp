@@ -65,8 +65,6 @@ class FailingSlots {
   void on_changed(const registry::Record& record);
   [[nodiscard]] bool on(const DoesKindStart& question) const { return !is_failing(question.kind); }
   void on(const HasNameStarted& question, actors::ReplyTo<bool> reply) const;
-  /// Whether this class has lately judged a failed start, whatever it has found.
-  [[nodiscard]] bool has_seen_failure() const { return system_.clock().now() < seen_until_; }
   /// What fails here, and the cure. Empty if nothing has failed repeatedly within `rest_time`, or
   /// only keys that are not known to start anywhere.
   [[nodiscard]] std::string text() const;
@@ -121,7 +119,6 @@ class FailingSlots {
   std::map<std::string, Slot> slots_;
   std::map<std::string, Kind> kinds_;  ///< that have ever failed here
   std::map<Home, Trials> trials_;
-  base::TimePoint seen_until_ = base::TimePoint::min();
   std::size_t names_asked_ = 0;
   bool will_look_ = false;
 };

@@ -11,31 +11,26 @@ void CrashWatch::look(const actors::EventRing& events, base::TimePoint now) {
   for (const actors::EventRing::Group& group : events.since(last_change_)) {
     last_change_ = std::max(last_change_, group.change);
     const actors::Incident& incident = group.incident;
-    const auto count = [&](bool only_handlers) {
-      Series& series =
-          by_kind_.try_emplace({incident.kind, only_handlers}, Series{.first = now}).first->second;
+    // Callers choose the keys of a pattern, and bad ones must not make the node look sick.
+    // FailingSlots tells them from a fault.
+    const bool may_be_bad_key = incident.reason == "start" && incident.kind.ends_with('*');
+    if (incident.what == "failure" && incident.job.empty() && !may_be_bad_key) {
+      Series& series = by_kind_.try_emplace(incident.kind, Series{.first = now}).first->second;
       series.last = now;
       // A group that has grown by more counts once. That errs only where crashes are plenty.
       ++series.crashes;
-    };
-    if (incident.what == "failure" && incident.job.empty()) {
-      count(false);
-      if (!incident.message.empty()) {
-        count(true);
-      }
     }
   }
 }
 
-std::string CrashWatch::text(const std::string& node, bool only_handlers) const {
+std::string CrashWatch::text(const std::string& node) const {
   std::string_view worst;
   std::uint64_t most = 0;
   std::size_t kinds = 0;
-  for (const auto& [key, series] : by_kind_) {
-    if (series.crashes >= crashes_min && series.last - series.first >= reported_after &&
-        key.second == only_handlers) {
+  for (const auto& [kind, series] : by_kind_) {
+    if (series.crashes >= crashes_min && series.last - series.first >= reported_after) {
       ++kinds;
-      worst = series.crashes > most ? key.first : worst;
+      worst = series.crashes > most ? kind : worst;
       most = std::max(most, series.crashes);
     }
   }

@@ -5,7 +5,6 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "actors/observe/event_ring.hpp"
 #include "base/clock.hpp"
@@ -29,8 +28,7 @@ class CrashWatch {
   /// Reads the events that are new since the last call.
   void look(const actors::EventRing& events, base::TimePoint now);
   /// The kind with most crashes, and the cure. Empty if no kind keeps crashing.
-  /// With `only_handlers`, only the crashes of handlers of messages count.
-  [[nodiscard]] std::string text(const std::string& node, bool only_handlers) const;
+  [[nodiscard]] std::string text(const std::string& node) const;
 
  private:
   struct Series {
@@ -40,8 +38,7 @@ class CrashWatch {
   };
 
   std::uint64_t last_change_ = 0;
-  /// By kind, and by whether the series has only the crashes of handlers.
-  std::map<std::pair<std::string_view, bool>, Series> by_kind_;
+  std::map<std::string_view, Series> by_kind_;
 };
 
 }  // namespace troupe::node

@@ -18,10 +18,10 @@ class CrashWatchTest : public ::testing::Test {
       watch_.look(events_, clock_.now());
     }
   }
-  std::string text_after(base::Duration time, bool only_handlers = false) {
+  std::string text_after(base::Duration time) {
     clock_.advance(time);
     watch_.look(events_, clock_.now());
-    return watch_.text("n1", only_handlers);
+    return watch_.text("n1");
   }
 
   const actors::Incident crash_{.what = "failure", .actor = "a/1", .kind = "a/*", .message = "Get"};
@@ -54,9 +54,10 @@ TEST_F(CrashWatchTest, IgnoresJobsAndOtherEvents) {
   EXPECT_EQ(text_after({}), "");
 }
 
-TEST_F(CrashWatchTest, CanLeaveOutFailedStarts) {
-  repeat({.what = "failure", .kind = "pool"}, 3, std::chrono::seconds{5});
-  EXPECT_EQ(text_after({}, true), "");
+TEST_F(CrashWatchTest, LeavesOutOnlyTheFailedStartsOfKeys) {
+  repeat({.what = "failure", .kind = "a/*", .reason = "start"}, 9, std::chrono::seconds{5});
+  EXPECT_EQ(text_after({}), "");
+  repeat({.what = "failure", .kind = "pool", .reason = "start"}, 3, std::chrono::seconds{5});
   repeat(crash_, 4, std::chrono::seconds{5});
   EXPECT_TRUE(text_after({}).starts_with("actors of 'a/*' and 1 more keep"));
 }
