@@ -159,8 +159,16 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
       rare.quick_restarts = std::min(queued(), quick_restarts_max);
     }
   }
-  const RestartTracker::Decision decision =
+  RestartTracker::Decision decision =
       rare.restarts->on_exit(reason, now, random(), rare.failure_cause);
+  // By default four failed starts fit into the window. If a stall has spread them, the backoff
+  // would outgrow it: the actor would restart for ever, and keep its slot from moving.
+  if (decision.action == RestartTracker::Action::restart && reason == ExitReason::crashed &&
+      rare.failure_cause == FailureCause::itself &&
+      epoch() != 0 && parts_->failed_starts > RestartPolicy::restarts_max_default &&
+      with_defaults(rare.restart) == with_defaults({.restart = rare.restart.restart})) {
+    decision.action = RestartTracker::Action::escalate;
+  }
   switch (decision.action) {
     case RestartTracker::Action::restart:
       (void)system().timers().add(base::later(now, decision.delay), [this, failed = id()] {

@@ -13,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "actors/cell/observer.hpp"
+#include "actors/cell/system_core.hpp"
 #include "base/log.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 #include "node/control/control_actor.hpp"
@@ -344,6 +346,28 @@ TEST(UnknownNames, ThatAreRefusedRaiseNoConditionOnAWarmCluster) {
       EXPECT_EQ(estate.complaint_of(node) + estate.complaint_of(node, "crashing"), "");
     }
   }
+}
+
+TEST(UnknownNames, AreGivenUpAlsoIfAFreezeHasSpreadTheirStarts) {
+  Estate estate{seed(1), 1};
+  estate.ask_unknown(1);
+  estate.world.run_for(500ms);
+  estate.world.freeze("n1");
+  estate.world.run_for(6s);
+  estate.world.thaw("n1");
+  estate.world.run_for(30s);
+  const auto& events = estate.world.node("n1").system().core().observer().events();
+  const auto failures = [&] {
+    std::uint64_t count = 0;
+    for (const auto& group : events.since(0)) {
+      count += group.incident.reason == "start" ? group.count : 0;
+    }
+    return count;
+  };
+  const std::uint64_t before = failures();
+  estate.world.run_for(60s);
+  EXPECT_GT(before, 0U);
+  EXPECT_EQ(failures(), before);
 }
 
 TEST(UnknownNames, RaiseNoConditionOnAWarmClusterAndFillNoLog) {

@@ -55,7 +55,8 @@ TEST_F(CrashWatchTest, IgnoresJobsAndOtherEvents) {
 }
 
 TEST_F(CrashWatchTest, LeavesOutOnlyTheFailedStartsOfKeys) {
-  repeat({.what = "failure", .kind = "a/*", .reason = "start"}, 9, std::chrono::seconds{5});
+  repeat({.what = "failure", .actor = "a/2", .kind = "a/*", .reason = "start"}, 9,
+         std::chrono::seconds{5});
   EXPECT_EQ(text_after({}), "");
   repeat({.what = "failure", .kind = "pool", .reason = "start"}, 3, std::chrono::seconds{5});
   repeat(crash_, 4, std::chrono::seconds{5});
