@@ -303,8 +303,14 @@ class Audit {
       expect(late == early && count("pledged", deed.id) == (refuses ? 0 : early),
              "a saga that has begun ends, with nobody asking", event);
     } else if (deed.stores_a_part()) {
-      expect(late == early ||
-                 (late < early && (!options_.is_gentle || deed.end == Deed::End::throws_at_times)),
+      // A drain awaits a kept ReplyTo only until its asker's deadline, and loses its timer (G12).
+      const bool has_no_asker =
+          deed.shape == Deed::Shape::kept &&
+          std::ranges::any_of(all("deed_may_have_run"), [&](const Event* end) {
+            return end->id == deed.id && end->text.contains("(expired)");
+          });
+      expect(late == early || (late < early && (!options_.is_gentle || has_no_asker ||
+                                                deed.end == Deed::End::throws_at_times)),
              "only a death or an exception cuts off a handler that has stored a part", event);
     } else {
       expect(!deed.is_one_transaction() || late == early,
