@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 
 #include "cli/output.hpp"
 
@@ -46,18 +45,13 @@ Problem problem_of_value(const CLI::App& command, const std::string& what, std::
           "a variable of the script may not be set", std::move(todo)};
 }
 
-/// The library reads numbers as C does. Empty unless that differs from what a person reads.
-std::string warning_of_octal(const CLI::Option& option, const std::string& text) {
-  const std::string type = option.get_type_name();
-  const long long octal = std::strtoll(text.c_str(), nullptr, 0);
-  const long long decimal = std::strtoll(text.c_str(), nullptr, 10);
-  const bool is_number = type.starts_with("INT") || type.starts_with("UINT");
-  // A hexadecimal number is no accident, and its decimal part is 0.
-  if (!is_number || octal == decimal || decimal == 0) {
-    return {};
+std::string without_leading_zeros(std::string number) {
+  const std::size_t first = number.find_first_not_of("+-");
+  while (first != std::string::npos && number[first] == '0' && number[first + 1] >= '0' &&
+         number[first + 1] <= '9') {
+    number.erase(first, 1);
   }
-  return fmt::format("{} {} is octal, and means {}; for {}, leave out the leading 0",
-                     option.get_name(), text, octal, decimal);
+  return number;
 }
 
 }  // namespace
@@ -102,37 +96,35 @@ Checked<std::vector<std::string>> with_values_apart(const CLI::App& program,
   return apart;
 }
 
-Checked<std::vector<std::string>> check_values(const CLI::App& program,
-                                               const EmptyRule& when_empty) {
-  std::vector<std::string> warnings;
+void read_numbers_as_decimal(CLI::App& command) {
+  for (CLI::Option* option : command.get_options()) {
+    if (const std::string type = option->get_type_name();
+        type.starts_with("INT") || type.starts_with("UINT")) {
+      option->transform(without_leading_zeros);
+    }
+  }
+  for (CLI::App* below : command.get_subcommands([](CLI::App* /*unused*/) { return true; })) {
+    read_numbers_as_decimal(*below);
+  }
+}
+
+Checked<void> check_values(const CLI::App& program, const EmptyRule& may_be_empty) {
   for (const CLI::App* command = &program; command != nullptr;
        command = command->get_subcommands().empty() ? nullptr
                                                     : command->get_subcommands().front()) {
     for (const CLI::Option* option : command->get_options()) {
       const std::vector<std::string>& values = option->results();
-      for (const std::string& value : values) {
-        if (std::string warning = warning_of_octal(*option, value); !warning.empty()) {
-          warnings.push_back(std::move(warning));
-        }
-      }
       // The library makes no value at all of "[]", which would turn a list of ids into all work.
       const bool is_empty = values.empty() ? std::ranges::count(command->parse_order(), option) > 0
                                            : std::ranges::count(values, "") > 0;
-      if (!is_empty) {
-        continue;
-      }
-      const std::string name = option->get_name();
-      switch (when_empty(path_of_command(*command), name)) {
-        case WhenEmpty::is_refused:
-          return problem_of_value(
-              *command, name + " is empty",
-              option->get_required() ? "give it a value" : "give it a value, or leave it out");
-        case WhenEmpty::lists_all: warnings.push_back(name + " is empty, so all are listed"); break;
-        case WhenEmpty::is_a_value: break;
+      if (is_empty && !may_be_empty(path_of_command(*command), option->get_name())) {
+        return problem_of_value(
+            *command, option->get_name() + " is empty",
+            option->get_required() ? "give it a value" : "give it a value, or leave it out");
       }
     }
   }
-  return warnings;
+  return {};
 }
 
 }  // namespace troupe::cli

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
-#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -18,18 +17,14 @@ namespace troupe::cli {
 [[nodiscard]] Checked<std::vector<std::string>> with_values_apart(
     const CLI::App& program, const std::vector<std::string>& words);
 
-enum class WhenEmpty : std::uint8_t {
-  is_refused,
-  lists_all,  ///< it is a prefix of each name, with a warning
-  is_a_value,
-};
+/// Before parsing. The library would read 010 as C does.
+void read_numbers_as_decimal(CLI::App& command);
+
 /// Gets a command such as "state ls", and an argument such as "NAME" or "--where". The command of a
 /// global flag is empty.
-using EmptyRule = std::function<WhenEmpty(const std::string& command, const std::string& name)>;
+using EmptyRule = std::function<bool(const std::string& command, const std::string& name)>;
 
-/// After parsing, also if that has failed. Returns the warnings about empty values and octal
-/// numbers. Fails with usage.
-[[nodiscard]] Checked<std::vector<std::string>> check_values(const CLI::App& program,
-                                                             const EmptyRule& when_empty);
+/// After parsing, also if that has failed. Fails with usage.
+[[nodiscard]] Checked<void> check_values(const CLI::App& program, const EmptyRule& may_be_empty);
 
 }  // namespace troupe::cli

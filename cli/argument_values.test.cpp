@@ -74,11 +74,11 @@ std::vector<Described> describe_all_commands() {
   return all;
 }
 
-/// What happens to the empty value of `name`: "refused", "warned" or "taken".
+/// What happens to the empty value of `name`: "refused" or "taken".
 std::string fate_of_empty(const Words& words, const std::string& name) {
   const auto arguments = parse_words(words);
   if (arguments.ok()) {
-    return arguments->warnings.empty() ? "taken" : "warned";
+    return "taken";
   }
   const Problem& problem = arguments.error();
   return problem.code == ExitCode::usage && problem.what.ends_with(name + " is empty")
@@ -115,15 +115,12 @@ TEST(ArgumentValues, AreRefusedWhenEmptyInEachCommandExceptThese) {
     }
   }
   EXPECT_GT(refused, 350U) << "the help has changed its form, so the walk misses arguments";
-  EXPECT_EQ(others,
-            (std::set<std::string>{
-                // The help calls these prefixes.
-                "ls NAME: warned", "state ls NAME: warned", "schedule ls SCHEDULE: warned",
-                // A loop over pages begins so.
-                "work ls --after: taken",
-                // The commands refuse these as JSON.
-                "ask JSON: taken", "send JSON: taken", "pub JSON: taken", "state set JSON: taken",
-                "work submit JSON: taken", "schedule set JSON: taken", "spawn --args: taken"}));
+  EXPECT_EQ(others, (std::set<std::string>{// A loop over pages begins so.
+                                           "work ls --after: taken",
+                                           // The commands refuse these as JSON.
+                                           "ask JSON: taken", "send JSON: taken", "pub JSON: taken",
+                                           "state set JSON: taken", "work submit JSON: taken",
+                                           "schedule set JSON: taken", "spawn --args: taken"}));
 }
 
 TEST(ArgumentValues, AreNeverTheNextFlag) {
@@ -172,15 +169,16 @@ TEST(ArgumentValues, AreRefusedWhenTheVariableOfTheKeysIsEmpty) {
   EXPECT_TRUE(parse_arguments({"status", "--keys", "k"}, empty_keys).ok());
 }
 
-TEST(ArgumentValues, KeepTheirOctalValueWithAWarning) {
-  const auto octal = parse_words({"work", "wait", "010", "--from", "010"});
-  EXPECT_EQ(std::get<FollowBatchCommand>(octal->command).from, 8U);
-  EXPECT_EQ(octal->warnings,
-            Words{"--from 010 is octal, and means 8; for 10, leave out the leading 0"});
-  EXPECT_EQ(parse_words(split_at_blanks("work submit p Go --priority -010"))->warnings.size(), 1U);
-  for (const char* plain : {"0", "007", "10", "0x10"}) {
-    EXPECT_EQ(parse_words({"work", "wait", "b", "--from", plain})->warnings, Words{}) << plain;
+TEST(ArgumentValues, AreDecimalAfterALeadingZero) {
+  for (const char* ten : {"010", "0010", "10"}) {
+    const auto arguments = parse_words({"work", "wait", "010", "--from", ten});
+    EXPECT_EQ(std::get<FollowBatchCommand>(arguments->command).from, 10U);
+    EXPECT_EQ(std::get<FollowBatchCommand>(arguments->command).id, "010");
   }
+  const auto submit =
+      parse_words(split_at_blanks("work submit p Go --priority -019 --attempts 08"));
+  EXPECT_EQ(std::get<SubmitCommand>(submit->command).options.priority, -19);
+  EXPECT_EQ(std::get<SubmitCommand>(submit->command).options.attempts, 8U);
 }
 
 TEST(ArgumentValues, OfAnotherProgramsFormatFlagGetAHint) {

@@ -133,6 +133,7 @@ class Parser {
     store_commands();
     keys_commands();
     other_commands();
+    read_numbers_as_decimal(app_);
   }
 
   /// Reads an unfinished command line. Missing and wrong words are no errors.
@@ -197,9 +198,8 @@ class Parser {
       const auto values = check_values(app_, empty_rule());
       return values.ok() ? usage_problem(error, words) : values.error();
     }
-    auto warnings = check_values(app_, empty_rule());
-    if (!warnings.ok()) {
-      return warnings.error();
+    if (const auto values = check_values(app_, empty_rule()); !values.ok()) {
+      return values.error();
     }
     if (app_.got_subcommand("help")) {
       return help_of(help_path_);
@@ -210,7 +210,7 @@ class Parser {
     }
     submit_.has_timeout_flag = schedule_.jobs.has_timeout_flag = sub_.has_timeout_flag =
         !given_.timeout.empty();
-    return Arguments{std::move(*settings), chosen_(), std::move(*warnings)};
+    return Arguments{std::move(*settings), chosen_()};
   }
 
  private:
@@ -218,17 +218,10 @@ class Parser {
   /// These are the arguments for which it cannot.
   [[nodiscard]] EmptyRule empty_rule() const {
     return [this](const std::string& command, const std::string& name) {
-      const bool is_prefix = (name == "NAME" && (command == "ls" || command == "state ls")) ||
-                             (name == "SCHEDULE" && command == "schedule ls");
-      if (is_prefix) {
-        return WhenEmpty::lists_all;
-      }
       const bool is_whole_name = name == "NAME" && !(send_.name_from + ask_.name_from).empty();
       const bool is_first_page = name == "--after" && command == "work ls";
       // The commands say what is wrong with an empty payload.
-      return is_whole_name || is_first_page || name == "JSON" || name == "--args"
-                 ? WhenEmpty::is_a_value
-                 : WhenEmpty::is_refused;
+      return is_whole_name || is_first_page || name == "JSON" || name == "--args";
     };
   }
 

@@ -278,7 +278,6 @@ using Command =
 struct Arguments {
   Settings settings;
   Command command;
-  std::vector<std::string> warnings{};  ///< about values that were probably not meant
 };
 
 /// Returns the value of a variable, or nothing if it is not set.

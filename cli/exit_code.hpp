@@ -13,7 +13,8 @@ enum class ExitCode : int {
   unknown = 68,       ///< no such actor, node, kind or message
   unreachable = 69,   ///< no node answers
   internal = 70,      ///< a bug of Troupe
-  try_again = 75,     ///< timeout, full mailbox, lost node
+  in_doubt = 74,      ///< it may have run, and is not safe to repeat
+  try_again = 75,     ///< timeout, full mailbox, lost node; it is safe to repeat
   version = 76,       ///< no common version of the protocol
   not_allowed = 77,   ///< the node does not allow it
   configuration = 78  ///< environment or cluster name

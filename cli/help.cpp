@@ -404,7 +404,8 @@ std::string exit_codes_text(const CommandHelp& help) {
   if (help.sort == CommandHelp::Sort::asks) {
     codes.insert(
         {{ExitCode::unreachable, "no node answers"},
-         {ExitCode::try_again, "try again: a timeout, an overload or a lost node. It may have run"},
+         {ExitCode::in_doubt, "it may have run, and is not safe to repeat"},
+         {ExitCode::try_again, "safe to repeat: a timeout, an overload or a lost node"},
          {ExitCode::version, "a node is too old or too new"},
          {ExitCode::not_allowed, "the key may not do this"},
          {ExitCode::configuration, "a variable, the keys or the cluster's name is wrong"}});

@@ -8,7 +8,6 @@
 #include "cli/cluster/client_channel.hpp"
 #include "cli/dev/dev_command.hpp"
 #include "cli/run.hpp"
-#include "protocol/job_doubt.hpp"
 
 namespace {
 
@@ -17,15 +16,6 @@ using namespace troupe;
 std::optional<std::string> variable(const std::string& name) {
   const char* value = std::getenv(name.c_str());
   return value ? std::optional<std::string>{value} : std::nullopt;
-}
-
-/// A handler of signals calls this too, so it must not allocate.
-void report_doubt_to_pool() {
-  // It fails only if the run is over, and then there is no attempt to count.
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets a variable
-  if (const char* const socket = std::getenv(node::doubt_variable)) {
-    (void)node::report_doubt(socket);
-  }
 }
 
 std::string node_program() {
@@ -55,9 +45,7 @@ int main(int argc, char** argv) try {
                          .notes = std::cerr,
                          .data_is_terminal = isatty(STDOUT_FILENO) != 0,
                          .notes_are_terminal = isatty(STDERR_FILENO) != 0,
-                         .error_prefix = base::journal_prefix(base::LogLevel::error),
-                         .input_is_terminal = isatty(STDIN_FILENO) != 0,
-                         .report_doubt = report_doubt_to_pool};
+                         .error_prefix = base::journal_prefix(base::LogLevel::error)};
   return static_cast<int>(cli::run({argv + 1, argv + argc}, world));
 } catch (const std::exception& error) {
   std::cerr << "error: troupe itself failed\n  why: " << error.what()

@@ -108,6 +108,18 @@ Problem problem_of_refusal(const Failure& failure) {
 
 }  // namespace
 
+Problem unsafe_to_repeat(Problem problem) {
+  // A pool of commands repeats 75 without any limit.
+  problem.code = problem.code == ExitCode::try_again ? ExitCode::in_doubt : problem.code;
+  return problem;
+}
+
+Problem problem_of_missing_payload(const std::string& message) {
+  return {ExitCode::usage, "the fields of '" + message + "' are missing",
+          "the command reads its input only when it is told to",
+          "add them as JSON, - to read them from the input, or '{}' for the defaults"};
+}
+
 Problem problem_of_empty_variable(const std::string& variable) {
   return {ExitCode::configuration, variable + " is empty", "a variable of a script may not be set",
           "give it a value, or unset it"};

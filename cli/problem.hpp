@@ -32,6 +32,12 @@ struct Failure {
   base::Errc code = base::Errc::refused;  ///< of a refusal
 };
 
+/// For a command that may have had an effect which a repeat would have again.
+[[nodiscard]] Problem unsafe_to_repeat(Problem problem);
+
+/// For a message that has fields, and was given none.
+[[nodiscard]] Problem problem_of_missing_payload(const std::string& message);
+
 /// For a variable that names keys or a store, and is set but empty.
 [[nodiscard]] Problem problem_of_empty_variable(const std::string& variable);
 

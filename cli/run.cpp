@@ -49,9 +49,7 @@ struct Runner {
   template <class Other>
   Done operator()(const Other& command) const {
     const auto cluster = world.connect(settings);
-    Context context{*cluster,          world.clock, output,
-                    world.input,       settings,    world.input_is_terminal,
-                    world.report_doubt};
+    Context context{*cluster, world.clock, output, world.input, settings};
     return run_command(command, context);
   }
 };
@@ -95,9 +93,6 @@ ExitCode run(const std::vector<std::string>& words, const World& world) {
   const Settings settings = arguments.ok() ? arguments->settings : Settings{};
   Output output{world.data, world.notes,
                 output_options(world, settings, secrets_of(words, arguments, world))};
-  if (arguments.ok()) {
-    output.warn_once(arguments->warnings);
-  }
   const Done done = arguments.ok() ? std::visit(Runner{world, settings, output}, arguments->command)
                                    : Done{arguments.error()};
   if (!done.ok()) {

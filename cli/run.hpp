@@ -24,8 +24,6 @@ struct World {
   bool data_is_terminal = false;
   bool notes_are_terminal = false;
   std::string_view error_prefix{};  ///< see OutputOptions
-  bool input_is_terminal = false;
-  std::function<void()> report_doubt{};  ///< see Context
 };
 
 /// The whole program: runs the command line and returns the exit code.

@@ -50,7 +50,7 @@ troupe_module(node
     routing/peer/stream_check.hpp routing/peer/stream_grants.hpp
     sleep/evictor.hpp sleep/expirer.hpp sleep/memory_meter.hpp sleep/queued_senders.hpp
     sleep/sleeper_queues.hpp sleep/waiting_lists.hpp sleep/wake_pacer.hpp sleep/waker.hpp
-    sleep/page_pacer.hpp child/doubt_socket.hpp control/ledger_audit.hpp control/lost_nodes.hpp
+    sleep/page_pacer.hpp control/ledger_audit.hpp control/lost_nodes.hpp
   SOURCES
     demo_actors.cpp hosting.cpp name_pages.cpp node.cpp node_core.cpp program.cpp
     node_drain.cpp rejoining.cpp rule_keeper.cpp store_choice.cpp
@@ -102,7 +102,7 @@ troupe_module(node
     routing/peer/rounded_values.cpp routing/peer/stream_check.cpp routing/peer/stream_grants.cpp
     sleep/evictor.cpp sleep/expirer.cpp sleep/queued_senders.cpp sleep/sleeper_queues.cpp
     sleep/waiting_lists.cpp sleep/wake_pacer.cpp sleep/waker.cpp sleep/page_pacer.cpp
-    child/doubt_socket.cpp control/ledger_audit.cpp
+    control/ledger_audit.cpp
   TESTS
     demo_actors.test.cpp embedding.test.cpp node.test.cpp node_core.test.cpp store_choice.test.cpp program.test.cpp
     saturation.test.cpp
@@ -132,7 +132,7 @@ troupe_module(node
     routing/peer/late_messages.test.cpp routing/peer/peer_replies.test.cpp
     routing/peer/peer_watches.test.cpp routing/peer/room_waits.test.cpp
     routing/peer/rounded_values.test.cpp routing/peer/stream_grants.test.cpp
-    sleep/sleeping.test.cpp child/doubt_socket.test.cpp control/ledger_audit.test.cpp
+    sleep/sleeping.test.cpp control/ledger_audit.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
   PRIVATE_LINKS troupe_toml ${CMAKE_DL_LIBS})

@@ -103,18 +103,20 @@ ProgramResult run_program(const std::vector<std::string>& command, const actors:
   if (end.start_error != 0) {
     throw std::runtime_error{name + " " + end.text()};
   }
-  if (end.cut_off != ChildProcess::End::CutOff::nothing) {
-    warn_of_cut_off(job_of_caller(job), name, end,
-                    "give run_program() a longer .grace, or .waits_for_group");
-  }
+  const bool is_cut_off = end.cut_off != ChildProcess::End::CutOff::nothing;
   const bool was_stopped = child.was_stopped();
-  return {.exit_code = end.exit_code,
-          .signal = end.signal,
-          .was_stopped = was_stopped,
-          .output = std::string{child.output_end()},
-          .standard_output = std::string{standard_output.text()},
-          .summary = with_last_words(name + (was_stopped ? " was stopped, and " : " ") + end.text(),
-                                     child.output_end())};
+  // The leader's success is not that of the work.
+  return {
+      .exit_code = is_cut_off && end.exit_code == 0 ? 128 + SIGKILL : end.exit_code,
+      .signal = end.signal,
+      .was_stopped = was_stopped,
+      .output = std::string{child.output_end()},
+      .standard_output = std::string{standard_output.text()},
+      .summary = with_last_words(name + (was_stopped ? " was stopped, and " : " ") + end.text() +
+                                     (is_cut_off ? " (.waits_for_group awaits them, and "
+                                                   ".kills_group_at_exit allows the kill)"
+                                                 : ""),
+                                 child.errors_end())};
 }
 
 }  // namespace troupe::node

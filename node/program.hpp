@@ -61,8 +61,8 @@ struct ProgramResult {
 ///
 /// The program has a process group of its own, and none of the node's descriptors. When the job's
 /// stop token is set, the group gets SIGTERM, and SIGKILL after the grace. When the program exits,
-/// the rest of the group has the grace to end by itself. If it must be killed then, `summary`, the
-/// job's result and the log say so. The group ends with the node, also by `kill -9`. Thread-safe.
+/// the rest of the group has the grace to end by itself. If it must be killed then, the program has
+/// failed, as by SIGKILL. The group ends with the node, also by `kill -9`. Thread-safe.
 ///
 /// Throws std::runtime_error if the program cannot start, and std::logic_error in a handler that
 /// has neither `own_thread` nor `own_process`. If the node lacks processes or descriptors, a job

@@ -19,17 +19,17 @@ TEST(RunProgram, ReturnsTheExitCodeAndTheEndOfTheOutput) {
   EXPECT_EQ(ended.exit_code, 3);
   EXPECT_EQ(ended.standard_output, "in\n/\n");
   EXPECT_EQ(ended.output, "in\n/\n$(a b) 1\n");
-  EXPECT_EQ(ended.summary, "sh exited with 3: in | / | $(a b) 1");
+  EXPECT_EQ(ended.summary, "sh exited with 3: $(a b) 1");
   EXPECT_TRUE(run_program({"true"}).ok());
 }
 
-TEST(RunProgram, AwaitsItsGroupOrTellsThatItWasKilled) {
+TEST(RunProgram, AwaitsItsGroupOrFailsIfThatIsKilled) {
   EXPECT_EQ(run_program({"sh", "-c", "(sleep 0.05; echo late) &"}, {},
                         {.grace = {}, .waits_for_group = true})
                 .output,
             "late\n");
   const ProgramResult ended = run_program({"sh", "-c", "sleep 600 &"}, {}, {.grace = {}});
-  EXPECT_TRUE(ended.ok());
+  EXPECT_FALSE(ended.ok());
   EXPECT_NE(ended.summary.find("were killed"), std::string::npos) << ended.summary;
 }
 

@@ -4,7 +4,6 @@ troupe_module(protocol PART_OF node
     permissions.hpp stream_protocol.hpp turned_away.hpp watch_protocol.hpp witness_protocol.hpp
     work_protocol.hpp batch_messages.hpp audit_log.hpp limited_request.hpp operation.hpp
     job_options.hpp
-    job_doubt.hpp
   SOURCES
     audit_log.cpp operation.cpp permissions.cpp
   TESTS

@@ -153,11 +153,7 @@ void RunBook::add_details(std::uint64_t run, RunReport& report) const {
     details.total = handler.state->total.load(std::memory_order_relaxed);
     details.done = std::min(handler.state->done.load(std::memory_order_relaxed), details.total);
   } else {
-    if (report.state == RunReport::State::replied) {
-      report.why = handler.state->warning();
-    }
-    if (report.state != RunReport::State::replied || handler.state->attempt > 1 ||
-        !report.why.empty()) {
+    if (report.state != RunReport::State::replied || handler.state->attempt > 1) {
       details.output = handler.state->output();
     }
   }

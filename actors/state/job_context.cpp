@@ -33,16 +33,6 @@ std::string detail::JobState::output() const {
   return output_;
 }
 
-void detail::JobState::set_warning(std::string text) {
-  const base::MutexLock lock{mutex_};
-  warning_ = std::move(text);
-}
-
-std::string detail::JobState::warning() const {
-  const base::MutexLock lock{mutex_};
-  return warning_;
-}
-
 bool detail::JobState::add_process() {
   const base::MutexLock lock{mutex_};
   const bool may_begin = takes_processes_ && !stop.stop_requested();

@@ -87,9 +87,6 @@ struct JobState {
   /// The job's child processes have printed this. Only the end is kept, for the job's history.
   void add_output(std::string_view part);
   [[nodiscard]] std::string output() const;
-  /// For the result and the history of a run that replies, although something was amiss.
-  void set_warning(std::string text);
-  [[nodiscard]] std::string warning() const;
 
   /// Before a child process begins to work for the job. False: the run is stopped, so none may.
   [[nodiscard]] bool add_process();
@@ -101,7 +98,6 @@ struct JobState {
   mutable base::Mutex mutex_;
   std::string output_ TROUPE_GUARDED_BY(mutex_);
   Checkpoint checkpoint_ TROUPE_GUARDED_BY(mutex_);
-  std::string warning_ TROUPE_GUARDED_BY(mutex_);
   std::uint32_t processes_ TROUPE_GUARDED_BY(mutex_) = 0;
   bool takes_processes_ TROUPE_GUARDED_BY(mutex_) = true;
 };

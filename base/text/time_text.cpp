@@ -114,7 +114,8 @@ std::optional<TimeCount> parse_far_duration(std::string_view text) {
 
 std::optional<Duration> parse_duration(std::string_view text) {
   const auto read = parse_far_duration(text);
-  if (!read) {
+  // "7" may mean days as well as seconds.
+  if (!read || (read->count != 0 && text.find_first_not_of("-.0123456789") == text.npos)) {
     return std::nullopt;
   }
   const long double ns = std::round(read->ns());

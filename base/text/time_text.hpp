@@ -10,7 +10,7 @@
 namespace troupe::base {
 
 /// Reads numbers with units: "1500ms", "1.5s", "-2m", "1m30s". The units are ns, us or µs, ms, s, m,
-/// h and d, larger ones first. A number alone means seconds. Empty for any other text.
+/// h and d, larger ones first. Only 0 needs no unit. Empty for any other text.
 [[nodiscard]] std::optional<Duration> parse_duration(std::string_view text);
 /// The shortest whole number that says the same: "90s", "1500ms".
 [[nodiscard]] std::string exact_text(Duration duration);
@@ -34,7 +34,8 @@ struct TimeCount {
   [[nodiscard]] long double ns() const { return in_unit(1, std::nano::den); }
 };
 
-/// Like parse_duration(), but without its range and its rounding to nanoseconds.
+/// Like parse_duration(), but without its range and its rounding to nanoseconds. A number alone
+/// means seconds, as in jobs that clients up to 0.6.0 have stored.
 [[nodiscard]] std::optional<TimeCount> parse_far_duration(std::string_view text);
 /// Like parse_time(), for all years of four digits. Counts from 1970.
 [[nodiscard]] std::optional<TimeCount> parse_far_time(std::string_view text);

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 TEST(DurationText, ReadsEachUnit) {
   const std::pair<const char*, Duration> cases[] = {
       {"7ns", 7ns}, {"250us", 250us}, {"500ms", 500ms}, {"1.5s", 1500ms},
-      {"3", 3s},    {"2m", 2min},     {"1h", 1h},       {"2d", 48h},
+      {"0", 0s},    {"2m", 2min},     {"1h", 1h},       {"2d", 48h},
       {"-2s", -2s}, {"0s", 0s},       {"0.1ms", 100us}};
   for (const auto& [text, duration] : cases) {
     EXPECT_EQ(parse_duration(text), duration) << text;

@@ -330,7 +330,12 @@ void write_duration(WireWriter& out, Duration value) {
 }
 
 bool read_duration(WireReader& in, Duration& value) {
-  return read_ns(in, value, parse_duration, a_duration);
+  // In a stored job, a number alone means seconds.
+  const auto parse = [](std::string_view text) {
+    const auto time = parse_duration(text);
+    return time || !parse_far_duration(text) ? time : parse_duration(std::string{text} + "s");
+  };
+  return read_ns(in, value, parse, a_duration);
 }
 
 void write_time(WireWriter& out, WallTime value) {

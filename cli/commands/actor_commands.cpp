@@ -208,9 +208,6 @@ Done run_command(const SpawnCommand& command, Context& context) {
                                                                 .node = command.node,
                                                                 .args = std::move(*args),
                                                                 .respawn = command.respawn});
-  if (!command.args && (kind == nullptr || !kind->args.empty())) {
-    context.warn_of_unread_input("add --args - to use the input");
-  }
   if (!row.ok()) {
     Problem problem = row.error();
     const bool has_hint = problem.todo.starts_with("did you mean");
@@ -285,7 +282,7 @@ Done run_command(const WhyCommand& command, Context& context) {
 Done run_command(const RecallCommand& command, Context& context) {
   const auto row = ask_control(context.asking(), control::Recall{command.sender, command.receiver});
   if (!row.ok()) {
-    return row.error();
+    return row.error().may_have_run ? unsafe_to_repeat(row.error()) : row.error();
   }
   context.output.done(
       fmt::format("recalled the oldest delivery to {}; {} gets it back unless it was handled. "

@@ -138,7 +138,9 @@ void append_result_line(std::string& out, const std::string& batch,
     if (!result.why.empty()) {
       out += R"("warning":)" + to_json(result.why) + ',';
     }
-    out += R"("reply":)";
+    // As a text in base64, bytes would look like a command's other outputs.
+    const bool has_bytes = base::WireReader{result.reply}.peek() == base::WireReader::Kind::binary;
+    out += has_bytes ? R"("reply_base64":)" : R"("reply":)";
     if (result.reply.empty()) {
       out += "null";
     } else if (!append_json(out, result.reply).ok()) {

@@ -60,13 +60,14 @@ TEST(Ask, AdvisesARepeatOnlyIfThatIsSafe) {
     return Answer{Failure{FailureKind::may_have_run, base::Outcome::expired, ""}};
   };
   const auto advice = [&](const std::vector<std::string>& words) {
-    EXPECT_EQ(session.run(words), ExitCode::try_again) << session.err;
+    const ExitCode code = session.run(words);
+    EXPECT_EQ(code, contains(session.err, "is safe") ? ExitCode::try_again : ExitCode::in_doubt);
     return session.err;
   };
   EXPECT_PRED2(contains, advice({"ask", "people", "Create", R"({"email": "ada@example.org"})"}),
                "send the same request again");
   EXPECT_PRED2(contains, advice({"ask", "hits", "Get"}), "send the same request again");
-  EXPECT_PRED2(contains, advice({"ask", "hits", "Increment"}), "check the result");
+  EXPECT_PRED2(contains, advice({"ask", "hits", "Increment", "{}"}), "check the result");
 }
 
 TEST(Work, ListsAllPagesAndSumsThemUp) {
@@ -195,7 +196,7 @@ TEST(Work, RepeatsOnlyBrieflyAfterAnExceptionOrARefusedKey) {
   FailingSubmit session;
   const Answer thrown =
       Failure{FailureKind::may_have_run, base::Outcome::stopped, "a bug", base::Errc::internal};
-  EXPECT_EQ(session.submit(thrown), ExitCode::try_again);
+  EXPECT_EQ(session.submit(thrown), ExitCode::in_doubt);
   EXPECT_EQ(session.waited, std::chrono::seconds{30});
   EXPECT_EQ(session.submit(base::Error{base::Errc::refused, "revoked"}), ExitCode::not_allowed);
   EXPECT_EQ(session.waited, std::chrono::seconds{30});
@@ -702,7 +703,7 @@ TEST(Work, NamesEachIdThatMatchesNothing) {
   WorkSession session;
   for (const char* verb : {"cancel", "retry", "ls"}) {
     EXPECT_EQ(session.run({"work", verb, "a@1.1", "typo/3", "a@1.2", "b@1.1", "-q"}),
-              ExitCode::done);
+              verb == std::string{"ls"} ? ExitCode::done : ExitCode::partly_done);
     EXPECT_EQ(session.err, "warning: no work matches the id typo/3\n") << verb;
   }
 }

@@ -279,8 +279,7 @@ LineFate fate_of(const Checked<Letter>& letter) {
                                                                    : LineFate::failed;
 }
 
-/// Prints the answer. If this program runs for a job, the job must not send an unsafe message again
-/// without using an attempt.
+/// Prints the answer.
 Done finish_letter(const Checked<Letter>& letter, Context& context) {
   if (!letter.ok()) {
     return letter.error();
@@ -290,7 +289,7 @@ Done finish_letter(const Checked<Letter>& letter, Context& context) {
   // The handler of a stream has run, also if the stream breaks.
   if (!done.ok() && !letter->posting.may_repeat &&
       (fate == LineFate::in_doubt || fate == LineFate::done)) {
-    context.note_doubt();
+    return unsafe_to_repeat(done.error());
   }
   return done;
 }
@@ -301,7 +300,6 @@ struct PlacedLetter {
   std::size_t more_lines = 0;
   Checked<Letter> letter;
 
-  [[nodiscard]] bool is_unsafe() const { return letter.ok() && !letter->posting.may_repeat; }
   /// After it was sent. Such a line is handled only once its last item has come.
   [[nodiscard]] bool has_open_stream() const {
     return fate_of(letter) == LineFate::done && letter->is_stream &&
@@ -367,6 +365,7 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
   const std::size_t window_max = command.in_flight > 0 ? command.in_flight : lines_in_flight_default;
   std::size_t delivered = 0;
   ExitCode failed = ExitCode::done;
+  bool is_in_doubt = false;
   for (std::size_t window = 1; failed != ExitCode::unreachable;) {
     std::vector<PlacedLetter> batch = read_batch(lines, writer, window);
     if (batch.empty()) {
@@ -374,9 +373,6 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
     }
     const PlacedLetter& last = batch.back();
     prepare_parting(batch.front().number, last.number + last.more_lines);
-    if (std::ranges::any_of(batch, &PlacedLetter::is_unsafe)) {
-      parting.part_with(context.report_doubt);
-    }
     window = std::clamp<std::size_t>(send_batch(batch, sender, window, context), 1, window_max);
     // Before the answers are printed, which may block, or end the program.
     for (const PlacedLetter& line : batch) {
@@ -398,6 +394,7 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
       } else {
         context.output.problem(done.error(), line.place);
         failed = done.error().code;
+        is_in_doubt = is_in_doubt || failed == ExitCode::in_doubt;
       }
     }
     context.output.flush();
@@ -416,7 +413,10 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
   if (lines.is_empty()) {
     context.output.alert("warning: the input is empty, so nothing was sent");
   }
-  return failed == ExitCode::done || delivered == 0 ? failed : ExitCode::partly_done;
+  if (failed != ExitCode::done && delivered > 0) {
+    return ExitCode::partly_done;
+  }
+  return is_in_doubt ? ExitCode::in_doubt : failed;
 }
 
 }  // namespace
@@ -450,20 +450,14 @@ Done run_command(const MessageCommand& command, Context& context) {
     return deliver_lines(command, writer, file.is_open() ? file : streams ? context.input : given,
                          context);
   }
+  if (!command.payload && may_have_fields(writer.known_receiver().structs, command.message)) {
+    return problem_of_missing_payload(command.message);
+  }
   auto letter = writer.write(parse_payload(*text, "the payload", writer.known_receiver().fits));
   if (!letter.ok()) {
     return letter.error();
   }
-  // A script may end this program, as with `timeout`, and then exit with 75.
-  const PartingNote parting;
-  if (!letter->posting.may_repeat) {
-    parting.part_with(context.report_doubt);
-  }
   OrderedSender{context, OrderedSender::WhenFull::fail}.send({&letter->posting});
-  // Only now, so that the writer of a pipe has had time.
-  if (!command.payload && may_have_fields(writer.known_receiver().structs, command.message)) {
-    context.warn_of_unread_input("add - to send the input, or '{}' for the defaults");
-  }
   return finish_letter(letter, context);
 }
 

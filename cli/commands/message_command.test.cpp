@@ -44,9 +44,9 @@ TEST(Ask, PrintsTextsUnquotedAndStructsAsJson) {
   session.cluster.on_message = [](const Request&) -> Answer {
     return Answer{encode_untyped(Value::Object{{"id", "1"}, {"name", "Ada"}})};
   };
-  session.run({"ask", "people", "Create"});
+  session.run({"ask", "people", "Create", "{}"});
   EXPECT_EQ(session.out, "{\"id\":\"1\",\"name\":\"Ada\"}\n");
-  session.run({"ask", "people", "Create", "-o", "yaml"});
+  session.run({"ask", "people", "Create", "{}", "-o", "yaml"});
   EXPECT_EQ(session.out, "id: \"1\"\nname: Ada\n");
 }
 
@@ -58,7 +58,7 @@ TEST(Ask, CarriesItsTimeout) {
 
 TEST(Ask, WaitsForAMessageWithoutReply) {
   Session session;
-  EXPECT_EQ(session.run({"ask", "hits", "Increment"}), ExitCode::done);
+  EXPECT_EQ(session.run({"ask", "hits", "Increment", "{}"}), ExitCode::done);
   EXPECT_EQ(session.out + session.err, "");
   EXPECT_FALSE(session.cluster.messages.at(0).wants_receipt);
 }
@@ -68,7 +68,7 @@ TEST(Ask, PrintsARefusalAndExitsWithOne) {
   session.cluster.on_message = [](const Request&) -> Answer {
     return Failure{FailureKind::refusal, base::Outcome::accepted, "user not found"};
   };
-  EXPECT_EQ(session.run({"ask", "people", "Create"}), ExitCode::negative);
+  EXPECT_EQ(session.run({"ask", "people", "Create", "{}"}), ExitCode::negative);
   EXPECT_EQ(session.out, "");
   EXPECT_TRUE(session.err.starts_with("error: user not found\n")) << session.err;
 }
@@ -100,7 +100,7 @@ TEST(Ask, IsRepeatedIfItsNodeIsLostAndItMayRunTwice) {
   session.cluster.messages.clear();
   EXPECT_EQ(session.run({"ask", "people", "Create", R"({"email": "a@b"})"}), ExitCode::done);
   session.cluster.messages.clear();
-  EXPECT_EQ(session.run({"ask", "people", "Create"}), ExitCode::try_again);
+  EXPECT_EQ(session.run({"ask", "people", "Create", "{}"}), ExitCode::in_doubt);
   EXPECT_EQ(session.cluster.messages.size(), 1U) << "no email identifies the request";
 }
 
@@ -111,7 +111,7 @@ TEST(Ask, IsRepeatedIfItsNodeIsLostBeforeItHasRun) {
                ? Answer{Failure{FailureKind::not_run, base::Outcome::node_lost, "gone"}}
                : reply_with(std::int64_t{12});
   };
-  EXPECT_EQ(session.run({"ask", "people", "Create"}), ExitCode::done) << session.err;
+  EXPECT_EQ(session.run({"ask", "people", "Create", "{}"}), ExitCode::done) << session.err;
   EXPECT_EQ(session.cluster.messages.size(), 2U);
 }
 
@@ -149,7 +149,7 @@ TEST(Send, WantsAReceiptAndPrintsNothing) {
   EXPECT_EQ(session.out + session.err, "");
   EXPECT_TRUE(session.cluster.messages.at(0).wants_receipt);
   EXPECT_EQ(sent_json(session), R"({"by":2})");
-  session.run({"send", "hits", "Increment", "-o", "jsonl"});
+  session.run({"send", "hits", "Increment", "{}", "-o", "jsonl"});
   EXPECT_EQ(session.out, "{\"outcome\":\"accepted\"}\n");
 }
 
@@ -161,7 +161,7 @@ TEST(Send, HasAnExitCodeForEachOutcome) {
   for (const auto& [outcome, code] : cases) {
     Session session;
     session.cluster.on_message = [outcome = outcome](const Request&) { return Answer{outcome}; };
-    EXPECT_EQ(session.run({"send", "hits", "Increment"}), code);
+    EXPECT_EQ(session.run({"send", "hits", "Increment", "{}"}), code);
     EXPECT_TRUE(contains(session.err, std::string{base::to_string(outcome)})) << session.err;
   }
 }
@@ -187,15 +187,15 @@ TEST(Send, SuggestsMessagesAndActors) {
   EXPECT_EQ(session.run({"send", "hits", "Incremnt"}), ExitCode::unknown);
   EXPECT_TRUE(contains(session.err, "did you mean 'Increment'?")) << session.err;
   EXPECT_TRUE(contains(session.err, "takes Increment, Get")) << session.err;
-  EXPECT_EQ(session.run({"send", "hist", "Increment"}), ExitCode::unknown);
+  EXPECT_EQ(session.run({"send", "hist", "Increment", "{}"}), ExitCode::unknown);
   EXPECT_TRUE(contains(session.err, "did you mean 'hits'?")) << session.err;
-  EXPECT_EQ(session.run({"send", "nobody-at-all", "Increment"}), ExitCode::unknown);
+  EXPECT_EQ(session.run({"send", "nobody-at-all", "Increment", "{}"}), ExitCode::unknown);
   EXPECT_TRUE(contains(session.err, "troupe ls")) << session.err;
 }
 
 TEST(Send, WorksForSystemActors) {
   Session session;
-  EXPECT_EQ(session.run({"ask", "system/control", "Health"}), ExitCode::done);
+  EXPECT_EQ(session.run({"ask", "system/control", "Health", "{}"}), ExitCode::done);
   EXPECT_EQ(session.out, "{\"live\":true,\"ready\":true,\"reason\":\"\",\"conditions\":[]}\n");
   EXPECT_EQ(session.run({"ask", "system/control", "Describe", R"({"name": "x"})"}),
             ExitCode::unknown);
@@ -323,7 +323,7 @@ TEST(Send, EndsWhenTheConnectionIsLost) {
 TEST(Send, WithoutAClusterIsUnreachable) {
   Session session;
   session.cluster.connection_errors.push_back({base::Errc::unavailable, "connection refused"});
-  EXPECT_EQ(session.run({"-s", "a:1,b:2", "send", "hits", "Increment"}), ExitCode::unreachable);
+  EXPECT_EQ(session.run({"-s", "a:1,b:2", "send", "hits", "Increment", "{}"}), ExitCode::unreachable);
   EXPECT_EQ(session.err,
             "error: no node answers at a:1, b:2\n"
             "  why: connection refused\n"
@@ -396,7 +396,7 @@ TEST(Send, NamesTheRestThatAnOpenQuoteOrBraceHasTaken) {
   EXPECT_TRUE(session.err.ends_with("not sent: the rest after element 2\n")) << session.err;
 }
 
-TEST(Ask, WarnsOfInputThatItDoesNotReadIfFieldsAreMissing) {
+TEST(Ask, DemandsThePayloadOfAMessageWithFields) {
   Session session;
   session.cluster.on_control = [](const Request& /*unused*/) {
     return reply_with(control::Published{});
@@ -404,45 +404,35 @@ TEST(Ask, WarnsOfInputThatItDoesNotReadIfFieldsAreMissing) {
   session.cluster.on_message = [](const Request& /*unused*/) {
     return reply_with(std::int64_t{12});
   };
-  const auto warns = [&](std::vector<std::string> words, const std::string& input = "{}\n") {
-    words.emplace_back("-q");
-    EXPECT_EQ(session.run(words, input), ExitCode::done) << session.err;
-    return contains(session.err, "standard input is not read");
-  };
-  EXPECT_TRUE(warns({"ask", "hits", "Increment"}));
-  EXPECT_TRUE(warns({"send", "hits", "Increment"}));
-  EXPECT_TRUE(warns({"pub", "news", "Said"}));
-  EXPECT_TRUE(warns({"spawn", "counter", "--name", "new"}));
-  EXPECT_FALSE(warns({"ask", "hits", "Increment"}, ""));
-  EXPECT_FALSE(warns({"ask", "hits", "Increment", "{}"}));
-  EXPECT_FALSE(warns({"ask", "hits", "Get"}));
-  EXPECT_FALSE(warns({"pub", "news", "Get"}));
-  session.is_terminal = true;
-  EXPECT_FALSE(warns({"ask", "hits", "Increment"}));
+  EXPECT_EQ(session.run({"ask", "hits", "Increment"}, "{}"), ExitCode::usage);
+  EXPECT_EQ(session.run({"send", "hits", "Increment"}), ExitCode::usage);
+  EXPECT_EQ(session.run({"pub", "news", "Said"}), ExitCode::usage);
+  EXPECT_EQ(session.run({"ask", "hits", "Increment", "{}"}), ExitCode::done);
+  EXPECT_EQ(session.run({"ask", "hits", "Get"}), ExitCode::done);
+  EXPECT_EQ(session.run({"pub", "news", "Get"}), ExitCode::done);
 }
 
-TEST(Ask, TellsItsJobOnlyOfAnUnsafeMessageThatMayHaveRun) {
-  const auto doubts = [](FailureKind kind, const std::vector<std::string>& words) {
+TEST(Ask, HasACodeOfItsOwnForAnUnsafeMessageThatMayHaveRun) {
+  const auto code = [](FailureKind kind, const std::vector<std::string>& words) {
     Session session;
     session.cluster.on_control = [kind](const Request& /*unused*/) -> Answer {
       return Failure{kind, base::Outcome::expired, "late"};
     };
     session.cluster.on_message = session.cluster.on_control;
-    EXPECT_EQ(session.run(words, "{}\n"), ExitCode::try_again) << session.err;
-    return session.doubts;
+    return session.run(words, "{}\n");
   };
   for (const std::vector<std::string>& words :
-       std::vector<std::vector<std::string>>{{"ask", "hits", "Increment"},
+       std::vector<std::vector<std::string>>{{"ask", "hits", "Increment", "{}"},
                                              {"ask", "hits", "Increment", "--each-line"},
-                                             {"ask", "hits", "Increment", "--trace"},
-                                             {"ask", "people", "Create"},
-                                             {"send", "hits", "Increment"},
-                                             {"pub", "news", "Said"}}) {
-    EXPECT_EQ(doubts(FailureKind::may_have_run, words), 1) << words.back();
-    EXPECT_EQ(doubts(FailureKind::not_run, words), 0) << words.back();
+                                             {"ask", "hits", "Increment", "{}", "--trace"},
+                                             {"ask", "people", "Create", "{}"},
+                                             {"send", "hits", "Increment", "{}"},
+                                             {"pub", "news", "Said", "{}"}}) {
+    EXPECT_EQ(code(FailureKind::may_have_run, words), ExitCode::in_doubt) << words.back();
+    EXPECT_EQ(code(FailureKind::not_run, words), ExitCode::try_again) << words.back();
   }
-  EXPECT_EQ(doubts(FailureKind::may_have_run, {"ask", "hits", "Get"}), 0);
-  EXPECT_EQ(doubts(FailureKind::may_have_run, {"ask", "people", "Create", R"({"email": "a"})"}), 0);
+  EXPECT_EQ(code(FailureKind::may_have_run, {"ask", "hits", "Get"}), ExitCode::try_again);
+  EXPECT_EQ(code(FailureKind::may_have_run, {"ask", "people", "Create", R"({"email": "a"})"}), ExitCode::try_again);
 }
 
 TEST(Send, NamesWhatItLeavesOutAlsoWhenQuiet) {

@@ -20,7 +20,6 @@ struct Parting {
   std::atomic<int> state{is_idle};
   std::array<char, 4'096> text{};
   std::size_t size = 0;
-  std::atomic<const std::function<void()>*> act{nullptr};
 };
 Parting parting_state;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
 
@@ -37,9 +36,6 @@ void end_by_signal(int signal) {
 }
 
 void part_by_signal(int signal) {
-  if (const auto* const act = parting_state.act.load(); act != nullptr && *act) {
-    (*act)();
-  }
   [[maybe_unused]] const auto written =
       ::write(STDERR_FILENO, parting_state.text.data(), parting_state.size);
   end_by_signal(signal);
@@ -71,7 +67,6 @@ PartingNote::PartingNote(ClosedPipe closed_pipe) {
 }
 
 PartingNote::~PartingNote() {
-  parting_state.act = nullptr;
   for (std::size_t at = 0; at < parting_signals.size(); ++at) {
     sigaction(parting_signals.at(at), &former_.at(at), nullptr);
   }
@@ -89,11 +84,6 @@ void PartingNote::renew(const std::function<std::string()>& step) const {
   if (!parting_state.state.compare_exchange_strong(state, Parting::is_idle)) {
     part_by_signal(state);
   }
-}
-
-// NOLINTNEXTLINE(readability-convert-member-functions-to-static): it needs the handlers
-void PartingNote::part_with(const std::function<void()>& act) const {
-  parting_state.act = &act;
 }
 
 }  // namespace troupe::cli

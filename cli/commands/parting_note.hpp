@@ -24,9 +24,6 @@ class PartingNote {
   /// Runs `step`, and takes the text that it returns. A first signal waits until then, so the text
   /// always fits what the program has done. A second one ends the program at once.
   void renew(const std::function<std::string()>& step) const;
-  /// From now on, a signal first calls `act`, unless that is empty. It must be safe in a handler of
-  /// signals, and outlive this note.
-  void part_with(const std::function<void()>& act) const;
 
  private:
   std::array<struct sigaction, 4> former_{};

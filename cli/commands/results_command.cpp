@@ -23,6 +23,11 @@ Checked<void> print_raw_reply(const std::string& batch, const control::BatchResu
                    result.reason + ": " + result.why,
                    "to run the failed jobs again: troupe work retry --batch=" + shell_word(batch)};
   }
+  // A command's output that is no UTF-8 must reach the join as it was.
+  if (base::ByteView bytes; base::WireReader{result.reply}.binary(bytes)) {
+    output.text(base::as_text(bytes));
+    return {};
+  }
   auto reply = result.reply.empty() ? Value{} : decode_reply(result.reply);
   if (!reply.ok()) {
     return Problem{ExitCode::partly_done, "the reply of the job " + id + " has no form in JSON",

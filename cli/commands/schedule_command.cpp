@@ -205,7 +205,7 @@ Done run_schedule(BatchAsker& schedule, const control::ScheduleStatus& before, C
     if (problem.code == ExitCode::negative || problem.code == ExitCode::try_again) {
       problem.todo = "see its runs first: troupe schedule show " + shell_operand(schedule.id());
     }
-    return problem;
+    return unsafe_to_repeat(problem);
   }
   const std::vector<control::ScheduleRun>& runs = change->status.runs;
   const control::ScheduleRun run = runs.empty() ? control::ScheduleRun{} : runs.front();

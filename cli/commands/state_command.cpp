@@ -137,12 +137,6 @@ Done set_state(const StateCommand& command, Context& context) {
     return with_advice_to_stop(set.error());
   }
   context.output.done("set the state of " + command.name, command.name, to_value(*set));
-  context.output.flush();
-  for (const std::string& field : set->unknown_fields) {
-    context.output.alert("warning: the class of " + command.name + " has no field '" + field +
-                         "', so its value is stored but not used. If that is a typo, the intended "
-                         "field has its initial value now: set the state again");
-  }
   return ExitCode::done;
 }
 

@@ -137,19 +137,17 @@ Done run_command(const SubmitCommand& command, Context& context) {
   clients::BatchWriter writer{batch.session(), id, std::move(*terms)};
   const PartingNote parting;
   parting.renew([&] { return "\nthe batch may be incomplete: " + how_to_complete(id) + "\n"; });
-  // Without --id, a job that runs again would submit another batch.
-  if (!command.id) {
-    parting.part_with(context.report_doubt);
-  }
+  // Without --id, a repeat would submit another batch.
+  const auto failure = [&](const Problem& problem) {
+    const bool may_be_stored = problem.may_have_run || writer.status().has_value();
+    return !command.id && may_be_stored ? unsafe_to_repeat(problem) : problem;
+  };
   SubmittedJobs jobs{batch, writer};
   auto submitted = read_job_input(command, *pool, jobs, context);
   submitted = submitted.ok() ? batch.checked([&] { (void)writer.finish(); }) : submitted;
   if (!submitted.ok()) {
     (void)batch.checked([&] { writer.settle(); });  // so that the problem says what is stored
-    if (!command.id && submitted.error().may_have_run) {
-      context.note_doubt();
-    }
-    return with_rest_of_batch(submitted.error(), id, writer.status());
+    return failure(with_rest_of_batch(submitted.error(), id, writer.status()));
   }
   const control::BatchStatus status = writer.status().value_or(control::BatchStatus{});
   const control::BatchStatus shown = with_awaited_states(status, awaited_batches(status, context));
@@ -165,7 +163,8 @@ Done run_command(const SubmitCommand& command, Context& context) {
   }
   if (command.waits) {
     context.output.note(sentence);
-    return follow_batch(batch, status, 0, parting, context);
+    const Done followed = follow_batch(batch, status, 0, parting, context);
+    return followed.ok() ? followed : Done{failure(followed.error())};
   }
   Value::Object fields = *to_value(status).object();
   fields.push_back({"was_over", writer.was_over()});

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "cli/commands/following.hpp"
-#include "cli/commands/parting_note.hpp"
 #include "cli/commands/receiver.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
@@ -116,21 +115,16 @@ Done run_command(const PubCommand& command, Context& context) {
   if (!body.ok()) {
     return body.error();
   }
-  const PartingNote parting;
-  parting.part_with(context.report_doubt);
-  const auto published = ask_control(
-      context.asking(), control::Publish{command.topic, command.message, std::move(*body)});
   const auto has_no_fields = [&](const control::KindRow& kind) {
     return !may_have_fields(kind.structs, command.message);
   };
   if (!command.payload && std::ranges::none_of(types->kinds, has_no_fields)) {
-    context.warn_of_unread_input("add - to publish the input, or '{}' for the defaults");
+    return problem_of_missing_payload(command.message);
   }
+  const auto published = ask_control(
+      context.asking(), control::Publish{command.topic, command.message, std::move(*body)});
   if (!published.ok()) {
-    if (published.error().may_have_run) {
-      context.note_doubt();
-    }
-    return published.error();
+    return published.error().may_have_run ? unsafe_to_repeat(published.error()) : published.error();
   }
   context.output.done("published " + command.message + " to " + command.topic, command.topic,
                       to_value(*published));

@@ -239,7 +239,7 @@ TEST(AskForAStream, NeverSaysThatTheHandlerHasNotRun) {
   kind.messages.push_back({"Watch", "Stream"});
   kind.structs.insert(kind.structs.end(), {{"Watch", {}}, {"Stream", {{"source", "ref"}}}});
   session.cluster.on_message = [](const Request&) { return testing::reply_with(0); };
-  EXPECT_EQ(session.type("ask hits Watch"), ExitCode::try_again) << session.err;
+  EXPECT_EQ(session.type("ask hits Watch"), ExitCode::in_doubt) << session.err;
   EXPECT_TRUE(shows(session.err, "may have run"));
 }
 

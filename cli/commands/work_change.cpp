@@ -201,7 +201,9 @@ Done change_work(const WorkCommand& command, const control::WorkFilter& filter, 
     warn_of_ids(without_match, context.output);
   }
   advise_after_change(command, filter, *result, context);
-  return report_gaps(result->unanswered, result->unknown, context.output);
+  const ExitCode gaps = report_gaps(result->unanswered, result->unknown, context.output);
+  const bool lacks_some = result->matched < filter.ids.size() && !without_match.empty();
+  return lacks_some ? ExitCode::partly_done : gaps;
 }
 
 }  // namespace troupe::cli

@@ -139,9 +139,15 @@ class KeyEditor {
       return unknown(name);
     }
     for (const AllowedKey& key : remove(name)) {
-      if (key.role == Role::member) {
-        warn_of_cut(key);
+      if (key.role != Role::member) {
+        continue;
       }
+      if (std::ranges::count(keys_, Role::member, &AllowedKey::role) == 0) {
+        return Problem{ExitCode::negative, "the key of '" + name + "' is the last one for nodes",
+                       "without it, the cluster would break up",
+                       "first give each node its own: troupe keys add NODE member"};
+      }
+      warn_of_cut(key);
     }
     if (const auto written = folder_.write_allowed(AllowList{keys_}); !written.ok()) {
       return problem_of_keys(written.error());
@@ -244,23 +250,24 @@ class KeyEditor {
 };
 
 /// Writing through the link would let whoever owns the folder direct root to any file.
-void warn_of_linked_list(const KeyFolder& folder, Output& output) {
+std::optional<Problem> problem_of_linked_list(const KeyFolder& folder) {
   const std::string path = folder.path() + "/allow";
   std::error_code failure;
   const std::filesystem::path target = std::filesystem::read_symlink(path, failure);
-  if (!failure) {
-    output.warn_once({fmt::format("{0} is a link to {1}, and a change replaces that link. A node "
-                                  "that reads {1} keeps the old keys until you copy {0} there",
-                                  path, target.string())});
+  if (failure) {
+    return std::nullopt;
   }
+  return Problem{ExitCode::configuration, path + " is a link to " + target.string(),
+                 "a change would replace the link, and nodes that read its target would not see it",
+                 "give --keys the folder of that file"};
 }
 
 Done init(const KeyFolder& folder, Output& output) {
   if (!folder.has_key(KeyFolder::cluster)) {
     if (!folder.read_allowed().value_or({}).keys().empty()) {
-      output.warn_once({folder.path() +
-                        " has a list of keys, but no cluster.key. New keys replace that list, "
-                        "which cuts off all nodes and clients that use it"});
+      return Problem{ExitCode::negative, folder.path() + " has a list of keys, but no cluster.key",
+                     "new keys would replace that list, and cut off all who use it",
+                     "bring cluster.key back, or name an empty folder"};
     }
     const KeyPair cluster = transport::make_key_pair();
     const KeyPair admin = transport::make_key_pair();
@@ -338,8 +345,8 @@ Done run_keys(const KeysCommand& command, const Settings& settings, Output& outp
   if (!allowed.ok()) {
     return problem_of_keys(allowed.error());
   }
-  if (edits) {
-    warn_of_linked_list(folder, output);
+  if (const auto problem = edits ? problem_of_linked_list(folder) : std::nullopt) {
+    return *problem;
   }
   if (command.what == What::rotate && is_step_of_rotation(command, folder)) {
     return rotate_cluster_key(command, folder, *allowed, output);

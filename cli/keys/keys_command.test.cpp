@@ -83,6 +83,7 @@ TEST_F(KeysCommandTest, AddsReplacesAndRevokesKeys) {
 
 TEST_F(KeysCommandTest, KeepsTheClustersKeyWhenNodesMayNoLongerShowIt) {
   ASSERT_EQ(run({"init"}), ExitCode::done);
+  ASSERT_EQ(run({"add", "n1", "member"}), ExitCode::done);
   ASSERT_EQ(run({"revoke", "cluster"}), ExitCode::done) << session.err;
   EXPECT_TRUE(folder.has_key("cluster")) << "nodes listen with it";
   EXPECT_EQ(allowed("cluster"), "");
@@ -117,10 +118,11 @@ TEST_F(KeysCommandTest, RotatesTheClustersKeyInStepsThatMayBeRepeated) {
 TEST_F(KeysCommandTest, LetsNoRevokedKeyOfTheClusterInByARotation) {
   ASSERT_EQ(run({"init"}), ExitCode::done);
   ASSERT_EQ(run({"rotate", "cluster", "--step", "prepare"}), ExitCode::done);
+  ASSERT_EQ(run({"add", "n1", "member"}), ExitCode::done);
   ASSERT_EQ(run({"revoke", "cluster"}), ExitCode::done);
   for (const char* name : {"switch", "finish", "prepare", "switch", "finish"}) {
     ASSERT_EQ(run({"rotate", "cluster", "--step", name}), ExitCode::done) << session.err;
-    EXPECT_EQ(folder.read_allowed()->keys().size(), 1U) << "only admin";
+    EXPECT_EQ(folder.read_allowed()->keys().size(), 2U) << "only admin and n1";
   }
 }
 
@@ -161,14 +163,15 @@ TEST_F(KeysCommandTest, DoesNotWaitForAScriptThatLocksTheFolder) {
   EXPECT_EQ(files(), before) << "no lock remains";
 }
 
-TEST_F(KeysCommandTest, WarnsThatTheTargetOfALinkKeepsARevokedKey) {
+TEST_F(KeysCommandTest, RefusesToChangeAListThatIsALink) {
   ASSERT_EQ(run({"init"}), ExitCode::done);
   std::filesystem::rename(folder.path() + "/allow", folder.path() + "/shared");
   std::filesystem::create_symlink("shared", folder.path() + "/allow");
   ASSERT_EQ(run({"ls"}), ExitCode::done);
   EXPECT_EQ(session.err, "");
-  ASSERT_EQ(run({"revoke", "admin", "-q"}), ExitCode::done);
-  EXPECT_THAT(session.err, HasSubstr("A node that reads shared keeps the old keys"));
+  ASSERT_EQ(run({"revoke", "admin", "-q"}), ExitCode::configuration);
+  EXPECT_THAT(session.err, HasSubstr("is a link to shared"));
+  EXPECT_TRUE(folder.has_key("admin"));
 }
 
 TEST_F(KeysCommandTest, EndsAKeyInAllOfItsLines) {
@@ -198,12 +201,12 @@ TEST_F(KeysCommandTest, WarnsOfEachCutAlsoIfQuiet) {
   EXPECT_EQ(says({"rotate", "cluster", "--step", "prepare"}), "");
   EXPECT_EQ(says({"rotate", "cluster", "--step", "switch"}), "");
   EXPECT_THAT(says({"rotate", "cluster", "--step", "finish"}), HasSubstr("cuts off each node"));
-  EXPECT_THAT(says({"revoke", "cluster"}), HasSubstr("cuts off all running nodes"));
+  EXPECT_EQ(run({"revoke", "cluster"}), ExitCode::negative) << "no node has another key";
   EXPECT_EQ(says({"add", "n2", "member"}), "");
   EXPECT_EQ(says({"rotate", "n2"}), "");
   EXPECT_THAT(says({"revoke", "n2"}), HasSubstr("cuts off the node n2"));
   folder.remove_key("cluster");
-  EXPECT_THAT(says({"init"}), HasSubstr("cuts off all nodes"));
+  EXPECT_EQ(run({"init"}), ExitCode::negative) << "it would replace the list";
   EXPECT_EQ(says({"revoke", "admin"}), "");
 }
 

@@ -31,7 +31,7 @@ TEST(LayoutControls, AreEscapedInTextsAndInJson) {
 
 TEST(Timeout, HasBounds) {
   EXPECT_EQ(parse_timeout("1.5s"), base::Duration{1500ms});
-  EXPECT_EQ(parse_timeout("3"), base::Duration{3s});
+  EXPECT_EQ(parse_timeout("3"), std::nullopt);
   for (const char* text : {"", "0", "-1s", "25h", "100us", "soon"}) {
     EXPECT_FALSE(parse_timeout(text)) << text;
   }

@@ -39,9 +39,7 @@ class Session {
                 .data = data,
                 .notes = notes,
                 .data_is_terminal = is_terminal,
-                .notes_are_terminal = is_terminal,
-                .input_is_terminal = is_terminal,
-                .report_doubt = [this] { ++doubts; }};
+                .notes_are_terminal = is_terminal};
     const ExitCode code = cli::run(words, world);
     out = data.str();
     err = notes.str();
@@ -54,7 +52,6 @@ class Session {
   bool is_disk_full = false;
   Settings seen;
   int dev_nodes = 0;
-  int doubts = 0;
   std::string out;
   std::string err;
 

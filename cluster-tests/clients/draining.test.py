@@ -97,7 +97,7 @@ class Draining(StoreTest):
                 frozen.send_signal(signal.SIGSTOP)
                 for gate, till in (("gate", "till/1"), ("own", "till/2")):
                     Path(gate).touch()
-                    node.command("ask", till, "Sum").check_returncode()
+                    node.command("ask", till, "Sum", "{}").check_returncode()
                 node.stop()  # it blocks the loop
                 return await reply
 

@@ -102,7 +102,7 @@ class PrivateMessages(StoreTest):
 
     def test_an_administrator_cannot_send_one_but_sees_it_as_stored_work(self) -> None:
         node = self.try_each_way()
-        node.command("ask", "vault/a", "Plan").check_returncode()
+        node.command("ask", "vault/a", "Plan", "{}").check_returncode()
         eventually(lambda: "Mint" in node.command("why", "vault/a").stdout, "the reminder")
         wanted = {"filter": {"kind": "reminder", "sender": "vault/a"}}
         [row] = node.ask("system/control/ListWork", wanted).value["rows"]

@@ -10,7 +10,7 @@ from typing import Any
 Fields = dict[str, Any]
 PATIENT_SECONDS = 120
 # What a timeout or a lost node looks like.
-UNANSWERED = {"exit 69", "exit 75", "502", "503", "504"}
+UNANSWERED = {"exit 69", "exit 74", "exit 75", "502", "503", "504"}
 UNANSWERED |= {"NotConnected", "NotRun", "MayHaveRun", "not_run", "may_have_run"}
 
 

@@ -74,7 +74,7 @@ class AccessTest(StoreTest):
             path = f"/v1/{verb.replace('pub', 'topics')}/{name}/{message}{PATIENT}"
             status = door.fetch(path, {}, Authorization=token).status
             self.assertIn(status, [200, 202] if may else [403], path)
-            done = door.command("--keys", "keys/shop.key", verb, name, message)
+            done = door.command("--keys", "keys/shop.key", verb, name, message, "{}")
             self.assertEqual(done.returncode, 0 if may else 77, path + done.stderr)
         self.assertEqual(door.open("/v1/topics/room/1", Authorization=token).status, 403)
 

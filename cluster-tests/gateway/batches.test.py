@@ -109,7 +109,8 @@ class BatchesTest(StoreTest):
         schemas = door.fetch("/openapi.json").value["components"]["schemas"]
         self.assertEqual(list(schemas["troupe.BatchStatus"]["properties"]), list(status))
         self.assertEqual(
-            set(schemas["troupe.BatchResult"]["properties"]), {*bad, "reply", "warning"}
+            set(schemas["troupe.BatchResult"]["properties"]),
+            {*bad, "reply", "reply_base64", "warning"},
         )
         jobs = [one["properties"] for one in schemas["troupe.BatchJobs"]["oneOf"]]
         (square,) = [one for one in jobs if one["pool"] == {"const": "squares"}]

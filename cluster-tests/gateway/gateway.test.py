@@ -238,8 +238,8 @@ class GatewayTest(StoreTest):
         for name in ["missed", "error", "end", "7up", "a-b"]:
             answer = door.fetch(f"/v1/topics/room/{name}{PATIENT}", {})
             self.assert_problem(answer, 400, "cannot be published")
-        self.assertIn("then its fields", door.command("pub", "room", '{"text":"hi"}').stderr)
-        self.assertEqual(door.command("pub", "room", "chat::Said_2").returncode, 0)
+        self.assertIn("then its fields", door.command("pub", "room", '{"text":"hi"}', "{}").stderr)
+        self.assertEqual(door.command("pub", "room", "chat::Said_2", "{}").returncode, 0)
 
     def open_step_on_second_node(self, **headers):
         first = Door(self, "n1")

@@ -148,10 +148,10 @@ class ScriptsTest(StoreTest):
 
     def test_a_stored_name_without_a_host_is_to_be_tried_again(self):
         door = Door(self, "n1")
-        self.assertEqual(door.command("ask", "desk/a", "Increment").returncode, 0)
+        self.assertEqual(door.command("ask", "desk/a", "Increment", "{}").returncode, 0)
         door.kill()
         other = Door(self, "n1", program="trouped")
-        self.assertEqual(other.command("ask", "desk/a", "Note", seconds=1).returncode, 75)
+        self.assertEqual(other.command("ask", "desk/a", "Note", "{}", seconds=1).returncode, 75)
         self.assertEqual(other.ask("desk/a/Step", Idempotency_Key="1").status, 503)
 
 

@@ -63,7 +63,7 @@ class BadBytes : public testing::Test {
   /// Checks that both nodes still answer.
   void expect_answers() {
     ++answers_;
-    EXPECT_EQ(cluster_.troupe_at("n2", {"send", "hits", "Increment"}).exit_code, 0);
+    EXPECT_EQ(cluster_.troupe_at("n2", {"send", "hits", "Increment", "{}"}).exit_code, 0);
     EXPECT_EQ(cluster_.troupe_at("n1", {"ask", "hits", "Get"}).out,
               std::to_string(answers_) + "\n");
   }

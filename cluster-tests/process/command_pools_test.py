@@ -103,7 +103,7 @@ class CommandPools(ChildrenTest):
         self.assertNotIn("secret", variables)
         self.assertLessEqual({"GIVEN=yes", "SET=1,2"}, set(variables.splitlines()))
         self.assertEqual(self.run_one(node, "folder")["reply"], "/usr\n")
-        self.assertEqual(self.run_one(node, "bytes")["reply"], "/w==")
+        self.assertEqual(self.run_one(node, "bytes")["reply_base64"], "/w==")
 
     def test_a_command_finds_its_job_and_its_node_and_only_the_key_of_its_pool(self):
         keys("add", "looker", "observe")
@@ -165,33 +165,31 @@ class CommandPools(ChildrenTest):
         )
         unsafe = self.run_one(node, "pay", to="unsafe", json="{}")
         self.assertEqual(unsafe["reason"], "attempts_used")
-        self.assertIn("may have run, and is not safe to repeat: sh exited with 75", unsafe["why"])
+        self.assertIn("sh exited with 74", unsafe["why"])
         safe = self.run_one(node, "pay", to="safe", json='{"seconds": "600"}')
         self.assertEqual(safe["reply"], "")
 
-    def test_a_job_uses_its_attempt_if_it_ends_its_own_unsafe_ask(self):
-        Path("pay").write_text(
-            'test -e "$1" && exit 0\n'
-            f"echo {{}} | {PROGRAMS}/troupe $2 --timeout 10m &\n"
-            'until test -e "$1"; do sleep 0.01; done; kill $!; wait; exit 75\n'
-        )
-        Path("step").write_text('touch "$1"; exec sleep 600')
-        unsafe = {
-            "one": "ask one Run",
-            "lines": "ask lines Run --each-line",
-            "batch": "work submit batch Run --each-line --wait",
-        }
+    def test_a_command_reads_the_message_only_if_it_lacks_some_of_its_fields(self):
         node = self.start(
-            "pay=sh pay {name} {words}",
-            "safe=sh step {name}",
-            *(f"{name}=sh step {name}" for name in unsafe),
-            flags=["--pool-option=pay.later-delay=1ms", "--pool-option=pay.keys=keys/admin.key"],
+            "placed=sh -c cat sh {name}",
+            "further=sh -c cat sh {name}",
+            flags=["--pool-option=further.fields=more"],
         )
-        for name, words in unsafe.items():
-            ended = self.run_one(node, "pay", name=name, words=words)
-            self.assertEqual(ended.get("reason"), "attempts_used", words)
-        safe = self.run_one(node, "pay", name="safe", words='ask safe Run {"name":"safe"}')
-        self.assertEqual(safe["reply"], "")
+        self.assertEqual(self.run_one(node, "placed", name="q")["reply"], "")
+        self.assertIn('"more":"m"', self.run_one(node, "further", name="q", more="m")["reply"])
+
+    def test_an_error_quotes_no_standard_output(self):
+        node = self.start("tell=sh -c 'echo hidden; exit 1'")
+        self.assertNotIn("hidden", self.run_one(node, "tell")["why"])
+        self.assertNotIn("hidden", node.command("events").stdout + node.log())
+
+    def test_bytes_are_marked_in_json_and_raw_as_they_were(self):
+        Path("town").write_bytes(b"K\xf6ln")
+        node = self.start("show=cat {file}")
+        result = self.run_one(node, "show", "--id", "b", file="town")
+        self.assertEqual((result.get("reply"), result["reply_base64"]), (None, "S/Zsbg=="))
+        raw = [PROGRAMS / "troupe", "-s", node.address(), "work", "results", "b", "--raw"]
+        self.assertEqual(subprocess.run(raw, capture_output=True, check=True).stdout, b"K\xf6ln")
 
     def test_the_ledger_balances_while_a_job_runs(self):
         node = self.start("naps=sleep 600")
@@ -347,7 +345,7 @@ class CommandPools(ChildrenTest):
         self.assertNotEqual(asked.returncode, 0)
         self.assertEqual(self.run_one(node, "nap", time="0")["reply"], "")
 
-    def test_a_kill_after_the_exit_is_in_the_result_the_history_and_the_log(self):
+    def test_a_kill_after_the_exit_fails_the_attempt(self):
         options = ["brief.grace=1ms", "patient.grace=1ms", "patient.wait-for=group"]
         node = self.start(
             "brief=sh -c 'sleep 600 & echo early; exit $1' sh {code:int}",
@@ -356,8 +354,8 @@ class CommandPools(ChildrenTest):
         )
         told = "were killed after the grace of 1ms"
         result = self.run_one(node, "brief", "--id", "b", code=0)
-        self.assertEqual(result["reply"], "early\n")
-        self.assertIn(told, result["warning"])
+        self.assertIn(told, result["why"])
+        self.assertIn("wait-for=group", result["why"])
         self.assertNotIn("sleep", self.processes().values())
         self.assertIn(told, node.command("work", "show", "b/0").stdout)
         self.assertIn(told, node.command("work", "results", "b", "--raw").stderr)
@@ -372,10 +370,8 @@ class CommandPools(ChildrenTest):
             *(f"{pool}=sh -c 'sleep 600 & echo 42'" for pool in ("usual", "prompt")),
             flags=[f"--pool-option={option}" for option in options],
         )
-        limits = ["--attempt-timeout", "1s", "--attempts", "5"]  # a stall may cost one
-        result = self.submit(node, "usual", "Run", [{}], *limits)[0]
-        self.assertEqual(result["reply"], "42\n")
-        self.assertIn("that its time limit had left", result["warning"])
+        self.submit(node, "usual", "Run", [{}], "--attempt-timeout", "1s", "--attempts", "2")
+        node.says("that its time limit had left")
         result = self.run_one(node, "prompt")
         self.assertEqual((result["reply"], result.get("warning")), ("42\n", None))
         self.assertNotIn("sleep", self.processes().values())
@@ -449,9 +445,10 @@ class CommandPools(ChildrenTest):
             self.assertIn("is the key of a node", start(key, "harmless.key").refusal())
         start("looker", "n1.key").ready()
 
-    def test_doubtful_settings_are_warnings(self):
-        node = self.start("wrapped=nice -- wc {file}")
-        node.says("'wrapped' has a -- that seems to belong to a wrapper")
+    def test_a_node_refuses_a_field_that_could_run_as_code_or_be_an_option(self):
+        for command, why in ("nice -- wc {f}", "a wrapper"), ("sh -c 'wc {f}'", "run as code"):
+            refusal = Node(self, "n1", "--pool", f"risky={command}").refusal()
+            self.assertRegex(refusal, f"(?s)risky.*{why}")
 
     def test_a_node_with_a_wrong_variable_does_not_start(self):
         self.assertIn("a pool is NAME=COMMAND", Node(self, "n1", TROUPE_POOL="renderers").refusal())

@@ -70,7 +70,7 @@ TEST_F(Commands, AskANamedActorFromEveryNode) {
   EXPECT_EQ(text_of(at(why, "state")), "idle") << "asked of its node by another one";
   EXPECT_EQ(text_of(at(at(why, "where"), "node")), "n2");
   EXPECT_EQ(number_of(at(why, "mailbox_messages")), 0);
-  EXPECT_EQ(out({"send", "hits", "Increment", "-o", "json"}),
+  EXPECT_EQ(out({"send", "hits", "Increment", "{}", "-o", "json"}),
             "{\n  \"outcome\": \"accepted\"\n}\n");
   EXPECT_EQ(out({"ask", "hits", "Get", "-o", "json"}), "13\n") << "the default of `by` is 1";
 

@@ -95,7 +95,7 @@ TEST_F(Crash, RequestsThatMayRunTwiceGoOnAtTheSuccessor) {
 
 TEST_F(Crash, AFreezeShorterThanASecondGoesUnnoticed) {
   spawn("counter", "hits", "n3");
-  ASSERT_EQ(cluster_.troupe({"send", "hits", "Increment"}).exit_code, 0);
+  ASSERT_EQ(cluster_.troupe({"send", "hits", "Increment", "{}"}).exit_code, 0);
   const cli::Value before = cluster_.troupe({"where", "hits", "-o", "json"}).json();
   const std::size_t mark = cluster_.log_mark("n1");
   cluster_.node("n3").signal(SIGSTOP);
@@ -110,7 +110,7 @@ TEST_F(Crash, AFreezeShorterThanASecondGoesUnnoticed) {
 
 TEST_F(Crash, AFrozenNodeIsReplacedAndJoinsAgainWhenItWakes) {
   spawn("counter", "hits", "n3");
-  ASSERT_EQ(cluster_.troupe({"send", "hits", "Increment"}).exit_code, 0);
+  ASSERT_EQ(cluster_.troupe({"send", "hits", "Increment", "{}"}).exit_code, 0);
   ASSERT_EQ(cluster_.troupe({"ask", "hits", "Get"}).out, "1\n") << "it is stored now";
   const std::size_t marks[] = {cluster_.log_mark("n1"), cluster_.log_mark("n2")};
   cluster_.node("n3").signal(SIGSTOP);
@@ -156,11 +156,11 @@ TEST_F(Crash, ANodeIsRestartedTenTimesUnderItsName) {
     const cli::Value members = at(status, "members");
     EXPECT_EQ(size_of(members), 3U) << "one row a name";
     EXPECT_EQ(number_of(at(find_in(members, "name", "n3"), "incarnation")), incarnation);
-    EXPECT_EQ(cluster_.troupe_at("n3", {"send", "hits", "Increment"}).exit_code, 0);
+    EXPECT_EQ(cluster_.troupe_at("n3", {"send", "hits", "Increment", "{}"}).exit_code, 0);
     // An actor of the new life, which the other nodes know under the same numbers as the old one's.
     const std::string name = "life" + std::to_string(life);
     spawn("counter", name, "n3");
-    EXPECT_EQ(cluster_.troupe_at("n2", {"send", name, "Increment"}).exit_code, 0);
+    EXPECT_EQ(cluster_.troupe_at("n2", {"send", name, "Increment", "{}"}).exit_code, 0);
     EXPECT_EQ(cluster_.troupe_at("n1", {"ask", name, "Get"}).out, "1\n");
   }
   EXPECT_EQ(cluster_.troupe_at("n2", {"ask", "hits", "Get"}).out, "10\n");

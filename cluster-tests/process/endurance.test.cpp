@@ -208,7 +208,7 @@ TEST_F(SeveralMachines, GoOnWhenTheirDatabaseWasAwayForHalfAMinute) {
   EXPECT_EQ(cluster_.node_of("tickets"), holder);
   EXPECT_EQ(cluster_.running(), (Words{"n1", "n2", "n3"}));
   const Books books = Books::of(askers);
-  const Ran last = cluster_.troupe({"ask", "tickets", "Next"});
+  const Ran last = cluster_.troupe({"ask", "tickets", "Next", "{}"});
   const std::int64_t given = number_of(last.json()) - 1;
   EXPECT_GE(given, books.replies);
   EXPECT_LE(given, books.replies + books.may_have_run);

@@ -186,7 +186,7 @@ TEST_F(FatalHandlers, GiveUpANameThatIsDue) {
 
 TEST_F(FatalHandlers, CountAlsoIfTheirProcessCannotTellTheStore) {
   begin(4);
-  repeat_until({"ask", "victim/1", "Jam"}, banned);
+  repeat_until({"ask", "victim/1", "Jam", "{}"}, banned);
   expect_few_deaths("the message Jam to 'victim/1'");
 }
 

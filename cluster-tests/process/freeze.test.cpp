@@ -25,7 +25,7 @@ TEST(Freeze, OfAllNodesEndsNoneAndALaterDeathIsNoticed) {
   cluster.start_nodes(3);
   const Ran spawned = cluster.troupe({"spawn", "counter", "--name", "hits", "--node", "n3"});
   ASSERT_EQ(spawned.exit_code, 0) << spawned.text();
-  ASSERT_EQ(cluster.troupe({"send", "hits", "Increment"}).exit_code, 0);
+  ASSERT_EQ(cluster.troupe({"send", "hits", "Increment", "{}"}).exit_code, 0);
   const std::size_t mark = cluster.log_mark("n1");
 
   signal_all(cluster, {"n1", "n2", "n3"}, SIGSTOP);

@@ -85,7 +85,7 @@ class OwnProcess(ChildrenTest):
         self.assertEqual(self.do(node, "refuse", text="no picture"), "refused: no picture")
         self.assertEqual(self.do(node, "later", text="was-here"), "was-here")
         self.assertRegex(self.do(node, "find"), r"find\(\) does not work .* use a troupe::Client")
-        self.assertEqual(node.command("ask", "lone", "Nap").stdout, "7\n")
+        self.assertEqual(node.command("ask", "lone", "Nap", "{}").stdout, "7\n")
         self.assertIn("cannot reply with a Stream", node.command("ask", "lone", "Count").stderr)
         self.do(node, "log", text="hello")
         self.do(node, "log", text="again")
@@ -145,7 +145,7 @@ class OwnProcess(ChildrenTest):
         node.command("work", "submit", "lone", "Do", json.dumps(job), *flags)
         node.says("sh could not start: .*Too many open files. Such jobs wait")
         resource.prlimit(worker, resource.RLIMIT_NOFILE, limits)
-        self.assertIn("were killed", self.submit(node, "lone", "Do", [job], *flags)[0]["warning"])
+        self.assertEqual(self.submit(node, "lone", "Do", [job], *flags)[0]["reply"], "137 ")
 
     @unittest.skipIf(os.getuid() != 0 or "TROUPE_SANITIZED" in os.environ, "needs root, and /proc")
     def test_no_keeper_or_worker_of_a_privileged_program_becomes_a_node(self):

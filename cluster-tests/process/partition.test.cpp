@@ -144,7 +144,7 @@ TEST_P(Partition, EndsNoProcessWhenItHeals) {
     const std::string next = node_name(host % host_count + 1);
     const std::string counter = "of-" + node;
     const std::int64_t before = number_of(cluster_.troupe_at(node, {"ask", counter, "Get"}).json());
-    EXPECT_EQ(cluster_.troupe_at(node, {"send", counter, "Increment"}).exit_code, 0);
+    EXPECT_EQ(cluster_.troupe_at(node, {"send", counter, "Increment", "{}"}).exit_code, 0);
     EXPECT_EQ(number_of(cluster_.troupe_at(next, {"ask", counter, "Get"}).json()), before + 1);
   }
   // The sum is exact only while no message moves, and these actors never rest. A loss would stay.

@@ -77,10 +77,10 @@ class MemoryKills(ChildrenTest):
 class Journal(ChildrenTest):
     def test_only_the_journal_gets_priorities(self) -> None:
         for parent, prefix in (JOURNAL, "<4>"), ([*JOURNAL, *WITNESS], "<4>"), ([], ""):
-            doubtful = "--pool=wrapped=nice -- wc {file}"
-            node = Node(self, "n1", doubtful, parent=parent, JOURNAL_STREAM="8:1")
+            node = Node(self, "n1", "--pool=failing=false", parent=parent, JOURNAL_STREAM="8:1")
             self.assertRegex(node.ready().log(), "(?m)^{.*ready: ")
-            self.assertRegex(node.log(), f"(?m)^{prefix}{{.*'wrapped' has a --")
+            node.command("ask", "failing", "Run", "{}")
+            node.says(f"(?m)^{prefix}{{.*'failing' has failed")
             node.stop()
 
     def test_each_line_of_a_failed_start_is_an_error(self) -> None:

@@ -118,9 +118,9 @@ class ShellScripts(ChildrenTest):
         for name, output, (result, files) in zip(SCRIPTS, outputs, runs, strict=True):
             with self.subTest(name):
                 self.assertEqual(output is None, name.startswith("fails-"))
-                self.assertEqual(result.get("reply"), output, result.get("why"))
+                key = "reply_base64" if name == "binary-output" else "reply"
+                self.assertEqual(result.get(key), output, result.get("why"))
                 self.assertEqual(files, files_in(Path("shell", name)))
-                self.assertNotIn("warning", result)
 
 
 if __name__ == "__main__":

@@ -60,7 +60,7 @@ TEST_F(StoredState, GivesEachTicketOnceWhoeverDies) {
   }
 
   const Books books = Books::of(askers);
-  const Ran last = cluster_.troupe_at("n4", {"ask", "tickets", "Next", "--timeout", "10s"});
+  const Ran last = cluster_.troupe_at("n4", {"ask", "tickets", "Next", "{}", "--timeout", "10s"});
   ASSERT_EQ(last.exit_code, 0) << last.text();
   const std::int64_t given = std::stoll(last.out) - 1;
   EXPECT_GE(given, books.replies);
@@ -97,7 +97,7 @@ TEST_F(StoredState, IsWrittenWhileAnotherWriterStandsStill) {
 
 TEST_F(StoredState, ComesBackWithItsNamesAfterAllNodesWereKilled) {
   spawn_tickets("tickets", "n3");
-  ASSERT_EQ(cluster_.troupe({"ask", "tickets", "Next"}).out, "1\n");
+  ASSERT_EQ(cluster_.troupe({"ask", "tickets", "Next", "{}"}).out, "1\n");
   const auto epoch = [this] {
     return number_of(at(cluster_.troupe({"where", "tickets", "-o", "json"}).json(), "epoch"));
   };
@@ -112,11 +112,11 @@ TEST_F(StoredState, ComesBackWithItsNamesAfterAllNodesWereKilled) {
     cluster_.start(node, node == "n4" ? Words{} : flags);
   }
   cluster_.wait_for_nodes(nodes.size());
-  EXPECT_EQ(cluster_.troupe({"ask", "tickets", "Next", "--timeout", "20s"}).out, "2\n");
+  EXPECT_EQ(cluster_.troupe({"ask", "tickets", "Next", "{}", "--timeout", "20s"}).out, "2\n");
   std::cout << "the first answer came " << std::chrono::duration<double>{now() - began}.count()
             << " s after the start of all\n";
   spawn_tickets("tickets", "n2");  // gives the one that came back
-  EXPECT_EQ(cluster_.troupe({"ask", "tickets", "Next"}).out, "3\n");
+  EXPECT_EQ(cluster_.troupe({"ask", "tickets", "Next", "{}"}).out, "3\n");
   EXPECT_GT(epoch(), before);
 }
 
@@ -169,14 +169,14 @@ TEST(FullDisk, LosesNothingAndEndsNobody) {
   EXPECT_EQ(cluster.running(), (Words{"n1", "n2", "n3"}));
   const Books books = Books::of(askers);
   EXPECT_EQ(books.may_have_run, 0);
-  EXPECT_EQ(cluster.troupe({"ask", "tickets", "Next"}).out,
+  EXPECT_EQ(cluster.troupe({"ask", "tickets", "Next", "{}"}).out,
             std::to_string(books.replies + 1) + "\n");
 }
 
 TEST(HolderOfAnEarlierRun, IsWaitedForByAnAsk) {
   Cluster cluster;
   cluster.start_nodes(1);
-  ASSERT_EQ(cluster.troupe({"send", "counter/a", "Increment"}).exit_code, 0);
+  ASSERT_EQ(cluster.troupe({"send", "counter/a", "Increment", "{}"}).exit_code, 0);
   ASSERT_EQ(cluster.troupe({"ask", "counter/a", "Get"}).out, "1\n");
   cluster.node("n1").signal(SIGKILL);
   ASSERT_TRUE(cluster.node("n1").wait(std::chrono::seconds{10}));

@@ -156,8 +156,8 @@ class PythonJobs(Application):
         eventually(lambda: self.nodes["n1"].command("where", "renderers").returncode == 0, "a name")
         self.ask_all("job/", 2, "Submit", lambda key: {"file": ["number", "bad"][key]})
         self.await_states("job/", "step=failed", 2)
-        self.assertIn("reply cannot be read", self.command("ask", "job/0", "Fetch").stdout)
-        self.assertIn("have failed: KeyError", self.command("ask", "job/1", "Fetch").stdout)
+        self.assertIn("reply cannot be read", self.command("ask", "job/0", "Fetch", "{}").stdout)
+        self.assertIn("have failed: KeyError", self.command("ask", "job/1", "Fetch", "{}").stdout)
 
         self.command("ask", "job/long", "Submit", '{"file": "long"}')
         eventually(lambda: "rendering long" in output.read_text(), "the job")

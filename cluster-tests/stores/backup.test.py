@@ -324,21 +324,21 @@ class States(StoreTest):
         node.command("state", "set", "counter/hits", '{"count":2}').check_returncode()
         self.assertEqual(node.get("hits"), 2)
 
-    def test_are_set_with_a_warning_of_fields_that_the_class_lacks(self):
+    def test_are_not_set_if_the_class_lacks_a_field_or_cannot_read_it(self):
         first = Node(self, "n1", "--store", "s")
         first.add("hits", 5)
         node = Node(self, "n2", "--store", "s", "--seeds", first.address()).ready()
         node.command("stop", "counter/hits").check_returncode()
-        for name, fields, unknown in [
-            ("counter/hits", {"cuont": 12, "z": 1}, ["cuont", "z"]),
-            ("counter/new", {"count_": 12}, ["count_"]),
-            ("counter/hits", {"count": 12, "$version": 1}, []),
-            ("of-no-class", {"any": 1}, []),
+        for name, fields, why in [
+            ("counter/hits", {"cuont": 12}, "cuont"),
+            ("counter/hits", {"count": 12, "z": "x"}, "has no field /z"),
+            ("counter/hits", {"count": "twelve"}, "would not start"),
+            ("counter/new", {"count_": 12}, "count_"),
         ]:
-            done = node.command("state", "set", name, json.dumps(fields), "-o", "json")
-            self.assertEqual(json.loads(done.stdout), {"name": name, "unknown_fields": unknown})
-            self.assertEqual(re.findall(r"warning: .* has no field '(\w+)'", done.stderr), unknown)
-            self.assertEqual(done.returncode, 0)
+            done = node.command("state", "set", name, json.dumps(fields))
+            self.assertEqual(done.returncode, 65, done.stderr)
+            self.assertIn(why, done.stderr)
+        self.assertEqual((node.get("hits"), node.get("new")), (5, 0))
 
     def test_are_filtered_by_the_values_of_their_numbers(self):
         node = Node(self, "n1", "--store", "s").ready()

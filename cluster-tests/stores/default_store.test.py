@@ -45,7 +45,7 @@ class DefaultFolder(StoreTest):
         for count in (1, 2):
             node = Node(self, "n1", program="storeless", WAY="spawn")
             node.says("spawned")
-            self.assertEqual(int(node.command("ask", "adder", "Add").stdout), count)
+            self.assertEqual(int(node.command("ask", "adder", "Add", "{}").stdout), count)
             node.kill()
 
     def test_is_not_made_without_need(self):
@@ -148,7 +148,7 @@ class NoStore(StoreTest):
 
     def test_a_config_in_code_takes_asks_but_no_jobs(self):
         node = Node(self, "n1", program="storeless", WAY="code-pool").ready()
-        self.assertEqual(int(node.command("ask", "adders", "Add").stdout), 1)
+        self.assertEqual(int(node.command("ask", "adders", "Add", "{}").stdout), 1)
         self.refuses_jobs(node, "adders", "Add")
 
     def test_a_class_that_comes_after_the_start_is_refused(self):
@@ -181,7 +181,7 @@ class Temporary(StoreTest):
 
     def test_serves_a_config_in_code(self):
         node = Node(self, "n1", "--store", "temporary:", program="storeless", WAY="code").ready()
-        self.assertEqual(int(node.command("ask", "adder", "Add").stdout), 1)
+        self.assertEqual(int(node.command("ask", "adder", "Add", "{}").stdout), 1)
 
 
 unittest.main()

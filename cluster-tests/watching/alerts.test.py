@@ -44,7 +44,7 @@ class Alerts(StoreTest):
             reply = fetch(prometheus, "/api/v1/query?" + urllib.parse.urlencode({"query": query}))
             return [series["value"][1] for series in json.loads(reply)["data"]["result"]]
 
-        shop.run("ask", "hop/1", "Pass")
+        shop.run("ask", "hop/1", "Pass", "{}")
         for _ in range(3):  # one hangs, and two wait
             shop.run("ask", "hop/2", "Pass", '{"route": ["hop/3"], "by": "job", "end": "wait"}')
         shop.cause("crash", 777)

@@ -127,7 +127,7 @@ class Incidents(StoreTest):
         shop.nodes[2].stop()
         self.assertTrue(any("n3 has left" in line for line in events))
         self.assertIn("messages may have been missed\n", heard)
-        shop.run("pub", "sales", "Last")
+        shop.run("pub", "sales", "Last", "{}")
         self.assertEqual(list(heard)[-1], "Last {}\n")
 
 

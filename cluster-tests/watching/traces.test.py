@@ -58,7 +58,7 @@ class Traces(StoreTest):
     def one_hop_on_each_node(self, shop):
         hops = {}
         for key in itertools.takewhile(lambda _: len(hops) < 3, itertools.count()):
-            shop.run("ask", f"hop/{key}", "Pass")
+            shop.run("ask", f"hop/{key}", "Pass", "{}")
             hops[shop.json("where", f"hop/{key}")["node"]] = f"hop/{key}"
         return [hops[node] for node in sorted(hops)]
 
@@ -93,10 +93,10 @@ class Traces(StoreTest):
     def test_spans_wait_for_the_collector_and_leave_before_the_node(self):
         shop = Shop(self, *self.flags, "--trace-ratio", "1", count=1)
         self.collector.status = 503
-        shop.run("ask", "hop/1", "Pass")
+        shop.run("ask", "hop/1", "Pass", "{}")
         shop.nodes[0].says("takes no spans: HTTP status 503")
         self.collector.status = 200
-        shop.run("ask", "hop/2", "Pass")
+        shop.run("ask", "hop/2", "Pass", "{}")
         shop.nodes[0].stop()
         self.assertEqual([span["troupe.actor"] for span in self.spans()], ["hop/1", "hop/2"])
 

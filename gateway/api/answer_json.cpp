@@ -115,9 +115,15 @@ static void list_fields(JsonFields& out, const ResultInBatch& shown) {
   out.add_if(!has_reply, "reason", reply.ok() ? result.reason : std::string{"undecodable"});
   out.add_if(!has_reply, "why", reply.ok() ? result.why : reply.error().detail);
   out.add_if(result.reason == "refused", "code", std::string{base::to_string(result.code)});
-  out.add_if(has_reply, "reply", reply.ok() ? RawJson{std::exchange(*reply, {})} : RawJson{});
+  // As a text in base64, bytes would look like a command's other outputs.
+  const bool has_bytes = base::WireReader{result.reply}.peek() == base::WireReader::Kind::binary;
+  const std::string base64 = has_reply && has_bytes ? reply->substr(1, reply->size() - 2) : "";
+  out.add_if(has_reply && has_bytes, "reply_base64", base64);
+  out.add_if(has_reply && !has_bytes, "reply",
+             reply.ok() ? RawJson{std::exchange(*reply, {})} : RawJson{});
   out.explain({{"id", "Of the job: BATCH/INDEX"},
-               {"warning", "Beside a reply, if processes of the job were cut off"},
+               {"warning", "Beside a reply of 0.6.0, if processes of the job were cut off"},
+               {"reply_base64", "In place of a reply that is bytes"},
                {"reason", "In place of a reply, such as refused, attempts_used or cancelled"},
                {"code", "Of a refusal"},
                {"reply", "", R"({"$ref": "#/components/schemas/troupe.BatchReply"})"}});

@@ -17,7 +17,6 @@
 #include <system_error>
 #include <utility>
 
-#include "actors/cell/observer.hpp"
 #include "actors/jobs/run_outputs.hpp"
 #include "base/text/time_text.hpp"
 #include "node/child/group_keeper.hpp"
@@ -294,7 +293,7 @@ void ChildProcess::on_leader_ended() {
   }
 }
 
-/// The leader has ended in time, so its exit code decides, whatever it has left behind.
+/// The leader has ended in time, so what it has left behind causes no timeout.
 void ChildProcess::begin_grace() {
   const bool is_alone = reap_groups().empty();
   end_.grace = is_alone ? std::max(grace_, output_grace_min) : grace_;
@@ -328,10 +327,8 @@ void ChildProcess::keep_limits(base::TimePoint now, base::TimePoint memory_due) 
     signal_group(SIGTERM);
   }
   if (now >= kill_at_ || (stage_ == Stage::terminated && job_ != nullptr && job_->is_grace_over)) {
-    // A cleanup may have made further groups, and those of a failure would run beside its retry.
-    if (stage_ != Stage::running || end_.exit_code != 0) {
-      find_other_groups();
-    }
+    // A cleanup may have made further groups, and these would run beside the retry.
+    find_other_groups();
     if (stage_ == Stage::running) {
       note_cut_off();
     }
@@ -454,6 +451,9 @@ void ChildProcess::read_output(Stream stream) {
   }
   const std::string_view part{buffer.data(), static_cast<std::size_t>(size)};
   output_end_.add(part);
+  if (stream == Stream::errors) {
+    errors_end_.add(part);
+  }
   if (job_ != nullptr) {
     job_->add_output(part);
   }
@@ -552,17 +552,6 @@ void ChildProcess::finish() {
       }
       read_output(stream);
     }
-  }
-}
-
-void warn_of_cut_off(const actors::JobContext& job, std::string_view subject,
-                     const ChildProcess::End& end, std::string_view advice) {
-  std::string text =
-      fmt::format("{} {}. Its work may be incomplete: {}", subject, end.text(), advice);
-  actors::detail::JobState* const state = actors::detail::state_of_job(job);
-  actors::warn_about_job(state, "node", text);
-  if (state != nullptr) {
-    state->set_warning(std::move(text));
   }
 }
 

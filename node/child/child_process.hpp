@@ -143,7 +143,10 @@ class ChildProcess {
   /// The job's host hears of the child's output and its use of the processor. The job must outlive
   /// each wait(). An Obedience does this too.
   void show_as(const actors::JobContext& job);
-  void forget_output() { output_end_.clear(); }
+  void forget_output() {
+    output_end_.clear();
+    errors_end_.clear();
+  }
 
   [[nodiscard]] pid_t id() const { return id_; }
   [[nodiscard]] bool was_stopped() const { return was_stopped_; }
@@ -151,6 +154,8 @@ class ChildProcess {
   [[nodiscard]] const End& end() const { return end_; }
   /// Both streams, in the order in which they were read.
   [[nodiscard]] std::string_view output_end() const { return output_end_.text(); }
+  /// Only this may be quoted in an error: a key that sees errors may have no right to the output.
+  [[nodiscard]] std::string_view errors_end() const { return errors_end_.text(); }
 
  private:
   enum class Stage : std::uint8_t { running, terminated, killed };
@@ -182,6 +187,7 @@ class ChildProcess {
   const std::uint64_t memory_bytes_max_;
   const std::function<void(Stream, std::string_view)> on_output_;
   OutputEnd output_end_;
+  OutputEnd errors_end_{4'096};
   actors::detail::JobState* job_ = nullptr;  ///< see Obedience
   const actors::detail::JobState* shown_job_ = nullptr;
   base::TimePoint processor_look_at_ = base::time_never;
@@ -205,9 +211,5 @@ class ChildProcess {
   base::OomWatch oom_;
   End end_;
 };
-
-/// Tells the log, and the job's result and history, that `end` has cut something off.
-void warn_of_cut_off(const actors::JobContext& job, std::string_view subject,
-                     const ChildProcess::End& end, std::string_view advice);
 
 }  // namespace troupe::node

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "base/json/json.hpp"
@@ -22,11 +24,59 @@ base::Error wrong_command(std::string why) {
   return {base::Errc::invalid_argument, std::move(why)};
 }
 
+/// The letters of an interpreter's options.
+struct Interpreter {
+  std::string_view script;        ///< a script follows
+  std::string_view value;         ///< a value follows, in this word or the next
+  std::string_view joined_value;  ///< the rest of the word is a value
+  bool joins_script = false;      ///< the rest of the word may be the script
+  bool passes_dashes = false;     ///< a -- behind the script is its argument
+};
+
+std::optional<Interpreter> interpreter_of(std::string_view path) {
+  const std::string_view name = path.substr(path.rfind('/') + 1);
+  if (std::ranges::count(shell_names, name) > 0) {
+    return Interpreter{"c", "oO", "", false, true};
+  }
+  if (name.starts_with("python")) {
+    return Interpreter{"c", "WX", "m", true, true};
+  }
+  if (name == "perl" || name == "ruby") {
+    return name == "perl" ? Interpreter{"eE", "I", "MmiFx", true}
+                          : Interpreter{"e", "IrCE", "iFx", true};
+  }
+  return name == "node" ? std::optional{Interpreter{"ep", "r", ""}} : std::nullopt;
+}
+
+enum class OptionUse : std::uint8_t { none, precedes_script, has_script, precedes_value };
+
+/// `text` is an option up to its first field.
+OptionUse use_of_option(const Interpreter& interpreter, std::string_view text, bool has_field) {
+  if (text.starts_with("--eval") || text.starts_with("--print")) {
+    return text.contains('=') ? OptionUse::has_script : OptionUse::precedes_script;
+  }
+  for (std::size_t at = 1; at < text.size() && !text.starts_with("--"); ++at) {
+    const bool has_rest = at + 1 < text.size() || has_field;
+    if (interpreter.script.contains(text[at])) {
+      return interpreter.joins_script && has_rest ? OptionUse::has_script
+                                                  : OptionUse::precedes_script;
+    }
+    if (interpreter.value.contains(text[at]) && !has_rest) {
+      return OptionUse::precedes_value;
+    }
+    if (interpreter.joins_script &&
+        (interpreter.value.contains(text[at]) || interpreter.joined_value.contains(text[at]))) {
+      break;
+    }
+  }
+  return OptionUse::none;
+}
+
 /// Common programs that have fixed words between their own -- and a field.
 bool runs_no_operand(std::string_view program) {
-  constexpr std::array<std::string_view, 14> names{"awk", "cat",    "chmod", "chown", "cmp",
-                                                   "cp",  "diff",   "grep",  "jq",    "ln",
-                                                   "mv",  "printf", "rsync", "sed"};
+  constexpr std::array<std::string_view, 16> names{
+      "git",  "tar",  "awk", "cat", "chmod", "chown",  "cmp",   "cp",
+      "diff", "grep", "jq",  "ln",  "mv",    "printf", "rsync", "sed"};
   return std::ranges::count(names, program.substr(program.rfind('/') + 1)) > 0;
 }
 
@@ -167,6 +217,10 @@ base::Result<CommandTemplate> CommandTemplate::parse(
   for (base::FieldSchema& field : command.fields_) {
     field.type = field.type.empty() ? "string" : field.type;
   }
+  command.find_scripts();
+  if (auto safe = command.check_safety(); !safe.ok()) {
+    return safe.error();
+  }
   return command;
 }
 
@@ -242,19 +296,22 @@ base::Result<std::vector<std::string>> CommandTemplate::fill(
       if (!text.ok()) {
         return text.error();
       }
+      // Nobody has checked the types of a job that was submitted before its pool was hosted.
+      if (part.is_field && is_in_script(word) && *text != "true" && *text != "false" &&
+          text->find_first_not_of("0123456789+-.e") != std::string::npos) {
+        return wrong_command(fmt::format("the field '{}' is no {}", part.text, type_of(part)));
+      }
       if (part.is_field && argument.empty()) {
         culprit = &part;
         // As in `-rotate {degrees:int}`, where neither ./ nor -- can help.
-        const std::string& type =
-            std::ranges::find(fields_, part.text, &base::FieldSchema::name)->type;
+        const std::string& type = type_of(part);
         is_value_of_option = follows_option && (type == "int" || type == "float") &&
                              message.find(part.text)->text() == nullptr;
       }
       // A client that does not know the fields passes 640.0 on as it is.
-      const bool is_whole =
-          part.is_field && text->ends_with(".0") &&
-          std::holds_alternative<double>(message.find(part.text)->data) &&
-          std::ranges::find(fields_, part.text, &base::FieldSchema::name)->type == "int";
+      const bool is_whole = part.is_field && text->ends_with(".0") &&
+                            std::holds_alternative<double>(message.find(part.text)->data) &&
+                            type_of(part) == "int";
       argument.append(*text, 0, text->size() - (is_whole ? 2 : 0));
     }
     if (culprit != nullptr && argument.starts_with('-') && !have_options_ended &&
@@ -272,9 +329,34 @@ base::Result<std::vector<std::string>> CommandTemplate::fill(
   return arguments;
 }
 
-bool CommandTemplate::has_field_in_script() const {
-  const Word* const word = script();
-  return word != nullptr && word->size() > 1;
+const std::string& CommandTemplate::type_of(const Part& field) const {
+  return std::ranges::find(fields_, field.text, &base::FieldSchema::name)->type;
+}
+
+/// A field that is the whole script, as in `sh -c {script}`, is meant to run.
+bool CommandTemplate::is_in_script(const Word& word) const {
+  const bool is_one_field =
+      word.size() == 3 && word.front().text.empty() && word.back().text.empty();
+  return !is_one_field && scripts_.contains(static_cast<std::size_t>(&word - words_.data()));
+}
+
+base::Result<void> CommandTemplate::check_safety() const {
+  for (const Word& word : words_) {
+    for (const Part& part : word) {
+      if (part.is_field && is_in_script(word) && type_of(part) == "string") {
+        return wrong_command(fmt::format(
+            "{{{0}}} stands inside a script, so its value would run as code. Pass it as an "
+            "argument, as in: sh -c 'wc \"$1\"' sh {{{0}}}",
+            part.text));
+      }
+    }
+  }
+  if (has_dashes_of_wrapper()) {
+    return wrong_command(
+        "its -- seems to belong to a wrapper, so a field could be an option of the program behind "
+        "it. Give that program its own --, as in: nice -- wc -- {file}, or write ./{file}");
+  }
+  return {};
 }
 
 bool CommandTemplate::has_dashes_of_wrapper() const {
@@ -285,14 +367,14 @@ bool CommandTemplate::has_dashes_of_wrapper() const {
     const Word& word = words_[at];
     const std::string& text = word.front().text;
     if (word.size() > 1) {
-      if (text.empty() && is_doubtful) {
+      if (text.empty() && is_doubtful && type_of(word[1]) == "string") {
         return true;
       }
     } else if (text == "--") {
       has_dashes = true;
       // Behind the script of `sh -c`, the word is only $0.
-      const Word& before = words_[at - 1];
-      is_doubtful = &before == script() && before.front().text.find(" -- ") == std::string::npos;
+      is_doubtful = scripts_.contains(at - 1) && scripts_.at(at - 1) &&
+                    !words_[at - 1].front().text.contains(" -- ");
     } else if (has_dashes && !is_doubtful && !runs_no_operand(program->front().text)) {
       is_doubtful = true;
       program = &word;
@@ -301,19 +383,29 @@ bool CommandTemplate::has_dashes_of_wrapper() const {
   return false;
 }
 
-const CommandTemplate::Word* CommandTemplate::script() const {
-  bool has_shell = false;
-  bool is_script = false;
-  for (const Word& word : words_) {
-    if (is_script) {
-      return &word;
+/// Only the options before an interpreter's first operand are its own, unlike `tool.py -c FILE`.
+void CommandTemplate::find_scripts() {
+  std::optional<Interpreter> interpreter;
+  bool is_next = false;
+  for (std::size_t at = 0; at < words_.size(); ++at) {
+    const std::string_view text = words_[at].front().text;
+    const bool is_option = text.starts_with('-') || text.starts_with('+');
+    if (!interpreter || (!is_option && !is_next)) {
+      interpreter = interpreter_of(text);
+      continue;
     }
-    const std::string_view text = word.front().text;
-    is_script =
-        has_shell && text.starts_with('-') && !text.starts_with("--") && text.ends_with('c');
-    has_shell = has_shell || std::ranges::count(shell_names, text.substr(text.rfind('/') + 1)) > 0;
+    const OptionUse use = is_option ? use_of_option(*interpreter, text, words_[at].size() > 1)
+                                    : OptionUse::has_script;
+    is_next = use == OptionUse::precedes_script || (is_next && use != OptionUse::has_script);
+    if (use == OptionUse::has_script) {
+      scripts_[at] = interpreter->passes_dashes;
+      // Perl takes further options and scripts.
+      interpreter = interpreter->passes_dashes ? std::nullopt : interpreter;
+    } else if (use == OptionUse::precedes_value ||
+               (!interpreter->joins_script && text.ends_with('o'))) {
+      ++at;  // as in `bash -co pipefail`
+    }
   }
-  return nullptr;
 }
 
 }  // namespace troupe::node

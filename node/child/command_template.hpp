@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstddef>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,7 +27,8 @@ namespace troupe::node {
 /// Immutable.
 class CommandTemplate {
  public:
-  /// `further_fields` have no place: "NAME" or "NAME:TYPE". Fails with invalid_argument.
+  /// `further_fields` have no place: "NAME" or "NAME:TYPE". Fails with invalid_argument, also if
+  /// a value could run as code, or pass for an option.
   [[nodiscard]] static base::Result<CommandTemplate> parse(
       const std::vector<std::string>& words, const std::vector<std::string>& further_fields = {});
 
@@ -34,11 +37,6 @@ class CommandTemplate {
   [[nodiscard]] base::Result<std::vector<std::string>> fill(const base::json::Value& message) const;
 
   [[nodiscard]] const std::vector<base::FieldSchema>& fields() const { return fields_; }
-  /// Whether a field lies in the script of `sh -c`, where the shell would run what it contains.
-  [[nodiscard]] bool has_field_in_script() const;
-  /// Whether a field relies on a `--` that its program may never see, as in `nice -- wc {file}`.
-  /// That is a guess, because only the programs know their grammar.
-  [[nodiscard]] bool has_dashes_of_wrapper() const;
 
  private:
   struct Part {
@@ -49,10 +47,17 @@ class CommandTemplate {
 
   [[nodiscard]] base::Result<void> add_word(std::string_view text);
   [[nodiscard]] base::Result<void> add_field(std::string_view name_and_type);
-  /// That of `sh -c`, or null.
-  [[nodiscard]] const Word* script() const;
+  void find_scripts();
+  [[nodiscard]] bool is_in_script(const Word& word) const;
+  [[nodiscard]] const std::string& type_of(const Part& field) const;
+  [[nodiscard]] base::Result<void> check_safety() const;
+  /// Whether a field relies on a `--` that its program may never see, as in `nice -- wc {file}`.
+  /// That is a guess, because only the programs know their grammar.
+  [[nodiscard]] bool has_dashes_of_wrapper() const;
 
   std::vector<Word> words_;
+  /// The words that an interpreter runs, and whether it passes a -- behind them on to the script.
+  std::map<std::size_t, bool> scripts_;
   std::vector<base::FieldSchema> fields_;
 };
 

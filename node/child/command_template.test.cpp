@@ -75,22 +75,36 @@ TEST(CommandTemplate, DescribesItsFields) {
   }
 }
 
-TEST(CommandTemplate, NoticesDashesThatBelongToAWrapper) {
+TEST(CommandTemplate, RefusesDashesThatBelongToAWrapper) {
   for (const char* command :
        {"nice -- wc {f}", "bwrap --bind / / -- wc -c {f}.txt", "sh -c 'wc \"$1\"' -- {f}",
         "nice -- env -- wc {f}", "nice -- wc {f} -- {g}", "env -- A={a} wc {f}"}) {
-    EXPECT_TRUE(command_of(command)->has_dashes_of_wrapper()) << command;
+    EXPECT_FALSE(command_of(command).ok()) << command;
   }
   for (const char* command : {"wc {f}", "p -- {f} {g} out", "nice -- wc -- {f}", "nice -- wc ./{f}",
                               "nice -- grep -- x {f}", "sh -c 'wc -- \"$1\"' -- {f}"}) {
-    EXPECT_FALSE(command_of(command)->has_dashes_of_wrapper()) << command;
+    EXPECT_TRUE(command_of(command).ok()) << command;
   }
 }
 
-TEST(CommandTemplate, NoticesAFieldInTheScriptOfAShell) {
-  EXPECT_TRUE(command_of("nice /bin/bash -ec 'wc {file}'")->has_field_in_script());
-  EXPECT_FALSE(command_of("sh -c 'wc \"$1\"' sh {file}")->has_field_in_script());
-  EXPECT_FALSE(command_of("wc -c {file}")->has_field_in_script());
+TEST(CommandTemplate, RefusesATextInAScript) {
+  for (const char* command :
+       {"nice /bin/bash -ec 'wc {f}'", "bash -o pipefail -ce 'wc {f}'", "sh -c -e 'wc {f}'",
+        "python3.13 -W error -c 'open(\"{f}\")'", "python3 '-cprint({f})'", "sh -c {a}{b}",
+        "python3 -O -c 'f({x})'", "perl -I lib -W -e 'f({x})'", "perl -le'f({x})'",
+        "ruby -r json -e 'f({x})'", "node -p 'f({x})'", "node --eval='f({x})'",
+        "perl -e 1 -e 'print \"{f}\"'", "sh -c 'exec \"$@\"' sh node --eval 'f({f})'"}) {
+    EXPECT_FALSE(command_of(command).ok()) << command;
+  }
+  for (const char* command :
+       {"sh -c 'wc \"$1\"' sh {file}", "wc -c {file}", "sh -c {script}", "sh -c 'exit {n:int}'",
+        "python3 tool.py -c conf/{name}", "sh run.sh -c x{f}", "python3 -mcompileall ./{f}",
+        "perl -pe s/a/b/ -- {f}", "nice -- sleep {n:int}", "tar cf out.tar -- README {f}",
+        "perl -e 'print @ARGV' ./{f}"}) {
+    EXPECT_TRUE(command_of(command).ok()) << command;
+  }
+  EXPECT_TRUE(filled("sh -c 'exit {n:int}'", R"({"n": 3})").ok());
+  EXPECT_FALSE(filled("sh -c 'exit {n:int}'", R"({"n": "3; touch ran"})").ok());
 }
 
 }  // namespace

@@ -18,7 +18,6 @@
 #include "base/text/characters.hpp"
 #include "base/traceparent.hpp"
 #include "node/child/environment.hpp"
-#include "protocol/job_doubt.hpp"
 
 namespace troupe::node {
 
@@ -130,21 +129,6 @@ base::Result<void> CommandWorker::host(
                     "the pool's command or folder, or install the program",
                     name, program.error().context)};
   }
-  if (setup->command.has_field_in_script()) {
-    base::log(
-        base::LogLevel::warn, "node",
-        "the pool '{}' puts a field into the script of a shell, so whoever submits a job can "
-        "run any command; pass the field as an argument, as in: sh -c 'wc \"$1\"' sh {{file}}",
-        name);
-  }
-  if (setup->command.has_dashes_of_wrapper()) {
-    base::log(
-        base::LogLevel::warn, "node",
-        "the pool '{}' has a -- that seems to belong to a wrapper, so a field that begins with "
-        "a dash can be an option of the program behind it; give that program its own --, as "
-        "in: nice -- wc -- {{file}}, or write ./{{file}}",
-        name);
-  }
   Kind kind{
       .name = name,
       .type = &type(),
@@ -165,8 +149,7 @@ base::Result<void> CommandWorker::host(
 }
 
 std::vector<std::string> CommandWorker::environment_for(const actors::JobContext& job,
-                                                        std::size_t worker,
-                                                        const DoubtSocket& doubts) const {
+                                                        std::size_t worker) const {
   std::vector<std::string> all = setup_->environment;
   // The pool's own `env` wins, so a command can be led to another cluster.
   const auto add = [&](const std::string& start, const std::string& value) {
@@ -178,7 +161,6 @@ std::vector<std::string> CommandWorker::environment_for(const actors::JobContext
   add("TROUPE_JOB_ID=", job.id());
   add("TROUPE_JOB_ATTEMPT=", std::to_string(job.attempt()));
   add("TROUPE_WORKER_NUMBER=", std::to_string(worker));
-  add(std::string{doubt_variable} + "=", doubts.value());
   if (const base::TraceContext& trace = actors::TraceScope::current()) {
     add("TRACEPARENT=", base::traceparent_text(trace));
   }
@@ -206,7 +188,6 @@ void CommandWorker::run(const actors::MessageBlock& message) {
   const auto on_output = [&](ChildProcess::Stream stream, std::string_view part) {
     if (stream == ChildProcess::Stream::errors) {
       printed.error_bytes += part.size();
-      printed.errors.add(part);
     } else if (printed.excess.empty()) {
       printed.output += part;
     }
@@ -225,23 +206,20 @@ void CommandWorker::run(const actors::MessageBlock& message) {
   }
   // Also in a simulation, a process takes real time.
   const base::SteadyClock clock;
-  const std::string input = base::json::to_json(fields) + "\n";
+  // A program that has all fields as arguments may take its input for key presses, as ffmpeg does.
+  const bool reads_message = setup_->command.fields().empty() || !pool.fields.empty();
+  const std::string input = reads_message ? base::json::to_json(fields) + "\n" : "";
   // An asker must get the reply before its timeout, however long a helper of the command lives.
   const base::TimePoint rest_until =
       message.deadline == base::time_never
           ? base::time_never
           : base::later(clock.now(), (message.deadline - now()) / 10 * 9);
-  auto doubts = job.id().empty() ? DoubtSocket{} : DoubtSocket::open(random().next());
-  if (!doubts.ok()) {
-    give_back(doubts.error().context);
-    return;
-  }
   // It outlives the child, so a command that is being stopped keeps its device.
   const WorkerNumbers::Lease worker{*setup_->numbers};
   const auto child =
       ChildProcess::start({.launch = {.program = std::move(program).value(),
                                       .arguments = std::move(arguments).value(),
-                                      .environment = environment_for(job, worker.number(), *doubts),
+                                      .environment = environment_for(job, worker.number()),
                                       .folder = pool.folder},
                            .input = input,
                            .grace = pool.grace,
@@ -264,10 +242,10 @@ void CommandWorker::run(const actors::MessageBlock& message) {
   }
   (void)running->wait();
   hold.reset();
-  answer(*running, std::move(printed), *doubts);
+  answer(*running, std::move(printed));
 }
 
-void CommandWorker::answer(const ChildProcess& child, Printed printed, DoubtSocket& doubts) {
+void CommandWorker::answer(const ChildProcess& child, Printed printed) {
   const Config::CommandPool& pool = setup_->pool;
   const ChildProcess::End& end = child.end();
   const std::string& program = pool.command.front();
@@ -281,35 +259,28 @@ void CommandWorker::answer(const ChildProcess& child, Printed printed, DoubtSock
   }
   if (end.start_error == E2BIG) {
     throw actors::Refusal{"the fields are too long for the arguments of " + program +
-                              ". Let it read them from standard input",
+                              ". Name them in the pool's `fields` instead, for its standard input",
                           base::Errc::limit_exceeded};
   }
   if (end.is_shortage()) {
     give_back(std::generic_category().message(end.start_error));
     return;
   }
-  if (end.cut_off != ChildProcess::End::CutOff::nothing) {
-    warn_of_cut_off(cell().job_context(), "a command of '" + setup_->name + "'", end,
-                    "give the pool a longer grace, or wait-for=group");
-  }
+  const bool is_cut_off = end.cut_off != ChildProcess::End::CutOff::nothing;
   // A command may answer SIGTERM with any exit code, although its work is not done.
-  if (end.exit_code == 0 && !child.was_stopped()) {
+  if (end.exit_code == 0 && !child.was_stopped() && !is_cut_off) {
     cell().reply(reply_of_output(std::move(printed.output)));
     return;
   }
-  const std::string why =
-      with_last_words(program + (child.was_stopped() ? " was stopped, and " : " ") + end.text(),
-                      printed.error_bytes > 0 ? printed.errors.text() : child.output_end());
+  const std::string why = with_last_words(
+      program + (child.was_stopped() ? " was stopped, and " : " ") + end.text() +
+          (is_cut_off ? " (wait-for=group awaits them, and wait-for=exit allows the kill)" : ""),
+      child.errors_end());
   const bool has_chosen = end.signal == 0 && end.start_error == 0 && !child.was_stopped();
   if (has_chosen && std::ranges::count(pool.refusal_codes, end.exit_code) > 0) {
     throw actors::Refusal{why};
   }
   if (has_chosen && std::ranges::count(pool.later_codes, end.exit_code) > 0) {
-    // A run without an attempt would send that message again, without any limit.
-    if (doubts.take_report()) {
-      fail("a message of the command may have run, and is not safe to repeat: " + why);
-      return;
-    }
     throw actors::RetryAfter{pool.later_delay, why};
   }
   fail(why);

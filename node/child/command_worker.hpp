@@ -10,7 +10,6 @@
 #include "actors/actor.hpp"
 #include "node/child/child_process.hpp"
 #include "node/child/command_template.hpp"
-#include "node/child/doubt_socket.hpp"
 #include "node/child/worker_numbers.hpp"
 #include "node/config/config.hpp"
 #include "node/hosting/kinds.hpp"
@@ -55,16 +54,14 @@ class CommandWorker final : public actors::Actor {
   struct Printed {
     std::string output;
     std::uint64_t error_bytes = 0;
-    OutputEnd errors{4'096};  ///< later standard output must not hide them
-    std::string excess;       ///< not empty: the limit that it has passed
+    std::string excess;  ///< not empty: the limit that it has passed
   };
 
   [[nodiscard]] static const actors::ActorType& type();
   [[nodiscard]] std::vector<std::string> environment_for(const actors::JobContext& job,
-                                                         std::size_t worker,
-                                                         const DoubtSocket& doubts) const;
+                                                         std::size_t worker) const;
   void run(const actors::MessageBlock& message);
-  void answer(const ChildProcess& child, Printed printed, DoubtSocket& doubts);
+  void answer(const ChildProcess& child, Printed printed);
   void fail(const std::string& why);
   void give_back(const std::string& shortage);
 

@@ -324,9 +324,6 @@ std::optional<WorkerNews> ProcessWorker::exchange(const actors::MessageBlock& me
       (void)process_->child->wait(now());  // what it has printed last may be unread
       state->add_output(news->output);
     }
-    if (state != nullptr && !news->warning.empty()) {
-      state->set_warning(std::move(news->warning));
-    }
     if (news->what != WorkerNews::What::progress) {
       if (process_->child->was_stopped()) {
         (void)await_end();
@@ -421,7 +418,7 @@ std::string ProcessWorker::await_end() {
   }
   const std::string what =
       is_garbled ? "wrote to the descriptor 3, which leads to its node, and " : "";
-  return with_last_words("the worker's process " + what + child.end().text(), child.output_end());
+  return with_last_words("the worker's process " + what + child.end().text(), child.errors_end());
 }
 
 }  // namespace troupe::node

@@ -67,9 +67,8 @@ struct WorkerNews {
   std::uint64_t total = 0;
   std::vector<CountedMetric> metrics{};
   std::string output{};    ///< of the programs that a job runs, or a failed one has run
-  std::string warning{};   ///< see JobState::set_warning()
   std::string shortage{};  ///< see RunBook::shortage()
-  TROUPE_MESSAGE(WorkerNews, what, reply, error, done, total, metrics, output, warning, shortage)
+  TROUPE_MESSAGE(WorkerNews, what, reply, error, done, total, metrics, output, shortage)
 };
 
 /// One end of the socket pair between a node and a worker. It carries whole values.

@@ -342,7 +342,6 @@ void WorkerLoop::report() {
       news.output = job_->output();
       news.shortage = system_.core().runs().shortage();
     } else if (job_) {
-      news.warning = job_->warning();
     }
     job_.reset();
     send(news);

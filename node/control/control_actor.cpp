@@ -660,10 +660,16 @@ void ControlActor::on(const control::SetState& message, actors::ReplyTo<control:
   } else if (const auto fields = state_with_numbers(core_->kinds(), message); !fields) {
     answer(reply, Result{fields.error()});
   } else {
-    core_->hosting().replace_state(
-        message.name, *fields,
-        [done = answering(std::move(reply)), told = reply_to_new_state(*core_, message)](
-            const auto& set) { done(set ? Result{told} : Result{set.error()}); });
+    core_->loop().post([core = core_, name = message.name, fields = *fields,
+                        done = answering(std::move(reply))] {
+      if (const auto readable = try_new_state(core->kinds(), name, fields); !readable) {
+        done(Result{readable.error()});
+        return;
+      }
+      core->hosting().replace_state(name, fields, [done, name](const auto& set) {
+        done(set ? Result{control::StateSet{name}} : Result{set.error()});
+      });
+    });
   }
 }
 

@@ -11,6 +11,7 @@
 #include "actors/state/map_entries.hpp"
 #include "actors/state/unknown_fields.hpp"
 #include "actors/state/work_entries.hpp"
+#include "node/check/state_trial.hpp"
 #include "node/control/outbox_control.hpp"
 #include "node/node_core.hpp"
 #include "registry/messages.hpp"
@@ -253,23 +254,27 @@ Result<void> check_new_state(const control::SetState& request) {
   return {};
 }
 
-control::StateSet reply_to_new_state(NodeCore& core, const control::SetState& request) {
-  constexpr std::size_t fields_max = 100;
-  control::StateSet reply{request.name};
-  const auto kind = core.kinds().host_of(request.name);
-  const auto names = field_names(request.fields);
-  if (kind == nullptr || !names) {
-    return reply;
+Result<void> try_new_state(const Kinds& kinds, const std::string& name, const base::Bytes& fields) {
+  const auto kind = kinds.host_of(name);
+  if (!has_stored_actors(kind.get())) {
+    return {};
   }
-  const actors::StateFields* const state = kind->type->state;
-  for (const std::string_view name : *names) {
-    // The runtime's own fields, such as $version, are in no class.
-    const bool is_known = name.starts_with('$') || (state != nullptr && state->reads(name));
-    if (!is_known && reply.unknown_fields.size() < fields_max) {
-      reply.unknown_fields.emplace_back(name);
+  base::StateStore::State state;
+  state.fields = fields;
+  const StateTrial::Verdict verdict = StateTrial{kinds}.run(*kind, name, std::move(state));
+  if (verdict.refusal) {
+    return Error{Errc::malformed,
+                 "the state was not set, because the actor would not start: " + *verdict.refusal};
+  }
+  // After a typo, the intended field would have its initial value.
+  for (const actors::FieldChange& change : verdict.changes.all()) {
+    using enum actors::FieldChange::Kind;
+    if (change.kind == unknown || change.kind == unknown_inside) {
+      return Error{Errc::malformed, "the state was not set, because the class of '" + name +
+                                        "' has no field " + change.place};
     }
   }
-  return reply;
+  return {};
 }
 
 }  // namespace troupe::node

@@ -11,6 +11,7 @@
 
 namespace troupe::node {
 
+class Kinds;
 class NodeCore;
 
 template <class Reply>
@@ -23,8 +24,9 @@ void read_stored_state(NodeCore& core, const std::string& name,
 
 /// Fails with invalid_argument if no actor could start with this state.
 [[nodiscard]] base::Result<void> check_new_state(const control::SetState& request);
-/// The reply for the case that the state is set. Precondition: check_new_state() has passed.
-[[nodiscard]] control::StateSet reply_to_new_state(NodeCore& core,
-                                                   const control::SetState& request);
+/// Fails with malformed if the name's class could not read these fields, or lacks one. It makes an
+/// object of that class, so call it outside of a handler.
+[[nodiscard]] base::Result<void> try_new_state(const Kinds& kinds, const std::string& name,
+                                               const base::Bytes& fields);
 
 }  // namespace troupe::node
