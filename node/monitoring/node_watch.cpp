@@ -51,6 +51,8 @@ NodeWatch::NodeWatch(Parts parts)
                                                    }})) {}
 
 void NodeWatch::follow_marks(bool acts, std::uint64_t view_version) {
+  has_acted_ = has_acted_ || acts;
+  is_paused_ = has_acted_ && !acts;
   const std::optional<Peer> in_charge = counter();
   const bool is_here = in_charge && in_charge->node == parts_.system.node();
   const std::uint64_t changes = observer_.work().mark_changes();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -52,6 +53,8 @@ class NodeWatch {
   void begin_second();
   /// Call it each second. A node acts while its lease holds.
   void follow_marks(bool acts, std::uint64_t view_version);
+  /// Whether it has acted before, but did not at the last follow_marks(). Any thread.
+  [[nodiscard]] bool is_paused() const { return is_paused_; }
   /// Any thread may use these counts.
   [[nodiscard]] QueueCounts& queue_counts() const { return *queue_counts_; }
   [[nodiscard]] std::optional<Peer> counter() const { return parts_.counter(); }
@@ -84,6 +87,8 @@ class NodeWatch {
   const std::shared_ptr<QueueCounts> queue_counts_;
   std::uint64_t told_mark_changes_ = 0;
   std::uint64_t counted_view_ = 0;
+  bool has_acted_ = false;
+  std::atomic<bool> is_paused_{false};
   actors::AnyRef service_;
 };
 

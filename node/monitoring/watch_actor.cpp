@@ -202,7 +202,13 @@ actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
   if (request.here) {
     auto counting_workers = watch_.count_workers();
     const auto workers = co_await std::move(counting_workers);
-    co_return own_work_load(system(), workers);
+    control::WorkLoadReply own = own_work_load(system(), workers);
+    // A sender that another node has handed over is in no count until it starts here.
+    if (watch_.is_paused()) {
+      own.partial.push_back(
+          {"takeover", system().node().name + " pauses, so it starts no senders"});
+    }
+    co_return own;
   }
   auto counting = count_awake_work();
   control::WorkLoadReply awake = co_await std::move(counting);
