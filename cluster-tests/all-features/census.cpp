@@ -122,6 +122,8 @@ Census::Pools Census::count_store() {
         const std::string state{
             actors::is_scheduled(entry) ? "delayed" : to_string(actors::work_state_of(entry))};
         ++pools[actors::WorkBook::group_of(entry.to->name, true)][is_paused ? "paused" : state];
+      } else if (entry.to) {
+        ++pools[actors::WorkBook::group_of(entry.to->name, true)]["unoffered"];
       }
     }
   }
@@ -165,6 +167,10 @@ void Census::judge(const node::control::WorkLoadReply& shown, const Pools& prese
       // The end of an actor's delay is not saved, and calendars may have jumped since its start.
       for (Counts told = entry.second; counts["delayed"] > 0; --counts["delayed"]) {
         ++counts[counts["scheduled"] < told["scheduled"] ? "scheduled" : "waiting"];
+      }
+      // A delivery is stored as a job only once its receiver has answered that it is a pool.
+      for (Counts told = entry.second; counts["unoffered"] > 0; --counts["unoffered"]) {
+        counts["waiting"] += counts["waiting"] < told["waiting"] ? 1 : 0;
       }
       std::erase_if(counts, [](const auto& count) { return count.second == 0; });
       return counts;

@@ -14,6 +14,23 @@ namespace troupe::all_features {
 
 namespace {
 
+/// `rebalance --pinned` cuts off the handlers that are open after 5 s, and only the log says so.
+bool has_pinned_move_without_store(const std::vector<Event>& events) {
+  constexpr Id move_ms = 5'000;
+  bool is_away = false;
+  Id moves_until = 0;
+  for (const Event& event : events) {
+    if (event.what == "fault" && event.id != 0) {
+      is_away = event.text == "store away" || (is_away && event.text != "store back");
+      moves_until = event.text == "pinned actors move" ? event.id + move_ms : moves_until;
+      if (is_away && event.id < moves_until) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
 using namespace std::chrono_literals;
 
 constexpr std::array<const char*, Machines::count> nodes{"n1", "n2", "n3", "n4"};
@@ -125,7 +142,8 @@ std::vector<std::string> Scenario::read_and_audit(int late_handlers_max) {
   // Without the store, a drain may run out of time. It has to say so.
   const bool has_told_loss = std::ranges::count(events, "lost", &Event::what) > 0;
   auto problems =
-      audit(events, {is_gentle_ && !has_told_loss, late_handlers_max, had_wrong_calendar_});
+      audit(events, {is_gentle_ && !has_told_loss && !has_pinned_move_without_store(events),
+                     late_handlers_max, had_wrong_calendar_});
   if (is_gentle_ && has_told_loss && !was_store_away_) {
     problems.emplace_back("broken: a drain of a healthy cluster loses nothing");
   }
