@@ -4,6 +4,7 @@ import ast
 import gc
 import graphlib
 import math
+import time
 import unittest
 import warnings
 import weakref
@@ -13,10 +14,34 @@ from unittest.mock import Mock, patch
 import troupe
 from both_ways import LONG_S, Blocking
 from troupe import protocol
-from troupe.blocking_exchange import Answer
+from troupe.blocking_exchange import Answer, BlockingExchange
 from troupe.connection import Connection
 from troupe.exchange import Exchange
 from troupe.node_link import request_of
+
+
+class LastTurn(unittest.TestCase):
+    def test_a_node_that_turns_an_ask_away_hides_no_earlier_try(self):
+        request = request_of(("a", "Add", {}), 0.2, Answer())
+        request = request._replace(repeats_until=math.inf, may_run_twice=True)
+        dying, leaving = (Mock(problem="", said_at=math.inf, read=list) for _ in range(2))
+        dying.write = lambda _: setattr(dying, "problem", "the connection broke")
+        leaving.read = lambda: [(0, b"")] if time.monotonic() >= request.deadline else []
+        connections = [dying]
+        servers = Mock(others=lambda _: [], reason_to_leave=lambda one, _: one.problem)
+        servers.dial = lambda: (one for one in [connections.pop() if connections else leaving])
+        lost, closed = protocol.OUTCOMES.index("node_lost"), protocol.CODES.index("closed")
+        away = protocol.failure({"kind": 1, "outcome": lost, "code": closed})
+        with (
+            patch.object(protocol, "answered_request", lambda *_: request.number),
+            patch.object(protocol, "read_answer", side_effect=away),
+            patch("zmq.zmq_poll", lambda _, ms: time.sleep(ms / 1000)),
+        ):
+            self.assertRaises(troupe.MayHaveRun, BlockingExchange(servers).request, request)
+
+    def test_a_dial_passes_on_what_a_signal_handler_raises(self):
+        exchange = BlockingExchange(Mock(dial=Mock(side_effect=ZeroDivisionError)))
+        self.assertRaises(ZeroDivisionError, exchange.ask, ("a", "Add", {}), LONG_S)
 
 
 class ScriptedServers:

@@ -52,6 +52,9 @@ class SchemasTest(unittest.TestCase):
             ({"lines": [{"price": True}]}, "Order.lines[0].price must be float, not True"),
             ({"lines": "ab"}, "Order.lines must be list<Line>, not 'ab'"),
             ({"tags": {"a": 1}}, "Order.tags['a'] must be bool, not 1"),
+            ({"lines": [[1, 2.5, 30]]}, "Order.lines[0].within needs a unit"),
+            ([[{"cuont": 1}]], "Order.lines[0] has no field 'cuont'"),
+            (0, "Order must be Order, not 0"),
             ({"note": 1}, "Order.note must be string, not 1"),
             ('{"note": ""}', "Order must be Order, not"),
         ):

@@ -17,6 +17,8 @@ from troupe.servers import Servers
 class AsyncExchange(Exchange):
     """Takes its turns by itself. Belongs to the loop that runs when it is made."""
 
+    _DIAL_ERRORS = (Exception,)  # an event loop would only log it, so the requests must tell
+
     def __init__(self, servers: Servers, question: Question = HEALTH) -> None:
         super().__init__(servers, question)
         self.loop = asyncio.get_running_loop()

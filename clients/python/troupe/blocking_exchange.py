@@ -64,7 +64,8 @@ class BlockingExchange:
     def request(self, request: Request) -> Any:
         """Returns the reply. The request has an `Answer`."""
         if not self._drive(request, request.answer.done, request.deadline):
-            request.fail(NotConnected("no node answered in time"))  # one has just turned it away
+            # A node has just turned it away. Only the queued copy knows whether a try may have run.
+            return self.finish(request.answer, 0, lambda: False)
         return request.answer.result()
 
     def ask(self, ask: tuple[str, str, Any], timeout: float, *terms: Any) -> Any:

@@ -29,6 +29,9 @@ class Exchange:
     A node that leaves keeps its link until it has answered.
     """
 
+    # Any other one may come from the program's signal handler, and must reach the program.
+    _DIAL_ERRORS: tuple[type[Exception], ...] = (NotConnected, ValueError)
+
     def __init__(self, servers: Servers, question: Question = HEALTH) -> None:
         self._question = question
         self._scout: Scout | None = None
@@ -216,7 +219,7 @@ class Exchange:
         try:
             self._round = self._round or self._servers.dial()
             connection = next(self._round)
-        except Exception as error:  # an event loop would only log it, so the requests must tell
+        except self._DIAL_ERRORS as error:
             may_pass = isinstance(error, NotConnected) and self._round and self._round.may_pass()
             self.end_dial()
             self._problems, self._dials_at = str(error), now + repeats.PAUSE_S

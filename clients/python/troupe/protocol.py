@@ -128,7 +128,7 @@ def request(number, actor, message, fields, deadline, kind=REQUEST, trace=b""):
 def publication(topic, message, fields):
     """The fields of `Publish`."""
     check_message(topic, message, fields)
-    packed = packer_for_any_reader(wire_form_with_zone)(fields or {})
+    packed = packer_for_any_reader(wire_form_with_zone)({} if fields is None else fields)
     return {"topic": topic, "message": message, "body": packed}
 
 

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import difflib
 import reprlib
 from collections.abc import Callable, Collection, Set
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
-from troupe.conversions import Convert, contains, unchanged, with_floats, with_text_keys
+from troupe.conversions import Convert, unchanged, with_floats, with_text_keys
 from troupe.enumerators import Enumerators
 from troupe.errors import Mistyped
 from troupe.loose_forms import by_name, in_wanted_form, is_day
@@ -84,7 +83,6 @@ class Kind:
             for struct in row.get("structs", ())
         }
         self._enums = Enumerators(row.get("structs", []), self._structs)
-        self._loose_places: dict[str, list[tuple[int, str, str]]] = {}
 
     def conversion(self, message: str, has_loose_forms: bool = False) -> Conversion:
         if has_loose_forms:
@@ -109,7 +107,7 @@ class Kind:
                 fields = self._enums.numbered(message, fields)
             except Mistyped as mistyped:
                 return str(mistyped)
-            mistake = self._misfit(message, fields, remarks) if fields else ""
+            mistake = self._misfit(message, fields, remarks) if fields or fields == 0 else ""
             return mistake and message + mistake
         if self._messages:
             return f"'{actor}' has no message '{message}'; {hint(message, self._messages)}"
@@ -181,19 +179,7 @@ class Kind:
             return self._misfit_of_fields(struct, fields, remarks)
         if len(value) > len(types) and "0" not in types:
             return f" has {len(value)} elements, but {struct} has only {len(types)} fields"
-        if struct not in self._loose_places:
-            self._loose_places[struct] = [
-                (place, name, wanted)
-                for place, (name, wanted) in enumerate(types.items())
-                if contains(self._structs, wanted, {*FORMS, *self._structs})
-            ]
-        # Only the node refuses fields by position. But they may hold loose forms, and the node
-        # would take a number there for nanoseconds.
-        for place, name, wanted in self._loose_places[struct]:
-            with contextlib.suppress(IndexError, TypeError):
-                if NO_UNIT in (misfit := self._misfit(wanted, value[place], remarks)):
-                    return f".{name}{misfit}"
-        return ""
+        return self._misfit_of_fields(struct, dict(zip(types, value, strict=False)), remarks)
 
     def _misfit_of_fields(self, struct: str, fields: dict[str, Any], remarks: Remarks) -> str:
         types = self._structs[struct]
