@@ -28,7 +28,7 @@ RUN apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends /tmp/troupe_*.deb $PACKAGES \
     && rm -rf /var/lib/apt/lists/* /tmp/troupe_*.deb \
     && useradd --system --uid 7400 --home-dir /var/lib/troupe --create-home troupe \
-    && install --directory --owner troupe --mode 0700 /var/lib/troupe-store /keys /files /troupe-data
+    && install --directory --owner troupe --mode 0700 /var/lib/troupe-store /keys /admin-key /files /troupe-data
 USER troupe
 # A node that is given no store keeps its work in troupe-data, below its working directory.
 WORKDIR /

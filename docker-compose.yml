@@ -20,7 +20,6 @@ x-troupe: &troupe
     TROUPE_KEYS: /keys
     TROUPE_POOL: "${TROUPE_POOL-}"
     TROUPE_POOL_OPTION: "${TROUPE_POOL_OPTION-}"
-  volumes: ["keys:/keys:ro"]
 
 services:
   # Makes the keys of the cluster at the first start.
@@ -29,8 +28,13 @@ services:
     build:
       context: .
       args: {TROUPE_BUILD: "${TROUPE_BUILD:-release}", PACKAGES: "${PACKAGES-}"}
-    entrypoint: [troupe, keys, init]
-    volumes: ["keys:/keys"]
+    # The nodes get only a link to admin.key, which leads nowhere in their containers.
+    entrypoint:
+      - sh
+      - -ec
+      - troupe keys "$$0" "$$@"; test -L /keys/admin.key -o ! -e /keys/admin.key || { mv /keys/admin.key /admin-key; ln -s /admin-key/admin.key /keys; }
+    command: [init]
+    volumes: ["keys:/keys", "admin-key:/admin-key"]
 
   node: &node
     <<: *troupe
@@ -39,7 +43,8 @@ services:
     init: false
     # The nodes find each other by the service's name, which resolves to all of them; each is named
     # after its container.
-    command: [--seeds, "dns://node:7400", --data, /var/lib/troupe, --store, /var/lib/troupe-store]
+    environment: &node-variables {<<: *variables, TROUPE_KEYS: /keys/cluster.key}
+    command: [--keys, /keys, --seeds, "dns://node:7400", --data, /var/lib/troupe, --store, /var/lib/troupe-store]
     depends_on: {keys: {condition: service_completed_successfully}}
     deploy:
       replicas: 3
@@ -60,7 +65,7 @@ services:
   dashboard:
     <<: *node
     profiles: [dashboard]
-    environment: {<<: *variables, TROUPE_HTTP: "0.0.0.0:8400", TROUPE_GATEWAY: "true"}
+    environment: {<<: *node-variables, TROUPE_HTTP: "0.0.0.0:8400", TROUPE_GATEWAY: "true"}
     depends_on: {node: {condition: service_started}}
     deploy:
       replicas: 1
@@ -72,8 +77,10 @@ services:
     profiles: [command-line]
     entrypoint: [troupe, -s, "tcp://node:7400"]
     command: [status]
+    volumes: ["keys:/keys:ro", "admin-key:/admin-key:ro"]
 
 volumes:
+  admin-key:
   files:
   keys:
   store:

@@ -10,7 +10,7 @@ RUN apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends /packages/troupe.deb $PACKAGES \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 7400 --no-create-home troupe \
-    && install --directory --owner troupe --mode 0700 /keys /files /troupe-data
+    && install --directory --owner troupe --mode 0700 /keys /admin-key /files /troupe-data
 
 FROM runtime AS build
 COPY packages/libtroupe-dev.deb /packages/

@@ -6,7 +6,7 @@ x-troupe: &troupe
   tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  environment:
+  environment: &variables
     TROUPE_CLUSTER: "@NAME@"
     TROUPE_KEYS: /keys
     TROUPE_STORE: postgresql://troupe@db/troupe
@@ -14,7 +14,7 @@ x-troupe: &troupe
     TROUPE_POOL: "${TROUPE_POOL-}"
     TROUPE_POOL_OPTION: "${TROUPE_POOL_OPTION-}"
   secrets: [db_password]
-  volumes: ["keys:/keys:ro"]
+  volumes: ["keys:/keys:ro", "admin-key:/admin-key:ro"]
   # Runs the command with the password, which `docker inspect` then does not show.
   entrypoint:
     - sh
@@ -23,6 +23,7 @@ x-troupe: &troupe
 
 x-node: &node
   <<: *troupe
+  environment: {<<: *variables, TROUPE_KEYS: /keys/cluster.key}
   command:
     # `troupe run` tells the others at once if the node crashes.
     - troupe
@@ -30,6 +31,7 @@ x-node: &node
     - --
     - /app/@NAME@
     - --seeds=dns://node1:7400,dns://node2:7400,dns://node3:7400
+    - --keys=/keys
     - --http=0.0.0.0:8400
     - --gateway
     - --label=version=${TAG:-dev}
@@ -79,9 +81,13 @@ services:
         BASE: "${BASE:?run ./prepare first}"
         PACKAGES: "${PACKAGES-}"
         TROUPE_BUILD: "${TROUPE_BUILD:-release}"  # demo: without optimisation
-    entrypoint: [troupe, keys]
+    # The nodes get only a link to admin.key, which leads nowhere in their containers.
+    entrypoint:
+      - sh
+      - -ec
+      - troupe keys "$$0" "$$@"; test -L /keys/admin.key -o ! -e /keys/admin.key || { mv /keys/admin.key /admin-key; ln -s /admin-key/admin.key /keys; }
     command: [init]
-    volumes: ["keys:/keys"]
+    volumes: ["keys:/keys", "admin-key:/admin-key"]
 
   # The command line: docker-compose run --rm troupe status
   troupe:
@@ -94,6 +100,7 @@ secrets:
   db_password: {file: ./secrets/db_password}
 
 volumes:
+  admin-key:
   files:
   keys:
   db:
