@@ -687,7 +687,7 @@ TEST(Sub, NamesMissedMessagesWhenQuietAndWaitsForItsCountOnlyUntilTheTimeoutFlag
   EXPECT_EQ(session.run({"sub", "news", "--count", "1", "--timeout", "3s"}), ExitCode::try_again);
   EXPECT_EQ(session.cluster.clock.now() - start, std::chrono::seconds{3});
   session.environment["TROUPE_TIMEOUT"] = "3s";
-  EXPECT_EQ(session.run({"sub", "news", "--count", "1", "-q"}), ExitCode::done);
+  EXPECT_EQ(session.run({"sub", "news", "--count", "1", "-q"}), ExitCode::partly_done);
   EXPECT_EQ(session.err, "messages missed: 78\n");
 }
 

@@ -245,6 +245,12 @@ Done print_answer(const Letter& letter, Context& context) {
     }
     return problem;
   }
+  // As a text in base64, bytes would look like a command's other outputs.
+  if (base::ByteView bytes;
+      request.type == base::fnv1a("Run") && base::WireReader{*body}.binary(bytes)) {
+    context.output.reply(Value::Object{{"reply_base64", to_base64(bytes)}});
+    return ExitCode::done;
+  }
   if (!request.wants_receipt && letter.has_reply) {
     return letter.is_stream ? print_stream(*body, request.target, context)
                             : print_reply(*body, request.target, context.output);

@@ -96,17 +96,18 @@ std::string steering_sentence(const PoolCommand& command, const control::PoolSte
   return pool_rule_text(result.after, now);
 }
 
-void warn_of_unknown_pool(const PoolCommand& command, const control::PoolRule& rule,
-                          const Context& context) {
-  const std::string advice = advice_for_receiver(command.pool, context);
-  context.output.alert(
-      fmt::format("warning: no node hosts '{}', and no job or worker waits for it{}{}",
-                  command.pool, advice.empty() ? "" : "; ", advice));
+/// After a typo the real pool goes on, so a script must not take this for done.
+Problem problem_of_unknown_pool(const PoolCommand& command, const control::PoolRule& rule,
+                                const Context& context) {
+  std::string stored;
   if (rule != control::PoolRule{rule.pool} && command.what != PoolVerb::resume) {
-    context.output.note(fmt::format("the rule is stored anyway; to remove it: troupe work {} {}",
-                                    command.what == PoolVerb::pause ? "resume" : "limit --reset",
-                                    shell_operand(command.pool)));
+    stored = fmt::format(
+        "the rule is stored for workers that come later. To remove it: troupe work {} {}",
+        command.what == PoolVerb::pause ? "resume" : "limit --reset", shell_operand(command.pool));
   }
+  return {ExitCode::unknown,
+          fmt::format("no node hosts '{}', and no job or worker waits for it", command.pool),
+          std::move(stored), advice_for_receiver(command.pool, context)};
 }
 
 Done steer_pool(const PoolCommand& command, const control::SteerPool& order, Context& context) {
@@ -119,13 +120,16 @@ Done steer_pool(const PoolCommand& command, const control::SteerPool& order, Con
                    "a pattern that has this name is paused",
                    "'troupe status' shows the pattern; resume that"};
   }
+  // To remove the rule of a mistyped name is no mistake.
+  const bool removes_rule =
+      result->after == control::PoolRule{command.pool} && result->before != result->after;
+  if (!result->is_known && !removes_rule) {
+    return problem_of_unknown_pool(command, result->after, context);
+  }
   Output& output = context.output;
   output.done(steering_sentence(command, *result, context.clock.wall_now()), command.pool,
               to_value(*result));
   output.flush();
-  if (!result->is_known) {
-    warn_of_unknown_pool(command, result->after, context);
-  }
   if (order.running_jobs_max == 0U || order.jobs_per_second == 0.0) {
     output.note("0 means no limit; to let no job begin: troupe work pause " +
                 shell_operand(command.pool));

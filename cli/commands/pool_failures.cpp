@@ -81,8 +81,8 @@ Done steer_failed_jobs(const WorkCommand& command, const control::WorkFilter& fi
   output.flush();
   if (!done.skipped.empty()) {
     output.alert(done.skipped);
-  } else if (done.total == 0) {
-    note_similar_names(command, context);
+  } else if (done.total == 0 && done.unknown.empty() && note_similar_names(command, context)) {
+    return ExitCode::unknown;
   }
   return report_unknown(done.unknown, output);
 }

@@ -99,7 +99,9 @@ class StateListing {
     }
     table_.value = std::move(values_);
     output_.report(table_);
-    say_what_is_left_out();
+    if (!say_what_is_left_out()) {
+      return ExitCode::unknown;
+    }
     return damaged_ == 0 ? ExitCode::done : ExitCode::partly_done;
   }
 
@@ -162,7 +164,9 @@ class StateListing {
     }
   }
 
-  void say_what_is_left_out() {
+  /// False if a field is unknown: after such a typo, an empty list means nothing.
+  bool say_what_is_left_out() {
+    bool knows_fields = true;
     output_.flush();
     if (is_cut_) {
       output_.note(
@@ -172,14 +176,17 @@ class StateListing {
       if (scanned_ > 0 && !filter.has_met_field()) {
         output_.alert(fmt::format("none of {} states has a field '{}'; a StoredMap is not searched",
                                   scanned_, filter.path()));
+        knows_fields = false;
       }
     }
     for (const std::string& path : command_.shown) {
       if (shown_ > 0 && !met_paths_.contains(path)) {
         output_.alert(fmt::format("none of {} states has a field '{}'; a StoredMap is not shown",
                                   shown_, name_text(path)));
+        knows_fields = false;
       }
     }
+    return knows_fields;
   }
 
   const StateCommand& command_;

@@ -100,20 +100,23 @@ std::string submit_sentence(const std::string& id, const control::BatchStatus& s
                      start.empty() ? "" : ", and ", start);
 }
 
-/// A wrong date or zone would go unnoticed.
-void note_past_start(const control::BatchPlan& plan, const Context& context) {
+/// A wrong date or zone would go unnoticed. Returns whether it is too late for all jobs.
+bool note_past_start(const control::BatchPlan& plan, const Context& context) {
   const base::WallTime now = context.clock.wall_now();
   if (!plan.start_at || *plan.start_at >= now) {
-    return;
+    return false;
   }
+  bool is_too_late = false;
   const char* effect = "so the batch begins at once";
   if (!plan.after.empty()) {
     effect = "so the batch waits only for those of --after";
   } else if (plan.start_within > base::Duration{} && *plan.start_at <= now - plan.start_within) {
     effect = "and so has --start-within: the jobs that have not begun end as not_started";
+    is_too_late = true;
   }
   context.output.alert(
       fmt::format("--start-at {} has passed, {}", moment_text(plan.start_at), effect));
+  return is_too_late;
 }
 
 }  // namespace
@@ -153,9 +156,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
   const control::BatchStatus shown = with_awaited_states(status, awaited_batches(status, context));
   const std::string sentence = submit_sentence(id, shown, writer.was_over(), context);
   const bool runs_nothing = writer.was_over() || status.is_cancelled;
-  if (!runs_nothing) {
-    note_past_start(plan, context);
-  }
+  const bool is_too_late = !runs_nothing && note_past_start(plan, context);
   if (status.size == 0 && !status.is_cancelled) {
     context.output.alert(
         "warning: the input is empty. A batch without jobs succeeds, and those behind it begin; "
@@ -179,7 +180,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
     context.output.note(advice);
   }
   context.output.note("for its results: troupe work wait " + shell_operand(id));
-  return status.is_cancelled ? ExitCode::negative : ExitCode::done;
+  return status.is_cancelled || is_too_late ? ExitCode::negative : ExitCode::done;
 }
 
 }  // namespace troupe::cli

@@ -67,6 +67,7 @@ Done run_command(const SubCommand& command, Context& context) {
     output.note("without --count, --timeout limits only the wait for a node");
   }
   std::uint64_t printed = 0;
+  ExitCode end = ExitCode::done;
   base::TimePoint until = base::time_never;
   for (bool is_first = true; output.is_open(); is_first = false) {
     if (context.clock.now() >= until) {
@@ -83,13 +84,14 @@ Done run_command(const SubCommand& command, Context& context) {
       output.note("listening to " + command.topic);
     }
     if (reply->missed != 0) {
+      end = ExitCode::partly_done;
       output.alert(reply->missed < 0 ? "messages may have been missed"
                                      : "messages missed: " + std::to_string(reply->missed));
     }
     for (const control::HeardMessage& heard : reply->messages) {
       print_heard(heard, output);
       if (++printed == command.count) {
-        return ExitCode::done;
+        return end;
       }
     }
     output.flush();
@@ -97,7 +99,7 @@ Done run_command(const SubCommand& command, Context& context) {
       until = context.clock.now() + context.settings.timeout;
     }
   }
-  return ExitCode::done;
+  return end;
 }
 
 Done run_command(const PubCommand& command, Context& context) {

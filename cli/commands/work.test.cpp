@@ -213,6 +213,8 @@ TEST(WorkList, PointsToWhatTheUserHasMeant) {
     session.type(line);
     EXPECT_TRUE(shows(session.err, advice)) << line;
   }
+  EXPECT_EQ(session.type("work retry --pool countr -q"), ExitCode::unknown);
+  EXPECT_EQ(session.type("work retry --pool counter -q"), ExitCode::done);
 }
 
 TEST(WorkShow, TellsTheAttemptsAsTextAndOutlinesThemForAnObserver) {
@@ -321,13 +323,17 @@ TEST(WorkRun, AsksForARunBeforeItsTime) {
   EXPECT_EQ(session.out, "started 1 of 1 that matches: 1 schedule\n");
 }
 
-TEST(WorkPause, WarnsOfAnUnknownPoolAndOfSilentNodes) {
+TEST(WorkPause, FailsForAnUnknownPoolAndForSilentNodes) {
   HistorySession session;
   const control::PoolRule paused{"countr", base::WallTime{}};
-  session.answer<control::SteerPool>({.after = paused, .unanswered = {"n3"}});
-  EXPECT_EQ(session.type("work pause countr"), ExitCode::partly_done);
+  session.answer<control::SteerPool>({.after = paused});
+  EXPECT_EQ(session.type("work pause countr"), ExitCode::unknown);
   EXPECT_TRUE(shows(session.err, "did you mean 'counter'?"));
   EXPECT_TRUE(shows(session.err, "troupe work resume countr"));
+  control::PoolSteered silent{.after = paused, .unanswered = {"n3"}};
+  silent.is_known = true;
+  session.answer<control::SteerPool>(silent);
+  EXPECT_EQ(session.type("work pause countr"), ExitCode::partly_done);
   EXPECT_TRUE(shows(session.err, "n3 did not answer"));
   EXPECT_EQ(session.type("work resume countr"), ExitCode::negative);
   for (const char* line : {"work pause", "work pause a --batch b", "work limit a --running=-1",

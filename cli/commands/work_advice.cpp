@@ -185,13 +185,15 @@ void warn_of_ids(const std::vector<std::string>& without_match, Output& output) 
   }
 }
 
-void note_similar_names(const WorkCommand& command, const Context& context) {
+bool note_similar_names(const WorkCommand& command, const Context& context) {
+  bool has_typo = false;
   const auto note = [&](const char* option, const std::string& value, const auto& advise) {
-    if (value.empty() || context.settings.quiet) {
+    if (value.empty() || (context.settings.quiet && command.what == WorkCommand::What::list)) {
       return;
     }
     if (const std::string advice = advise(value, context); !advice.empty()) {
-      context.output.note(fmt::format("{} {}: {}", option, shell_word(value), advice));
+      context.output.alert(fmt::format("{} {}: {}", option, shell_word(value), advice));
+      has_typo = true;
     }
   };
   note("--receiver", command.filter.receiver, advice_for_receiver);
@@ -199,6 +201,7 @@ void note_similar_names(const WorkCommand& command, const Context& context) {
   note("--batch", command.batch.ends_with('*') ? "" : command.batch, advice_for_batch);
   note("--message", command.filter.message, advice_for_message);
   note("--node", command.filter.node, advice_for_node);
+  return has_typo;
 }
 
 void note_ended_matches(const WorkCommand& command, const Context& context) {

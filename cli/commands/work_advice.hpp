@@ -33,8 +33,9 @@ template <class Row>
 /// Names such ids, also with -q.
 void warn_of_ids(const std::vector<std::string>& without_match, Output& output);
 
-/// For a filter that matches nothing: notes the names in it that look mistyped.
-void note_similar_names(const WorkCommand& command, const Context& context);
+/// For a filter that matches nothing: notes the names in it that look mistyped, and returns
+/// whether there are any.
+bool note_similar_names(const WorkCommand& command, const Context& context);
 /// For a list of open work: notes that its filter matches ended jobs too, if it does.
 void note_ended_matches(const WorkCommand& command, const Context& context);
 /// For a retry by a filter, which passes over jobs that have failed for good: notes their batches.

@@ -109,9 +109,6 @@ bool is_reminder_id(const std::string& id) {
 
 void advise_after_change(const WorkCommand& command, const control::WorkFilter& filter,
                          const control::WorkChanged& result, const Context& context) {
-  if (result.matched == 0) {
-    note_similar_names(command, context);
-  }
   if (command.what == WorkVerb::cancel && result.matched == 0 && filter.ids.empty() &&
       filter.kind.empty() && filter.batch.empty() && filter.running_ms + filter.quiet_ms == 0) {
     context.output.note("without an id or --kind, a cancel takes no delivery or reminder");
@@ -200,10 +197,14 @@ Done change_work(const WorkCommand& command, const control::WorkFilter& filter, 
   if (result->matched < filter.ids.size()) {
     warn_of_ids(without_match, context.output);
   }
+  const bool has_typo = result->matched == 0 && note_similar_names(command, context);
   advise_after_change(command, filter, *result, context);
   const ExitCode gaps = report_gaps(result->unanswered, result->unknown, context.output);
   const bool lacks_some = result->matched < filter.ids.size() && !without_match.empty();
-  return lacks_some ? ExitCode::partly_done : gaps;
+  if (lacks_some || gaps != ExitCode::done) {
+    return ExitCode::partly_done;
+  }
+  return has_typo ? ExitCode::unknown : ExitCode::done;
 }
 
 }  // namespace troupe::cli

@@ -225,8 +225,9 @@ class KeyEditor {
     const KeyPair key = transport::make_key_pair();
     keys_.push_back({key.public_key, role, listed_name(name), patterns});
     if (role == Role::member && folder_.has_other_owner()) {
-      warn("this cuts off the node unless it can read " + name + ".key, and the other keys belong "
-           "to another user; give that file to the same user with chown");
+      return Problem{ExitCode::not_allowed, "the other keys belong to another user",
+                     "a node that cannot read its new key would be cut off",
+                     "run this as that user, or as root"};
     }
     const Write write_key = [&] { return folder_.write_key(name, key); };
     const Write write_list = [&] { return folder_.write_allowed(AllowList{keys_}); };
@@ -264,9 +265,10 @@ std::optional<Problem> problem_of_linked_list(const KeyFolder& folder) {
 
 Done init(const KeyFolder& folder, Output& output) {
   if (!folder.has_key(KeyFolder::cluster)) {
-    if (!folder.read_allowed().value_or({}).keys().empty()) {
-      return Problem{ExitCode::negative, folder.path() + " has a list of keys, but no cluster.key",
-                     "new keys would replace that list, and cut off all who use it",
+    std::error_code ignored;
+    if (folder.has_key(KeyFolder::admin) || std::filesystem::exists(folder.path() + "/allow", ignored)) {
+      return Problem{ExitCode::negative, folder.path() + " has keys, but no cluster.key",
+                     "new keys would replace them, and cut off all who use them",
                      "bring cluster.key back, or name an empty folder"};
     }
     const KeyPair cluster = transport::make_key_pair();

@@ -207,6 +207,9 @@ TEST_F(KeysCommandTest, WarnsOfEachCutAlsoIfQuiet) {
   EXPECT_THAT(says({"revoke", "n2"}), HasSubstr("cuts off the node n2"));
   folder.remove_key("cluster");
   EXPECT_EQ(run({"init"}), ExitCode::negative) << "it would replace the list";
+  std::filesystem::rename(folder.path() + "/allow", folder.path() + "/aside");
+  EXPECT_EQ(run({"init"}), ExitCode::negative) << "it would replace admin.key";
+  std::filesystem::rename(folder.path() + "/aside", folder.path() + "/allow");
   EXPECT_EQ(says({"revoke", "admin"}), "");
 }
 

@@ -31,7 +31,9 @@ TEST(ColumnSums, RecognisesARowOfUnits) {
 TEST(ColumnSums, RecognisesARowOfTotals) {
   for (const char* table :
        {"a;10/Total;10", "a;10/b;20/GRAND TOTAL:;31", "1,5;a/2;b/3,50;Summe", "a;$5/b;-$5/Sum;$0",
-        "a;10/b;20/;30", "a;x;1/b;y;2/c;z;4/Yhteensä;;7", "a;x/Total;", "a;1/b;2/Subtotal;3/c;4"}) {
+        "a;10/b;20/;30", "a;x;1/b;y;2/c;z;4/Yhteensä;;7", "a;x/Total;",
+        "Total Recall 2;5/a;10/b;20/Total(EUR);35", "a;1/b;2/ИТОГО;3",
+        "a;1/b;2/TOTAL (all items);3", "a;1/b;2/Subtotal;3/c;4"}) {
     EXPECT_EQ(first_sign_in(table), RowSign::totals) << table;
   }
 }

@@ -335,6 +335,10 @@ class BatchesTest(StoreTest):
         results = {done["index"]: done.get("reply") for done in read_all(door, path)}
         self.assertEqual(results, {0: None, 1: 9})
         self.assertTrue(door.fetch(f"{path}/accept", {}).value["is_accepted"])
+        self.assertEqual(door.fetch("/v1/pools/sqares/pause", {}).status, 404)
+        first = self.submit(door, squares([1], id="first", delay="1h"))
+        door.fetch(f"{first}/cancel{PATIENT}", {})
+        self.assertEqual(door.fetch("/v1/batches", squares([1], after=["first"])).status, 422)
         self.assertFalse(door.fetch("/v1/pools/sqares/resume", {}).value["is_known"])
 
     def test_events_go_on_behind_their_last_id_after_a_kill(self):

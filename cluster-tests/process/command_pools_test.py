@@ -188,6 +188,8 @@ class CommandPools(ChildrenTest):
         node = self.start("show=cat {file}")
         result = self.run_one(node, "show", "--id", "b", file="town")
         self.assertEqual((result.get("reply"), result["reply_base64"]), (None, "S/Zsbg=="))
+        asked = node.command("ask", "show", "Run", '{"file": "town"}').stdout
+        self.assertEqual(json.loads(asked), {"reply_base64": "S/Zsbg=="})
         raw = [PROGRAMS / "troupe", "-s", node.address(), "work", "results", "b", "--raw"]
         self.assertEqual(subprocess.run(raw, capture_output=True, check=True).stdout, b"K\xf6ln")
 

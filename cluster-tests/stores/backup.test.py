@@ -327,7 +327,7 @@ class States(StoreTest):
     def test_are_not_set_if_the_class_lacks_a_field_or_cannot_read_it(self):
         first = Node(self, "n1", "--store", "s")
         first.add("hits", 5)
-        node = Node(self, "n2", "--store", "s", "--seeds", first.address()).ready()
+        node = Node(self, "n2", "--store", "s", "--seeds", first.address(), "--no-demo").ready()
         node.command("stop", "counter/hits").check_returncode()
         for name, fields, why in [
             ("counter/hits", {"cuont": 12}, "cuont"),
@@ -339,6 +339,7 @@ class States(StoreTest):
             self.assertEqual(done.returncode, 65, done.stderr)
             self.assertIn(why, done.stderr)
         self.assertEqual((node.get("hits"), node.get("new")), (5, 0))
+        node.command("state", "set", "of-no-class", '{"any": 1}').check_returncode()
 
     def test_are_filtered_by_the_values_of_their_numbers(self):
         node = Node(self, "n1", "--store", "s").ready()
@@ -368,6 +369,7 @@ class States(StoreTest):
                 done = node.command("state", "ls", "counter/", "-o", "name", *flags.split())
                 self.assertEqual(done.stdout.split(), [f"counter/{key:04}" for key in keys])
                 self.assertIn(note, done.stderr)
+                self.assertEqual(done.returncode == 0, bool(keys), flags)
             for asked, shown in [("at.city,none", {"at.city": "c7"}), ("*", fields[7])]:
                 done = node.command("state", "ls", "counter/0007", "--fields", asked, "-o", "jsonl")
                 self.assertEqual(json.loads(done.stdout)["fields"], shown)

@@ -31,6 +31,11 @@ const T& blank_value() {
   return blank;
 }
 
+/// As a text in base64, such a reply would look like a command's other outputs.
+bool is_of_bytes(const base::Bytes& reply) {
+  return base::WireReader{reply}.peek() == base::WireReader::Kind::binary;
+}
+
 Checked<std::string> contents_json(const base::Bytes& bytes) {
   return bytes.empty() ? Checked<std::string>{std::string{"null"}} : reply_json(bytes);
 }
@@ -115,8 +120,7 @@ static void list_fields(JsonFields& out, const ResultInBatch& shown) {
   out.add_if(!has_reply, "reason", reply.ok() ? result.reason : std::string{"undecodable"});
   out.add_if(!has_reply, "why", reply.ok() ? result.why : reply.error().detail);
   out.add_if(result.reason == "refused", "code", std::string{base::to_string(result.code)});
-  // As a text in base64, bytes would look like a command's other outputs.
-  const bool has_bytes = base::WireReader{result.reply}.peek() == base::WireReader::Kind::binary;
+  const bool has_bytes = is_of_bytes(result.reply);
   const std::string base64 = has_reply && has_bytes ? reply->substr(1, reply->size() - 2) : "";
   out.add_if(has_reply && has_bytes, "reply_base64", base64);
   out.add_if(has_reply && !has_bytes, "reply",
@@ -167,7 +171,9 @@ static void list_fields(JsonFields& out, const control::JobStatus& job) {
   out.add("code", std::string{job.reason == "refused" ? base::to_string(job.code) : ""});
   out.add("is_input_cut", job.is_input_cut || !input.ok());
   out.add("input", input.ok() ? RawJson{std::exchange(*input, {})} : RawJson{});
-  out.add("reply", reply.ok() ? RawJson{std::exchange(*reply, {})} : RawJson{});
+  const bool has_bytes = reply.ok() && is_of_bytes(job.reply);
+  out.add_if(has_bytes, "reply_base64", has_bytes ? reply->substr(1, reply->size() - 2) : "");
+  out.add("reply", reply.ok() && !has_bytes ? RawJson{std::exchange(*reply, {})} : RawJson{});
   out.explain(
       {{"id", "BATCH/INDEX"},
        {"state", "", job_state_schema},

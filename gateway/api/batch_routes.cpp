@@ -117,6 +117,13 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
   auto take = [this, upload, is_last](const Checked<control::BatchSubmitted>& reply) {
     if (!reply.ok()) {
       answer(upload->request, problem_of_upload(reply.error(), *upload));
+    } else if (is_last && reply->status.is_cancelled) {
+      answer(upload->request,
+             Problem{422,
+                     "refused",
+                     "the batch " + upload->id + " is cancelled, so none of its jobs begins",
+                     "refusal",
+                     {{"Location", batch_path(upload->id)}}});
     } else if (is_last) {
       HttpResponse accepted{202, answer_json(*reply) + "\n", "application/json"};
       accepted.headers.emplace_back("Location", batch_path(upload->id));

@@ -413,6 +413,14 @@ void Gateway::answer_reply(Request&& request, base::Bytes reply) {
   const Route& route = request.route;
   const bool has_states = route.name == control::actor_name &&
                           (route.message == "ReadState" || route.message == "States");
+  // As a text in base64, bytes would look like a command's other outputs.
+  if (route.message == "Run" && base::WireReader{reply}.peek() == base::WireReader::Kind::binary) {
+    base::WireWriter marked;
+    marked.map(1);
+    marked.text("reply_base64");
+    marked.raw(reply);
+    reply = marked.take();
+  }
   const std::size_t bytes = reply.size();
   converter_.run(
       bytes, nullptr,

@@ -9,6 +9,22 @@
 
 namespace troupe::node::gateway {
 
+namespace {
+
+/// After a typo the real pool goes on, so a script must not take this for done.
+Checked<std::string> steered_json(const control::PoolSteered& steered) {
+  if (steered.is_known || steered.after == control::PoolRule{steered.after.pool}) {
+    return answer_json(steered);
+  }
+  return Problem{
+      404, "not_found",
+      "no node hosts '" + steered.after.pool +
+          "', and no job or worker waits for it; the rule is stored for workers that come later",
+      "refusal"};
+}
+
+}  // namespace
+
 void JobRoutes::handle(const Request& request) {
   if (request.route.is_for_pools()) {
     serve_pools(request);
@@ -21,7 +37,15 @@ template <class Message>
 void JobRoutes::ask_control(const Request& request, Message message) {
   // A repeated first step would also retry the jobs that have failed again meanwhile.
   constexpr bool may_repeat = !std::is_same_v<Message, control::SteerFailedJobs>;
-  relay(request, call_to(request, control::actor_name, may_repeat), std::move(message));
+  Call call = call_to(request, control::actor_name, may_repeat);
+  if constexpr (std::is_same_v<Message, control::SteerPool>) {
+    calls_.ask(std::move(call), std::move(message),
+               [this, request](const Checked<control::PoolSteered>& steered) {
+                 answer(request, steered.ok() ? steered_json(*steered) : steered.error());
+               });
+  } else {
+    relay(request, std::move(call), std::move(message));
+  }
 }
 
 template <class Message, class Parse>

@@ -61,10 +61,16 @@ std::string json_of_value(base::ByteView value) {
   return decoded.ok() ? base::json::to_json(*decoded) : "";
 }
 
+/// As a text in base64, bytes would look like a command's other outputs.
+std::string json_of_reply(const base::Bytes& reply) {
+  const bool has_bytes = base::WireReader{reply}.peek() == base::WireReader::Kind::binary;
+  return has_bytes ? R"({"reply_base64":)" + json_of_value(reply) + "}" : json_of_value(reply);
+}
+
 control::WorkDetails details_of_job(control::WorkRow row, control::JobStatus job) {
   control::WorkDetails details{.row = std::move(row),
                                .body = json_of_value(std::exchange(job.input, {})),
-                               .reply = json_of_value(std::exchange(job.reply, {}))};
+                               .reply = json_of_reply(std::exchange(job.reply, {}))};
   details.job = std::move(job);
   return details;
 }

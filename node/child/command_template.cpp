@@ -41,19 +41,28 @@ std::optional<Interpreter> interpreter_of(std::string_view path) {
   if (name.starts_with("python")) {
     return Interpreter{"c", "WX", "m", true, true};
   }
-  if (name == "perl" || name == "ruby") {
-    return name == "perl" ? Interpreter{"eE", "I", "MmiFx", true}
-                          : Interpreter{"e", "IrCE", "iFx", true};
+  if (name.starts_with("perl") || name.starts_with("ruby")) {
+    return name.starts_with("perl") ? Interpreter{"eE", "I", "MmiFx", true}
+                                    : Interpreter{"e", "IrCE", "iFx", true};
   }
-  return name == "node" ? std::optional{Interpreter{"ep", "r", ""}} : std::nullopt;
+  return name == "node" || name == "nodejs" ? std::optional{Interpreter{"ep", "r", ""}}
+                                            : std::nullopt;
 }
 
-enum class OptionUse : std::uint8_t { none, precedes_script, has_script, precedes_value };
+enum class OptionUse : std::uint8_t { none, precedes_script, has_script, precedes_value, is_last };
 
 /// `text` is an option up to its first field.
 OptionUse use_of_option(const Interpreter& interpreter, std::string_view text, bool has_field) {
   if (text.starts_with("--eval") || text.starts_with("--print")) {
     return text.contains('=') ? OptionUse::has_script : OptionUse::precedes_script;
+  }
+  constexpr std::array<std::string_view, 6> with_value{"--rcfile", "--init-file",  "--require",
+                                                       "--import", "--input-type", "--env-file"};
+  if (std::ranges::count(with_value, text) > 0) {
+    return OptionUse::precedes_value;
+  }
+  if (interpreter.joined_value == "m" && text.starts_with("-m")) {
+    return OptionUse::is_last;  // the others are those of Python's module
   }
   for (std::size_t at = 1; at < text.size() && !text.starts_with("--"); ++at) {
     const bool has_rest = at + 1 < text.size() || has_field;
@@ -74,9 +83,9 @@ OptionUse use_of_option(const Interpreter& interpreter, std::string_view text, b
 
 /// Common programs that have fixed words between their own -- and a field.
 bool runs_no_operand(std::string_view program) {
-  constexpr std::array<std::string_view, 16> names{
-      "git",  "tar",  "awk", "cat", "chmod", "chown",  "cmp",   "cp",
-      "diff", "grep", "jq",  "ln",  "mv",    "printf", "rsync", "sed"};
+  constexpr std::array<std::string_view, 18> names{
+      "rg", "sort", "git",  "tar", "awk", "cat", "chmod",  "chown", "cmp",
+      "cp", "diff", "grep", "jq",  "ln",  "mv",  "printf", "rsync", "sed"};
   return std::ranges::count(names, program.substr(program.rfind('/') + 1)) > 0;
 }
 
@@ -399,8 +408,11 @@ void CommandTemplate::find_scripts() {
     is_next = use == OptionUse::precedes_script || (is_next && use != OptionUse::has_script);
     if (use == OptionUse::has_script) {
       scripts_[at] = interpreter->passes_dashes;
+      at += interpreter->passes_dashes && !interpreter->joins_script ? 1 : 0;  // a shell's $0
       // Perl takes further options and scripts.
       interpreter = interpreter->passes_dashes ? std::nullopt : interpreter;
+    } else if (use == OptionUse::is_last) {
+      interpreter.reset();
     } else if (use == OptionUse::precedes_value ||
                (!interpreter->joins_script && text.ends_with('o'))) {
       ++at;  // as in `bash -co pipefail`

@@ -91,16 +91,17 @@ TEST(CommandTemplate, RefusesATextInAScript) {
   for (const char* command :
        {"nice /bin/bash -ec 'wc {f}'", "bash -o pipefail -ce 'wc {f}'", "sh -c -e 'wc {f}'",
         "python3.13 -W error -c 'open(\"{f}\")'", "python3 '-cprint({f})'", "sh -c {a}{b}",
-        "python3 -O -c 'f({x})'", "perl -I lib -W -e 'f({x})'", "perl -le'f({x})'",
-        "ruby -r json -e 'f({x})'", "node -p 'f({x})'", "node --eval='f({x})'",
+        "bash --rcfile /dev/null -c 'f {x}'", "nodejs --input-type module -e 'f({x})'",
+        "perl5.36 -e 'f({x})'", "python3 -O -c 'f({x})'", "perl -I lib -W -e 'f({x})'",
+        "perl -le'f({x})'", "ruby -r json -e 'f({x})'", "node -p 'f({x})'", "node --eval='f({x})'",
         "perl -e 1 -e 'print \"{f}\"'", "sh -c 'exec \"$@\"' sh node --eval 'f({f})'"}) {
     EXPECT_FALSE(command_of(command).ok()) << command;
   }
   for (const char* command :
        {"sh -c 'wc \"$1\"' sh {file}", "wc -c {file}", "sh -c {script}", "sh -c 'exit {n:int}'",
-        "python3 tool.py -c conf/{name}", "sh run.sh -c x{f}", "python3 -mcompileall ./{f}",
-        "perl -pe s/a/b/ -- {f}", "nice -- sleep {n:int}", "tar cf out.tar -- README {f}",
-        "perl -e 'print @ARGV' ./{f}"}) {
+        "python3 tool.py -c conf/{name}", "sh run.sh -c x{f}", "python3 -mpytest -c conf/{f}",
+        "sh -c 'gcc \"$@\"' sh -c src/{f}", "python3 -mcompileall ./{f}", "perl -pe s/a/b/ -- {f}",
+        "nice -- sleep {n:int}", "tar cf out.tar -- README {f}", "perl -e 'print @ARGV' ./{f}"}) {
     EXPECT_TRUE(command_of(command).ok()) << command;
   }
   EXPECT_TRUE(filled("sh -c 'exit {n:int}'", R"({"n": 3})").ok());

@@ -657,6 +657,8 @@ void ControlActor::on(const control::SetState& message, actors::ReplyTo<control:
     answer(reply, Result{good.error()});
   } else if (const std::string holder = other_holder(message.name); !holder.empty()) {
     (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(holder), message); });
+  } else if (const std::string host = other_host(*core_, message.name); !host.empty()) {
+    (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(host), message); });
   } else if (const auto fields = state_with_numbers(core_->kinds(), message); !fields) {
     answer(reply, Result{fields.error()});
   } else {

@@ -15,6 +15,7 @@
 #include "node/control/outbox_control.hpp"
 #include "node/node_core.hpp"
 #include "registry/messages.hpp"
+#include "registry/placement.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::node {
@@ -254,10 +255,27 @@ Result<void> check_new_state(const control::SetState& request) {
   return {};
 }
 
+std::string other_host(NodeCore& core, const std::string& name) {
+  const std::string kind = core.hosting().host_of(name);
+  if (kind.empty() || core.kinds().host_of(name) != nullptr) {
+    return {};
+  }
+  for (const registry::Member& member : core.cluster().members()) {
+    if (registry::is_live(member) && member.id.name != core.cluster().self().id.name &&
+        registry::does_host(member, kind)) {
+      return member.id.name;
+    }
+  }
+  return {};
+}
+
 Result<void> try_new_state(const Kinds& kinds, const std::string& name, const base::Bytes& fields) {
   const auto kind = kinds.host_of(name);
-  if (!has_stored_actors(kind.get())) {
+  if (kind == nullptr) {
     return {};
+  }
+  if (!has_stored_actors(kind.get())) {
+    return Error{Errc::malformed, "the state was not set, because '" + name + "' stores none"};
   }
   base::StateStore::State state;
   state.fields = fields;
