@@ -40,7 +40,7 @@ class Row:
     least: str  # the first of KEYS that may do it
     call: Callable[[Way, str], Any]
     gives: Any = None
-    needs: str = ""  # a batch or a schedule of that name
+    needs: str = ""  # a batch, a schedule or a pool of that name
     is_change: bool = False
 
 
@@ -73,7 +73,7 @@ TABLE = {
     "remove a schedule": Row("narrow", order("remove_schedule"), needs="schedule", is_change=True),
     "read a state": Row("operator", lambda way, _: way.state("till/mine")),
     "cancel by a prefix": Row("operator", order("cancel_batches"), needs="delayed", is_change=True),
-    "pause a pool": Row("operator", order("pause_pool"), is_change=True),
+    "pause a pool": Row("operator", order("pause_pool"), needs="pool", is_change=True),
     "retry a pool": Row("operator", lambda way, name: way.retry_failed(name), is_change=True),
 }
 
@@ -102,6 +102,8 @@ class Table(StoreTest):
     def prepare(self, needs: str, name: str) -> None:
         if needs == "schedule":
             self.admin.set_schedule(name, "@yearly", "say", "Run", {})
+        elif needs == "pool":
+            self.admin.submit(name, "Run", {}, allow_unhosted=True)
         elif needs == "batch":
             self.admin.submit("say", "Run", {}, id=name).reply(timeout=PATIENT_SECONDS)
         elif needs in ("delayed", "cancelled"):
