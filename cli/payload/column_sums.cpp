@@ -32,20 +32,19 @@ std::optional<double> amount_in(std::string_view cell) {
   return first < cell.size() ? std::optional{amount} : std::nullopt;
 }
 
-/// Such as "Sum:", "Grand Total" or "Total March".
+/// Such as "Sum:", "Grand Total" or "Total March (EUR)".
 bool is_label_of_totals(const std::string& cell) {
   constexpr std::string_view labels =
       " total totals subtotal sum summe gesamt gesamtsumme gesamtergebnis somme suma summa soma "
-      "totale totaal razem celkem toplam Итого ИТОГО Всего ВСЕГО Общо итого всего Összesen 合計 "
-      "合计 总计 "
-      "합계 ";
+      "totale totaal razem celkem toplam Итого ИТОГО итого Всего ВСЕГО Общо Összesen 合計 合计 "
+      "总计 합계 ";
   const auto is_label = [&](std::string_view word) {
-    return labels.contains(' ' + folded_name(word.substr(0, word.find_first_of(":("))) + ' ');
+    return labels.contains(' ' + folded_name(word.substr(0, word.find(':'))) + ' ');
   };
-  const std::string_view text = without_blanks(cell);
+  const std::string_view text = without_blanks(std::string_view{cell}.substr(0, cell.find('(')));
   const std::size_t gap = text.find(' ');
-  return is_label(text.substr(0, gap)) ||
-         (gap == text.rfind(' ') && is_label(text.substr(gap + 1)));
+  return gap == text.rfind(' ') &&
+         (is_label(text.substr(0, gap)) || is_label(text.substr(gap + 1)));
 }
 
 }  // namespace
@@ -75,9 +74,8 @@ ColumnSums::Sign ColumnSums::add(const Cells& row) {
   }
   const auto has_label = [&] { return std::ranges::any_of(row, is_label_of_totals); };
   are_labels_data_ = rows_++ == 0 ? has_label() : are_labels_data_;
-  const bool has_totals =
-      (has_gap && is_exact && addends >= (row.front().empty() ? 2U : 3U)) ||
-      ((are_labels_data_ ? is_exact && addends >= 2 : has_gap || is_near) && has_label());
+  const bool has_totals = (has_gap && is_exact && addends >= (row.front().empty() ? 2U : 3U)) ||
+                          ((has_gap || is_near) && !are_labels_data_ && has_label());
   return has_totals ? Sign::totals : is_below_units ? Sign::units_above : Sign::none;
 }
 
