@@ -19,6 +19,7 @@ struct Context {
   Output& output;
   std::istream& input;
   const Settings& settings;
+  bool has_input = false;  ///< see World
 
   [[nodiscard]] Asking asking() const {
     return {cluster, servers_text(settings.servers), settings.timeout};

@@ -1,3 +1,4 @@
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -16,6 +17,11 @@ using namespace troupe;
 std::optional<std::string> variable(const std::string& name) {
   const char* value = std::getenv(name.c_str());
   return value ? std::optional<std::string>{value} : std::nullopt;
+}
+
+bool has_input() {
+  struct stat input {};
+  return fstat(STDIN_FILENO, &input) == 0 && !S_ISCHR(input.st_mode);
 }
 
 std::string node_program() {
@@ -45,7 +51,8 @@ int main(int argc, char** argv) try {
                          .notes = std::cerr,
                          .data_is_terminal = isatty(STDOUT_FILENO) != 0,
                          .notes_are_terminal = isatty(STDERR_FILENO) != 0,
-                         .error_prefix = base::journal_prefix(base::LogLevel::error)};
+                         .error_prefix = base::journal_prefix(base::LogLevel::error),
+                         .has_input = has_input()};
   return static_cast<int>(cli::run({argv + 1, argv + argc}, world));
 } catch (const std::exception& error) {
   std::cerr << "error: troupe itself failed\n  why: " << error.what()

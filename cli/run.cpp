@@ -49,7 +49,7 @@ struct Runner {
   template <class Other>
   Done operator()(const Other& command) const {
     const auto cluster = world.connect(settings);
-    Context context{*cluster, world.clock, output, world.input, settings};
+    Context context{*cluster, world.clock, output, world.input, settings, world.has_input};
     return run_command(command, context);
   }
 };

@@ -24,6 +24,7 @@ struct World {
   bool data_is_terminal = false;
   bool notes_are_terminal = false;
   std::string_view error_prefix{};  ///< see OutputOptions
+  bool has_input = false;  ///< it is a file or a pipe, and neither a terminal nor /dev/null
 };
 
 /// The whole program: runs the command line and returns the exit code.

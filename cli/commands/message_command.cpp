@@ -456,7 +456,7 @@ Done run_command(const MessageCommand& command, Context& context) {
     return deliver_lines(command, writer, file.is_open() ? file : streams ? context.input : given,
                          context);
   }
-  if (!command.payload && may_have_fields(writer.known_receiver().structs, command.message)) {
+  if (!command.payload && needs_payload(writer.known_receiver().structs, command.message, context)) {
     return problem_of_missing_payload(command.message);
   }
   auto letter = writer.write(parse_payload(*text, "the payload", writer.known_receiver().fits));

@@ -406,7 +406,9 @@ TEST(Ask, DemandsThePayloadOfAMessageWithFields) {
   };
   EXPECT_EQ(session.run({"ask", "hits", "Increment"}, "{}"), ExitCode::usage);
   EXPECT_EQ(session.run({"send", "hits", "Increment"}), ExitCode::usage);
-  EXPECT_EQ(session.run({"pub", "news", "Said"}), ExitCode::usage);
+  EXPECT_EQ(session.run({"pub", "news", "Increment"}), ExitCode::usage);
+  EXPECT_EQ(session.run({"pub", "news", "Unknown"}, "{}"), ExitCode::usage);
+  EXPECT_EQ(session.run({"pub", "news", "Unknown"}), ExitCode::done) << "no input waits";
   EXPECT_EQ(session.run({"ask", "hits", "Increment", "{}"}), ExitCode::done);
   EXPECT_EQ(session.run({"ask", "hits", "Get"}), ExitCode::done);
   EXPECT_EQ(session.run({"pub", "news", "Get"}), ExitCode::done);

@@ -77,9 +77,9 @@ Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& a
                   is_pool(kind)};
 }
 
-bool may_have_fields(const Structs& structs, const std::string& message) {
+bool needs_payload(const Structs& structs, const std::string& message, const Context& context) {
   const auto schema = std::ranges::find(structs, message, &base::StructSchema::name);
-  return schema == structs.end() || !schema->fields.empty();
+  return schema == structs.end() ? context.has_input : !schema->fields.empty();
 }
 
 Checked<void> check_input_options(const InputOptions& options) {

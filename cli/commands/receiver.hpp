@@ -31,7 +31,9 @@ struct Receiver {
 [[nodiscard]] InputTerms input_terms(const Receiver& receiver, const std::string& source,
                                      Output& output);
 
-/// False only if the structs describe this message, and it has no field.
-[[nodiscard]] bool may_have_fields(const Structs& structs, const std::string& message);
+/// Whether the message has fields. If those are unknown: whether an input waits that may be meant
+/// for them.
+[[nodiscard]] bool needs_payload(const Structs& structs, const std::string& message,
+                                 const Context& context);
 
 }  // namespace troupe::cli

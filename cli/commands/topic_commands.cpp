@@ -117,10 +117,11 @@ Done run_command(const PubCommand& command, Context& context) {
   if (!body.ok()) {
     return body.error();
   }
-  const auto has_no_fields = [&](const control::KindRow& kind) {
-    return !may_have_fields(kind.structs, command.message);
-  };
-  if (!command.payload && std::ranges::none_of(types->kinds, has_no_fields)) {
+  Structs structs;
+  for (const control::KindRow& kind : types->kinds) {
+    structs.insert(structs.end(), kind.structs.begin(), kind.structs.end());
+  }
+  if (!command.payload && needs_payload(structs, command.message, context)) {
     return problem_of_missing_payload(command.message);
   }
   const auto published = ask_control(

@@ -101,7 +101,8 @@ Done ask_with_trace(MessageCommand command, Context& context) {
   const base::TraceContext trace{random.next() | 1U, random.next(), base::TraceContext::no_parent};
   command.is_traced = false;
   TracingCluster cluster{context.cluster, command, trace};
-  Context tracing{cluster, context.clock, context.output, context.input, context.settings};
+  Context tracing{cluster,       context.clock,    context.output,
+                  context.input, context.settings, context.has_input};
   Done asked = run_command(command, tracing);
   context.output.flush();
   if (cluster.has_sent()) {

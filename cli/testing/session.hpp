@@ -39,7 +39,8 @@ class Session {
                 .data = data,
                 .notes = notes,
                 .data_is_terminal = is_terminal,
-                .notes_are_terminal = is_terminal};
+                .notes_are_terminal = is_terminal,
+                .has_input = !input.empty()};
     const ExitCode code = cli::run(words, world);
     out = data.str();
     err = notes.str();
