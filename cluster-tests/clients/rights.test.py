@@ -74,7 +74,9 @@ TABLE = {
     "read a state": Row("operator", lambda way, _: way.state("till/mine")),
     "cancel by a prefix": Row("operator", order("cancel_batches"), needs="delayed", is_change=True),
     "pause a pool": Row("operator", order("pause_pool"), needs="pool", is_change=True),
-    "retry a pool": Row("operator", lambda way, name: way.retry_failed(name), needs="pool", is_change=True),
+    "retry a pool": Row(
+        "operator", lambda way, name: way.retry_failed(name), needs="pool", is_change=True
+    ),
 }
 
 
