@@ -40,6 +40,19 @@ void note_simulated(ActorCell& child, bool lacks_thread, ActorCell* parent) {
   }
 }
 
+/// Apart, so that a right spawn pays nothing for these texts.
+[[gnu::cold, gnu::noinline]] base::Result<AnyRef> wrong_child(ActorCell& parent, const SpawnOptions& options) {
+  if (parent.has_group()) {
+    return base::Error{base::Errc::invalid_argument,
+                       "the strategy of '" + std::string{parent.label()} +
+                           "' would not cover a spawned child: host() it below that name, and start() it"};
+  }
+  return base::Error{base::Errc::invalid_argument,
+                     "nothing of the child '" + options.name +
+                         "' would be stored, because the name of a child is only a label: host() the name, and "
+                         "find() or start() it. Leave the name out if TROUPE_STATE is only to outlive exceptions"};
+}
+
 std::unique_ptr<BlockingRunner> blocking_runner(SystemCore& system, bool has_threads) {
   if (has_threads) {
     return std::make_unique<BlockingThreads>();
@@ -84,16 +97,9 @@ base::Result<AnyRef> ActorSystem::spawn_checked(const ActorType& type, MakerPtr 
   if (auto checked = check_spawn(options); !checked.ok()) [[unlikely]] {
     return checked.error();
   }
-  if (parent != nullptr && parent->has_group()) [[unlikely]] {
-    return base::Error{base::Errc::invalid_argument,
-                       "the strategy of '" + std::string{parent->label()} +
-                           "' would not cover a spawned child: host() it below that name, and start() it"};
-  }
-  if (parent != nullptr && type.state != nullptr && !options.name.empty()) [[unlikely]] {
-    return base::Error{base::Errc::invalid_argument,
-                       "nothing of the child '" + options.name +
-                           "' would be stored, because the name of a child is only a label: host() the name, and "
-                           "find() or start() it. Leave the name out if TROUPE_STATE is only to outlive exceptions"};
+  if (parent != nullptr && (parent->has_group() || (type.state != nullptr && !options.name.empty())))
+      [[unlikely]] {
+    return wrong_child(*parent, options);
   }
   return spawn_any(type, std::move(maker), std::move(options), parent);
 }

@@ -50,7 +50,7 @@ std::optional<base::Duration> timeout_in(std::string_view text) {
 /// Browsers, `fetch` and proxies resolve such a part, also if its dots are encoded. So the same URL
 /// would lead one client to `counter/.`, and another to `counter`.
 bool has_dot_segment(std::string_view encoded_path) {
-  while (!encoded_path.empty()) {
+  while (encoded_path.contains('.') || encoded_path.contains('%')) {
     const std::string_view segment = encoded_path.substr(0, encoded_path.find('/'));
     encoded_path.remove_prefix(std::min(segment.size() + 1, encoded_path.size()));
     if (const auto decoded = base::percent_decoded(segment); decoded == "." || decoded == "..") {
@@ -101,7 +101,10 @@ std::string_view set_parameter(Route& route, std::string_view name, const std::s
 /// A parameter that would be ignored is refused, and so is the second one of a name.
 Checked<Route> with_parameters(Route route, std::string_view query) {
   const std::string_view own = form_of(route.what).parameters;
-  const std::string known = fmt::format("{}{}timeout", own, own.empty() ? "" : " ");
+  const auto is_known = [own](const std::string& name) {
+    return name == "timeout" || (!name.empty() && !name.contains(' ') &&
+                                 fmt::format(" {} ", own).contains(" " + name + " "));
+  };
   std::set<std::string> given;
   while (!query.empty()) {
     std::string pair{query.substr(0, query.find('&'))};
@@ -109,10 +112,11 @@ Checked<Route> with_parameters(Route route, std::string_view query) {
     std::ranges::replace(pair, '+', ' ');
     const std::string name = pair.substr(0, pair.find('='));
     const auto value = base::percent_decoded(pair.substr(std::min(name.size() + 1, pair.size())));
-    if (!value || name.contains(' ') || !(" " + known + " ").contains(" " + name + " ")) {
-      return Problem{400, "invalid_argument",
-                     fmt::format("this route takes no '{}', but only: {}, as in ?timeout=2s",
-                                 base::abridged(pair), known)};
+    if (!value || !is_known(name)) {
+      return Problem{
+          400, "invalid_argument",
+          fmt::format("this route takes no '{}', but only: {}{}timeout, as in ?timeout=2s",
+                      base::abridged(pair), own, own.empty() ? "" : " ")};
     }
     if (!given.insert(name).second) {
       return Problem{400, "invalid_argument", "give the parameter " + name + " only once"};
