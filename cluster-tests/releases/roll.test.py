@@ -225,7 +225,7 @@ class Batch:
     """One job for each of the words `hows`, which roll_worker.py explains."""
 
     def __init__(self, cluster, pool, name, hows, **options):
-        self.cluster, self.name, self.hows = cluster, name, hows
+        self.cluster, self.pool, self.name, self.hows = cluster, pool, name, hows
         self.title = f"the batch {name} for {pool}"
         self.journals = {how: f"{name}.{how}" for how in hows}
         self.gate = Path(f"{name}.gate")
@@ -238,7 +238,16 @@ class Batch:
         return journal.read_text().split() if journal.exists() else []
 
     def await_runs(self, how, count):
-        eventually(lambda: len(self.runs(how)) >= count, f"{count} of {how} in {self.title}")
+        try:
+            eventually(lambda: len(self.runs(how)) >= count, f"{count} of {how} in {self.title}")
+        except AssertionError as error:
+            job = f"{self.name}/{self.hows.index(how)}"
+            node = next(iter(self.cluster.nodes.values()))
+            for words in ["work", "show", job], ["why", self.pool], ["status"]:
+                shown = node.command(*words)
+                error.add_note(shown.stdout + shown.stderr)
+            error.add_note(Path("workers.log").read_text("utf-8")[-2_000:])
+            raise
 
     def cancel(self):
         with self.cluster.connect() as client:

@@ -5,6 +5,7 @@ It runs with today's package and with the last release's, so it uses only what b
 
 import os
 import sys
+import sysconfig
 from pathlib import Path
 
 import troupe
@@ -34,5 +35,7 @@ def perform(message, job):
     return message["journal"]
 
 
+# The package of 0.6.0 dies if two failing handlers make the first such call at once.
+sysconfig.get_path("stdlib")
 client = troupe.Client(*sys.argv[2:], keys=os.environ.get("TROUPE_KEYS"))
 client.work(sys.argv[1], Perform=perform, concurrency=8)

@@ -122,6 +122,12 @@ class PackageTest(unittest.TestCase):
         version = tomllib.loads((folder / "pyproject.toml").read_text())["project"]["version"]
         self.assertIn(f'"{version}"', (folder / "../../base/version.hpp").read_text())
 
+    def test_describes_a_failure_without_sysconfig_which_is_not_thread_safe(self):
+        run = Run({"number": 1, "body": b"\x80"}, Handler("Open", lambda _: 1 / 0))
+        with patch("sysconfig.get_path", side_effect=RuntimeError):
+            result = run.result(run.call)
+        self.assertIn("ZeroDivisionError", protocol.read(protocol.body(result))["reason"])
+
     def test_passes_texts_that_are_no_utf8(self):
         name = protocol.read(b"\xa2a\xff")
 

@@ -8,6 +8,8 @@ import traceback
 from types import FrameType
 
 KEPT_BYTES = 1000  # of a job's reason, which nodes cut at 1,024
+# Now, because the first call of sysconfig fails if another thread makes one too.
+STANDARD_FILES = (sysconfig.get_path("stdlib") + os.sep, "<frozen ")
 
 
 class HandlerExit(Exception):
@@ -57,5 +59,5 @@ def is_ours(frame: FrameType) -> bool:
 
 def is_in_library(frame: FrameType) -> bool:
     file = frame.f_code.co_filename
-    is_standard = file.startswith((sysconfig.get_path("stdlib") + os.sep, "<frozen "))
+    is_standard = file.startswith(STANDARD_FILES)
     return is_standard or not {"site-packages", "dist-packages"}.isdisjoint(file.split(os.sep))
