@@ -13,7 +13,6 @@
 #include "actors/actor_ref.hpp"
 #include "actors/blocking.hpp"
 #include "actors/calendar/cron_schedule.hpp"
-#include "actors/cell/control.hpp"
 #include "actors/coroutine/pause.hpp"
 #include "actors/coroutine/task.hpp"
 #include "actors/message/kind_table.hpp"
@@ -26,6 +25,7 @@
 #include "actors/state/job_context.hpp"
 #include "actors/state/replied.hpp"
 #include "actors/state/state_fields.hpp"
+#include "actors/system/control.hpp"
 #include "base/clock.hpp"
 #include "base/errors.hpp"
 #include "base/random.hpp"
@@ -89,7 +89,7 @@ enum class Handled : std::uint8_t {
   renamed,  ///< a field of a stored message seems to be; see FormerField
 };
 
-/// The untyped base of behaviours; see cell/behaviour.hpp.
+/// The untyped base of behaviours; see behaviour.hpp.
 class BehaviourBase {
  public:
   virtual ~BehaviourBase() = default;
@@ -500,7 +500,7 @@ class Actor {
   }
 
   /// Lets a behaviour handle some of the protocol's messages, from the next message on. `actor` is
-  /// `*this`. Include cell/behaviour.hpp to use it.
+  /// `*this`. Include behaviour.hpp to use it.
   template <class B, class... Args>
   void become(typename B::ActorClass& actor, Args&&... args);
   void unbecome();

@@ -7,13 +7,13 @@
 #include <exception>
 #include <limits>
 
-#include "actors/cell/activations.hpp"
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/cell/stored_actor.hpp"
-#include "actors/cell/system_core.hpp"
 #include "actors/jobs/work_requests.hpp"
 #include "actors/reply_right.hpp"
+#include "actors/system/activations.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/system_core.hpp"
 
 namespace troupe::actors {
 

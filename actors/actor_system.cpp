@@ -2,16 +2,16 @@
 
 #include <utility>
 
-#include "actors/cell/blocking_calls.hpp"
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/observer.hpp"
-#include "actors/cell/simulated_blocking.hpp"
 #include "actors/cell/turn_clock.hpp"
 #include "actors/host_rules.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/rules/process_rule.hpp"
 #include "actors/scheduler/blocking_threads.hpp"
 #include "actors/scheduler/own_thread.hpp"
+#include "actors/system/blocking_calls.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/simulated_blocking.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {

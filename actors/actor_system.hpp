@@ -10,7 +10,7 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/dispatch.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/clock.hpp"
 #include "base/errors.hpp"
 #include "base/mutex.hpp"

@@ -4,12 +4,12 @@
 #include <stdexcept>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/observer.hpp"
-#include "actors/message/readable_types.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/parts/ask_rings.hpp"
-#include "actors/cell/simulation.hpp"
+#include "actors/message/readable_types.hpp"
 #include "actors/scheduler/no_waiting.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/simulation.hpp"
 
 namespace troupe::actors {
 

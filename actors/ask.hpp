@@ -122,7 +122,7 @@ class OpenAsk {
   [[nodiscard]] const void* decode_context() const { return detail::decode_context(requests_); }
   /// Calls back on the thread that brings the reply. User code must not run there.
   void call_when_ready(PendingRequests::Callback callback);
-  /// Calls back where user code may run; see cell/errands.hpp.
+  /// Calls back where user code may run; see system/errands.hpp.
   void call_outside_when_ready(std::function<void(Envelope&&)> callback);
   void wait();
   /// Runs the simulation of the calling thread, if it has the ask's system, until `is_over`.

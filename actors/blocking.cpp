@@ -6,7 +6,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/blocking_calls.hpp"
+#include "actors/system/blocking_calls.hpp"
 
 namespace troupe::actors {
 

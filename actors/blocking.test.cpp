@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/blocking_calls.hpp"
 #include "actors/patterns/gather.hpp"
 #include "actors/state/testing/processes.hpp"
+#include "actors/system/blocking_calls.hpp"
 #include "actors/testing/testing.hpp"
 
 namespace troupe::actors::blocking_test {

@@ -1,9 +1,9 @@
 #include "actors/names.hpp"
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/simulation.hpp"
-#include "actors/cell/system_core.hpp"
 #include "actors/rules/name_rule.hpp"
+#include "actors/system/simulation.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/wire/record.hpp"
 
 namespace troupe::actors {

@@ -3,10 +3,10 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/cell/handler_scope.hpp"
-#include "actors/cell/observer.hpp"
-#include "actors/cell/system_core.hpp"
 #include "actors/message/trace_scope.hpp"
+#include "actors/system/handler_scope.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {

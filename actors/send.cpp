@@ -6,15 +6,15 @@
 #include <utility>
 
 #include "actors/ask.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/simulation.hpp"
 #include "actors/cell/stored_actor.hpp"
-#include "actors/cell/system_core.hpp"
 #include "actors/mailbox/mailbox_policy.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/scheduler/no_waiting.hpp"
 #include "actors/scheduler/worker_pool.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/simulation.hpp"
+#include "actors/system/system_core.hpp"
 
 namespace troupe::actors {
 

@@ -76,7 +76,7 @@ struct SpawnOptions {
   /// sets it. Without a store, the fields outlive the actor's restarts only.
   base::StateStore* store = nullptr;
   /// The number of this holder of the actor's name in the cluster; see Actor::epoch(). A node sets
-  /// it. The actor then acts only while the node has a lease; see cell/lease.hpp.
+  /// it. The actor then acts only while the node has a lease; see system/lease.hpp.
   std::uint64_t epoch = 0;
   ExitHook on_exit{};
   LeftHook on_left{};

@@ -55,7 +55,7 @@ class CheckLayers(unittest.TestCase):
         self.assert_refused("actors/a.hpp", '#include "actors/patterns/topic.hpp"', "'actors' must not")
         self.assert_refused("cli/payload/a.hpp", '#include "cli/run.hpp"', "'cli/payload' must not")
         self.assert_allowed("actors/patterns/a.hpp", '#include "actors/cell/actor_cell.hpp"')
-        self.assert_allowed("actors/cell/a.hpp", '#include "actors/cell/control.hpp"')
+        self.assert_allowed("actors/cell/a.hpp", '#include "actors/system/control.hpp"')
         self.assert_allowed("cli/payload/a.hpp", '#include "cli/problem.hpp"')
 
     def test_keeps_the_order_of_the_files_of_a_folder(self):

@@ -28,7 +28,7 @@ if(TROUPE_ONLY_TESTS MATCHES "\\.cpp$")
 else()
   # Each unit would instantiate the containers in these again. But an edit of one compiles them all.
   list(APPEND lower actors)
-  list(APPEND headers actors/api/actor.hpp actors/cell/observer.hpp base/json/json.hpp
+  list(APPEND headers actors/api/actor.hpp actors/system/observer.hpp base/json/json.hpp
     jobs/admin/work_actor.hpp jobs/batch/batch_actor.hpp jobs/external/job_queue.hpp
     jobs/schedule/schedule_actor.hpp node/control/control_actor.hpp node/node_core.hpp)
 endif()

@@ -5,12 +5,12 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/cell/absent_receivers.hpp"
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/simulation.hpp"
 #include "actors/host_rules.hpp"
 #include "actors/state/unknown_fields.hpp"
 #include "actors/state/work_entries.hpp"
+#include "actors/system/absent_receivers.hpp"
+#include "actors/system/simulation.hpp"
 #include "base/log.hpp"
 #include "base/waiting_list.hpp"
 #include "jobs/external/job_queue.hpp"

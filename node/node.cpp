@@ -13,8 +13,6 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/activations.hpp"
-#include "actors/cell/simulation.hpp"
 #include "actors/host_rules.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/patterns/watchdog.hpp"
@@ -22,6 +20,8 @@
 #include "actors/scheduler/step_scheduler.hpp"
 #include "actors/scheduler/usable_cores.hpp"
 #include "actors/scheduler/worker_pool.hpp"
+#include "actors/system/activations.hpp"
+#include "actors/system/simulation.hpp"
 #include "base/blocked_signals.hpp"
 #include "base/log.hpp"
 #include "base/log_hook.hpp"

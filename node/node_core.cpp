@@ -5,12 +5,12 @@
 #include <tuple>
 #include <utility>
 
-#include "actors/cell/absent_receivers.hpp"
-#include "actors/cell/observer.hpp"
-#include "actors/cell/runtime_requests.hpp"
 #include "actors/message/peer_types.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/patterns/topic_relay.hpp"
+#include "actors/system/absent_receivers.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/runtime_requests.hpp"
 #include "base/log.hpp"
 #include "base/text/time_text.hpp"
 #include "base/version.hpp"

@@ -8,14 +8,14 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/name_watch.hpp"
-#include "actors/cell/namesakes.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/patterns/topic.hpp"
 #include "actors/scheduler/no_waiting.hpp"
 #include "actors/state/failure_note.hpp"
 #include "actors/state/job_messages.hpp"
+#include "actors/system/name_watch.hpp"
+#include "actors/system/namesakes.hpp"
+#include "actors/system/observer.hpp"
 #include "base/check.hpp"
 #include "base/log.hpp"
 #include "jobs/batch/batch_actor.hpp"

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/system_core.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/system/system_core.hpp"
 #include "node/child/child_process.hpp"
 #include "node/child/environment.hpp"
 

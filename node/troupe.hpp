@@ -2,11 +2,11 @@
 
 // The public headers of Troupe. Installed as <troupe/troupe.hpp>.
 
-#include "actors/cell/system_events.hpp"
+#include "actors/api/actor.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/patterns/ask_future.hpp"
 #include "actors/patterns/pipeline.hpp"
-#include "actors/api/actor.hpp"
+#include "actors/system/system_events.hpp"
 #include "node/config/config.hpp"
 #include "node/node.hpp"
 #include "node/process/plugin.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "actors/state/failure_note.hpp"
-#include "actors/cell/name_watch.hpp"
+#include "actors/system/name_watch.hpp"
 #include "protocol/batch_protocol.hpp"
 #include "protocol/control_protocol.hpp"
 #include "protocol/stream_protocol.hpp"

@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "actors/cell/behaviour.hpp"
+#include "actors/behaviour.hpp"
 #include "actors/testing/stepped_test.hpp"
 
 namespace troupe::actors {

@@ -7,10 +7,10 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/observer.hpp"
-#include "actors/cell/system_core.hpp"
-#include "actors/cell/system_events.hpp"
 #include "actors/mailbox/topic_gaps.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/system_core.hpp"
+#include "actors/system/system_events.hpp"
 #include "base/log.hpp"
 
 // What happens when an actor fails: a restart, its end, or a decision of its parent.

@@ -6,18 +6,18 @@
 #include <vector>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/dispatch.hpp"
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/control.hpp"
-#include "actors/cell/name_watch.hpp"
-#include "actors/cell/system_core.hpp"
-#include "actors/cell/system_events.hpp"
+#include "actors/cell/dispatch.hpp"
 #include "actors/mailbox/intake.hpp"
 #include "actors/message/private_messages.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/scheduler/handler_timer.hpp"
 #include "actors/state/job_messages.hpp"
+#include "actors/system/control.hpp"
+#include "actors/system/name_watch.hpp"
+#include "actors/system/system_core.hpp"
+#include "actors/system/system_events.hpp"
 
 namespace troupe::actors {
 

@@ -8,10 +8,10 @@
 #include <string>
 #include <utility>
 
-#include "actors/cell/load_sizes.hpp"
-#include "actors/cell/system_core.hpp"
 #include "actors/durable/page_request.hpp"
 #include "actors/state/testing/processes.hpp"
+#include "actors/system/load_sizes.hpp"
+#include "actors/system/system_core.hpp"
 
 namespace troupe::actors {
 namespace {

@@ -6,7 +6,7 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/durable/queue_news.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 
 // When an actor ends because it loses nothing by that: it has no work, or moves to another node.
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "actors/cell/observer.hpp"
 #include "actors/state/testing/names.hpp"
 #include "actors/state/testing/processes.hpp"
+#include "actors/system/observer.hpp"
 #include "actors/testing/memory_store.hpp"
 #include "actors/testing/test_system.hpp"
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/simulation.hpp"
 #include "actors/cell/turn_clock.hpp"
 #include "actors/coroutine/pause.hpp"
+#include "actors/system/simulation.hpp"
 
 namespace troupe::actors {
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/load_shedder.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/system/load_shedder.hpp"
+#include "actors/system/observer.hpp"
 #include "base/traceparent.hpp"
 
 namespace troupe::actors {

@@ -46,7 +46,7 @@ enum class BlockKind : std::uint8_t {
   reply,    ///< the value that an ask returns
   failure,  ///< the AskError that an ask returns
   receipt,  ///< the base::Outcome of a send
-  control,  ///< a system message; see cell/control.hpp
+  control,  ///< a system message; see system/control.hpp
 };
 
 enum class Answerable : bool { no, yes };

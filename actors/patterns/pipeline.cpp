@@ -3,7 +3,7 @@
 #include <exception>
 #include <stdexcept>
 
-#include "actors/cell/simulation.hpp"
+#include "actors/system/simulation.hpp"
 
 namespace troupe::actors {
 

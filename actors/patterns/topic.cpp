@@ -7,9 +7,9 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/message/peer_types.hpp"
-#include "actors/cell/simulation.hpp"
 #include "actors/message/type_mark.hpp"
 #include "actors/patterns/topic_relay.hpp"
+#include "actors/system/simulation.hpp"
 #include "base/log.hpp"
 #include "base/transit_budget.hpp"
 

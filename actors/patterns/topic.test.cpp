@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/cell/system_events.hpp"
+#include "actors/system/system_events.hpp"
 #include "actors/testing/probe.hpp"
 #include "actors/testing/test_system.hpp"
 

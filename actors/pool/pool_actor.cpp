@@ -7,14 +7,14 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/job_run.hpp"
-#include "actors/cell/namesakes.hpp"
-#include "actors/cell/observer.hpp"
-#include "actors/cell/runtime_requests.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/pool/room_index.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/state/large_body.hpp"
+#include "actors/system/job_run.hpp"
+#include "actors/system/namesakes.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/runtime_requests.hpp"
 #include "base/check.hpp"
 #include "base/mutex.hpp"
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/job_run.hpp"
 #include "actors/patterns/stream_source.hpp"
 #include "actors/pool/pool_actor.hpp"
 #include "actors/request/work_caller.hpp"
+#include "actors/system/job_run.hpp"
 
 namespace troupe::actors::detail {
 

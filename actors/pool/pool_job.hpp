@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
-#include "actors/cell/system_core.hpp"
 #include "actors/jobs/prefetch.hpp"
 #include "actors/jobs/site.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/reply_right.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::actors::detail {

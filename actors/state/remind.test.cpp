@@ -3,7 +3,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "actors/cell/observer.hpp"
+#include "actors/system/observer.hpp"
 #include "actors/testing/memory_store.hpp"
 #include "actors/testing/test_system.hpp"
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "actors/cell/system_core.hpp"
 #include "actors/state/actor_state.hpp"
 #include "actors/state/testing/books.hpp"
 #include "actors/state/testing/processes.hpp"
+#include "actors/system/system_core.hpp"
 
 namespace troupe::actors {
 namespace {

@@ -2,8 +2,8 @@
 // error. `ctest -R compile-error` tries them all, by cmake/check_compile_error.py.
 
 #include "actors/actor_system.hpp"
+#include "actors/behaviour.hpp"
 #include "actors/blocking.hpp"
-#include "actors/cell/behaviour.hpp"
 #include "actors/codec/codec.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/patterns/circuit_breaker.hpp"

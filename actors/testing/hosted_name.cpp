@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/name_watch.hpp"
 #include "actors/rules/after_exit.hpp"
+#include "actors/system/name_watch.hpp"
 
 namespace troupe::testing {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/exit_report.hpp"
+#include "actors/rules/exit_report.hpp"
 
 namespace troupe::testing {
 

@@ -3,7 +3,7 @@
 #include <deque>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/observer.hpp"
+#include "actors/system/observer.hpp"
 #include "actors/testing/probe_inbox.hpp"
 
 namespace troupe::testing {

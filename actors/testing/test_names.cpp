@@ -4,11 +4,11 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/cell/activations.hpp"
 #include "actors/host_rules.hpp"
 #include "actors/patterns/topic.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/rules/name_rule.hpp"
+#include "actors/system/activations.hpp"
 #include "actors/testing/own_process.hpp"
 #include "actors/testing/spawned_name.hpp"
 #include "base/wire/record.hpp"

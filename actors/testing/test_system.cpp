@@ -5,8 +5,8 @@
 #include <exception>
 #include <memory>
 
-#include "actors/cell/observer.hpp"
-#include "actors/cell/simulation.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/simulation.hpp"
 #include "actors/testing/post_mortem.hpp"
 #include "actors/testing/probe.hpp"
 #include "actors/testing/unexpected_exceptions.hpp"

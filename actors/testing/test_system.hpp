@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/simulation.hpp"
 #include "actors/scheduler/step_scheduler.hpp"
+#include "actors/system/simulation.hpp"
 #include "actors/testing/failure.hpp"
 #include "actors/testing/test_names.hpp"
 #include "base/clock.hpp"

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 #include "protocol/count_frames.hpp"
 
 namespace troupe::harness {

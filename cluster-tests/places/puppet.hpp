@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/behaviour.hpp"
+#include "actors/behaviour.hpp"
 #include "actors/patterns/reply_stream.hpp"
 
 // An actor that runs the functions of a scenario. All simulated nodes share one process, so a

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/observer.hpp"
+#include "actors/system/observer.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 #include "protocol/batch_protocol.hpp"
 

@@ -13,7 +13,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "actors/cell/simulation.hpp"
+#include "actors/system/simulation.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 #include "protocol/control_protocol.hpp"
 

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/cell/observer.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/log.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 #include "node/control/control_actor.hpp"

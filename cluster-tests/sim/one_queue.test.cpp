@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/cell/observer.hpp"
+#include "actors/system/observer.hpp"
 #include "base/queue_mark.hpp"
 #include "base/transit_budget.hpp"
 #include "cluster-tests/harness/external_worker.hpp"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/transit_budget.hpp"
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/fixture.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/cell/runtime_requests.hpp"
+#include "actors/system/runtime_requests.hpp"
 #include "cluster-tests/watching/shop.hpp"
 #include "node/testing/cluster.hpp"
 #include "protocol/watch_protocol.hpp"

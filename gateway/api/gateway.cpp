@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/cell/observer.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/text/suggest.hpp"
 #include "gateway/api/event_text.hpp"
 #include "gateway/api/openapi.hpp"

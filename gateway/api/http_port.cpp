@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/system_core.hpp"
 #include "actors/scheduler/usable_cores.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/log.hpp"
 
 namespace troupe::node::gateway {

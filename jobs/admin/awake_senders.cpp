@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/coroutine/pause.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
+#include "actors/system/observer.hpp"
 #include "jobs/admin/work_findings.hpp"
 #include "jobs/batch/batch_actor.hpp"
 #include "jobs/batch/job_status.hpp"

@@ -3,7 +3,7 @@
 #include <functional>
 #include <stdexcept>
 
-#include "actors/cell/observer.hpp"
+#include "actors/system/observer.hpp"
 #include "jobs/admin/store_answers.hpp"
 
 namespace troupe::node {

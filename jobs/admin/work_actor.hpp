@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
-#include "actors/cell/dispatch.hpp"
+#include "actors/actor_system.hpp"
 #include "jobs/admin/awake_senders.hpp"
 #include "jobs/admin/output_cursor.hpp"
 #include "jobs/admin/stored_batches.hpp"

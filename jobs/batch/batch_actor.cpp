@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/durable/queue_marks.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/message/trace_scope.hpp"
 #include "actors/state/failure_note.hpp"
+#include "actors/system/observer.hpp"
 #include "base/check.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"

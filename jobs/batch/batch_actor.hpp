@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "actors/actor.hpp"
-#include "actors/cell/dispatch.hpp"
-#include "actors/cell/tagged_outbox.hpp"
+#include "actors/actor_system.hpp"
+#include "actors/tagged_outbox.hpp"
 #include "jobs/batch/backoff_jobs.hpp"
 #include "jobs/batch/batch_fences.hpp"
 #include "jobs/batch/batch_fields.hpp"

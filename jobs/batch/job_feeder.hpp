@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/cell/tagged_outbox.hpp"
+#include "actors/tagged_outbox.hpp"
 #include "jobs/batch/batch_fields.hpp"
 #include "jobs/batch/batch_window.hpp"
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "actors/actor.hpp"
-#include "actors/cell/tagged_outbox.hpp"
+#include "actors/tagged_outbox.hpp"
 #include "jobs/batch/batch_fields.hpp"
 #include "jobs/batch/failure_sifter.hpp"
 #include "jobs/batch/job_feeder.hpp"

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "actors/cell/tagged_outbox.hpp"
 #include "actors/state/attempt_log.hpp"
+#include "actors/tagged_outbox.hpp"
 #include "jobs/batch/batch_fields.hpp"
 #include "jobs/batch/job_phase.hpp"
 #include "jobs/batch/job_story.hpp"

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/cell/tagged_outbox.hpp"
 #include "actors/durable/deferred_values.hpp"
+#include "actors/tagged_outbox.hpp"
 
 namespace troupe::node {
 

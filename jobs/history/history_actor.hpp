@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
-#include "actors/cell/dispatch.hpp"
+#include "actors/actor_system.hpp"
 #include "actors/state/failure_note.hpp"
 #include "actors/state/stored_map.hpp"
 

@@ -8,8 +8,8 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/state/attempt_log.hpp"
+#include "actors/system/observer.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"

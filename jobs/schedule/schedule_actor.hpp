@@ -3,7 +3,7 @@
 #include <string>
 
 #include "actors/actor.hpp"
-#include "actors/cell/dispatch.hpp"
+#include "actors/actor_system.hpp"
 #include "jobs/schedule/schedule_fields.hpp"
 
 namespace troupe::node {

@@ -8,10 +8,10 @@
 #include <filesystem>
 #include <optional>
 
-#include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/message/trace_scope.hpp"
 #include "actors/scheduler/usable_cores.hpp"
+#include "actors/system/observer.hpp"
 #include "base/json/json.hpp"
 #include "base/json/json_payload.hpp"
 #include "base/log.hpp"

@@ -8,9 +8,9 @@
 #include <map>
 #include <stdexcept>
 
-#include "actors/cell/dispatch.hpp"
-#include "actors/cell/observer.hpp"
+#include "actors/actor_system.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/system/observer.hpp"
 #include "base/line_writer.hpp"
 #include "base/log.hpp"
 #include "base/log_journal.hpp"

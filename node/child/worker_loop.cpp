@@ -16,11 +16,11 @@
 #include <stdexcept>
 #include <utility>
 
+#include "actors/actor_system.hpp"
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/dispatch.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/rules/process_rule.hpp"
+#include "actors/system/observer.hpp"
 #include "base/json/json_payload.hpp"
 #include "base/thread_name.hpp"
 #include "base/traceparent.hpp"

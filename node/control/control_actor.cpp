@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/observe/work_book.hpp"
+#include "actors/system/observer.hpp"
 #include "base/text/suggest.hpp"
 #include "node/control/ledger_audit.hpp"
 #include "node/control/handler_why.hpp"

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/dispatch.hpp"
 #include "actors/actor.hpp"
+#include "actors/actor_system.hpp"
 #include "actors/patterns/gather.hpp"
 #include "base/clock.hpp"
 #include "base/wire/message.hpp"

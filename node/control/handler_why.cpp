@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/coroutine/channel.hpp"
+#include "actors/system/observer.hpp"
 #include "node/control/pool_why.hpp"
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"

@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/system/observer.hpp"
 #include "base/transit_budget.hpp"
 #include "base/version.hpp"
 #include "protocol/audit_log.hpp"

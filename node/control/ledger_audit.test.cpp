@@ -5,7 +5,7 @@
 #include <atomic>
 #include <thread>
 
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 #include "actors/testing/test_actors.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/node.hpp"

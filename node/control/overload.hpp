@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "actors/cell/load_shedder.hpp"
+#include "actors/system/load_shedder.hpp"
 #include "base/clock.hpp"
 
 namespace troupe::node {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/coroutine/channel.hpp"
+#include "actors/system/observer.hpp"
 #include "node/control/pool_why.hpp"
 
 namespace troupe::node {

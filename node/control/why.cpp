@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/observer.hpp"
+#include "actors/system/observer.hpp"
 #include "node/node_core.hpp"
 #include "node/monitoring/queues.hpp"
 

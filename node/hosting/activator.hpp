@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/exit_report.hpp"
+#include "actors/rules/exit_report.hpp"
 #include "node/hosting/hosted_kinds.hpp"
 #include "node/hosting/kinds.hpp"
 #include "node/loop/cluster_loop.hpp"

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/observe/work_book.hpp"
 #include "actors/pool/pool_actor.hpp"
+#include "actors/system/observer.hpp"
 #include "node/hosting/run_after.hpp"
 
 namespace troupe::node {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/cell/observer.hpp"
 #include "actors/message/kind_table.hpp"
 #include "actors/state/delivery.hpp"
+#include "actors/system/observer.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/name_watch.hpp"
+#include "actors/system/name_watch.hpp"
 #include "base/log.hpp"
 #include "base/wire/record.hpp"
 #include "node/hosting/run_after.hpp"

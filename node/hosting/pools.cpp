@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/observer.hpp"
+#include "actors/system/observer.hpp"
 #include "protocol/control_protocol.hpp"
 
 namespace troupe::node {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 #include "node/hosting/run_after.hpp"
 
 namespace troupe::node {

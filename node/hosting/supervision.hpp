@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "actors/cell/exit_report.hpp"
+#include "actors/rules/exit_report.hpp"
 #include "actors/spawn_options.hpp"
 
 namespace troupe::node {

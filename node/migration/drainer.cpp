@@ -5,9 +5,9 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/suspects.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/system/suspects.hpp"
 #include "base/log.hpp"
 #include "jobs/external/job_queue.hpp"
 #include "node/hosting/run_after.hpp"

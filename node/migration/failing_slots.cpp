@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/observer.hpp"
-#include "actors/cell/runtime_requests.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/runtime_requests.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/placement.hpp"
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/cell/observer.hpp"
-#include "actors/cell/runtime_requests.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/runtime_requests.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"

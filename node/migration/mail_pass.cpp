@@ -5,10 +5,10 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/name_watch.hpp"
 #include "actors/message/topic_label.hpp"
 #include "actors/state/delivery.hpp"
 #include "actors/state/job_messages.hpp"
+#include "actors/system/name_watch.hpp"
 
 namespace troupe::node {
 

@@ -6,9 +6,9 @@
 #include <map>
 #include <utility>
 
-#include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/system/observer.hpp"
 #include "jobs/admin/job_views.hpp"
 #include "jobs/admin/work_selection.hpp"
 

@@ -4,8 +4,8 @@
 #include <charconv>
 #include <utility>
 
-#include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/system/observer.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
 #include "node/monitoring/merging.hpp"

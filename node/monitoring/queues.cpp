@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "actors/cell/observer.hpp"
+#include "actors/system/observer.hpp"
 
 namespace troupe::node {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "actors/cell/observer.hpp"
+#include "actors/system/observer.hpp"
 #include "base/backoff.hpp"
 #include "base/json/json.hpp"
 #include "base/log.hpp"

@@ -4,9 +4,9 @@
 #include <memory>
 #include <utility>
 
-#include "actors/cell/runtime_requests.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "actors/state/job_messages.hpp"
+#include "actors/system/runtime_requests.hpp"
 #include "node/monitoring/topic_listener.hpp"
 
 namespace troupe::node {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/suspects.hpp"
+#include "actors/system/suspects.hpp"
 #include "registry/store.hpp"
 
 namespace troupe::node {

@@ -8,7 +8,7 @@
 #include <string>
 #include <thread>
 
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/trace_context.hpp"
 #include "node/names/death_note.hpp"
 #include "node/process/crash_stack.hpp"

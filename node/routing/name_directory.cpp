@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/name_watch.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/name_watch.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/log.hpp"
 #include "base/name_hash.hpp"
 #include "protocol/control_protocol.hpp"

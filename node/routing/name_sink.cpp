@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/name_watch.hpp"
 #include "actors/rules/name_rule.hpp"
+#include "actors/system/name_watch.hpp"
 #include "base/wire/record.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/peer_sink.hpp"

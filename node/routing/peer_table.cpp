@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 
 namespace troupe::node {
 

@@ -6,14 +6,14 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/name_watch.hpp"
-#include "actors/cell/observer.hpp"
 #include "actors/jobs/work_requests.hpp"
 #include "actors/message/peer_types.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/patterns/stream_source.hpp"
 #include "actors/scheduler/handler_timer.hpp"
 #include "actors/state/job_messages.hpp"
+#include "actors/system/name_watch.hpp"
+#include "actors/system/observer.hpp"
 #include "base/log.hpp"
 #include "base/wire/record.hpp"
 #include "protocol/control_protocol.hpp"

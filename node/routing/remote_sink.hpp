@@ -8,8 +8,8 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/cell/control.hpp"
 #include "actors/message/message_sink.hpp"
+#include "actors/system/control.hpp"
 #include "base/ids.hpp"
 #include "base/mutex.hpp"
 #include "node/routing/peer/given_up_requests.hpp"

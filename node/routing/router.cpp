@@ -4,10 +4,10 @@
 #include <array>
 #include <utility>
 
-#include "actors/cell/activations.hpp"
-#include "actors/cell/name_watch.hpp"
 #include "actors/message/peer_types.hpp"
 #include "actors/rules/name_rule.hpp"
+#include "actors/system/activations.hpp"
+#include "actors/system/name_watch.hpp"
 #include "base/log.hpp"
 #include "base/wire/message.hpp"
 #include "protocol/audit_log.hpp"

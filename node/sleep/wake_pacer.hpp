@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/cell/load_shedder.hpp"
-#include "actors/cell/load_sizes.hpp"
+#include "actors/system/load_shedder.hpp"
+#include "actors/system/load_sizes.hpp"
 #include "node/hosting/catalog.hpp"
 #include "node/sleep/evictor.hpp"
 #include "node/sleep/page_pacer.hpp"

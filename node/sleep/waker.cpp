@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "actors/cell/observer.hpp"
+#include "actors/system/observer.hpp"
 #include "base/expiry_list.hpp"
 #include "base/name_hash.hpp"
 #include "node/hosting/run_after.hpp"

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/system_core.hpp"
 #include "actors/scheduler/no_waiting.hpp"
+#include "actors/system/system_core.hpp"
 #include "actors/testing/failure.hpp"
 #include "actors/testing/post_mortem.hpp"
 #include "actors/testing/unexpected_exceptions.hpp"

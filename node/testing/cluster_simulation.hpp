@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "actors/cell/simulation.hpp"
+#include "actors/system/simulation.hpp"
 #include "node/node.hpp"
 
 namespace troupe::testing {

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/system_core.hpp"
 #include "actors/durable/attempts.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/system/system_core.hpp"
 
 namespace troupe::harness {
 

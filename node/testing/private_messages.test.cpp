@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "actors/cell/behaviour.hpp"
+#include "actors/behaviour.hpp"
 #include "clients/cpp/client.hpp"
 #include "node/testing/cluster.hpp"
 

@@ -15,10 +15,10 @@
 #include "actors/actor.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/observer.hpp"
-#include "actors/cell/system_core.hpp"
 #include "actors/message/kind_table.hpp"
 #include "actors/observe/event_ring.hpp"
+#include "actors/system/observer.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
 

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/cell/handler_scope.hpp"
+#include "actors/system/handler_scope.hpp"
 #include "base/clock.hpp"
 #include "base/log_tap.hpp"
 #include "node/testing/world.hpp"

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/control.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/control.hpp"
+#include "actors/system/system_core.hpp"
 
 namespace troupe::actors {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {

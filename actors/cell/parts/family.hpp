@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "actors/cell/control.hpp"
 #include "actors/scheduler/timers.hpp"
+#include "actors/system/control.hpp"
 #include "base/clock.hpp"
 
 namespace troupe::actors {

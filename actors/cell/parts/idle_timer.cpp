@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 
 namespace troupe::actors {
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "actors/cell/behaviour.hpp"
+#include "actors/behaviour.hpp"
 #include "actors/testing/stepped_test.hpp"
 #include "actors/testing/test_actors.hpp"
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/control.hpp"
 #include "actors/cell/parts/notice_queue.hpp"
 #include "actors/cell/stored_actor.hpp"
 #include "actors/message/trace_scope.hpp"
+#include "actors/system/control.hpp"
 
 namespace troupe::actors {
 

@@ -6,7 +6,7 @@
 
 #include "actors/actor_ref.hpp"
 #include "actors/ask.hpp"
-#include "actors/cell/handler_scope.hpp"
+#include "actors/system/handler_scope.hpp"
 
 namespace troupe::actors {
 

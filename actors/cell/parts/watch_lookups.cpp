@@ -1,11 +1,11 @@
 #include "actors/cell/parts/watch_lookups.hpp"
 
-#include "actors/cell/activation_sink.hpp"
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/name_watch.hpp"
-#include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/stored_actor.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/activation_sink.hpp"
+#include "actors/system/name_watch.hpp"
+#include "actors/system/runtime_requests.hpp"
+#include "actors/system/system_core.hpp"
 
 namespace troupe::actors {
 

@@ -6,8 +6,8 @@
 #include <set>
 #include <utility>
 
-#include "actors/cell/control.hpp"
 #include "actors/cell/parts/by_actor.hpp"
+#include "actors/system/control.hpp"
 
 namespace troupe::actors {
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "actors/cell/name_watch.hpp"
+#include "actors/system/name_watch.hpp"
 #include "actors/testing/stepped_test.hpp"
 
 namespace troupe::actors {

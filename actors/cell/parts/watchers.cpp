@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "actors/cell/activation_sink.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/message/message_sink.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/activation_sink.hpp"
+#include "actors/system/system_core.hpp"
 
 namespace troupe::actors {
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "actors/actor.hpp"
-#include "actors/cell/control.hpp"
 #include "actors/cell/parts/by_actor.hpp"
 #include "actors/cell/parts/watch_lookups.hpp"
+#include "actors/system/control.hpp"
 
 namespace troupe::actors {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/cell/observer.hpp"
 #include "actors/state/stored_reply_to.hpp"
+#include "actors/system/observer.hpp"
 #include "actors/testing/memory_store.hpp"
 #include "actors/testing/test_system.hpp"
 

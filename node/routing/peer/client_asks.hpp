@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "actors/actor_ref.hpp"
-#include "actors/cell/system_core.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/clock.hpp"
 #include "base/ids.hpp"
 #include "base/mutex.hpp"

@@ -8,10 +8,10 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/cell/system_core.hpp"
 #include "actors/message/chain.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/message/equal_bodies.hpp"
+#include "actors/system/system_core.hpp"
 #include "base/clock.hpp"
 #include "base/ids.hpp"
 #include "base/mutex.hpp"

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/cell/dispatch.hpp"
+#include "actors/actor_system.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "actors/scheduler/handler_timer.hpp"
 #include "base/log.hpp"

@@ -1,0 +1,178 @@
+#include "actors/tagged_outbox.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/cell/cell_parts.hpp"
+#include "actors/durable/deferred_values.hpp"
+#include "actors/durable/failure_notes.hpp"
+#include "actors/durable/outbox.hpp"
+#include "actors/durable/queue_marks.hpp"
+#include "actors/durable/setbacks.hpp"
+#include "actors/state/work_phase.hpp"
+#include "base/check.hpp"
+
+namespace troupe::actors {
+
+Outbox& TaggedOutbox::outbox() const {
+  return cell_.parts().stored->keeper().tables().get<Outbox>();
+}
+
+void TaggedOutbox::add(const AnyRef& to, Job job, const DeliveryOptions& options) {
+  TROUPE_CHECK(job.tag != 0, "the end of a job without a tag would not reach its sender");
+  const std::uint32_t type_id = base::fnv1a(job.type);
+  outbox().add(to, {std::move(job.type), type_id, 0, std::move(job.body)}, options,
+               {.is_idempotent = true,
+                .knows_class = job.is_typed,
+                .lacks_state = true,
+                .tag = job.tag,
+                .saves_memory = job.saves_memory,
+                .start_by = job.start_by,
+                .trace = job.trace},
+               job.ended_backoff);
+}
+
+void TaggedOutbox::cancel(const std::string& type, const std::string& key) {
+  outbox().cancel(base::fnv1a(type), key);
+}
+
+bool TaggedOutbox::retry(const OpenJob& job) {
+  return outbox().retry({job.entry->content.key.serial(), job.entry->place});
+}
+
+void TaggedOutbox::release_held() {
+  outbox().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
+    if (outbox().is_held(item) || item.entry.setbacks.losses >= quick_losses_max) {
+      outbox().retry(item.key());
+    }
+    return true;
+  });
+}
+
+bool TaggedOutbox::cancel(const OpenJob& job) {
+  return !job.entry->content.is_recalled &&
+         outbox().cancel(OutboxItem::Key{job.entry->content.key.serial(), job.entry->place});
+}
+
+void TaggedOutbox::set_paused(bool is_paused) {
+  if (outbox().is_paused() != is_paused) {
+    outbox().set_paused(is_paused);
+  }
+}
+
+void TaggedOutbox::set_stored_jobs(const std::string& receiver, const StoredJobs& jobs) {
+  WorkTables& tables = cell_.parts().stored->keeper().tables();
+  if (jobs != StoredJobs{} || tables.find<QueueMarks>() != nullptr) {
+    tables.get<QueueMarks>().set_stored_jobs(receiver, jobs);
+  }
+}
+
+void TaggedOutbox::note(FailureNote note) {
+  if (cell_.system().keeps_history()) {
+    cell_.parts().stored->keeper().tables().get<FailureNotes>().add(std::move(note));
+  }
+}
+
+void TaggedOutbox::set_running_max(std::size_t count) {
+  outbox().set_running_max(count);
+}
+
+void TaggedOutbox::set_give_up(GiveUp rule) {
+  outbox().set_give_up(rule);
+}
+
+void TaggedOutbox::set_idle_time(base::Duration time, bool sleeps_while_waiting) {
+  cell_.set_idle_time(time, sleeps_while_waiting);
+}
+
+void TaggedOutbox::skip_comparison() {
+  cell_.parts().stored->keeper().skip_comparison();
+}
+
+bool TaggedOutbox::has_values() const {
+  const base::StateStore* const store = cell_.parts().stored->keeper().store();
+  return store != nullptr && store->defers_entries();
+}
+
+DeferredValues& TaggedOutbox::values() const {
+  return cell_.parts().stored->keeper().tables().get<DeferredValues>();
+}
+
+void TaggedOutbox::call_at(std::optional<std::size_t> fresh_jobs) {
+  outbox().call_at(fresh_jobs);
+}
+
+void TaggedOutbox::set_backoff_jobs_max(std::size_t count) {
+  outbox().set_backoff_jobs_max(count);
+}
+
+JobLoad TaggedOutbox::load() const {
+  return outbox().load_of_jobs();
+}
+
+bool TaggedOutbox::has_further_end() const {
+  return outbox().has_further_end();
+}
+
+std::size_t TaggedOutbox::running() const {
+  return outbox().running_jobs();
+}
+
+std::optional<TaggedOutbox::Obstacle> TaggedOutbox::obstacle() const {
+  std::optional<Obstacle> worst;
+  outbox().visit([&](const OutboxItem& item, std::string_view offer_failure) {
+    if (!offer_failure.empty()) {
+      worst = Obstacle{.reason = std::string{offer_failure}};
+      return false;  // it holds up all jobs
+    }
+    const OutboxEntry& entry = item.entry;
+    if (failure_count(entry) > (worst ? worst->failures : 0) && !entry.retry.reason.empty()) {
+      worst = Obstacle{entry.terms.tag, failure_count(entry), entry.retry.reason};
+    }
+    return true;
+  });
+  return worst;
+}
+
+std::size_t TaggedOutbox::failing_jobs() const {
+  std::size_t count = 0;
+  outbox().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
+    count += is_given_up(item.entry, GiveUp::if_failing) ? 1 : 0;
+    return true;
+  });
+  return count;
+}
+
+std::optional<TaggedOutbox::OpenJob> TaggedOutbox::find(std::uint64_t tag) const {
+  std::optional<OpenJob> found;
+  outbox().visit([&](const OutboxItem& item, std::string_view offer_failure) {
+    if (item.entry.terms.tag != tag) {
+      return true;
+    }
+    found = OpenJob{.entry = &item.entry,
+                    .offer_failure = offer_failure,
+                    .is_held = outbox().is_held(item),
+                    .details = outbox().details(item),
+                    .is_failing = work_state_of(item.entry) == base::JobState::failing};
+    if (is_at_worker(item.entry) && item.running_since != base::time_never) {
+      found->running_for = std::max(cell_.system().clock().now() - item.running_since, {});
+    }
+    return false;
+  });
+  return found;
+}
+
+std::set<std::uint64_t> TaggedOutbox::cancelled() const {
+  std::set<std::uint64_t> tags;
+  outbox().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
+    if (item.entry.content.is_recalled) {
+      tags.insert(item.entry.terms.tag);
+    }
+    return true;
+  });
+  return tags;
+}
+
+}  // namespace troupe::actors
