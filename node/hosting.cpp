@@ -13,7 +13,6 @@
 #include "actors/system/simulation.hpp"
 #include "base/log.hpp"
 #include "base/waiting_list.hpp"
-#include "jobs/external/job_queue.hpp"
 #include "node/hosting/pools.hpp"
 #include "node/hosting/run_after.hpp"
 #include "node/name_pages.hpp"
@@ -432,7 +431,7 @@ void Hosting::on_record(const registry::Record& record) {
   }
   // A pool's first worker has come. Until their next tries, the senders of each node would leave it
   // idle, or to younger jobs.
-  if (record.state == NameState::bound && record.kind == JobQueue::kind) {
+  if (record.state == NameState::bound && record.kind == client_pool_kind) {
     parts_.system.core().absent_receivers().note_found(record.name, true);
   }
   rebalancer_.on_changed(record);
@@ -534,7 +533,7 @@ std::vector<Hosting::Movable> Hosting::movable_actors(std::size_t names_max) con
     const auto kind = parts_.kinds.find(slot.kind);
     Movable movable{name, slot.actors,
                     kind != nullptr && kind->type->state != nullptr && kind->options.workers == 0};
-    movable.is_pool = slot.kind == JobQueue::kind || (kind != nullptr && kind->options.workers > 0);
+    movable.is_pool = kind != nullptr && kind->is_pool();
     for (auto at = slot.names.begin();
          at != slot.names.end() && movable.first_names.size() < names_max; ++at) {
       if (slot.actors == slot.names.size() || catalog_.actor_of(*at)) {

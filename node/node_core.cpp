@@ -127,7 +127,7 @@ NodeCore::NodeCore(Config config, NodeParts parts)
   kinds_
       .host<actors::TopicActor>(topic_pattern, {.restart = {.restart = actors::Restart::temporary}})
       .value();
-  kinds_.host<JobQueue>(JobQueue::kind, {}).value();
+  kinds_.host<JobQueue>(client_pool_kind, {}).value();
 }
 
 NodeCore::~NodeCore() {
@@ -314,7 +314,7 @@ base::Result<void> NodeCore::start() {
 }
 
 registry::Self NodeCore::self() const {
-  std::vector<std::string> hosts{topic_pattern, JobQueue::kind};
+  std::vector<std::string> hosts{topic_pattern, client_pool_kind};
   // A client waits for a service that a node has ever offered. So a node that takes the store of its
   // cluster offers batches and schedules only once it has opened that store.
   if (!keeps_store_ || !config_.store.empty() ||

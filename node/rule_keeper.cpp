@@ -9,10 +9,9 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/jobs/run_book.hpp"
-#include "actors/pool/pool_actor.hpp"
+#include "actors/pool/any_pool.hpp"
 #include "base/text/characters.hpp"
 #include "base/wire/record.hpp"
-#include "jobs/external/job_queue.hpp"
 
 namespace troupe::node {
 
@@ -42,11 +41,8 @@ actors::PoolRules::All rules_in(const registry::Settings& settings) {
 
 /// In the actor's turn. One without workers of its own looks at its offers after any call.
 void look_at_offers_again() {
-  actors::Actor* const actor = &actors::ActorCell::current()->object();
-  if (auto* const pool = dynamic_cast<actors::detail::PoolActor*>(actor)) {
+  if (actors::AnyPool* const pool = actors::AnyPool::in_turn()) {
     pool->go_on();
-  } else if (auto* const queue = dynamic_cast<JobQueue*>(actor)) {
-    queue->go_on();
   }
 }
 

@@ -133,7 +133,7 @@ void PoolActor::on_unhandled(Envelope&& message) {
     }
     return;
   }
-  ++taken_messages_;
+  count_taken();
   const auto job = std::make_shared<PoolJob>();
   job->asker = ReplyRight{message->take_reply(), message->by_name, message->deadline};
   job->message = std::move(message);
@@ -248,12 +248,12 @@ std::uint32_t PoolActor::unfinished_messages() const {
   return messages;
 }
 
-std::uint64_t PoolActor::finished_messages() const {
+std::uint64_t PoolActor::owed_messages() const {
   std::uint64_t open = waiting() + unfinished_messages();
   for (const auto& worker : workers_) {
     open += messages_at(*worker);
   }
-  return taken_messages_ - std::min(open, taken_messages_);  // a broadcast is open at each worker
+  return open;
 }
 
 // Waiting.

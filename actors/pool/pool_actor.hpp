@@ -14,6 +14,7 @@
 #include "actors/coroutine/suspension.hpp"
 #include "actors/jobs/blame.hpp"
 #include "actors/jobs/dispatcher.hpp"
+#include "actors/pool/any_pool.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/pool/pool_job.hpp"
 
@@ -45,11 +46,9 @@ struct PoolSetup {
 [[nodiscard]] PoolSetup pool_setup(const ActorType& worker, MakerPtr maker, SpawnOptions& options);
 
 /// See pool.hpp.
-class PoolActor : public Actor {
+class PoolActor : public AnyPool {
  public:
   using Protocol = actors::Pool;
-  static constexpr bool troupe_passes_jobs_on = true;
-  static constexpr std::uint32_t attempts_max = 3;
   /// How many messages a worker may have at once, except on demand.
   static constexpr std::uint32_t room_default = 16;
   /// So many workers are searched faster than an index is kept.
@@ -64,8 +63,7 @@ class PoolActor : public Actor {
   void on_unhandled(Envelope&& message);
 
   // In the pool's turn, through the desk.
-  /// Gives out what waits, as far as there is room.
-  void go_on();
+  void go_on() final;
   /// A worker did not answer the job.
   void job_failed(const std::shared_ptr<PoolJob>& job, Envelope reply);
   /// See Quarantine::note_end().
@@ -85,9 +83,6 @@ class PoolActor : public Actor {
   [[nodiscard]] std::size_t worker_count() const { return workers_.size(); }
   /// Those that have a message or a job.
   [[nodiscard]] std::size_t busy_workers() const;
-  /// The asks and tells that this object has taken from its mailbox, and those of them that have ended.
-  [[nodiscard]] std::uint64_t taken_messages() const { return taken_messages_; }
-  [[nodiscard]] std::uint64_t finished_messages() const;
   [[nodiscard]] std::size_t jobs_behind_keys() const { return dispatcher_.busy_keys().size(); }
   /// Those of which a worker has an ask or a tell.
   [[nodiscard]] std::vector<std::uint64_t> keys_of_messages() const;
@@ -135,6 +130,7 @@ class PoolActor : public Actor {
     [[nodiscard]] bool is_due() const { return !messages.empty() && messages.front().first <= offers; }
   };
 
+  [[nodiscard]] std::uint64_t owed_messages() const final;
   Task<Envelope> hold_mailbox();
   [[nodiscard]] JobTraits traits_of(MessageBlock& message);
   [[nodiscard]] bool is_full() const;
@@ -201,7 +197,6 @@ class PoolActor : public Actor {
   std::deque<Job> waiting_;
   Blame blame_;
   Dispatcher dispatcher_;
-  std::uint64_t taken_messages_ = 0;
   std::uint64_t earlier_jobs_ = 0;
   EarlierKeys earlier_keys_{std::in_place};
   std::size_t bound_ = 0;  ///< how many wait for one worker; see PoolWorker::bound

@@ -15,6 +15,7 @@
 #include "actors/pool/pool_actor.hpp"
 #include "jobs/admin/job_views.hpp"
 #include "node/control/why.hpp"
+#include "node/hosting/kinds.hpp"
 #include "node/monitoring/pool_health.hpp"
 
 namespace troupe::node {
@@ -146,7 +147,7 @@ void conclude_from_rule(control::WhyReply& reply, const control::PoolRule& rule)
 }  // namespace
 
 bool is_pool(const control::WhyReply& reply) {
-  return reply.type == "Pool" || reply.where.kind == JobQueue::kind;
+  return reply.type == "Pool" || reply.where.kind == client_pool_kind;
 }
 
 void detail::conclude_pool(control::WhyReply& reply) {

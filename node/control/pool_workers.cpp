@@ -37,7 +37,7 @@ std::size_t ask_job_queues(NodeCore& core, const std::vector<std::string>& names
   actors::ActorSystem& system = core.system();
   return static_cast<std::size_t>(std::ranges::count_if(names, [&](const std::string& name) {
     const registry::Record* const record = core.cluster().find(name);
-    return record != nullptr && record->kind == JobQueue::kind &&
+    return record != nullptr && record->kind == client_pool_kind &&
            record->state == registry::NameState::bound && record->holder == system.node() &&
            system.call(system.ref_of(record->actor), [told, name] {
              const auto& queue =
@@ -90,7 +90,7 @@ std::function<void()> make_pool_namer(NodeCore& core) {
     if (std::exchange(revision, core.cluster().revision()) != core.cluster().revision()) {
       external.clear();
       for (const auto& [name, record] : core.cluster().records()) {
-        if (record.kind == JobQueue::kind) {
+        if (record.kind == client_pool_kind) {
           external.insert(name);
         }
       }

@@ -80,11 +80,11 @@ void ControlActor::on(const control::Work& message, actors::ReplyTo<control::Job
   const registry::Record* record = core_->cluster().find(message.name);
   const bool is_held = record != nullptr && registry::is_held(record->state);
   const std::string kind = is_held ? record->kind : core_->hosting().host_of(message.name);
-  if (kind != JobQueue::kind && (is_held || !kind.empty())) {
+  if (kind != client_pool_kind && (is_held || !kind.empty())) {
     answer->refuse("already_exists: '" + message.name + "' is of kind '" + kind + "'",
                    base::Errc::already_exists);
   } else if (!is_held) {
-    core_->hosting().start_kind(JobQueue::kind, {.name = message.name, .placement = "any"},
+    core_->hosting().start_kind(client_pool_kind, {.name = message.name, .placement = "any"},
                          [message, answer, core = core_](const auto& row) {
                            if (row.ok()) {
                              ask_again(wants_error(message), answer, name_moves_text);
@@ -110,7 +110,7 @@ void ControlActor::on(const WorkElsewhere& message, actors::ReplyTo<control::Job
   const registry::Record* record =
       core_->knows_names() ? core_->cluster().find(message.work.name) : nullptr;
   if (record == nullptr || record->state != registry::NameState::bound ||
-      record->holder != system().node() || record->kind != JobQueue::kind) {
+      record->holder != system().node() || record->kind != client_pool_kind) {
     ask_again_later(*core_, message.work, answer, name_moves_text);
     return;
   }
@@ -176,7 +176,7 @@ actors::Task<bool> ControlActor::on(AwaitRules message) {
 }
 
 actors::Task<control::WhyReply> ControlActor::add_workers(control::WhyReply reply) {
-  if (reply.where.kind != JobQueue::kind || reply.type.empty()) {
+  if (reply.where.kind != client_pool_kind || reply.type.empty()) {
     co_return reply;
   }
   const actors::Channel<JobQueue::Counts> told{1};

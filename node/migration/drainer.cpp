@@ -7,9 +7,9 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/pool/any_pool.hpp"
 #include "actors/system/suspects.hpp"
 #include "base/log.hpp"
-#include "jobs/external/job_queue.hpp"
 #include "node/hosting/run_after.hpp"
 #include "protocol/batch_protocol.hpp"
 
@@ -433,7 +433,7 @@ void Drainer::inspect_slot(const Catalog::Slot& slot, const Round& round) {
     if (catalog_.activations().at(name).state != Catalog::Activation::State::running) {
       continue;
     }
-    if (slot.kind == JobQueue::kind) {
+    if (slot.kind == client_pool_kind) {
       inspect_queue(name);
     } else if (only_passes_on(slot.kind)) {
       catalog_.hand_over(name);
@@ -568,8 +568,8 @@ void Drainer::inspect_queue(const std::string& name) {
   progress.actor = catalog_.actor_of(name);
   system_.run_in_turn(progress.actor, [this, name, end = ends_at_] {
     actors::ActorCell& cell = *actors::ActorCell::current();
-    const std::uint32_t open =
-        cell.has_object() ? static_cast<JobQueue&>(cell.object()).finish_messages(end) : 0;
+    actors::AnyPool* const pool = actors::AnyPool::in_turn();
+    const std::uint32_t open = pool != nullptr ? pool->finish_messages(end) : 0;
     const Progress seen{.actor = cell.id(), .is_open = open > 0, .handlers = open};
     loop_.post([this, name, seen] { on_inspected(name, seen, {}, {}); });
   });
@@ -717,9 +717,9 @@ LastMail::Scope Drainer::plan_mail() {
     return {};
   }
   LastMail::Scope scope = own_kinds(false);
-  if (!has_other_host(JobQueue::kind)) {
-    scope.kinds.insert(JobQueue::kind);
-    scope.pools.insert(JobQueue::kind);
+  if (!has_other_host(client_pool_kind)) {
+    scope.kinds.insert(client_pool_kind);
+    scope.pools.insert(client_pool_kind);
   }
   if (course_.has_reached(DrainPhase::crews)) {
     // The workers of this node take no more messages.

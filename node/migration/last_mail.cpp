@@ -4,19 +4,14 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/pool/pool_actor.hpp"
-#include "jobs/external/job_queue.hpp"
+#include "actors/pool/any_pool.hpp"
 
 namespace troupe::node {
 
 LastMail::PoolCounts LastMail::count_in_turn() {
   const actors::ActorCell& cell = *actors::ActorCell::current();
-  const actors::Actor* const object = cell.has_object() ? &cell.object() : nullptr;
-  if (const auto* pool = dynamic_cast<const actors::detail::PoolActor*>(object)) {
+  if (const actors::AnyPool* const pool = actors::AnyPool::in_turn()) {
     return {cell.queued() + pool->taken_messages(), pool->finished_messages()};
-  }
-  if (const auto* queue = dynamic_cast<const JobQueue*>(object)) {
-    return {cell.queued() + queue->taken_messages(), queue->finished_messages()};
   }
   return {.accepted = cell.queued()};
 }
@@ -82,7 +77,7 @@ bool LastMail::awaits_external_worker() const {
   return std::ranges::any_of(pools_, [this](const auto& named) {
     const Catalog::Slot* slot = catalog_.find_slot(named.first);
     return named.second.finished < named.second.owed && slot != nullptr &&
-           slot->kind == JobQueue::kind;
+           slot->kind == client_pool_kind;
   });
 }
 
