@@ -25,8 +25,7 @@ function(page_test name page)
 endfunction()
 
 page_test(readme ../README.md)
-foreach(chapter 1-account 2-durable-state 3-three-nodes 4-transfer 5-background-work 6-testing
-    jobs-1-commands jobs-2-worker jobs-3-failures jobs-4-stages jobs-5-schedule)
+foreach(chapter 1-account 2-durable-state 3-three-nodes 4-transfer 5-background-work 6-testing jobs)
   page_test(${chapter} tutorial/${chapter}.md long)
 endforeach()
 page_test(bad-jobs bad-jobs.md long)

@@ -1,4 +1,4 @@
-"""What MkDocs adds to the pages of docs/: the C++ reference, and the files that they link to.
+"""What MkDocs adds to the pages of docs/: the navigation, the C++ reference, and linked files.
 
 A page links to a file outside of docs/ by its relative path, which works in the repository. The
 site gets a copy of each such file as a page below source/. The search also works without a server.
@@ -79,6 +79,16 @@ def linked_files(origins: list[str]) -> set[str]:
                 found.add(path)
                 origins += [path] if path.endswith(".md") else []
     return found
+
+
+def on_config(config: MkDocsConfig) -> None:
+    """Makes the navigation from the table of contents in docs/README.md: a section for each row."""
+    contents = (ROOT / "docs/README.md").read_text("utf-8")
+    config.nav = [{"Contents": "README.md"}]
+    for section, row in re.findall(r"(?m)^\| (.*?) \| (\[.*) \|$", contents):
+        links = re.findall(r"\[(.*?)\]\((.*?)\)", row)
+        pages = [{title: page_of(target_of(link, "docs/README.md"))} for title, link in links]
+        config.nav.append({section: pages})
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
