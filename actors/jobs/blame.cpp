@@ -10,7 +10,7 @@ namespace troupe::actors {
 
 namespace {
 
-/// A look visits all sites, so not each job may cost one.
+/// Quarantine visits all sites to weigh its evidence, which would be too slow for each job.
 constexpr base::Duration evidence_interval = std::chrono::milliseconds{100};
 static_assert(Blame::suspect_wait < job_hold_max);
 
@@ -73,7 +73,7 @@ std::shared_ptr<const SiteRun> Blame::note_start(std::string_view site, JobOffer
                                                  base::TimePoint now) {
   const auto at = sites_.find(site);
   if (!is_enabled_ || at == sites_.end()) {
-    offer.forgives_losses |= !is_enabled_;  // a crew keeps what its pool has said
+    offer.forgives_losses |= !is_enabled_;  // a crew must not reset the flag that its pool has set
     return nullptr;
   }
   offer.forgives_losses = at->second.traits().has_own_processes;
@@ -112,12 +112,13 @@ bool Blame::awaits_replacement(const Site& site, const JobOffer& offer) const {
   if (site.traits().started >= run.ended || clock_.wall_now() - replacement_wait >= run.ended) {
     return false;
   }
-  // Some deployments start the new sites first. A job that has met other trouble takes no such bet.
+  // Some deployments start the new sites before they stop the old ones. So the job does not wait if
+  // all sites are young. That is only a guess, so a job that has lost two attempts still waits.
   const base::WallTime recently = std::max(run.began, run.ended - replacement_wait);
-  return offer.attempt > 2 || std::ranges::any_of(sites_, [&](const NamedSite& other) {
-           return other.second.traits().started <= recently &&
-                  other.second.serves(offer.job.type_id);
-         });
+  const auto is_old = [&](const NamedSite& other) {
+    return other.second.traits().started <= recently && other.second.serves(offer.job.type_id);
+  };
+  return offer.attempt > 2 || std::ranges::any_of(sites_, is_old);
 }
 
 JobHold Blame::hold_at(const NamedSite& site, const JobOffer& offer, base::TimePoint since,
@@ -130,7 +131,7 @@ JobHold Blame::hold_at(const NamedSite& site, const JobOffer& offer, base::TimeP
   }
   if (const std::uint8_t own = suspicion_of(offer); own > 0) {
     const std::uint8_t other = site.second.suspicion();
-    // The time in which the pool had no such site does not count: the suspects had no chance then.
+    // The wait counts from when the site has joined, because no suspect could run there earlier.
     const bool may_share = std::max(own, other) == weak_suspicion &&
                            now >= std::max(since, site.second.known_since()) + suspect_wait;
     if (other > 0 && !may_share) {
@@ -152,12 +153,13 @@ bool Blame::admits(std::string_view site, const JobOffer& offer, base::TimePoint
   if (hold_at(*at, offer, since, now) != JobHold::none) {
     return false;
   }
+  // Lower is better.
   const auto rank_of = [&](std::string_view name) {
     return std::tuple{quarantine_.standing_of(name), has_failed_on_host_of(offer, name),
                       has_failed_at(offer, name)};
   };
   const auto own = rank_of(site);
-  // A retry leaves a site only for one that takes it at once. So this preference idles no worker.
+  // A retry skips a site only if a better one can begin it at once. So no worker idles for that.
   return offer.attempt <= 1 || own == decltype(own){} ||
          std::ranges::none_of(sites_, [&](const NamedSite& other) {
            return rank_of(other.first) < own && other.second.has_room() &&
@@ -171,16 +173,16 @@ bool Blame::is_last_choice(std::string_view site, const JobOffer& offer) const {
   if (at == sites_.end() || offer.attempt <= 1 || offer.is_released) {
     return false;
   }
-  // A first attempt is the cheapest probe.
+  // A failing site should rather get a first attempt as its probe, which has the least to lose.
   return (suspicion_of(offer) > 0 && at->second.suspicion() > 0) ||
          (!quarantine_.text().empty() &&
           quarantine_.standing_of(site) == Quarantine::Standing::failing);
 }
 
 JobHold Blame::hold_of(const JobOffer& offer, base::TimePoint since, base::TimePoint now) const {
-  JobHold at_free = JobHold::none;
-  JobHold at_busy = JobHold::none;
-  bool has_taker = false;
+  JobHold hold_at_free = JobHold::none;
+  JobHold hold_at_busy = JobHold::none;
+  bool is_admitted_anywhere = false;
   for (const NamedSite& site : sites_) {
     if (!site.second.serves(offer.job.type_id)) {
       continue;
@@ -190,11 +192,11 @@ JobHold Blame::hold_of(const JobOffer& offer, base::TimePoint since, base::TimeP
     if (hold == JobHold::none && has_room) {
       return JobHold::none;
     }
-    has_taker = has_taker || hold == JobHold::none;
-    JobHold& highest = has_room ? at_free : at_busy;
+    is_admitted_anywhere = is_admitted_anywhere || hold == JobHold::none;
+    JobHold& highest = has_room ? hold_at_free : hold_at_busy;
     highest = std::max(highest, hold);
   }
-  return at_free != JobHold::none || has_taker ? at_free : at_busy;
+  return hold_at_free != JobHold::none || is_admitted_anywhere ? hold_at_free : hold_at_busy;
 }
 
 }  // namespace troupe::actors

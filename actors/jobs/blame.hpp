@@ -12,21 +12,28 @@
 
 namespace troupe::actors {
 
-/// Decides which sites of a pool may begin a job, by the rules of docs/bad-jobs.md. A job avoids
-/// sites that fail, sites with another suspect, and sites that a deployment has yet to restart.
-/// The rules hold back single jobs, and never empty a site.
+/// Decides which sites of a pool may begin a job, by the rules of docs/bad-jobs.md. The first
+/// of three rules that objects is the job's JobHold. They hold single jobs, and empty no site.
+///
+/// 1. Deployment: a job that a stop has interrupted waits for a site that has started since.
+/// 2. Suspicion: a job that may have ended its process does not run beside another such job.
+/// 3. Standing: a site on which jobs fail gets only probes; see Quarantine.
+///
+/// Example: n1 crashes twice while it runs the jobs A and B. Both have 2 points, so rule 2 gives
+/// them different sites, and the next crash hits only the guilty one. If n2 is drained while it
+/// runs B, rule 1 keeps B from n3, which stops next. B begins on the restarted n2.
 ///
 /// Not thread-safe. It admits everything at a site that it does not know.
 class Blame {
  public:
-  /// Most losses are deaths of machines. So weak suspects wait only so long for each other.
+  /// Most lost workers are no fault of their jobs. So weak suspects may share a site after this.
   static constexpr base::Duration suspect_wait = std::chrono::minutes{5};
-  /// A site that has stopped may have no successor, as when a cluster shrinks.
+  /// The longest wait for a restarted site. None may come, as when a cluster shrinks.
   static constexpr base::Duration replacement_wait = std::chrono::minutes{2};
   static constexpr std::uint8_t weak_suspicion = 2;
   static constexpr std::uint8_t strong_suspicion = 3;
 
-  /// A point for each lost worker, and one for the last attempt. 0 if the job is no suspect.
+  /// 0, weak_suspicion or strong_suspicion. Each lost worker is a point, and so is a last attempt.
   [[nodiscard]] static std::uint8_t suspicion_of(const JobOffer& offer);
 
   /// `clock` outlives it.
@@ -38,7 +45,7 @@ class Blame {
   /// Does nothing for a site that it knows.
   void add_site(const std::string& site, Site::Traits traits);
   void remove_site(const std::string& site);
-  /// The offer has come to wait.
+  /// Call it when the offer enters the queue.
   void note_offer(JobOffer& offer);
   /// The site gets this job. The caller holds the result, which may be null, until the run ends.
   [[nodiscard]] std::shared_ptr<const SiteRun> note_start(std::string_view site, JobOffer& offer,

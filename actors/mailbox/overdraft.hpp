@@ -12,13 +12,15 @@ namespace troupe::actors {
 /// first messages of another node. Otherwise they would expire before the actor has worked off the
 /// excess, although it steadily works.
 ///
-/// For four messages that have left, three may come. So the mailbox returns to its bound, and that
-/// of a stuck actor does not grow (G4). Not thread-safe.
+/// It is a token bucket that the actor fills: for four messages that have left, three may come.
+/// With a bound of 100 and a level of 500, eight handled messages admit six, and the level is 498.
+/// So the mailbox returns to its bound, and that of a stuck actor does not grow (G4).
+/// Not thread-safe.
 class Overdraft {
  public:
   /// A quick actor has room again within this time. Loans would only split its senders' batches.
   static constexpr base::Duration grace = std::chrono::milliseconds{20};
-  /// If a message takes so long, each one lets another in. To wait for two might pass a timeout.
+  /// If a message takes so long, it admits a whole one. A sender that waited for two might expire.
   static constexpr base::Duration slow_step = std::chrono::milliseconds{500};
 
   struct Level {
@@ -29,17 +31,17 @@ class Overdraft {
   /// For a sender that has found no room. Returns how many of its messages may come nevertheless.
   [[nodiscard]] std::uint32_t lend(Level level, Level wanted, base::TimePoint now);
   /// A sender has found room.
-  void end() { since_.reset(); }
+  void end() { blocked_since_.reset(); }
 
  private:
-  void follow(Level level, base::TimePoint now);
+  void track_level(Level level, base::TimePoint now);
 
-  std::optional<base::TimePoint> since_;  ///< when the first sender found no room
-  base::TimePoint stepped_at_;            ///< when a message had last left
-  Level ceiling_;
-  std::uint32_t seen_ = 0;      ///< messages at the last call
-  std::uint32_t awaited_ = 0;   ///< lent, and not seen yet
-  std::uint32_t quarters_ = 0;  ///< of messages that may come
+  std::optional<base::TimePoint> blocked_since_;  ///< when the first sender found no room
+  base::TimePoint last_departure_;                ///< when a message had last left
+  Level ceiling_;  ///< the level after the last arrival without a loan. No loan exceeds it
+  std::uint32_t last_messages_ = 0;  ///< messages at the last call
+  std::uint32_t in_transit_ = 0;     ///< lent, and not seen yet
+  std::uint32_t earned_ = 0;         ///< tokens in the bucket
 };
 
 }  // namespace troupe::actors

@@ -12,14 +12,16 @@ namespace {
 
 /// Several steps of the coarse clock.
 constexpr base::Duration pace_window = std::chrono::milliseconds{25};
-/// All workers share one lock, which turns that are shorter for each worker would not pay for.
+/// Each turn takes a lock that all workers share. For shorter turns, that costs more than it gains.
 constexpr base::Duration turn_min_a_worker = std::chrono::microseconds{10};
 /// Time to measure the turns of each class.
 constexpr base::Duration open_time_min = std::chrono::milliseconds{200};
 constexpr base::Duration sweep_interval_min = std::chrono::milliseconds{2};
 /// However long the queue is, sweeps take a hundredth of one worker's time.
 constexpr int pause_a_sweep = 100;
-/// Between two looks at a queue whose asks must not begin yet.
+/// A sweep that takes longer for each runnable was preempted, and must not delay the next one.
+constexpr base::Duration sweep_cost_a_runnable_max = std::chrono::nanoseconds{500};
+/// The interval at which a worker polls a queue whose asks must not begin yet.
 constexpr base::Duration pause_time = std::chrono::microseconds{500};
 /// Of the shared queue, for one worker before each turn.
 constexpr std::uint32_t gathered_max = 1'024;
@@ -45,7 +47,7 @@ base::Duration WorkerPool::Triage::turn_min() const {
 
 bool WorkerPool::Triage::is_needed_by(Worker& me) {
   if (is_open_.load(std::memory_order_relaxed)) {
-    return true;  // or what this worker receives would pass all that waits
+    return true;  // or this worker's new runnables would overtake those that wait
   }
   if (!is_slow(me)) {
     return false;
@@ -74,14 +76,14 @@ bool WorkerPool::Triage::is_slow(Worker& me) const {
   if (since == base::time_never || turns == 0) {
     return false;
   }
-  // Those in the queue also wait for each runnable that has run next.
+  // The queue also waits for the runnables that have bypassed it through `run_next`.
   const base::Duration each = (now - since) / turns;
   return each >= turn_min() && each * (waiting + me.run_next_in_a_row) >= slow_round;
 }
 
 Runnable::After WorkerPool::Triage::run(Turn turn) {
   Worker& me = *pool_.all_[current_worker()];
-  Stay stay;
+  WorkerState state;
   for (Step step = Step::run_turn;
        step != Step::leave && !pool_.is_stopping_.load(std::memory_order_relaxed);) {
     if (me.sheds_until != base::TimePoint{}) {
@@ -90,12 +92,12 @@ Runnable::After WorkerPool::Triage::run(Turn turn) {
     if (pool_.driver_ != nullptr && pool_.must_send(me)) {
       pool_.poll_driver(me);
     }
-    gather(me, stay.arrived);
-    step = exchange(me, stay);
+    gather(me, state.arrived);
+    step = choose_step(me, state);
     if (step == Step::run_turn) {
-      run_turn(me, stay, turn);
-    } else if (step == Step::look_after_queue) {
-      look_after_queue(me);
+      run_turn(me, state, turn);
+    } else if (step == Step::maintain_queue) {
+      maintain_queue(me);
     } else if (step == Step::pause) {
       me.running.store(nullptr, std::memory_order_relaxed);
       const base::MutexLock lock{pool_.mutex_};
@@ -136,7 +138,7 @@ void WorkerPool::Triage::gather(Worker& me, Entries& arrived) {
   }
 }
 
-void WorkerPool::Triage::hand_in(Worker& me, Entries& arrived) {
+void WorkerPool::Triage::enqueue(Worker& me, Entries& arrived) {
   const bool is_open = is_open_.load(std::memory_order_relaxed);
   for (const FairQueue::Entry& entry : arrived) {
     if (is_open) {
@@ -150,23 +152,23 @@ void WorkerPool::Triage::hand_in(Worker& me, Entries& arrived) {
   arrived.clear();
 }
 
-WorkerPool::Triage::Step WorkerPool::Triage::exchange(Worker& me, Stay& stay) {
+WorkerPool::Triage::Step WorkerPool::Triage::choose_step(Worker& me, WorkerState& state) {
   const base::TimePoint now = pool_.clock_.now();
   Step step = Step::leave;
   with_lock([&] {
-    if (const std::optional<FairQueue::Taken> last = std::exchange(stay.turn, std::nullopt)) {
-      queue_.finish(*last, stay.turn_time);
+    if (const std::optional<FairQueue::Taken> last = std::exchange(state.turn, std::nullopt)) {
+      queue_.finish(*last, state.turn_time);
     }
-    hand_in(me, stay.arrived);
+    enqueue(me, state.arrived);
     if (!has_waiting()) {
       is_open_.store(size() != 0, std::memory_order_relaxed);
     } else if (now >= sweeps_at_) {
       sweeps_at_ = base::time_never;
-      step = Step::look_after_queue;
+      step = Step::maintain_queue;
     } else {
-      stay.turn = queue_.pop(now);
-      size_.store(size() - (stay.turn ? 1 : 0), std::memory_order_relaxed);
-      step = stay.turn ? Step::run_turn : Step::pause;
+      state.turn = queue_.pop(now);
+      size_.store(size() - (state.turn ? 1 : 0), std::memory_order_relaxed);
+      step = state.turn ? Step::run_turn : Step::pause;
     }
   });
   if (step == Step::leave && me.queue.size() != 0) {
@@ -175,14 +177,14 @@ WorkerPool::Triage::Step WorkerPool::Triage::exchange(Worker& me, Stay& stay) {
   return step;
 }
 
-void WorkerPool::Triage::run_turn(Worker& me, Stay& stay, Turn turn) {
-  TROUPE_CHECK(stay.turn.has_value(), "a worker runs a turn that it has not taken");
-  FairQueue::Entry entry = stay.turn->entry;
-  // A reply has little time left by now, so it must not wait for this turn.
-  if (me.is_poll_due && stay.turn->expected >= long_turn) {
+void WorkerPool::Triage::run_turn(Worker& me, WorkerState& state, Turn turn) {
+  TROUPE_CHECK(state.turn.has_value(), "a worker runs a turn that it has not taken");
+  FairQueue::Entry entry = state.turn->entry;
+  // Replies that are due to be sent must not wait for a long turn.
+  if (me.is_poll_due && state.turn->expected >= long_turn) {
     pool_.poll_driver(me);
-    gather(me, stay.arrived);
-    with_lock([&] { hand_in(me, stay.arrived); });
+    gather(me, state.arrived);
+    with_lock([&] { enqueue(me, state.arrived); });
   }
   me.turns.store(me.turns.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
   me.running.store(entry.runnable, std::memory_order_relaxed);
@@ -190,12 +192,12 @@ void WorkerPool::Triage::run_turn(Worker& me, Stay& stay, Turn turn) {
   const base::TimePoint began = pool_.clock_.now();
   if (entry.runnable->run(turn) == After::again) {
     entry.follow_turn(entry.runnable->next_work());
-    stay.arrived.push_back(entry);
+    state.arrived.push_back(entry);
   }
-  stay.turn_time = pool_.clock_.now() - began;
+  state.turn_time = pool_.clock_.now() - began;
 }
 
-void WorkerPool::Triage::look_after_queue(Worker& me) {
+void WorkerPool::Triage::maintain_queue(Worker& me) {
   const base::TimePoint began = pool_.clock_.now();
   {
     // No worker is idle. So no patrol would find what a handler has woken before it hangs (G4).
@@ -213,14 +215,16 @@ void WorkerPool::Triage::look_after_queue(Worker& me) {
   sweep(std::nullopt);
   const base::TimePoint now = pool_.clock_.now();
   with_lock([&] {
-    // The thread may have stood still, so the size limits the pause too.
-    const base::Duration cost = std::min(now - began, base::Duration{500} * size());
+    const base::Duration cost = std::min(now - began, sweep_cost_a_runnable_max * size());
     sweeps_at_ = now + std::max(sweep_interval_min, pause_a_sweep * cost);
     close_if_quick(me, now);
   });
 }
 
 void WorkerPool::Triage::close_if_quick(Worker& me, base::TimePoint now) {
+  TROUPE_CHECK(is_open_.load(std::memory_order_relaxed) || size() == 0,
+               "a closed triage holds runnables");
+  // Half the limits that open it, so that it does not flap.
   const bool is_quick = queue_.slowest_turn() < turn_min() / 2 ||
                         queue_.round_time() < slow_round / 2 * pool_.workers();
   if (!is_quick || now < stays_open_until_ || queue_.size() != size()) {
@@ -230,7 +234,7 @@ void WorkerPool::Triage::close_if_quick(Worker& me, base::TimePoint now) {
   std::ranges::sort(all, {}, &FairQueue::Entry::order);
   is_open_.store(false, std::memory_order_relaxed);
   size_.store(0, std::memory_order_relaxed);
-  hand_in(me, all);
+  enqueue(me, all);
 }
 
 void WorkerPool::Triage::shed_overdue_work(base::Duration further_wait) {

@@ -21,7 +21,7 @@ class WorkerPool::Triage final : public Runnable {
  public:
   /// A queue is slow if one turn for each runnable takes so long.
   static constexpr base::Duration slow_round = std::chrono::milliseconds{50};
-  /// After such a turn, a worker looks at its queue at once.
+  /// After such a turn, a worker checks its queue at once.
   static constexpr base::Duration long_turn = std::chrono::milliseconds{2};
 
   explicit Triage(WorkerPool& pool) : pool_(pool), queue_(pool.options_.workers) {}
@@ -39,27 +39,28 @@ class WorkerPool::Triage final : public Runnable {
  private:
   using Entries = std::vector<FairQueue::Entry>;
   /// What a worker keeps between its turns.
-  struct Stay {
-    Entries arrived;
+  struct WorkerState {
+    Entries arrived;                       ///< gathered without the lock, and not yet in `queue_`
     std::optional<FairQueue::Taken> turn;  ///< the last one, or the next one
     base::Duration turn_time{};
   };
-  enum class Step : std::uint8_t { leave, look_after_queue, pause, run_turn };
+  enum class Step : std::uint8_t { leave, maintain_queue, pause, run_turn };
 
   [[nodiscard]] bool is_slow(Worker& me) const;
   [[nodiscard]] base::Duration turn_min() const;
   void gather(Worker& me, Entries& arrived);
-  /// Hands in what has arrived, and decides on the next step.
-  [[nodiscard]] Step exchange(Worker& me, Stay& stay);
-  void run_turn(Worker& me, Stay& stay, Turn turn);
-  void look_after_queue(Worker& me);
+  /// Under one lock: accounts for the last turn, queues the arrivals, and takes the next turn.
+  [[nodiscard]] Step choose_step(Worker& me, WorkerState& state);
+  void run_turn(Worker& me, WorkerState& state, Turn turn);
+  /// Sweeps, plans the next sweep, and closes if the queue is quick again.
+  void maintain_queue(Worker& me);
   void close_if_quick(Worker& me, base::TimePoint now);
   void sweep(std::optional<base::Duration> further_wait);
   /// Runs `change` under the pool's mutex, and then wakes a worker if runnables wait.
   template <class Change>
   void with_lock(Change&& change);
-  /// Under the pool's mutex.
-  void hand_in(Worker& me, Entries& arrived);
+  /// Under the pool's mutex. If it is closed, they go back to the worker's own queue.
+  void enqueue(Worker& me, Entries& arrived);
 
   WorkerPool& pool_;
   // Written under the pool's mutex.

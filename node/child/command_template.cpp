@@ -24,29 +24,38 @@ base::Error wrong_command(std::string why) {
   return {base::Errc::invalid_argument, std::move(why)};
 }
 
-/// The letters of an interpreter's options.
+/// The letters of an interpreter's options, as far as they are needed to find its script. For
+/// `python3 -W ignore -c SCRIPT`, `value` has W and `script` has c.
 struct Interpreter {
-  std::string_view script;        ///< a script follows
-  std::string_view value;         ///< a value follows, in this word or the next
-  std::string_view joined_value;  ///< the rest of the word is a value
-  bool joins_script = false;      ///< the rest of the word may be the script
-  bool passes_dashes = false;     ///< a -- behind the script is its argument
+  std::string_view script;          ///< a script follows
+  std::string_view value;           ///< a value follows, in this word or the next
+  std::string_view joined_value{};  ///< the rest of the word is a value
+  bool joins_script = false;        ///< the rest of the word may be the script
+  bool passes_dashes = false;       ///< a -- behind the script is its argument
 };
 
 std::optional<Interpreter> interpreter_of(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
   if (std::ranges::count(shell_names, name) > 0) {
-    return Interpreter{"c", "oO", "", false, true};
+    return Interpreter{.script = "c", .value = "oO", .passes_dashes = true};
   }
   if (name.starts_with("python")) {
-    return Interpreter{"c", "WX", "m", true, true};
+    return Interpreter{.script = "c",
+                       .value = "WX",
+                       .joined_value = "m",
+                       .joins_script = true,
+                       .passes_dashes = true};
   }
-  if (name.starts_with("perl") || name.starts_with("ruby")) {
-    return name.starts_with("perl") ? Interpreter{"eE", "I", "MmiFx", true}
-                                    : Interpreter{"e", "IrCE", "iFx", true};
+  if (name.starts_with("perl")) {
+    return Interpreter{.script = "eE", .value = "I", .joined_value = "MmiFx", .joins_script = true};
   }
-  return name == "node" || name == "nodejs" ? std::optional{Interpreter{"ep", "r", ""}}
-                                            : std::nullopt;
+  if (name.starts_with("ruby")) {
+    return Interpreter{.script = "e", .value = "IrCE", .joined_value = "iFx", .joins_script = true};
+  }
+  if (name == "node" || name == "nodejs") {
+    return Interpreter{.script = "ep", .value = "r"};
+  }
+  return std::nullopt;
 }
 
 enum class OptionUse : std::uint8_t { none, precedes_script, has_script, precedes_value, is_last };
@@ -81,8 +90,10 @@ OptionUse use_of_option(const Interpreter& interpreter, std::string_view text, b
   return OptionUse::none;
 }
 
-/// Common programs that have fixed words between their own -- and a field.
-bool runs_no_operand(std::string_view program) {
+/// A fixed word between -- and a field may be an operand, as in `grep -- TODO {file}`, or a program
+/// that never sees the --, as in `nice -- wc {file}`. The two look alike, so both are refused,
+/// except for these common programs, which take it as an operand. To omit a name is safe.
+bool is_known_as_no_wrapper(std::string_view program) {
   constexpr std::array<std::string_view, 18> names{
       "rg", "sort", "git",  "tar", "awk", "cat", "chmod",  "chown", "cmp",
       "cp", "diff", "grep", "jq",  "ln",  "mv",  "printf", "rsync", "sed"};
@@ -269,7 +280,7 @@ base::Result<void> CommandTemplate::add_word(std::string_view text) {
   return {};
 }
 
-/// The type stays empty until one of the field's places names it.
+/// The type stays empty until one of the field's placeholders names it.
 base::Result<void> CommandTemplate::add_field(std::string_view name_and_type) {
   const std::size_t colon = name_and_type.find(':');
   const bool has_type = colon != std::string_view::npos;
@@ -299,7 +310,7 @@ base::Result<std::vector<std::string>> CommandTemplate::fill(
   for (const Word& word : words_) {
     std::string& argument = arguments.emplace_back();
     bool is_value_of_option = false;
-    const Part* culprit = nullptr;  // the last field that had a say in the first letter
+    const Part* culprit = nullptr;  // the field that gave the first letter, or was empty before it
     for (const Part& part : word) {
       const auto text = part.is_field ? text_of_field(message, part.text) : part.text;
       if (!text.ok()) {
@@ -360,7 +371,7 @@ base::Result<void> CommandTemplate::check_safety() const {
       }
     }
   }
-  if (has_dashes_of_wrapper()) {
+  if (relies_on_dashes_of_wrapper()) {
     return wrong_command(
         "its -- seems to belong to a wrapper, so a field could be an option of the program behind "
         "it. Give that program its own --, as in: nice -- wc -- {file}, or write ./{file}");
@@ -368,24 +379,24 @@ base::Result<void> CommandTemplate::check_safety() const {
   return {};
 }
 
-bool CommandTemplate::has_dashes_of_wrapper() const {
+bool CommandTemplate::relies_on_dashes_of_wrapper() const {
   bool has_dashes = false;
-  bool is_doubtful = false;
-  const Word* program = &words_.front();  // as far as the dashes tell
+  bool may_be_wrapped = false;
+  const Word* program = &words_.front();  // the one that gets the next --
   for (std::size_t at = 1; at < words_.size(); ++at) {
     const Word& word = words_[at];
     const std::string& text = word.front().text;
     if (word.size() > 1) {
-      if (text.empty() && is_doubtful && type_of(word[1]) == "string") {
+      if (text.empty() && may_be_wrapped && type_of(word[1]) == "string") {
         return true;
       }
     } else if (text == "--") {
       has_dashes = true;
-      // Behind the script of `sh -c`, the word is only $0.
-      is_doubtful = scripts_.contains(at - 1) && scripts_.at(at - 1) &&
-                    !words_[at - 1].front().text.contains(" -- ");
-    } else if (has_dashes && !is_doubtful && !runs_no_operand(program->front().text)) {
-      is_doubtful = true;
+      // After a script, as in `sh -c SCRIPT -- {file}`, the -- protects no program in that script.
+      may_be_wrapped = scripts_.contains(at - 1) && scripts_.at(at - 1) &&
+                       !words_[at - 1].front().text.contains(" -- ");
+    } else if (has_dashes && !may_be_wrapped && !is_known_as_no_wrapper(program->front().text)) {
+      may_be_wrapped = true;
       program = &word;
     }
   }
@@ -395,17 +406,18 @@ bool CommandTemplate::has_dashes_of_wrapper() const {
 /// Only the options before an interpreter's first operand are its own, unlike `tool.py -c FILE`.
 void CommandTemplate::find_scripts() {
   std::optional<Interpreter> interpreter;
-  bool is_next = false;
+  bool expects_script = false;
   for (std::size_t at = 0; at < words_.size(); ++at) {
     const std::string_view text = words_[at].front().text;
     const bool is_option = text.starts_with('-') || text.starts_with('+');
-    if (!interpreter || (!is_option && !is_next)) {
+    if (!interpreter || (!is_option && !expects_script)) {
       interpreter = interpreter_of(text);
       continue;
     }
     const OptionUse use = is_option ? use_of_option(*interpreter, text, words_[at].size() > 1)
                                     : OptionUse::has_script;
-    is_next = use == OptionUse::precedes_script || (is_next && use != OptionUse::has_script);
+    expects_script =
+        use == OptionUse::precedes_script || (expects_script && use != OptionUse::has_script);
     if (use == OptionUse::has_script) {
       scripts_[at] = interpreter->passes_dashes;
       at += interpreter->passes_dashes && !interpreter->joins_script ? 1 : 0;  // a shell's $0

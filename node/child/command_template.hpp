@@ -19,16 +19,19 @@ namespace troupe::node {
 /// The text that split_command() reads.
 [[nodiscard]] std::string join_command(const std::vector<std::string>& words);
 
-/// The command of a pool, whose words have places for the fields of a message.
+/// The command of a pool, whose words have placeholders for the fields of a message.
 ///
 /// `{from}` is a field of text, and `{width:int}` one of the type int, float or bool. `{{from}}`
 /// stands for the text `{from}`. All other braces are text, also those of `${HOME}`.
 ///
+/// Clients choose the values, so it guards against two injections: a value inside a script, as in
+/// `sh -c 'wc {file}'`, and a value that begins with a dash where no `--` has ended the options.
+///
 /// Immutable.
 class CommandTemplate {
  public:
-  /// `further_fields` have no place: "NAME" or "NAME:TYPE". Fails with invalid_argument, also if
-  /// a value could run as code, or pass for an option.
+  /// `further_fields` have no placeholder: "NAME" or "NAME:TYPE". Fails with invalid_argument, also
+  /// if a value could run as code, or pass for an option.
   [[nodiscard]] static base::Result<CommandTemplate> parse(
       const std::vector<std::string>& words, const std::vector<std::string>& further_fields = {});
 
@@ -43,6 +46,7 @@ class CommandTemplate {
     std::string text;
     bool is_field = false;  ///< then the text is its name
   };
+  /// Text and fields alternate. The first and the last part are text, which may be empty.
   using Word = std::vector<Part>;
 
   [[nodiscard]] base::Result<void> add_word(std::string_view text);
@@ -53,10 +57,10 @@ class CommandTemplate {
   [[nodiscard]] base::Result<void> check_safety() const;
   /// Whether a field relies on a `--` that its program may never see, as in `nice -- wc {file}`.
   /// That is a guess, because only the programs know their grammar.
-  [[nodiscard]] bool has_dashes_of_wrapper() const;
+  [[nodiscard]] bool relies_on_dashes_of_wrapper() const;
 
   std::vector<Word> words_;
-  /// The words that an interpreter runs, and whether it passes a -- behind them on to the script.
+  /// The indexes of the words that are scripts, each with Interpreter::passes_dashes.
   std::map<std::size_t, bool> scripts_;
   std::vector<base::FieldSchema> fields_;
 };

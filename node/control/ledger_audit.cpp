@@ -25,12 +25,12 @@ void LedgerAudit::add(const Reading& reading) {
   // A message that was sent before the search, and has not ended after it, must have been found.
   const auto missing =
       static_cast<std::int64_t>(before.sent - ended_messages(after) - queued - in_hand);
-  // A message is still in hand while its actor saves or restarts, although it has ended.
+  // Without `in_hand`, which also counts an ended message while its actor saves or restarts.
   const auto surplus = static_cast<std::int64_t>(ended_messages(before) + queued - after.sent);
   const std::int64_t difference = missing > 0 ? missing : -std::max<std::int64_t>(surplus, 0);
   differences_.push_back(difference);
   if (before.sent == after.sent && ended_messages(before) == ended_messages(after)) {
-    exact_differences_.push_back(difference);
+    quiet_differences_.push_back(difference);
     has_proof_ = has_proof_ || difference == 0;
   }
 }
@@ -39,16 +39,16 @@ bool LedgerAudit::has_lasting_difference() const {
   if (has_proof_ || differences_.size() < readings_min) {
     return false;
   }
-  // Threads that were interrupted between their two steps add another number each time, and seldom
-  // the lowest. A loss is the lowest, and comes again and again.
-  if (exact_differences_.size() >= readings_min) {
+  // Rule 2. A loss is in every reading. Threads that were preempted between their two steps add a
+  // varying number to it, so without a loss the least difference is seldom repeated.
+  if (quiet_differences_.size() >= readings_min) {
     const auto repeats = static_cast<std::size_t>(
-        std::ranges::count(exact_differences_, least_difference(exact_differences_)));
-    if (repeats >= readings_min && 2 * repeats >= exact_differences_.size()) {
+        std::ranges::count(quiet_differences_, least_difference(quiet_differences_)));
+    if (repeats >= readings_min && 2 * repeats >= quiet_differences_.size()) {
       return true;
     }
   }
-  // On a node that never rests, a loss must stand out from what the traffic adds and hides.
+  // Rule 3, for a node that is never quiet. The spread is the noise that its traffic causes.
   const auto [low, high] = std::ranges::minmax(differences_);
   return std::abs(least_difference(differences_)) > high - low;
 }

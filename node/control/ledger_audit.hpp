@@ -11,6 +11,14 @@ namespace troupe::node {
 /// Tells a lost message from one that moves while a node counts (G5). A thread counts a message and
 /// moves it in two steps, so one reading proves no loss. Only a difference that lasts does.
 ///
+/// A lock would give a true count, but slow down each message. So the readings decide, by the first
+/// rule that applies. The examples give the missing messages of each reading.
+///
+/// 1. One reading adds up while no counter changes: no loss. Example: 1, 1, 0.
+/// 2. Most such quiet readings show the least difference: a loss. Example: 1, 2, 1, 1, 3, 1.
+/// 3. The least difference of all readings exceeds their spread: a loss. Example: 50, 52, 51, 50.
+/// 4. Anything else is noise. Example: 3, 5, 2, 4.
+///
 /// Not thread-safe.
 class LedgerAudit {
  public:
@@ -35,7 +43,7 @@ class LedgerAudit {
   /// What each reading shows at least. Positive: messages are missing. Negative: too many are
   /// found.
   std::vector<std::int64_t> differences_;
-  std::vector<std::int64_t> exact_differences_;  ///< of the readings during which no count changed
+  std::vector<std::int64_t> quiet_differences_;  ///< of the readings during which no count changed
   bool has_proof_ = false;
 };
 

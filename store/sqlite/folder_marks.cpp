@@ -16,7 +16,7 @@ constexpr std::size_t untidy_held_max = 2'000;
 
 struct MarkCursor {
   MarkCursor(StateFile& its_file, const base::MarkRow& after)
-      : file(its_file), rows(its_file.marks_after(after)) {}
+      : file(its_file), rows(its_file.queue_marks_after(after)) {}
 
   bool advance() {
     if (!rows.next()) {
@@ -46,7 +46,7 @@ FolderMarks::FolderMarks(StateFolder& folder) : folder_(folder) {
 
 void FolderMarks::count(StateTable::MarkCount& so_far) {
   for (StateFile* const file : folder_.files()) {
-    if (!file->has_mark_index()) {
+    if (!file->has_queue_mark_index()) {
       so_far.sums.missing_index =
           file->path() + " has no index of jobs yet. A node builds it, and logs what hinders that";
     }

@@ -39,6 +39,7 @@ struct RowBudget {
 };
 
 /// The tables of one SQLite file, with their checksums. It knows nothing of the other files.
+/// A state is a row of `state`, with a head and the fields, and any number of rows of `entry`.
 /// For an entry with StateStore::value_prefix, it takes and gives the ValueReference.
 ///
 /// Not thread-safe. Functions throw SqliteError, and those that read also DamagedState.
@@ -54,8 +55,8 @@ class StateFile {
   explicit StateFile(std::string path, Pages pages = Pages::checked);
 
   void create_tables();
-  /// A file of 0.3.0 lacks it. It reads all entries.
-  void create_mark_index();
+  /// The index for queue_marks_after(), which a file of 0.3.0 lacks. Reads all entries.
+  void create_queue_mark_index();
   void begin();
   /// These two return whether anything was written.
   bool commit();
@@ -101,8 +102,8 @@ class StateFile {
 
   [[nodiscard]] std::uint64_t format();
   [[nodiscard]] Progress progress();
-  /// So many commits were on the disk once.
-  [[nodiscard]] std::uint64_t marked_commits() const { return mark_.read().position; }
+  /// At least so many commits have reached the disk. A file that has fewer has lost its end.
+  [[nodiscard]] std::uint64_t synced_commits() const { return synced_commits_.read().position; }
   /// Whether all commits that this connection sees are on the disk for certain.
   [[nodiscard]] bool is_durable();
   [[nodiscard]] std::vector<std::string> untidy_names(const std::string& from, std::size_t count);
@@ -110,7 +111,7 @@ class StateFile {
   /// Empty if the entry has no row.
   [[nodiscard]] base::Bytes entry_row(const std::string& name, const std::string& key);
   [[nodiscard]] StateHead head(const std::string& name);
-  /// Call these six in the transaction that has read `head`. read() leaves the entries out.
+  /// Call the next six in the transaction that has read `head`. read() leaves the entries out.
   [[nodiscard]] State read(const std::string& name, const StateHead& head);
   [[nodiscard]] base::Bytes packed(const std::string& name, const StateHead& head);
   /// With the entries as StateStore::open() gives them.
@@ -129,9 +130,10 @@ class StateFile {
   /// Goes on until `visit` returns false, whatever `count_max` says.
   void visit_due(const StateStore::DueQuery& query,
                  const std::function<bool(StateStore::Due)>& visit);
-  [[nodiscard]] bool has_mark_index();
-  /// Key and sender, in this order. `after` must outlive the rows.
-  [[nodiscard]] SqliteRows marks_after(const base::MarkRow& after);
+  [[nodiscard]] bool has_queue_mark_index();
+  /// The entries that are a base::QueueMark, as rows of key and sender, sorted by both.
+  /// `after` must outlive the rows.
+  [[nodiscard]] SqliteRows queue_marks_after(const base::MarkRow& after);
 
   [[nodiscard]] SlotClaims& claims() { return claims_; }
   [[nodiscard]] ValueRows& values() { return values_; }
@@ -154,8 +156,8 @@ class StateFile {
   const bool is_cut_;
   SlotClaims claims_{connection_};
   ValueRows values_{connection_, path_};
-  ProgressMark mark_;
-  base::Bytes column_;  ///< of packed entries; kept for its memory
+  ProgressMark synced_commits_;  ///< in the file "PATH-commits"
+  base::Bytes column_;           ///< of packed entries; kept for its memory
   RecentHeads recent_;
   /// Of the file after the last commit. Empty from begin() until the next one has succeeded.
   std::optional<std::uint32_t> data_version_;

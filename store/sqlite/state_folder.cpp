@@ -108,7 +108,7 @@ void StateFolder::add(const std::string& path) {
 
 void StateFolder::check(StateFile& file) const {
   const std::string& path = file.path();
-  const std::uint64_t marked = file.marked_commits();
+  const std::uint64_t marked = file.synced_commits();
   if (const std::uint64_t format = file.format(); format != store_format) {
     throw SqliteError{other_format(path, std::to_string(format)).context};
   }

@@ -55,10 +55,10 @@ bool StateSweeper::step() {
 
 void StateSweeper::add_mark_indexes() {
   for (StateFile* const file : folder_.files()) {
-    if (!file->has_mark_index()) {
+    if (!file->has_queue_mark_index()) {
       if_writable(*file, [&] {
         file->make_durable();
-        file->transact([&] { file->create_mark_index(); });
+        file->transact([&] { file->create_queue_mark_index(); });
       });
     }
   }
