@@ -21,7 +21,7 @@ void BookingQueue::go_on() {
     Request next = std::move(waiting_.front());
     waiting_.pop_front();
     waiting_bytes_ -= next.bytes;
-    // The first one always begins. So its end tells of all that are no longer wanted.
+    // The first begins even if it is unwanted, so that its end runs this loop for the others.
     if (begun_ == 0 || !next.is_wanted || next.is_wanted()) {
       begin(std::move(next));
     }

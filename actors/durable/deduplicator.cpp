@@ -130,7 +130,7 @@ Deduplicator::Verdict Deduplicator::admit(const StoredDelivery& delivery, ReplyR
     return {Verdict::Kind::wait};
   }
   senders_.forget_answers_before(delivery);
-  // The last answer to a sender stands for all earlier ones, so none may be left out.
+  // A stored answer acknowledges all earlier deliveries of its sender, so there may be no gap.
   if (senders_.is_early(delivery)) {
     asker.fail({AskError::Kind::not_run, base::Outcome::mailbox_full,
                 "an earlier delivery has no answer yet"});
@@ -492,7 +492,7 @@ WorkNeeds Deduplicator::needs() const {
   const base::WallTime sweep_time = sweeper_.due();
   const bool is_sweeping =
       sweeper_.is_sweeping() || (unread_senders_ && unread_senders_->is_reading_all());
-  // One that sweeps is overdue, and so does not fall asleep.
+  // During a sweep the due time stays in the past, which keeps the actor awake.
   constexpr base::Duration wake_delay = Sweeper::wake_delay;
   const bool wakes_later = !is_sweeping && !context_.committer.is_erased() &&
                            sweep_time < base::StateStore::never_due - wake_delay;

@@ -100,7 +100,7 @@ void DeferredValues::read(Query query, Take take) {
                    reading = reading_](const BookingQueue::Booked& booked) {
     read(reader_, context_.owner.port(), query,
          [this, take, reading, booked](std::vector<Value> found) {
-           // What the handler makes of them stays in memory until then.
+           // The booking lasts until the next save, because the handler's changes take memory too.
            context_.committer.call_when_stored([booked] {});
            take(std::move(found));
          });

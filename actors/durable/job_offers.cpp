@@ -212,8 +212,8 @@ void JobOffers::note_failure(const Job& job, const AskError& error) {
   if (error.outcome == base::Outcome::expired && now - job.offered_at > offer_time / 2) {
     return;  // a long queue is no failure
   }
-  // The start of one of those offers tells of room. Thousands of senders that tried by the clock
-  // would take the time in which the jobs could run.
+  // The sender offers again when one of its queued offers begins. If thousands of senders polled
+  // instead, they would take the time in which the jobs could run.
   if (const std::size_t ahead = offers_ahead(queue);
       error.outcome == base::Outcome::mailbox_full && ahead > 0) {
     queue.window = std::min(queue.window, ahead);
@@ -226,7 +226,7 @@ void JobOffers::note_failure(const Job& job, const AskError& error) {
   queue.failure = with_message_name(std::move(queue.failure), entry);
   if (queue.pause == 0) {
     owner_.note_failed_delivery(queue.to, entry.type, queue.failure, {});
-    // Whatever keeps a receiver away for long, its senders must not all poll it.
+    // The senders of a receiver that stays away must not all poll it.
     pause_offers(queue, is_absent ? waits_for_name(entry) : queue.failures >= own_pauses_max);
   }
 }

@@ -32,7 +32,7 @@ bool RunNotes::take_checkpoint(OutboxEntries& entries, OutboxItem& item, RunDeta
     return false;
   }
   checkpoint_ = details.checkpoint_number;
-  // A job that gets on is no poison, and one of days meets deaths of machines.
+  // Progress clears the losses: a job that runs for days loses workers through no fault of its own.
   if (details.checkpoint != item.entry.setbacks.checkpoint) {
     item.entry.setbacks.losses = 0;
   }

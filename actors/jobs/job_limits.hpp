@@ -29,7 +29,7 @@ class JobLimits {
                                                      : 0};
   }
   void note_start(base::TimePoint now) {
-    // A timer that is a little late does not lower the rate. An idle time saves no starts.
+    // A timer that is a little late does not lower the rate. Idle time earns no burst.
     const bool is_on_time = has_rate() && last_start_ && now - next_start() <= lateness_max;
     last_start_ = is_on_time ? next_start() : now;
   }

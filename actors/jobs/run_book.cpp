@@ -354,7 +354,7 @@ bool RunBook::give_graces_back(std::uint64_t run) {
 void RunBook::pause_time(base::ActorId worker) {
   const base::MutexLock lock{mutex_};
   for (auto& [run, handler] : handlers_) {
-    // A timer that cannot be cancelled has found the time over.
+    // A timer that cannot be cancelled has fired already, so the time limit has passed.
     if (handler.worker == worker && handler.timer != 0 &&
         timers_.cancel(std::exchange(handler.timer, 0))) {
       handler.paused_at = clock_.now();

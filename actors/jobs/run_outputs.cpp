@@ -47,7 +47,7 @@ void RunOutputs::end(std::uint64_t run) {
   ended_.emplace_back(std::move(known->second)).ended_at = clock_.now();
   open_.erase(known);
   while (ended_bytes_ > ended_bytes_max || ended_.size() > ended_runs_max) {
-    // A flood of short jobs must not take the last words of one that somebody follows.
+    // A flood of short jobs must not evict the output of one that has a reader.
     const auto unread = std::ranges::find(ended_, false, &Tail::has_reader);
     const auto victim = unread != ended_.end() ? unread : ended_.begin();
     ended_bytes_ -= victim->bytes.size();

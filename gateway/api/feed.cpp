@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.hpp"
 #include "gateway/api/event_text.hpp"
 
 namespace troupe::node::gateway {
@@ -42,6 +43,7 @@ Feed::Feed(RunAfter run_after, AnswerRoom& room, std::unique_ptr<EventSource> so
     : run_after_(std::move(run_after)), room_(room), source_(std::move(source)), pace_(pace) {}
 
 void Feed::add(Reader reader) {
+  TROUPE_CHECK(!is_over(), "a reader joins a feed that has ended");
   readers_.push_back(std::move(reader));
   if (state_ == State::open) {
     begin_answer(readers_.back());

@@ -15,6 +15,7 @@
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
 #include "actors/system/observer.hpp"
+#include "base/check.hpp"
 #include "jobs/admin/work_findings.hpp"
 #include "jobs/batch/batch_actor.hpp"
 #include "jobs/batch/job_status.hpp"
@@ -107,12 +108,14 @@ class SenderScan {
     if (is_over_) {
       return std::nullopt;
     }
+    TROUPE_CHECK(steps_[at] == Step::open, "a scan visits a sender twice");
     step(at, Step::visiting);
     return findings_.fork();
   }
   /// False if the scan is over: its reply has told that this sender is unchanged.
   [[nodiscard]] bool begin_change(std::size_t at) {
     const base::MutexLock lock{mutex_};
+    TROUPE_CHECK(steps_[at] == Step::visiting, "a sender changes outside of its visit");
     step(at, Step::storing);
     return !is_over_;
   }

@@ -78,7 +78,7 @@ actors::Ask<control::BatchStatus> BatchChanges::ask(const BatchMatch& batch,
 actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, ScanWork& request,
                                    control::WorkChanged& result) const {
   selected.add_gaps(result.unknown);
-  // Before any order: a cancel that left some of its jobs would pass for a whole one.
+  // Refuse before any batch changes, or a partial cancel would look like a complete one.
   if (request.verb == WorkVerb::cancel &&
       std::ranges::any_of(selected.batches, [](auto& batch) { return batch.unreachable > 0; })) {
     throw actors::Refusal{

@@ -92,7 +92,7 @@ EndedJobsPage::EndedJobsPage(const StoredValues& store, base::WallTime now,
 bool EndedJobsPage::is_wanted(const BatchFields& batch) const {
   const BatchFields::Status& status = batch.status;
   const base::WallTime last_end = status.expires ? *status.expires - batch.terms.retention : now_;
-  // Somebody has dealt with these, so no count has them, and no retry by this filter takes them.
+  // The failures of an accepted or cancelled batch are settled. Counts and retries skip them too.
   if (filter_.state == "failed" && filter_.batch.empty() &&
       (status.is_accepted || status.is_cancelled)) {
     return false;
@@ -201,7 +201,7 @@ EndedJobsPage::Step EndedJobsPage::read_open_batches() {
 }
 
 EndedJobsPage::Step EndedJobsPage::read_histories() {
-  // The order of a batch that is begun has to come again. Orders all have the same length.
+  // A half-listed batch is read again. All sort keys have one length, so this is just before it.
   const std::string after =
       cursor_.within ? cursor_.key.substr(0, cursor_.key.size() - 1) + '!' : cursor_.key;
   const StoredHistories::Query query{filter_.receiver, shelves(false), after,

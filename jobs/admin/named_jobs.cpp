@@ -90,7 +90,7 @@ actors::Task<base::Result<bool>> NamedJobs::matches(const WorkSelection& selecti
     row.failure.clear();
     row.age_ms = 0;
   } else if (phase_of(row) == JobState::paused && selection.request().filter.waiting) {
-    // This reply has the state that the pause hides.
+    // A dry run returns the job's own state, which "paused" hides.
     const control::SteerJob question{.index = id.index, .cancels = true, .is_dry_run = true};
     auto asking = ask(id.batch, question);
     const auto told = co_await std::move(asking);

@@ -148,7 +148,7 @@ actors::Task<control::JobOutput> WorkActor::on(control::ReadOutput request) {
     }
     job = std::move(*details.job);
   } catch (const actors::Refusal& refusal) {
-    // A job of deliver() that succeeds is forgotten at once, but its runner has its last words.
+    // A job of deliver() that succeeds is forgotten at once, but its runner still has its output.
     if (refusal.error().code != base::Errc::not_found || !request.to.empty()) {
       throw;
     }
@@ -347,7 +347,7 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
     refuse_work(base::Errc::unavailable,
                 "a node of 0.6.0 takes each sender for a prefix: give ids, or finish the upgrade");
   }
-  // Who empties a queue does not think of reminders, and nothing brings those back.
+  // A cancel by filter spares reminders unless it names them, because no retry restores them.
   if (request.verb == WorkVerb::cancel && request.filter.ids.empty() &&
       request.filter.kind.empty()) {
     request.filter.kind = "job";

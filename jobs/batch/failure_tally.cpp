@@ -94,7 +94,7 @@ void FailureTally::add(control::JobFailures more, Bounds bounds) {
       add_node_failures(same->nodes, node, bounds.nodes);
     }
   }
-  // What is mended already must not hide the jobs that are still failed.
+  // Groups whose jobs have since succeeded sort behind those that still have failed jobs.
   const auto weight = [](const control::JobFailures& of) {
     return std::pair{of.jobs > 0, std::max(of.attempts, of.jobs)};
   };

@@ -91,7 +91,7 @@ void JobOrders::retry_all() {
   // A retry also covers the cancelled jobs that have no result yet, in each place.
   batch_.retried_tags = outbox_.cancelled();
   feeder_.backoff().revoke_cancels();
-  // Who retries failed jobs does not mean to send the last attempts of others to a bad site.
+  // A retry of failed jobs must not release held jobs, whose last attempt a bad site could get.
   if (batch_.status.failed == 0 && batch_.retried_tags.empty()) {
     outbox_.release_held();
   }

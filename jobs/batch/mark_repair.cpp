@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/backoff.hpp"
+#include "base/check.hpp"
 #include "base/log.hpp"
 #include "base/queue_mark.hpp"
 #include "base/waiting_list.hpp"
@@ -105,6 +106,7 @@ void MarkRepair::go_on() {
   } else if (step->after.phase == Phase::failures) {
     read_failures(*store);
   } else {
+    TROUPE_CHECK(step->after.phase == Phase::stragglers, "a repair goes on beyond its phases");
     step->names = std::exchange(step->after.stragglers, {});
     refresh(*step);
   }

@@ -43,7 +43,7 @@ void add_passed(ScheduleFields::Course& course, const actors::CronTimes& times,
   spans.insert(later, {due, due});
   // Forgetting a span could bring its occurrences again (G24).
   if (spans.size() > ScheduleFields::spans_max) {
-    // The gap behind this occurrence has the next ones, so it stays.
+    // The gap after `due` is never merged, because the next occurrences fall into it.
     const auto gap = [due](auto at) {
       return (at - 1)->last == due ? base::Duration::max() : at->first - (at - 1)->last;
     };

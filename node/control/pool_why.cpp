@@ -115,7 +115,7 @@ void qualify_counts(control::WhyReply& reply, const control::WorkLoadReply& load
         fmt::format("; the jobs of sleeping senders were counted {} s ago", load.age_ms / 1'000);
   }
   for (const control::CountsGap& gap : load.partial) {
-    // The first is in `unknown`, and after the second the jobs were counted one by one.
+    // A "node" gap is in `unknown` already. After a "grouped" one, the jobs were counted singly.
     if (gap.code != "node" && gap.code != "grouped") {
       reply.verdict += "; the counts are partial: " + gap.text;
     }

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/check.hpp"
 #include "node/hosting/run_after.hpp"
 
 namespace troupe::node {
@@ -91,7 +92,7 @@ bool PagePacer::may_lead_on(Load& leader, std::uint64_t room) {
     if (now < full_since_ + patience_) {
       return false;
     }
-    // If they have not, each further one brings the node nearer to its hard limit.
+    // They are still awake, and each forced load nears the hard limit. So the wait doubles.
     patience_ = has_forced ? std::min(2 * patience_, patience_max) : patience;
     used_when_forced_ = evictor_.used();
   }
@@ -121,6 +122,7 @@ void PagePacer::serve_followers(const Load* leader, std::uint64_t room) {
 }
 
 void PagePacer::grant(Load& load) {
+  TROUPE_CHECK(load.state == Load::State::waiting, "a page is granted that nobody waits for");
   load.state = Load::State::reading;
   load.granted = load.bytes;
   std::exchange(load.go, {})();

@@ -189,7 +189,7 @@ void SleeperQueues::ask(base::MarkQuery query, std::function<void(const base::Ma
                        host_.call_after(sleepers_tick, end);
                        return;
                      }
-                     // One slow answer may be due to anything.
+                     // One slow answer does not prove that the store is slow.
                      const base::Duration time = clock_.now() - asked_at;
                      if (std::min(std::exchange(query_time_, time), time) >= slow_marks_query) {
                        rows_ = std::min(2 * rows_, slow_page_rows);

@@ -50,7 +50,7 @@ std::vector<base::NodeId> Detours::current(base::TimePoint now) {
 std::vector<base::NodeId> Detours::report() const {
   std::vector<base::NodeId> members;
   for (const auto& [member, detour] : detours_) {
-    // One late answer is no broken link. But all links of one fault are known before any counts.
+    // One late answer is no broken link. Yet all links of a fault are reported before any counts.
     if (detour.last - detour.first >= time_max_ / 5 && members.size() < reported_detours_max) {
       members.push_back(member);
     }
@@ -95,7 +95,7 @@ std::vector<base::NodeId> Detours::winners(const Member& self, const std::vector
     count_anew();
     return {};
   }
-  // It goes only for a link that it has found broken itself, and whose other end stays.
+  // This node leaves only for a link that it has found broken itself, and whose other end stays.
   const auto wins = [&](const base::NodeId& id) { return is_broken(id) && !leavers->contains(id); };
   return leavers->contains(self.id) && std::ranges::any_of(peers, wins)
              ? peers

@@ -43,9 +43,9 @@ std::optional<StorePace::Gap> StorePace::measure(const std::vector<Life>& lives,
       continue;  // it is new, or the store went back
     }
     const auto renewed = static_cast<std::int64_t>(life.renewals - last->second);
-    // One that is cut off says nothing about the store, and must not keep a slow node in (G18).
+    // A node that has not renewed may be cut off, and must not excuse a slow one (G18).
     others += renewed > 0 ? 1 : 0;
-    // The actors of a slow node gain nothing on another one that pauses, too.
+    // Only a quick node counts, because moving actors to another slow one gains nothing.
     if (renewed >= 2 && !is_slow(gap.length / renewed)) {
       quick_.emplace(life.id, quick_before[life.id] + 1);
     }

@@ -21,7 +21,7 @@ bool QuietTime::follow(const std::vector<Member>& staying,
     // A node that has crashed stays a member for its lease, and that time proves nothing.
     seen.has_lasted = seen.has_lasted || (now >= seen.since + quiet_ &&
                                           members.at(member.id).state != MemberState::suspect);
-    // If it counted, each of its lives would change the deal, and move slots among the others.
+    // A node that keeps crashing is left out, or each restart would move slots among the others.
     if (is_overdue_ && !seen.has_lasted) {
       young.insert(member.id);
     }
