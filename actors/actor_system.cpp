@@ -32,11 +32,11 @@ void end_unused(Scheduler* scheduler) {
 
 void note_simulated(ActorCell& child, bool lacks_thread, ActorCell* parent) {
   if (lacks_thread) {
-    child.parts().use_rare().lacks_own_thread = true;
+    child.parts().lacks_own_thread = true;
   }
   // On a node, the child of such a worker would run in the worker's process.
-  if (parent != nullptr && parent->parts().rare().lacks_own_process) {
-    child.parts().use_rare().lacks_own_process = true;
+  if (parent != nullptr && parent->parts().lacks_own_process) {
+    child.parts().lacks_own_process = true;
   }
 }
 

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -8,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/activation.hpp"
 #include "actors/actor.hpp"
 #include "actors/cell/dispatch.hpp"
 #include "actors/system/system_core.hpp"
@@ -44,6 +47,8 @@ struct ActorSystemOptions {
 class ActorSystem {
  public:
   static constexpr std::uint32_t actors_max = CellTable::cells_max;
+  /// What the runtime keeps for each actor at least. Compiled handlers depend on its layout.
+  static constexpr std::size_t actor_bytes = sizeof(ActorCell);
 
   ActorSystem(ActorSystemOptions options, const base::Clock& clock, Scheduler& scheduler);
   ~ActorSystem();
@@ -105,15 +110,32 @@ class ActorSystem {
     return sink == nullptr ? AnyRef{} : AnyRef{*sink, id};
   }
   /// Null if the actor has ended.
-  [[nodiscard]] const ActorCell* cell_of(base::ActorId id) {
+  [[nodiscard]] ActorCell* cell_of(base::ActorId id) {
     MessageSink* const sink = sink_of(id);
-    const ActorCell* const cell = sink == nullptr ? nullptr : sink->local_cell();
+    ActorCell* const cell = sink == nullptr ? nullptr : sink->local_cell();
     return cell != nullptr && cell->id() == id ? cell : nullptr;
   }
   /// The actor that a scheduler knows by this address. Null if the address is not an actor of this
   /// system; the address may be invalid.
-  [[nodiscard]] const ActorCell* cell_of(const Runnable* runnable) const {
+  [[nodiscard]] ActorCell* cell_of(const Runnable* runnable) const {
     return core_.cells().find(runnable);
+  }
+  /// The same two for a node, which gets an empty handle in place of null.
+  [[nodiscard]] Activation activation_of(base::ActorId id) { return Activation{cell_of(id)}; }
+  [[nodiscard]] Activation activation_of(const Runnable* runnable) const {
+    return Activation{cell_of(runnable)};
+  }
+  /// Calls `function` with each Activation in `count` of the system's places for actors. Returns
+  /// false if no more places follow.
+  template <class Function>
+  bool visit_actors(std::uint32_t first, std::uint32_t count, Function&& function) const {
+    const std::uint32_t end = std::min(first + count, core_.cells().size());
+    for (std::uint32_t index = first; index < end; ++index) {
+      if (ActorCell& cell = core_.cell(index); cell.id()) {
+        function(Activation{&cell});
+      }
+    }
+    return end < core_.cells().size();
   }
   /// Runs a function in an actor, between two messages and before those in its mailbox. An
   /// exception fails the actor. Returns false if the actor has ended or lives on another node. The

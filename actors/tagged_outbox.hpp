@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/actor_ref.hpp"
+#include "actors/actor.hpp"
 #include "actors/state/delivery.hpp"
 #include "actors/state/job_messages.hpp"
 #include "actors/state/work_entries.hpp"
@@ -15,7 +15,6 @@
 
 namespace troupe::actors {
 
-class ActorCell;
 class DeferredValues;
 class Outbox;
 struct FailureNote;
@@ -57,7 +56,7 @@ class TaggedOutbox {
     bool is_failing = false;              ///< see base::JobState
   };
 
-  explicit TaggedOutbox(ActorCell& cell) : cell_(cell) {}
+  explicit TaggedOutbox(const Actor& sender) : cell_(detail::cell_of(sender)) {}
 
   /// Throws as Actor::deliver() does.
   void add(const AnyRef& to, Job job, const DeliveryOptions& options);

@@ -47,7 +47,7 @@ class Tagger final : public Actor, public TaggingSender {
   using Protocol = actors::Protocol<UseOutbox>;
   explicit Tagger(Desk* desk) : desk_(*desk) {}
   void on(const UseOutbox& /*unused*/) {
-    TaggedOutbox outbox{cell()};
+    TaggedOutbox outbox{*this};
     desk_.use(outbox, system().core().names()->find_any("halvers"));
   }
   void on_ended(std::uint64_t tag, base::ByteView /*message*/, const DeliveryEnd& end) override {

@@ -20,7 +20,7 @@ NOT_CODE = re.compile("|".join([
 class Rules:
     def __init__(self, path):
         self.layers, self.libraries, self.forbidden, self.testing = {}, [], [], []
-        self.frozen, self.with_node = [], []
+        self.frozen, self.with_node, self.private = [], [], []
         self.orders, self.entries = {}, {}
         for number, line in enumerate(path.read_text().splitlines(), 1):
             if line.strip() and not line.startswith("#"):
@@ -44,6 +44,9 @@ class Rules:
             what, _, homes = rest.partition(" in ")
             name, *headers = what.split()
             self.libraries.append((name, headers, homes.split()))
+        elif kind == "private":
+            folder, _, insiders = rest.partition(" to ")
+            self.private.append((folder, insiders.split()))
         elif kind == "forbid":
             match = re.fullmatch(r"(.+) in (.+) except (.*) ?: (.+)", rest)
             if not match:
@@ -104,6 +107,9 @@ def check_include(rules, name, header):
             yield f"'{layer_of(rules, name)}' must not include '{header}'"
         if "testing" in header.split("/")[:-1] and not matches(name, rules.testing):
             yield f"'{header}' is for tests only"
+    for folder, insiders in rules.private:
+        if header.startswith(folder + "/") and not matches(name, insiders):
+            yield f"'{header}' is private: see {folder}/README.md"
     for library, headers, homes in rules.libraries:
         if matches(header, headers) and not matches(name, homes):
             yield f"'{header}': the home of {library} is {', '.join(homes)}"

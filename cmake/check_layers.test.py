@@ -44,7 +44,7 @@ class CheckLayers(unittest.TestCase):
 
     def test_lets_a_layer_include_what_lies_below(self):
         self.assert_allowed("actors/a.hpp", '#include "base/ids.hpp"')
-        self.assert_allowed("actors/a.hpp", '#include "actors/cell/actor_cell.hpp"')
+        self.assert_allowed("actors/a.cpp", '#include "actors/cell/actor_cell.hpp"')
         self.assert_allowed("node/a.cpp", '#include "registry/names/names.hpp"')
         self.assert_allowed("cli/a.cpp", '#include "protocol/control_protocol.hpp"')
         self.assert_allowed("examples/a.cpp", "#include <troupe/troupe.hpp>")
@@ -54,9 +54,18 @@ class CheckLayers(unittest.TestCase):
                             "'actors/rules' must not")
         self.assert_refused("actors/a.hpp", '#include "actors/patterns/topic.hpp"', "'actors' must not")
         self.assert_refused("cli/payload/a.hpp", '#include "cli/run.hpp"', "'cli/payload' must not")
-        self.assert_allowed("actors/patterns/a.hpp", '#include "actors/cell/actor_cell.hpp"')
+        self.assert_allowed("actors/patterns/a.cpp", '#include "actors/cell/actor_cell.hpp"')
         self.assert_allowed("actors/cell/a.hpp", '#include "actors/system/control.hpp"')
         self.assert_allowed("cli/payload/a.hpp", '#include "cli/problem.hpp"')
+
+    def test_keeps_the_cell_private(self):
+        for name in "node/a.cpp", "jobs/batch/a.hpp", "node/testing/a.cpp", "actors/system/a.hpp":
+            self.assert_refused(name, '#include "actors/cell/actor_cell.hpp"', "is private")
+        for code in "ActorCell::current();", "cell().parts();", "system.cell_of(id);", "s->local_cell();":
+            self.assert_refused("node/a.cpp", code, "use an Activation")
+            self.assert_allowed("actors/a.cpp", code)
+        self.assert_allowed("node/a.cpp", '#include "actors/activation.hpp"')
+        self.assert_allowed("node/a.test.cpp", '#include "actors/cell/actor_cell.hpp"')
 
     def test_keeps_the_order_of_the_files_of_a_folder(self):
         self.assert_allowed("node/hosting/locator.hpp", '#include "node/hosting/catalog.hpp"')

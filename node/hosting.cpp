@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/host_rules.hpp"
 #include "actors/state/unknown_fields.hpp"
 #include "actors/state/work_entries.hpp"
@@ -400,7 +400,7 @@ void Hosting::tell_pools_of_hosts() {
     }
     for (const auto& [name, actor] : catalog_.actors_in(slot_name)) {
       (void)parts_.system.call(parts_.system.ref_of(actor), [] {
-        if (auto* pool = dynamic_cast<PoolOfCrews*>(&actors::ActorCell::current()->object())) {
+        if (auto* pool = dynamic_cast<PoolOfCrews*>(actors::Activation::current().object())) {
           pool->follow_hosts();
         }
       });

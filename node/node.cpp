@@ -12,7 +12,7 @@
 #include <stop_token>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/host_rules.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/patterns/watchdog.hpp"
@@ -26,22 +26,23 @@
 #include "base/log.hpp"
 #include "base/log_hook.hpp"
 #include "base/mutex.hpp"
+#include "gateway/api/http_port.hpp"
 #include "node/check/state_check.hpp"
 #include "node/child/command_worker.hpp"
 #include "node/child/own_program.hpp"
 #include "node/child/process_worker.hpp"
 #include "node/child/worker_loop.hpp"
-#include "node/loop/cluster_thread.hpp"
 #include "node/config/pool_settings.hpp"
 #include "node/demo_actors.hpp"
-#include "gateway/api/http_port.hpp"
+#include "node/loop/cluster_thread.hpp"
+#include "node/monitoring/metrics.hpp"
+#include "node/monitoring/span_exporter.hpp"
 #include "node/names/cluster_store.hpp"
 #include "node/node_core.hpp"
 #include "node/process/build_id.hpp"
 #include "node/process/death_watch.hpp"
 #include "node/process/incarnation.hpp"
 #include "node/process/job_access.hpp"
-#include "node/monitoring/metrics.hpp"
 #include "node/process/node_keys.hpp"
 #include "node/process/plugin.hpp"
 #include "node/process/process_memory.hpp"
@@ -50,7 +51,6 @@
 #include "node/process/start_failure.hpp"
 #include "node/process/witness_link.hpp"
 #include "node/process/worker_stack.hpp"
-#include "node/monitoring/span_exporter.hpp"
 #include "node/store_choice.hpp"
 #include "registry/slots.hpp"
 #include "transport/zmq/zmq_transport.hpp"
@@ -456,7 +456,7 @@ Kinds& Node::kinds() {
 
 base::Result<void> Node::start() {
   // The constructor of a checked actor may use the node, and must not wait for its own check.
-  if (idle_ && core_->config().check_states > 0 && actors::ActorCell::current() != nullptr) {
+  if (idle_ && core_->config().check_states > 0 && actors::Activation::current()) {
     return {};
   }
   std::call_once(starting_, [this] {
@@ -725,7 +725,7 @@ namespace {
 /// What self() returns in a named actor of this node, so that all references to it are equal.
 actors::AnyRef self_of(actors::ActorSystem& system, base::ActorId actor, const std::string& name) {
   // From then on the actor tells such references of its stop. It may have stopped before.
-  system.run_in_turn(actor, [] { (void)actors::ActorCell::current()->lasting_ref(); });
+  system.run_in_turn(actor, [] { (void)actors::Activation::current().lasting_ref(); });
   const actors::AnyRef by_number = system.ref_of(actor);
   if (!by_number || by_number.sink()->prospect(actor) != base::Outcome::accepted) {
     return by_number;

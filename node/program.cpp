@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/system/system_core.hpp"
 #include "node/child/child_process.hpp"
@@ -17,10 +17,9 @@ namespace {
 
 void check_call_of_program(const std::vector<std::string>& command) {
   // In a test without threads, the handler blocks only the test.
-  if (const actors::ActorCell* const cell = actors::ActorCell::current();
-      cell != nullptr && !cell->has_own_scheduler() &&
-      cell->system().scheduler().runs_by_itself()) {
-    throw std::logic_error{"run_program() in a handler of '" + std::string{cell->label()} +
+  if (const auto actor = actors::Activation::current();
+      actor && !actor.status().has_own_thread && actor.system().scheduler().runs_by_itself()) {
+    throw std::logic_error{"run_program() in a handler of '" + std::string{actor.status().name} +
                            "' would block a thread that all actors share: give the actor "
                            ".own_thread or .own_process"};
   }
@@ -35,8 +34,8 @@ void check_call_of_program(const std::vector<std::string>& command) {
 
 /// The node's shortage is no fault of the job, so it uses no attempt (G19).
 [[noreturn]] void throw_shortage(const actors::JobContext& job, const std::string& why) {
-  if (actors::ActorCell* const cell = actors::ActorCell::current()) {
-    cell->system().runs().note_shortage(why);
+  if (const auto actor = actors::Activation::current()) {
+    actor.system().runs().note_shortage(why);
   }
   if (actors::detail::state_of_job(job) != nullptr) {
     throw actors::RetryAfter{std::chrono::seconds{1}, why};
@@ -46,9 +45,8 @@ void check_call_of_program(const std::vector<std::string>& command) {
 
 /// A handler may keep its job to itself, so that no stop reaches the program.
 actors::JobContext job_of_caller(const actors::JobContext& given) {
-  actors::ActorCell* const cell = actors::ActorCell::current();
-  return actors::detail::state_of_job(given) == nullptr && cell != nullptr ? cell->job_context()
-                                                                           : given;
+  const auto actor = actors::Activation::current();
+  return actors::detail::state_of_job(given) == nullptr && actor ? actor.job_context() : given;
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/pool/any_pool.hpp"
 #include "base/text/characters.hpp"
@@ -125,8 +125,8 @@ void RuleKeeper::follow() {
   rules.set(std::move(present));
   for (const auto& [slot_name, slot] : catalog_.slots()) {
     for (const auto& [name, actor] : catalog_.actors_in(slot_name)) {
-      const actors::ActorCell* const cell = system_.cell_of(actor);
-      if (cell != nullptr && cell->remembers()) {
+      const auto running = system_.activation_of(actor);
+      if (running && running.identity().has_state) {
         break;  // it gets no jobs, nor do the others of its slot
       }
       if (rules.of(name) != before.of(name)) {

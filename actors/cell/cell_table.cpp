@@ -28,7 +28,7 @@ ActorCell* CellTable::find(std::uint32_t index) const {
   return found.has_lived() ? &found : nullptr;
 }
 
-const ActorCell* CellTable::find(const Runnable* runnable) const {
+ActorCell* CellTable::find(const Runnable* runnable) const {
   const auto address = reinterpret_cast<std::uintptr_t>(runnable);
   const std::uint32_t used = used_.load(std::memory_order_acquire);
   for (std::uint32_t first = 0; first < used; first += cells_a_chunk) {

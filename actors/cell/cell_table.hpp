@@ -42,7 +42,7 @@ class CellTable {
   /// Returns null if no actor ever had this index.
   [[nodiscard]] ActorCell* find(std::uint32_t index) const;
   /// The cell that a scheduler knows by this address. Null if the address is not that of a cell.
-  [[nodiscard]] const ActorCell* find(const Runnable* runnable) const;
+  [[nodiscard]] ActorCell* find(const Runnable* runnable) const;
   /// All indices in use are lower.
   [[nodiscard]] std::uint32_t size() const { return used_.load(std::memory_order_acquire); }
   /// See ActorCell::cluster_name(). Many cells share one.

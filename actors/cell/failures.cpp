@@ -1,13 +1,12 @@
 #include <cxxabi.h>
 
-#include <algorithm>
 #include <cstdlib>
 #include <memory>
-#include <stdexcept>
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/mailbox/topic_gaps.hpp"
+#include "actors/rules/exit_report.hpp"
 #include "actors/system/observer.hpp"
 #include "actors/system/system_core.hpp"
 #include "actors/system/system_events.hpp"
@@ -20,24 +19,23 @@ namespace troupe::actors {
 namespace {
 
 constexpr base::Duration refusal_interval = std::chrono::milliseconds{250};
-/// Between two pauses.
-constexpr std::uint32_t quick_restarts_max = 32;
 
 /// For the log: a text such as "map::at" tells neither what was thrown, nor where.
 std::string origin_of_crash(ActorCell& cell) {
-  ActorCell::Parts::Rare& rare = cell.parts().use_rare();
-  const std::type_info* const thrown = std::exchange(rare.thrown, nullptr);
-  const bool has_save_thrown = std::exchange(rare.has_save_thrown, false);
+  ActorCell::Parts::Crash& crash = cell.parts().use_rare().crash;
+  const std::type_info* const thrown = std::exchange(crash.thrown, nullptr);
+  const bool has_save_thrown = std::exchange(crash.is_in_save, false);
   if (thrown == nullptr) {
     return {};
   }
   const std::unique_ptr<char, void (*)(void*)> demangled{
       abi::__cxa_demangle(thrown->name(), nullptr, nullptr, nullptr), &std::free};
-  const std::string place = rare.crashed_type != 0 ? "its handler of " + message_name(rare.crashed_type)
-                            : has_save_thrown ? "saving its state"
-                            : cell.parts().failed_starts > 0 ? "its start"
-                                                             : "a callback, a notice or on_unhandled()";
-  const bool is_first = rare.crashed_type != 0 && cell.parts().failed_starts == 0 &&
+  const std::string place =
+      crash.message_type != 0          ? "its handler of " + message_name(crash.message_type)
+      : has_save_thrown                ? "saving its state"
+      : cell.parts().failed_starts > 0 ? "its start"
+                                       : "a callback, a notice or on_unhandled()";
+  const bool is_first = crash.message_type != 0 && cell.parts().failed_starts == 0 &&
                         cell.system().observer().is_new_mistake(cell.type().name, "exception");
   return fmt::format(" ({} threw {}{})", place, demangled ? demangled.get() : thrown->name(),
                      is_first ? "; gdb's `catch throw` finds the line. To reject a message without "
@@ -77,7 +75,7 @@ void ActorCell::end_stopped_object() {
 void ActorCell::restart() {
   end_stopped_object();
   parts_->restart_wanted = true;
-  parts_->use_rare().failure_cause = FailureCause::itself;
+  parts_->use_rare().restarts.note_restart();
   family_.reset();
   if (!parts_->keep_mailbox) {
     drop_messages();
@@ -112,8 +110,8 @@ void ActorCell::fail(ExitReason reason, std::string text) {
   } else if (reason == ExitReason::stopped) {
     end_stopped_object();
   } else {
-    const detail::JobState* const job = std::exchange(parts().use_rare().has_job_crashed, false)
-                                            ? detail::state_of_job(parts_->rare().job)
+    const detail::JobState* const job = std::exchange(parts().use_rare().crash.is_in_job, false)
+                                            ? detail::state_of_job(parts_->rare().job.context())
                                             : nullptr;
     const std::string origin = origin_of_crash(*this);  // a job's line names the job instead
     if (parts_->failed_starts == 0 || system().observer().has_room_in_log(kind(), "start")) {
@@ -121,15 +119,15 @@ void ActorCell::fail(ExitReason reason, std::string text) {
                      fmt::format("actor '{}' {}: {}{}", system().observer().label_of(*this),
                                  to_string(reason), text, job == nullptr ? origin : ""));
     }
-    system().observer().note_failure(*this, std::exchange(parts().use_rare().crashed_type, 0), text,
-                                     job);
+    system().observer().note_failure(*this, std::exchange(parts().use_rare().crash.message_type, 0),
+                                     text, job);
     if (system().tells_events()) {
       system().tell_event(ActorFailed{std::string{label()}, id().value, text});
     }
-    parts_->use_rare().crash_text = text;  // now, for the readers of its streams
+    parts_->use_rare().crash.text = text;  // now, for the readers of its streams
     give_up_object("the actor crashed");
   }
-  parts().use_rare().crash_text = text;
+  parts().use_rare().crash.text = text;
   answer_failure(reason, std::move(text));
 }
 
@@ -140,35 +138,16 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
     begin_stop(reason, std::move(text));
     return;
   }
-  if (std::exchange(parts_->use_rare().restarts_at_once, false)) {
+  Restarts& restarts = parts_->use_rare().restarts;
+  if (restarts.take_pardon()) {
     push_control(control_envelope(Control::restart, id(), Call{}));
     return;
   }
   const base::TimePoint now = system().clock().now();
-  if (!parts_->rare().restarts) {
-    parts_->use_rare().restarts.emplace(parts_->rare().restart, now);
-  }
-  Parts::Rare& rare = parts_->use_rare();
-  if (rare.failure_cause == FailureCause::caller) {
-    // Only mail that has waited through a pause is spared further ones. Otherwise an actor whose
-    // start brings it bad messages would spin.
-    if (rare.quick_restarts > 0 && queued() > 0) {
-      --rare.quick_restarts;
-      rare.failure_cause = FailureCause::caller_in_a_queue;
-    } else {
-      rare.quick_restarts = std::min(queued(), quick_restarts_max);
-    }
-  }
-  RestartTracker::Decision decision =
-      rare.restarts->on_exit(reason, now, random(), rare.failure_cause);
-  // By default four failed starts fit into the window. If a stall has spread them, the backoff
-  // would outgrow it: the actor would restart for ever, and keep its slot from moving.
-  if (decision.action == RestartTracker::Action::restart && reason == ExitReason::crashed &&
-      rare.failure_cause == FailureCause::itself &&
-      epoch() != 0 && parts_->failed_starts > RestartPolicy::restarts_max_default &&
-      with_defaults(rare.restart) == with_defaults({.restart = rare.restart.restart})) {
-    decision.action = RestartTracker::Action::escalate;
-  }
+  const bool never_starts =
+      epoch() != 0 && parts_->failed_starts > RestartPolicy::restarts_max_default;
+  const RestartTracker::Decision decision =
+      restarts.decide({reason, queued(), never_starts}, now, random());
   switch (decision.action) {
     case RestartTracker::Action::restart:
       (void)system().timers().add(base::later(now, decision.delay), [this, failed = id()] {
@@ -195,9 +174,10 @@ void ActorCell::refuse_requests() {
   for (std::uint32_t left = queued(); left > 0 && parts_->use_stash().size() < queued_max(); --left) {
     MessageInHand message = next_message();
     if (message && message->reply()) {
-      system().dead_letter(message.take(), AskError::of_exception(
-                                               AskError::Kind::not_run,
-                                               failed_start_text(parts_->label, parts_->rare().crash_text)));
+      system().dead_letter(
+          message.take(),
+          AskError::of_exception(AskError::Kind::not_run,
+                                 failed_start_text(parts_->label, parts_->rare().crash.text)));
     } else if (message) {
       parts_->stash->put_next(message.take());
       system().count_delivered();
@@ -225,7 +205,7 @@ void ActorCell::tell_parent(Control control, Ending ending) {
 // For the parent.
 
 bool ActorCell::has_group() const {
-  return parts_ && parts_->rare().has_group;
+  return parts_ && parts_->has_group;
 }
 
 void ActorCell::children_ended() {
@@ -275,17 +255,6 @@ void ActorCell::child_failed(const Ending& ending) {
   if (!is_root()) {
     fail(ExitReason::crashed, "its child '" + ending.label + "' failed too often: " + ending.text);
   }
-}
-
-/// The same for an actor whose name is below this one's.
-void ActorCell::child_given_up(const Terminated& notice) {
-  if (type().terminated == nullptr) {
-    throw std::runtime_error{"'" + notice.name + "' failed too often: " + notice.text};
-  }
-  give_notice([this, notice] {
-    const HandlerScope::Notice scope{"Terminated"};
-    type().terminated(*actor_, notice);
-  });
 }
 
 }  // namespace troupe::actors

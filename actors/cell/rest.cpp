@@ -183,14 +183,14 @@ void ActorCell::note_work() {
   if (parts_->idle_timer != 0) {
     parts_->worked_at = system().clock().coarse_now();
   }
-  if (parts_->rare_part && parts_->rare().moves_to) {
+  if (parts_->rare_part && parts_->rare().end.moves_to) {
     move_if_free();
   }
 }
 
 void ActorCell::move_if_free() {
   if (state_ == State::running && tie() == Tie::none) {
-    parts_->use_rare().successor = std::exchange(parts_->use_rare().moves_to, {});
+    parts_->use_rare().end.successor = std::exchange(parts_->use_rare().end.moves_to, {});
     begin_stop(ExitReason::stopped, "it is moved");
   }
 }
@@ -210,7 +210,7 @@ bool ActorCell::is_waiting() {
 void ActorCell::defer_messages() {
   if (!parts().deferred) {
     parts_->deferred = std::make_unique<Parts::Deferred>();
-    parts_->use_rare().moves_to = {};
+    parts_->use_rare().end.moves_to = {};
     if (parts_->notices) {
       parts_->notices->stop_waiting();
     }

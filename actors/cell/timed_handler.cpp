@@ -66,12 +66,11 @@ void TimedHandler::open_span(const MessageBlock& message, const base::TraceConte
                  .message = message_name(type_),
                  .arrived = system.clock().wall_now() - (system.clock().now() - arrived),
                  .in_mailbox = began_ - arrived};
-  if (const base::ActorId request = message.reply().request;
-      request && request == cell_.parts().rare().job_request) {
-    open_->span.job = cell_.parts().rare().job.id();
-    open_->span.attempt = cell_.parts().rare().job.attempt();
+  if (const auto& last = cell_.parts().rare().job; last.came_in(message.reply().request)) {
+    open_->span.job = last.context().id();
+    open_->span.attempt = last.context().attempt();
     // A worker's process has set it already, to the span of its node. Its own is never exported.
-    if (detail::JobState* const job = detail::state_of_job(cell_.parts().rare().job);
+    if (detail::JobState* const job = detail::state_of_job(last.context());
         job != nullptr && !job->trace) {
       job->trace = context();
     }

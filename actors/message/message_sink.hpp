@@ -96,6 +96,7 @@ class MessageSink {
 
   /// The actor's cell, if this sink is an actor of this process.
   [[nodiscard]] virtual ActorCell* local_cell() { return nullptr; }
+  [[nodiscard]] bool is_local_actor() { return local_cell() != nullptr; }
 
   /// The local actor that this sink leads to now; 0 if there is none.
   [[nodiscard]] base::ActorId reached_here(base::ActorId actor) {

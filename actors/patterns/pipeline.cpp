@@ -39,10 +39,10 @@ void PipelineState::fail_by_exception(const std::string& who) {
   } catch (const LostValue& loss) {
     fail(who + ": " + loss.what());
   } catch (const std::exception& exception) {
-    Simulation::note_exception(nullptr, exception.what());  // nobody may await the run's end
+    Simulation::note_exception({}, exception.what());  // nobody may await the run's end
     fail(who + ": " + exception.what());
   } catch (...) {
-    Simulation::note_exception(nullptr, text_of_exception());
+    Simulation::note_exception({}, text_of_exception());
     fail(who + ": it threw something");
   }
 }

@@ -412,9 +412,9 @@ void StreamDoor::end_by_exception() {
 AskError StreamDoor::error_of_writer(const std::string& what) const {
   if (ActorCell* const cell = ActorCell::current(); cell != nullptr && cell->id() == actor_ &&
                                                     cell->is_alive() &&
-                                                    !cell->parts().rare().crash_text.empty()) {
+                                                    !cell->parts().rare().crash.text.empty()) {
     return AskError::of_exception(AskError::Kind::may_have_run,
-                                  what + ": the actor crashed: " + cell->parts().rare().crash_text);
+                                  what + ": the actor crashed: " + cell->parts().rare().crash.text);
   }
   return {AskError::Kind::may_have_run, base::Outcome::stopped, what};
 }

@@ -128,7 +128,8 @@ void PoolActor::on(const Resize& m) {
 
 void PoolActor::on_unhandled(Envelope&& message) {
   if (message->type_id == message_type<JobOffer>.id) {
-    if (!refuse_namesake(cell(), message)) {  // a client's `send` comes through the mailbox
+    // A client's `send` comes through the mailbox.
+    if (!refuse_namesake(Activation{*this}, message)) {
       take_offer(std::move(message));
     }
     return;

@@ -40,7 +40,7 @@ struct BlockingCalls::Call {
       reply = failure_envelope(refusal.error());
     } catch (...) {
       const std::string text = detail::text_of_exception();
-      Simulation::note_exception(nullptr, text);
+      Simulation::note_exception({}, text);
       reply = failure_envelope(AskError::of_exception(AskError::Kind::may_have_run, text));
     }
     function.reset();  // here, because the destructors of its captures may block too

@@ -2,7 +2,8 @@
 
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
+#include "actors/cell/cell_parts.hpp"
 #include "actors/system/simulation.hpp"
 #include "actors/system/system_core.hpp"
 
@@ -14,6 +15,19 @@ constinit thread_local HandlerScope::Tap* handler_tap = nullptr;
 
 /// So a handler pays for one check, with or without a tap.
 void keep_tapping() {}
+
+void tap_handler(std::string_view message) {
+  ActorCell* const cell = ActorCell::current();
+  if (handler_tap == nullptr || cell == nullptr) {
+    return;
+  }
+  // This handler may have ended what kept its actor awake, so no jump of a test's clock may pass
+  // the next check.
+  if (const Timers::Id check = cell->parts().idle_timer; check != 0) {
+    cell->system().timers().set_slack(check, {});
+  }
+  handler_tap->on_handled(Activation{cell}, message);
+}
 
 }  // namespace
 
@@ -41,17 +55,13 @@ bool HandlerScope::examine(ActorCell& cell, const void* value) {
 
 void HandlerScope::call_on_end(const MessageType* type) {
   std::exchange(on_end_, handler_tap != nullptr ? &keep_tapping : nullptr)();
-  if (const ActorCell* const cell = ActorCell::current();
-      handler_tap != nullptr && cell != nullptr) {
-    handler_tap->on_handled(*cell, type != nullptr ? type->name : std::string_view{});
-  }
+  tap_handler(type != nullptr ? type->name : std::string_view{});
 }
 
 void HandlerScope::Notice::tell_tap() const {
-  if (const ActorCell* const cell = ActorCell::current();
-      handler_tap != nullptr && cell != nullptr) {
+  if (handler_tap != nullptr) {
     const std::string name{name_};
-    handler_tap->on_handled(*cell, about_.empty() ? name : name + '<' + std::string{about_} + '>');
+    tap_handler(about_.empty() ? name : name + '<' + std::string{about_} + '>');
   }
 }
 
@@ -62,11 +72,11 @@ HandlerScope::Tap* HandlerScope::set_tap(Tap* tap) {
   return std::exchange(handler_tap, tap);
 }
 
-void HandlerScope::note_exception(const ActorCell& cell, std::string_view text) {
+void HandlerScope::note_exception(ActorCell& cell, std::string_view text) {
   if (handler_tap != nullptr) {
-    handler_tap->on_exception(cell, text);
+    handler_tap->on_exception(Activation{&cell}, text);
   }
-  Simulation::note_exception(&cell, text);
+  Simulation::note_exception(Activation{&cell}, text);
 }
 
 }  // namespace troupe::actors

@@ -8,6 +8,7 @@
 
 namespace troupe::actors {
 
+class Activation;
 class ActorCell;
 
 /// What a thread is handling. A signal handler reads it if the process ends.
@@ -27,9 +28,9 @@ class HandlerScope {
    public:
     /// A handler has returned, thrown or paused. `message` is the name of a message or a notice,
     /// and empty for on_start() and callbacks.
-    virtual void on_handled(const ActorCell& cell, std::string_view message) = 0;
+    virtual void on_handled(Activation actor, std::string_view message) = 0;
     /// This exception crashes the actor.
-    virtual void on_exception(const ActorCell& cell, std::string_view text) = 0;
+    virtual void on_exception(Activation actor, std::string_view text) = 0;
 
    protected:
     ~Tap() = default;
@@ -88,7 +89,7 @@ class HandlerScope {
 
   /// Sets the tap of this thread, or none. Returns the one before.
   static Tap* set_tap(Tap* tap);
-  static void note_exception(const ActorCell& cell, std::string_view text);
+  static void note_exception(ActorCell& cell, std::string_view text);
 
  private:
   static constexpr std::uint64_t bit_of(std::uint32_t type_id) {

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/actor_cell.hpp"
 #include "actors/state/delivery.hpp"
 #include "actors/state/job_messages.hpp"
 #include "actors/system/system_core.hpp"
@@ -89,15 +88,15 @@ std::string advice_for_namesake(const MessageBlock& message) {
          "' itself: give your message another name";
 }
 
-bool refuse_namesake(ActorCell& cell, Envelope& message) {
-  if (!is_namesake(*message, cell.decode_context())) {
+bool refuse_namesake(Activation actor, Envelope& message) {
+  if (!is_namesake(*message, actor.decode_context())) {
     return false;
   }
   // Else it would pass for work that nobody has sent, and vanish without a trace.
   AskError error{AskError::Kind::not_run, base::Outcome::undecodable,
                  advice_for_namesake(*message)};
-  cell.system().count_sent();
-  cell.system().dead_letter(std::move(message), std::move(error));
+  actor.system().count_sent();
+  actor.system().dead_letter(std::move(message), std::move(error));
   return true;
 }
 

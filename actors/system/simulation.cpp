@@ -80,10 +80,10 @@ Simulation* Simulation::of(const SystemCore& system) {
   return found != living.all.end() ? *found : nullptr;
 }
 
-void Simulation::note_exception(const ActorCell* cell, std::string_view text) {
-  const Simulation* const simulation = cell != nullptr ? of(cell->system()) : current();
+void Simulation::note_exception(Activation actor, std::string_view text) {
+  const Simulation* const simulation = actor ? of(actor.system()) : current();
   if (simulation != nullptr && simulation->on_exception) {
-    simulation->on_exception(cell, text);
+    simulation->on_exception(actor, text);
   }
 }
 

@@ -7,12 +7,12 @@
 #include <thread>
 #include <vector>
 
+#include "actors/activation.hpp"
 #include "base/clock.hpp"
 #include "base/errors.hpp"
 
 namespace troupe::actors {
 
-class ActorCell;
 class PendingRequests;
 class SystemCore;
 
@@ -39,11 +39,11 @@ class Simulation {
   /// The one of this thread that runs the system, or null.
   [[nodiscard]] static Simulation* of(const SystemCore& system);
 
-  /// Hears of each exception that the runtime catches and that no refusal explains. The cell is
-  /// null for a callback. May be empty.
-  std::function<void(const ActorCell* cell, std::string_view text)> on_exception;
+  /// Hears of each exception that the runtime catches and that no refusal explains. The actor is
+  /// empty for a callback. May be empty.
+  std::function<void(Activation actor, std::string_view text)> on_exception;
   /// Tells the simulation of this thread, if there is one.
-  static void note_exception(const ActorCell* cell, std::string_view text);
+  static void note_exception(Activation actor, std::string_view text);
 
   /// The test or the running actor calls start().
   virtual void note_start(const std::string& /*name*/) {}

@@ -76,6 +76,15 @@ class SystemCore {
   [[nodiscard]] CellTable& cells() { return cells_; }
   [[nodiscard]] const CellTable& cells() const { return cells_; }
   [[nodiscard]] ActorCell& cell(std::uint32_t index) const { return cells_.at(index); }
+  /// For the number of an actor of this process, which may have ended.
+  [[nodiscard]] AnyRef ref_here(base::ActorId actor) const {
+    return {cell(static_cast<std::uint32_t>(actor.value)), actor};
+  }
+  /// The same as a delivery to that reference, without a virtual call.
+  [[gnu::always_inline]] base::Outcome deliver_here(base::ActorId actor, Envelope&& message) const {
+    message->target = actor;
+    return cell(static_cast<std::uint32_t>(actor.value)).deliver(std::move(message));
+  }
   /// The sink of an actor or a request of this process. Null if the number was never used.
   [[nodiscard]] MessageSink* sink_of(base::ActorId id);
   [[nodiscard]] PendingRequests& requests() const { return *requests_; }

@@ -18,7 +18,7 @@ HostedName::HostedName(actors::ActorSystem& actors, Host host)
   actors::SpawnOptions& options = host_.options;
   options.on_exit = [this, users = std::move(options.on_exit)](
                         actors::ExitReason reason, const std::function<void()>& proceed) {
-    const actors::ExitReport exit = actors::ActorCell::current()->exit_report();
+    const actors::ExitReport exit = actors::Activation::current().exit_report();
     actors::ActorCell::call_outside([&] { on_exit(exit); });
     if (users) {
       users(reason, proceed);
@@ -65,7 +65,7 @@ void HostedName::start() {
   if (actor_) {
     (void)actor_.deliver(
         actors::control_envelope(actors::Control::stored, actor_.id(),
-                                 actors::Call{[] { actors::ActorCell::current()->stay_awake(); }}));
+                                 actors::Call{[] { actors::Activation::current().stay_awake(); }}));
   }
   activate();
 }

@@ -51,7 +51,7 @@ void check_process_messages(const std::string& names, const actors::ActorType& t
 
 actors::ActorFactory as_process_worker(actors::ActorFactory factory) {
   return [factory = std::move(factory)] {
-    actors::ActorCell::current()->parts().use_rare().lacks_own_process = true;
+    actors::ActorCell::current()->parts().lacks_own_process = true;
     return factory();
   };
 }

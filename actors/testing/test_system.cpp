@@ -56,9 +56,8 @@ TestSystem::TestSystem(TestSystemOptions options)
       exceptions_(std::uncaught_exceptions()) {
   system_.set_names(&names_);
   system_.set_resolver(&names_);
-  waits_->on_exception = [this](const actors::ActorCell* cell, std::string_view text) {
-    unexpected_->note(cell != nullptr ? cell->system().observer().label_of(*cell) : "a callback",
-                      text);
+  waits_->on_exception = [this](actors::Activation actor, std::string_view text) {
+    unexpected_->note(actor ? actor.shown_name() : "a callback", text);
   };
 }
 

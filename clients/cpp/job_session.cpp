@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "clients/cpp/connection.hpp"
 
 namespace troupe::clients {
@@ -45,9 +45,8 @@ std::shared_ptr<actors::detail::ClusterAccess> access_of_job(const actors::JobCo
         "simulation: test this handler with a real troupe::Node"};
   }
   // The jobs that it waits for, and the batch itself, may need this very thread.
-  if (const actors::ActorCell* const cell = actors::ActorCell::current();
-      cell != nullptr && !cell->has_own_scheduler()) {
-    throw std::logic_error{"job.client() in a handler of '" + std::string{cell->label()} +
+  if (const auto actor = actors::Activation::current(); actor && !actor.status().has_own_thread) {
+    throw std::logic_error{"job.client() in a handler of '" + std::string{actor.status().name} +
                            "' would block a thread that all actors share: give the pool "
                            ".own_thread or .own_process"};
   }

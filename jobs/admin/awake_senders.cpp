@@ -10,10 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/cell_parts.hpp"
+#include "actors/activation.hpp"
 #include "actors/coroutine/pause.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
+#include "actors/durable/state_keeper.hpp"
 #include "actors/system/observer.hpp"
 #include "base/check.hpp"
 #include "jobs/admin/work_findings.hpp"
@@ -36,12 +37,12 @@ using AwakeSender = AwakeSenders::Sender;
 std::vector<AwakeSender> list_senders(actors::ActorSystem& system,
                                       const std::function<bool(const std::string&)>& is_wanted) {
   std::vector<AwakeSender> senders;
-  system.core().cells().visit([&](const actors::ActorCell& cell) {
-    const base::ActorId actor = cell.id();
-    if (!actor || !cell.remembers()) {
+  (void)system.visit_actors(0, actors::ActorSystem::actors_max, [&](actors::Activation each) {
+    const base::ActorId actor = each.id();
+    if (!actor || !each.identity().has_state) {
       return;
     }
-    std::string name = cell.cluster_name(actor);
+    std::string name = each.cluster_name(actor);
     const bool has_name = !name.empty();
     if (!has_name) {
       name = actors::receiver_key(system.ref_of(actor));
@@ -213,17 +214,17 @@ class SenderVisit : public std::enable_shared_from_this<SenderVisit> {
 };
 
 void SenderVisit::run() {
-  actors::ActorCell& cell = *actors::ActorCell::current();
-  if (!cell.remembers()) {
+  const auto sender = actors::Activation::current();
+  if (sender.state() == nullptr) {
     return;
   }
-  actors::StateKeeper& state = cell.parts().stored->keeper();
+  actors::StateKeeper& state = *sender.state();
   const WorkSelection& selection = scan_->selection;
   const bool is_batch = is_batch_name(scan_->senders[at_].name);
   // Only the store knows the work of an actor that loads, and the fields of a batch that has
   // stopped.
-  if (!state.status().is_loaded || (is_batch && !cell.has_object()) ||
-      (selection.changes() && !cell.is_alive())) {
+  if (!state.status().is_loaded || (is_batch && sender.object() == nullptr) ||
+      (selection.changes() && !sender.status().is_alive)) {
     return;
   }
   if (state.status().due == base::StateStore::never_due && selection.request().senders.empty()) {
@@ -236,8 +237,8 @@ void SenderVisit::run() {
   part_ = std::move(*empty);
   if (const actors::WorkTables* const tables = state.used_tables()) {
     if (const auto* outbox = tables->find<actors::Outbox>(); outbox && selection.wants_outbox()) {
-      select(*outbox, is_batch ? dynamic_cast<const BatchActor*>(&cell.object()) : nullptr,
-             cell.system().clock().now());
+      select(*outbox, is_batch ? dynamic_cast<const BatchActor*>(sender.object()) : nullptr,
+             sender.system().clock().now());
     }
     if (const auto* reminders = tables->find<actors::Reminders>();
         reminders && selection.wants_reminders_of(scan_->senders[at_].name)) {
@@ -251,7 +252,7 @@ void SenderVisit::run() {
     // These would run again when they have stopped, and only a handler of their batch can change
     // that.
     for (const std::uint64_t index : retried_jobs_) {
-      (void)actors::ActorRef<BatchActor>{cell.ref()}.tell(
+      (void)actors::ActorRef<BatchActor>{sender.ref()}.tell(
           control::SteerJob{.index = index, .cancels = true});
     }
     state.call_when_stored(

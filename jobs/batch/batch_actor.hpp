@@ -86,7 +86,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   [[nodiscard]] const BatchFields& fields() const { return fields_; }
 
  private:
-  [[nodiscard]] actors::TaggedOutbox outbox() const { return actors::TaggedOutbox{cell()}; }
+  [[nodiscard]] actors::TaggedOutbox outbox() const { return actors::TaggedOutbox{*this}; }
   [[nodiscard]] actors::DeferredValues& values() const { return outbox().values(); }
   void require(const std::string& to, const std::string& message) const;
   [[nodiscard]] control::BatchStatus status() const;

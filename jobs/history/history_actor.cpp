@@ -45,7 +45,7 @@ void HistoryActor::on_start() {
 }
 
 void HistoryActor::on(const actors::KeepFailureNotes& m) {
-  if (!actors::TaggedOutbox{cell()}.has_values()) {
+  if (!actors::TaggedOutbox{*this}.has_values()) {
     throw actors::Refusal{"the store of this cluster cannot keep a history"};
   }
   for (const actors::FailureNote& note : m.notes) {
@@ -67,7 +67,7 @@ void HistoryActor::keep(const actors::FailureNote& note) {
   }
   auto& ordered = ordered_.at(number_of(note.shelf));
   ShelfState& shelf = shelves_.at(number_of(note.shelf));
-  actors::TaggedOutbox{cell()}.values().put(place.key(), base::to_wire(note));
+  actors::TaggedOutbox{*this}.values().put(place.key(), base::to_wire(note));
   places_[id] = place;
   ordered[place.order] = id;
   shelf.notes = ordered.size();
@@ -81,7 +81,7 @@ void HistoryActor::keep(const actors::FailureNote& note) {
 
 void HistoryActor::remove(std::string id) {  // NOLINT(performance-unnecessary-value-param): erased
   const Place place = std::as_const(places_).at(id);
-  actors::TaggedOutbox{cell()}.values().remove(place.key(), 1);
+  actors::TaggedOutbox{*this}.values().remove(place.key(), 1);
   if (number_of(place.shelf) < ordered_.size()) {
     auto& ordered = ordered_.at(number_of(place.shelf));
     ordered.erase(place.order);

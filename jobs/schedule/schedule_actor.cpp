@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/actor_cell.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "actors/system/observer.hpp"
 #include "base/log.hpp"
@@ -420,16 +419,16 @@ void ScheduleActor::end_run(ScheduleFields::Run& run, std::string outcome, const
 
 void ScheduleActor::tell_operators(const control::ScheduleRun& run) {
   using actors::AttemptEnd;
+  const actors::Activation own{*this};
   actors::Observer& observer = system().core().observer();
   const auto count = [&](AttemptEnd end) {
-    observer.note_schedule_run(cell().kind(), static_cast<std::size_t>(end));
+    observer.note_schedule_run(own.identity().kind, static_cast<std::size_t>(end));
   };
   if (run.outcome == "succeeded") {
     count(AttemptEnd::succeeded);
   } else if (run.outcome != "cancelled") {
     count(run.outcome == "failed" ? AttemptEnd::failed : AttemptEnd::refused);
-    observer.note(
-        cell(),
+    own.note(
         {.what = "reminder", .message = terms_.message, .reason = run.outcome, .text = run.why});
     base::log(base::LogLevel::warn, "node", "a run of the schedule '{}' {} {}: {}", course_.name,
               run.outcome == "failed" ? "has" : "is", run.outcome, base::escaped(run.why));

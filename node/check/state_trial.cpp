@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/scheduler/step_scheduler.hpp"
 #include "actors/state/field_values.hpp"
 #include "actors/state/work_entries.hpp"
@@ -70,7 +70,7 @@ class StateTrial::Sandbox final : public actors::Names, public actors::RefResolv
     const auto spawned = system_.spawn_any(
         type_for(kind), [&make] { return std::make_unique<TrialStandIn>(make()); }, {.name = name},
         nullptr);
-    (void)spawned.value().sink()->local_cell()->run({});
+    (void)actors::Activation::behind(spawned.value().sink()).runnable().run({});
   }
 
   actors::MessageSink* sink_for(const actors::ActorAddress& address) override {
@@ -161,7 +161,7 @@ StateTrial::Verdict StateTrial::run(const Kind& kind, const std::string& name,
   sandbox_for(bytes_per_trial + state.fields.size()).construct(kind, name, [&] {
     std::unique_ptr<actors::Actor> object;
     try {
-      actors::FieldValues values{*kind.type->state, actors::ActorCell::current()->decode_context()};
+      actors::FieldValues values{*kind.type->state, actors::Activation::current().decode_context()};
       for (const auto& [key, entry] : std::exchange(state.entries, {})) {
         sandbox_bytes_ += key.size() + entry.size();
         values.load_entry(key, entry);

@@ -85,7 +85,7 @@ const actors::ActorType& CommandWorker::type() {
     type.job_traits = [](const actors::MessageBlock& message, const void*) {
       return actors::JobTraits{.is_known = message.type_id == run_type.id, .is_idempotent = true};
     };
-    type.dispatch = [](actors::Actor& actor, actors::ActorCell&, actors::MessageBlock& message) {
+    type.dispatch = [](actors::Actor& actor, auto& /*cell*/, actors::MessageBlock& message) {
       if (message.type_id != run_type.id) {
         return actors::Handled::not_understood;
       }
@@ -173,7 +173,7 @@ std::vector<std::string> CommandWorker::environment_for(const actors::JobContext
 
 void CommandWorker::run(const actors::MessageBlock& message) {
   const Config::CommandPool& pool = setup_->pool;
-  const base::json::Value fields = fields_of_run(message, cell().decode_context());
+  const base::json::Value fields = fields_of_run(message, own_.decode_context());
   auto arguments = setup_->command.fill(fields);
   if (!arguments.ok()) {
     throw actors::Refusal{arguments.error().context, base::Errc::invalid_argument};
@@ -199,7 +199,7 @@ void CommandWorker::run(const actors::MessageBlock& message) {
       running->stop();
     }
   };
-  const actors::JobContext job = cell().job_context();
+  const actors::JobContext job = own_.job_context();
   std::optional<ChildProcess::RunHold> hold{job};
   if (hold->is_refused()) {
     throw actors::Refusal{"it was stopped before it began"};
@@ -269,7 +269,7 @@ void CommandWorker::answer(const ChildProcess& child, Printed printed) {
   const bool is_cut_off = end.cut_off != ChildProcess::End::CutOff::nothing;
   // A command may answer SIGTERM with any exit code, although its work is not done.
   if (end.exit_code == 0 && !child.was_stopped() && !is_cut_off) {
-    cell().reply(reply_of_output(std::move(printed.output)));
+    own_.reply(reply_of_output(std::move(printed.output)));
     return;
   }
   const std::string why = with_last_words(
@@ -290,23 +290,21 @@ void CommandWorker::answer(const ChildProcess& child, Printed printed) {
 void CommandWorker::give_back(const std::string& shortage) {
   std::string why = "a command of '" + setup_->name + "' cannot start: " + shortage;
   system().core().runs().note_shortage(why);
-  if (cell().job_in_hand() == nullptr) {  // nobody sends it again
+  if (own_.job_in_hand() == nullptr) {  // nobody sends it again
     base::log(base::LogLevel::warn, "node", "{}", why);
-    system().core().observer().note_failure(cell(), run_type.id, why, nullptr);
+    own_.note_failure(run_type.id, why);
   }
   // Otherwise this worker would be the fastest of its pool, and draw all jobs.
-  (void)system().timers().add(now() + shortage_pause, cell().hold_messages());
-  cell().take_reply_right().fail(
-      {actors::AskError::Kind::not_run, base::Outcome::mailbox_full, std::move(why)});
+  (void)system().timers().add(now() + shortage_pause, own_.hold_messages());
+  own_.fail_request({actors::AskError::Kind::not_run, base::Outcome::mailbox_full, std::move(why)});
 }
 
 /// As an exception would, but this actor has no reason to restart.
 void CommandWorker::fail(const std::string& why) {
-  actors::warn_about_job(cell().job_in_hand(), "node",
+  actors::warn_about_job(own_.job_in_hand(), "node",
                          "a command of '" + setup_->name + "' has failed: " + why);
-  system().core().observer().note_failure(cell(), run_type.id, why, cell().job_in_hand());
-  cell().take_reply_right().fail(
-      actors::AskError::of_exception(actors::AskError::Kind::may_have_run, why));
+  own_.note_failure(run_type.id, why);
+  own_.fail_request(actors::AskError::of_exception(actors::AskError::Kind::may_have_run, why));
 }
 
 }  // namespace troupe::node

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/activation.hpp"
 #include "actors/actor.hpp"
 #include "node/child/child_process.hpp"
 #include "node/child/command_template.hpp"
@@ -65,6 +66,7 @@ class CommandWorker final : public actors::Actor {
   void fail(const std::string& why);
   void give_back(const std::string& shortage);
 
+  const actors::Activation own_{*this};
   const std::shared_ptr<const Setup> setup_;
 };
 

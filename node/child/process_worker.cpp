@@ -115,7 +115,7 @@ void ProcessWorker::take_over(Kind& kind, WorkerOrder order, std::stop_token nod
   static base::Mutex mutex;
   static auto* const types = new std::map<const actors::ActorType*, actors::ActorType>;
   actors::ActorType type = *kind.type;
-  type.dispatch = [](actors::Actor& actor, actors::ActorCell&, actors::MessageBlock& message) {
+  type.dispatch = [](actors::Actor& actor, auto& /*cell*/, actors::MessageBlock& message) {
     return static_cast<ProcessWorker&>(actor).handle(message);
   };
   // These would take this class for the program's.
@@ -141,7 +141,7 @@ void ProcessWorker::on_start() {
   // So that the first replacement is a rise.
   for (const std::string_view cause :
        {replaced_for_crash, replaced_for_stop, replaced_for_memory, replaced_for_jobs}) {
-    system().core().observer().note_replaced_workers(cell().kind(), cause, 0);
+    system().core().observer().note_replaced_workers(own_.identity().kind, cause, 0);
   }
   call_later(process_look_interval, &ProcessWorker::look);
   begin_process();
@@ -152,7 +152,7 @@ void ProcessWorker::on_stop(actors::ExitReason /*reason*/) {
 }
 
 void ProcessWorker::begin_process() {
-  release_messages_ = cell().hold_messages();
+  release_messages_ = own_.hold_messages();
   if (setup_->node_stop.stop_requested()) {
     return;
   }
@@ -228,7 +228,7 @@ void ProcessWorker::end_process() {
 }
 
 void ProcessWorker::replace_process(std::string_view cause) {
-  system().core().observer().note_replaced_workers(cell().kind(), cause, 1);
+  system().core().observer().note_replaced_workers(own_.identity().kind, cause, 1);
   end_process();
   begin_process();
 }
@@ -261,7 +261,7 @@ void ProcessWorker::replace_if_used_up() {
 }
 
 void ProcessWorker::call_later(base::Duration delay, void (ProcessWorker::*function)()) {
-  (void)cell().call_later(delay, [weak = std::weak_ptr{self_}, function] {
+  (void)own_.call_later(delay, [weak = std::weak_ptr{self_}, function] {
     if (const auto worker = weak.lock()) {
       ((*worker)->*function)();
     }
@@ -271,7 +271,7 @@ void ProcessWorker::call_later(base::Duration delay, void (ProcessWorker::*funct
 // Messages.
 
 actors::Handled ProcessWorker::handle(const actors::MessageBlock& message) {
-  if (!cell().type().understands(message.type_id)) {
+  if (!own_.type().understands(message.type_id)) {
     return actors::Handled::not_understood;
   }
   std::optional<WorkerNews> news = exchange(message);
@@ -291,7 +291,7 @@ actors::Handled ProcessWorker::handle(const actors::MessageBlock& message) {
 
 /// Empty if the process has ended instead of answering.
 std::optional<WorkerNews> ProcessWorker::exchange(const actors::MessageBlock& message) {
-  const actors::JobContext job = cell().job_context();
+  const actors::JobContext job = own_.job_context();
   const ChildProcess::RunHold hold{job};
   if (hold.is_refused()) {
     throw actors::Refusal{"it was stopped before it began"};
@@ -362,12 +362,12 @@ std::optional<WorkerNews> ProcessWorker::next_news(base::TimePoint began, base::
 void ProcessWorker::answer(WorkerNews news, std::uint32_t type_id) {
   actors::Observer& observer = system().core().observer();
   for (CountedMetric& metric : news.metrics) {
-    actors::ActorCell::call_outside([&] {  // it throws if the node has too many
+    actors::Activation::call_outside([&] {  // it throws if the node has too many
       observer.own_metrics().add(metric.name, metric.amount, std::move(metric.labels));
     });
   }
   if (news.what == WorkerNews::What::reply) {
-    cell().reply(actors::Envelope::encoded(actors::BlockKind::reply, 0, 0, news.reply));
+    own_.reply(actors::Envelope::encoded(actors::BlockKind::reply, 0, 0, news.reply));
     return;
   }
   if (!news.shortage.empty()) {
@@ -375,26 +375,26 @@ void ProcessWorker::answer(WorkerNews news, std::uint32_t type_id) {
   }
   if (news.error.is_exception()) {
     // The process has logged it.
-    observer.note_failure(cell(), type_id, news.error.reason, cell().job_in_hand());
+    own_.note_failure(type_id, news.error.reason);
   }
   // Not passed_on(): it is this worker's own answer, so a RetryAfter uses no attempt.
-  cell().take_reply_right().fail(std::move(news.error));
+  own_.fail_request(std::move(news.error));
 }
 
 void ProcessWorker::answer_for_ended_process(std::uint32_t type_id) {
   using actors::AskError;
   const std::string why = await_end();
   const std::string_view cause = cause_of_end(*process_->child);
-  actors::warn_about_job(cell().job_in_hand(), "node",
+  actors::warn_about_job(own_.job_in_hand(), "node",
                          "a worker of '" + setup_->order.pool + "' is replaced: " + why);
   if (cause != replaced_for_stop) {
-    system().core().observer().note_failure(cell(), type_id, why, cell().job_in_hand());
+    own_.note_failure(type_id, why);
   }
   // A message that came after the crash uses no attempt. One that is too large for the memory does.
   if (process_->has_missed_request && cause != replaced_for_memory) {
-    cell().take_reply_right().fail({AskError::Kind::not_run, base::Outcome::stopped, why});
+    own_.fail_request({AskError::Kind::not_run, base::Outcome::stopped, why});
   } else {
-    cell().take_reply_right().fail(AskError::of_exception(AskError::Kind::may_have_run, why));
+    own_.fail_request(AskError::of_exception(AskError::Kind::may_have_run, why));
   }
   replace_process(cause);
 }
@@ -408,7 +408,7 @@ std::string ProcessWorker::await_end() {
     (void)child.wait();
   }
   if (const std::optional<CrashStack> stack = process_->stack->take()) {
-    const actors::detail::JobState* const job = cell().job_in_hand();
+    const actors::detail::JobState* const job = own_.job_in_hand();
     const base::TraceContext& trace = actors::TraceScope::current();
     base::Log::write(base::LogLevel::error, "node",
                      "a worker of '" + setup_->order.pool + "' has crashed",

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/activation.hpp"
 #include "actors/actor.hpp"
 #include "node/child/child_process.hpp"
 #include "node/child/own_program.hpp"
@@ -69,6 +70,7 @@ class ProcessWorker final : public actors::Actor {
   [[nodiscard]] std::string await_end();
   void replace_if_used_up();
 
+  const actors::Activation own_{*this};
   const std::shared_ptr<const Setup> setup_;
   /// Timers outlive a restart, and must not call the object before it.
   const std::shared_ptr<ProcessWorker*> self_ = std::make_shared<ProcessWorker*>(this);

@@ -17,7 +17,6 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/cell_parts.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/rules/process_rule.hpp"
 #include "actors/system/observer.hpp"
@@ -306,10 +305,8 @@ void WorkerLoop::begin_job(const WorkerRequest& request, base::ActorId number) {
   job->host = host_;
   times_out_at_ =
       request.time_left ? base::later(clock_.now(), *request.time_left) : base::time_never;
-  // Only this thread runs the cell.
-  actors::ActorCell::Parts::Rare& rare = actor_.sink()->local_cell()->parts().use_rare();
-  rare.job_request = number;
-  rare.job = actors::JobContext{job};
+  // Only this thread runs the actor.
+  actors::Activation::behind(actor_.sink()).begin_job(number, actors::JobContext{job});
   {
     const base::MutexLock lock{job_mutex_};
     job_ = job;
@@ -346,16 +343,16 @@ void WorkerLoop::report() {
     job_.reset();
     send(news);
   }
-  actors::ActorCell& cell = *actor_.sink()->local_cell();
-  if (cell.has_object() && !std::exchange(is_ready_, true)) {
+  const auto worker = actors::Activation::behind(actor_.sink()).status();
+  if (worker.has_object && !std::exchange(is_ready_, true)) {
     const base::MutexLock lock{job_mutex_};
     send({.what = WorkerNews::What::ready});
-  } else if (!cell.has_object() && cell.parts().failed_starts > 0) {
+  } else if (!worker.has_object && worker.has_failed_start) {
     // The node waits between the starts, and gives this worker no job meanwhile.
     const base::MutexLock lock{job_mutex_};
     send({.what = WorkerNews::What::failure,
           .error = {actors::AskError::Kind::not_run, base::Outcome::stopped,
-                    "it cannot start: " + cell.parts().rare().crash_text}});
+                    "it cannot start: " + std::string{worker.crash_text}}});
     std::_Exit(exit_cannot_serve);
   }
 }

@@ -766,7 +766,7 @@ actors::ActorRef<WorkActor> ControlActor::work_service() {
     view.peers.push_back({member.id.name, core_->control_of(member.id)});
   }
   work_desk_->set(std::move(view));
-  if (!work_service_ || system().cell_of(work_service_.id()) == nullptr) {
+  if (!work_service_ || !system().activation_of(work_service_.id())) {
     work_service_ =
         system()
             .spawn<WorkActor>({.name = "system/work", .own_thread = true},

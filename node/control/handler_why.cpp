@@ -3,17 +3,15 @@
 #include <fmt/format.h>
 
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 
-#include "actors/cell/cell_parts.hpp"
-#include "actors/coroutine/channel.hpp"
+#include "actors/activation.hpp"
 #include "actors/system/observer.hpp"
 #include "node/control/pool_why.hpp"
+#include "node/control/stash_why.hpp"
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"
 #include "protocol/work_protocol.hpp"
@@ -30,12 +28,6 @@ constexpr base::Duration deliveries_wait_max = std::chrono::seconds{1};
 constexpr std::uint32_t deliveries_store_wait_ms = 500;
 constexpr std::uint32_t sleeping_senders_read_max = 100;
 
-struct HandlersView {
-  std::size_t coroutines = 0;
-  std::string oldest{};  ///< its message. Empty for a coroutine of on_start()
-  std::size_t kept_replies = 0;
-};
-
 bool has_own_handlers(const control::WhyReply& reply) {
   return !is_pool(reply) && !reply.where.name.starts_with("system/");
 }
@@ -50,29 +42,14 @@ void add_finding(control::WhyReply& reply, const char* state, const std::string&
   reply.state = tells_only_of_mailbox(reply) ? state : reply.state;
 }
 
-HandlersView view_of_handlers(actors::ActorCell& cell) {
-  const auto& parts = cell.parts();
-  HandlersView view{.kept_replies = parts.rare().late_work.pieces().size()};
-  // A loop that waits for input, such as from a channel, has nothing to do.
-  const auto idle = parts.suspended ? parts.suspended->idle_handlers()
-                                    : std::set<actors::SuspendedCoroutines::Handler>{};
-  for (const auto& task : parts.tasks) {
-    const bool is_awaited = task.asker.to || !idle.contains(task.number);
-    if (is_awaited && view.coroutines++ == 0 && task.message != nullptr) {
-      view.oldest = task.message->name;
-    }
-  }
-  return view;
-}
-
-void conclude_from_handlers(control::WhyReply& reply, const HandlersView& view) {
+void conclude_from_handlers(control::WhyReply& reply, const actors::Activation::Backlog& view) {
   if (view.coroutines == 0) {
     if (view.kept_replies > 0) {
       reply.verdict += fmt::format("; requests that it keeps in a ReplyTo: {}", view.kept_replies);
     }
   } else if (reply.state != "waiting") {
     const std::string handler =
-        view.oldest.empty() ? "a coroutine" : "its handler of " + view.oldest;
+        view.oldest_coroutine.empty() ? "a coroutine" : "its handler of " + view.oldest_coroutine;
     const std::string others =
         view.coroutines > 1 ? fmt::format(", and so do {} more", view.coroutines - 1) : "";
     const std::string wait = reply.waits_for.empty()
@@ -116,18 +93,14 @@ actors::Task<control::WhyReply> add_handlers(NodeCore& core, control::WhyReply r
   }
   // An actor that keeps its thread, or may not act, gets no turn.
   if (reply.held_ms < 0 && reply.own_thread_ms < 0 && reply.state != "paused") {
-    const actors::Channel<HandlersView> told{1};
-    system.run_in_turn({reply.where.actor}, [told] {
-      (void)told.try_send(view_of_handlers(*actors::ActorCell::current()));
-    });
-    (void)system.timers().add(system.clock().now() + handlers_turn_wait_max,
-                              [told] { told.close(); });
+    const auto told =
+        ask_for_backlogs(system, {base::ActorId{reply.where.actor}}, handlers_turn_wait_max);
     const auto view = co_await told.receive();
     // The handler may have begun since the reply's other fields were read.
     if (view && view->coroutines > 0 && reply.waits_for.empty()) {
       reply.waits_for = awaited_name(core, {reply.where.actor});
     }
-    conclude_from_handlers(reply, view.value_or(HandlersView{}));
+    conclude_from_handlers(reply, view.value_or(actors::Activation::Backlog{}));
   }
   add_crashes(reply, system);
   co_return reply;

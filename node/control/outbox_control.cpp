@@ -6,10 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/cell_parts.hpp"
+#include "actors/activation.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
+#include "actors/durable/state_keeper.hpp"
 #include "jobs/admin/job_views.hpp"
 #include "jobs/admin/work_selection.hpp"
 #include "node/control/why.hpp"
@@ -28,16 +29,16 @@ struct OutboxView {
   control::PendingWork pending;
   std::size_t size = 0;
   bool is_full = false;
-  std::string hold{};  ///< see StoredActor::describe_hold()
+  std::string hold{};  ///< see Activation::Backlog
 };
 
 actors::StateKeeper& own_state() {
-  return actors::ActorCell::current()->parts().stored->keeper();
+  return *actors::Activation::current().state();
 }
 
 bool has_outbox(actors::ActorSystem& system, base::ActorId actor) {
-  const actors::ActorCell* cell = actor ? system.cell_of(actor) : nullptr;
-  return cell != nullptr && cell->remembers();
+  const auto running = actor ? system.activation_of(actor) : actors::Activation{};
+  return running && running.identity().has_state;
 }
 
 control::DeliveryRow delivery_row(const actors::OutboxStatus& row) {
@@ -189,7 +190,7 @@ actors::Task<control::WhyReply> add_pending(actors::ActorSystem& system,
     system.run_in_turn(actor, [told, now] {
       if (own_state().status().is_loaded) {
         OutboxView view = own_view(now);
-        view.hold = actors::ActorCell::current()->parts().stored->describe_hold();
+        view.hold = actors::Activation::current().backlog().hold;
         (void)told.try_send(std::move(view));
       }
     });
@@ -224,11 +225,11 @@ void recall_delivery(actors::ActorSystem& system, base::ActorId sender,
   // This runs no user code, so it also reaches an actor whose notices crash it again and again.
   system.run_in_turn(sender, [asker, recall] {
     const auto refuse = [&](const std::string& why, base::Errc code) {
-      actors::ActorCell::call_outside(
+      actors::Activation::call_outside(
           [&] { asker->refuse("'" + recall.sender + "' " + why, code); });
     };
     actors::StateKeeper& state = own_state();
-    if (!actors::ActorCell::current()->is_alive() || !state.status().is_loaded) {
+    if (!actors::Activation::current().status().is_alive || !state.status().is_loaded) {
       refuse("is starting or ending; try again", base::Errc::unavailable);
     } else if (const auto row = state.tables().get<actors::Outbox>().recall(recall.receiver)) {
       state.call_when_stored([asker, row] { asker->send(delivery_row(*row)); });

@@ -9,7 +9,7 @@
 #include <typeinfo>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/observe/work_book.hpp"
 #include "actors/pool/pool_actor.hpp"
@@ -184,7 +184,7 @@ actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
   const actors::Channel<PoolView> told{1};
   (void)system.call(system.ref_of({reply.where.actor}), [told] {
     const auto* pool =
-        dynamic_cast<const actors::detail::PoolActor*>(&actors::ActorCell::current()->object());
+        dynamic_cast<const actors::detail::PoolActor*>(actors::Activation::current().object());
     PoolView seen;
     if (pool != nullptr) {
       seen = {pool->open_messages(), pool->obstacle(), pool->jobs_behind_keys()};

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/observe/pool_names.hpp"
 #include "actors/observe/work_book.hpp"
@@ -25,7 +25,7 @@ std::size_t ask_crews(NodeCore& core, const std::vector<std::string>& pools,
   return static_cast<std::size_t>(std::ranges::count_if(pools, [&](const std::string& pool) {
     return core.system().call(core.system().ref_of(core.crews().actor_of(pool)), [told, pool] {
       const auto& crew =
-          static_cast<const actors::detail::PoolActor&>(actors::ActorCell::current()->object());
+          static_cast<const actors::detail::PoolActor&>(*actors::Activation::current().object());
       (void)told.try_send(CountedPool{pool, {.busy = crew.busy_workers()}});
     });
   }));
@@ -41,7 +41,7 @@ std::size_t ask_job_queues(NodeCore& core, const std::vector<std::string>& names
            record->state == registry::NameState::bound && record->holder == system.node() &&
            system.call(system.ref_of(record->actor), [told, name] {
              const auto& queue =
-                 static_cast<const JobQueue&>(actors::ActorCell::current()->object());
+                 static_cast<const JobQueue&>(*actors::Activation::current().object());
              const std::uint64_t begun = queue.counts().begun;
              (void)told.try_send(
                  CountedPool{name, {queue.places(), std::min(begun, queue.places())}});

@@ -4,9 +4,7 @@
 
 #include <vector>
 
-#include "actors/cell/cell_parts.hpp"
-#include "actors/coroutine/channel.hpp"
-#include "actors/system/observer.hpp"
+#include "actors/activation.hpp"
 #include "node/control/pool_why.hpp"
 
 namespace troupe::node {
@@ -15,34 +13,19 @@ namespace {
 
 constexpr base::Duration stash_turn_wait_max = std::chrono::milliseconds{200};
 
-struct StashView {
-  Stashed stashed;
-  std::vector<base::ActorId> workers;
-};
+}  // namespace
 
-StashView view_of_stash(actors::ActorCell& cell) {
-  StashView view;
-  if (cell.type().passes_jobs_on) {
-    view.workers = cell.children();
-  } else if (const auto& stash = cell.parts().stash;
-             stash && !stash->is_empty() && !stash->has_next()) {
-    view.stashed = {stash->size(), actors::content_name(stash->front())};
-  }
-  return view;
-}
-
-actors::Channel<StashView> ask_for_stashes(actors::ActorSystem& system,
-                                           const std::vector<base::ActorId>& all) {
-  actors::Channel<StashView> told{static_cast<std::uint32_t>(all.size())};
+actors::Channel<actors::Activation::Backlog> ask_for_backlogs(actors::ActorSystem& system,
+                                                              const std::vector<base::ActorId>& all,
+                                                              base::Duration wait) {
+  actors::Channel<actors::Activation::Backlog> told{static_cast<std::uint32_t>(all.size())};
   for (const base::ActorId actor : all) {
-    system.run_in_turn(
-        actor, [told] { (void)told.try_send(view_of_stash(*actors::ActorCell::current())); });
+    system.run_in_turn(actor,
+                       [told] { (void)told.try_send(actors::Activation::current().backlog()); });
   }
-  (void)system.timers().add(system.clock().now() + stash_turn_wait_max, [told] { told.close(); });
+  (void)system.timers().add(system.clock().now() + wait, [told] { told.close(); });
   return told;
 }
-
-}  // namespace
 
 void Stashed::add(const Stashed& more) {
   messages += more.messages;
@@ -53,11 +36,11 @@ actors::Task<Stashed> count_stashed(actors::ActorSystem& system, base::ActorId a
   Stashed sum;
   std::vector<base::ActorId> next(actor ? 1 : 0, actor);
   while (!next.empty()) {
-    const auto told = ask_for_stashes(system, next);
+    const auto told = ask_for_backlogs(system, next, stash_turn_wait_max);
     for (std::size_t left = std::exchange(next, {}).size(); left > 0; --left) {
       const auto view = co_await told.receive();
       if (view) {
-        sum.add(view->stashed);
+        sum.add({view->stashed, view->oldest_stashed});
         next.insert(next.end(), view->workers.begin(), view->workers.end());
       }
     }

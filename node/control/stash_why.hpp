@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "actors/actor_system.hpp"
+#include "actors/coroutine/channel.hpp"
 #include "protocol/control_protocol.hpp"
 
 // The part of `troupe why` that finds messages in stashes.
@@ -23,6 +25,11 @@ struct CountStashed {
   std::string pool;
   TROUPE_MESSAGE(CountStashed, pool)
 };
+
+/// The backlogs of these local actors, in any order. It closes after `wait`, for a handler may not
+/// return.
+[[nodiscard]] actors::Channel<actors::Activation::Backlog> ask_for_backlogs(
+    actors::ActorSystem& system, const std::vector<base::ActorId>& all, base::Duration wait);
 
 /// Looks at a local actor, or at the workers of a pool. Leaves out those whose handler does not
 /// return soon.

@@ -144,7 +144,7 @@ void read_stream(actors::ActorSystem& system, const actors::RefResolver& resolve
             .spawn<StreamRelay>({.restart = {.restart = actors::Restart::temporary}}, *stream, held)
             .value_or({});
   }
-  if (!relay || relay.sink()->local_cell() == nullptr) {
+  if (!relay || !relay.sink()->is_local_actor()) {
     reply.refuse("not_found: this node reads no such stream", base::Errc::not_found);
     return;
   }

@@ -20,8 +20,8 @@ std::string label_of(NodeCore& core, base::ActorId actor) {
   if (std::string name = core.name_of(actor); !name.empty()) {
     return name;
   }
-  const actors::ActorCell* cell = core.system().cell_of(actor);
-  return cell == nullptr ? "an actor that has ended" : std::string{cell->type_name()};
+  const auto running = core.system().activation_of(actor);
+  return running ? std::string{running.identity().type_name} : "an actor that has ended";
 }
 
 /// Finds the handlers that keep workers, and whether this actor has one of them.
@@ -168,12 +168,13 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
   const base::ActorId actor{where.actor};
   if (actor) {
     reply.dead_letters = lost_messages(core, actor);
-    if (const actors::ActorCell* cell = core.system().cell_of(actor)) {
-      reply.type = cell->type_name();
-      reply.mailbox_messages = cell->queued();
-      reply.mailbox_messages_max = cell->queued_max();
+    if (const auto running = core.system().activation_of(actor)) {
+      reply.type = running.identity().type_name;
+      reply.mailbox_messages = running.mailbox().messages;
+      reply.mailbox_messages_max = running.mailbox().messages_max;
       for (const auto code : {Conditions::Code::store_slow, Conditions::Code::store_failing}) {
-        if (const auto* store = conditions.find(code); store != nullptr && cell->remembers()) {
+        if (const auto* store = conditions.find(code);
+            store != nullptr && running.identity().has_state) {
           reply.store_problem = store->text;
           reply.store_failing_ms = ms_since(core, store->since);
         }

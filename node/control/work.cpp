@@ -4,16 +4,16 @@
 #include <string>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
+#include "jobs/admin/job_views.hpp"
+#include "jobs/external/job_queue.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/control/why.hpp"
-#include "jobs/external/job_queue.hpp"
 #include "node/node_core.hpp"
 #include "node/routing/client_gate.hpp"
-#include "jobs/admin/job_views.hpp"
 
 // How workers that are no actors get messages, and how operators steer pools.
 
@@ -55,7 +55,7 @@ void ask_again_later(NodeCore& core, const control::Work& work, const JobQueue::
 template <class Function>
 void call_queue(actors::ActorSystem& system, base::ActorId queue, Function function) {
   (void)system.call({*system.sink_of(queue), queue}, [function = std::move(function)] {
-    function(static_cast<JobQueue&>(actors::ActorCell::current()->object()));
+    function(static_cast<JobQueue&>(*actors::Activation::current().object()));
   });
 }
 

@@ -1,6 +1,6 @@
 #include "node/hosting/activator.hpp"
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "node/hosting/pools.hpp"
 #include "node/routing/options_codec.hpp"
 
@@ -84,8 +84,8 @@ base::Result<OwnActor> Activator::actor_of_kind(const Order& order) const {
 
 actors::ExitHook Activator::exit_hook(const Order& order, actors::ExitHook users) {
   const auto report_for = [on_exit = order.on_exit](const auto& proceed) {
-    const actors::ActorCell& cell = *actors::ActorCell::current();
-    return [on_exit, proceed, name = std::string{cell.label()}, exit = cell.exit_report()] {
+    const auto ended = actors::Activation::current();
+    return [on_exit, proceed, name = std::string{ended.status().name}, exit = ended.exit_report()] {
       (*on_exit)(name, exit, proceed);
     };
   };

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/cell/cell_parts.hpp"
+#include "actors/activation.hpp"
 #include "base/check.hpp"
 #include "base/expiry_list.hpp"
 #include "base/log.hpp"
@@ -29,8 +29,7 @@ constexpr std::size_t resumed_bytes_max = registry::store_bytes_max / 2;
 
 void note_stop_by_name(actors::ActorSystem& system, base::ActorId actor) {
   if (actor) {
-    system.run_in_turn(actor,
-                       [] { actors::ActorCell::current()->parts().is_stopped_by_name = true; });
+    system.run_in_turn(actor, [] { actors::Activation::current().note_stop_by_name(); });
   }
 }
 
@@ -118,7 +117,7 @@ void Catalog::open(const registry::Record& record, const OwnActor* own) {
 void Catalog::on_settled(const registry::Record& record) {
   proceed(record.name);
   if (const base::ActorId actor = actor_of(record.name); actor && record.is_started) {
-    system_.run_in_turn(actor, [] { actors::ActorCell::current()->stay_awake(); });
+    system_.run_in_turn(actor, [] { actors::Activation::current().stay_awake(); });
   }
   const auto found = slots_.find(record.name);
   if (found == slots_.end() || found->second.is_single || found->second.epoch != record.epoch) {
@@ -127,7 +126,7 @@ void Catalog::on_settled(const registry::Record& record) {
   Slot& slot = found->second;
   for (const std::string& name : update_set(slot.kept, registry::kept_views(record))) {
     if (const base::ActorId actor = actor_of(name)) {
-      system_.run_in_turn(actor, [] { actors::ActorCell::current()->stay_awake(); });
+      system_.run_in_turn(actor, [] { actors::Activation::current().stay_awake(); });
     }
     activate_in(record.name, name);
   }

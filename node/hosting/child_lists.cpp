@@ -6,9 +6,9 @@
 #include <span>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
-#include "actors/cell/cell_parts.hpp"
+#include "actors/activation.hpp"
 #include "actors/durable/name_orders.hpp"
+#include "actors/durable/state_keeper.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 
@@ -26,9 +26,8 @@ constexpr base::Duration start_poll_max = std::chrono::milliseconds{100};
 constexpr std::size_t left_overs_named_max = 20;
 
 /// Null if the actor gives its orders at once.
-const actors::NameOrders* stored_orders_of(actors::ActorCell& cell) {
-  const auto& stored = cell.parts().stored;
-  const actors::WorkTables* const tables = stored ? stored->keeper().used_tables() : nullptr;
+const actors::NameOrders* stored_orders_of(actors::StateKeeper* state) {
+  const actors::WorkTables* const tables = state != nullptr ? state->used_tables() : nullptr;
   return tables != nullptr ? tables->find<actors::NameOrders>() : nullptr;
 }
 
@@ -44,9 +43,7 @@ void ChildLists::await_start(const std::string& name, std::function<void()> then
 void ChildLists::listen_to(const std::string& parent, base::ActorId actor) {
   lists_[parent] = {.actor = actor};
   system_.run_in_turn(actor, [this, parent, actor] {
-    actors::ActorCell::current()->parts().use_rare().on_start_step = [this, parent, actor] {
-      read({parent, actor});
-    };
+    actors::Activation::current().on_start_step([this, parent, actor] { read({parent, actor}); });
   });
   read({parent, actor});
 }
@@ -55,16 +52,18 @@ void ChildLists::listen_to(const std::string& parent, base::ActorId actor) {
 void ChildLists::read(Reading reading) {
   const base::ActorId actor = reading.actor;
   system_.run_in_turn(actor, [this, own = std::move(reading)]() mutable {
-    actors::ActorCell& cell = *actors::ActorCell::current();
-    if (!cell.has_object() && !own.then) {
+    const auto parent = actors::Activation::current();
+    const actors::Activation::Status status = parent.status();
+    if (!status.has_object && !own.then) {
       return;  // on_start_step follows
     }
     // A stored actor gives its orders after its save. The next name must not begin before them.
-    const actors::NameOrders* const orders = cell.has_object() ? stored_orders_of(cell) : nullptr;
+    const actors::NameOrders* const orders =
+        status.has_object ? stored_orders_of(parent.state()) : nullptr;
     if (orders != nullptr && own.last_order == 0) {
       own.last_order = orders->last_number();
     }
-    if ((!cell.has_object() && !cell.is_dormant()) ||
+    if ((!status.has_object && !status.is_dormant) ||
         (orders != nullptr && !orders->has_given(own.last_order))) {
       own.pause = std::clamp(2 * own.pause, start_poll_min, start_poll_max);
       run_after(system_, own.pause, [this, own] { read(own); });
@@ -72,9 +71,9 @@ void ChildLists::read(Reading reading) {
     }
     // A start that has stopped the actor halfway says nothing about the children that it wants.
     const List list{.actor = own.actor,
-                    .is_read = cell.has_object() && cell.parts().failed_starts == 0,
-                    .is_partial = cell.parts().lists_starts,
-                    .names = cell.parts().rare().started_names};
+                    .is_read = status.has_object && !status.has_failed_start,
+                    .is_partial = status.may_start_more,
+                    .names = {status.started_names.begin(), status.started_names.end()}};
     loop_.post([this, own, list] {
       take(own.name, list);
       if (own.then) {

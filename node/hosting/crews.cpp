@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/observe/work_book.hpp"
 #include "actors/pool/pool_actor.hpp"
@@ -33,8 +33,8 @@ void Crews::count(const CountJobs& wanted, actors::ReplyTo<JobCount> reply) {
 }
 
 bool Crews::is_alive(const actors::AnyRef& crew) {
-  const actors::ActorCell* cell = crew ? crew.sink()->local_cell() : nullptr;
-  return cell != nullptr && cell->id() == crew.id();
+  const auto local = actors::Activation::behind(crew ? crew.sink() : nullptr);
+  return local && local.id() == crew.id();
 }
 
 base::Result<Crew> Crews::find(const FindCrew& wanted) {
@@ -171,9 +171,9 @@ void Crews::cut_off(const std::function<void(const std::string&, std::uint32_t)>
   for (const auto& [name, entry] : crews_) {
     const actors::AnyRef& crew = entry.crew.ref;
     (void)system_.call(crew, [report] {
-      const actors::ActorCell& cell = *actors::ActorCell::current();
-      report(std::string{cell.label()},
-             static_cast<PoolActor&>(cell.object()).unfinished_messages());
+      const auto own = actors::Activation::current();
+      report(std::string{own.status().name},
+             static_cast<PoolActor&>(*own.object()).unfinished_messages());
     });
     system_.stop(crew);
   }

@@ -6,8 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/cell/actor_cell.hpp"
-#include "actors/cell/cell_parts.hpp"
+#include "actors/activation.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::node {
@@ -21,13 +20,13 @@ constexpr base::Duration arrival_time = std::chrono::seconds{5};
 
 constexpr std::string_view full_tree = "its tree had no room for another name";
 
-/// Empty if the actor has started. Belongs to its turn.
-std::string obstacle_in(actors::ActorCell& cell) {
-  const std::string& crash = cell.parts().rare().crash_text;
-  if (cell.parts().failed_starts > 0) {
+/// Empty if the actor has started.
+std::string obstacle_in(const actors::Activation::Status& actor) {
+  const std::string_view crash = actor.crash_text;
+  if (actor.has_failed_start) {
     return crash.empty() ? "its start fails" : fmt::format("its start fails: {:.200}", crash);
   }
-  return cell.has_object() || cell.is_dormant() || !crash.empty() ? "" : "it waits for its state";
+  return actor.has_object || actor.is_dormant || !crash.empty() ? "" : "it waits for its state";
 }
 
 }  // namespace
@@ -143,7 +142,7 @@ void DownNames::look_at(const std::string& name, const Downs& before) {
 
 void DownNames::probe(const std::string& name, base::ActorId actor) {
   system_.run_in_turn(actor, [this, name] {
-    loop_.post([this, name, obstacle = obstacle_in(*actors::ActorCell::current())] {
+    loop_.post([this, name, obstacle = obstacle_in(actors::Activation::current().status())] {
       probed_.erase(name);
       if (obstacle.empty()) {
         down_.erase(name);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/system/name_watch.hpp"
 #include "base/log.hpp"
 #include "base/wire/record.hpp"
@@ -48,7 +48,7 @@ Orders::StopTime Orders::time_of_stop(const std::string& name, NameDirectory& na
   if (holder.sink != nullptr && !holder.actor) {
     // Such a message may be on its way to another node. This question travels behind it.
     *time = base::TimePoint::min();
-    actors::ActorCell::call_outside([&] {
+    actors::Activation::call_outside([&] {
       to.ask(actors::TroupeNameWatch{}, record_wait_max)
           .then([time, now, &clock = system_.clock()](const auto& found) {
             *time = !found.ok() ? base::time_never : found.value() ? clock.now() + one_stamp : now;

@@ -4,7 +4,7 @@
 #include <limits>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/system/observer.hpp"
 #include "protocol/control_protocol.hpp"
 
@@ -188,7 +188,7 @@ void PoolOfCrews::look() {
     count_earlier_jobs();
   }
   go_on();  // a link may have room again
-  system().timers().set_slack(cell().call_later(look_interval, [desk = desk()] {
+  system().timers().set_slack(actors::Activation{*this}.call_later(look_interval, [desk = desk()] {
     if (desk->actor != nullptr) {
       static_cast<PoolOfCrews*>(desk->actor)->look();
     }

@@ -5,8 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
-#include "actors/cell/cell_parts.hpp"
+#include "actors/activation.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
@@ -38,9 +37,7 @@ void note_end_by_tree(actors::ActorSystem& system, base::ActorId actor, const Tr
   const TreeName* const parent =
       name.want == Want::halt && name.halts_with_parent ? tree.parent_of(name.name) : nullptr;
   system.run_in_turn(actor, [restarting = parent != nullptr ? parent->name : ""] {
-    auto& rare = actors::ActorCell::current()->parts().use_rare();
-    rare.is_ended_by_tree = true;
-    rare.restarting_parent = restarting;
+    actors::Activation::current().note_end_by_tree(restarting);
   });
 }
 
@@ -561,11 +558,8 @@ void TreeSupervisor::reconcile_running(const Tree& tree, const TreeName& name,
   }
   const auto kind = own.ends_at_failure ? nullptr : kinds_.find(claims_.place_of(name.name).kind);
   if (kind != nullptr && take_over_restarts(name, kind->options)) {
-    system_.run_in_turn(actor, [] {
-      auto& rare = actors::ActorCell::current()->parts().use_rare();
-      rare.restart = restart_by_tree;
-      rare.restarts.reset();
-    });
+    system_.run_in_turn(actor,
+                        [] { actors::Activation::current().set_restart_policy(restart_by_tree); });
   }
 }
 
@@ -642,9 +636,9 @@ void TreeSupervisor::listen(const std::string& name, base::ActorId actor,
     }
   };
   system_.run_in_turn(actor, [&loop = loop_, children, go_on] {
-    const actors::Watchers& watchers = actors::ActorCell::current()->parts().rare().watchers;
+    const auto parent = actors::Activation::current();
     const bool awaits_one = std::ranges::any_of(
-        children, [&watchers](const actors::AnyRef& child) { return watchers.awaits_end_of(child); });
+        children, [parent](const actors::AnyRef& child) { return parent.awaits_end_of(child); });
     loop.post([go_on, awaits_one] { go_on(awaits_one); });
   });
 }
@@ -681,7 +675,7 @@ void TreeSupervisor::tell_parent(const Tree& tree, const TreeName& name) {
   const actors::Terminated notice{names_.ref(name.name), actors::ExitReason::crashed,
                                   name.failure, name.name};
   (void)system_.call(system_.ref_of(actor),
-                           [notice] { actors::ActorCell::current()->child_given_up(notice); });
+                           [notice] { actors::Activation::current().child_given_up(notice); });
 }
 
 /// The oldest node takes care of names that no node holds.

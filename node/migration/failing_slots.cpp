@@ -6,7 +6,7 @@
 #include <memory>
 #include <utility>
 
-#include "actors/cell/cell_parts.hpp"
+#include "actors/activation.hpp"
 #include "actors/system/observer.hpp"
 #include "actors/system/runtime_requests.hpp"
 #include "node/hosting/run_after.hpp"
@@ -83,13 +83,13 @@ void FailingSlots::on(const HasNameStarted& question, actors::ReplyTo<bool> repl
   }
   system_.run_in_turn(actor, [name = question.name,
                               shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply))] {
-    actors::ActorCell& cell = *actors::ActorCell::current();
+    const auto status = actors::Activation::current().status();
     // A stored actor would keep the answer until its next commit, or be undone by it.
-    actors::ActorCell::call_outside([&] {
-      if (cell.parts().failed_starts > 0) {
-        shared->refuse(actors::failed_start_text(name, cell.parts().rare().crash_text));
+    actors::Activation::call_outside([&] {
+      if (status.has_failed_start) {
+        shared->refuse(actors::failed_start_text(name, std::string{status.crash_text}));
       } else {
-        shared->send(cell.has_object() && !cell.parts().is_starting);
+        shared->send(status.has_object && !status.is_starting);
       }
     });
   });

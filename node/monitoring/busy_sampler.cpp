@@ -66,11 +66,12 @@ void BusySampler::look() {
   std::uint32_t thread = 0;
   for (const actors::CurrentTurn& turn : turns()) {
     const bool has_own_thread = thread++ >= workers_.count;
-    if (const auto* cell = turn.runnable != nullptr ? system_.cell_of(turn.runnable) : nullptr) {
-      const base::ActorId actor = cell->last_id();
+    if (const auto running = system_.activation_of(turn.runnable)) {
+      const actors::Activation::Identity identity = running.identity();
+      const base::ActorId actor = identity.actor;
       Busy& busy = seconds_.back()[actor];
       if (!busy.actor) {
-        busy = {actor, observer.name_of(actor), cell->kind(), {}, has_own_thread};
+        busy = {actor, observer.name_of(actor), identity.kind, {}, has_own_thread};
       }
       busy.time += weight;
       busy_at_ = system_.clock().now();

@@ -105,7 +105,7 @@ void NodeWatch::log_events() const {
 }
 
 actors::AnyRef NodeWatch::service() {
-  if (!service_ || parts_.system.cell_of(service_.id()) == nullptr) {
+  if (!service_ || !parts_.system.activation_of(service_.id())) {
     const actors::SpawnOptions options{.name = "system/watch",
                                        .tasks_max = waiting_requests_max,
                                        .scheduler = &parts_.cluster_thread};
@@ -120,11 +120,11 @@ control::TopReply NodeWatch::load(std::vector<control::ActorLoad> queues) const 
   load.actors = std::move(queues);
   const double seconds = book_.seconds_until(clock.now());
   for (const BusySampler::Busy& busy : sampler_.recent()) {
-    const actors::ActorCell* cell = parts_.system.cell_of(busy.actor);
+    const auto running = parts_.system.activation_of(busy.actor);
     load.actors.push_back({.name = busy.name,
                            .kind = std::string{actors::kind_name(busy.kind)},
                            .busy = std::chrono::duration<double>(busy.time).count() / seconds,
-                           .mailbox = cell != nullptr ? cell->queued() : 0});
+                           .mailbox = running ? running.mailbox().messages : 0});
   }
   const std::int64_t now_ms = unix_ms(clock.wall_now());
   for (const auto& group : observer_.events().since(0)) {

@@ -59,15 +59,12 @@ class Ranking {
 };
 
 /// Returns false if no more follow.
-bool rank_mailboxes(const actors::CellTable& cells, std::uint32_t first, Ranking& ranking) {
-  const std::uint32_t end = std::min(first + places_a_slice, cells.size());
-  for (std::uint32_t index = first; index < end; ++index) {
-    const actors::ActorCell& cell = cells.at(index);
-    if (const std::uint32_t queued = cell.id() ? cell.queued() : 0) {
-      ranking.offer(cell.kind(), {queued, cell.last_id()});
+bool rank_mailboxes(const actors::ActorSystem& system, std::uint32_t first, Ranking& ranking) {
+  return system.visit_actors(first, places_a_slice, [&](actors::Activation each) {
+    if (const std::uint32_t queued = each.mailbox().messages) {
+      ranking.offer(each.identity().kind, {queued, each.identity().actor});
     }
-  }
-  return end < cells.size();
+  });
 }
 
 bool rank_waits(actors::ActorSystem& system, std::uint32_t first, Ranking& ranking) {
@@ -83,8 +80,7 @@ bool rank_waits(actors::ActorSystem& system, std::uint32_t first, Ranking& ranki
 actors::Task<std::vector<control::ActorLoad>> walk_queues(actors::ActorSystem& system) {
   constexpr base::Duration moment{1};
   Ranking mailboxes;
-  for (std::uint32_t first = 0; rank_mailboxes(system.core().cells(), first, mailboxes);
-       first += places_a_slice) {
+  for (std::uint32_t first = 0; rank_mailboxes(system, first, mailboxes); first += places_a_slice) {
     actors::detail::Pause pause{moment};
     co_await pause;
   }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "actors/activation.hpp"
 #include "actors/system/observer.hpp"
 #include "base/backoff.hpp"
 #include "base/json/json.hpp"
@@ -108,7 +109,7 @@ class SpanExporter final : public actors::Actor {
   actors::SpanBook& book() { return system().core().observer().spans(); }
 
   void go_on_after(base::Duration pause) {
-    (void)cell().call_later(pause, [this] { go_on_after(step()); });
+    (void)actors::Activation{*this}.call_later(pause, [this] { go_on_after(step()); });
   }
 
   /// Returns the pause before the next step.

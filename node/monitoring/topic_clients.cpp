@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "actors/activation.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "actors/state/job_messages.hpp"
 #include "actors/system/runtime_requests.hpp"
@@ -82,7 +83,7 @@ void TopicClients::listen(control::Listen request, const actors::AnyRef& namer,
   }
   Listener& listener = listeners_[request.topic];
   listener.used_at = system_.clock().now();
-  if (!listener.actor || system_.cell_of(listener.actor.id()) == nullptr) {
+  if (!listener.actor || !system_.activation_of(listener.actor.id())) {
     const auto spawned = system_.spawn<TopicListener>(
         {.name = "system/listener", .restart = {.restart = actors::Restart::temporary}}, &topics_,
         request.topic, namer);
@@ -94,7 +95,7 @@ void TopicClients::listen(control::Listen request, const actors::AnyRef& namer,
   request.wait_ms = std::min(request.wait_ms, control::wait_ms_max);
   const auto asker = std::make_shared<actors::ReplyTo<control::ListenReply>>(std::move(reply));
   (void)system_.call(listener.actor, [request = std::move(request), asker] {
-    static_cast<TopicListener&>(actors::ActorCell::current()->object())
+    static_cast<TopicListener&>(*actors::Activation::current().object())
         .listen(request, std::move(*asker));
   });
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/activation.hpp"
 #include "actors/message/readable_types.hpp"
 
 namespace troupe::node {
@@ -66,7 +67,7 @@ void TopicListener::serve_at(base::TimePoint time) {
   if (time < alarm_at_) {
     (void)system().timers().cancel(alarm_);
     alarm_at_ = time;
-    alarm_ = cell().call_later(time - now(), [this] {
+    alarm_ = actors::Activation{*this}.call_later(time - now(), [this] {
       alarm_at_ = base::time_never;
       serve();
     });
@@ -80,7 +81,7 @@ void TopicListener::on(const actors::Missed& gap) {
 
 void TopicListener::on_unhandled(actors::Envelope&& message) {
   base::Bytes body;
-  if (!actors::encode_by_name(*message, body, cell().decode_context())) {
+  if (!actors::encode_by_name(*message, body, actors::Activation{*this}.decode_context())) {
     actors::encode_body(*message, body, true);
   }
   if (system().clock().coarse_now() > forget_names_at_) {
@@ -102,7 +103,8 @@ void TopicListener::on_unhandled(actors::Envelope&& message) {
 void TopicListener::add_when_named(std::uint32_t type, base::Bytes body) {
   namer_.ask(NameMessage{type})
       .then([this, listener = self(), type, body = std::move(body),
-             release = cell().hold_messages()](const actors::AskResult<std::string>& told) {
+             release = actors::Activation{*this}.hold_messages()](
+                const actors::AskResult<std::string>& told) {
         const auto take = [this, type, body, name = told.value_or("")] {
           names_[type] = name.empty() ? actors::message_name(type) : name;
           add(type, body);

@@ -10,7 +10,7 @@
 #include <memory>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/message/trace_scope.hpp"
 #include "base/log.hpp"
 #include "base/log_hook.hpp"
@@ -79,14 +79,14 @@ void DeathWatch::set_folder(const std::string& folder) {
 // On the dying thread, only what is safe in a signal handler.
 
 void DeathWatch::on_end(const ProcessEnd& end) {
-  actors::ActorCell* cell = actors::ActorCell::current();
-  cell = cell != nullptr && !cell->type_name().empty() ? cell : nullptr;
+  auto actor = actors::Activation::current();
+  actor = actor && !actor.identity().type_name.empty() ? actor : actors::Activation{};
   if (reported_to != nullptr) {
     return;
   }
   for (WatchPlace& place : watch_places) {
-    if (cell != nullptr && place.system == &cell->system()) {
-      place.watch.load()->report(cell, end);
+    if (actor && place.system == &actor.system()) {
+      place.watch.load()->report(actor, end);
       return;
     }
   }
@@ -94,14 +94,14 @@ void DeathWatch::on_end(const ProcessEnd& end) {
   // time.
   for (WatchPlace& place : watch_places) {
     if (DeathWatch* const watch = place.watch; watch != nullptr && end.is_certain) {
-      watch->report(nullptr, end);
+      watch->report({}, end);
       return;
     }
   }
 }
 
-void DeathWatch::describe(actors::ActorCell& cell) {
-  const actors::Lineage lineage = actors::lineage_of(cell);
+void DeathWatch::describe(actors::Activation actor) {
+  const actors::Lineage lineage = actor.lineage();
   const actors::HandledMessage message = actors::HandlerScope::current();
   note_.actor.set(lineage.actor);
   note_.child.set(lineage.child);
@@ -113,7 +113,7 @@ void DeathWatch::describe(actors::ActorCell& cell) {
                              : message.type != nullptr && signal_ != 0;
 }
 
-void DeathWatch::report(actors::ActorCell* cell, const ProcessEnd& end) {
+void DeathWatch::report(actors::Activation actor, const ProcessEnd& end) {
   if (Stage alive = Stage::alive; !stage_.compare_exchange_strong(alive, Stage::dying)) {
     wait_until_done();  // another thread was first
     return;
@@ -123,11 +123,11 @@ void DeathWatch::report(actors::ActorCell* cell, const ProcessEnd& end) {
   note_.cause.set(end.cause);
   signal_ = end.signal;
   trace_ = actors::TraceScope::current();
-  is_in_actor_ = cell != nullptr;
+  is_in_actor_ = static_cast<bool>(actor);
   counts_ = false;
-  if (cell != nullptr) {
+  if (actor) {
     actors::HandlerScope::on_next_end(&on_recovery);
-    describe(*cell);
+    describe(actor);
   }
   if (counts_) {
     write_note();

@@ -8,6 +8,7 @@
 #include <string>
 #include <thread>
 
+#include "actors/activation.hpp"
 #include "actors/system/system_core.hpp"
 #include "base/trace_context.hpp"
 #include "node/names/death_note.hpp"
@@ -47,8 +48,8 @@ class DeathWatch {
   static void on_end(const ProcessEnd& end);
   static void on_recovery();
   /// `cell` is null for a crash outside of any actor.
-  void report(actors::ActorCell* cell, const ProcessEnd& end);
-  void describe(actors::ActorCell& cell);
+  void report(actors::Activation actor, const ProcessEnd& end);
+  void describe(actors::Activation actor);
   void write_note() const;
   void write_plain_line() const;
   void wait_until_done() const;

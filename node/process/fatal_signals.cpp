@@ -12,7 +12,7 @@
 #include <cstdlib>
 #include <mutex>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/scheduler/thread_guard.hpp"
 #include "node/process/crash_stack.hpp"
 
@@ -85,7 +85,7 @@ void report_failed_exit(int status, void* /*argument*/) {
 /// exit() runs the destructors of its thread first, and then the newest function of on_exit(). Only
 /// that one learns the status, and it comes before the program's static objects are destroyed.
 void await_exit_status() {
-  if (actors::ActorCell::current() != nullptr) {
+  if (actors::Activation::current()) {
     (void)::on_exit(&report_failed_exit, nullptr);
   }
 }

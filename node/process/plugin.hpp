@@ -39,7 +39,8 @@ struct PluginStamp {
   }
 };
 inline constexpr PluginStamp plugin_stamp =
-    PluginStamp::of<Kind, Kinds, actors::Actor, actors::ActorCell, actors::ActorSystem,
+    PluginStamp::of<Kind, Kinds, actors::Actor,
+                    std::array<std::byte, actors::ActorSystem::actor_bytes>, actors::ActorSystem,
                     actors::MessageBlock, std::string, base::Bytes>();
 
 /// Loads a shared library, which registers its kinds. Never unloads it. Fails with not_found (no

@@ -88,7 +88,7 @@ actors::AnyRef NameSink::direct() const {
 
 /// An actor of this node.
 actors::AnyRef NameSink::here(std::uint64_t actor) const {
-  return {system().cell(static_cast<std::uint32_t>(actor)), {actor}};
+  return system().ref_here({actor});
 }
 
 /// 0 if the holder does not fit.
@@ -96,7 +96,7 @@ std::uint64_t NameSink::as_direct(const actors::AnyRef& holder) {
   if (!holder) {
     return 0;
   }
-  if (holder.sink()->local_cell() != nullptr) {
+  if (holder.sink()->is_local_actor()) {
     return holder.id().value;
   }
   auto* const remote = dynamic_cast<PeerSink*>(holder.sink());
@@ -210,9 +210,7 @@ bool NameSink::call_when_room(base::ActorId, std::function<bool()> retry) {
 Outcome NameSink::deliver(Envelope&& envelope) {
   const std::uint64_t direct = direct_.load(std::memory_order_acquire);
   if (direct != 0 && (direct & is_remote) == 0) {
-    envelope->target = {direct};
-    const Outcome outcome =
-        system().cell(static_cast<std::uint32_t>(direct)).deliver(std::move(envelope));
+    const Outcome outcome = system().deliver_here({direct}, std::move(envelope));
     return outcome == Outcome::accepted ? outcome
                                         : after_refusal_here(outcome, direct, std::move(envelope));
   }
@@ -241,7 +239,7 @@ Outcome NameSink::deliver_elsewhere(Envelope&& envelope) {
 /// Takes the envelope if it is accepted.
 Outcome NameSink::give(const actors::AnyRef& to, Envelope& envelope) {
   envelope->target = to.id();
-  if (to.sink()->local_cell() == nullptr) {
+  if (!to.sink()->is_local_actor()) {
     if (auto* peer = dynamic_cast<PeerSink*>(to.sink())) {
       const PeerSink::Pin remote{*peer};
       return remote ? remote->deliver_to(name(), std::move(envelope)) : Outcome::node_lost;
@@ -270,7 +268,7 @@ Outcome NameSink::after_refusal(Outcome outcome, const actors::AnyRef& to, Envel
     check_later(system().clock().now() + full_link_pause);
     return Outcome::accepted;
   }
-  if (outcome != Outcome::stopped || to.sink()->local_cell() == nullptr) {
+  if (outcome != Outcome::stopped || !to.sink()->is_local_actor()) {
     return outcome;
   }
   const bool is_hosted = check_start() == Outcome::accepted;
@@ -293,7 +291,7 @@ Outcome NameSink::deliver_from(Origin origin, Envelope&& envelope) {
   if (origin == Origin::former_holder) {
     base::MutexLock lock{mutex()};
     const actors::AnyRef to = holder();
-    if (to && to.id() == envelope->target && to.sink()->local_cell() != nullptr) {
+    if (to && to.id() == envelope->target && to.sink()->is_local_actor()) {
       set_holder({}, true);  // its end is not known yet
     }
   }
@@ -566,7 +564,7 @@ Outcome NameSink::give_all(const actors::AnyRef& to, Queue& messages) {
     Envelope& envelope = at->message;
     const Outcome outcome = give(to, envelope);
     if (is_link_busy(to, outcome) ||
-        (outcome == Outcome::stopped && to.sink()->local_cell() != nullptr &&
+        (outcome == Outcome::stopped && to.sink()->is_local_actor() &&
          check_start() == Outcome::accepted &&
          (!actors::is_name_watch(*envelope) || actors::is_watch_awaiting_start(*envelope)))) {
       messages.erase(messages.begin(), at);

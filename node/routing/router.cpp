@@ -4,18 +4,19 @@
 #include <array>
 #include <utility>
 
+#include "actors/activation.hpp"
 #include "actors/message/peer_types.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "actors/system/activations.hpp"
 #include "actors/system/name_watch.hpp"
 #include "base/log.hpp"
 #include "base/wire/message.hpp"
-#include "protocol/audit_log.hpp"
-#include "protocol/control_protocol.hpp"
 #include "node/routing/client_gate.hpp"
 #include "node/routing/envelope_codec.hpp"
 #include "node/routing/peer/inflow.hpp"
 #include "node/routing/peer_table.hpp"
+#include "protocol/audit_log.hpp"
+#include "protocol/control_protocol.hpp"
 #include "protocol/permissions.hpp"
 
 namespace troupe::node {
@@ -296,7 +297,7 @@ bool Router::on_record(const Source& from, const base::Record& record) {
         return false;
       }
       if (actors::MessageSink* const sink = system_.sink_of(actor);
-          sink != nullptr && sink->local_cell() != nullptr) {
+          sink != nullptr && sink->is_local_actor()) {
         actors::SystemCore::stop({*sink, actor});
       }
       return true;
@@ -482,7 +483,7 @@ bool Router::on_watch(const Source& from, base::Record record) {
   }
   const actors::AnyRef theirs{from.sink->refer(), watcher};
   actors::MessageSink* sink = system_.sink_of(ours);
-  const bool is_here = sink != nullptr && sink->local_cell() != nullptr;
+  const bool is_here = sink != nullptr && sink->is_local_actor();
   if (record.kind == RecordKind::unwatch) {
     from.sink->watches().unwatched({theirs.id(), ours});
   } else if (is_here) {
@@ -513,7 +514,7 @@ bool Router::on_terminated(const Source& from, base::Record record) {
   actors::MessageSink* watcher = system_.sink_of(ours);
   // Also without a known watch: one that has come by name is known only with its reply.
   (void)from.sink->watches().end({ours, theirs});
-  if (watcher != nullptr && watcher->local_cell() != nullptr) {
+  if (watcher != nullptr && watcher->is_local_actor()) {
     (void)watcher->deliver(actors::control_envelope(
         Control::terminated, ours,
         actors::Ending{{from.sink->refer(), theirs}, static_cast<actors::ExitReason>(body->reason),
@@ -569,14 +570,14 @@ actors::LeftHook Router::to_successor(const std::string& name) {
 
 actors::LeftHook Router::to_own_successor() {
   return [this](Envelope&& message) {
-    const actors::ActorCell& ended = system_.cell(static_cast<std::uint32_t>(message->target.value));
-    if (ended.is_alive()) {  // it restarts, so the name would wait for a successor in vain
+    const auto ended = actors::Activation::behind(system_.sink_of(message->target)).status();
+    if (ended.is_alive) {  // it restarts, so the name would wait for a successor in vain
       system_.count_sent();
       system_.dead_letter(std::move(message), {actors::AskError::Kind::not_run, Outcome::stopped,
                                                "the actor restarts without it"});
       return;
     }
-    to_successor(std::string{ended.label()})(std::move(message));
+    to_successor(std::string{ended.name})(std::move(message));
   };
 }
 

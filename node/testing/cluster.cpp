@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/scheduler/no_waiting.hpp"
 #include "actors/system/system_core.hpp"
 #include "actors/testing/failure.hpp"
@@ -163,16 +163,16 @@ void Cluster::set_blocking_delays() {
   simulation_->set_blocking_delays(std::nullopt);
 }
 
-void Cluster::note_exception(const actors::ActorCell* cell, std::string_view text) {
+void Cluster::note_exception(actors::Activation actor, std::string_view text) {
   std::string thrower = "a callback";
-  if (cell != nullptr) {
-    const std::optional<harness::HandlerRun> run = recorder_->thrower(*cell);
+  if (actor) {
+    const std::optional<harness::HandlerRun> run = recorder_->thrower(actor);
     if (!run) {
       return;
     }
     // A node that was declared down kills its actors one by one. So the asks of the others fail,
     // and nothing that they do counts until it has joined again.
-    const bool was_declared_down = cell->system().lease().life() != 1;
+    const bool was_declared_down = actor.system().lease().life() != 1;
     if (was_declared_down && world_->is_staying(run->node) && !world_->node(run->node).is_ready()) {
       return;
     }
@@ -278,7 +278,7 @@ void Cluster::start(const std::string& name) {
 
 void Cluster::kill(const std::string& name) {
   (void)node(name);
-  if (actors::ActorCell::current() != nullptr) {
+  if (actors::Activation::current()) {
     fail("a handler cannot kill a node, because all nodes run on its thread: let it set a flag, and "
          "call kill() after run_until() has seen that");
   }

@@ -161,7 +161,7 @@ class Cluster {
   friend class ClusterSimulation;
   [[nodiscard]] node::Node& own_node();
   void check_reference(const actors::AnyRef& actor);
-  void note_exception(const actors::ActorCell* cell, std::string_view text);
+  void note_exception(actors::Activation actor, std::string_view text);
   void note_fault(const std::string& node, std::string_view text);
   void await_drain(const std::string& name);
   void await_one_cluster(const std::string& after);

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "actors/testing/own_process.hpp"
 #include "actors/testing/unexpected_exceptions.hpp"
@@ -55,8 +55,8 @@ void ClusterSimulation::prepare(node::Node& node,
 }
 
 void ClusterSimulation::note_start(const std::string& name) {
-  const actors::ActorCell* const caller = actors::ActorCell::current();
-  started_[name] = caller != nullptr && registry::is_below(name, caller->label());
+  const auto caller = actors::Activation::current();
+  started_[name] = caller && registry::is_below(name, caller.status().name);
 }
 
 void ClusterSimulation::note_refused_start(const std::string& name, const std::string& why) {

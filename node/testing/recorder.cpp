@@ -12,9 +12,8 @@
 #include <typeinfo>
 #include <utility>
 
+#include "actors/activation.hpp"
 #include "actors/actor.hpp"
-#include "actors/cell/actor_cell.hpp"
-#include "actors/cell/cell_parts.hpp"
 #include "actors/message/kind_table.hpp"
 #include "actors/observe/event_ring.hpp"
 #include "actors/system/observer.hpp"
@@ -29,19 +28,19 @@ namespace {
 constexpr std::size_t recorded_bytes_max = 200;
 
 /// Pools, topics and batches are actors too, of classes in Troupe's own namespaces.
-bool is_users(const actors::ActorCell& cell) {
-  if (!cell.has_object()) {
+bool is_users(actors::Activation actor) {
+  if (actor.object() == nullptr) {
     return true;  // its constructor has thrown
   }
-  const actors::Actor& object = cell.object();
+  const actors::Actor& object = *actor.object();
   const std::string_view mangled = typeid(object).name();
   constexpr std::array own{"N6troupe6actors", "N6troupe4node", "N6troupe4jobs"};
   return std::ranges::none_of(own, [&](const char* each) { return mangled.starts_with(each); });
 }
 
-HandlerRun run_of(const actors::ActorCell& cell, std::string_view message) {
-  return {cell.system().node().name, cell.system().observer().label_of(cell),
-          actors::kind_name(cell.kind()), std::string{message}};
+HandlerRun run_of(actors::Activation actor, std::string_view message) {
+  return {actor.system().node().name, actor.shown_name(), actors::kind_name(actor.identity().kind),
+          std::string{message}};
 }
 
 /// One line, whatever a user's text contains.
@@ -107,19 +106,13 @@ void Recorder::note_jump() {
   ignores_nodes_until_ = world_.now() + std::chrono::seconds{1};
 }
 
-void Recorder::on_handled(const actors::ActorCell& cell, std::string_view message) {
-  last_cell_ = &cell;
+void Recorder::on_handled(actors::Activation actor, std::string_view message) {
+  last_actor_ = actor;
   last_message_ = message;
-  // This handler may have ended what kept its actor awake, so no jump may pass the next look.
-  if (actors::ActorCell* const running = actors::ActorCell::current(); running == &cell) {
-    if (const actors::Timers::Id look = running->parts().idle_timer; look != 0) {
-      running->system().timers().set_slack(look, {});
-    }
-  }
-  if (!is_users(cell)) {
+  if (!is_users(actor)) {
     return;
   }
-  const HandlerRun run = run_of(cell, message);
+  const HandlerRun run = run_of(actor, message);
   const std::string text = run.text();
   handlers_.add(world_.now(), run.node, text);
   base::log(base::LogLevel::debug, "test", "{}", text);
@@ -128,15 +121,15 @@ void Recorder::on_handled(const actors::ActorCell& cell, std::string_view messag
   }
 }
 
-std::optional<HandlerRun> Recorder::thrower(const actors::ActorCell& cell) const {
-  if (!is_users(cell)) {
+std::optional<HandlerRun> Recorder::thrower(actors::Activation actor) const {
+  if (!is_users(actor)) {
     return std::nullopt;
   }
-  return run_of(cell, &cell == last_cell_ ? last_message_ : "");
+  return run_of(actor, actor == last_actor_ ? last_message_ : "");
 }
 
-void Recorder::on_exception(const actors::ActorCell& cell, std::string_view text) {
-  if (const std::optional<HandlerRun> run = thrower(cell)) {
+void Recorder::on_exception(actors::Activation actor, std::string_view text) {
+  if (const std::optional<HandlerRun> run = thrower(actor)) {
     const std::string line = fmt::format("{} threw: {}", run->text(), text);
     exceptions_.add(world_.now(), run->node, line, actors::failure_pattern(line));
   }
@@ -166,9 +159,9 @@ std::string Recorder::report() const {
     all += section->text();
   }
   // After an abort, the handler has not ended.
-  if (const actors::ActorCell* const cell = actors::ActorCell::current()) {
+  if (const auto actor = actors::Activation::current()) {
     const actors::MessageType* const message = actors::HandlerScope::current().type;
-    const HandlerRun run = run_of(*cell, message != nullptr ? message->name : "");
+    const HandlerRun run = run_of(actor, message != nullptr ? message->name : "");
     all += fmt::format("running now, on {}: {}\n", run.node, as_line(run.text()));
   }
   return all;

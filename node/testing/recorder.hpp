@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/activation.hpp"
 #include "actors/system/handler_scope.hpp"
 #include "base/clock.hpp"
 #include "base/log_tap.hpp"
@@ -51,7 +52,7 @@ class Recorder final : private actors::HandlerScope::Tap, private base::LogTap {
   /// The clock has jumped. What the nodes now say about their standstill explains nothing.
   void note_jump();
   /// The handler whose exception now crashes the actor. Empty for an actor of Troupe's own.
-  [[nodiscard]] std::optional<HandlerRun> thrower(const actors::ActorCell& cell) const;
+  [[nodiscard]] std::optional<HandlerRun> thrower(actors::Activation actor) const;
   /// About one screen.
   [[nodiscard]] std::string report() const;
 
@@ -80,13 +81,13 @@ class Recorder final : private actors::HandlerScope::Tap, private base::LogTap {
     std::deque<Line> lines_;
   };
 
-  void on_handled(const actors::ActorCell& cell, std::string_view message) override;
-  void on_exception(const actors::ActorCell& cell, std::string_view text) override;
+  void on_handled(actors::Activation actor, std::string_view message) override;
+  void on_exception(actors::Activation actor, std::string_view text) override;
   void on_log(base::LogLevel level, std::string_view part, std::string_view text) override;
 
   const World& world_;
   base::TimePoint ignores_nodes_until_{};
-  const actors::ActorCell* last_cell_ = nullptr;
+  actors::Activation last_actor_;
   std::string last_message_;
   Section faults_{"faults", 9};
   Section handlers_{"handlers", 8};

@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/testing/failure.hpp"
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/simulation.hpp"
@@ -87,7 +87,7 @@ class SimulatedClients::Process final : private clients::Simulation, private bas
   }
 
   void run_until(const std::function<bool()>& condition, base::TimePoint until) override {
-    if (actors::ActorCell::current() != nullptr) {
+    if (actors::Activation::current()) {
       throw std::logic_error{
           "a handler waits for a client of the test kit, but the simulation has one thread: use "
           "deliver() or co_await there, and the client only in the test itself"};

@@ -183,8 +183,8 @@ std::vector<actors::CurrentTurn> World::hot_turns(Life& life) {
   std::vector<actors::CurrentTurn> turns;
   for (const std::string& name : hot_actors_) {
     const base::ActorId actor = life.node->core().names().holder_here(name);
-    if (const actors::Runnable* cell = actor ? life.node->system().cell_of(actor) : nullptr) {
-      turns.push_back({0, cell});
+    if (const auto hot = actor ? life.node->system().activation_of(actor) : actors::Activation{}) {
+      turns.push_back({0, &hot.runnable()});
     }
   }
   return turns;

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/mailbox/reservation.hpp"
 #include "node/routing/name_directory.hpp"
 
@@ -48,10 +48,10 @@ struct Inflow::Flow {
 
 class Inflow::Places final : public actors::Reservation {
  public:
-  Places(Inflow& owner, std::shared_ptr<Flow> flow, base::ActorId actor, actors::ActorCell& to)
-      : Reservation(actor), cell(to), owner_(owner.weak_from_this()), flow_(std::move(flow)) {}
+  Places(Inflow& owner, std::shared_ptr<Flow> flow, base::ActorId actor, actors::Activation to)
+      : Reservation(actor), receiver(to), owner_(owner.weak_from_this()), flow_(std::move(flow)) {}
 
-  actors::ActorCell& cell;
+  const actors::Activation receiver;
   bool is_over = false;  ///< with the lock of the owner
 
  private:
@@ -116,7 +116,7 @@ bool Inflow::deliver(const actors::MessageChain::Common& common,
                      std::span<const base::ByteView> bodies, std::string_view name) {
   Flow& flow = flow_to(common.target, name);
   if (flow.places == nullptr || flow.name != name ||
-      !flow.places->cell.deliver_reserved(common, bodies, *flow.places)) {
+      !flow.places->receiver.deliver_reserved(common, bodies, *flow.places)) {
     return false;
   }
   note_came(flow, static_cast<std::uint32_t>(bodies.size()));
@@ -135,7 +135,7 @@ void Inflow::note_came(Flow& flow, std::uint32_t places) {
 Outcome Inflow::give(Flow& flow, actors::Envelope& message) {
   const auto give_to_actor = [&] {
     message->target = flow.places->actor();
-    return flow.places->cell.deliver_reserved(std::move(message), *flow.places);
+    return flow.places->receiver.deliver_reserved(std::move(message), *flow.places);
   };
   Outcome outcome = flow.places != nullptr ? give_to_actor() : Outcome::no_such_actor;
   if (flow.name.empty() || (flow.places != nullptr && outcome != Outcome::stopped)) [[likely]] {
@@ -170,8 +170,7 @@ bool Inflow::count_as_brief(std::string_view name, std::uint32_t places) {
 Outcome Inflow::give_by_name(std::string_view name, actors::Envelope& ask) {
   Outcome outcome = Outcome::stopped;
   if (const base::ActorId holder = names_.holder_here(name)) {
-    ask->target = holder;
-    outcome = system_.cell(static_cast<std::uint32_t>(holder.value)).deliver(std::move(ask));
+    outcome = system_.deliver_here(holder, std::move(ask));
   }
   return outcome == Outcome::stopped
              ? names_.deliver(std::string{name}, std::move(ask), NameSink::Origin::other_node)
@@ -213,21 +212,20 @@ void Inflow::bind(Flow& flow, base::ActorId actor) {
   if (!actor && flow.places == nullptr) {
     return;
   }
-  actors::MessageSink* const sink = actor ? system_.sink_of(actor) : nullptr;
-  actors::ActorCell* const cell = sink != nullptr ? sink->local_cell() : nullptr;
+  const auto receiver = actors::Activation::behind(actor ? system_.sink_of(actor) : nullptr);
   std::shared_ptr<Places> before;
   {
     base::MutexLock lock{mutex_};
     before = std::exchange(
-        flow.places, cell == nullptr
+        flow.places, !receiver
                          ? nullptr
-                         : std::make_shared<Places>(*this, flows_[flow.target], actor, *cell));
+                         : std::make_shared<Places>(*this, flows_[flow.target], actor, receiver));
     if (before != nullptr && !std::exchange(before->is_over, true)) {
       flow.is_asking = false;
     }
   }
   if (before != nullptr) {
-    before->cell.release(*before);
+    before->receiver.release(*before);
   }
 }
 
@@ -253,7 +251,7 @@ void Inflow::ask_for_places(Flow& flow) {
     flow.is_asking = true;
     places = flow.places;
   }
-  places->cell.reserve(places, wanted);
+  places->receiver.reserve(places, wanted);
 }
 
 void Inflow::grant(Flow& flow, std::uint32_t places) {
@@ -310,7 +308,7 @@ void Inflow::lose() {
     });
   }
   for (const auto& places : all) {
-    places->cell.release(*places);
+    places->receiver.release(*places);
   }
 }
 
@@ -379,7 +377,7 @@ void Inflow::look() {
         tell_({flow->target, came, flow->end});
       } else if (!flow->is_asking && flow->needs_places()) {
         hungry.push_back(flow);  // its name had no holder, and too many messages waited
-      } else if (is_idle && (flow->places == nullptr || !flow->places->cell.is_full())) {
+      } else if (is_idle && (flow->places == nullptr || !flow->places->receiver.mailbox().is_full)) {
         // In a full mailbox, a new flow would exceed the limit by first_credit once more.
         tell_({flow->target, came, base::Credit::idle});
       }
