@@ -31,8 +31,8 @@ namespace detail {
 // - The worker answers the asker. The pool keeps the right to answer for the case that the worker
 //   fails.
 // - A worker that fails starts again. The message that it was handling is begun again, by any
-//   worker, if its type is idempotent, `attempts_max` times in all. Otherwise its asker gets
-//   may_have_run. A pool over several nodes prefers another node for an ask without a key.
+//   worker, if its type is idempotent, PoolAsk::attempts_max times in all. Otherwise its asker
+//   gets may_have_run. A pool over several nodes prefers another node for an ask without a key.
 // - Messages for which no worker has room wait in the pool. If too many wait, the pool leaves its
 //   mailbox alone, so that senders find it full.
 // - The jobs of deliver() wait in a Dispatcher, and take turns with those messages. A worker whose

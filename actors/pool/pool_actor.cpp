@@ -62,27 +62,22 @@ JobTraits traits_in_pool(const PoolSetup& setup, MessageBlock& message, const vo
 }  // namespace
 
 PoolActor::PoolActor(std::shared_ptr<const PoolSetup> setup)
-    : setup_(std::move(setup)),
-      desk_(setup_->desk),
-      workers_wanted_(setup_->workers),
-      blame_(system().clock()) {
+    : setup_(std::move(setup)), desk_(setup_->desk), workers_wanted_(setup_->workers) {
   if (desk_->system == nullptr) {  // the same for each life, and read by other threads later
     desk_->system = &system().core();
     desk_->pool = cell().ref();
   }
   desk_->actor = this;
-  dispatcher_.set_limits(setup_->limits);
-  dispatcher_.set_budget(system().core().budget());
+  dispatcher().set_limits(setup_->limits);
   if (setup_->routing == Routing::by_key) {
-    dispatcher_.set_keys({[this](MessageBlock& offer) { return key_of_offer(offer); },
+    dispatcher().set_keys({[this](MessageBlock& offer) { return key_of_offer(offer); },
                           [this](std::uint64_t key) { return is_key_busy(key); }});
   }
   if (setup_->is_crew) {
     system().core().observer().add_crew(cell(), setup_->worker_type->kind);
   } else {
-    dispatcher_.obey(system().core().runs().rules(), name());
-    dispatcher_.set_blame(blame_);
-    blame_.set_enabled(setup_->blame);
+    obey_rules();
+    blame().set_enabled(setup_->blame);
   }
 }
 
@@ -94,27 +89,27 @@ PoolActor::~PoolActor() {
   }
   for (auto* group : {&retired_, &workers_}) {
     for (const auto& worker : *group) {
-      returned_.insert(returned_.end(), worker->bound.begin(), worker->bound.end());
-      worker->bound.clear();  // their keys own the worker
+      for (const Job& job : std::exchange(worker->bound, {})) {  // their keys own the worker
+        asks_.give_back(job);
+      }
     }
   }
   for (const auto& [key, queue] : key_queues_) {
     for (const auto& [turn, job] : queue.messages) {
-      returned_.push_back(job);
+      asks_.give_back(job);
     }
   }
-  for (auto* queue : {&retries_, &returned_, &waiting_}) {
-    for (const Job& job : *queue) {
-      if (job->may_have_run || job->broadcast) {
-        job->refuse(system().core(), base::Outcome::stopped, "the pool has ended");
-        continue;
-      }
+  const auto end = [this](const Job& job) {
+    if (job->may_have_run || job->broadcast) {
+      job->refuse(system().core(), base::Outcome::stopped, "the pool has ended");
+    } else {
       job->message = make_answerable(std::move(job->message));
-      job->asker.move_into(*job->message);
-      system().core().count_sent();  // again: the pool had it
-      cell().pass_on(std::move(job->message));
+      pass_on(job->release());
     }
-  }
+    return true;
+  };
+  std::ranges::for_each(retries_, end);
+  asks_.remove_if(end);
 }
 
 void PoolActor::on_start() {
@@ -136,10 +131,9 @@ void PoolActor::on_unhandled(Envelope&& message) {
   }
   count_taken();
   const auto job = std::make_shared<PoolJob>();
-  job->asker = ReplyRight{message->take_reply(), message->by_name, message->deadline};
-  job->message = std::move(message);
-  if (!retries_.empty() || !returned_.empty() || !waiting_.empty() || !route(job)) {
-    waiting_.push_back(job);
+  job->hold(std::move(message));
+  if (!retries_.empty() || !asks_.is_empty() || !route(job)) {
+    asks_.push(job);
   }
   // While retries wait for some crews, the others may have room for this message.
   if (!retries_.empty() ||
@@ -183,7 +177,8 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
   if (!has_run && job->worker->is_pool && is_end(error.outcome)) {
     job->worker->is_alive = false;
   }
-  const bool may_repeat = has_run ? job->is_idempotent && ++job->attempts < attempts_max
+  job->failures += has_run && job->is_idempotent ? 1 : 0;
+  const bool may_repeat = has_run ? job->is_idempotent && job->has_attempts()
                                   : job->is_idempotent || !job->may_have_run;
   if (job->message && is_end(error.outcome) && may_repeat && !is_broadcast &&
       !(has_run && leaves_retry_to_pool(*job))) {
@@ -191,7 +186,7 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
       job->failed_at.push_back(job->worker->site);
     }
     wait_again(job);
-  } else if (has_run && job->attempts >= attempts_max) {
+  } else if (has_run && !job->has_attempts()) {
     // With this outcome, no other pool and no asker's node begins it again.
     job->answer(failure_envelope({AskError::Kind::may_have_run, base::Outcome::refused,
                                   "its workers have failed: " + error.reason}));
@@ -210,15 +205,11 @@ bool PoolActor::leaves_retry_to_pool(const PoolJob& job) const {
 }
 
 void PoolActor::run_ended(const std::string& site, const SiteRun& run, RunReport::State state) {
-  const bool had_strikes = !blame_.quarantine().is_empty();
-  blame_.note_end(site, run, state);
-  if (had_strikes || !blame_.quarantine().is_empty()) {
+  const bool had_strikes = !blame().quarantine().is_empty();
+  blame().note_end(site, run, state);
+  if (had_strikes || !blame().quarantine().is_empty()) {
     go_on();
   }
-}
-
-std::string PoolActor::obstacle() const {
-  return dispatcher_.held_text();
 }
 
 void PoolActor::end_when_done() {
@@ -228,17 +219,9 @@ void PoolActor::end_when_done() {
 }
 
 void PoolActor::end_if_idle() {
-  if (open_messages() == 0 && dispatcher_.is_empty()) {
+  if (const Load open = load(); open.waiting + open.begun == 0 && dispatcher().is_empty()) {
     end_when_done();
   }
-}
-
-std::uint32_t PoolActor::unfinished_jobs() const {
-  std::uint32_t jobs = 0;
-  for (const auto& worker : retired_) {
-    jobs += worker->jobs.load(std::memory_order_seq_cst);
-  }
-  return jobs;
 }
 
 std::uint32_t PoolActor::unfinished_messages() const {
@@ -260,7 +243,7 @@ std::uint64_t PoolActor::owed_messages() const {
 // Waiting.
 
 std::size_t PoolActor::waiting() const {
-  return retries_.size() + returned_.size() + waiting_.size() + bound_ + queued_for_keys_;
+  return retries_.size() + asks_.size() + bound_ + queued_for_keys_;
 }
 
 bool PoolActor::is_full() const {
@@ -286,17 +269,21 @@ void PoolActor::fit_mailbox() {
   }
 }
 
-std::size_t PoolActor::open_messages() const {
-  std::size_t count = waiting() + unfinished_jobs();
-  for (const auto& worker : workers_) {
-    count += worker->jobs.load(std::memory_order_seq_cst);
+AnyPool::Load PoolActor::load() const {
+  Load all{.waiting = waiting(),
+           .jobs_behind_keys = dispatcher().busy_keys().size(),
+           .obstacle = dispatcher().held_text()};
+  for (const Workers* group : {&retired_, &workers_}) {
+    for (const auto& worker : *group) {
+      const std::uint32_t jobs = worker->jobs.load(std::memory_order_seq_cst);
+      all.begun += jobs;
+      if (group == &workers_ && !worker->is_pool) {
+        ++all.workers;
+        all.busy += jobs > 0 ? 1 : 0;
+      }
+    }
   }
-  return count;
-}
-
-std::size_t PoolActor::busy_workers() const {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      workers_, [](const auto& worker) { return worker->jobs.load(std::memory_order_seq_cst) > 0; }));
+  return all;
 }
 
 void PoolActor::go_on() {
@@ -339,7 +326,7 @@ bool PoolActor::give_what_waits() {
   }
   if (is_ending_ ||
       (setup_->is_crew && cell().system().runs().intake() != RunBook::Intake::all_jobs)) {
-    dispatcher_.refuse_all("the pool is ending");
+    dispatcher().refuse_all("the pool is ending");
   }
   if (setup_->routing == Routing::by_key) {
     free_keys();
@@ -348,7 +335,7 @@ bool PoolActor::give_what_waits() {
   while (is_turn_of_offers() ? give_offer() || give_message() : give_message() || give_offer()) {
   }
   pass_held_offers();
-  return waiting() == 0 && dispatcher_.is_empty();
+  return waiting() == 0 && dispatcher().is_empty();
 }
 
 bool PoolActor::has_room_for_bound(const PoolWorker& worker) const {
@@ -365,12 +352,10 @@ void PoolActor::give_bound(const std::shared_ptr<PoolWorker>& worker) {
 
 /// False: none waits, or no worker has room.
 bool PoolActor::give_message() {
-  std::deque<Job>& queue = returned_.empty() ? waiting_ : returned_;
-  if (queue.empty() || !route(queue.front())) {
+  if (!asks_.give_first([this](const Job& job) { return route(job); })) {
     return false;
   }
-  queue.pop_front();
-  dispatcher_.note_message();
+  dispatcher().note_message();
   return true;
 }
 
@@ -424,23 +409,24 @@ void PoolActor::take_offer(Envelope message) {
     offer->early_run =
         EarlyRun::ask(runner_at(cell(), *setup_->worker_type), *offer, new_run_number(cell()));
   }
-  dispatcher_.push(std::move(message), system().clock().coarse_now());
+  dispatcher().push(std::move(message), system().clock().coarse_now());
   go_on();
 }
 
 bool PoolActor::is_turn_of_offers() const {
-  if (!returned_.empty()) {
+  if (asks_.has_returned()) {
     return false;
   }
-  if (waiting_.empty()) {
+  const Job* const first = asks_.first_new();
+  if (first == nullptr) {
     return true;
   }
   if (!setup_->is_by_priority) {
-    return dispatcher_.is_turn_of_jobs();
+    return dispatcher().is_turn_of_jobs();
   }
   const auto priority_of = setup_->worker_type->priority_of;
-  return dispatcher_.is_turn_of_jobs(
-      priority_of != nullptr ? priority_of(waiting_.front()->message->type_id) : 0);
+  return dispatcher().is_turn_of_jobs(
+      priority_of != nullptr ? priority_of((*first)->message->type_id) : 0);
 }
 
 /// With any routing, a worker gets one job at a time. So none waits behind a job that hangs, and an
@@ -469,7 +455,7 @@ bool PoolActor::has_room_for_offer() {
 
 /// False: none waits, or none may begin now.
 bool PoolActor::give_offer() {
-  if (dispatcher_.is_empty() || workers_.empty()) {
+  if (dispatcher().is_empty() || workers_.empty()) {
     return false;
   }
   if (!workers_.front()->is_pool) {
@@ -520,9 +506,9 @@ bool PoolActor::give_offer_to_a_crew(bool is_early) {
 
 /// Without a crew, the routing chooses a worker afterwards.
 bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_early) {
-  if (dispatcher_.limits().has_rate()) {
+  if (dispatcher().limits().has_rate()) {
     for (std::uint32_t unused = desk_->unused_starts.exchange(0); unused > 0; --unused) {
-      dispatcher_.take_start_back();
+      dispatcher().take_start_back();
     }
   }
   const base::TimePoint time = now();
@@ -532,7 +518,7 @@ bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_e
   if (crew != nullptr) {
     room.site = crew->site;
   }
-  Envelope offer = dispatcher_.next(room, time);
+  Envelope offer = dispatcher().next(room, time);
   if (!offer) {
     return false;
   }
@@ -543,9 +529,8 @@ bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_e
   job->is_early = is_early;
   job->offered_at = time;
   job->crew = crew;
-  job->run = blame_.note_start(room.site, offer->as<JobOffer>(), time);
-  job->asker = ReplyRight{offer->take_reply(), offer->by_name, offer->deadline};
-  job->message = std::move(offer);
+  job->run = blame().note_start(room.site, offer->as<JobOffer>(), time);
+  job->hold(std::move(offer));
   job->is_offer = true;
   job->counted_at = desk_;
   desk_->offers.fetch_add(1, std::memory_order_seq_cst);
@@ -560,45 +545,30 @@ bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_e
 /// For a message that no worker has begun, or that may begin again.
 void PoolActor::wait_again(const Job& job) {
   if (!job->is_offer) {
-    (job->failed_at.empty() ? returned_ : retries_).push_back(job);
+    if (job->failed_at.empty()) {
+      asks_.give_back(job);
+    } else {
+      retries_.push_back(job);
+    }
     return;
   }
   job->end_count(false);
   job->run.reset();
   job->message = make_answerable(std::move(job->message));
-  job->asker.move_into(*job->message);
-  if (decode_offer(job->message, cell().decode_context()) != nullptr) {
-    dispatcher_.give_back(std::move(job->message), now());
+  if (Envelope offer = job->release(); decode_offer(offer, cell().decode_context()) != nullptr) {
+    dispatcher().give_back(std::move(offer), now());
   }
 }
 
-void PoolActor::set_alarm() {
-  if (const std::optional<base::TimePoint> alarm = dispatcher_.take_alarm()) {
-    (void)cell().call_later(*alarm - now(), [desk = desk_] {
-      if (desk->actor != nullptr) {
-        desk->actor->on_alarm();
-      }
-    });
-  }
+void PoolActor::return_early_offer(Envelope offer) {
+  refuse_offer(offer, base::Outcome::mailbox_full, text_of(ReasonCode::crew_stays_busy));
 }
 
-void PoolActor::on_alarm() {
-  Dispatcher::Alarm alarm = dispatcher_.on_alarm(now());
-  // The last first, because the crew's pool puts each back at the head of its queue.
-  for (; !alarm.returned.empty(); alarm.returned.pop_back()) {
-    refuse_offer(alarm.returned.back(), base::Outcome::mailbox_full,
-                 text_of(ReasonCode::crew_stays_busy));
+std::optional<std::string> PoolActor::overdue_hint() const {
+  if (setup_->is_crew) {
+    return std::nullopt;
   }
-  for (auto& [sender, step] : alarm.explanations) {
-    explain_to_sender(system().core().runs(), sender, std::move(step));
-  }
-  if (alarm.is_overdue && !setup_->is_crew) {  // else its pool tells
-    system().core().observer().note(
-        cell(), {.what = "delivery",
-                 .text = std::string{Dispatcher::overdue_text} +
-                         "; `troupe why` of the pool shows what they run"});
-  }
-  go_on();
+  return "; `troupe why` of the pool shows what they run";
 }
 
 struct PoolActor::Hold {
@@ -644,7 +614,7 @@ bool PoolActor::route(const Job& job) {
 void PoolActor::leave_key(PoolJob& job) {
   if (job.key) {
     job.key->remove(job);
-    dispatcher_.free_key(std::exchange(job.key, nullptr)->id);
+    dispatcher().free_key(std::exchange(job.key, nullptr)->id);
   }
 }
 
@@ -653,19 +623,17 @@ JobTraits PoolActor::traits_of(MessageBlock& message) {
 }
 
 bool PoolActor::route_now(const Job& job) {
-  MessageBlock& message = *job->message;
-  const JobTraits traits = traits_of(message);
+  const JobTraits traits = traits_of(*job->message);
   if (!traits.is_known) {
     job->refuse(system().core(), base::Outcome::refused, "the workers' protocol lacks the message");
     return true;
   }
-  if (message.deadline != base::time_never && now() > message.deadline) {
-    job->refuse(system().core(), base::Outcome::expired, "its deadline passed in the pool");
-    return true;
-  }
-  if (!setup_->is_crew && job->asker.is_given_up()) {
-    job->refuse(system().core(), base::Outcome::cancelled,
-                "its asker gave it up while it waited in the pool");
+  if (const base::Outcome lapse = lapse_of(*job, !setup_->is_crew);
+      lapse != base::Outcome::accepted) {
+    job->refuse(system().core(), lapse,
+                lapse == base::Outcome::expired
+                    ? "its deadline passed in the pool"
+                    : "its asker gave it up while it waited in the pool");
     return true;
   }
   if (is_ending_) {
@@ -910,17 +878,17 @@ bool PoolActor::has_its_share(std::uint64_t key, bool has_queue) const {
     return false;
   }
   const PoolWorker& worker = *place->worker;
-  const std::uint32_t load = worker.jobs.load(std::memory_order_seq_cst);
+  const std::uint32_t jobs = worker.jobs.load(std::memory_order_seq_cst);
   // Half of a crew keeps a slow link busy.
   const bool has_many = place->jobs.load(std::memory_order_seq_cst) >= room_default &&
-                        (2 * load >= worker.room || !worker.has_room());
-  const bool is_last_place = !waiting_.empty() && load + 1 >= worker.room;
+                        (2 * jobs >= worker.room || !worker.has_room());
+  const bool is_last_place = asks_.first_new() != nullptr && jobs + 1 >= worker.room;
   return has_many || (has_queue && (is_last_place || !worker.has_room()));
 }
 
 /// False if the message need not wait for jobs or messages of its key.
 bool PoolActor::queue_for_key(const Job& job, std::uint64_t key) {
-  const std::size_t held = dispatcher_.busy_keys().size_of(key);
+  const std::size_t held = dispatcher().busy_keys().size_of(key);
   const auto known = key_queues_.find(key);
   const bool has_queue = known != key_queues_.end() && !known->second.messages.empty();
   if (job->had_turn_in_key ||
@@ -941,7 +909,7 @@ bool PoolActor::queue_for_key(const Job& job, std::uint64_t key) {
 
 /// Precedes the giving of offers.
 void PoolActor::free_keys() {
-  if (dispatcher_.is_empty() && key_queues_.empty()) {
+  if (dispatcher().is_empty() && key_queues_.empty()) {
     return;
   }
   std::vector<std::uint64_t> relieved;
@@ -950,7 +918,7 @@ void PoolActor::free_keys() {
     relieved.swap(desk_->relieved_keys);
   }
   for (const std::uint64_t key : relieved) {
-    dispatcher_.free_key(key);
+    dispatcher().free_key(key);
   }
   for (auto& [key, queue] : key_queues_) {
     // At the worker, a message would overtake a job that still waits for its permit.
@@ -964,12 +932,12 @@ void PoolActor::free_keys() {
 
 void PoolActor::give_queued(std::uint64_t key, KeyQueue& queue) {
   // What has come back from a worker is older (G2).
-  while (queue.is_due() && returned_.empty() && !has_its_share(key, true) &&
+  while (queue.is_due() && !asks_.has_returned() && !has_its_share(key, true) &&
          route(queue.messages.front().second)) {
     queue.messages.pop_front();
     --queued_for_keys_;
   }
-  dispatcher_.free_key(key);
+  dispatcher().free_key(key);
 }
 
 /// Follows the giving of offers. If a key is still idle, its offers are gone, or wait for a pause, a
@@ -1019,14 +987,14 @@ void PoolActor::add_site(const PoolWorker& crew) {
     }
     return has_room_for_offer(crew) ? Site::Workers::free : Site::Workers::busy;
   };
-  blame_.add_site(crew.site, {.workers = workers,
+  blame().add_site(crew.site, {.workers = workers,
                               .started = crew.site_started,
                               .has_own_processes = setup_->has_own_processes});
 }
 
 void PoolActor::remove_site(const PoolWorker& crew) {
   if (!crew.site.empty()) {
-    blame_.remove_site(crew.site);
+    blame().remove_site(crew.site);
   }
 }
 
@@ -1115,12 +1083,7 @@ void PoolActor::let_retired_end() {
     }
   }
   if (is_busy && !std::exchange(will_look_, true)) {
-    (void)cell().call_later(retired_interval, [desk = desk_] {
-      if (desk->actor != nullptr) {
-        desk->actor->will_look_ = false;
-        desk->actor->go_on();
-      }
-    });
+    call_later(retired_interval, &PoolActor::on_retired_timer);
   }
   if (is_ending_ && workers_.empty() && retired_.empty()) {
     SystemCore::stop(cell().ref());

@@ -12,8 +12,6 @@
 #include "actors/actor.hpp"
 #include "actors/cell/maker.hpp"
 #include "actors/coroutine/suspension.hpp"
-#include "actors/jobs/blame.hpp"
-#include "actors/jobs/dispatcher.hpp"
 #include "actors/pool/any_pool.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/pool/pool_job.hpp"
@@ -72,22 +70,11 @@ class PoolActor : public AnyPool {
   void end_when_done();
   /// The same, unless it has messages or jobs.
   void end_if_idle();
-  /// The messages that retired workers have not finished.
-  [[nodiscard]] std::uint32_t unfinished_jobs() const;
-  /// The same without the jobs of deliver().
+  /// The asks and tells that retired workers have not finished.
   [[nodiscard]] std::uint32_t unfinished_messages() const;
-  /// The messages that wait outside of the mailbox, without the jobs of deliver().
-  [[nodiscard]] std::size_t waiting() const;
-  /// Those, and all messages and jobs that workers have.
-  [[nodiscard]] std::size_t open_messages() const;
-  [[nodiscard]] std::size_t worker_count() const { return workers_.size(); }
-  /// Those that have a message or a job.
-  [[nodiscard]] std::size_t busy_workers() const;
-  [[nodiscard]] std::size_t jobs_behind_keys() const { return dispatcher_.busy_keys().size(); }
+  [[nodiscard]] Load load() const final;
   /// Those of which a worker has an ask or a tell.
   [[nodiscard]] std::vector<std::uint64_t> keys_of_messages() const;
-  /// See Dispatcher::held_text().
-  [[nodiscard]] std::string obstacle() const;
 
  protected:
   using Workers = std::vector<std::shared_ptr<PoolWorker>>;
@@ -115,7 +102,6 @@ class PoolActor : public AnyPool {
   /// unknown, all with a key do.
   using EarlierKeys = std::optional<std::set<std::uint64_t>>;
   void set_earlier_keys(EarlierKeys keys) { earlier_keys_ = std::move(keys); }
-  [[nodiscard]] Blame& blame() { return blame_; }
 
  private:
   using Job = std::shared_ptr<PoolJob>;
@@ -131,6 +117,10 @@ class PoolActor : public AnyPool {
   };
 
   [[nodiscard]] std::uint64_t owed_messages() const final;
+  void return_early_offer(Envelope offer) final;
+  [[nodiscard]] std::optional<std::string> overdue_hint() const final;
+  /// The messages that wait outside of the mailbox, without the jobs of deliver().
+  [[nodiscard]] std::size_t waiting() const;
   Task<Envelope> hold_mailbox();
   [[nodiscard]] JobTraits traits_of(MessageBlock& message);
   [[nodiscard]] bool is_full() const;
@@ -152,8 +142,6 @@ class PoolActor : public AnyPool {
   [[nodiscard]] bool has_room_for_offer();
   void take_offer(Envelope message);
   void wait_again(const Job& job);
-  void set_alarm();
-  void on_alarm();
 
   template <class Function>
   bool guarded(const Job& job, Function function);
@@ -184,6 +172,7 @@ class PoolActor : public AnyPool {
   void remove_site(const PoolWorker& crew);
   void remove_worker(const AnyRef& gone);
   void let_retired_end();
+  void on_retired_timer() { will_look_ = false; }
 
   const std::shared_ptr<const PoolSetup> setup_;
   const std::shared_ptr<PoolDesk> desk_;
@@ -192,11 +181,8 @@ class PoolActor : public AnyPool {
   Workers workers_;
   Workers retired_;
   std::unique_ptr<RoomIndex> index_;  ///< of workers_; see index()
-  std::deque<Job> returned_;  ///< to be begun again, before those that wait
-  std::deque<Job> retries_;   ///< those that a crew has failed; they hold up no others
-  std::deque<Job> waiting_;
-  Blame blame_;
-  Dispatcher dispatcher_;
+  std::deque<Job> retries_;  ///< those that a crew has failed; they hold up no others
+  AskQueue<Job> asks_;
   std::uint64_t earlier_jobs_ = 0;
   EarlierKeys earlier_keys_{std::in_place};
   std::size_t bound_ = 0;  ///< how many wait for one worker; see PoolWorker::bound

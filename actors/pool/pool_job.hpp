@@ -12,6 +12,7 @@
 #include "actors/jobs/prefetch.hpp"
 #include "actors/jobs/site.hpp"
 #include "actors/message/envelope.hpp"
+#include "actors/pool/ask_queue.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/system/system_core.hpp"
 #include "base/mutex.hpp"
@@ -111,9 +112,7 @@ class PoolBroadcast {
 
 /// A message on its way through a pool, until a worker has handled it. Owned by the pool while it
 /// waits, and by the request to the worker afterwards.
-struct PoolJob {
-  Envelope message;  ///< empty while a worker has it and it cannot be begun again
-  ReplyRight asker;
+struct PoolJob : PoolAsk {
   std::shared_ptr<PoolBroadcast> broadcast;
   std::shared_ptr<PoolWorker> worker;
   std::shared_ptr<PoolKey> key;
@@ -126,7 +125,6 @@ struct PoolJob {
   bool is_idempotent = false;
   bool outlasts_reply = false;  ///< its handler writes a stream, and holds its worker's mailbox
   bool may_have_run = false;
-  std::uint32_t attempts = 0;
   std::vector<std::string> failed_at{};  ///< the sites of the crews that have failed it
   std::uint32_t requests = 0;  ///< how often it was given to a worker
   /// The number of the request that is open. Who takes it ends the request: its reply, or a send

@@ -157,7 +157,7 @@ class ControlActor final : public actors::Actor {
   /// Asks all nodes how the last actor with this name ended. Empty if none knows.
   actors::Task<std::optional<control::WhyReply>> find_end(std::string name);
   [[nodiscard]] actors::ActorRef<ControlActor> peer(const std::string& node) const;
-  /// Adds what explain() does not see: how many workers serve a JobQueue of this node.
+  /// Adds what explain() does not see: how many workers serve a pool of clients on this node.
   actors::Task<control::WhyReply> add_workers(control::WhyReply reply);
   /// This service on all living members, also here.
   [[nodiscard]] std::vector<actors::ActorRef<ControlActor>> services() const;

@@ -6,13 +6,11 @@
 #include <algorithm>
 #include <set>
 #include <string>
-#include <typeinfo>
 #include <utility>
 
-#include "actors/activation.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/observe/work_book.hpp"
-#include "actors/pool/pool_actor.hpp"
+#include "actors/pool/any_pool.hpp"
 #include "jobs/admin/job_views.hpp"
 #include "node/control/why.hpp"
 #include "node/hosting/kinds.hpp"
@@ -29,14 +27,6 @@ constexpr std::uint32_t pool_store_wait_ms = 500;
 
 using PoolQuestions = actors::Protocol<control::WorkLoad, control::RunningJobs, control::ListWork,
                                        control::ListBlockedBatches>;
-
-struct PoolView {
-  std::size_t messages = 0;
-  std::string obstacle{};
-  std::size_t jobs_behind_keys = 0;
-  std::size_t workers = 0;
-  std::size_t busy_workers = 0;
-};
 
 std::uint64_t open_jobs(const control::ReceiverLoad& load) {
   return load.waiting + load.running + load.failing + load.paused;
@@ -181,26 +171,15 @@ actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
   if (reply.type != "Pool") {
     co_return reply;
   }
-  const actors::Channel<PoolView> told{1};
+  const actors::Channel<actors::AnyPool::Load> told{1};
   (void)system.call(system.ref_of({reply.where.actor}), [told] {
-    const auto* pool =
-        dynamic_cast<const actors::detail::PoolActor*>(actors::Activation::current().object());
-    PoolView seen;
-    if (pool != nullptr) {
-      seen = {pool->open_messages(), pool->obstacle(), pool->jobs_behind_keys()};
-    }
-    // A derived pool gives its messages to crews, whose workers their nodes count.
-    if (pool != nullptr && typeid(*pool) == typeid(actors::detail::PoolActor)) {
-      seen.workers = pool->worker_count();
-      seen.busy_workers = pool->busy_workers();
-    }
-    (void)told.try_send(std::move(seen));
+    const actors::AnyPool* const pool = actors::AnyPool::in_turn();
+    (void)told.try_send(pool != nullptr ? pool->load() : actors::AnyPool::Load{});
   });
   (void)system.timers().add(system.clock().now() + pool_turn_wait_max, [told] { told.close(); });
   const auto view = co_await told.receive();
   if (view) {
-    reply.work =
-        control::ReceiverLoad{.workers = view->workers, .busy_workers = view->busy_workers};
+    reply.work = control::ReceiverLoad{.workers = view->workers, .busy_workers = view->busy};
   }
   if (reply.state != "idle") {
     co_return reply;
@@ -211,10 +190,10 @@ actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
   } else if (!view->obstacle.empty()) {
     reply.state = "busy";
     reply.verdict = view->obstacle;
-  } else if (view->messages > 0) {
+  } else if (const std::size_t messages = view->waiting + view->begun; messages > 0) {
     reply.state = "working";
     reply.verdict =
-        fmt::format("messages that its workers have or that wait for one: {}", view->messages);
+        fmt::format("messages that its workers have or that wait for one: {}", messages);
   }
   co_return reply;
 }

@@ -4,12 +4,10 @@
 #include <utility>
 #include <vector>
 
-#include "actors/activation.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/observe/pool_names.hpp"
 #include "actors/observe/work_book.hpp"
-#include "actors/pool/pool_actor.hpp"
-#include "jobs/external/job_queue.hpp"
+#include "actors/pool/any_pool.hpp"
 #include "node/node_core.hpp"
 #include "registry/slots.hpp"
 
@@ -19,34 +17,20 @@ namespace {
 
 using CountedPool = std::pair<std::string, WorkerCount>;
 
-/// Returns how many will answer.
-std::size_t ask_crews(NodeCore& core, const std::vector<std::string>& pools,
-                      const actors::Channel<CountedPool>& told) {
-  return static_cast<std::size_t>(std::ranges::count_if(pools, [&](const std::string& pool) {
-    return core.system().call(core.system().ref_of(core.crews().actor_of(pool)), [told, pool] {
-      const auto& crew =
-          static_cast<const actors::detail::PoolActor&>(*actors::Activation::current().object());
-      (void)told.try_send(CountedPool{pool, {.busy = crew.busy_workers()}});
-    });
-  }));
-}
-
-/// Returns how many will answer.
-std::size_t ask_job_queues(NodeCore& core, const std::vector<std::string>& names,
-                           const actors::Channel<CountedPool>& told) {
-  actors::ActorSystem& system = core.system();
-  return static_cast<std::size_t>(std::ranges::count_if(names, [&](const std::string& name) {
+/// The actors of this node that have the workers of a pool, with the name of that pool.
+std::vector<std::pair<std::string, base::ActorId>> pools_with_workers(NodeCore& core) {
+  std::vector<std::pair<std::string, base::ActorId>> pools;
+  for (const std::string& pool : core.crews().pools()) {
+    pools.emplace_back(pool, core.crews().actor_of(pool));
+  }
+  for (const std::string& name : core.hosting().held_names()) {
     const registry::Record* const record = core.cluster().find(name);
-    return record != nullptr && record->kind == client_pool_kind &&
-           record->state == registry::NameState::bound && record->holder == system.node() &&
-           system.call(system.ref_of(record->actor), [told, name] {
-             const auto& queue =
-                 static_cast<const JobQueue&>(*actors::Activation::current().object());
-             const std::uint64_t begun = queue.counts().begun;
-             (void)told.try_send(
-                 CountedPool{name, {queue.places(), std::min(begun, queue.places())}});
-           });
-  }));
+    if (record != nullptr && record->kind == client_pool_kind &&
+        record->state == registry::NameState::bound && record->holder == core.system().node()) {
+      pools.emplace_back(name, record->actor);
+    }
+  }
+  return pools;
 }
 
 }  // namespace
@@ -61,11 +45,16 @@ actors::Task<WorkerCounts> count_pool_workers(NodeCore& core) {
   if (!core.knows_names()) {
     co_return workers;
   }
-  const std::vector<std::string> pools = core.crews().pools();
-  const std::vector<std::string> names = core.hosting().held_names();
-  const actors::Channel<CountedPool> told{pools.size() + names.size() + 1};
-  std::size_t asked = ask_crews(core, pools, told);
-  asked += ask_job_queues(core, names, told);
+  const auto pools = pools_with_workers(core);
+  const actors::Channel<CountedPool> told{pools.size() + 1};
+  auto asked = std::ranges::count_if(pools, [&](const auto& pool) {
+    return system.call(system.ref_of(pool.second), [told, name = pool.first] {
+      if (const actors::AnyPool* const object = actors::AnyPool::in_turn()) {
+        const actors::AnyPool::Load load = object->load();
+        (void)told.try_send(CountedPool{name, {load.client_places, load.busy}});
+      }
+    });
+  });
   const auto timer =
       system.timers().add(system.clock().now() + places_wait_max, [told] { told.close(); });
   for (; asked > 0; --asked) {

@@ -128,7 +128,7 @@ void detail::conclude(control::WhyReply& reply) {
   }
 }
 
-void detail::conclude(control::WhyReply& reply, const JobQueue::Counts& counts) {
+void detail::conclude(control::WhyReply& reply, const actors::AnyPool::Load& counts) {
   reply.mailbox_messages += static_cast<std::int64_t>(counts.waiting);
   if (reply.state != "idle" && reply.state != "busy" && reply.state != "full") {
     return;

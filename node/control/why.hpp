@@ -3,8 +3,8 @@
 #include <optional>
 #include <string>
 
+#include "actors/pool/any_pool.hpp"
 #include "protocol/control_protocol.hpp"
-#include "jobs/external/job_queue.hpp"
 
 namespace troupe::node {
 
@@ -26,7 +26,7 @@ namespace detail {
 /// Sets `state` and `verdict` from the other fields.
 void conclude(control::WhyReply& reply);
 /// The same for a name whose messages go to workers.
-void conclude(control::WhyReply& reply, const JobQueue::Counts& counts);
+void conclude(control::WhyReply& reply, const actors::AnyPool::Load& counts);
 /// Says what the reply lacks. An actor with unknown work is not idle.
 void note_unknown(control::WhyReply& reply, std::string sentence);
 

@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "actors/activation.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/pool/any_pool.hpp"
 #include "base/log.hpp"
 #include "jobs/admin/job_views.hpp"
 #include "jobs/external/job_queue.hpp"
@@ -35,7 +35,7 @@ bool wants_error(const control::Work& work) {
   return (work.done & actors::RunBook::run_bit) != 0 || work.place != 0;
 }
 
-void ask_again(bool as_error, const JobQueue::Answer& answer, const std::string& why) {
+void ask_again(bool as_error, const WorkRequest::Answer& answer, const std::string& why) {
   if (as_error) {
     actors::detail::right_of(*answer).fail(
         {actors::AskError::Kind::not_run, base::Outcome::stopped, why});
@@ -44,19 +44,11 @@ void ask_again(bool as_error, const JobQueue::Answer& answer, const std::string&
   }
 }
 
-void ask_again_later(NodeCore& core, const control::Work& work, const JobQueue::Answer& answer,
+void ask_again_later(NodeCore& core, const control::Work& work, const WorkRequest::Answer& answer,
                      const std::string& why) {
   (void)core.system().timers().add(
       core.clock().now() + ask_again_interval,
       [as_error = wants_error(work), answer, why] { ask_again(as_error, answer, why); });
-}
-
-/// Calls `function` in the turn of a JobQueue of this node. Does not wait for room in its mailbox.
-template <class Function>
-void call_queue(actors::ActorSystem& system, base::ActorId queue, Function function) {
-  (void)system.call({*system.sink_of(queue), queue}, [function = std::move(function)] {
-    function(static_cast<JobQueue&>(*actors::Activation::current().object()));
-  });
 }
 
 }  // namespace
@@ -114,9 +106,7 @@ void ControlActor::on(const WorkElsewhere& message, actors::ReplyTo<control::Job
     ask_again_later(*core_, message.work, answer, name_moves_text);
     return;
   }
-  call_queue(system(), record->actor, [message, answer](JobQueue& queue) {
-    queue.serve(message.work, message.worker, answer);
-  });
+  serve_worker(system(), record->actor, message, answer);
 }
 
 actors::Task<control::PoolSteered> ControlActor::on(control::SteerPool message) {
@@ -179,11 +169,14 @@ actors::Task<control::WhyReply> ControlActor::add_workers(control::WhyReply repl
   if (reply.where.kind != client_pool_kind || reply.type.empty()) {
     co_return reply;
   }
-  const actors::Channel<JobQueue::Counts> told{1};
-  call_queue(system(), {reply.where.actor},
-             // If the actor ends first, the function is only destroyed, which closes the channel.
-             [told, end = std::shared_ptr<void>{nullptr, [told](void*) { told.close(); }}](
-                 const JobQueue& queue) { (void)told.try_send(queue.counts()); });
+  const actors::Channel<actors::AnyPool::Load> told{1};
+  // If the actor ends first, the function is only destroyed, which closes the channel.
+  (void)system().call(system().ref_of({reply.where.actor}),
+                      [told, end = std::shared_ptr<void>{nullptr, [told](void*) { told.close(); }}] {
+                        if (const actors::AnyPool* const pool = actors::AnyPool::in_turn()) {
+                          (void)told.try_send(pool->load());
+                        }
+                      });
   const auto counts = co_await told.receive();
   if (counts) {
     detail::conclude(reply, *counts);

@@ -16,6 +16,20 @@ using actors::detail::PoolActor;
 using base::Errc;
 using base::Error;
 
+namespace {
+
+/// Calls the function with the crew's object in its turn, unless it has none then.
+template <class Function>
+void call_crew(actors::ActorSystem& system, const Crew& crew, Function function) {
+  (void)system.call(crew.ref, [function = std::move(function)] {
+    if (actors::AnyPool* const object = actors::AnyPool::in_turn()) {
+      std::invoke(function, static_cast<PoolActor&>(*object));
+    }
+  });
+}
+
+}  // namespace
+
 void Crews::count(const CountJobs& wanted, actors::ReplyTo<JobCount> reply) {
   const auto jobs =
       static_cast<std::uint32_t>(system_.core().runs().count_open(wanted.name, wanted.age));
@@ -25,10 +39,8 @@ void Crews::count(const CountJobs& wanted, actors::ReplyTo<JobCount> reply) {
     return;
   }
   const auto shared = std::make_shared<actors::ReplyTo<JobCount>>(std::move(reply));
-  (void)system_.call(entry->second.crew.ref, [desk = entry->second.desk, jobs, shared] {
-    if (desk->actor != nullptr) {
-      shared->send(JobCount{jobs, desk->actor->keys_of_messages()});
-    }
+  call_crew(system_, entry->second.crew, [jobs, shared](const PoolActor& crew) {
+    shared->send(JobCount{jobs, crew.keys_of_messages()});
   });
 }
 
@@ -52,11 +64,8 @@ base::Result<Crew> Crews::find(const FindCrew& wanted) {
   } else if (wanted.revision > entry.crew.revision) {
     entry.crew.workers = wanted.workers;
     entry.crew.revision = wanted.revision;
-    (void)system_.call(entry.crew.ref, [desk = entry.desk, workers = wanted.workers] {
-      if (desk->actor != nullptr) {
-        desk->actor->on(actors::Resize{workers});
-      }
-    });
+    call_crew(system_, entry.crew,
+              [workers = wanted.workers](PoolActor& crew) { crew.on(actors::Resize{workers}); });
   }
   entry.asked = system_.clock().now();
   entry.crew.uptime = entry.asked - started_;
@@ -107,7 +116,6 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
                        .workers = options.workers,
                        .revision = wanted.revision,
                        .takes_early_offers = true},
-              .desk = nullptr,
               .asked = {}};
   auto setup = std::make_shared<actors::detail::PoolSetup>(actors::detail::pool_setup(
       *kind->counted_type,
@@ -115,7 +123,6 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
   setup->workers = entry.crew.workers;
   setup->is_crew = true;
   setup->limits = {};  // the pool's actor keeps them, for all nodes
-  entry.desk = setup->desk;
   const auto crew = system_.spawn_any(
       actors::detail::pool_type(*kind->type),
       actors::make_maker<PoolActor>(std::shared_ptr<const actors::detail::PoolSetup>{setup}),
@@ -125,14 +132,6 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
   }
   entry.crew.ref = crew.value();
   return entry;
-}
-
-void Crews::call(const Entry& entry, void (PoolActor::*function)()) {
-  (void)system_.call(entry.crew.ref, [desk = entry.desk, function] {
-    if (desk->actor != nullptr) {
-      (desk->actor->*function)();
-    }
-  });
 }
 
 /// Comes again while there are crews.
@@ -145,7 +144,7 @@ void Crews::end_unasked() {
       entry.asked = now + unasked_max;
     } else if (entry.asked + unasked_max <= now) {
       // A crew with jobs stays the crew of its name. A second one would double the workers.
-      call(entry, &PoolActor::end_if_idle);
+      call_crew(system_, entry.crew, &PoolActor::end_if_idle);
     }
   }
   is_timer_set_ = !crews_.empty();
@@ -163,19 +162,16 @@ void Crews::end_unasked() {
 void Crews::end_all() {
   is_ending_ = true;
   for (const auto& [name, entry] : crews_) {
-    call(entry, &PoolActor::end_when_done);
+    call_crew(system_, entry.crew, &PoolActor::end_when_done);
   }
 }
 
 void Crews::cut_off(const std::function<void(const std::string&, std::uint32_t)>& report) {
   for (const auto& [name, entry] : crews_) {
-    const actors::AnyRef& crew = entry.crew.ref;
-    (void)system_.call(crew, [report] {
-      const auto own = actors::Activation::current();
-      report(std::string{own.status().name},
-             static_cast<PoolActor&>(*own.object()).unfinished_messages());
+    call_crew(system_, entry.crew, [report](const PoolActor& crew) {
+      report(std::string{actors::Activation{crew}.status().name}, crew.unfinished_messages());
     });
-    system_.stop(crew);
+    system_.stop(entry.crew.ref);
   }
 }
 

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -13,11 +12,6 @@
 #include "node/hosting/kinds.hpp"
 
 // The workers that this node has for the pools of the cluster; see pools.hpp.
-
-namespace troupe::actors::detail {
-class PoolActor;
-struct PoolDesk;
-}  // namespace troupe::actors::detail
 
 namespace troupe::node {
 
@@ -87,12 +81,10 @@ class Crews {
  private:
   struct Entry {
     Crew crew;
-    std::shared_ptr<actors::detail::PoolDesk> desk;
     base::TimePoint asked;
   };
   [[nodiscard]] static bool is_alive(const actors::AnyRef& crew);
   [[nodiscard]] base::Result<Entry> start(const FindCrew& wanted);
-  void call(const Entry& entry, void (actors::detail::PoolActor::*function)());
   void end_unasked();
 
   actors::ActorSystem& system_;

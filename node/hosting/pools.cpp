@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <limits>
+#include <ranges>
 #include <utility>
 
 #include "actors/activation.hpp"
-#include "actors/system/observer.hpp"
 #include "protocol/control_protocol.hpp"
 
 namespace troupe::node {
@@ -18,21 +18,21 @@ namespace {
 constexpr base::Duration crew_wait_max = std::chrono::seconds{2};
 constexpr std::uint32_t unknown_count = std::numeric_limits<std::uint32_t>::max();
 
-std::uint64_t sum_of(const std::map<base::NodeId, std::uint32_t>& counts) {
-  std::uint64_t sum = 0;
-  for (const auto& [node, count] : counts) {
-    sum += count;
-  }
-  return sum;
+/// Asks the control service of the node. `take` gets the pool and the answer, in the pool's turn.
+template <class Question, class Take>
+void ask_node(Router& router, const base::NodeId& node, Question question,
+              const std::shared_ptr<actors::detail::PoolDesk>& desk, Take take) {
+  const actors::ActorRef<actors::Protocol<Question>> control{
+      actors::AnyRef{*router.sink_for({node, control_actor_id, {}}), control_actor_id}};
+  control.ask(std::move(question), crew_wait_max).then([desk, take](const auto& answer) {
+    desk->call([take, answer](PoolActor& pool) { take(static_cast<PoolOfCrews&>(pool), answer); });
+  });
 }
 
 }  // namespace
 
 void PoolOfCrews::on_start() {
-  blame().set_listener(
-      [&book = system().core().observer().work(), pool = name()](const auto& sites) {
-        book.set_quarantined(pool, sites);
-      });
+  show_quarantine();
   // The crews have gone on with their jobs. Until a node has answered, it may run all that are allowed.
   for (const base::NodeId& node : hosted_.members_with(kind_)) {
     earlier_jobs_at_[node] = unknown_count;
@@ -45,7 +45,8 @@ void PoolOfCrews::on_start() {
 
 /// A crew gets no job for a worker that still has one, because that may run for hours.
 void PoolOfCrews::apply_earlier_jobs() {
-  set_earlier_jobs(sum_of(earlier_jobs_at_));
+  set_earlier_jobs(
+      std::ranges::fold_left(earlier_jobs_at_ | std::views::values, std::uint64_t{0}, std::plus{}));
   for (const auto& [node, place] : places_) {
     if (place.crew != nullptr) {
       const auto known = earlier_jobs_at_.find(node);
@@ -69,15 +70,11 @@ void PoolOfCrews::count_earlier_jobs() {
     if (!wants_keys && !earlier_jobs_at_.contains(node)) {
       continue;
     }
-    const actors::ActorRef<actors::Protocol<CountJobs>> control{
-        actors::AnyRef{*router_.sink_for({node, control_actor_id, {}}), control_actor_id}};
-    control.ask(CountJobs{name(), now() - gives_from_, wants_keys}, crew_wait_max)
-        .then([desk = desk(), from = node](const actors::AskResult<JobCount>& answer) {
-          desk->call([from, answer](PoolActor& pool) {
-            static_cast<PoolOfCrews&>(pool).take_count(from, answer);
-            static_cast<PoolOfCrews&>(pool).take_keys(from, answer);
-          });
-        });
+    ask_node(router_, node, CountJobs{name(), now() - gives_from_, wants_keys}, desk(),
+             [node](PoolOfCrews& pool, const auto& count) {
+               pool.take_count(node, count);
+               pool.take_keys(node, count);
+             });
   }
 }
 
@@ -197,13 +194,8 @@ void PoolOfCrews::look() {
 
 void PoolOfCrews::ask(const base::NodeId& node, Place& place) {
   place.ask_at = base::later(now(), ask_interval);
-  const actors::ActorRef<actors::Protocol<FindCrew>> control{
-      actors::AnyRef{*router_.sink_for({node, control_actor_id, {}}), control_actor_id}};
-  control.ask(FindCrew{kind_, name(), workers_wanted(), revision_}, crew_wait_max)
-      .then([desk = desk(), node](const actors::AskResult<Crew>& found) {
-        desk->call(
-            [node, found](PoolActor& pool) { static_cast<PoolOfCrews&>(pool).take(node, found); });
-      });
+  ask_node(router_, node, FindCrew{kind_, name(), workers_wanted(), revision_}, desk(),
+           [node](PoolOfCrews& pool, const auto& found) { pool.take(node, found); });
 }
 
 void PoolOfCrews::take(const base::NodeId& node, const actors::AskResult<Crew>& found) {
