@@ -96,12 +96,13 @@ class PoolActor : public AnyPool {
   [[nodiscard]] std::shared_ptr<PoolWorker> take_worker_back(const AnyRef& ref);
   /// Starts and retires workers, until there are as many as are wanted.
   virtual void apply_size();
-  /// So many jobs run that an earlier actor of this name has given out.
-  void set_earlier_jobs(std::uint64_t count) { earlier_jobs_ = count; }
-  /// Of the messages that it has given out. Later ones of these keys wait; while the keys are
-  /// unknown, all with a key do.
+  /// Later messages of these keys wait; while the keys are unknown, all with a key do.
   using EarlierKeys = std::optional<std::set<std::uint64_t>>;
-  void set_earlier_keys(EarlierKeys keys) { earlier_keys_ = std::move(keys); }
+  /// The running jobs, and the keys of the open messages, of an earlier actor of this name.
+  void set_earlier(std::uint64_t jobs, EarlierKeys keys) {
+    earlier_jobs_ = jobs;
+    earlier_keys_ = std::move(keys);
+  }
 
  private:
   using Job = std::shared_ptr<PoolJob>;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <ranges>
 #include <utility>
 
 #include "actors/activation.hpp"
@@ -35,95 +34,78 @@ void PoolOfCrews::on_start() {
   show_quarantine();
   // The crews have gone on with their jobs. Until a node has answered, it may run all that are allowed.
   for (const base::NodeId& node : hosted_.members_with(kind_)) {
-    earlier_jobs_at_[node] = unknown_count;
+    earlier_[node].jobs = unknown_count;
     if (setup().routing == actors::Routing::by_key) {
-      earlier_keys_at_[node] = std::nullopt;
+      earlier_[node].keys.reset();
     }
   }
   look();
 }
 
-/// A crew gets no job for a worker that still has one, because that may run for hours.
-void PoolOfCrews::apply_earlier_jobs() {
-  set_earlier_jobs(
-      std::ranges::fold_left(earlier_jobs_at_ | std::views::values, std::uint64_t{0}, std::plus{}));
+void PoolOfCrews::apply_earlier() {
+  std::uint64_t jobs = 0;
+  EarlierKeys keys{std::in_place};
+  for (const auto& [node, earlier] : earlier_) {
+    jobs += earlier.jobs;
+    if (keys && earlier.keys) {
+      keys->insert(earlier.keys->begin(), earlier.keys->end());
+    } else {
+      keys.reset();
+    }
+  }
+  set_earlier(jobs, std::move(keys));
+  // A crew gets no job for a worker that still has one, because that may run for hours.
   for (const auto& [node, place] : places_) {
     if (place.crew != nullptr) {
-      const auto known = earlier_jobs_at_.find(node);
-      const std::uint32_t earlier = known != earlier_jobs_at_.end() ? known->second : 0;
+      const auto known = earlier_.find(node);
+      const std::uint32_t earlier = known != earlier_.end() ? known->second.jobs : 0;
       place.crew->earlier_offers = place.refuses_jobs ? unknown_count : earlier;
     }
   }
 }
 
-void PoolOfCrews::count_earlier_jobs() {
+void PoolOfCrews::count_earlier() {
   const std::vector<base::NodeId> members = hosted_.members_with(kind_);
-  const auto has_gone = [&](const auto& node) {
-    return std::ranges::find(members, node.first) == members.end();
-  };
-  std::erase_if(earlier_jobs_at_, has_gone);
-  std::erase_if(earlier_keys_at_, has_gone);
-  apply_earlier_jobs();
-  apply_earlier_keys();
+  std::erase_if(earlier_,
+                [&](const auto& entry) { return !std::ranges::contains(members, entry.first); });
+  apply_earlier();
   for (const base::NodeId& node : members) {
-    const bool wants_keys = earlier_keys_at_.contains(node);
-    if (!wants_keys && !earlier_jobs_at_.contains(node)) {
-      continue;
+    if (const auto known = earlier_.find(node); known != earlier_.end()) {
+      const CountJobs question{name(), now() - gives_from_, known->second.may_have_keys()};
+      ask_node(router_, node, question, desk(),
+               [node](PoolOfCrews& pool, const auto& count) { pool.take_earlier(node, count); });
     }
-    ask_node(router_, node, CountJobs{name(), now() - gives_from_, wants_keys}, desk(),
-             [node](PoolOfCrews& pool, const auto& count) {
-               pool.take_count(node, count);
-               pool.take_keys(node, count);
-             });
   }
 }
 
-void PoolOfCrews::take_count(const base::NodeId& node, const actors::AskResult<JobCount>& count) {
-  const auto known = earlier_jobs_at_.find(node);
-  if (known == earlier_jobs_at_.end() || !count.ok()) {
+void PoolOfCrews::take_earlier(const base::NodeId& node, const actors::AskResult<JobCount>& count) {
+  const auto known = earlier_.find(node);
+  if (known == earlier_.end()) {
     return;
   }
-  if (known->second == unknown_count && desk()->offers == 0) {
-    gives_from_ = now();  // no job of this actor is older
+  Earlier& earlier = known->second;
+  if (earlier.jobs > 0 && count.ok()) {
+    if (earlier.jobs == unknown_count && desk()->offers == 0) {
+      gives_from_ = now();  // no job of this actor is older
+    }
+    earlier.jobs = std::min(earlier.jobs, count->jobs);
+    apply_earlier();
+    go_on();
   }
-  known->second = std::min(known->second, count->jobs);
-  if (known->second == 0) {
-    earlier_jobs_at_.erase(known);
-  }
-  apply_earlier_jobs();
-  go_on();
-}
-
-void PoolOfCrews::take_keys(const base::NodeId& node, const actors::AskResult<JobCount>& count) {
-  const auto known = earlier_keys_at_.find(node);
   // A silent node holds up only the keys that it has named before.
-  if (known == earlier_keys_at_.end() || (known->second && !count.ok())) {
-    return;
-  }
-  const JobCount answer = count.value_or({});
-  std::set<std::uint64_t> keys{answer.keys.begin(), answer.keys.end()};
-  if (const EarlierKeys& before = known->second) {  // further keys are of this actor
-    std::erase_if(keys, [&](std::uint64_t key) { return !before->contains(key); });
-  }
-  if (keys.empty()) {
-    earlier_keys_at_.erase(known);
-  } else {
-    known->second = std::move(keys);
-  }
-  apply_earlier_keys();
-  go_on();
-}
-
-void PoolOfCrews::apply_earlier_keys() {
-  std::set<std::uint64_t> all;
-  for (const auto& [node, keys] : earlier_keys_at_) {
-    if (!keys) {
-      set_earlier_keys(std::nullopt);
-      return;
+  if (earlier.may_have_keys() && (!earlier.keys || count.ok())) {
+    const JobCount answer = count.value_or({});
+    std::set<std::uint64_t> keys{answer.keys.begin(), answer.keys.end()};
+    if (earlier.keys) {  // further keys are of this actor
+      std::erase_if(keys, [&](std::uint64_t key) { return !earlier.keys->contains(key); });
     }
-    all.insert(keys->begin(), keys->end());
+    earlier.keys = std::move(keys);
+    apply_earlier();
+    go_on();
   }
-  set_earlier_keys(std::move(all));
+  if (earlier.jobs == 0 && !earlier.may_have_keys()) {
+    earlier_.erase(known);
+  }
 }
 
 base::Result<actors::AnyRef> spawn_pool(actors::ActorSystem& system, const Kind& kind,
@@ -181,8 +163,8 @@ void PoolOfCrews::follow_hosts() {
 
 void PoolOfCrews::look() {
   follow_hosts();
-  if (!earlier_jobs_at_.empty() || !earlier_keys_at_.empty()) {
-    count_earlier_jobs();
+  if (!earlier_.empty()) {
+    count_earlier();
   }
   go_on();  // a link may have room again
   system().timers().set_slack(actors::Activation{*this}.call_later(look_interval, [desk = desk()] {
@@ -225,7 +207,7 @@ void PoolOfCrews::take(const base::NodeId& node, const actors::AskResult<Crew>& 
   }
   place->second.refuses_jobs = crew.refuses_jobs;
   known->room = crew.workers * room_of_worker();
-  apply_earlier_jobs();
+  apply_earlier();
   if (has_resized_ && crew.revision >= revision_ && crew.workers != workers_wanted()) {
     revision_ = crew.revision + 1;  // an earlier actor of this name had the same epoch
     ask_all();

@@ -45,15 +45,20 @@ class PoolOfCrews final : public actors::detail::PoolActor {
     bool refuses_jobs = false;
     base::TimePoint ask_at;
   };
+  /// What a node may still have of an earlier actor of this name.
+  struct Earlier {
+    std::uint32_t jobs = 0;
+    EarlierKeys keys{std::in_place};  ///< of its asks and tells
+
+    [[nodiscard]] bool may_have_keys() const { return !keys || !keys->empty(); }
+  };
 
   /// look() sees to it.
   void apply_size() override {}
   void look();
-  void count_earlier_jobs();
-  void apply_earlier_jobs();
-  void take_count(const base::NodeId& node, const actors::AskResult<JobCount>& count);
-  void take_keys(const base::NodeId& node, const actors::AskResult<JobCount>& count);
-  void apply_earlier_keys();
+  void count_earlier();
+  void apply_earlier();
+  void take_earlier(const base::NodeId& node, const actors::AskResult<JobCount>& count);
   void ask_all();
   void retire(const std::shared_ptr<actors::detail::PoolWorker>& crew);
   void ask(const base::NodeId& node, Place& place);
@@ -64,10 +69,7 @@ class PoolOfCrews final : public actors::detail::PoolActor {
   Router& router_;
   std::map<base::NodeId, Place> places_;
   base::TimePoint gives_from_ = now();
-  /// The nodes that may still run jobs of an earlier actor of this name, and how many.
-  std::map<base::NodeId, std::uint32_t> earlier_jobs_at_;
-  /// The same for the keys of its asks and tells.
-  std::map<base::NodeId, EarlierKeys> earlier_keys_at_;
+  std::map<base::NodeId, Earlier> earlier_;  ///< the nodes that may have any
   /// Of the last Resize that this pool knows.
   std::uint64_t revision_ = 0;
   bool has_resized_ = false;
