@@ -68,6 +68,7 @@ TEST_F(ActivationTest, LeadsToAnActorOnlyWhileItRuns) {
 }
 
 TEST_F(ActivationTest, TellsWhyAStartHasFailed) {
+  world.allow_exception("no start");
   in_turn(hoarder(true), [](Activation own) {
     const Activation::Status status = own.status();
     EXPECT_EQ(status.name, "hoarder");
