@@ -5,11 +5,21 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/durable/outbox.hpp"
 #include "actors/durable/queue_news.hpp"
 #include "actors/system/job_run.hpp"
 #include "actors/system/observer.hpp"
 
 namespace troupe::actors {
+
+namespace {
+
+const Outbox* outbox_of(const StateKeeper* state) {
+  const WorkTables* const tables = state != nullptr ? state->used_tables() : nullptr;
+  return tables != nullptr ? tables->find<Outbox>() : nullptr;
+}
+
+}  // namespace
 
 Activation Activation::current() {
   return Activation{ActorCell::current()};
@@ -163,6 +173,56 @@ std::optional<base::TimePoint> Activation::sleep_early(base::TimePoint idle_sinc
 
 std::optional<QueuePlace> Activation::place_in_queue() const {
   return cell_->place_in_queue();
+}
+
+Tie Activation::tie() const {
+  return cell_->tie();
+}
+
+bool Activation::has_stalled_delivery() const {
+  const Outbox* const outbox = outbox_of(state());
+  return outbox != nullptr && outbox->has_stalled_delivery();
+}
+
+std::set<base::NodeId> Activation::job_nodes() const {
+  std::set<base::NodeId> nodes;
+  const Outbox* const outbox = outbox_of(state());
+  if (std::size_t left = outbox != nullptr ? outbox->running_jobs() : 0) {
+    outbox->visit([&](const OutboxItem& item, std::string_view /*unused*/) {
+      if (work_state_of(item.entry) != base::JobState::running) {
+        return true;
+      }
+      if (const ActorAddress runner = item.entry.runner.address(); runner.name.empty()) {
+        nodes.insert(runner.node);
+      }
+      return --left > 0;
+    });
+  }
+  return nodes;
+}
+
+void Activation::hold(Filter filter) const {
+  cell_->drain().hold(std::move(filter));
+}
+
+void Activation::admit(const std::function<bool(const MessageBlock&)>& is_admitted) const {
+  cell_->drain().admit(is_admitted);
+}
+
+HeldMail Activation::held_mail() const {
+  return cell_->drain().held_mail();
+}
+
+bool Activation::is_from_timer(const MessageBlock& message) {
+  return ActorTimers::source_of(message) != ActorTimers::Source::none;
+}
+
+OpenWork Activation::open_work(const DrainTerms& terms) const {
+  return cell_->drain().open_work(terms);
+}
+
+void Activation::release_when_quiet(const DrainTerms& terms, std::shared_ptr<void> token) const {
+  cell_->drain().release_when_quiet(terms, std::move(token));
 }
 
 void Activation::note_stop_by_name() const {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -14,6 +15,8 @@
 #include "actors/message/block_function.hpp"
 #include "actors/message/chain.hpp"
 #include "actors/rules/exit_report.hpp"
+#include "actors/rules/open_work.hpp"
+#include "actors/rules/tie.hpp"
 #include "actors/scheduler/timers.hpp"
 
 namespace troupe::actors {
@@ -127,6 +130,28 @@ class Activation {
   [[nodiscard]] std::optional<base::TimePoint> sleep_early(base::TimePoint idle_since) const;
   /// Empty unless it could sleep now, and a job of it waits for a worker.
   [[nodiscard]] std::optional<QueuePlace> place_in_queue() const;
+
+  // Moves and drains.
+  /// What the actor would lose if it moved to another node now.
+  [[nodiscard]] Tie tie() const;
+  /// Whether a message of deliver() waits for a receiver that does not take it.
+  [[nodiscard]] bool has_stalled_delivery() const;
+  /// The nodes that run its jobs. A worker that is a client outlives the nodes, and has none.
+  [[nodiscard]] std::set<base::NodeId> job_nodes() const;
+  /// From now on the actor begins only admitted messages. The others go to its successor. While an
+  /// open handler or a child could use a message, the filter is asked about each one.
+  using Filter = std::function<bool(const MessageBlock& message, bool owes_reply)>;
+  void hold(Filter filter = {}) const;
+  /// After hold(): admits the waiting messages that fit, each with the earlier ones of its sender.
+  void admit(const std::function<bool(const MessageBlock&)>& is_admitted) const;
+  [[nodiscard]] HeldMail held_mail() const;
+  /// Whether a timer of its receiver has sent it, so that it ends with that actor.
+  [[nodiscard]] static bool is_from_timer(const MessageBlock& message);
+  /// Children count as busy until they have answered. Ask again to learn that.
+  [[nodiscard]] OpenWork open_work(const DrainTerms& terms) const;
+  /// Keeps the token until the actor has no work by these terms, or has ended. It replaces an
+  /// earlier one with the same DrainTerms::is_for_open_handlers.
+  void release_when_quiet(const DrainTerms& terms, std::shared_ptr<void> token) const;
 
   // Supervision by name.
   /// Somebody has called stop(name). The messages of its timers must not start the next actor.

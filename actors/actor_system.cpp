@@ -225,6 +225,12 @@ void ActorSystem::run_in_turn(base::ActorId actor, std::function<void()> functio
   (void)ref_of(actor).deliver(control_envelope(Control::stored, actor, Call{std::move(function)}));
 }
 
+base::ActorId ActorSystem::parent_of(base::ActorId id) {
+  ActorCell* const cell = cell_of(id);
+  const std::uint32_t parent = cell != nullptr ? cell->links().parent.load() : ChildLinks::none;
+  return parent < ChildLinks::ended ? core_.cell(parent).id() : base::ActorId{};
+}
+
 bool ActorSystem::call(const AnyRef& actor, std::function<void()> function) {
   ActorCell* cell = actor ? actor.sink()->local_cell() : nullptr;
   if (cell == nullptr || cell->id() != actor.id()) {

@@ -125,6 +125,8 @@ class ActorSystem {
   [[nodiscard]] Activation activation_of(const Runnable* runnable) const {
     return Activation{cell_of(runnable)};
   }
+  /// 0 if the actor has ended, or its parent no longer waits for it.
+  [[nodiscard]] base::ActorId parent_of(base::ActorId id);
   /// Calls `function` with each Activation in `count` of the system's places for actors. Returns
   /// false if no more places follow.
   template <class Function>

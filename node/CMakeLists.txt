@@ -19,14 +19,14 @@ troupe_module(node
     hosting/supervision.hpp hosting/tree_supervisor.hpp
     hosting/child_lists.hpp hosting/down_names.hpp hosting/kind_changes.hpp
     hosting/root_retries.hpp hosting/start_order.hpp hosting/stop_order.hpp
-    loop/cluster_loop.hpp loop/cluster_thread.hpp
-    migration/child_work.hpp migration/drain_pacer.hpp migration/drainer.hpp migration/handover.hpp
+    loop/cluster_loop.hpp loop/cluster_tasks.hpp loop/cluster_thread.hpp
+    migration/actor_drain.hpp migration/drain_pacer.hpp migration/drainer.hpp migration/handover.hpp
     migration/load_balancer.hpp migration/pinned_slots.hpp
     migration/rebalancer.hpp migration/relief_plan.hpp
     migration/failing_slots.hpp migration/silent_peers.hpp
     monitoring/busy_sampler.hpp monitoring/crash_watch.hpp monitoring/job_watch.hpp
     monitoring/load_book.hpp
-    migration/drain_phase.hpp migration/open_looks.hpp migration/last_mail.hpp
+    migration/drain_phase.hpp migration/open_handlers.hpp migration/successors.hpp migration/last_mail.hpp
     migration/mail_pass.hpp migration/mail_rule.hpp migration/slot_keeper.hpp
     monitoring/merging.hpp monitoring/metrics.hpp monitoring/node_watch.hpp
     monitoring/pool_health.hpp monitoring/queues.hpp monitoring/topic_clients.hpp
@@ -73,11 +73,11 @@ troupe_module(node
     hosting/pools.cpp hosting/tree_supervisor.cpp
     hosting/child_lists.cpp hosting/down_names.cpp hosting/kind_changes.cpp
     hosting/root_retries.cpp hosting/start_order.cpp hosting/stop_order.cpp
-    loop/cluster_loop.cpp loop/cluster_thread.cpp
-    migration/child_work.cpp migration/drain_pacer.cpp migration/drainer.cpp migration/handover.cpp
+    loop/cluster_loop.cpp loop/cluster_tasks.cpp loop/cluster_thread.cpp
+    migration/actor_drain.cpp migration/drain_pacer.cpp migration/drainer.cpp migration/handover.cpp
     migration/load_balancer.cpp migration/pinned_slots.cpp
     migration/rebalancer.cpp migration/relief_plan.cpp
-    migration/failing_slots.cpp migration/drain_phase.cpp migration/last_mail.cpp
+    migration/failing_slots.cpp migration/last_mail.cpp
     migration/mail_pass.cpp migration/mail_rule.cpp migration/slot_keeper.cpp
     monitoring/busy_sampler.cpp monitoring/job_watch.cpp monitoring/load_book.cpp
     monitoring/merging.cpp monitoring/metrics.cpp monitoring/node_watch.cpp
@@ -181,6 +181,8 @@ if(TARGET node-tests)
       hosting/activator.test.cpp hosting/catalog.test.cpp hosting/claims.test.cpp
       hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
       migration/last_mail.test.cpp migration/slot_keeper.test.cpp
+      loop/cluster_tasks.test.cpp migration/actor_drain.test.cpp migration/open_handlers.test.cpp
+      migration/successors.test.cpp
       hosting/child_lists.test.cpp hosting/down_names.test.cpp hosting/kind_changes.test.cpp
       hosting/root_retries.test.cpp hosting/start_order.test.cpp hosting/stop_order.test.cpp
       migration/drainer.test.cpp migration/handover.test.cpp migration/silent_peers.test.cpp

@@ -41,14 +41,12 @@ Hosting::Hosting(Parts parts)
       pacer_(parts_.loop, parts_.system, parts_.names, catalog_, evictor_, parts_.states),
       waker_(parts_.loop, parts_.system, parts_.kinds, claims_, catalog_, locator_, pacer_,
              parts_.states, parts_.may_delete),
-      rebalancer_(parts_.loop, parts_.system, claims_, catalog_, locator_, trees_),
-      balancer_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_,
-                parts_.gauges),
       drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_,
                parts_.crews, parts_.router.clients()),
-      slot_drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_,
-                    catalog_, parts_.crews, parts_.router.clients()) {
-  rebalancer_.set_empty_slot(std::bind_front(&Drainer::empty_slot, &slot_drainer_));
+      rebalancer_(parts_.loop, parts_.system, claims_, catalog_, locator_, trees_,
+                  drainer_.actors()),
+      balancer_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_,
+                parts_.gauges) {
   parts_.names.set_starter(locator_);
   locator_.set_defer_behind_stop(std::bind_front(&Orders::defer_behind_stop, &orders_));
   catalog_.set_on_listed([this](base::WallTime due) { waker_.on_listed(due); });
@@ -309,13 +307,14 @@ void Hosting::await_start(const std::string& name, int looks, const std::functio
 
 void Hosting::plan_moves(std::function<void(std::vector<control::MoveRow>)> done,
                          bool moves_pinned) {
-  auto add_by_load = [this, done = std::move(done)](const std::vector<control::MoveRow>& by_share) {
-    balancer_.plan([done, by_share](std::vector<control::MoveRow> all) {
-      all.insert(all.begin(), by_share.begin(), by_share.end());
-      done(std::move(all));
-    });
-  };
-  rebalancer_.plan(std::move(add_by_load), moves_pinned);
+  tasks_.spawn(plan(std::move(done), moves_pinned));
+}
+
+Task<> Hosting::plan(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned) {
+  std::vector<control::MoveRow> rows = co_await rebalancer_.plan(moves_pinned);
+  const std::vector<control::MoveRow> by_load = co_await balancer_.plan(true);
+  rows.insert(rows.end(), by_load.begin(), by_load.end());
+  done(std::move(rows));
 }
 
 void Hosting::rebalance_now(bool moves_pinned) {
@@ -441,15 +440,18 @@ void Hosting::on_record(const registry::Record& record) {
 
 // The end of the node, or of its time in the cluster.
 
-void Hosting::drain(base::Duration time, std::function<void()> leave) {
+Drainer& Hosting::begin_drain(base::Duration time) {
   trees_.on_drain(time);
   handover_.begin_drain();
   rebalancer_.stop();
   balancer_.stop();
-  drainer_.start(time, [this, leave = std::move(leave)] {
-    waker_.stop();  // until now, the reminders of the kinds that work on come here
-    leave();
-  });
+  drainer_.begin(time);
+  return drainer_;
+}
+
+void Hosting::begin_handover() {
+  drainer_.begin_handover();
+  waker_.stop();  // until now, the reminders of the kinds that work on came here
 }
 
 std::map<std::string, std::uint32_t> Hosting::cut_off() const {
@@ -465,6 +467,7 @@ void Hosting::close() {
   rebalancer_.stop();
   balancer_.stop();
   evictor_.stop();
+  drainer_.stop();
   claims_.close();
   catalog_.proceed_all();
 }

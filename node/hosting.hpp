@@ -114,8 +114,9 @@ class Hosting {
                   bool moves_pinned = false);
   /// Begins those moves.
   void rebalance_now(bool moves_pinned = false);
-  /// See Drainer::start().
-  void drain(base::Duration time, std::function<void()> leave);
+  /// These two add to the steps of Drainer that have their names.
+  Drainer& begin_drain(base::Duration time);
+  void begin_handover();
   [[nodiscard]] DrainCourse& drain_course() { return drainer_.course(); }
   [[nodiscard]] Handover& handover() { return handover_; }
   /// Whether a node that has given its slots away still has to pass on messages or orders.
@@ -195,6 +196,7 @@ class Hosting {
 
  private:
   void give(Orders::Verb verb, const std::string& name, Claims::Origin origin, Done then);
+  Task<> plan(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned);
   void await_start(const std::string& name, int looks, const std::function<void()>& then);
   void report_failed_start(const std::string& name, const base::Error& error,
                            Claims::Origin origin);
@@ -207,6 +209,7 @@ class Hosting {
   void replace_now(const std::string& name, const base::Bytes& fields, const Erased& done);
 
   const Parts parts_;
+  ClusterTasks tasks_{parts_.loop, parts_.system};
   HostedKinds hosted_;
   Claims claims_;
   Activator activator_;
@@ -221,11 +224,10 @@ class Hosting {
   Evictor evictor_;
   WakePacer pacer_;
   Waker waker_;
+  Drainer drainer_;
   Rebalancer rebalancer_;
   FailingSlots failing_{parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_};
   LoadBalancer balancer_;
-  Drainer drainer_;
-  Drainer slot_drainer_;  ///< for Drainer::empty_slot()
   RuleKeeper rules_{parts_.system, claims_, catalog_};
   bool was_ready_ = false;
 };

@@ -167,7 +167,8 @@ Hosting::Parts NodeCore::parts_of_hosting(MemoryMeter* memory) {
 }
 
 NodeDrain::Parts NodeCore::parts_of_drain() {
-  return {.system = system_,
+  return {.loop = loop_,
+          .system = system_,
           .names = names_,
           .router = router_,
           .crews = crews_,

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/activation.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/patterns/topic.hpp"
 #include "actors/scheduler/no_waiting.hpp"
@@ -16,11 +16,9 @@
 #include "actors/system/name_watch.hpp"
 #include "actors/system/namesakes.hpp"
 #include "actors/system/observer.hpp"
-#include "base/check.hpp"
 #include "base/log.hpp"
 #include "jobs/batch/batch_actor.hpp"
 #include "jobs/schedule/schedule_actor.hpp"
-#include "node/hosting/run_after.hpp"
 #include "node/routing/client_gate.hpp"
 #include "protocol/batch_protocol.hpp"
 
@@ -107,9 +105,41 @@ void NodeDrain::begin(const Left& done) {
     return;
   }
   callers_.push_back(done);
-  if (has_begun()) {
-    return;
+  if (!has_begun()) {
+    tasks_.spawn(drain());
   }
+}
+
+Task<> NodeDrain::drain() {
+  // 1. The node is not ready any more, and sends its clients on. At the timeout it departs from
+  //    any step.
+  announce();
+  const base::Duration time = parts_.timeout;
+  (void)parts_.system.timers().add(began_at_ + time, [this] { finish(); });
+  Drainer& slots = parts_.hosting.begin_drain(time - std::min(hand_over_time, time / 4));
+
+  // 2. It finishes the work that no other node could take over, and is a full member meanwhile.
+  if (const bool has_no_successor = co_await slots.await_turn(); has_no_successor) {
+    co_await slots.finish_handlers();
+    co_await slots.finish_jobs_and_mail();
+    co_await slots.finish_crews();
+  }
+
+  // 3. It tells the cluster. Each slot moves once its actors are quiet and have ended.
+  parts_.hosting.begin_handover();
+  parts_.apply(parts_.cluster().leave(now()));
+  if (const bool is_member = parts_.cluster().next_tick() != base::time_never; is_member) {
+    co_await slots_moved_.wait();
+
+    // 4. It passes on the messages that are still on their way, and answers its clients.
+    co_await await_answers();
+  }
+
+  // 5. It counts its losses, and says goodbye.
+  co_await depart_after_jobs();
+}
+
+void NodeDrain::announce() {
   course_.enter(DrainPhase::announced);
   began_at_ = now();
   parts_.on_announced();
@@ -120,40 +150,31 @@ void NodeDrain::begin(const Left& done) {
     actors += held.actors;
   }
   base::log(LogLevel::info, "node", "leaving the cluster; named actors to hand over: {}", actors);
-  const base::Duration time = parts_.timeout;
-  (void)parts_.system.timers().add(began_at_ + time, [this] { finish(); });
-  attend_clients();
-  parts_.hosting.drain(time - std::min(hand_over_time, time / 4), [this] { tell_cluster(); });
-}
-
-void NodeDrain::tell_cluster() {
-  TROUPE_CHECK(course_.phase() == DrainPhase::handover, "the slots go in the handover");
-  parts_.apply(parts_.cluster().leave(now()));
-  if (parts_.cluster().next_tick() == base::time_never) {
-    finish();  // not a member any more, so no node takes over its names
-  }
+  tasks_.spawn(attend_clients());
 }
 
 /// A running job may be a client that knows no other node, and nothing tells it from other clients.
 /// So messages are turned away only once no job runs. Until then, clients move by the node's
 /// health.
-void NodeDrain::attend_clients() {
-  ClientGate& clients = parts_.router.clients();
-  if (!course_.has_reached(DrainPhase::clients)) {
-    const actors::RunBook::OpenRuns open = runs().open_runs();
-    // In the handover, the workers outside of this node have other nodes to ask.
-    const bool has_jobs = open.has_own || (open.has_external && course_.is_before_handover());
-    clients.set_intake(has_jobs ? ClientIntake::all : ClientIntake::no_messages);
-  }
-  clients.advance();
-  // A program may go on for long after its drain.
-  if (!is_node_ending_ && (!has_left() || parts_.router.counters().clients > 0)) {
-    (void)parts_.system.timers().add(now() + (has_left() ? arrivals_wait : answers_poll),
-                                     [this] { attend_clients(); });
+Task<> NodeDrain::attend_clients() {
+  for (ClientGate& clients = parts_.router.clients();;) {
+    if (!course_.has_reached(DrainPhase::clients)) {
+      const actors::RunBook::OpenRuns open = runs().open_runs();
+      // In the handover, the workers outside of this node have other nodes to ask.
+      const bool has_jobs = open.has_own || (open.has_external && course_.is_before_handover());
+      clients.set_intake(has_jobs ? ClientIntake::all : ClientIntake::no_messages);
+    }
+    clients.advance();
+    // A program may go on for long after its drain.
+    if (is_node_ending_ || (has_left() && parts_.router.counters().clients == 0)) {
+      co_return;
+    }
+    co_await tasks_.delay(has_left() ? arrivals_wait : answers_poll);
   }
 }
 
-bool NodeDrain::await_clients(bool is_patient, const std::set<std::string>& unheld) {
+/// For a node without other work.
+bool NodeDrain::must_stay_for_clients(bool is_patient, const std::set<std::string>& unheld) {
   ClientGate& clients = parts_.router.clients();
   if (!course_.has_reached(DrainPhase::clients)) {
     course_.enter(DrainPhase::clients);
@@ -176,20 +197,23 @@ bool NodeDrain::await_clients(bool is_patient, const std::set<std::string>& unhe
 }
 
 void NodeDrain::on_drained(std::uint64_t moved) {
-  if (course_.has_reached(DrainPhase::departure)) {
-    return;  // the time has run out first
+  has_moved_slots_ = moved > 0;
+  if (!course_.has_reached(DrainPhase::departure)) {  // else the time has run out first
+    slots_moved_.raise();
   }
+}
+
+Task<> NodeDrain::await_answers() {
   course_.enter(DrainPhase::answers);
-  (void)parts_.system.timers().add(now() + (moved > 0 ? arrivals_wait : base::Duration{0}),
-                                   [this] { await_answers(); });
+  co_await tasks_.delay(has_moved_slots_ ? arrivals_wait : base::Duration{});
+  while (!has_left() && !has_all_answers()) {
+    co_await tasks_.delay(answers_poll);
+  }
 }
 
 /// Answers to forwarded requests come back through this node. It waits for them, and for the
 /// workers of pools.
-void NodeDrain::await_answers() {
-  if (has_left()) {
-    return;
-  }
+bool NodeDrain::has_all_answers() {
   const auto members = parts_.cluster().members();
   const bool is_last = std::none_of(
       members.begin(), members.end(),
@@ -220,18 +244,14 @@ void NodeDrain::await_answers() {
   const bool may_have_work =
       parts_.router.open_requests() > parts_.hosting.handover().open_requests() ||
       parts_.names.parked() > 0 || parts_.system.core().finished_streams() > 0;
-  const bool is_needed = has_work || await_clients(is_patient, {awaited.begin(), awaited.end()});
+  const bool is_needed = has_work || must_stay_for_clients(is_patient, {awaited.begin(), awaited.end()});
   const bool is_done = !is_needed && !(may_have_work && is_patient);
   work_done_at_ = is_done ? std::min(work_done_at_, now()) : base::time_never;
   if (!is_done) {
     queued_when_done_.clear();
   }
-  if (has_everything_arrived() &&
-      (!parts_.router.has_unacknowledged() || now() - work_done_at_ >= late_messages_wait_max)) {
-    finish();
-    return;
-  }
-  (void)parts_.system.timers().add(now() + answers_poll, [this] { await_answers(); });
+  return has_everything_arrived() &&
+         (!parts_.router.has_unacknowledged() || now() - work_done_at_ >= late_messages_wait_max);
 }
 
 void NodeDrain::close_names() {
@@ -316,23 +336,28 @@ bool NodeDrain::awaits_stopping_jobs() {
 }
 
 void NodeDrain::finish() {
-  if (!has_begun() || course_.has_reached(DrainPhase::departure)) {
-    return;
+  if (has_begun()) {
+    tasks_.spawn(depart_after_jobs());
   }
-  // Once this node has departed, its jobs begin elsewhere. So their processes end first (G20).
+}
+
+/// Once this node has departed, its jobs begin elsewhere. So their processes end first (G20).
+Task<> NodeDrain::depart_after_jobs() {
   const base::TimePoint kill_at = began_at_ + parts_.timeout + process_grace_max;
-  if (!awaits_stopping_jobs() || now() >= kill_at + killed_processes_wait) {
-    depart();
-    return;
+  while (!course_.has_reached(DrainPhase::departure)) {
+    if (!awaits_stopping_jobs() || now() >= kill_at + killed_processes_wait) {
+      depart();
+      co_return;
+    }
+    if (now() >= kill_at) {
+      runs().end_graces();
+    }
+    co_await tasks_.delay(answers_poll);
+    if (!awaits_stopping_jobs()) {
+      // The end of the last worker begins the handover of its pool.
+      co_await tasks_.delay(late_messages_wait_max);
+    }
   }
-  if (now() >= kill_at) {
-    runs().end_graces();
-  }
-  run_after(parts_.system, answers_poll, [this] {
-    // The end of the last worker begins the handover of its pool.
-    run_after(parts_.system, awaits_stopping_jobs() ? base::Duration{} : late_messages_wait_max,
-              [this] { finish(); });
-  });
 }
 
 void NodeDrain::depart() {
@@ -360,7 +385,7 @@ void NodeDrain::depart() {
   }
   // Last, so that `troupe node drain` has its answer before the program ends.
   const actors::NoWaiting on_the_timers_thread;
-  std::ranges::for_each(wakes, actors::ActorCell::call_outside);
+  std::ranges::for_each(wakes, actors::Activation::call_outside);
 }
 
 void NodeDrain::when_left(std::function<void()> wake) {
@@ -371,7 +396,7 @@ void NodeDrain::when_left(std::function<void()> wake) {
       return;
     }
   }
-  actors::ActorCell::call_outside(wake);
+  actors::Activation::call_outside(wake);
 }
 
 /// Also writes the result into the log.

@@ -15,7 +15,7 @@
 
 namespace troupe::node {
 
-/// Takes a node out of its cluster, through the phases of DrainPhase. Hosting ends the actors; this
+/// Takes a node out of its cluster, by the steps in drain(). Drainer ends the actors; this
 /// class then waits for messages, answers and clients, and reports what was lost.
 ///
 /// Owned by the cluster thread, except where a function says otherwise. At the timeout it goes to
@@ -25,6 +25,7 @@ class NodeDrain {
   using Left = std::function<void(control::DrainReply)>;
   /// They outlive it.
   struct Parts {
+    ClusterLoop& loop;
     actors::ActorSystem& system;
     NameDirectory& names;
     Router& router;
@@ -65,13 +66,15 @@ class NodeDrain {
  private:
   using CutOff = std::map<std::string, std::uint32_t>;
 
-  void attend_clients();
-  void tell_cluster();
-  void await_answers();
+  Task<> drain();
+  void announce();
+  Task<> attend_clients();
+  Task<> await_answers();
+  Task<> depart_after_jobs();
+  [[nodiscard]] bool has_all_answers();
   /// Ends the messages that wait for a name, and counts those that are lost by that.
   void close_names();
-  /// For a node without other work. Returns whether it must stay for its clients.
-  [[nodiscard]] bool await_clients(bool is_patient, const std::set<std::string>& unheld);
+  [[nodiscard]] bool must_stay_for_clients(bool is_patient, const std::set<std::string>& unheld);
   [[nodiscard]] bool has_everything_arrived();
   [[nodiscard]] std::set<base::NodeId> awaited_members();
   [[nodiscard]] bool awaits_stopping_jobs();
@@ -85,6 +88,9 @@ class NodeDrain {
 
   const Parts parts_;
   DrainCourse& course_;
+  ClusterTasks tasks_{parts_.loop, parts_.system};
+  const Signal slots_moved_{tasks_};
+  bool has_moved_slots_ = false;  ///< other nodes have taken some
   std::string spared_;
   std::vector<Left> callers_;
   base::TimePoint began_at_;

@@ -167,7 +167,7 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
 /// The askers of a named actor do not wait for more failed starts than the default policy allows.
 /// Comes again until the restart.
 void ActorCell::refuse_requests() {
-  if (state_ != State::failed || epoch() == 0 || parts_->deferred ||
+  if (state_ != State::failed || epoch() == 0 || parts_->is_held() ||
       parts_->failed_starts <= RestartPolicy::restarts_max_default) {
     return;
   }

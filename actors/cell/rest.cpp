@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 
@@ -207,52 +206,11 @@ bool ActorCell::is_waiting() {
          (mine.interceptor && mine.interceptor->idle_timer().is_set());
 }
 
-void ActorCell::defer_messages() {
-  if (!parts().deferred) {
-    parts_->deferred = std::make_unique<Parts::Deferred>();
-    parts_->use_rare().end.moves_to = {};
-    if (parts_->notices) {
-      parts_->notices->stop_waiting();
-    }
+DrainWatch& ActorCell::drain() {
+  if (!parts().drain) {
+    parts_->drain = std::make_unique<DrainWatch>(*this);
   }
-}
-
-void ActorCell::admit(const std::function<bool(const MessageBlock&)>& is_needed) {
-  if (!is_alive()) {
-    return;
-  }
-  std::vector<Envelope>& deferred = parts_->deferred->messages;
-  while (deferred.size() < 2 * std::size_t{queued_max()}) {
-    MessageInHand message = next_message();
-    if (!message) {
-      break;
-    }
-    deferred.push_back(message.take());
-    system().count_delivered();  // as in the stash
-  }
-  std::map<std::uint64_t, std::size_t> last_needed;  // by sender
-  for (std::size_t i = 0; i < deferred.size(); ++i) {
-    if (is_needed(*deferred[i])) {
-      last_needed[deferred[i]->sender.value] = i;
-    }
-  }
-  for (std::size_t i = 0; i < deferred.size(); ++i) {
-    const auto last = last_needed.find(deferred[i]->sender.value);
-    if (last != last_needed.end() && i <= last->second) {
-      parts_->use_stash().put_next(std::move(deferred[i]));
-      parts_->deferred->has_admitted = true;
-    }
-  }
-  std::erase_if(deferred, [](const Envelope& message) { return !message; });
-}
-
-void ActorCell::mark_open_handlers() {
-  for (RunningTask& task : parts().tasks) {
-    task.is_marked = true;
-  }
-  for (const auto& piece : parts_->rare().late_work.pieces()) {
-    piece->is_marked = true;
-  }
+  return *parts_->drain;
 }
 
 std::vector<const ActorCell::RunningTask*> ActorCell::Parts::drain_tasks() {
@@ -268,48 +226,6 @@ std::vector<const ActorCell::RunningTask*> ActorCell::Parts::drain_tasks() {
     }
   }
   return busy;
-}
-
-ActorCell::OpenHandlers ActorCell::open_handlers(base::Duration waited) {
-  if (!is_alive()) {
-    return {};
-  }
-  Parts& mine = parts();
-  // A request with `once` is also open while it lies in the stash, which the next actor gets.
-  const bool answers_once = state_ == State::running && mine.stored &&
-                            (!mine.stash || mine.stash->is_empty()) &&
-                            mine.stored->has_open_request();
-  OpenHandlers open{
-      .has_more = answers_once || (mine.deferred && mine.deferred->has_admitted && has_put_aside()),
-      .awaits_job = mine.stored && mine.stored->awaits_job_here()};
-
-  const auto has_gone = [now = system().clock().now()](ReplyAddress asker, base::TimePoint deadline) {
-    return asker && (deadline <= now || is_given_up(asker));
-  };
-  // A coroutine with a ReplyTo still knows the number and the deadline of its request.
-  std::set<std::pair<base::ActorId, base::TimePoint>> unwanted;
-  for (const auto& piece : mine.rare().late_work.pieces()) {
-    if (has_gone(piece->asker, piece->deadline)) {
-      unwanted.emplace(piece->asker.request, piece->deadline);
-    } else {
-      ++open.replies;
-      open.has_marked |= piece->is_marked;
-    }
-  }
-  for (const RunningTask* busy : mine.drain_tasks()) {
-    const RunningTask& task = *busy;
-    // Any other coroutine may be halfway through its effects, so it may finish without an asker (G12).
-    const bool is_idempotent =
-        task.message != nullptr && task.message->may_repeat != nullptr && !task.message->has_once;
-    const bool is_unwanted =
-        is_idempotent && (has_gone(task.asker.to, task.asker.deadline) ||
-                          unwanted.contains({task.asker.to.request, task.asker.deadline}));
-    if (task.writes_stream ? waited < type().stream_drain_time : !is_unwanted) {
-      ++open.coroutines;
-      open.has_marked |= task.is_marked;
-    }
-  }
-  return open;
 }
 
 }  // namespace troupe::actors

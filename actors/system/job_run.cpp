@@ -263,7 +263,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
 
 /// Gives the step to the cell's outbox, if the actor can act as a sender now.
 void tell_sender(ActorCell& cell, const RunStep& step, ReplyRight asker) {
-  if (cell.remembers() && cell.is_running() && !cell.parts().deferred) {
+  if (cell.remembers() && cell.is_running() && !cell.parts().is_held()) {
     Outbox& outbox = cell.parts().stored->keeper().tables().get<Outbox>();
     if (step.verb == RunStep::Verb::begin) {
       outbox.permit(step, std::move(asker));
@@ -280,7 +280,7 @@ void tell_sender(ActorCell& cell, const RunStep& step, ReplyRight asker) {
       again < asker.deadline()) {
     const auto held = std::make_shared<ReplyRight>(std::move(asker));
     // A batch that is over would be asleep again by then. A sender that leaves must not be kept.
-    const std::shared_ptr<void> awake = cell.parts().deferred ? nullptr : cell.late_work();
+    const std::shared_ptr<void> awake = cell.parts().is_held() ? nullptr : cell.late_work();
     (void)cell.system().timers().add(again, cell.in_turn([&cell, step, held, awake] {
       tell_sender(cell, step, std::move(*held));
     }));
@@ -357,7 +357,7 @@ Envelope answer_to_find(bool is_at_work) {
 }
 
 void run_offered_job(ActorCell& cell, Envelope offer) {
-  if (cell.parts().deferred) {
+  if (cell.parts().is_held()) {
     refuse_offer(offer, base::Outcome::stopped, "its node is leaving");
     return;
   }

@@ -138,7 +138,7 @@ class Catalog {
   /// For `relief`, see registry::Cluster::give_away().
   void begin_move(const std::string& slot, base::NodeId relief = {}, bool is_failing = false);
   void cancel_move(const std::string& slot);
-  /// Ends the actors, and then the slot. During a drain, Drainer ends the actors.
+  /// Ends the actors, and then the slot. During a drain, ActorDrain ends the actors.
   void close(const registry::StopHere& order);
   /// Frees a slot with one name, unless its actor runs.
   void release_if_unused(const std::string& name);

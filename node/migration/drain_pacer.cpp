@@ -1,10 +1,9 @@
 #include "node/migration/drain_pacer.hpp"
 
+#include <algorithm>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
 #include "base/log.hpp"
-#include "node/hosting/run_after.hpp"
 
 namespace troupe::node {
 
@@ -38,99 +37,81 @@ void DrainPacer::close(const registry::StopHere& order) {
   }
 }
 
-void DrainPacer::start(base::TimePoint end, std::function<void()> done) {
-  end_ = end;
-  done_ = std::move(done);
-  step();
-}
-
-void DrainPacer::step() {
-  if (claims_.is_closed()) {
-    return;
+Task<> DrainPacer::run(base::TimePoint end) {
+  while (!waiting_.empty() && tasks_.now() < end) {
+    const std::string slot = waiting_.begin()->first;
+    const bool is_large = co_await put_slot_to_sleep(slot, end);
+    const bool is_moving = end_turn(slot);
+    // Each node has work for each name of a slot that moves, so large slots move one at a time.
+    const base::TimePoint limit = tasks_.now() + pace_wait_max;
+    do {
+      co_await tasks_.delay(pace_interval);
+    } while (is_large && is_moving && !has_moved(slot) && tasks_.now() < limit);
   }
-  const base::TimePoint now = system_.clock().now();
-  if (now >= end_ && !waiting_.empty()) {
+  if (!waiting_.empty()) {
     base::log(base::LogLevel::warn, "node",
               "half of the drain's time is over, so {} actors stop together and their messages "
               "wait; a longer --drain-timeout avoids that",
               catalog_.activations().size());
-    while (!waiting_.empty()) {
-      end_turn();
-    }
   }
-  if (waiting_.empty()) {
-    std::exchange(done_, nullptr)();
-    return;
+  while (!waiting_.empty()) {
+    end_turn(std::string{waiting_.begin()->first});
   }
-  if (is_last_step_over() || now >= stepped_at_ + pace_wait_max) {
-    stepped_at_ = now;
-    last_closed_.clear();
-    slice_.clear();
-    const std::vector<std::string> names = next_slice();
-    if (names.empty()) {
-      end_turn();
-    } else {
-      put_to_sleep(names);
-    }
-  }
-  run_after(system_, pace_interval, [this] { step(); });
 }
 
-bool DrainPacer::is_last_step_over() {
-  const registry::Record* closed = claims_.cluster().find(last_closed_);
-  const bool is_moving = closed != nullptr && (closed->holder == system_.node() ||
-                                               closed->state == registry::NameState::starting);
-  return slice_.are_answered() && !is_moving;
-}
-
-std::vector<std::string> DrainPacer::next_slice() {
-  std::vector<std::string> names;
-  if (const Catalog::Slot* slot = catalog_.find_slot(waiting_.begin()->first)) {
-    for (auto at = std::upper_bound(slot->names.begin(), slot->names.end(), last_name_,
-                                    std::less<std::string>{});
-         at != slot->names.end() && names.size() < slice_size; ++at) {
-      names.push_back(last_name_ = *at);
+Task<bool> DrainPacer::put_slot_to_sleep(std::string slot, base::TimePoint end) {
+  std::string last;
+  for (int slices = 0;; ++slices) {
+    const Catalog::Slot* held = catalog_.find_slot(slot);
+    if (held == nullptr || held->names.empty() || held->names.back().get() <= last ||
+        tasks_.now() >= end) {
+      co_return slices > 1;
     }
-  }
-  return names;
-}
-
-void DrainPacer::put_to_sleep(const std::vector<std::string>& names) {
-  ++slices_;
-  for (const std::string& name : names) {
-    const base::ActorId actor = catalog_.actor_that_may_sleep(name);
-    if (!actor) {
-      continue;
-    }
-    slice_.add(actor);
-    system_.run_in_turn(actor, [this, name, actor] {
-      actors::ActorCell& cell = *actors::ActorCell::current();
-      const bool may_sleep = cell.tie() == actors::Tie::none && cell.queued() == 0;
-      if (may_sleep) {
-        cell.defer_messages();
+    auto next = std::ranges::upper_bound(held->names, last, std::less<std::string>{});
+    const auto stop = std::ranges::next(next, std::ptrdiff_t{slice_size}, held->names.end());
+    const Signal slice{tasks_};
+    for (const auto token = slice.token(); next != stop; ++next) {
+      if (const base::ActorId actor = catalog_.actor_that_may_sleep(last = *next)) {
+        put_to_sleep(last, actor, token);
       }
-      loop_.post([this, name, actor, may_sleep] {
-        slice_.note_answer(actor);
-        // In a slot that has closed meanwhile, Drainer ends the actor.
-        const auto found = catalog_.activations().find(name);
-        if (may_sleep && found != catalog_.activations().end() && found->second.actor == actor &&
-            catalog_.epoch_of(*found->second.slot) != 0) {
-          catalog_.hand_over(name);
-        }
-      });
-    });
+    }
+    co_await tasks_.delay(pace_interval);
+    co_await slice.wait(tasks_.now() + pace_wait_max);
   }
 }
 
-void DrainPacer::end_turn() {
-  const auto turn = waiting_.extract(waiting_.begin());
-  last_name_.clear();
-  const bool was_large = std::exchange(slices_, 0) > 1;
-  if (const std::optional<registry::StopHere>& order = turn.mapped()) {
-    // Each node has work for each name of a slot that moves, so large slots move one at a time.
-    last_closed_ = was_large ? turn.key() : "";
+/// No coroutine, because this runs for nearly all actors of a large node.
+void DrainPacer::put_to_sleep(const std::string& name, base::ActorId actor,
+                              const std::shared_ptr<void>& slice) {
+  system_.run_in_turn(actor, [this, name, actor, slice] {
+    const auto self = actors::Activation::current();
+    if (self.tie() != actors::Tie::none || self.mailbox().messages > 0) {
+      return;
+    }
+    self.hold();
+    tasks_.post([this, name, actor, slice] {
+      // In a slot that has closed meanwhile, ActorDrain ends the actor.
+      const auto found = catalog_.activations().find(name);
+      if (found != catalog_.activations().end() && found->second.actor == actor &&
+          catalog_.epoch_of(*found->second.slot) != 0) {
+        catalog_.hand_over(name);
+      }
+    });
+  });
+}
+
+bool DrainPacer::end_turn(const std::string& slot) {
+  const std::optional<registry::StopHere> order = std::move(waiting_.extract(slot).mapped());
+  if (order) {
     keeper_.close(*order);
   }
+  return order.has_value();
+}
+
+bool DrainPacer::has_moved(const std::string& slot) const {
+  const registry::Record* record = claims_.cluster().find(slot);
+  return record == nullptr ||
+         (record->holder != system_.node() && record->state != registry::NameState::starting);
 }
 
 }  // namespace troupe::node

@@ -3,10 +3,11 @@
 #include <atomic>
 #include <cstdint>
 
+#include "base/check.hpp"
+
 namespace troupe::node {
 
-/// The phases of a node's drain, in their order. Drainer leads from `turn` to `handover`, and
-/// NodeDrain through the others.
+/// The phases of a node's drain, in the order in which NodeDrain::drain() takes them.
 enum class DrainPhase : std::uint8_t {
   none,
   announced,  ///< the node is not ready, and sends its clients on
@@ -23,7 +24,14 @@ enum class DrainPhase : std::uint8_t {
 };
 
 /// Whether a drain may go from the one phase straight to the other.
-[[nodiscard]] bool may_follow(DrainPhase present, DrainPhase next);
+[[nodiscard]] constexpr bool may_follow(DrainPhase present, DrainPhase next) {
+  if (next == DrainPhase::departure) {  // the time may run out in each phase
+    return present != DrainPhase::none && present < next;
+  }
+  // No slot goes while a handler or a worker may need a kind that only this node hosts (G12).
+  return static_cast<int>(next) == static_cast<int>(present) + 1 ||
+         (present == DrainPhase::turn && next == DrainPhase::handover);
+}
 
 /// The phase in which a drain is.
 ///
@@ -31,7 +39,10 @@ enum class DrainPhase : std::uint8_t {
 /// ends the program.
 class DrainCourse {
  public:
-  void enter(DrainPhase next);
+  void enter(DrainPhase next) {
+    TROUPE_CHECK(may_follow(phase_, next), "a drain takes its phases in their order");
+    phase_ = next;
+  }
 
   [[nodiscard]] DrainPhase phase() const { return phase_; }
   [[nodiscard]] bool has_reached(DrainPhase some) const { return phase_ >= some; }

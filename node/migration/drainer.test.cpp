@@ -13,8 +13,7 @@ TEST_F(DrainerTest, EndsAReentrantActorThatAlwaysHasOpenHandlers) {
     begun.push_back(find("job/1").ask(Add{1'000}));
     run_for(100ms);
   }
-  bool may_leave = false;
-  hosting.drain(20s, [&] { may_leave = true; });
+  drain(20s);
   for (int i = 0; i < 11; ++i) {
     (void)find("job/1").tell(Add{1'000});
     run_for(100ms);
@@ -30,7 +29,7 @@ TEST_F(DrainerTest, CountsEachHandlerThatItCutsOff) {
     (void)find("solo").tell(Add{ms});
   }
   run_for(100ms);
-  hosting.drain(1s, [] {});
+  drain(1s);
   run_for(2s);
   EXPECT_EQ(hosting.cut_off()["solo"], 2U);
   EXPECT_EQ(system.recent_dead_letters().size(), 2U);

@@ -121,17 +121,19 @@ void FailingSlots::decide(const registry::Record& record, Slot& slot) {
     slot.fate = Fate::has_no_other_host;
     return;
   }
-  const auto on_surveyed = [this, name = record.name, to = *host](const Pins& pins) {
-    Slot& surveyed = slots_[name];
-    // Actors that work here might not start there, as in an outage of all nodes. Those that are
-    // still starting do not count, because a busy slot always has some.
-    surveyed.fate = pins.running > 0 ? Fate::has_actors : Fate::moves;
-    if (surveyed.fate == Fate::moves) {
-      ++surveyed.moves;
-      rebalancer_.move_for_failed_starts(name, to);
-    }
-  };
-  rebalancer_.survey(record.name, on_surveyed);
+  tasks_.spawn(move_unless_running(record.name, *host));
+}
+
+/// Actors that work here might not start there, as in an outage of all nodes. Those that are still
+/// starting do not count, because a busy slot always has some.
+Task<> FailingSlots::move_unless_running(std::string name, base::NodeId to) {
+  const Rebalancer::Surveys surveys = co_await rebalancer_.survey(std::vector{name});
+  Slot& slot = slots_[name];
+  slot.fate = surveys.at(name).running > 0 ? Fate::has_actors : Fate::moves;
+  if (slot.fate == Fate::moves) {
+    ++slot.moves;
+    rebalancer_.move_for_failed_starts(name, to);
+  }
 }
 
 std::optional<base::NodeId> FailingSlots::next_host(const registry::Record& slot,
@@ -179,7 +181,7 @@ template <class Question>
 void FailingSlots::ask(const base::NodeId& node, Question question, std::function<void()> if_so) {
   actors::send_request(router_.ref(node, control_actor_id), actors::request_of(std::move(question)),
                        failing_look_interval,
-                       [&loop = loop_, if_so = std::move(if_so)](actors::Envelope&& reply) {
+                       [&loop = tasks_, if_so = std::move(if_so)](actors::Envelope&& reply) {
                          if (reply->kind == actors::BlockKind::reply &&
                              actors::value_in<bool>(*reply).value_or(false)) {
                            loop.post(if_so);

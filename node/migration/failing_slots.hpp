@@ -53,7 +53,7 @@ class FailingSlots {
 
   FailingSlots(ClusterLoop& loop, actors::ActorSystem& system, Router& router, const Claims& claims,
                const Catalog& catalog, Rebalancer& rebalancer)
-      : loop_(loop),
+      : tasks_(loop, system),
         system_(system),
         router_(router),
         claims_(claims),
@@ -102,6 +102,7 @@ class FailingSlots {
   [[nodiscard]] std::optional<base::TimePoint> last_start(const std::string& kind) const;
   [[nodiscard]] bool is_failing(const std::string& kind) const;
   void decide(const registry::Record& record, Slot& slot);
+  Task<> move_unless_running(std::string name, base::NodeId to);
   void look_soon();
   void look();
   void look_for_starts_elsewhere();
@@ -110,7 +111,7 @@ class FailingSlots {
   template <class Question>
   void ask(const base::NodeId& node, Question question, std::function<void()> if_so);
 
-  ClusterLoop& loop_;
+  ClusterTasks tasks_;
   actors::ActorSystem& system_;
   Router& router_;
   const Claims& claims_;

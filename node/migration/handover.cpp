@@ -1,10 +1,9 @@
 #include "node/migration/handover.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <utility>
-
-#include "node/hosting/run_after.hpp"
 
 namespace troupe::node {
 
@@ -15,74 +14,24 @@ constexpr base::Duration step_time_max = std::chrono::hours{1};
 /// A thread that has read the old holder needs no network to finish its send.
 constexpr base::Duration last_send_time_max = std::chrono::seconds{2};
 constexpr base::Duration silence_poll = std::chrono::milliseconds{100};
-constexpr base::Duration handover_poll = std::chrono::milliseconds{1};
-constexpr base::Duration handover_poll_max = std::chrono::milliseconds{10};
+constexpr base::Duration resend_pause = std::chrono::milliseconds{1};
 /// A member that hangs holds up the next round no longer.
 constexpr base::Duration round_wait_max = std::chrono::milliseconds{200};
 
+/// A condition for ClusterTasks::until(), which holds once each item was done at some time.
+template <class Item, class IsDone>
+auto each_of(std::vector<Item> items, IsDone is_done) {
+  return [left = std::move(items), is_done]() mutable {
+    while (!left.empty() && is_done(left.back())) {
+      left.pop_back();
+    }
+    return left.empty();
+  };
+}
+
 }  // namespace
 
-/// Calls `then` however the request ends, or when the node has fallen silent.
-template <class Request>
-void Handover::ask(const base::NodeId& node, const Request& request, base::TimePoint end,
-                   const Then& then) {
-  requests_[++last_request_] = {node, then};
-  send(last_request_, request, end);
-  watch_requests();
-}
-
-/// Waits for room in a full link.
-template <class Request>
-void Handover::send(std::uint64_t number, const Request& request, base::TimePoint end) {
-  const actors::ActorRef<actors::Protocol<Request>> control{
-      router_.ref(requests_.at(number).node, control_actor_id)};
-  control.ask(request, end - now()).then([=, this](const actors::AskResult<bool>& result) {
-    if (!result.ok() && result.error().outcome == base::Outcome::mailbox_full && now() < end) {
-      run_after(system_, handover_poll, [=, this] { send(number, request, end); });
-      return;
-    }
-    loop_.post([this, number] {
-      if (const Then then = std::move(requests_.extract(number).mapped().then)) {
-        then();
-      }
-    });
-  });
-}
-
-/// The request to a silent node stays open, so that a drain waits for it again if the node returns.
-void Handover::watch_requests() {
-  if (requests_.empty() || std::exchange(watches_requests_, true)) {
-    return;
-  }
-  run_after(system_, silence_poll, [this] {
-    watches_requests_ = false;
-    const std::set<base::NodeId> heard = heard_members();
-    for (auto& [number, request] : requests_) {
-      if (request.then && !heard.contains(request.node)) {
-        loop_.post(std::exchange(request.then, nullptr));
-      }
-    }
-    watch_requests();
-  });
-}
-
-/// Calls `then` when each item was done at some time, or at `end`.
-template <class Item>
-void Handover::await_each(std::vector<Item> items, const std::function<bool(const Item&)>& is_done,
-                          base::TimePoint end, const Then& then, base::Duration waited) {
-  while (!items.empty() && is_done(items.back())) {
-    items.pop_back();
-  }
-  if (items.empty() || now() >= end) {
-    then();
-    return;
-  }
-  // On a busy machine, looking often would delay what it looks for.
-  const base::Duration pause = std::clamp(waited / 4, handover_poll, handover_poll_max);
-  run_after(system_, pause, [=, this, left = std::move(items)]() mutable {
-    await_each(std::move(left), is_done, end, then, waited + pause);
-  });
-}
+// The new holder.
 
 void Handover::take(const registry::Record& slot, const Then& open) {
   if (slot.former.name.empty() || slot.former == system_.node()) {
@@ -93,76 +42,49 @@ void Handover::take(const registry::Record& slot, const Then& open) {
   batch->second.request.slots.push_back({slot.name, slot.epoch});
   batch->second.opens.push_back(open);
   if (is_new) {
-    loop_.post([this, former = slot.former] { ask_for_batch(former); });
+    tasks_.spawn(take_from(slot.former));
   }
 }
 
-void Handover::ask_for_batch(const base::NodeId& former) {
-  Batch batch = std::move(batches_.extract(former).mapped());
-  const Then open_all = [opens = std::move(batch.opens)] {
-    for (const Then& open : opens) {
-      open();
-    }
-  };
-  if (!heard_members().contains(former)) {
-    open_all();
-    return;
+Task<> Handover::take_from(base::NodeId former) {
+  co_await tasks_.yield();  // the slots of one commit share a request
+  const Batch batch = std::move(batches_.extract(former).mapped());
+  if (heard_members().contains(former)) {
+    co_await ask(std::set{former}, batch.request);
   }
-  ask(former, batch.request, now() + step_time_max, open_all);
+  for (const Then& open : batch.opens) {
+    open();
+  }
 }
+
+// The former holder.
 
 void Handover::on(const PassMessages& request, const Then& reply) {
   passes_.push_back({request.slots, reply});
-  if (open_holds_ == 0) {
-    hold_for_passes();
-  } else if (passes_.size() == 1) {
-    run_after(system_, round_wait_max, [this] { hold_for_passes(); });
+  if (passes_.size() == 1) {
+    tasks_.spawn(hand_over());
   }
 }
 
-void Handover::hold_for_passes() {
-  if (passes_.empty()) {
-    return;
+Task<> Handover::hand_over() {
+  if (last_round_) {
+    co_await last_round_->wait(now() + round_wait_max);
   }
-  const auto passes = std::make_shared<std::vector<Pass>>(std::exchange(passes_, {}));
+  const Signal round = last_round_.emplace(tasks_);
+  const std::vector<Pass> passes = std::exchange(passes_, {});
   HoldMessages request;
-  for (const Pass& each : *passes) {
+  for (const Pass& each : passes) {
     request.slots.insert(request.slots.end(), each.slots.begin(), each.slots.end());
   }
-  const std::set<base::NodeId> members = heard_members();
-  const auto missing = std::make_shared<std::size_t>(members.size() + 1);
-  const Then count = [this, missing, passes] {
-    if (--*missing == 0) {
-      for (const Pass& each : *passes) {
-        pass_on(each.slots, each.reply);
-      }
-      --open_holds_;
-      hold_for_passes();
-    }
-  };
-  ++open_holds_;
-  for (const base::NodeId& member : members) {
-    ask(member, request, now() + step_time_max, count);
+  co_await ask(heard_members(), request);
+  co_await await_records(request.slots);
+  for (const Pass& each : passes) {
+    tasks_.spawn(pass_on(each.slots, each.reply));
   }
-  await_records(request.slots, count);
+  round.raise();
 }
 
-void Handover::on(const HoldMessages& request, const Then& reply) {
-  await_records(request.slots, [this, slots = request.slots, reply] {
-    std::vector<std::string> names;
-    for (const MovedSlot& slot : slots) {
-      if (const registry::Record* record = find_starting(slot)) {
-        locator_.follow(*record);
-        std::ranges::copy(locator_.names_of(slot.name), std::back_inserter(names));
-      }
-    }
-    await_each<std::string>(
-        std::move(names), [this](const std::string& name) { return !names_.is_sending(name); },
-        now() + last_send_time_max, reply);
-  });
-}
-
-void Handover::pass_on(const Slots& slots, const Then& reply) {
+Task<> Handover::pass_on(Slots slots, Then reply) {
   using Name = std::pair<MovedSlot, std::string>;
   std::vector<Name> names;
   base::NodeId holder;
@@ -183,16 +105,85 @@ void Handover::pass_on(const Slots& slots, const Then& reply) {
   const auto is_passed = [this](const Name& name) {
     return !names_.is_forwarding(name.second) || find_starting(name.first) == nullptr;
   };
-  await_each<Name>(std::move(names), is_passed, now() + step_time_max, [=, this] {
-    note_passed(holder);
-    reply();
-    for (const MovedSlot& slot : slots) {
-      if (find_starting(slot) != nullptr) {
-        owed_.erase(slot.name);
-      }
+  co_await tasks_.until(each_of(std::move(names), is_passed), now() + step_time_max);
+  note_passed(holder);
+  reply();
+  for (const MovedSlot& slot : slots) {
+    if (find_starting(slot) != nullptr) {
+      owed_.erase(slot.name);
     }
-  });
+  }
 }
+
+// Each member.
+
+Task<> Handover::stop_sending(Slots slots, Then reply) {
+  co_await await_records(slots);
+  std::vector<std::string> names;
+  for (const MovedSlot& slot : slots) {
+    if (const registry::Record* record = find_starting(slot)) {
+      locator_.follow(*record);
+      std::ranges::copy(locator_.names_of(slot.name), std::back_inserter(names));
+    }
+  }
+  const auto has_paused = [this](const std::string& name) { return !names_.is_sending(name); };
+  co_await tasks_.until(each_of(std::move(names), has_paused), now() + last_send_time_max);
+  reply();
+}
+
+/// Until this node has read the new holders in the store.
+Task<bool> Handover::await_records(Slots slots) {
+  const auto is_known = [this](const MovedSlot& slot) {
+    const registry::Record* record = claims_.cluster().find(slot.name);
+    return record == nullptr || record->epoch >= slot.epoch;
+  };
+  return tasks_.until(each_of(std::move(slots), is_known), now() + step_time_max);
+}
+
+// Requests.
+
+/// Returns when each request has ended in any way, or its node has fallen silent. The request to a
+/// silent node stays open, so that a drain waits for it again if the node returns.
+template <class Request>
+Task<> Handover::ask(std::set<base::NodeId> nodes, Request request) {
+  std::map<base::NodeId, Signal> ends;
+  for (const base::NodeId& node : nodes) {
+    tasks_.spawn(send(node, request, ends.try_emplace(node, tasks_).first->second));
+  }
+  while (!ends.empty()) {
+    if (co_await ends.begin()->second.wait(now() + silence_poll)) {
+      ends.erase(ends.begin());
+    } else {
+      std::erase_if(ends, [heard = heard_members()](const auto& each) {
+        return !heard.contains(each.first);
+      });
+    }
+  }
+}
+
+/// Waits for room in a full link.
+template <class Request>
+Task<> Handover::send(base::NodeId node, Request request, Signal end) {
+  const auto open = open_requests_.insert(node);
+  const auto is_full = std::make_shared<std::atomic<bool>>();
+  for (const base::TimePoint deadline = now() + step_time_max; now() < deadline;) {
+    const Signal answer{tasks_};
+    actors::ActorRef<actors::Protocol<Request>>{router_.ref(node, control_actor_id)}
+        .ask(request, deadline - now())
+        .then([is_full, token = answer.token()](const actors::AskResult<bool>& result) {
+          *is_full = !result.ok() && result.error().outcome == base::Outcome::mailbox_full;
+        });
+    co_await answer.wait();
+    if (!*is_full) {
+      break;
+    }
+    co_await tasks_.delay(resend_pause);
+  }
+  open_requests_.erase(open);
+  end.raise();
+}
+
+// What a node that leaves still owes.
 
 void Handover::note_passed(const base::NodeId& holder) {
   if (const auto sink = is_leaving_ ? router_.find(holder) : nullptr; sink && !sink->is_lost()) {
@@ -242,10 +233,7 @@ bool Handover::owes_messages() {
 }
 
 std::set<base::NodeId> Handover::unfinished_with() {
-  std::set<base::NodeId> nodes;
-  for (const auto& [number, request] : requests_) {
-    nodes.insert(request.node);
-  }
+  std::set<base::NodeId> nodes{open_requests_.begin(), open_requests_.end()};
   for (const std::string& slot : owed_) {
     const registry::Record* record = claims_.cluster().find(slot);
     if (record != nullptr && record->state == registry::NameState::starting) {
@@ -269,14 +257,6 @@ std::set<base::NodeId> Handover::failed_holders() {
     }
   }
   return nodes;
-}
-
-void Handover::await_records(const Slots& slots, const Then& then) {
-  const auto is_known = [this](const MovedSlot& slot) {
-    const registry::Record* record = claims_.cluster().find(slot.name);
-    return record == nullptr || record->epoch >= slot.epoch;
-  };
-  await_each<MovedSlot>(slots, is_known, now() + step_time_max, then);
 }
 
 const registry::Record* Handover::find_starting(const MovedSlot& slot) const {

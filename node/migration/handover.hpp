@@ -4,11 +4,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "node/hosting/locator.hpp"
+#include "node/loop/cluster_tasks.hpp"
 #include "node/migration/silent_peers.hpp"
 
 namespace troupe::node {
@@ -50,7 +52,7 @@ class Handover {
 
   Handover(ClusterLoop& loop, actors::ActorSystem& system, NameDirectory& names, Router& router,
            const Claims& claims, Locator& locator)
-      : loop_(loop),
+      : tasks_(loop, system),
         system_(system),
         names_(names),
         router_(router),
@@ -60,7 +62,9 @@ class Handover {
   /// Calls `open` when the former holder has no more messages for a slot that this node has got.
   void take(const registry::Record& slot, const Then& open);
   void on(const PassMessages& request, const Then& reply);
-  void on(const HoldMessages& request, const Then& reply);
+  void on(const HoldMessages& request, const Then& reply) {
+    tasks_.spawn(stop_sending(request.slots, reply));
+  }
 
   void begin_drain() { is_leaving_ = true; }
   /// This node leaves, and must stay until the next holder of the slot has its messages.
@@ -73,7 +77,7 @@ class Handover {
   /// The next holders that have failed while the messages of this node were on their way to them.
   [[nodiscard]] std::set<base::NodeId> failed_holders();
   /// Also those that no slot waits for any more.
-  [[nodiscard]] std::size_t open_requests() const { return requests_.size(); }
+  [[nodiscard]] std::size_t open_requests() const { return open_requests_.size(); }
   /// The other members, but for those that SilentPeers finds.
   [[nodiscard]] std::set<base::NodeId> heard_members();
 
@@ -87,36 +91,28 @@ class Handover {
     Slots slots;
     Then reply;
   };
-
-  struct OpenRequest {
-    base::NodeId node;
-    Then then;  ///< null once it was called
-  };
   /// Messages that this node has passed on.
   struct Passed {
     std::shared_ptr<RemoteSink> to;
     std::uint64_t queued_bytes = 0;  ///< of that link, behind the last one
   };
 
-  void ask_for_batch(const base::NodeId& former);
-  void hold_for_passes();
-  void pass_on(const Slots& slots, const Then& reply);
+  Task<> take_from(base::NodeId former);
+  Task<> hand_over();
+  Task<> pass_on(Slots slots, Then reply);
+  Task<> stop_sending(Slots slots, Then reply);
+  Task<bool> await_records(Slots slots);
   template <class Request>
-  void ask(const base::NodeId& node, const Request& request, base::TimePoint end, const Then& then);
+  Task<> ask(std::set<base::NodeId> nodes, Request request);
   template <class Request>
-  void send(std::uint64_t number, const Request& request, base::TimePoint end);
-  void watch_requests();
+  Task<> send(base::NodeId node, Request request, Signal end);
   void note_passed(const base::NodeId& holder);
   void forget_arrived();
-  template <class Item>
-  void await_each(std::vector<Item> items, const std::function<bool(const Item&)>& is_done,
-                  base::TimePoint end, const Then& then, base::Duration waited = {});
-  void await_records(const Slots& slots, const Then& then);
   /// Null unless the slot waits for this holder.
   [[nodiscard]] const registry::Record* find_starting(const MovedSlot& slot) const;
   [[nodiscard]] base::TimePoint now() const { return system_.clock().now(); }
 
-  ClusterLoop& loop_;
+  ClusterTasks tasks_;
   actors::ActorSystem& system_;
   NameDirectory& names_;
   Router& router_;
@@ -125,10 +121,8 @@ class Handover {
   std::map<base::NodeId, Batch> batches_;  ///< by former holder
   std::set<std::string> owed_;
   std::vector<Pass> passes_;  ///< for which the members have not been asked yet
-  std::size_t open_holds_ = 0;
-  std::map<std::uint64_t, OpenRequest> requests_;
-  std::uint64_t last_request_ = 0;
-  bool watches_requests_ = false;
+  std::optional<Signal> last_round_;  ///< raised when the members have confirmed
+  std::multiset<base::NodeId> open_requests_;
   std::map<base::NodeId, Passed> passed_;  ///< in a drain, until they are acknowledged
   bool is_leaving_ = false;
   SilentPeers silent_;

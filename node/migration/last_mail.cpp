@@ -1,47 +1,53 @@
 #include "node/migration/last_mail.hpp"
 
 #include <algorithm>
+#include <atomic>
+#include <memory>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
 #include "actors/pool/any_pool.hpp"
 
 namespace troupe::node {
 
-LastMail::PoolCounts LastMail::count_in_turn() {
-  const actors::ActorCell& cell = *actors::ActorCell::current();
-  if (const actors::AnyPool* const pool = actors::AnyPool::in_turn()) {
-    return {cell.queued() + pool->taken_messages(), pool->finished_messages()};
-  }
-  return {.accepted = cell.queued()};
+LastMail::PoolCounts LastMail::count_in_turn(actors::Activation actor) {
+  const actors::AnyPool* const pool = actors::AnyPool::in_turn();
+  return {.accepted = actor.mailbox().messages + (pool != nullptr ? pool->taken_messages() : 0),
+          .finished = pool != nullptr ? pool->finished_messages() : 0};
 }
 
-bool LastMail::is_any_waiting(const Scope& scope) {
-  bool may_pool_have_mail = false;
+Task<bool> LastMail::is_any_waiting(Scope scope, base::TimePoint deadline) {
+  const auto has_pool_mail = std::make_shared<std::atomic<bool>>();
+  const Signal pools{tasks_};
+  std::shared_ptr<void> token;
   for (const auto& [slot_name, slot] : catalog_.slots()) {
     if (!scope.kinds.contains(slot.kind)) {
       continue;
     }
     for (const std::string& name : slot.names) {
       if (has_queued(name)) {
-        return true;
+        co_return true;
       }
-      const base::ActorId actor = catalog_.actor_of(name);
-      if (actor && scope.pools.contains(slot.kind) && !empty_pools_.contains(actor)) {
-        may_pool_have_mail = true;
-        system_.run_in_turn(actor, [this, actor] {
-          if (const PoolCounts counts = count_in_turn(); counts.finished == counts.accepted) {
-            loop_.post([this, actor] { empty_pools_.insert(actor); });
+      if (scope.pools.contains(slot.kind) && catalog_.actor_of(name)) {
+        token = token ? token : pools.token();
+        system_.run_in_turn(catalog_.actor_of(name), [has_pool_mail, token] {
+          const PoolCounts counts = count_in_turn(actors::Activation::current());
+          if (counts.finished != counts.accepted) {
+            *has_pool_mail = true;
           }
         });
       }
     }
   }
+  if (token) {
+    token.reset();
+    if (const bool have_answered = co_await pools.wait(deadline); !have_answered || *has_pool_mail) {
+      co_return true;
+    }
+  }
   const auto is_mail = [](const auto& message) { return sender_of_mail(message).has_value(); };
-  return may_pool_have_mail ||
-         std::ranges::any_of(names_.awaited_by(is_mail), [&](const std::string& name) {
-           return scope.kinds.contains(claims_.place_of(name).kind);
-         });
+  co_return std::ranges::any_of(names_.awaited_by(is_mail), [&](const std::string& name) {
+    return scope.kinds.contains(claims_.place_of(name).kind);
+  });
 }
 
 void LastMail::begin_round(Scope scope) {
@@ -54,7 +60,10 @@ void LastMail::begin_round(Scope scope) {
   for (const auto& [slot_name, slot] : catalog_.slots()) {
     if (scope_.pools.contains(slot.kind)) {
       for (const auto& [name, actor] : catalog_.actors_in(slot_name)) {
-        look_at_pool(name, actor);
+        if (catalog_.activations().at(name).state == Catalog::Activation::State::running &&
+            !std::exchange(pools_[name].is_asked, true)) {
+          tasks_.spawn(inspect_pool(name, actor));
+        }
       }
     }
   }
@@ -154,58 +163,50 @@ MailPass LastMail::take_pass(const std::string& name, Past past) {
       rule_.note_end(name);
     }
     rule_.watch(name, actor);
-    if (past == Past::deferring || (past == Past::running && has_queued(name))) {
+    if (past == Past::held || (past == Past::running && has_queued(name))) {
       rule_.cut(name);
     }
   }
   return rule_.take_pass(name);
 }
 
-void LastMail::on_look(const std::string& name, base::ActorId actor, const MailLook& look) {
+void LastMail::on_report(const std::string& name, base::ActorId actor, const MailReport& report) {
   if (rule_.actor_of(name) == actor) {
-    rule_.on_look(name, look);
+    rule_.on_report(name, report);
   }
 }
 
-void LastMail::look_at_pool(const std::string& name, base::ActorId actor) {
-  if (catalog_.activations().at(name).state != Catalog::Activation::State::running ||
-      std::exchange(pools_[name].is_asked, true)) {
-    return;
+/// Its mailbox does not show the messages in its queue.
+Task<> LastMail::inspect_pool(std::string name, base::ActorId actor) {
+  const MailPass pass = take_pass(name, Past::held);
+  const std::optional<PoolCounts> answer = co_await tasks_.in_turn(actor, &count_in_turn);
+  if (!answer || rule_.actor_of(name) != actor) {
+    co_return;
   }
-  // Its mailbox does not show the messages in its queue.
-  system_.run_in_turn(actor, [this, name, actor, pass = take_pass(name, Past::deferring)] {
-    loop_.post([this, name, actor, pass, counts = count_in_turn()] {
-      if (rule_.actor_of(name) == actor) {
-        on_pool(name, pass, counts);
-      }
-    });
-  });
-}
-
-void LastMail::on_pool(const std::string& name, const MailPass& pass, PoolCounts counts) {
+  const PoolCounts counts = *answer;
   Pool& pool = pools_.at(name);
   pool.is_asked = false;
-  MailLook look;
+  MailReport report;
   if (pass.is_empty()) {
-    // A worker may have told an actor something after the last look at that one.
+    // A worker may have told an actor something after the last report of that one.
     pool.has_moved = pool.has_moved || counts.finished > std::max(pool.finished, pool.owed);
     pool.owed = std::min(pool.owed, counts.accepted);  // a message may have been dropped
   } else {
     pool.has_moved = false;
     pool.owed = counts.accepted;
-    look.taken = {MailPass::relayed};
+    report.taken = {MailPass::relayed};
   }
   pool.finished = counts.finished;
-  look.has_work = !pass.is_empty() || counts.finished < pool.owed;
+  report.has_work = !pass.is_empty() || counts.finished < pool.owed;
   if (pool.has_moved || counts.accepted > std::max(counts.finished, pool.owed)) {
-    look.waiting = {MailPass::relayed};
+    report.waiting = {MailPass::relayed};
   }
-  rule_.on_look(name, look);
+  rule_.on_report(name, report);
 }
 
 bool LastMail::has_queued(const std::string& name) const {
-  const actors::ActorCell* cell = system_.cell_of(catalog_.actor_of(name));
-  return cell != nullptr && cell->queued() > 0;
+  const actors::Activation actor = system_.activation_of(catalog_.actor_of(name));
+  return actor && actor.mailbox().messages > 0;
 }
 
 std::vector<std::string> LastMail::parked(const std::function<bool(std::uint64_t)>& fits) const {

@@ -11,8 +11,7 @@ TEST_F(LastMailTest, HandlesWhatWaitsForAClaimBeforeTheSlotsGo) {
   is_registry_away = true;
   auto first = find("job/1").ask(Add{100});
   auto second = find("solo").ask(Add{100});
-  bool may_leave = false;
-  hosting.drain(20s, [&] { may_leave = true; });
+  drain(20s);
   run_for(100ms);
   EXPECT_FALSE(may_leave);
   is_registry_away = false;
@@ -26,7 +25,7 @@ TEST_F(LastMailTest, StartsAnActorAgainThatStopsBeforeItsOtherMail) {
   ASSERT_EQ(add("job/1"), 1);
   ASSERT_EQ(find("job/1").tell(Quit{}), base::Outcome::accepted);
   auto behind = find("job/1").ask(Add{});
-  hosting.drain(20s, [] {});
+  drain(20s);
   run_for(1s);
   EXPECT_EQ(behind.get().value_or(-1), 2);
   EXPECT_EQ(starts["job/1"], 2);

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
+#include <ranges>
 #include <utility>
 
 #include "actors/system/observer.hpp"
@@ -27,19 +29,10 @@ constexpr double busy_slot_min = 0.002;
 
 }  // namespace
 
-struct LoadBalancer::Round {
-  bool is_ordered = false;
-  std::function<void(std::vector<control::MoveRow>)> done;  ///< empty once it has ended
-  NodeLoad own{};
-  std::vector<NodeLoad> others{};
-  std::vector<std::pair<SlotLoad, Pins>> surveyed{};
-  std::size_t awaited = 0;  ///< first other nodes, then slots
-};
-
 LoadBalancer::LoadBalancer(ClusterLoop& loop, actors::ActorSystem& system, Router& router,
                            const Claims& claims, const Catalog& catalog, Rebalancer& rebalancer,
                            Gauges gauges)
-    : loop_(loop),
+    : tasks_(loop, system),
       system_(system),
       router_(router),
       claims_(claims),
@@ -59,54 +52,57 @@ void LoadBalancer::start() {
   }
   if (gauges_.load().overloaded_seconds >= overloaded_seconds_min && now >= next_round_at_) {
     next_round_at_ = now + relief_pause;
-    begin_round(false, [this](const auto&) { move_planned(); });
+    tasks_.spawn(relieve());
   }
   run_lazily(system_, load_look_interval, [this] { start(); });
 }
 
-void LoadBalancer::plan(std::function<void(std::vector<control::MoveRow>)> done) {
-  begin_round(true, std::move(done));
+Task<> LoadBalancer::relieve() {
+  co_await plan(false);
+  move_planned();
 }
 
-void LoadBalancer::begin_round(bool is_ordered,
-                               std::function<void(std::vector<control::MoveRow>)> done) {
-  const OwnLoad own = gauges_.load && !is_stopped_ ? gauges_.load() : OwnLoad{};
-  const auto round = std::make_shared<Round>(
-      Round{is_ordered, std::move(done), {claims_.cluster().self(), own.load, own.workers}});
-  std::vector<registry::Member> members = claims_.cluster().members();
-  std::erase_if(members, [this](const registry::Member& member) {
-    return member.id == system_.node() || !registry::is_placeable(member);
-  });
-  if (own.overloaded_seconds == 0 || members.empty() ||
-      !registry::is_placeable(round->own.member)) {
-    end_round(*round);
-    return;
+Task<std::vector<control::MoveRow>> LoadBalancer::plan(bool is_ordered) {
+  const OwnLoad gauge = gauges_.load && !is_stopped_ ? gauges_.load() : OwnLoad{};
+  const NodeLoad own{claims_.cluster().self(), gauge.load, gauge.workers};
+  std::vector<NodeLoad> others;
+  std::vector<SlotLoad> slots;
+  Rebalancer::Surveys surveys;
+  if (gauge.overloaded_seconds > 0 && registry::is_placeable(own.member)) {
+    others = co_await ask_for_loads();
+    slots = busiest_slots(is_ordered);
   }
-  round->awaited = members.size();
-  for (const registry::Member& member : members) {
-    ask_for_load(member, round);
+  if (!plan_relief(own, slots, others).empty()) {
+    auto names = std::ranges::to<std::vector>(std::views::transform(slots, &SlotLoad::slot));
+    surveys = co_await rebalancer_.survey(std::move(names), tasks_.now() + survey_time_max);
   }
+  std::erase_if(slots, [&](const SlotLoad& slot) { return !surveys.contains(slot.slot); });
+  co_return choose(own, others, slots, surveys);
 }
 
-void LoadBalancer::ask_for_load(const registry::Member& member,
-                                const std::shared_ptr<Round>& round) {
-  // The answer does not wait for a worker, of which an overloaded node has none.
-  actors::send_request(
-      router_.ref(member.id, control_actor_id), actors::request_of(control::NodeStats{}),
-      load_answer_time, [this, &loop = loop_, member, round](actors::Envelope&& reply) {
-        const auto row = reply->kind == actors::BlockKind::reply
-                             ? actors::value_in<control::MemberRow>(*reply).value_or({})
-                             : control::MemberRow{};
-        loop.post([this, member, round, row] {
-          if (row.takes_load) {
-            round->others.push_back(
-                {member, static_cast<double>(row.load_percent) / 100, row.workers});
-          }
-          if (--round->awaited == 0) {
-            survey(round);
-          }
-        });
-      });
+/// Returns the nodes that take load.
+Task<std::vector<NodeLoad>> LoadBalancer::ask_for_loads() {
+  const auto loads = std::make_shared<std::vector<NodeLoad>>();
+  const Signal all{tasks_};
+  for (const auto token = all.token(); const auto& member : claims_.cluster().members()) {
+    if (member.id == system_.node() || !registry::is_placeable(member)) {
+      continue;
+    }
+    const auto on_reply = [this, member, loads, token](actors::Envelope&& reply) {
+      const auto row = reply->kind == actors::BlockKind::reply
+                           ? actors::value_in<control::MemberRow>(*reply).value_or({})
+                           : control::MemberRow{};
+      if (row.takes_load) {
+        const NodeLoad load{member, static_cast<double>(row.load_percent) / 100, row.workers};
+        tasks_.post([loads, load] { loads->push_back(load); });
+      }
+    };
+    // The answer does not wait for a worker, of which an overloaded node has none.
+    actors::send_request(router_.ref(member.id, control_actor_id),
+                         actors::request_of(control::NodeStats{}), load_answer_time, on_reply);
+  }
+  co_await all.wait();
+  co_return *loads;
 }
 
 std::map<std::string, SlotLoad> LoadBalancer::busy_slots() const {
@@ -125,47 +121,25 @@ std::map<std::string, SlotLoad> LoadBalancer::busy_slots() const {
   return slots;
 }
 
-/// Finds out which of the busy slots may move.
-void LoadBalancer::survey(const std::shared_ptr<Round>& round) {
+std::vector<SlotLoad> LoadBalancer::busiest_slots(bool is_ordered) const {
   std::vector<SlotLoad> slots;
   for (auto& [name, slot] : busy_slots()) {
-    if (round->is_ordered || !rebalancer_.has_come_within(name, rest_time)) {
+    if (is_ordered || !rebalancer_.has_come_within(name, rest_time)) {
       slots.push_back(std::move(slot));
     }
   }
   std::ranges::stable_sort(slots, std::greater{}, &SlotLoad::busy);
   slots.resize(std::min(slots.size(), surveyed_slots_max));
-  if (plan_relief(round->own, slots, round->others).empty()) {
-    end_round(*round);
-    return;
-  }
-  round->awaited = slots.size();
-  for (const SlotLoad& slot : slots) {
-    rebalancer_.survey(slot.slot, [this, round, slot](const Pins& pins) {
-      round->surveyed.emplace_back(slot, pins);
-      if (--round->awaited == 0) {
-        end_round(*round);
-      }
-    });
-  }
-  run_after(system_, survey_time_max, [this, round] { end_round(*round); });
+  return slots;
 }
 
-void LoadBalancer::end_round(Round& round) {
-  const auto done = std::exchange(round.done, nullptr);
-  if (!done) {
-    return;
-  }
-  std::vector<SlotLoad> all;
-  std::vector<SlotLoad> free;
-  std::map<std::string, Pins> pins_of;
-  for (const auto& [slot, pins] : round.surveyed) {
-    pins_of[slot.slot] = pins;
-    all.push_back(slot);
-    if (pins.may_move()) {
-      free.push_back(slot);
-    }
-  }
+/// Plans the moves of the slots that are not pinned. The rows also tell of those that are.
+std::vector<control::MoveRow> LoadBalancer::choose(const NodeLoad& own,
+                                                   const std::vector<NodeLoad>& others,
+                                                   const std::vector<SlotLoad>& all,
+                                                   const Rebalancer::Surveys& pins_of) {
+  std::vector<SlotLoad> free = all;
+  std::erase_if(free, [&](const SlotLoad& slot) { return !pins_of.at(slot.slot).may_move(); });
   std::map<std::pair<std::string, std::string>, control::MoveRow> rows;
   const auto row_for = [&](const Relief& relief) -> control::MoveRow& {
     const bool is_alone = is_single(relief.slot.slot);
@@ -179,28 +153,23 @@ void LoadBalancer::end_round(Round& round) {
         .slots_all = is_alone ? 0 : static_cast<std::uint32_t>(registry::slots_of_a_pattern),
         .why = {},
         .reason = fmt::format("{} is overloaded: its load is {:.1f}, that of {} is {:.1f}", from,
-                              round.own.load, to, relief.to.load)};
+                              own.load, to, relief.to.load)};
     return rows.try_emplace({names, to}, fresh).first->second;
   };
-  planned_ = plan_relief(round.own, std::move(free), round.others);
+  planned_ = plan_relief(own, std::move(free), others);
   for (const Relief& relief : planned_) {
     control::MoveRow& row = row_for(relief);
     ++row.slots;
     row.actors += static_cast<std::uint32_t>(pins_of.at(relief.slot.slot).actors);
   }
-  for (const Relief& relief : plan_relief(round.own, std::move(all), round.others)) {
+  for (const Relief& relief : plan_relief(own, all, others)) {
     if (const Pins& pins = pins_of.at(relief.slot.slot); !pins.may_move()) {
       control::MoveRow& row = row_for(relief);
       ++row.stay;
       row.why = pins.first;
     }
   }
-  std::vector<control::MoveRow> sorted;
-  sorted.reserve(rows.size());
-  for (auto& [key, row] : rows) {
-    sorted.push_back(std::move(row));
-  }
-  done(std::move(sorted));
+  return std::ranges::to<std::vector>(std::views::values(rows));
 }
 
 void LoadBalancer::move_planned() {

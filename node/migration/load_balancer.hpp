@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -41,21 +40,22 @@ class LoadBalancer {
   /// Looks at the load each second, until stop().
   void start();
   void stop() { is_stopped_ = true; }
-  /// Tells what would move now, however short the overload is.
-  void plan(std::function<void(std::vector<control::MoveRow>)> done);
+  /// Tells what would move now, however short the overload is. An operator's order also moves
+  /// slots that rest.
+  Task<std::vector<control::MoveRow>> plan(bool is_ordered);
   /// Begins the moves of the last plan().
   void move_planned();
 
  private:
-  struct Round;
-
-  void begin_round(bool is_ordered, std::function<void(std::vector<control::MoveRow>)> done);
+  Task<> relieve();
+  Task<std::vector<NodeLoad>> ask_for_loads();
   [[nodiscard]] std::map<std::string, SlotLoad> busy_slots() const;
-  void ask_for_load(const registry::Member& member, const std::shared_ptr<Round>& round);
-  void survey(const std::shared_ptr<Round>& round);
-  void end_round(Round& round);
+  [[nodiscard]] std::vector<SlotLoad> busiest_slots(bool is_ordered) const;
+  std::vector<control::MoveRow> choose(const NodeLoad& own, const std::vector<NodeLoad>& others,
+                                       const std::vector<SlotLoad>& all,
+                                       const Rebalancer::Surveys& pins_of);
 
-  ClusterLoop& loop_;
+  ClusterTasks tasks_;
   actors::ActorSystem& system_;
   Router& router_;
   const Claims& claims_;

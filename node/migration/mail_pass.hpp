@@ -5,10 +5,7 @@
 #include <optional>
 #include <set>
 
-namespace troupe::actors {
-class ActorCell;
-struct MessageBlock;
-}  // namespace troupe::actors
+#include "actors/activation.hpp"
 
 // What MailRule lets an actor take in one round of a drain, and what the actor reports back.
 
@@ -31,7 +28,7 @@ struct MailPass {
   void add(const MailPass& other);
 };
 
-struct MailLook {
+struct MailReport {
   bool has_work = false;    ///< an open handler, an admitted message, or a busy child
   bool is_unsaved = false;  ///< so messages that it has sent may not have left yet
   /// The admitted messages that wait, and one for its open handlers. MailPass::all: unknown,
@@ -45,7 +42,7 @@ struct MailLook {
 /// Empty for a message whose end loses nothing: the tick of a timer, a watch, and stored work.
 [[nodiscard]] std::optional<std::uint64_t> sender_of_mail(const actors::MessageBlock& message);
 
-/// For the turn of an actor that defers its messages. Does not look at handlers or children.
-[[nodiscard]] MailLook admit_mail(actors::ActorCell& cell, const MailPass& pass);
+/// For the turn of an actor that is held. `has_work` leaves out its handlers and children.
+[[nodiscard]] MailReport admit_mail(actors::Activation actor, const MailPass& pass);
 
 }  // namespace troupe::node

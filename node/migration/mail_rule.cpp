@@ -7,23 +7,23 @@
 
 namespace troupe::node {
 
-/// The looks at the actors come one after the other, and a message may pass between two of them. So
-/// only the looks that begin after the last change prove that all actors are idle.
-void MailRule::note_change() {
-  ++changes_;
+/// The actors report one after the other, and a message may pass between two of them. So they are
+/// all idle only if each has reported that within one generation.
+void MailRule::next_generation() {
+  ++generation_;
   is_done_ = false;
 }
 
 void MailRule::grant(Entry& entry, const MailPass& pass) {
   entry.pass.add(pass);
   entry.is_wanted = !entry.actor;
-  note_change();
+  next_generation();
 }
 
 void MailRule::renew() {
-  was_done_ = false;
+  has_been_done_ = false;
   late_rounds_ = 0;
-  note_change();
+  next_generation();
 }
 
 void MailRule::watch(const std::string& name, base::ActorId actor) {
@@ -36,9 +36,9 @@ void MailRule::watch(const std::string& name, base::ActorId actor) {
   senders_[actor.value] = &entry;
   // A handler that is open at the start may send mail. An actor that only serves a job counts no
   // more.
-  entry.is_working = std::exchange(entry.is_wanted, false) || !was_done_;
-  if (entry.is_working) {
-    note_change();
+  entry.is_busy = std::exchange(entry.is_wanted, false) || !has_been_done_;
+  if (entry.is_busy) {
+    next_generation();
   }
 }
 
@@ -46,9 +46,9 @@ void MailRule::note_end(const std::string& name) {
   Entry& entry = entries_.at(name);
   entry.actor = {};
   entry.waiting.clear();
-  if (std::exchange(entry.is_working, false)) {
-    ++entry.steps;
-    note_change();
+  if (std::exchange(entry.is_busy, false)) {
+    ++entry.busy_reports;
+    next_generation();
   }
   // The rest comes back to the name. One message has ended the actor, and counting it out ends the
   // loop of an actor that always tells itself and stops.
@@ -80,38 +80,38 @@ void MailRule::give_up(const std::string& name) {
 
 MailPass MailRule::take_pass(const std::string& name) {
   Entry& entry = entries_.at(name);
-  entry.asked_at = changes_;
+  entry.asked_in = generation_;
   return entry.given = std::exchange(entry.pass, {});
 }
 
-void MailRule::on_look(const std::string& name, const MailLook& look) {
+void MailRule::on_report(const std::string& name, const MailReport& report) {
   Entry& entry = entries_.at(name);
   entry.given = {};
-  entry.pass.add(look.unused);
-  entry.pending = look.pending == MailPass::all ? entry.pending : look.pending;
-  entry.waiting = look.waiting;
-  entry.was_working = entry.is_working;
+  entry.pass.add(report.unused);
+  entry.pending = report.pending == MailPass::all ? entry.pending : report.pending;
+  entry.waiting = report.waiting;
+  entry.was_busy = entry.is_busy;
   // Other work must not count: piped replies and the requests of jobs may come for ever.
-  entry.is_working = (entry.was_working || !look.taken.empty() || !was_done_) &&
-                     (look.has_work || (entry.was_working && look.is_unsaved));
-  if (entry.is_working || entry.was_working) {
-    ++entry.steps;
-    note_change();
+  entry.is_busy = (entry.was_busy || !report.taken.empty() || !has_been_done_) &&
+                     (report.has_work || (entry.was_busy && report.is_unsaved));
+  if (entry.is_busy || entry.was_busy) {
+    ++entry.busy_reports;
+    next_generation();
   } else {
-    entry.idle_at = entry.asked_at;
+    entry.idle_in = entry.asked_in;
   }
-  for (const std::uint64_t sender : look.taken) {
+  for (const std::uint64_t sender : report.taken) {
     note_taken(entry, sender);
   }
-  for (const std::uint64_t number : look.waiting) {
+  for (const std::uint64_t number : report.waiting) {
     Entry* const sender = find_sender(number);
     if (sender == nullptr) {
       continue;
     }
     // The receiver works beside its sender, or its mailbox would overflow.
-    if (Way& way = way_between(*sender, entry);
-        !way.closes_circle && sender->hops < hops_max &&
-        std::exchange(way.passed_at, sender->steps) != sender->steps) {
+    if (Edge& edge = edge_between(*sender, entry);
+        !edge.closes_circle && sender->hops < hops_max &&
+        std::exchange(edge.admitted_at, sender->busy_reports) != sender->busy_reports) {
       grant(entry, {.senders = {number}});
     }
   }
@@ -121,9 +121,9 @@ void MailRule::note_taken(Entry& receiver, std::uint64_t sender) {
   Entry* const known = find_sender(sender);
   receiver.has_foreign_mail = receiver.has_foreign_mail || known != &receiver;
   if (known == nullptr) {
-    ++inputs_;
+    ++outside_messages_;
   } else {
-    (void)way_between(*known, receiver);
+    (void)edge_between(*known, receiver);
   }
 }
 
@@ -132,15 +132,15 @@ MailRule::Entry* MailRule::find_sender(std::uint64_t sender) const {
   return found == senders_.end() ? nullptr : found->second;
 }
 
-MailRule::Way& MailRule::way_between(Entry& sender, Entry& receiver) {
-  if (const auto known = sender.ways.find(&receiver); known != sender.ways.end()) {
+MailRule::Edge& MailRule::edge_between(Entry& sender, Entry& receiver) {
+  if (const auto known = sender.edges.find(&receiver); known != sender.edges.end()) {
     return known->second;
   }
   const bool closes_circle = leads_to(receiver, sender);
   if (!closes_circle) {
     receiver.hops = std::max(receiver.hops, sender.hops + 1);
   }
-  return sender.ways[&receiver] = {.closes_circle = closes_circle};
+  return sender.edges[&receiver] = {.closes_circle = closes_circle};
 }
 
 bool MailRule::leads_to(const Entry& from, const Entry& to) {
@@ -148,8 +148,8 @@ bool MailRule::leads_to(const Entry& from, const Entry& to) {
   for (std::vector<const Entry*> open{&from}; !open.empty() && !seen.contains(&to);) {
     const Entry* const entry = open.back();
     open.pop_back();
-    for (const auto& [receiver, way] : entry->ways) {
-      if (!way.closes_circle && seen.insert(receiver).second) {
+    for (const auto& [receiver, edge] : entry->edges) {
+      if (!edge.closes_circle && seen.insert(receiver).second) {
         open.push_back(receiver);
       }
     }
@@ -158,12 +158,12 @@ bool MailRule::leads_to(const Entry& from, const Entry& to) {
 }
 
 void MailRule::end_round(const std::vector<std::string>& parked) {
-  if (is_done_ && was_done_) {
+  if (is_done_ && has_been_done_) {
     return;  // later mail waits for a next host, and does not keep the node
   }
   const auto is_idle = [this](const auto& named) {
     const Entry& entry = named.second;
-    return entry.actor ? entry.idle_at == changes_ && entry.pass.is_empty() : !entry.is_wanted;
+    return entry.actor ? entry.idle_in == generation_ && entry.pass.is_empty() : !entry.is_wanted;
   };
   if (!std::ranges::all_of(entries_, is_idle)) {
     return;
@@ -180,7 +180,7 @@ void MailRule::end_round(const std::vector<std::string>& parked) {
   }
   late_rounds_ += has_late_mail ? 1 : 0;
   is_done_ = !has_late_mail;
-  was_done_ = was_done_ || is_done_;
+  has_been_done_ = has_been_done_ || is_done_;
 }
 
 /// Returns whether the actor has a message that a late round admits.
@@ -192,10 +192,10 @@ bool MailRule::grant_late_mail(Entry& entry) {
     if (sender == &entry) {
       // It may be the second step of some mail. Without such mail the actor only feeds itself.
       is_admitted = std::exchange(entry.has_foreign_mail, false);
-    } else if (Way* const way = sender != nullptr ? &way_between(*sender, entry) : nullptr;
-               way != nullptr && way->closes_circle) {
+    } else if (Edge* const edge = sender != nullptr ? &edge_between(*sender, entry) : nullptr;
+               edge != nullptr && edge->closes_circle) {
       // The first time it may be an answer. Without new input it is then a loop.
-      is_admitted = std::exchange(way->passed_at, inputs_) != inputs_;
+      is_admitted = std::exchange(edge->admitted_at, outside_messages_) != outside_messages_;
     }
     if (is_admitted) {
       pass.senders.insert(number);
@@ -239,7 +239,7 @@ std::vector<std::string> MailRule::wanted() const {
 std::set<std::uint64_t> MailRule::feeders() const {
   std::set<std::uint64_t> actors;
   for (const auto& [name, entry] : entries_) {
-    if (entry.actor && (entry.is_working || entry.was_working) && entry.hops < hops_max) {
+    if (entry.actor && (entry.is_busy || entry.was_busy) && entry.hops < hops_max) {
       actors.insert(entry.actor.value);
     }
   }

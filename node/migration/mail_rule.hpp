@@ -13,14 +13,20 @@ namespace troupe::node {
 
 /// Decides which messages the actors still handle that no other node can take over (G12).
 ///
-/// 1. An actor takes all messages that it has at a *cut*, as at the start of the drain.
-/// 2. It takes the messages of another named actor while that one works, unless they close a
-/// circle.
-/// 3. When all actors are idle, a *late round* admits the rest: messages of workers, children,
-/// topics
-///    and other nodes, and once those that close a circle.
+/// Their handlers send further messages, and nothing tells a finite chain from an endless loop. So
+/// the rule keeps a graph of who sends to whom, and admits messages in three ways:
 ///
-/// Each of these ends, so no loop of messages keeps the node. Not thread-safe, and does no I/O.
+/// 1. An actor takes all messages that it has at a *cut*, as at the start of the drain.
+/// 2. It takes the messages of a busy named actor at once, unless that edge closes a circle.
+/// 3. When all actors are idle, a *late round* admits the rest: the messages of workers, children,
+///    topics and other nodes, and once those that close a circle.
+///
+/// For example, A has mail at the start, tells B, and B answers. The first rule admits A's mail, the
+/// second what A tells B, and the third B's answer. If B answers again, no further mail has come from
+/// outside, so that is a loop and waits for a next host. A limit of hops alone could not both follow
+/// a long chain and end a slow loop soon.
+///
+/// In each round an actor gets a MailPass and returns a MailReport. Not thread-safe, and does no I/O.
 class MailRule {
  public:
   /// A chain of actors may be endless, because a message can start a new name.
@@ -41,10 +47,10 @@ class MailRule {
   /// The wanted name has no mail after all, or cannot start.
   void give_up(const std::string& name);
 
-  /// on_look() must follow, unless the actor ends.
+  /// on_report() must follow, unless the actor ends.
   [[nodiscard]] MailPass take_pass(const std::string& name);
-  void on_look(const std::string& name, const MailLook& look);
-  /// Ends a round of looks, and may begin a late round. `parked` are the names without an actor for
+  void on_report(const std::string& name, const MailReport& report);
+  /// Ends a round of reports, and may begin a late round. `parked` are the names without an actor for
   /// which a message of an actor waits.
   void end_round(const std::vector<std::string>& parked);
 
@@ -61,42 +67,46 @@ class MailRule {
  private:
   struct Entry;
   /// From one name to another, or to itself.
-  struct Way {
+  struct Edge {
     bool closes_circle = false;
-    std::uint64_t passed_at = 0;  ///< Entry::steps of the sender; in a circle, `inputs_`
+    /// When it was last admitted, so that it is not again without a cause: the sender's
+    /// `busy_reports`, or in a circle `outside_messages_`.
+    std::uint64_t admitted_at = 0;
   };
+  /// A name. It outlasts its actors.
   struct Entry {
     base::ActorId actor{};
-    bool is_wanted = false;
-    bool is_working = false;
-    bool was_working = false;       ///< at the look before the last one
+    bool is_wanted = false;         ///< it has mail, and no actor
+    bool is_busy = false;           ///< with mail, by its last report
+    bool was_busy = false;          ///< by the one before, so it may have sent messages since
     bool has_foreign_mail = false;  ///< since it has last taken its own messages
-    std::uint32_t hops = 0;
-    std::uint64_t steps = 0;  ///< the looks before which it may have sent messages
-    std::uint64_t pending = 0;
-    std::uint64_t asked_at = 0;  ///< `changes_` when the last look began
-    std::uint64_t idle_at = 0;   ///< the same, if that look has found no work
-    MailPass pass{};             ///< for the next look
-    MailPass given{};            ///< with the look that has not answered yet
-    std::set<std::uint64_t> waiting{};
-    std::map<Entry*, Way> ways{};  ///< by receiver
+    std::uint32_t hops = 0;         ///< the longest chain that leads to it
+    std::uint64_t busy_reports = 0;  ///< those before which it may have sent messages
+    std::uint64_t pending = 0;       ///< see MailReport
+    std::uint64_t asked_in = 0;      ///< the generation of its last pass
+    std::uint64_t idle_in = 0;       ///< that of the last pass after which it was idle
+    MailPass pass{};                 ///< the next one
+    MailPass given{};                ///< the one whose report has not come yet
+    std::set<std::uint64_t> waiting{};  ///< see MailReport
+    std::map<Entry*, Edge> edges{};     ///< by receiver
   };
 
-  void note_change();
+  void next_generation();
   void grant(Entry& entry, const MailPass& pass);
   void note_taken(Entry& receiver, std::uint64_t sender);
   [[nodiscard]] Entry* find_sender(std::uint64_t sender) const;
-  [[nodiscard]] static Way& way_between(Entry& sender, Entry& receiver);
+  [[nodiscard]] static Edge& edge_between(Entry& sender, Entry& receiver);
   [[nodiscard]] static bool leads_to(const Entry& from, const Entry& to);
   [[nodiscard]] bool grant_late_mail(Entry& entry);
 
   std::map<std::string, Entry> entries_;
   std::map<std::uint64_t, Entry*> senders_;  ///< by actor, also after its end
-  std::uint64_t changes_ = 1;
-  std::uint64_t inputs_ = 1;  ///< grows with mail of a sender that is not watched
+  std::uint64_t generation_ = 1;        ///< grows whenever some actor may have got or sent mail
+  std::uint64_t outside_messages_ = 1;  ///< grows with mail of a sender that is not watched
   std::uint32_t late_rounds_ = 0;
   bool is_done_ = true;
-  bool was_done_ = false;  ///< at the end of some round
+  /// Until then any work counts as mail, because the handlers from before the drain may send some.
+  bool has_been_done_ = false;
 };
 
 }  // namespace troupe::node

@@ -8,7 +8,7 @@
 namespace troupe::node {
 namespace {
 
-/// Actors with the numbers 1 and up. Each handles its admitted messages between two looks.
+/// Actors with the numbers 1 and up. Each handles its admitted messages between two reports.
 class MailRuleTest : public ::testing::Test {
  protected:
   struct Model {
@@ -26,9 +26,9 @@ class MailRuleTest : public ::testing::Test {
     }
     models[number] = std::move(model);
   }
-  void look(std::uint64_t number, Model& model) {
+  void inspect(std::uint64_t number, Model& model) {
     const MailPass pass = rule.take_pass(std::to_string(number));
-    MailLook seen;
+    MailReport seen;
     std::uint64_t place = 0;
     for (const std::uint64_t sender : std::exchange(model.mailbox, {})) {
       if (place++ < pass.first || pass.admits(sender)) {
@@ -40,12 +40,12 @@ class MailRuleTest : public ::testing::Test {
       }
     }
     seen.has_work = model.admitted > 0;
-    rule.on_look(std::to_string(number), seen);
+    rule.on_report(std::to_string(number), seen);
   }
   void run() {
     for (int round = 0; round < 1'000; ++round) {
       for (auto& [number, model] : models) {
-        look(number, model);
+        inspect(number, model);
       }
       for (auto& [number, model] : models) {
         for (; model.admitted > 0; --model.admitted) {
@@ -123,7 +123,7 @@ TEST_F(MailRuleTest, TakesLaterMailFromOutsideOnlyAtACut) {
 TEST_F(MailRuleTest, OwesTheNextActorWhatTheLastOneHasLeft) {
   add(1, {.mailbox = {0, 0, 0}});
   (void)rule.take_pass("1");
-  rule.on_look("1", {.has_work = true, .pending = 3, .taken = {0}});
+  rule.on_report("1", {.has_work = true, .pending = 3, .taken = {0}});
   rule.note_end("1");
   rule.end_round({});
   EXPECT_FALSE(rule.is_done());

@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
-#include "actors/cell/cell_parts.hpp"
-#include "actors/durable/outbox.hpp"
 #include "base/backoff.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
@@ -43,7 +41,7 @@ constexpr base::Duration plan_patience = std::chrono::milliseconds{10};
 /// An actor whose handler blocks does not answer. The operator's command waits for 3 s.
 constexpr base::Duration plan_survey_time_max = std::chrono::seconds{2};
 
-/// After a batch whose last slot is pinned.
+/// After a batch in which a slot has stayed.
 constexpr base::Duration after_pinned = std::chrono::milliseconds{20};
 
 std::string_view remedy_for(actors::Tie tie) {
@@ -66,42 +64,19 @@ std::string_view remedy_for(actors::Tie tie) {
   }
 }
 
-PinnedSlots::Answer answer_of(actors::ActorCell& cell) {
-  const actors::Tie tie = cell.tie();
-  const actors::WorkTables* const tables =
-      tie == actors::Tie::work ? cell.parts().stored->keeper().used_tables() : nullptr;
-  const auto* const outbox = tables != nullptr ? tables->find<actors::Outbox>() : nullptr;
-  return {tie, outbox != nullptr && outbox->has_stalled_delivery()};
-}
-
 /// Topics and the like serve all others, so they move only with their whole node.
 bool may_be_unpinned(const std::string& slot) {
   return !slot.starts_with("system/");
 }
 
-/// A value that several answers fill. Whoever holds it last calls `done`.
-template <class T, class Done>
-std::shared_ptr<T> collected(Done done) {
-  return {new T, [done = std::move(done)](T* value) { done(*std::unique_ptr<T>{value}); }};
-}
-
 }  // namespace
-
-struct Rebalancer::Plan {
-  std::vector<registry::Misplaced> left;
-  std::function<void(std::vector<control::MoveRow>)> done;
-  bool moves_pinned = false;
-  std::map<std::pair<std::string, std::string>, control::MoveRow> rows{};
-  std::set<std::string> awaited{};  ///< the slots whose surveys are under way
-  std::string newest{};             ///< the next survey waits for this one, for plan_patience
-};
 
 void Rebalancer::start() {
   describe_pins();
   if (!pins_.empty()) {
     // The next attempt may be minutes away, and the condition advises a move that loses data.
     for (const std::string& slot : pinned_.take_outdated(batch_actors_max, system_.clock().now())) {
-      survey(slot, [](const Pins& /*unused*/) {});
+      tasks_.spawn(renew_report(slot));
     }
   }
   if (!is_stopped_) {
@@ -110,8 +85,14 @@ void Rebalancer::start() {
   }
 }
 
+Task<> Rebalancer::renew_report(std::string slot) {
+  co_await survey(std::vector{std::move(slot)});
+}
+
 void Rebalancer::reset() {
-  moves_.clear();
+  for (const auto& [slot, move] : std::exchange(moves_, {})) {
+    move.is_settled.raise();
+  }
   reliefs_.clear();
   failing_.clear();
   guests_.clear();
@@ -138,7 +119,7 @@ void Rebalancer::move_now(bool moves_pinned) {
 
 void Rebalancer::move_for_load(const std::string& slot, const base::NodeId& to) {
   if (reliefs_.empty()) {
-    loop_.post([this] { move_next(); });
+    tasks_.post([this] { move_next(); });
   }
   reliefs_[slot] = to;
 }
@@ -197,9 +178,91 @@ std::vector<registry::Misplaced> Rebalancer::misplaced(bool is_quiet) const {
 }
 
 void Rebalancer::move_next() {
-  if (is_stopped_ || !moves_.empty()) {
-    return;
+  if (!std::exchange(is_moving_, true)) {
+    tasks_.spawn(move_batches());
   }
+}
+
+Task<> Rebalancer::move_batches() {
+  while (!is_stopped_ && choose_batch()) {
+    const Signal batch{tasks_};
+    for (const auto token = batch.token(); const auto& [slot, move] : moves_) {
+      tasks_.spawn(move_slot(move, token));
+    }
+    co_await batch.wait();
+    moves_.clear();
+    if (std::exchange(has_slot_stayed_, false)) {
+      co_await tasks_.delay(after_pinned);
+    }
+  }
+  is_moving_ = false;
+}
+
+/// The move of one slot, from this node's side. Handover then keeps the order of its messages.
+Task<> Rebalancer::move_slot(Move move, std::shared_ptr<void> /*batch*/) {
+  // 1. Ask the actors whether they are pinned. One whose handler hangs must not hold up the batch.
+  base::TimePoint deadline = tasks_.now() + takeover_time_max;
+  const Surveys surveys = co_await survey(std::vector{move.slot}, deadline);
+  if (move.is_settled.is_raised()) {
+    co_return;
+  }
+  if (const auto pins = surveys.find(move.slot); pins != surveys.end()) {
+    pinned_.note_attempt(move.slot, pins->second, tasks_.now());
+    if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
+      has_slot_stayed_ = true;
+      co_return;  // it closes for another reason
+    }
+    // 2. Let them end. The Catalog gives the slot away after the last one.
+    if (may_begin(move, pins->second)) {
+      catalog_.begin_move(move.slot, move.relief, move.is_failing);
+      if (move.is_unpinned) {
+        pinned_.forget(move.slot);
+        actor_drain_.empty_slot(move.slot, slot_drain_time);
+        deadline = tasks_.now() + slot_drain_time + slot_drain_grace;
+      } else if (!move.is_failing) {  // then no working actor waits, and starts use up their restarts
+        deadline = std::min(deadline, tasks_.now() + move_time_max);
+      }
+      if (co_await move.is_settled.wait(deadline)) {
+        co_return;
+      }
+    }
+  }
+  // 3. If an actor is pinned or still at work, the slot stays. Else the other node is taking over.
+  if (catalog_.find_slot(move.slot) != nullptr) {
+    call_off(move.slot);
+  } else {
+    co_await move.is_settled.wait(tasks_.now() + takeover_time_max);
+  }
+}
+
+bool Rebalancer::may_begin(const Move& move, const Pins& pins) {
+  if (move.is_unpinned) {
+    return true;
+  }
+  if (pins.forbids_attempt()) {
+    base::log(base::LogLevel::debug, "node", "'{}' stays here: {}", move.slot, pins.first);
+    return false;
+  }
+  return !move.is_failing || pins.running == 0;  // an actor may have started after all
+}
+
+void Rebalancer::call_off(const std::string& slot) {
+  has_slot_stayed_ = true;
+  moves_.erase(slot);  // or the next change of its record would end the backoff
+  Retry& retry = backoffs_[slot];
+  retry.until = tasks_.now() + move_backoff.exact_delay(++retry.failures);
+  if (catalog_.find_slot(slot)->state == Catalog::Slot::State::moving) {
+    pinned_.note_unfinished(slot, catalog_.actors_in(slot), tasks_.now());
+  }
+  catalog_.cancel_move(slot);
+  if (const registry::Record* record = claims_.cluster().find(slot)) {
+    locator_.follow(*record);
+  }
+  trees_.reconcile_soon();
+}
+
+/// Fills `moves_`. Returns false if nothing is to move now.
+bool Rebalancer::choose_batch() {
   std::size_t actors = 0;
   std::size_t slots_max = 0;
   const auto add = [&](const std::string& slot, const base::NodeId& relief) {
@@ -212,7 +275,7 @@ void Rebalancer::move_next() {
     } else if (moves_.size() == slots_max || actors > batch_actors_max) {
       return false;
     }
-    moves_.try_emplace(slot, Move{slot, ++moves_begun_, relief, failing_.erase(slot) > 0,
+    moves_.try_emplace(slot, Move{slot, Signal{tasks_}, relief, failing_.erase(slot) > 0,
                                   unpinned_.erase(slot) > 0});
     return true;
   };
@@ -232,100 +295,71 @@ void Rebalancer::move_next() {
   if (!moves_now_) {
     unpinned_.clear();  // the order must not cost an actor its timers days later
   }
-  for (const auto& [slot, each] : moves_) {
-    survey(slot, [this, move = each](const Pins& pins) { begin(move, pins); });
-    // An actor whose handler hangs must not hold up the moves of all other slots.
-    run_after(system_, takeover_time_max, [this, move = each] { give_up(move); });
-  }
+  return !moves_.empty();
 }
 
-void Rebalancer::end_move(const std::string& slot, base::Duration pause) {
-  moves_.erase(slot);
-  if (!moves_.empty()) {
-    return;
-  }
-  const auto go_on = [this] { move_next(); };
-  if (pause > base::Duration{}) {
-    run_after(system_, pause, go_on);
-  } else {
-    loop_.post(go_on);
-  }
-}
-
-void Rebalancer::survey(const std::string& slot, std::function<void(const Pins&)> done) {
-  // An actor that does not run yet drops the call, and has no tie.
-  const auto answers = collected<PinnedSlots::Answers>(
-      [this, &loop = loop_, slot, done = std::move(done)](const PinnedSlots::Answers& all) {
-        loop.post([this, slot, done, all] {
-          done(pinned_.note_survey(slot, all, system_.clock().now()));
-        });
+Task<Rebalancer::Surveys> Rebalancer::survey(std::vector<std::string> slots,
+                                             base::TimePoint deadline) {
+  std::map<std::string, std::pair<Signal, std::shared_ptr<PinnedSlots::Answers>>> asked;
+  for (const std::string& slot : slots) {
+    const auto answers = std::make_shared<PinnedSlots::Answers>();
+    const auto token = asked.try_emplace(slot, Signal{tasks_}, answers).first->second.first.token();
+    for (const auto& [name, actor] : catalog_.actors_in(slot)) {
+      // An actor that does not run yet drops the call, and is not pinned.
+      (void)system_.call(system_.ref_of(actor), [answers, token, &answer = (*answers)[name]] {
+        const auto self = actors::Activation::current();
+        const actors::Tie tie = self.tie();
+        answer = PinnedSlots::Answer{tie, tie == actors::Tie::work && self.has_stalled_delivery()};
       });
-  for (const auto& [name, actor] : catalog_.actors_in(slot)) {
-    (void)system_.call(system_.ref_of(actor), [answers, &answer = (*answers)[name]] {
-      answer = answer_of(*actors::ActorCell::current());
-    });
+    }
   }
+  Surveys surveys;
+  for (const auto& [slot, each] : asked) {
+    if (co_await each.first.wait(deadline)) {
+      surveys[slot] = pinned_.note_survey(slot, *each.second, tasks_.now());
+    }
+  }
+  co_return surveys;
 }
 
-void Rebalancer::plan(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned) {
-  plan_next(std::make_shared<Plan>(Plan{misplaced(true), std::move(done), moves_pinned}));
+Task<std::vector<control::MoveRow>> Rebalancer::plan(bool moves_pinned) {
+  std::map<std::pair<std::string, std::string>, control::MoveRow> rows;
+  const std::vector<registry::Misplaced> slots = misplaced(true);
+  const Signal all{tasks_};
+  for (const auto token = all.token(); const auto& slot : std::views::reverse(slots)) {
+    const Catalog::Slot* held = catalog_.find_slot(slot.name);
+    if (held == nullptr) {
+      continue;  // it has moved meanwhile
+    }
+    const std::string names = held->is_single ? slot.name : held->kind;
+    control::MoveRow& row = rows[{names, slot.wanted.name}];
+    row.names = names;
+    row.from = system_.node().name;
+    row.to = slot.wanted.name;
+    row.slots_all = held->is_single ? 0 : registry::slots_of_a_pattern;
+    // One slot after another, so that other work goes on in between.
+    const Signal counted{tasks_};
+    tasks_.spawn(count_in(&row, slot.name, moves_pinned, {token, counted.token()}));
+    co_await counted.wait(tasks_.now() + plan_patience);
+  }
+  co_await all.wait();
+  co_return std::ranges::to<std::vector>(std::views::values(rows));
 }
 
-/// One slot after another, so that other work goes on in between.
-void Rebalancer::plan_next(const std::shared_ptr<Plan>& plan) {
-  while (!plan->left.empty() && catalog_.find_slot(plan->left.back().name) == nullptr) {
-    plan->left.pop_back();  // it has moved meanwhile
+Task<> Rebalancer::count_in(control::MoveRow* row, std::string slot, bool moves_pinned,
+                            std::array<std::shared_ptr<void>, 2> /*tokens*/) {
+  // Without a deadline an order would fail, and be carried out whenever that handler returns.
+  const Surveys surveys = co_await survey(std::vector{slot}, tasks_.now() + plan_survey_time_max);
+  if (surveys.empty()) {
+    ++row->stay;
+    row->why = fmt::format("an actor of the slot '{}' does not answer", slot);
+    co_return;
   }
-  if (!plan->left.empty()) {
-    const registry::Misplaced each = std::move(plan->left.back());
-    plan->left.pop_back();
-    plan_slot(plan, each);
-  } else if (plan->awaited.empty()) {
-    std::vector<control::MoveRow> sorted;
-    sorted.reserve(plan->rows.size());
-    for (const auto& [key, row] : plan->rows) {
-      sorted.push_back(row);
-    }
-    plan->done(std::move(sorted));
-  }
-}
-
-void Rebalancer::plan_slot(const std::shared_ptr<Plan>& plan, const registry::Misplaced& slot) {
-  const bool is_alone = is_single(slot.name);
-  const std::string names = is_alone ? slot.name : catalog_.find_slot(slot.name)->kind;
-  control::MoveRow& row = plan->rows[{names, slot.wanted.name}];
-  row.names = names;
-  row.from = system_.node().name;
-  row.to = slot.wanted.name;
-  row.slots_all = is_alone ? 0 : registry::slots_of_a_pattern;
-  plan->awaited.insert(plan->newest = slot.name);
-  const auto count = [this, plan, &row, name = slot.name](const Pins& pins, bool is_silent) {
-    if (plan->awaited.erase(name) == 0) {
-      return;
-    }
-    if (pins.first.empty() || (plan->moves_pinned && may_be_unpinned(name) && !is_silent)) {
-      row.why = pins.first.empty() ? row.why : pins.first;
-      ++row.slots;
-      row.actors += static_cast<std::uint32_t>(pins.actors);
-    } else {
-      ++row.stay;
-      row.why = pins.first;
-    }
-    if (plan->newest == name || plan->awaited.empty()) {
-      plan_next(plan);
-    }
-  };
-  survey(slot.name, [count](const Pins& pins) { count(pins, false); });
-  run_after(system_, plan_patience, [this, plan, count, name = slot.name] {
-    if (!plan->awaited.contains(name)) {
-      return;
-    }
-    // Or an order would fail, and be carried out whenever that handler returns.
-    run_after(system_, plan_survey_time_max, [count, name] {
-      count({.first = fmt::format("an actor of the slot '{}' does not answer", name)}, true);
-    });
-    plan_next(plan);
-  });
+  const Pins& pins = surveys.at(slot);
+  const bool moves = pins.first.empty() || (moves_pinned && may_be_unpinned(slot));
+  row->why = pins.first.empty() ? row->why : pins.first;
+  ++(moves ? row->slots : row->stay);
+  row->actors += moves ? static_cast<std::uint32_t>(pins.actors) : 0;
 }
 
 void Rebalancer::describe_pins() {
@@ -378,65 +412,6 @@ bool Rebalancer::has_half_its_share(const base::NodeId& node, const std::string&
   return 2 * missing <= share;
 }
 
-void Rebalancer::begin(const Move& move, const Pins& pins) {
-  if (!is_current(move)) {
-    return;
-  }
-  pinned_.note_attempt(move.slot, pins, system_.clock().now());
-  if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
-    end_move(move.slot, after_pinned);  // it ends without us
-  } else if (move.is_unpinned) {
-    pinned_.forget(move.slot);
-    drain(move);  // also without a pin: an actor at work does not show its timers
-  } else if (move.is_failing && pins.running > 0) {
-    give_up(move);  // an actor has started since FailingSlots has looked
-  } else if (!pins.forbids_attempt()) {
-    // A start that throws uses up its restarts first, and no working actor waits meanwhile.
-    if (!move.is_failing) {
-      run_after(system_, move_time_max, [this, move] { give_up(move); });
-    }
-    catalog_.begin_move(move.slot, move.relief, move.is_failing);
-  } else {
-    base::log(base::LogLevel::debug, "node", "'{}' stays here: {}", move.slot, pins.first);
-    give_up(move);
-  }
-}
-
-void Rebalancer::drain(const Move& move) {
-  constexpr base::Duration time = slot_drain_time + slot_drain_grace;
-  moves_.at(move.slot).drains_until = system_.clock().now() + time;
-  run_after(system_, time, [this, move] { give_up(move); });
-  catalog_.begin_move(move.slot, move.relief, move.is_failing);
-  empty_slot_(move.slot, slot_drain_time);
-}
-
-/// If some actors are still at work, they stay here, and so does the slot.
-void Rebalancer::give_up(const Move& move) {
-  if (!is_current(move) || system_.clock().now() < moves_.at(move.slot).drains_until) {
-    return;
-  }
-  if (catalog_.find_slot(move.slot) == nullptr) {
-    // The other node takes over now. If that takes long, other slots need not wait for it.
-    run_after(system_, takeover_time_max, [this, move] {
-      if (is_current(move)) {
-        end_move(move.slot, {});
-      }
-    });
-    return;
-  }
-  end_move(move.slot, after_pinned);
-  Retry& retry = backoffs_[move.slot];
-  retry.until = system_.clock().now() + move_backoff.exact_delay(++retry.failures);
-  if (catalog_.find_slot(move.slot)->state == Catalog::Slot::State::moving) {
-    pinned_.note_unfinished(move.slot, catalog_.actors_in(move.slot), system_.clock().now());
-  }
-  catalog_.cancel_move(move.slot);
-  if (const registry::Record* record = claims_.cluster().find(move.slot)) {
-    locator_.follow(*record);
-  }
-  trees_.reconcile_soon();
-}
-
 void Rebalancer::on_changed(const registry::Record& record) {
   // A start or a stop changes the record of a slot that is still moving.
   const Catalog::Slot* held = catalog_.find_slot(record.name);
@@ -456,7 +431,7 @@ void Rebalancer::on_changed(const registry::Record& record) {
     const bool is_by_load = !move->second.relief.name.empty() && !move->second.is_failing;
     moves_by_load_ += !is_here && is_by_load ? 1 : 0;
     backoffs_.erase(record.name);
-    end_move(record.name, {});
+    moves_.extract(move).mapped().is_settled.raise();
   }
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -11,6 +11,7 @@
 
 #include "node/hosting/locator.hpp"
 #include "node/hosting/tree_supervisor.hpp"
+#include "node/migration/actor_drain.hpp"
 #include "node/migration/pinned_slots.hpp"
 
 namespace troupe::node {
@@ -19,12 +20,8 @@ namespace troupe::node {
 ///
 /// The names of a pattern such as "account/*" are divided into 256 slots, and a node holds whole
 /// slots. For example, n1 holds all of them when n2 joins. Both compute that n2 should have half,
-/// so the Rebalancer of n1 takes each of those slots through these steps:
-///
-/// 1. survey() asks the slot's awake actors whether one is *pinned*: it has something that a move
-///    would lose, such as a timer, or state that is not stored.
-/// 2. If none is, the Catalog lets the actors finish their work, and hands the slot over.
-/// 3. on_changed() learns that n2 holds the slot, which ends the move.
+/// so the Rebalancer of n1 calls move_slot() for each of those slots. An actor is *pinned* if it has
+/// something that a move would lose, such as a timer, or state that is not stored.
 ///
 /// Balance is worth neither a loss nor a long wait. So a slot stays if an actor is pinned or takes
 /// too long, and is tried again after a backoff. Slots move in batches, which share their commits.
@@ -45,13 +42,14 @@ class Rebalancer {
   static constexpr base::Duration guest_idle_max = std::chrono::hours{1};
 
   Rebalancer(ClusterLoop& loop, actors::ActorSystem& system, const Claims& claims, Catalog& catalog,
-             Locator& locator, TreeSupervisor& trees)
-      : loop_(loop),
+             Locator& locator, TreeSupervisor& trees, ActorDrain& actor_drain)
+      : tasks_(loop, system),
         system_(system),
         claims_(claims),
         catalog_(catalog),
         locator_(locator),
-        trees_(trees) {}
+        trees_(trees),
+        actor_drain_(actor_drain) {}
 
   /// Looks for slots to move each second, until stop().
   void start();
@@ -61,17 +59,15 @@ class Rebalancer {
   /// `moves_pinned`, pinned actors keep none of the slots that should move now, except the
   /// runtime's own: they end as in a drain.
   void move_now(bool moves_pinned = false);
-  /// See Drainer::empty_slot().
-  using EmptySlot = std::function<void(const std::string& slot, base::Duration time)>;
-  void set_empty_slot(EmptySlot function) { empty_slot_ = std::move(function); }
   /// Tells what would move.
-  void plan(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned = false);
+  Task<std::vector<control::MoveRow>> plan(bool moves_pinned);
   /// The slot moves with the next batch, unless it is pinned then.
   void move_for_load(const std::string& slot, const base::NodeId& to);
   /// The same for a slot whose starts fail here. It waits for those that are under way.
   void move_for_failed_starts(const std::string& slot, const base::NodeId& to);
-  /// Calls back on the cluster thread.
-  void survey(const std::string& slot, std::function<void(const Pins&)> done);
+  /// Asks the actors of these slots. Leaves out a slot if one of them has not answered in time.
+  using Surveys = std::map<std::string, Pins>;
+  Task<Surveys> survey(std::vector<std::string> slots, base::TimePoint deadline = base::time_never);
   [[nodiscard]] bool has_guests() const { return !guests_.empty(); }
   [[nodiscard]] bool has_come_within(const std::string& slot, base::Duration time) const;
   /// The guests that have come for failed starts at least `time` ago, and wait for their node.
@@ -89,11 +85,10 @@ class Rebalancer {
  private:
   struct Move {
     std::string slot;
-    std::uint64_t number = 0;
+    Signal is_settled;  ///< its record shows that the slot has another holder, or stays
     base::NodeId relief{};  ///< empty unless it moves for its load, or is failing
     bool is_failing = false;
     bool is_unpinned = false;
-    base::TimePoint drains_until = base::TimePoint::min();  ///< it is not given up before
   };
   struct Guest {
     base::TimePoint since{};
@@ -105,29 +100,27 @@ class Rebalancer {
     base::TimePoint until{};
     std::uint32_t failures = 0;
   };
-  struct Plan;
 
   [[nodiscard]] std::vector<registry::Misplaced> misplaced(bool is_quiet) const;
   void move_next();
-  void end_move(const std::string& slot, base::Duration pause);
-  void plan_next(const std::shared_ptr<Plan>& plan);
-  void plan_slot(const std::shared_ptr<Plan>& plan, const registry::Misplaced& slot);
+  Task<> move_batches();
+  [[nodiscard]] bool choose_batch();
+  Task<> move_slot(Move move, std::shared_ptr<void> batch);
+  [[nodiscard]] static bool may_begin(const Move& move, const Pins& pins);
+  void call_off(const std::string& slot);
+  Task<> count_in(control::MoveRow* row, std::string slot, bool moves_pinned,
+                  std::array<std::shared_ptr<void>, 2> tokens);
+  Task<> renew_report(std::string slot);
   void describe_pins();
   [[nodiscard]] bool has_half_its_share(const base::NodeId& node, const std::string& kind) const;
-  void begin(const Move& move, const Pins& pins);
-  void drain(const Move& move);
-  void give_up(const Move& move);
-  [[nodiscard]] bool is_current(const Move& move) const {
-    const auto found = moves_.find(move.slot);
-    return found != moves_.end() && found->second.number == move.number;
-  }
 
-  ClusterLoop& loop_;
+  ClusterTasks tasks_;
   actors::ActorSystem& system_;
   const Claims& claims_;
   Catalog& catalog_;
   Locator& locator_;
   TreeSupervisor& trees_;
+  ActorDrain& actor_drain_;
   std::map<std::string, Move> moves_;            ///< of the present batch
   std::map<std::string, base::NodeId> reliefs_;  ///< for the next one
   std::set<std::string> failing_;                ///< those of them whose starts fail
@@ -136,9 +129,9 @@ class Rebalancer {
   PinnedSlots pinned_;
   std::string pins_;
   std::set<std::string> unpinned_;  ///< the slots whose next move an operator has forced
-  EmptySlot empty_slot_;
-  std::uint64_t moves_begun_ = 0;
   std::uint64_t moves_by_load_ = 0;
+  bool is_moving_ = false;
+  bool has_slot_stayed_ = false;  ///< in the present batch
   bool moves_now_ = false;
   bool is_stopped_ = false;
 };

@@ -18,32 +18,26 @@ class SlotKeeperTest : public WithCatalog {
                   .end = clock.now() + 5s});
     keeper.close({slot, catalog.epoch_of(slot) - epochs_ago, {}, "a test"});
   }
-  void look_for(base::Duration time) {
-    for (const base::TimePoint end = clock.now() + time; clock.now() < end;) {
-      run_for(5ms);
-      keeper.look_again();
-    }
-  }
 
-  SlotKeeper keeper{loop, system, claims, catalog};
+  SlotKeeper keeper{tasks, claims, catalog};
   std::string slot;
 };
 
 TEST_F(SlotKeeperTest, KeepsASlotOpenForItsEarlierHandlersOnly) {
   close_during(2'000);
-  look_for(1s);
+  run_for(1s);
   EXPECT_NE(catalog.epoch_of(slot), 0U);
-  EXPECT_EQ(keeper.names_to_defer(), std::vector<std::string>{"job/1"});
+  EXPECT_EQ(keeper.names_to_hold(), std::vector<std::string>{"job/1"});
   ASSERT_EQ(find("job/1").tell(Add{60'000}), base::Outcome::accepted);
-  look_for(1'100ms);
+  run_for(1'100ms);
   EXPECT_FALSE(keeper.keeps_any());
 }
 
 TEST_F(SlotKeeperTest, ClosesTheSlotAtItsEndDespiteAHandler) {
   close_during(60'000);
-  look_for(4'900ms);
+  run_for(4'900ms);
   EXPECT_TRUE(keeper.keeps(slot));
-  look_for(200ms);
+  run_for(200ms);
   EXPECT_FALSE(keeper.keeps(slot));
   EXPECT_FALSE(catalog.actor_of("job/1"));
 }

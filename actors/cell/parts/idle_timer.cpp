@@ -64,7 +64,7 @@ void IdleTimer::look() {
       }
       // A notice overtakes unstashed messages, and those that a drain holds back.
       if (const auto& parts = cell_.parts();
-          parts.deferred || (parts.stash && parts.stash->has_next())) {
+          parts.is_held() || (parts.stash && parts.stash->has_next())) {
         arm(idle_max_);
       } else {
         tell_if_idle();

@@ -18,7 +18,7 @@ class LateWork {
   struct Piece {
     ReplyAddress asker{};  ///< empty for a job
     base::TimePoint deadline = base::time_never;
-    bool is_marked = false;           ///< see ActorCell::mark_open_handlers()
+    bool is_marked = false;           ///< see DrainTerms::is_for_open_handlers
     std::function<void()> cut_off{};  ///< of a stream, when the actor's object has ended
   };
 

@@ -118,6 +118,7 @@ class LoneNode : public ::testing::Test, private RouterListener {
   ClusterLoop loop;
   Kinds kinds;
   actors::ActorSystem system{{.node = self, .own_threads = false}, clock, scheduler};
+  ClusterTasks tasks{loop, system};
   NameDirectory names{system.core()};
   Router router{system.core(), names, *this};
   store::testing::SimulatedDatabase database{base::Random{1}};
@@ -214,6 +215,21 @@ class WithHosting : public LoneNode {
     return static_cast<bool>(names.holder_here(name));
   }
 
+  /// The steps of NodeDrain::drain() before it tells the cluster.
+  void drain(base::Duration time) { tasks.spawn(drain_slots(time)); }
+  Task<> drain_slots(base::Duration time) {
+    hosting.drain_course().enter(DrainPhase::announced);
+    Drainer& slots = hosting.begin_drain(time);
+    if (co_await slots.await_turn()) {
+      co_await slots.finish_handlers();
+      co_await slots.finish_jobs_and_mail();
+      co_await slots.finish_crews();
+    }
+    hosting.begin_handover();
+    may_leave = true;
+  }
+
+  bool may_leave = false;
   int recorded = 0;
   Crews crews{system, kinds};
   Hosting hosting{
