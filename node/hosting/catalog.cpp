@@ -25,6 +25,7 @@ constexpr base::Duration failed_starts_kept = std::chrono::minutes{1};
 /// A state that is due later costs no memory meanwhile: Waker finds it in the store.
 constexpr base::Duration due_soon = std::chrono::minutes{1};
 constexpr base::Duration forget_interval = std::chrono::milliseconds{100};
+constexpr base::Duration store_retry_interval = std::chrono::milliseconds{250};
 constexpr std::size_t resumed_bytes_max = registry::store_bytes_max / 2;
 
 void note_stop_by_name(actors::ActorSystem& system, base::ActorId actor) {
@@ -97,6 +98,12 @@ void Catalog::open(const registry::Record& record, const OwnActor* own) {
     return;
   }
   Slot& slot = found->second;
+  // The record forgets its stops once the slot is bound, and only an actor with a store can save them.
+  if (!record.stopped.empty() && slot.state != Slot::State::closing &&
+      activator_.lacks_store(slot.kind)) {
+    run_after(system_, store_retry_interval, [this, record] { open(record); });
+    return;
+  }
   slot.is_arriving = false;
   if (slot.state == Slot::State::closing) {
     finish_if_empty(record.name);
