@@ -171,11 +171,11 @@ std::optional<base::TimePoint> Activation::sleep_early(base::TimePoint idle_sinc
   return cell_->sleep_early(idle_since);
 }
 
-std::optional<QueuePlace> Activation::place_in_queue() const {
-  return cell_->place_in_queue();
+std::optional<QueuePosition> Activation::position_in_queue() const {
+  return cell_->position_in_queue();
 }
 
-Tie Activation::tie() const {
+Tie Activation::pin() const {
   return cell_->tie();
 }
 

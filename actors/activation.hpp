@@ -27,7 +27,7 @@ class StateKeeper;
 class SystemCore;
 struct Incident;
 struct Lineage;
-struct QueuePlace;
+struct QueuePosition;
 
 /// A handle to an actor that runs in this process, and all that a node may do with it.
 ///
@@ -129,11 +129,11 @@ class Activation {
   /// Otherwise it returns when the actor was last needed.
   [[nodiscard]] std::optional<base::TimePoint> sleep_early(base::TimePoint idle_since) const;
   /// Empty unless it could sleep now, and a job of it waits for a worker.
-  [[nodiscard]] std::optional<QueuePlace> place_in_queue() const;
+  [[nodiscard]] std::optional<QueuePosition> position_in_queue() const;
 
   // Moves and drains.
   /// What the actor would lose if it moved to another node now.
-  [[nodiscard]] Tie tie() const;
+  [[nodiscard]] Tie pin() const;
   /// Whether a message of deliver() waits for a receiver that does not take it.
   [[nodiscard]] bool has_stalled_delivery() const;
   /// The nodes that run its jobs. A worker that is a client outlives the nodes, and has none.

@@ -250,11 +250,11 @@ class Actor {
     const std::string full = Names::joined(name, key...);
     names().check_start(full, key...);
     const ActorRef<A> started{names().find_any(full)};
-    give_order(Names::Order::start, full);
+    give_command(Names::Order::start, full);
     return started;
   }
   /// Ends the actor of a name, wherever it runs.
-  void stop(const std::string& name) const { give_order(Names::Order::stop, name); }
+  void stop(const std::string& name) const { give_command(Names::Order::stop, name); }
   /// Sends a message to all actors that have subscribed to the topic; see Names::publish().
   template <base::Message M>
   [[nodiscard]] base::Outcome publish(const std::string& topic, M message) const {
@@ -545,7 +545,7 @@ class Actor {
   TimerId add_timer(base::Duration delay, const MessageType& message, MessageMaker maker);
   TimerId add_repeated_timer(base::Duration interval, const MessageType& message,
                              MessageMaker maker);
-  void give_order(Names::Order order, const std::string& name) const;
+  void give_command(Names::Order order, const std::string& name) const;
   void deliver_any(const AnyRef& to, const Envelope& message, const DeliveryOptions& options,
                    const DeliveryTraits& traits);
   void remind_any(base::WallTime from, base::Duration delay, const Envelope& message,

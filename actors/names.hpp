@@ -170,7 +170,7 @@ class Names {
   /// The same as start_any() or stop(). Calls `recorded`, from any thread, once the order outlives
   /// this node or can have no effect. It does not wait until an actor has started or ended. Never
   /// calls it if the node ends first. The orders for one name take effect in sequence.
-  virtual void give_order(Order order, const std::string& name, std::function<void()> recorded) {
+  virtual void give_command(Order order, const std::string& name, std::function<void()> recorded) {
     if (order == Order::start) {
       start_any(name);
     } else {

@@ -7,10 +7,10 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/durable/deferred_values.hpp"
+#include "actors/durable/failed_attempts.hpp"
 #include "actors/durable/failure_notes.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/queue_marks.hpp"
-#include "actors/durable/setbacks.hpp"
 #include "actors/state/work_phase.hpp"
 #include "base/check.hpp"
 

@@ -12,7 +12,7 @@ namespace troupe::base {
 
 namespace {
 
-constexpr Duration oom_look_interval = std::chrono::milliseconds{200};
+constexpr Duration oom_poll_interval = std::chrono::milliseconds{200};
 /// A shell exits only when its killed command has given back its memory.
 constexpr Duration oom_shell_delay_max = std::chrono::seconds{5};
 
@@ -89,11 +89,11 @@ OomWatch::OomWatch() : file_(own_oom_file()), survived_(oom_kills_in(file_)) {}
 OomWatch::OomWatch(const std::string& root)
     : file_(find_oom_file(root)), survived_(oom_kills_in(file_)) {}
 
-void OomWatch::look(pid_t child, TimePoint now) {
-  if (now < next_look()) {
+void OomWatch::poll(pid_t child, TimePoint now) {
+  if (now < next_poll()) {
     return;
   }
-  next_look_ = now + oom_look_interval;
+  next_poll_ = now + oom_poll_interval;
   if (const auto kills = oom_kills_in(file_); kills > survived_ && !has_pending_sigkill(child)) {
     survived_ = kills;
     survived_at_ = now;

@@ -19,7 +19,7 @@ namespace troupe::base {
 ///
 /// Not thread-safe. It is made before the child starts. The cgroup counts its kills, but does not
 /// name the victims. So another SIGKILL is mistaken for one if it follows a kill before the next
-/// look(). Without such a count, all answers are false.
+/// poll(). Without such a count, all answers are false.
 class OomWatch {
  public:
   /// Follows the words that say how the child has ended.
@@ -29,10 +29,10 @@ class OomWatch {
   OomWatch();
   explicit OomWatch(const std::string& root);
 
-  /// Sets aside the kills that the child has survived. Does nothing before next_look().
-  void look(pid_t child, TimePoint now);
+  /// Sets aside the kills that the child has survived. Does nothing before next_poll().
+  void poll(pid_t child, TimePoint now);
 
-  [[nodiscard]] TimePoint next_look() const { return survived_ ? next_look_ : time_never; }
+  [[nodiscard]] TimePoint next_poll() const { return survived_ ? next_poll_ : time_never; }
   /// Whether a kill explains this status of waitpid(): SIGKILL, or the exit code 137 with which a
   /// shell reports that of its command.
   [[nodiscard]] bool explains(int status, TimePoint now) const;
@@ -41,7 +41,7 @@ class OomWatch {
   std::string file_;
   std::optional<std::uint64_t> survived_;
   std::optional<TimePoint> survived_at_;
-  TimePoint next_look_{};
+  TimePoint next_poll_{};
 };
 
 }  // namespace troupe::base

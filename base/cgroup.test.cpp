@@ -47,7 +47,7 @@ TEST_F(OomWatchTest, ExplainsOnlyASigkillAfterANewKill) {
 
 TEST_F(OomWatchTest, ReadsVersion1InAContainer) {
   write("proc/self/cgroup", "4:memory:/docker/a\n0::/\n");
-  EXPECT_EQ(OomWatch{root}.next_look(), time_never) << "there is no count yet";
+  EXPECT_EQ(OomWatch{root}.next_poll(), time_never) << "there is no count yet";
   write("sys/fs/cgroup/memory/memory.oom_control", "oom_kill_disable 0\noom_kill 0\n");
   const OomWatch watch{root};
   write("sys/fs/cgroup/memory/memory.oom_control", "oom_kill_disable 0\noom_kill 1\n");
@@ -57,7 +57,7 @@ TEST_F(OomWatchTest, ReadsVersion1InAContainer) {
 TEST_F(OomWatchTest, SetsAsideAKillThatTheChildHasSurvived) {
   OomWatch watch{root};
   count(4);
-  watch.look(::getpid(), {});
+  watch.poll(::getpid(), {});
   EXPECT_FALSE(watch.explains(killed, {}));
   EXPECT_TRUE(watch.explains(reported_by_shell, {}));
   EXPECT_FALSE(watch.explains(reported_by_shell, TimePoint{} + std::chrono::minutes{1}));
@@ -74,7 +74,7 @@ TEST_F(OomWatchTest, KeepsTheKillOfAChildThatIsDying) {
   ::kill(child, SIGKILL);
   siginfo_t info{};
   ASSERT_EQ(::waitid(P_PID, static_cast<id_t>(child), &info, WEXITED | WNOWAIT), 0);
-  watch.look(child, {});
+  watch.poll(child, {});
   int status = 0;
   ASSERT_EQ(::waitpid(child, &status, 0), child);
   EXPECT_TRUE(watch.explains(status, {}));

@@ -21,7 +21,7 @@ class NumberMap {
     if (key == 0) {
       return of_zero_ ? &*of_zero_ : nullptr;
     }
-    Item* const item = items_.empty() ? nullptr : &items_[place_of(key)];
+    Item* const item = items_.empty() ? nullptr : &items_[bucket_of(key)];
     return item != nullptr && item->key == key ? &item->value : nullptr;
   }
   /// Adds the key if it is missing.
@@ -33,8 +33,8 @@ class NumberMap {
     if (key == 0) {
       of_zero_.reset();
     } else if (find(key) != nullptr) {
-      close_gap(place_of(key));
-      if (16 * --used_ < items_.size() && items_.size() > places_kept) {
+      close_gap(bucket_of(key));
+      if (16 * --used_ < items_.size() && items_.size() > buckets_kept) {
         resize(items_.size() / 4);
       }
     }
@@ -61,11 +61,11 @@ class NumberMap {
 
  private:
   struct Item {
-    std::uint64_t key = 0;  ///< 0: the place is free
+    std::uint64_t key = 0;  ///< 0: the bucket is free
     T value{};
   };
   /// A smaller table does not shrink, so that bursts do not rebuild it.
-  static constexpr std::size_t places_kept = 1'024;
+  static constexpr std::size_t buckets_kept = 1'024;
 
   /// Fibonacci hashing, because keys may differ in few bits.
   [[nodiscard]] std::size_t home_of(std::uint64_t key) const {
@@ -73,7 +73,7 @@ class NumberMap {
   }
   [[nodiscard]] std::size_t wrapped(std::size_t place) const { return place & (items_.size() - 1); }
   /// Where the key lies, or where it would.
-  [[nodiscard]] std::size_t place_of(std::uint64_t key) const {
+  [[nodiscard]] std::size_t bucket_of(std::uint64_t key) const {
     std::size_t place = home_of(key);
     while (items_[place].key != key && items_[place].key != 0) {
       place = wrapped(place + 1);
@@ -89,7 +89,7 @@ class NumberMap {
       resize(items_.empty() ? 8 : 2 * items_.size());
     }
     ++used_;
-    Item& item = items_[place_of(key)];
+    Item& item = items_[bucket_of(key)];
     item.key = key;
     return item.value;
   }
@@ -106,12 +106,12 @@ class NumberMap {
     shift_ = static_cast<unsigned>(64 - std::countr_zero(places));
     for (Item& item : old) {
       if (item.key != 0) {
-        items_[place_of(item.key)] = std::move(item);
+        items_[bucket_of(item.key)] = std::move(item);
       }
     }
   }
 
-  /// A key lies at its home or in one of the next places, without a gap. The size is a power of 2.
+  /// A key lies at its home or in one of the next buckets, without a gap. The size is a power of 2.
   std::vector<Item> items_;
   unsigned shift_ = 0;
   std::size_t used_ = 0;

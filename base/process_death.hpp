@@ -9,7 +9,7 @@ namespace troupe::base {
 
 /// The code of an actor has ended a process. The store of names keeps these for all nodes.
 struct ProcessDeath {
-  std::string process{};          ///< the first life of its node, such as "n1#17"
+  std::string process{};          ///< the first incarnation of its node, such as "n1#17"
   std::string cause{};            ///< such as "SIGSEGV"
   std::string actor{};            ///< the name or class of the actor, or of its topmost parent
   std::string child{};            ///< that of the actor itself, if it has a parent

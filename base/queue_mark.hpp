@@ -43,7 +43,7 @@ struct QueueMark {
   bool operator==(const QueueMark&) const = default;
 };
 
-/// A place in the index.
+/// A position in the index.
 struct MarkRow {
   std::string key{};
   std::string sender{};

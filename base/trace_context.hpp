@@ -7,7 +7,7 @@
 
 namespace troupe::base {
 
-/// The place of a message in a trace. Nodes send it as it lies in memory.
+/// The position of a message in a trace. Nodes send it as it lies in memory.
 struct TraceContext {
   /// As `span`, from a client that records no span of its own.
   static constexpr std::uint64_t no_parent = ~std::uint64_t{0};

@@ -8,8 +8,8 @@
 
 namespace troupe::base {
 
-/// The place of a sender that sleeps although its work waits. It is stored as the due time of the
-/// state, so that the store's index orders the senders by list, and within a list by time. See
+/// The position of a sender that sleeps although its work waits. It is stored as the due time of
+/// the state, so that the store's index orders the senders by list, and within a list by time. See
 /// docs/decisions/waiting-work-lives-in-the-store.md.
 ///
 /// These due times lie in the years 1972 to 1974. So a release without lists wakes their actors.
@@ -53,7 +53,7 @@ struct WaitingList {
   static constexpr std::int64_t no_time = (std::int64_t{1} << time_bits) - 1;
 };
 
-/// False if a state with this due time has neither messages nor orders that wait.
+/// False if a state with this due time has neither messages nor commands that wait.
 [[nodiscard]] constexpr bool may_have_outbox(WallTime due) {
   return due == WallTime{} || WaitingList::holds(due);
 }

@@ -13,26 +13,26 @@ troupe_module(node
     control/named_values.hpp
     control/handler_why.hpp control/pool_why.hpp control/pool_workers.hpp control/stash_why.hpp control/why.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/crews.hpp
-    hosting/enum_book.hpp
+    hosting/enum_registry.hpp
     hosting/hosted_kinds.hpp hosting/kinds.hpp hosting/locator.hpp hosting/name_options.hpp
-    hosting/orders.hpp hosting/past_ends.hpp hosting/pools.hpp hosting/run_after.hpp
+    hosting/name_commands.hpp hosting/past_ends.hpp hosting/pools.hpp hosting/run_after.hpp
     hosting/supervision.hpp hosting/tree_supervisor.hpp
     hosting/child_lists.hpp hosting/down_names.hpp hosting/kind_changes.hpp
     hosting/root_retries.hpp hosting/start_order.hpp hosting/stop_order.hpp
     loop/cluster_loop.hpp loop/cluster_tasks.hpp loop/cluster_thread.hpp
     migration/actor_drain.hpp migration/drain_pacer.hpp migration/drainer.hpp migration/handover.hpp
     migration/load_balancer.hpp migration/pinned_slots.hpp
-    migration/rebalancer.hpp migration/relief_plan.hpp
+    migration/rebalancer.hpp migration/offload_plan.hpp
     migration/failing_slots.hpp migration/silent_peers.hpp
     monitoring/busy_sampler.hpp monitoring/crash_watch.hpp monitoring/job_watch.hpp
-    monitoring/load_book.hpp
+    monitoring/load_rates.hpp
     migration/drain_phase.hpp migration/open_handlers.hpp migration/successors.hpp migration/last_mail.hpp
     migration/mail_pass.hpp migration/mail_rule.hpp migration/slot_keeper.hpp
     monitoring/merging.hpp monitoring/metrics.hpp monitoring/node_watch.hpp
     monitoring/pool_health.hpp monitoring/queues.hpp monitoring/topic_clients.hpp
     monitoring/topic_listener.hpp monitoring/topic_ring.hpp monitoring/watch_actor.hpp
     monitoring/worker_load.hpp
-    names/cluster_store.hpp names/death_book.hpp names/join_report.hpp names/names_access.hpp
+    names/cluster_store.hpp names/death_registry.hpp names/join_report.hpp names/names_access.hpp
     names/loss_watch.hpp
     names/names_store.hpp names/shared_names.hpp names/steadiness.hpp names/store_identity.hpp
     process/build_id.hpp process/incarnation.hpp process/job_access.hpp process/node_keys.hpp
@@ -68,24 +68,24 @@ troupe_module(node
     control/state_control.cpp control/stream_relay.cpp control/tree_control.cpp control/why.cpp
     control/lost_nodes.cpp control/work.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/crews.cpp
-    hosting/enum_book.cpp
-    hosting/hosted_kinds.cpp hosting/kinds.cpp hosting/locator.cpp hosting/orders.cpp
+    hosting/enum_registry.cpp
+    hosting/hosted_kinds.cpp hosting/kinds.cpp hosting/locator.cpp hosting/name_commands.cpp
     hosting/pools.cpp hosting/tree_supervisor.cpp
     hosting/child_lists.cpp hosting/down_names.cpp hosting/kind_changes.cpp
     hosting/root_retries.cpp hosting/start_order.cpp hosting/stop_order.cpp
     loop/cluster_loop.cpp loop/cluster_tasks.cpp loop/cluster_thread.cpp
     migration/actor_drain.cpp migration/drain_pacer.cpp migration/drainer.cpp migration/handover.cpp
     migration/load_balancer.cpp migration/pinned_slots.cpp
-    migration/rebalancer.cpp migration/relief_plan.cpp
+    migration/rebalancer.cpp migration/offload_plan.cpp
     migration/failing_slots.cpp migration/last_mail.cpp
     migration/mail_pass.cpp migration/mail_rule.cpp migration/slot_keeper.cpp
-    monitoring/busy_sampler.cpp monitoring/job_watch.cpp monitoring/load_book.cpp
+    monitoring/busy_sampler.cpp monitoring/job_watch.cpp monitoring/load_rates.cpp
     monitoring/merging.cpp monitoring/metrics.cpp monitoring/node_watch.cpp
     monitoring/otlp_settings.cpp monitoring/otlp_verdict.cpp monitoring/pool_health.cpp
     monitoring/queues.cpp monitoring/span_exporter.cpp monitoring/topic_clients.cpp
     monitoring/topic_listener.cpp monitoring/topic_ring.cpp monitoring/watch_actor.cpp
     monitoring/worker_load.cpp monitoring/crash_watch.cpp monitoring/unreadable_watch.cpp
-    names/cluster_store.cpp names/death_book.cpp names/death_note.cpp names/join_report.cpp
+    names/cluster_store.cpp names/death_registry.cpp names/death_note.cpp names/join_report.cpp
     names/loss_watch.cpp
     names/names_access.cpp names/shared_names.cpp names/steadiness.cpp names/store_identity.cpp
     process/build_id.cpp process/death_watch.cpp process/fatal_signals.cpp process/heap.cpp
@@ -111,10 +111,10 @@ troupe_module(node
     child/child_process.test.cpp child/command_template.test.cpp child/worker_channel.test.cpp
     config/config.test.cpp config/pool_settings.test.cpp config/config_flags.test.cpp
     control/conditions.test.cpp control/lost_nodes.test.cpp control/overload.test.cpp control/why.test.cpp
-    hosting/enum_book.test.cpp hosting/hosted_kinds.test.cpp hosting/kinds.test.cpp
+    hosting/enum_registry.test.cpp hosting/hosted_kinds.test.cpp hosting/kinds.test.cpp
     loop/cluster_thread.test.cpp
     migration/failing_slots.test.cpp migration/pinned_slots.test.cpp
-    migration/rebalancer.test.cpp migration/relief_plan.test.cpp
+    migration/rebalancer.test.cpp migration/offload_plan.test.cpp
     migration/drain_phase.test.cpp migration/mail_rule.test.cpp
     monitoring/metrics.test.cpp monitoring/otlp_settings.test.cpp monitoring/otlp_verdict.test.cpp
     monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp monitoring/crash_watch.test.cpp
@@ -179,7 +179,7 @@ if(TARGET node-tests)
     SOURCES
       hosting.test.cpp
       hosting/activator.test.cpp hosting/catalog.test.cpp hosting/claims.test.cpp
-      hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
+      hosting/locator.test.cpp hosting/name_commands.test.cpp hosting/tree_supervisor.test.cpp
       migration/last_mail.test.cpp migration/slot_keeper.test.cpp
       loop/cluster_tasks.test.cpp migration/actor_drain.test.cpp migration/open_handlers.test.cpp
       migration/successors.test.cpp

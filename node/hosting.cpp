@@ -36,7 +36,7 @@ Hosting::Hosting(Parts parts)
       locator_(parts_.loop, parts_.system, parts_.names, parts_.router, hosted_, claims_, catalog_,
                trees_),
       handover_(parts_.loop, parts_.system, parts_.names, parts_.router, claims_, locator_),
-      orders_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, trees_),
+      commands_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, trees_),
       evictor_(parts_.loop, parts_.system, catalog_, parts_.memory),
       pacer_(parts_.loop, parts_.system, parts_.names, catalog_, evictor_, parts_.states),
       waker_(parts_.loop, parts_.system, parts_.kinds, claims_, catalog_, locator_, pacer_,
@@ -48,7 +48,7 @@ Hosting::Hosting(Parts parts)
       balancer_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_,
                 parts_.gauges) {
   parts_.names.set_starter(locator_);
-  locator_.set_defer_behind_stop(std::bind_front(&Orders::defer_behind_stop, &orders_));
+  locator_.set_defer_behind_stop(std::bind_front(&NameCommands::defer_behind_stop, &commands_));
   catalog_.set_on_listed([this](base::WallTime due) { waker_.on_listed(due); });
   catalog_.set_on_failed_start([this](Catalog::FailedStart failed) {
     parts_.loop.post([this, own = std::move(failed)] { failing_.on_failed_start(own); });
@@ -107,13 +107,14 @@ void Hosting::start_kind(const std::string& kind, NameOptions options, Done done
   });
 }
 
-void Hosting::give_order(actors::Names::Order order, const std::string& name,
-                         std::function<void()> recorded) {
-  // Only stored actors want to know that an order is recorded.
+void Hosting::give_command(actors::Names::Order command, const std::string& name,
+                           std::function<void()> recorded) {
+  // Only stored actors want to know that a command is recorded.
   const auto origin = recorded ? Claims::Origin{parts_.system.core().lease().boot()} : std::nullopt;
-  const auto verb = order == actors::Names::Order::start ? Orders::Verb::start : Orders::Verb::stop;
+  const auto verb =
+      command == actors::Names::Order::start ? NameCommands::Verb::start : NameCommands::Verb::stop;
   give(verb, name, origin, [=, this, recorded = std::move(recorded)](const auto& result) {
-    if (verb == Orders::Verb::start && !result.ok()) {
+    if (verb == NameCommands::Verb::start && !result.ok()) {
       report_failed_start(name, result.error(), origin);
     }
     if (recorded && (result.ok() || result.error().code != Errc::closed)) {
@@ -126,7 +127,7 @@ void Hosting::give_order(actors::Names::Order order, const std::string& name,
 void Hosting::report_failed_start(const std::string& name, const Error& error,
                                   Claims::Origin origin) {
   if (error.code == Errc::limit_exceeded) {
-    orders_.note_unstarted(name, error.context);
+    commands_.note_unstarted(name, error.context);
   } else if (error.code == Errc::refused) {
     base::log(base::LogLevel::error, "node", "start() of '{}' has failed: {}", name, error.context);
   } else {
@@ -139,25 +140,27 @@ void Hosting::report_failed_start(const std::string& name, const Error& error,
 }
 
 void Hosting::start(const std::string& name, Done done) {
-  give(Orders::Verb::start, name, parts_.system.core().lease().boot(), std::move(done));
+  give(NameCommands::Verb::start, name, parts_.system.core().lease().boot(), std::move(done));
 }
 
-void Hosting::give(Orders::Verb verb, const std::string& name, Claims::Origin origin, Done then) {
+void Hosting::give(NameCommands::Verb verb, const std::string& name, Claims::Origin origin,
+                   Done then) {
   FreshStarts& fresh = parts_.names.fresh_starts();
   fresh.remove(name);
-  const std::uint64_t start = verb == Orders::Verb::start ? fresh.add(name) : 0;
+  const std::uint64_t start = verb == NameCommands::Verb::start ? fresh.add(name) : 0;
   const Done done = [this, name, start, then = std::move(then)](const auto& result) {
     parts_.names.fresh_starts().note_recorded(name, start, parts_.system.clock().now());
     then(result);
   };
-  const auto time = verb == Orders::Verb::stop ? orders_.time_of_stop(name, parts_.names) : nullptr;
-  parts_.loop.post([=, this] { orders_.give(verb, name, done, time, origin); });
+  const auto time =
+      verb == NameCommands::Verb::stop ? commands_.time_of_stop(name, parts_.names) : nullptr;
+  parts_.loop.post([=, this] { commands_.give(verb, name, done, time, origin); });
 }
 
 void Hosting::stop(const std::string& name, Done done) {
   parts_.loop.post(
-      [this, name, done = std::move(done), time = orders_.time_of_stop(name, parts_.names)] {
-        orders_.give(Orders::Verb::stop_and_wait, name, done, time);
+      [this, name, done = std::move(done), time = commands_.time_of_stop(name, parts_.names)] {
+        commands_.give(NameCommands::Verb::stop_and_wait, name, done, time);
       });
 }
 
@@ -179,23 +182,23 @@ void Hosting::check_class(const std::string& name, const actors::Names::Expected
 
 void Hosting::replace_state(const std::string& name, const base::Bytes& fields,
                             const Erased& done) {
-  const Place place = claims_.place_of(name);
-  const registry::Record* record = claims_.cluster().find(place.slot);
+  const NameLocation location = claims_.location_of(name);
+  const registry::Record* record = claims_.cluster().find(location.slot);
   const Catalog::LockedWork erase = [this, name, fields, done](const auto& unlock) {
     replace_now(name, fields, [done, unlock](const auto& result) {
       unlock();
       done(result);
     });
   };
-  if (place.is_single && record == nullptr && !place.slot.empty() &&
+  if (location.is_single && record == nullptr && !location.slot.empty() &&
       registry::is_placeable(claims_.cluster().self())) {
     replace_free_name(name, fields, done);
-  } else if (!place.is_single && record != nullptr && registry::is_held(record->state) &&
-             catalog_.epoch_of(place.slot) == 0) {
+  } else if (!location.is_single && record != nullptr && registry::is_held(record->state) &&
+             catalog_.epoch_of(location.slot) == 0) {
     done(Error{Errc::unavailable, "'" + name + "' is moving to another node; try again"});
-  } else if (record == nullptr || (!place.is_single && !registry::is_held(record->state))) {
+  } else if (record == nullptr || (!location.is_single && !registry::is_held(record->state))) {
     replace_now(name, fields, done);
-  } else if (place.is_single || !catalog_.lock(name, erase)) {
+  } else if (location.is_single || !catalog_.lock(name, erase)) {
     done(Error{Errc::already_exists, "'" + name + "' runs on " + record->holder.name});
   }
 }
@@ -288,19 +291,19 @@ void Hosting::wake_listed(const std::string& name, const std::function<void()>& 
   }
   store->read(name, [this, &loop = parts_.loop, name, then](const auto& state) {
     loop.post([this, name, then, is_listed = state.ok() && base::WaitingList::holds(state->due)] {
-      constexpr int looks_a_second = 20;
-      await_start(name, is_listed && waker_.wake(name) ? looks_a_second : 0, then);
+      constexpr int polls_a_second = 20;
+      await_start(name, is_listed && waker_.wake(name) ? polls_a_second : 0, then);
     });
   });
 }
 
-void Hosting::await_start(const std::string& name, int looks, const std::function<void()>& then) {
-  if (looks == 0) {
+void Hosting::await_start(const std::string& name, int polls, const std::function<void()>& then) {
+  if (polls == 0) {
     then();
     return;
   }
   // An actor that has started needs a moment to load its state.
-  const int left = catalog_.actor_of(name) ? 0 : looks - 1;
+  const int left = catalog_.actor_of(name) ? 0 : polls - 1;
   run_after(parts_.system, std::chrono::milliseconds{50},
             [this, name, left, then] { await_start(name, left, then); });
 }
@@ -327,8 +330,8 @@ void Hosting::rebalance_now(bool moves_pinned) {
 void Hosting::on_members(const std::vector<registry::Member>& members) {
   hosted_.add(members);
   follow_release(members);
-  parts_.loop.post([this] { orders_.resume(); });
-  kind_changes_.look_soon();
+  parts_.loop.post([this] { commands_.resume(); });
+  kind_changes_.poll_soon();
 }
 
 void Hosting::follow_release(const std::vector<registry::Member>& members) {
@@ -346,8 +349,8 @@ void Hosting::on_returned(const base::NodeId& holder) {
 void Hosting::on_ready() {
   rules_.follow();
   trees_.on_ready();
-  kind_changes_.look_soon();
-  orders_.resume();
+  kind_changes_.poll_soon();
+  commands_.resume();
   waker_.start();
   if (!std::exchange(was_ready_, true)) {
     rebalancer_.start();
@@ -407,11 +410,11 @@ void Hosting::tell_pools_of_hosts() {
   }
 }
 
-void Hosting::on_start_here(const registry::StartHere& order) {
-  locator_.follow(order.record);  // this node may have passed messages on to the former holder
-  if (!claims_.on_granted(order)) {
-    catalog_.receive(order.record);
-    handover_.take(order.record, [this, record = order.record] {
+void Hosting::on_start_here(const registry::StartHere& command) {
+  locator_.follow(command.record);  // this node may have passed messages on to the former holder
+  if (!claims_.on_granted(command)) {
+    catalog_.receive(command.record);
+    handover_.take(command.record, [this, record = command.record] {
       catalog_.open(record);
       trees_.reconcile_soon();
     });
@@ -484,19 +487,19 @@ void Hosting::reset() {
 
 NameStatus Hosting::status(const std::string& name) const {
   using State = NameStatus::State;
-  const Place place = claims_.place_of(name);
-  const registry::Record* record = claims_.cluster().find(place.slot);
+  const NameLocation location = claims_.location_of(name);
+  const registry::Record* record = claims_.cluster().find(location.slot);
   const bool is_bound = record != nullptr && record->state == NameState::bound;
-  if (place.is_single && record != nullptr) {
+  if (location.is_single && record != nullptr) {
     return {is_bound ? State::running : State::starting, row_of(*record)};
   }
   const base::ActorId actor = catalog_.actor_of(name);
   const bool has_node = is_bound || (actor && record != nullptr);
   return {actor                                                ? State::running
-          : place.kind.empty()                                 ? State::unknown
+          : location.kind.empty()                              ? State::unknown
           : is_bound && record->holder != parts_.system.node() ? State::elsewhere
                                                                : State::asleep,
-          {name, place.kind, has_node ? record->holder.name : "", has_node ? record->epoch : 0,
+          {name, location.kind, has_node ? record->holder.name : "", has_node ? record->epoch : 0,
            actor.value, actor ? "running" : "asleep"}};
 }
 

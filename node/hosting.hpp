@@ -10,8 +10,8 @@
 #include "actors/names.hpp"
 #include "node/hosting/down_names.hpp"
 #include "node/hosting/kind_changes.hpp"
+#include "node/hosting/name_commands.hpp"
 #include "node/hosting/name_options.hpp"
-#include "node/hosting/orders.hpp"
 #include "node/migration/drainer.hpp"
 #include "node/migration/failing_slots.hpp"
 #include "node/migration/handover.hpp"
@@ -65,12 +65,12 @@ class Hosting {
   void spawn(OwnActor own, bool may_respawn, Done done);
   /// Starts an actor of a kind on the node that the options choose.
   void start_kind(const std::string& kind, NameOptions options, Done done);
-  /// See actors::Names::give_order(). `recorded` may be empty.
-  void give_order(actors::Names::Order order, const std::string& name,
-                  std::function<void()> recorded);
-  /// As give_order(), but `done` learns whether the name is started.
+  /// See actors::Names::give_command(). `recorded` may be empty.
+  void give_command(actors::Names::Order command, const std::string& name,
+                    std::function<void()> recorded);
+  /// As give_command(), but `done` learns whether the name is started.
   void start(const std::string& name, Done done);
-  /// Stops a name on any node; see Orders::Verb::stop_and_wait.
+  /// Stops a name on any node; see NameCommands::Verb::stop_and_wait.
   void stop(const std::string& name, Done done);
   /// Throws std::logic_error if this node hosts the name with a class that lacks a message of `as`.
   void check_class(const std::string& name, const actors::Names::Expected& as) const;
@@ -92,7 +92,7 @@ class Hosting {
   void on(const HoldMessages& m, const Handover::Then& reply) { handover_.on(m, reply); }
   void on(const EndActivation& m, base::TimePoint deadline,
           const std::function<void(bool)>& reply) {
-    orders_.on(m, deadline, parts_.system.clock().now() + Orders::record_wait_max, reply);
+    commands_.on(m, deadline, parts_.system.clock().now() + NameCommands::record_wait_max, reply);
   }
   /// Erases a stored state while no actor can start with it. Fails with already_exists if one runs,
   /// and with unavailable while its slot moves. Not for a name that is `elsewhere`.
@@ -119,9 +119,9 @@ class Hosting {
   void begin_handover();
   [[nodiscard]] DrainCourse& drain_course() { return drainer_.course(); }
   [[nodiscard]] Handover& handover() { return handover_; }
-  /// Whether a node that has given its slots away still has to pass on messages or orders.
+  /// Whether a node that has given its slots away still has to pass on messages or commands.
   [[nodiscard]] bool is_handing_over() {
-    return handover_.owes_messages() || orders_.is_busy() || claims_.awaits_sync();
+    return handover_.owes_messages() || commands_.is_busy() || claims_.awaits_sync();
   }
   /// By name: the handlers that a drain has cut off, and one for a timer or watch that it has lost.
   [[nodiscard]] std::map<std::string, std::uint32_t> cut_off() const;
@@ -195,12 +195,12 @@ class Hosting {
   }
 
  private:
-  void give(Orders::Verb verb, const std::string& name, Claims::Origin origin, Done then);
+  void give(NameCommands::Verb verb, const std::string& name, Claims::Origin origin, Done then);
   Task<> plan(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned);
-  void await_start(const std::string& name, int looks, const std::function<void()>& then);
+  void await_start(const std::string& name, int polls, const std::function<void()>& then);
   void report_failed_start(const std::string& name, const base::Error& error,
                            Claims::Origin origin);
-  void on_start_here(const registry::StartHere& order);
+  void on_start_here(const registry::StartHere& command);
   void on_record(const registry::Record& record);
   void tell_pools_of_hosts();
   void replace_free_name(const std::string& name, const base::Bytes& fields, const Erased& done);
@@ -217,10 +217,10 @@ class Hosting {
   Catalog catalog_;
   Locator locator_;
   Handover handover_;
-  Orders orders_;
+  NameCommands commands_;
   KindChanges kind_changes_{parts_.loop, parts_.system, parts_.names, hosted_,
                             claims_,     catalog_,      trees_};
-  DownNames down_names_{parts_.loop, parts_.system, hosted_, claims_, catalog_, trees_, orders_};
+  DownNames down_names_{parts_.loop, parts_.system, hosted_, claims_, catalog_, trees_, commands_};
   Evictor evictor_;
   WakePacer pacer_;
   Waker waker_;

@@ -14,7 +14,7 @@
 
 #include "actors/activation.hpp"
 #include "actors/host_rules.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/patterns/watchdog.hpp"
 #include "actors/scheduler/own_thread.hpp"
 #include "actors/scheduler/step_scheduler.hpp"
@@ -765,9 +765,9 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
   }
   const std::string name = options.name;
   auto done = std::make_shared<Arrival<base::Result<control::NameRow>>>();
-  const EnumBook::Done claim = [core = core_.get(), may_respawn, done,
-                                own = OwnActor{&type, std::move(factory), std::move(options)}](
-                                   const base::Result<void>& recorded) {
+  const EnumRegistry::Done claim = [core = core_.get(), may_respawn, done,
+                                    own = OwnActor{&type, std::move(factory), std::move(options)}](
+                                       const base::Result<void>& recorded) {
     if (recorded.ok()) {
       core->hosting().spawn(own, may_respawn, [done](auto result) { done->set(std::move(result)); });
     } else {
@@ -853,18 +853,18 @@ actors::AnyRef Node::find_as(const std::string& name, const Expected& as) {
 }
 
 void Node::start_any(const std::string& name) {
-  give_order(Order::start, name, nullptr);
+  give_command(Order::start, name, nullptr);
 }
 
 void Node::stop(const std::string& name) {
-  give_order(Order::stop, name, nullptr);
+  give_command(Order::stop, name, nullptr);
 }
 
-void Node::give_order(Order order, const std::string& name, std::function<void()> recorded) {
+void Node::give_command(Order order, const std::string& name, std::function<void()> recorded) {
   if (order == Order::start) {
     start_or_log();
   }
-  core_->hosting().give_order(order, name, std::move(recorded));
+  core_->hosting().give_command(order, name, std::move(recorded));
 }
 
 std::string Node::key_of(const std::string& name) const {

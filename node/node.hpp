@@ -163,7 +163,7 @@ class Node : public actors::Names {
   [[nodiscard]] actors::AnyRef find_any(const std::string& name) override;
   [[nodiscard]] actors::AnyRef find_as(const std::string& name, const Expected& as) override;
   void start_any(const std::string& name) override;
-  void give_order(Order order, const std::string& name, std::function<void()> recorded) override;
+  void give_command(Order order, const std::string& name, std::function<void()> recorded) override;
   [[nodiscard]] std::vector<actors::Member> members() const override;
   [[nodiscard]] base::Outcome publish_any(const std::string& topic,
                                           actors::Envelope&& message) override;

@@ -16,27 +16,27 @@
 #include "actors/patterns/watchdog.hpp"
 #include "base/mutex.hpp"
 #include "jobs/batch/batch_fences.hpp"
-#include "node/loop/cluster_loop.hpp"
 #include "node/config/config.hpp"
 #include "node/control/conditions.hpp"
 #include "node/control/lost_nodes.hpp"
 #include "node/control/overload.hpp"
-#include "node/hosting/crews.hpp"
-#include "node/hosting/enum_book.hpp"
 #include "node/hosting.hpp"
+#include "node/hosting/crews.hpp"
+#include "node/hosting/enum_registry.hpp"
 #include "node/hosting/kinds.hpp"
-#include "node/names/death_book.hpp"
+#include "node/loop/cluster_loop.hpp"
+#include "node/monitoring/busy_sampler.hpp"
+#include "node/monitoring/crash_watch.hpp"
+#include "node/monitoring/metrics.hpp"
+#include "node/monitoring/unreadable_watch.hpp"
+#include "node/names/death_registry.hpp"
 #include "node/names/join_report.hpp"
 #include "node/names/names_access.hpp"
 #include "node/names/steadiness.hpp"
 #include "node/node.hpp"
-#include "node/monitoring/crash_watch.hpp"
 #include "node/node_drain.hpp"
-#include "node/monitoring/metrics.hpp"
-#include "node/monitoring/unreadable_watch.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/router.hpp"
-#include "node/monitoring/busy_sampler.hpp"
 #include "protocol/witness_protocol.hpp"
 #include "registry/cluster.hpp"
 #include "transport/transport.hpp"
@@ -137,10 +137,10 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] NodeWatch& watch() { return *watch_; }
   [[nodiscard]] Crews& crews() { return crews_; }
   [[nodiscard]] NamesAccess& names_access() { return names_access_; }
-  [[nodiscard]] DeathBook& deaths() { return deaths_; }
+  [[nodiscard]] DeathRegistry& deaths() { return deaths_; }
   /// Up to date with the settings.
   [[nodiscard]] LostNodes& lost_nodes();
-  [[nodiscard]] EnumBook& enums() { return enums_; }
+  [[nodiscard]] EnumRegistry& enums() { return enums_; }
   void take_report(const control::ReportDeath& report);
   /// Whether this node gets no new names.
   void cordon(bool is_cordoned) { apply(cluster_->cordon(is_cordoned, clock_.now())); }
@@ -245,7 +245,7 @@ class NodeCore final : public RouterListener {
   ClusterLoop loop_;
   Kinds kinds_;
   actors::ActorSystem system_;
-  const actors::RunBook& runs_ = system_.core().runs();
+  const actors::RunTracker& runs_ = system_.core().runs();
   NameDirectory names_;
   Router router_;
   Crews crews_;
@@ -269,10 +269,10 @@ class NodeCore final : public RouterListener {
   LostNodes lost_nodes_;
   const std::function<void(const registry::StoreId&)> remember_store_;
   NamesAccess names_access_;
-  DeathBook deaths_{system_.core().suspects(),
-                    [this] { apply(cluster_->refresh_all(clock_.now())); }};
-  EnumBook enums_{config_.forget_enums,
-                  [this](registry::Settings change) { hosting_.set(std::move(change)); }};
+  DeathRegistry deaths_{system_.core().suspects(),
+                        [this] { apply(cluster_->refresh_all(clock_.now())); }};
+  EnumRegistry enums_{config_.forget_enums,
+                      [this](registry::Settings change) { hosting_.set(std::move(change)); }};
   const std::function<std::uint64_t(std::uint64_t)> next_incarnation_;
   /// Created in start(), when the address is known.
   std::optional<registry::Cluster> cluster_;

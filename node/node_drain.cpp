@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "actors/activation.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/patterns/topic.hpp"
 #include "actors/scheduler/no_waiting.hpp"
 #include "actors/state/failure_note.hpp"
@@ -159,7 +159,7 @@ void NodeDrain::announce() {
 Task<> NodeDrain::attend_clients() {
   for (ClientGate& clients = parts_.router.clients();;) {
     if (!course_.has_reached(DrainPhase::clients)) {
-      const actors::RunBook::OpenRuns open = runs().open_runs();
+      const actors::RunTracker::OpenRuns open = runs().open_runs();
       // In the handover, the workers outside of this node have other nodes to ask.
       const bool has_jobs = open.has_own || (open.has_external && course_.is_before_handover());
       clients.set_intake(has_jobs ? ClientIntake::all : ClientIntake::no_messages);
@@ -244,7 +244,8 @@ bool NodeDrain::has_all_answers() {
   const bool may_have_work =
       parts_.router.open_requests() > parts_.hosting.handover().open_requests() ||
       parts_.names.parked() > 0 || parts_.system.core().finished_streams() > 0;
-  const bool is_needed = has_work || must_stay_for_clients(is_patient, {awaited.begin(), awaited.end()});
+  const bool is_needed =
+      has_work || must_stay_for_clients(is_patient, {awaited.begin(), awaited.end()});
   const bool is_done = !is_needed && !(may_have_work && is_patient);
   work_done_at_ = is_done ? std::min(work_done_at_, now()) : base::time_never;
   if (!is_done) {

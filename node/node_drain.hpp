@@ -84,7 +84,7 @@ class NodeDrain {
   std::uint32_t add_cut_off(control::DrainReply& reply);
   void add_unfinished_transfers(CutOff& cut_off);
   [[nodiscard]] base::TimePoint now() const { return parts_.system.clock().now(); }
-  [[nodiscard]] actors::RunBook& runs() const { return parts_.system.core().runs(); }
+  [[nodiscard]] actors::RunTracker& runs() const { return parts_.system.core().runs(); }
 
   const Parts parts_;
   DrainCourse& course_;

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "actors/activation.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/system/system_core.hpp"
 #include "node/child/child_process.hpp"
 #include "node/child/environment.hpp"

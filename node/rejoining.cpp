@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "base/log.hpp"
 #include "node/names/store_identity.hpp"
 #include "node/node_core.hpp"
@@ -35,7 +35,7 @@ void NodeCore::follow_address() {
   const std::string present = transport_.address();
   const auto parsed = transport::parse_address(present);
   const bool is_needed = std::ranges::any_of(cluster_->members(), needs_address) ||
-                         transport_.is_address_wrong() || !cluster_->strangers().empty();
+                         transport_.is_address_wrong() || !cluster_->unjoined().empty();
   if (has_joined_ && ((parsed.ok() && parsed->is_loopback()) || !is_needed)) {
     return;
   }

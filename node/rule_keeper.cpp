@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "actors/activation.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/pool/any_pool.hpp"
 #include "base/text/characters.hpp"
 #include "base/wire/record.hpp"
@@ -17,7 +17,7 @@ namespace troupe::node {
 
 namespace {
 
-// A setting has one of these, and the name of the pool. So no order undoes another one.
+// A setting has one of these, and the name of the pool. So no command undoes another one.
 constexpr std::string_view pause_setting = "pause/";
 constexpr std::string_view running_setting = "running/";
 constexpr std::string_view rate_setting = "rate/";
@@ -40,7 +40,7 @@ actors::PoolRules::All rules_in(const registry::Settings& settings) {
 }
 
 /// In the actor's turn. One without workers of its own looks at its offers after any call.
-void look_at_offers_again() {
+void recheck_offers() {
   if (actors::AnyPool* const pool = actors::AnyPool::in_turn()) {
     pool->go_on();
   }
@@ -48,22 +48,23 @@ void look_at_offers_again() {
 
 }  // namespace
 
-base::Result<void> RuleKeeper::check(const control::SteerPool& order) const {
+base::Result<void> RuleKeeper::check(const control::SteerPool& command) const {
   const auto wrong = [](std::string why) {
     return base::Error{base::Errc::invalid_argument, std::move(why)};
   };
-  const std::string& pool = order.pool;
+  const std::string& pool = command.pool;
   const std::size_t star = pool.find('*');
   if (pool.empty() || pool.size() > base::record_name_bytes_max || pool.starts_with("system/") ||
       (star != std::string::npos && (star + 1 != pool.size() || !pool.ends_with("/*")))) {
     return wrong("'" + base::abridged(pool) +
                  "' is neither the name of a pool nor a pattern such as render/*");
   }
-  if (order.jobs_per_second &&
-      !(__builtin_isfinite(*order.jobs_per_second) && *order.jobs_per_second >= 0)) {
+  if (command.jobs_per_second &&
+      !(__builtin_isfinite(*command.jobs_per_second) && *command.jobs_per_second >= 0)) {
     return wrong("jobs_per_second is a number from 0 on, where 0 means no limit");
   }
-  const bool adds = order.pauses.value_or(false) || order.running_jobs_max || order.jobs_per_second;
+  const bool adds =
+      command.pauses.value_or(false) || command.running_jobs_max || command.jobs_per_second;
   if (adds && registry::settings_in(claims_.cluster().find(registry::settings_record)).size() >=
                   settings_max) {
     return base::Error{base::Errc::limit_exceeded,
@@ -74,30 +75,30 @@ base::Result<void> RuleKeeper::check(const control::SteerPool& order) const {
   return {};
 }
 
-void RuleKeeper::steer(const control::SteerPool& order, const Done& done) {
-  if (const base::Result<void> checked = check(order); !checked.ok()) {
+void RuleKeeper::steer(const control::SteerPool& command, const Done& done) {
+  if (const base::Result<void> checked = check(command); !checked.ok()) {
     done(checked.error());
     return;
   }
   registry::Settings change;
   const auto setting = [&](std::string_view prefix) -> base::Bytes& {
-    return change[std::string{prefix} + order.pool];
+    return change[std::string{prefix} + command.pool];
   };
-  if (order.resets_limits) {
+  if (command.resets_limits) {
     setting(running_setting) = setting(rate_setting) = base::Bytes{};
   }
-  if (order.pauses == std::optional{false}) {
+  if (command.pauses == std::optional{false}) {
     setting(pause_setting) = base::Bytes{};
-  } else if (order.pauses) {
+  } else if (command.pauses) {
     // A second pause keeps the time of the first.
     setting(pause_setting) =
-        base::to_wire(all()[order.pool].paused_since.value_or(system_.clock().wall_now()));
+        base::to_wire(all()[command.pool].paused_since.value_or(system_.clock().wall_now()));
   }
-  if (order.running_jobs_max) {
-    setting(running_setting) = base::to_wire(*order.running_jobs_max);
+  if (command.running_jobs_max) {
+    setting(running_setting) = base::to_wire(*command.running_jobs_max);
   }
-  if (order.jobs_per_second) {
-    setting(rate_setting) = base::to_wire(*order.jobs_per_second);
+  if (command.jobs_per_second) {
+    setting(rate_setting) = base::to_wire(*command.jobs_per_second);
   }
   claims_.set(std::move(change), [this, done](const base::Result<control::NameRow>& stored) {
     if (stored.ok()) {
@@ -130,7 +131,7 @@ void RuleKeeper::follow() {
         break;  // it gets no jobs, nor do the others of its slot
       }
       if (rules.of(name) != before.of(name)) {
-        (void)system_.call(system_.ref_of(actor), look_at_offers_again);
+        (void)system_.call(system_.ref_of(actor), recheck_offers);
       }
     }
   }

@@ -12,8 +12,8 @@
 
 namespace troupe::node {
 
-/// Keeps what operators order for pools in the settings of the cluster, and has the pools of this
-/// node obey it.
+/// Keeps what operators have set for pools in the settings of the cluster, and has the pools of
+/// this node obey it.
 ///
 /// The settings lie in the log of names. So a node that gets the name of a pool has read each rule
 /// that was stored before, and a paused pool stays so whatever dies. Owned by the cluster thread.
@@ -29,7 +29,7 @@ class RuleKeeper {
       : system_(system), claims_(claims), catalog_(catalog) {}
 
   /// Ends when the change is stored. Fails with invalid_argument, limit_exceeded or unavailable.
-  void steer(const control::SteerPool& order, const Done& done);
+  void steer(const control::SteerPool& command, const Done& done);
   /// The settings may have changed, or the node has another table of names.
   void follow();
   [[nodiscard]] actors::PoolRules::All all() const;
@@ -37,7 +37,7 @@ class RuleKeeper {
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
  private:
-  [[nodiscard]] base::Result<void> check(const control::SteerPool& order) const;
+  [[nodiscard]] base::Result<void> check(const control::SteerPool& command) const;
 
   actors::ActorSystem& system_;
   Claims& claims_;

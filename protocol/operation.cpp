@@ -51,19 +51,19 @@ std::string selection_text(const control::WorkFilter& filter) {
   return words.empty() ? "all work" : fmt::format("{}", fmt::join(words, " "));
 }
 
-std::string rule_text(const control::SteerPool& order) {
+std::string rule_text(const control::SteerPool& command) {
   std::vector<std::string> words;
-  if (order.pauses) {
-    words.emplace_back(*order.pauses ? "pause" : "resume");
+  if (command.pauses) {
+    words.emplace_back(*command.pauses ? "pause" : "resume");
   }
-  if (order.resets_limits) {
+  if (command.resets_limits) {
     words.emplace_back("reset");
   }
-  if (order.running_jobs_max) {
-    words.push_back(fmt::format("running_jobs_max={}", *order.running_jobs_max));
+  if (command.running_jobs_max) {
+    words.push_back(fmt::format("running_jobs_max={}", *command.running_jobs_max));
   }
-  if (order.jobs_per_second) {
-    words.push_back(fmt::format("jobs_per_second={}", *order.jobs_per_second));
+  if (command.jobs_per_second) {
+    words.push_back(fmt::format("jobs_per_second={}", *command.jobs_per_second));
   }
   return fmt::format("{}", fmt::join(words, " "));
 }

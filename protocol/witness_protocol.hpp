@@ -28,8 +28,8 @@ struct WitnessNote {
   TROUPE_MESSAGE(WitnessNote, cluster, life, members, key, death_file)
 };
 
-/// From a witness to a member: the process of this life has ended. Nobody else may send it, because
-/// a living node would go on acting under its names. Refused: unavailable.
+/// From a witness to a member: the process of this incarnation has ended. Nobody else may send it,
+/// because a living node would go on acting under its names. Refused: unavailable.
 struct ReportDeath {
   using Reply = bool;
   base::NodeId life{};

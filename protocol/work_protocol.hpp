@@ -387,7 +387,7 @@ struct FailedJobsSteered {
   std::uint64_t matched = 0;
   std::uint64_t changed = 0;
   std::vector<std::string> unknown{};
-  std::string skipped{};  ///< for a person: listed jobs that no order can change
+  std::string skipped{};  ///< for a person: listed jobs that no command can change
   TROUPE_MESSAGE(FailedJobsSteered, next, total, seen, matched, changed, unknown, skipped)
 };
 /// One step through the jobs that ReceiverLoad::failed counts, which gives the selected ones new

@@ -253,7 +253,7 @@ Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
         parts_->membership.take_offers(now, out);
         parts_->membership.pace().on_renewal(answer.lives, parts_->names.acts_until(), now);
         if (answer.number == 1) {
-          parts_->names.note_unrenewed(parts_->membership.strangers().unrenewed());
+          parts_->names.note_unrenewed(parts_->membership.unjoined().unrenewed());
         }
       }
       parts_->names.on_store(answer, now, out);
@@ -405,8 +405,8 @@ Member Cluster::self() const {
 Hindrance Cluster::hindrance() const {
   return parts_->membership.hindrance();
 }
-std::vector<Stranger> Cluster::strangers() const {
-  return parts_->membership.strangers().all();
+std::vector<UnjoinedNode> Cluster::unjoined() const {
+  return parts_->membership.unjoined().all();
 }
 std::set<std::string> Cluster::old_nodes() const {
   return parts_->membership.old_nodes();

@@ -18,7 +18,7 @@
 #include "registry/options.hpp"
 #include "registry/placement.hpp"
 #include "registry/record.hpp"
-#include "registry/stranger.hpp"
+#include "registry/unjoined_node.hpp"
 
 namespace troupe::registry {
 
@@ -166,7 +166,7 @@ class Cluster {
   /// Before Ready.
   [[nodiscard]] Hindrance hindrance() const;
   /// Empty without ClusterOptions::discovers_by_store.
-  [[nodiscard]] std::vector<Stranger> strangers() const;
+  [[nodiscard]] std::vector<UnjoinedNode> unjoined() const;
 
   /// All known nodes, sorted by name. Includes this node, and dead ones for a while.
   [[nodiscard]] std::vector<Member> members() const;

@@ -72,11 +72,11 @@ const TreeName* find_predecessor(const Tree& tree, const TreeName& name,
   if (!is_in_subtree && parent->strategy == TreeStrategy::one_for_one) {
     return nullptr;
   }
-  // Backwards from its own place, because in a large group the nearest one mostly fits.
+  // Backwards from its own index, because in a large group the nearest one mostly fits.
   const std::size_t size = tree.names.size();
-  const auto place = static_cast<std::size_t>(own - tree.names.data());
+  const auto index = static_cast<std::size_t>(own - tree.names.data());
   for (std::size_t distance = 1; distance < size; ++distance) {
-    const TreeName& each = tree.names[(place + size - distance) % size];
+    const TreeName& each = tree.names[(index + size - distance) % size];
     const TreeName* const branch = branch_of(tree, each, *parent);
     if (branch != nullptr && branch < own && fits(each)) {
       return &each;

@@ -88,7 +88,7 @@ void LargeSaves::hold_back(CommitRequests& requests) {
   }
   CommitRequests all = std::exchange(requests, {});
   requests.since = all.since;
-  const auto place_of = [&](const std::string& name) -> CommitRequests& {
+  const auto target_of = [&](const std::string& name) -> CommitRequests& {
     Queue* const queue = queue_of(name);
     if (queue == nullptr) {
       return requests;
@@ -96,19 +96,19 @@ void LargeSaves::hold_back(CommitRequests& requests) {
     return queue->has_begun ? queue->behind : queue->first;
   };
   for (std::size_t i = 0; i < all.saves.size(); ++i) {
-    CommitRequests& place = place_of(all.saves[i].name);
-    place.add(std::move(all.saves[i]), std::move(all.save_callbacks[i]));
+    CommitRequests& target = target_of(all.saves[i].name);
+    target.add(std::move(all.saves[i]), std::move(all.save_callbacks[i]));
   }
   for (CommitRequests::Query& query : all.queries) {
     Queue* const queue = queue_of(query.name);
     const bool is_next = queue != nullptr && queue->behind.size() == 0;
-    CommitRequests& place = is_next ? queue->first : place_of(query.name);
-    place.queries.push_back(std::move(query));
+    CommitRequests& target = is_next ? queue->first : target_of(query.name);
+    target.queries.push_back(std::move(query));
   }
   for (std::size_t i = 0; i < all.opens.size(); ++i) {
-    CommitRequests& place = place_of(all.opens[i].name);
-    place.opens.push_back(std::move(all.opens[i]));
-    place.open_callbacks.push_back(std::move(all.open_callbacks[i]));
+    CommitRequests& target = target_of(all.opens[i].name);
+    target.opens.push_back(std::move(all.opens[i]));
+    target.open_callbacks.push_back(std::move(all.open_callbacks[i]));
   }
   has_small_ = !requests.saves.empty();
 }

@@ -40,8 +40,8 @@ CommitRequests RefusedHolders::take_saves(CommitRequests& requests) const {
     StateTable::Save& save = saves[i];
     save.is_refused = is_refused(save);
     save.is_damaged = save.is_refused && holders_.at(save.name).at(save.epoch);
-    CommitRequests& place = save.is_refused ? taken : requests;
-    place.add(std::move(save), std::move(callbacks[i]));
+    CommitRequests& target = save.is_refused ? taken : requests;
+    target.add(std::move(save), std::move(callbacks[i]));
   }
   return taken;
 }

@@ -150,11 +150,11 @@ bool ActorCell::only_waits() {
          parts_->stored->keeper().only_waits();
 }
 
-std::optional<QueuePlace> ActorCell::place_in_queue() {
+std::optional<QueuePosition> ActorCell::position_in_queue() {
   if (!parts_ || !parts_->stored || parts_->idle_timer == 0 || is_busy()) {
     return std::nullopt;
   }
-  std::optional<QueuePlace> place = parts_->stored->keeper().place_in_queue();
+  std::optional<QueuePosition> place = parts_->stored->keeper().position_in_queue();
   return place && only_waits() ? std::move(place) : std::nullopt;
 }
 

@@ -74,9 +74,10 @@ AnswerArchive::Found AnswerArchive::find(const std::string& id) {
   const std::uint64_t hash = AnswerIndex::hash_of(id);
   if (!index_.has_bucket(hash)) {
     read_bucket(hash);
-  } else if (auto places = index_.find(hash, runs_.back().first_segment); !places.empty()) {
+  } else if (auto segment_ids = index_.find(hash, runs_.back().first_segment);
+             !segment_ids.empty()) {
     sought_ = id;
-    read_segments(std::move(places));
+    read_segments(std::move(segment_ids));
   }
   return {.has_to_wait = is_reading_};
 }
@@ -112,9 +113,9 @@ void AnswerArchive::read_bucket(std::uint64_t hash) {
 }
 
 /// Two ids may have one hash, and an id that has expired may have come again.
-void AnswerArchive::read_segments(std::vector<AnswerIndex::Place> places) {
-  const std::string key = segment_key(places.front().run + places.front().segment);
-  places.erase(places.begin());
+void AnswerArchive::read_segments(std::vector<AnswerIndex::SegmentId> segment_ids) {
+  const std::string key = segment_key(segment_ids.front().run + segment_ids.front().segment);
+  segment_ids.erase(segment_ids.begin());
   const auto is_there = std::make_shared<bool>(false);
   const auto take = [this, is_there](const auto& /*key*/,
                                      const base::Bytes& entry) -> base::Result<void> {
@@ -131,13 +132,13 @@ void AnswerArchive::read_segments(std::vector<AnswerIndex::Place> places) {
     }
     return {};
   };
-  const auto then = [this, is_there, key, places]() -> base::Result<void> {
+  const auto then = [this, is_there, key, segment_ids]() -> base::Result<void> {
     if (!*is_there) {
       return missing_part(key);
     }
     is_reading_ = false;
-    if (!found_ && !places.empty()) {
-      read_segments(places);
+    if (!found_ && !segment_ids.empty()) {
+      read_segments(segment_ids);
     }
     return {};
   };

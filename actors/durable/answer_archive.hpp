@@ -70,7 +70,7 @@ class AnswerArchive {
   [[nodiscard]] std::int64_t now_ms() const;
   void read(EntryReader::Read read);
   void read_bucket(std::uint64_t hash);
-  void read_segments(std::vector<AnswerIndex::Place> places);
+  void read_segments(std::vector<AnswerIndex::SegmentId> segment_ids);
   void drop(const Run& run, Entries& save);
   void note_change(base::StateStore::State& save);
 

@@ -84,25 +84,25 @@ std::size_t AnswerIndex::note_bucket(std::uint64_t hash) {
   return closed_[bucket_of(hash)].size();
 }
 
-std::vector<AnswerIndex::Place> AnswerIndex::find(std::uint64_t hash,
-                                                  std::uint64_t open_run) const {
-  std::vector<Place> places;
-  const auto look = [&, first = item_of(hash, 0)](std::uint64_t run, const Page& page) {
+std::vector<AnswerIndex::SegmentId> AnswerIndex::find(std::uint64_t hash,
+                                                      std::uint64_t open_run) const {
+  std::vector<SegmentId> segment_ids;
+  const auto search = [&, first = item_of(hash, 0)](std::uint64_t run, const Page& page) {
     for (std::size_t at = first_item_from(page, first);
          at < page.size() && item_of(page[at], 0) == first; ++at) {
-      places.push_back({run, static_cast<std::uint16_t>(page[at] & segment_bits)});
+      segment_ids.push_back({run, static_cast<std::uint16_t>(page[at] & segment_bits)});
     }
   };
   if (const auto bucket = closed_.find(bucket_of(hash)); bucket != closed_.end()) {
     for (const auto& [run, page] : bucket->second) {
-      look(run, page);
+      search(run, page);
     }
   }
   for (const auto& [number, page] : open_) {
-    look(open_run, page);
+    search(open_run, page);
   }
-  std::reverse(places.begin(), places.end());
-  return places;
+  std::reverse(segment_ids.begin(), segment_ids.end());
+  return segment_ids;
 }
 
 void AnswerIndex::add_page(Page page, Entries& save) {

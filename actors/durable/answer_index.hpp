@@ -25,11 +25,11 @@ class AnswerIndex {
   using Entries = base::StateStore::Entries;
   /// Each item has the upper 48 bits of a hash, and the number of a segment within its run.
   using Page = std::vector<std::uint64_t>;
-  struct Place {
+  struct SegmentId {
     std::uint64_t run = 0;
     std::uint16_t segment = 0;
 
-    bool operator==(const Place&) const = default;
+    bool operator==(const SegmentId&) const = default;
   };
   static constexpr std::size_t buckets = 64;
   static constexpr std::string_view open_prefix = "ids/";
@@ -52,7 +52,7 @@ class AnswerIndex {
   /// No run is closed, so there is nothing to read.
   void note_all_buckets() { loaded_.set(); }
   /// The newest first. `open_run` is the number of the run that is open.
-  [[nodiscard]] std::vector<Place> find(std::uint64_t hash, std::uint64_t open_run) const;
+  [[nodiscard]] std::vector<SegmentId> find(std::uint64_t hash, std::uint64_t open_run) const;
 
   // Each adds the entries that it changes to `save`.
   void add_page(Page page, Entries& save);

@@ -25,7 +25,7 @@ TEST(AnswerIndex, FindsEachIdInOpenAndClosedRunsAndNoOther) {
     ASSERT_TRUE(entry.empty() || loaded.load(key, entry).ok());
   }
   for (int id = 0; id < 2'000; ++id) {
-    const std::vector<AnswerIndex::Place> place{
+    const std::vector<AnswerIndex::SegmentId> place{
         {id < 1'500 ? 0U : 15U, static_cast<std::uint16_t>(id / 100 % 15)}};
     ASSERT_EQ(index.find(hash(id), 15), place) << id;
     ASSERT_EQ(loaded.find(hash(id), 15), place) << id;

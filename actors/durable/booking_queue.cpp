@@ -32,14 +32,14 @@ void BookingQueue::begin(Request request) {
   const std::size_t bytes = request.bytes;
   const int priority = request.priority;
   const TurnPort port = context_.owner.port();
-  if (!life_) {
-    life_ = std::make_shared<int>();
+  if (!lifetime_) {
+    lifetime_ = std::make_shared<int>();
   }
-  const std::weak_ptr<void> life = life_;
+  const std::weak_ptr<void> lifetime = lifetime_;
   ++begun_;
   begun_bytes_ += bytes;
-  const auto end = [this, life, bytes] {
-    if (!life.expired()) {
+  const auto end = [this, lifetime, bytes] {
+    if (!lifetime.expired()) {
       --begun_;
       begun_bytes_ -= bytes;
       go_on();
@@ -48,15 +48,15 @@ void BookingQueue::begin(Request request) {
       }
     }
   };
-  const auto take = [port, life, end, request = std::move(request)](
+  const auto take = [port, lifetime, end, request = std::move(request)](
                         const std::shared_ptr<base::TransitBudget::Booking>& booking) {
-    const Booked booked{booking.get(), [port, life, end, held = booking](void*) mutable {
+    const Booked booked{booking.get(), [port, lifetime, end, held = booking](void*) mutable {
                           held.reset();
-                          if (!life.expired()) {
+                          if (!lifetime.expired()) {
                             port.post(InTurn::always, end);
                           }
                         }};
-    if (!life.expired()) {
+    if (!lifetime.expired()) {
       port.post(InTurn::always, [request, booked] {
         if (!request.is_wanted || request.is_wanted()) {
           request.then(booked);

@@ -49,7 +49,7 @@ class BookingQueue {
   const base::TransitBudget::Use use_;
   const std::function<void()> on_fewer_bytes_;
   /// A booking may end after this object. Made for the first one.
-  std::shared_ptr<void> life_;
+  std::shared_ptr<void> lifetime_;
   std::list<Request> waiting_;
   std::size_t waiting_bytes_ = 0;
   std::size_t begun_ = 0;  ///< they wait in the budget, or are booked

@@ -85,7 +85,7 @@ class DeferredValues final : public WorkTable {
   [[nodiscard]] WorkNeeds needs() const override {
     return {.due = has_work_ ? base::StateStore::due_at_once : base::StateStore::never_due,
             .is_changed = !changes_.empty() || has_work_ != had_work_,
-            .has_orders = !changes_.empty(),
+            .has_pending_commands = !changes_.empty(),
             .only_expires = only_expires_};
   }
   /// The values go on when the outbox or a reminder does.

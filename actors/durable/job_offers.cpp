@@ -4,7 +4,7 @@
 #include <set>
 
 #include "actors/ask.hpp"
-#include "actors/durable/setbacks.hpp"
+#include "actors/durable/failed_attempts.hpp"
 #include "actors/state/job_messages.hpp"
 #include "base/check.hpp"
 
@@ -12,7 +12,7 @@ namespace troupe::actors {
 
 namespace {
 
-/// An offer keeps its place in the queue so long. The loss of a node ends it earlier.
+/// An offer keeps its position in the queue so long. The loss of a node ends it earlier.
 constexpr base::Duration offer_time = std::chrono::hours{1};
 /// About a minute, for a name that was there before to come back.
 constexpr std::uint32_t absences_max = 15;
@@ -116,15 +116,15 @@ std::size_t JobOffers::offers_ahead(const Queue& queue) {
   return ahead;
 }
 
-bool JobOffers::may_offer(const Queue& queue, std::size_t places) {
+bool JobOffers::may_offer(const Queue& queue, std::size_t credit) {
   return queue.pause == 0 && !queue.waiting.empty() &&
-         offers_ahead(queue) < (queue.extra_offers > 0 ? places : std::min(queue.window, places));
+         offers_ahead(queue) < (queue.extra_offers > 0 ? credit : std::min(queue.window, credit));
 }
 
-void JobOffers::offer_due(std::size_t places, const std::function<void(Key)>& offer) {
+void JobOffers::offer_due(std::size_t credit, const std::function<void(Key)>& offer) {
   for (const std::string& to : std::exchange(changed_queues_, {})) {
     const auto at = queues_.find(to);
-    while (at != queues_.end() && may_offer(at->second, places)) {
+    while (at != queues_.end() && may_offer(at->second, credit)) {
       offer(at->second.waiting.begin()->second);
     }
   }
@@ -145,7 +145,7 @@ void JobOffers::send(Job& job, OnReply on_reply) {
                           .losses = entry.setbacks.was_lost ? entry.setbacks.losses : 0,
                           .interrupted = interrupted_run_of(entry),
                           .is_released = entry.setbacks.is_released,
-                          .turn_us = place_of(job).turn_us,
+                          .turn_us = position_of(job).turn_us,
                           .has_waited = entry.may_have_arrived,
                           .sender_epoch = owner_.epoch()},
                  owner_.id());
@@ -157,7 +157,7 @@ void JobOffers::send(Job& job, OnReply on_reply) {
 
 // Turns.
 
-QueuePlace JobOffers::place_of(const Job& job) {
+QueuePosition JobOffers::position_of(const Job& job) {
   const OutboxEntry& entry = job.item->entry;
   const std::chrono::microseconds ready = std::chrono::milliseconds{ready_ms_of(entry)};
   return {{}, entry.terms.priority, std::max<std::int64_t>(ready.count(), job.queue->served_us)};
@@ -166,7 +166,7 @@ QueuePlace JobOffers::place_of(const Job& job) {
 /// Or a large batch would go to the front each time that it wakes.
 void JobOffers::take_place(const base::QueueMark& mark) {
   for (auto& [to, queue] : queues_) {
-    if (to == mark.pool || WorkBook::queue_of(to, true) == mark.pool) {
+    if (to == mark.pool || WorkCounters::queue_of(to, true) == mark.pool) {
       queue.served_us = mark.turn_us;
     }
   }
@@ -281,7 +281,7 @@ void JobOffers::withdraw_all(const std::vector<const Job*>& offered) {
 }
 
 /// A pool would go on showing this job as held (G20). Any other stale offer is only refused when
-/// its turn comes. The sender's further offers keep their places and their waits.
+/// its turn comes. The sender's further offers keep their positions and their waits.
 void JobOffers::withdraw_ended(const Job& job) {
   const OutboxEntry& entry = job.item->entry;
   const bool may_be_held = !has_run(entry) && entry.runs > 0;

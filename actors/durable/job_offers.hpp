@@ -39,7 +39,7 @@ class JobOffers {
     base::TimePoint offered_at{};
     Activity activity = Activity::held;
     bool is_explained = false;     ///< its receiver has told why its offer waits
-    JobHold hold = JobHold::none;  ///< of its offer, which then takes no place in the window
+    JobHold hold = JobHold::none;  ///< of its offer, which then takes no position in the window
 
     [[nodiscard]] bool waits() const {
       return activity == Activity::queued || activity == Activity::offered;
@@ -55,9 +55,9 @@ class JobOffers {
   void remove(const Job& job);
   void enter(Job& job, Activity activity);
 
-  /// Calls `offer` for each job whose turn it is, until `places` are out for a receiver. That
-  /// function lets the job enter Activity::offered, and calls send().
-  void offer_due(std::size_t places, const std::function<void(Key)>& offer);
+  /// Calls `offer` for each job whose turn it is, until `credit` offers are out for a receiver.
+  /// That function lets the job enter Activity::offered, and calls send().
+  void offer_due(std::size_t credit, const std::function<void(Key)>& offer);
   void send(Job& job, OnReply on_reply);
   /// A worker begins the job. Precedes enter().
   void note_begun(const Job& job);
@@ -77,7 +77,7 @@ class JobOffers {
   /// The sender has slept with this mark, and keeps its turn.
   void take_place(const base::QueueMark& mark);
   /// Without its pool.
-  [[nodiscard]] static QueuePlace place_of(const Job& job);
+  [[nodiscard]] static QueuePosition position_of(const Job& job);
   /// Whether an offer waits for a worker.
   [[nodiscard]] bool has_offers() const;
 
@@ -115,7 +115,7 @@ class JobOffers {
 
   /// Before the first job that waits, of which there is one.
   [[nodiscard]] static std::size_t offers_ahead(const Queue& queue);
-  [[nodiscard]] static bool may_offer(const Queue& queue, std::size_t places);
+  [[nodiscard]] static bool may_offer(const Queue& queue, std::size_t credit);
   static void fit_window(Queue& queue, base::Duration wait);
   void pause_offers(Queue& queue, bool is_absent);
   void end_pause(Queue& queue);

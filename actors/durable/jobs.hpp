@@ -80,10 +80,10 @@ class Jobs {
 
   void add_to(QueueMarks& marks) const;
   /// Empty if no job waits for a worker.
-  [[nodiscard]] std::optional<QueuePlace> best_place() const;
+  [[nodiscard]] std::optional<QueuePosition> best_position() const;
   void take_place(const base::QueueMark& mark) { offers_.take_place(mark); }
   /// That of the first job that has begun, if other senders of the node slept then. Else null.
-  [[nodiscard]] const QueuePlace* served_place() const { return served_place_.get(); }
+  [[nodiscard]] const QueuePosition* served_position() const { return served_position_.get(); }
   [[nodiscard]] bool has_offers() const { return offers_.has_offers(); }
 
   /// Without the figures that only the outbox knows.
@@ -182,7 +182,7 @@ class Jobs {
   BlockList<WaitingWorker> gathered_workers_;
   BlockList<GatheredResult> gathered_results_;
   JobLoad load_;
-  std::unique_ptr<QueuePlace> served_place_;
+  std::unique_ptr<QueuePosition> served_position_;
   std::size_t backoff_jobs_max_ = std::numeric_limits<std::size_t>::max();
   std::size_t unstored_ends_ = 0;  ///< a large reply counts as several
   std::size_t reply_bytes_ = 0;    ///< of the job whose notice is being handled

@@ -100,8 +100,8 @@ class Outbox final : public WorkTable {
   [[nodiscard]] bool has_jobs() const { return jobs_ && jobs_->size() > 0; }
   /// Requires has_jobs().
   void add_jobs_to(QueueMarks& marks) const { jobs_->add_to(marks); }
-  [[nodiscard]] std::optional<QueuePlace> best_place() const {
-    return jobs_ ? jobs_->best_place() : std::nullopt;
+  [[nodiscard]] std::optional<QueuePosition> best_position() const {
+    return jobs_ ? jobs_->best_position() : std::nullopt;
   }
   void take_place(const base::QueueMark& mark);
 
@@ -155,8 +155,8 @@ class Outbox final : public WorkTable {
   /// The waiting list on which the actor has slept, until the next sender has got its turn.
   std::uint32_t list_ = 0;
   base::TimePoint woken_at_{};
-  bool has_gone_on_ = false;  ///< since then
-  bool had_place_ = false;    ///< while it slept
+  bool has_gone_on_ = false;   ///< since then
+  bool had_position_ = false;  ///< while it slept
   bool has_passed_turn_ = false;
   bool has_ended_ = false;
 };

@@ -127,7 +127,8 @@ void OutboxEntries::note_change(OutboxItem& item) {
 void OutboxEntries::count(OutboxItem& item) {
   const OutboxEntry& entry = item.entry;
   if (!item.ticket || item.ticket.is_job() != entry.is_job) {
-    item.ticket = owner_.work_book().open(entry.to.address().name, entry.is_job, entry.added_ms);
+    item.ticket =
+        owner_.work_counters().open(entry.to.address().name, entry.is_job, entry.added_ms);
   }
   const base::JobState state = work_state_of(entry);
   if (state == base::JobState::running && item.ticket.state() != state) {

@@ -10,7 +10,7 @@ namespace {
 using base::JobState;
 using base::QueueMark;
 
-/// For a mark that only keeps a place. It lies in the year 2248, and so fits a base::WallTime.
+/// For a mark that only keeps a position. It lies in the year 2248, and so fits a base::WallTime.
 constexpr std::int64_t no_oldest_ms = std::int64_t{1} << 43U;
 
 bool needs_operator(const QueueMark& mark) {
@@ -19,22 +19,22 @@ bool needs_operator(const QueueMark& mark) {
 
 }  // namespace
 
-WorkBook::Ticket QueueMarks::ticket_for(const QueueMark& mark) const {
+WorkCounters::Ticket QueueMarks::ticket_for(const QueueMark& mark) const {
   return has_ended(mark.state)
-             ? WorkBook::Ticket{}
-             : context_.owner.work_book().open_marked(mark.pool, mark.state, mark.count);
+             ? WorkCounters::Ticket{}
+             : context_.owner.work_counters().open_marked(mark.pool, mark.state, mark.count);
 }
 
-WorkBook::Ticket QueueMarks::ticket_for(const StoredJobs::Open& jobs) const {
+WorkCounters::Ticket QueueMarks::ticket_for(const StoredJobs::Open& jobs) const {
   if (jobs.count == 0) {
     return {};
   }
-  WorkBook& book = context_.owner.work_book();
+  WorkCounters& counters = context_.owner.work_counters();
   // Alerts and the autoscaler must not take jobs that may not begin for a backlog.
   if (stored_jobs_.is_unstarted) {
-    return book.open_unstarted(pool_, jobs.state, jobs.count);
+    return counters.open_unstarted(pool_, jobs.state, jobs.count);
   }
-  WorkBook::Ticket ticket = book.open(pool_, true, stored_jobs_.added_ms, jobs.count);
+  WorkCounters::Ticket ticket = counters.open(pool_, true, stored_jobs_.added_ms, jobs.count);
   ticket.set(jobs.state, jobs.oldest_ms);
   return ticket;
 }
@@ -47,8 +47,8 @@ bool QueueMarks::has_store() const {
 
 base::Result<void> QueueMarks::load(std::string_view key, const base::Bytes& /*entry*/) {
   // Marks follow from the state. So one that cannot be read is just removed.
-  Saved& saved = saved_.emplace_back(
-      Saved{QueueMark::parse(key).value_or(QueueMark{.priority = no_place}), std::string{key}});
+  Saved& saved = saved_.emplace_back(Saved{
+      QueueMark::parse(key).value_or(QueueMark{.priority = no_queue_position}), std::string{key}});
   if (saved.mark.count > 0) {
     saved.marked = ticket_for(saved.mark);
   }
@@ -75,11 +75,11 @@ void QueueMarks::set_stored_jobs(std::string_view receiver, const StoredJobs& jo
   }
   wanted_.clear();
   if (jobs.failed > 0 && has_store()) {
-    wanted_.push_back({WorkBook::group_of(pool_, true), JobState::failed, 0, jobs.last_failed_us,
-                       jobs.first_failed_ms, jobs.failed});
+    wanted_.push_back({WorkCounters::group_of(pool_, true), JobState::failed, 0,
+                       jobs.last_failed_us, jobs.first_failed_ms, jobs.failed});
   }
   if (jobs.paged.state == JobState::behind_failure) {
-    add(WorkBook::group_of(pool_, true), jobs.paged);
+    add(WorkCounters::group_of(pool_, true), jobs.paged);
   }
   // The other marks can wait for a save that is needed anyway.
   is_changed_ = !std::ranges::all_of(wanted_, std::bind_front(&QueueMarks::is_saved, this)) ||
@@ -94,10 +94,11 @@ QueueMark& QueueMarks::wanted(const std::string& pool, JobState state) {
   if (known != wanted_.end()) {
     return *known;
   }
-  return wanted_.emplace_back(QueueMark{.pool = pool,
-                                        .state = state,
-                                        .priority = state == JobState::waiting ? no_place : 0,
-                                        .oldest_ms = no_oldest_ms});
+  return wanted_.emplace_back(
+      QueueMark{.pool = pool,
+                .state = state,
+                .priority = state == JobState::waiting ? no_queue_position : 0,
+                .oldest_ms = no_oldest_ms});
 }
 
 void QueueMarks::add(const std::string& pool, const StoredJobs::Open& jobs) {
@@ -108,17 +109,17 @@ void QueueMarks::add(const std::string& pool, const StoredJobs::Open& jobs) {
   }
 }
 
-void QueueMarks::add(const QueuePlace& place) {
-  QueueMark& mark = wanted(place.pool, JobState::waiting);
-  if (place.rank() < QueuePlace{{}, mark.priority, mark.turn_us}.rank()) {
-    mark.priority = place.priority;
-    mark.turn_us = place.turn_us;
+void QueueMarks::add(const QueuePosition& position) {
+  QueueMark& mark = wanted(position.pool, JobState::waiting);
+  if (position.rank() < QueuePosition{{}, mark.priority, mark.turn_us}.rank()) {
+    mark.priority = position.priority;
+    mark.turn_us = position.turn_us;
   }
 }
 
 void QueueMarks::stop() {
   has_stopped_ = true;
-  const std::string group = WorkBook::group_of(pool_, true);
+  const std::string group = WorkCounters::group_of(pool_, true);
   if (stored_jobs_.paged.state != JobState::behind_failure) {
     add(group, stored_jobs_.paged);
   }
@@ -131,7 +132,7 @@ void QueueMarks::end() {
   in_backoff_ = {};
   const QueueNews* const news = context_.owner.queue_news();
   for (Saved& saved : saved_) {
-    saved.marked = {};  // its jobs have left the book
+    saved.marked = {};  // its jobs have left the counters
     if (news != nullptr && has_place(saved.mark)) {
       news->on_asleep({saved.key, std::string{context_.owner.label()}});
     }
@@ -187,7 +188,7 @@ void QueueMarks::on_stored(std::uint64_t version) {
       saved.marked = ticket_for(saved.mark);
     }
   }
-  context_.owner.work_book().note_mark_change();
+  context_.owner.work_counters().note_mark_change();
 }
 
 }  // namespace troupe::actors

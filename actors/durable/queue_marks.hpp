@@ -9,7 +9,7 @@
 #include "actors/durable/queue_news.hpp"
 #include "actors/durable/work_table.hpp"
 #include "actors/message/block_allocator.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "base/queue_mark.hpp"
 
 namespace troupe::actors {
@@ -44,7 +44,7 @@ class QueueMarks final : public WorkTable {
  public:
   static constexpr std::size_t table_number = 6;
   /// The priority of a waiting mark whose jobs could take no worker now. It sorts last.
-  static constexpr int no_place = std::numeric_limits<int>::min();
+  static constexpr int no_queue_position = std::numeric_limits<int>::min();
 
   explicit QueueMarks(const WorkContext& context) : context_(context) {}
 
@@ -52,25 +52,25 @@ class QueueMarks final : public WorkTable {
     return key.starts_with(base::QueueMark::key_prefix);
   }
   [[nodiscard]] static bool has_place(const base::QueueMark& mark) {
-    return mark.state == base::JobState::waiting && mark.priority != no_place;
+    return mark.state == base::JobState::waiting && mark.priority != no_queue_position;
   }
 
-  /// Replaces what the batch has told before, also in the node's WorkBook. Until the first call,
-  /// the loaded marks of jobs that need an operator stay.
+  /// Replaces what the batch has told before, also in the node's WorkCounters. Until the first
+  /// call, the loaded marks of jobs that need an operator stay.
   void set_stored_jobs(std::string_view receiver, const StoredJobs& jobs);
 
   // When the actor ends, in this order.
   /// For jobs of the outbox. One that runs has no mark, because its sender starts again at once.
   void add(const std::string& pool, const StoredJobs::Open& jobs);
   /// The best one for each pool counts.
-  void add(const QueuePlace& place);
+  void add(const QueuePosition& position);
   void stop() override;
   void end() override;
 
   /// Whether the store has marks that the next save removes.
   [[nodiscard]] bool is_outdated() const;
   template <class Function>
-  void visit_places(const Function& function) const {
+  void visit_positions(const Function& function) const {
     for (const Saved& saved : saved_) {
       if (has_place(saved.mark)) {
         function(saved.mark);
@@ -92,24 +92,24 @@ class QueueMarks final : public WorkTable {
   struct Saved {
     base::QueueMark mark;
     std::string key;
-    WorkBook::Ticket marked{};  ///< so that its jobs do not count twice
+    WorkCounters::Ticket marked{};  ///< so that its jobs do not count twice
   };
 
   [[nodiscard]] base::QueueMark& wanted(const std::string& pool, base::JobState state);
-  [[nodiscard]] WorkBook::Ticket ticket_for(const StoredJobs::Open& jobs) const;
+  [[nodiscard]] WorkCounters::Ticket ticket_for(const StoredJobs::Open& jobs) const;
   [[nodiscard]] bool has_store() const;
   [[nodiscard]] bool is_wanted(const Saved& saved) const;
   [[nodiscard]] bool is_saved(const base::QueueMark& mark) const;
-  [[nodiscard]] WorkBook::Ticket ticket_for(const base::QueueMark& mark) const;
+  [[nodiscard]] WorkCounters::Ticket ticket_for(const base::QueueMark& mark) const;
 
   const WorkContext& context_;
   std::string pool_;  ///< of stored_jobs_
   StoredJobs stored_jobs_;
-  WorkBook::Ticket paged_;
-  WorkBook::Ticket in_backoff_;
+  WorkCounters::Ticket paged_;
+  WorkCounters::Ticket in_backoff_;
   BlockVector<base::QueueMark> wanted_;
   BlockVector<Saved> saved_;
-  BlockVector<WorkBook::Ticket> leaving_;  ///< of the marks whose removal is not stored yet
+  BlockVector<WorkCounters::Ticket> leaving_;  ///< of the marks whose removal is not stored yet
   // The first and the last version with a change that is not stored yet, or 0.
   std::uint64_t first_change_ = 0;
   std::uint64_t last_change_ = 0;

@@ -11,10 +11,10 @@
 namespace troupe::actors {
 
 /// Where a sender stands among those that wait for the workers of a pool.
-struct QueuePlace {
+struct QueuePosition {
   using Rank = std::pair<std::int64_t, std::int64_t>;
 
-  std::string pool{};  ///< see WorkBook::queue_of()
+  std::string pool{};  ///< see WorkCounters::queue_of()
   int priority = 0;
   std::int64_t turn_us = 0;  ///< when it began to wait, or has last begun a job
 
@@ -28,12 +28,12 @@ struct QueuePlace {
 struct QueueNews {
   /// A sender's jobs have begun, so those of others can.
   struct Served {
-    QueuePlace place{};       ///< before that
-    std::uint32_t count = 1;  ///< of the others
-    std::uint32_t list = 0;   ///< the base::WaitingList on which it has slept, or 0
+    QueuePosition position{};  ///< before that
+    std::uint32_t count = 1;   ///< of the others
+    std::uint32_t list = 0;    ///< the base::WaitingList on which it has slept, or 0
   };
 
-  /// For a mark with a place, which is stored.
+  /// For a mark with a position, which is stored.
   std::function<void(base::MarkRow)> on_asleep{};
   std::function<void(base::MarkRow)> on_awake{};
   std::function<void(Served)> on_served{};

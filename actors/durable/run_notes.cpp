@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/durable/setbacks.hpp"
+#include "actors/durable/failed_attempts.hpp"
 
 namespace troupe::actors {
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "base/wire/message.hpp"
 
 namespace troupe::actors {
@@ -24,8 +24,9 @@ void SenderWait::add_time(base::WallTime time) {
 
 void SenderWait::add_receiver(std::string_view receiver, bool is_job, int priority) {
   const std::uint32_t part = base::fnv1a(receiver) % parts_of_a_group;
-  Group& group = groups_.try_emplace(WorkBook::queue_of(receiver, is_job), Group{part, priority})
-                     .first->second;
+  Group& group =
+      groups_.try_emplace(WorkCounters::queue_of(receiver, is_job), Group{part, priority})
+          .first->second;
   group.part = group.part == part ? part : several_parts;
   group.priority = std::max(group.priority, priority);
 }

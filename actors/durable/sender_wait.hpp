@@ -30,7 +30,7 @@ class SenderWait {
     int priority = 0;        ///< the highest
   };
 
-  std::map<std::string, Group> groups_;  ///< by WorkBook::queue_of()
+  std::map<std::string, Group> groups_;  ///< by WorkCounters::queue_of()
   base::WallTime time_ = base::WallTime::max();
   std::uint32_t list_without_receiver_ = base::WaitingList::only_time;
 };

@@ -7,7 +7,7 @@ namespace troupe::actors {
 namespace {
 
 /// The calendar may jump, and timers do not follow it.
-constexpr base::Duration deadline_look_max = std::chrono::minutes{1};
+constexpr base::Duration deadline_poll_interval_max = std::chrono::minutes{1};
 
 }  // namespace
 
@@ -24,8 +24,9 @@ void StartDeadlines::watch() {
   stop();
   const base::WallTime now = context_.owner.clock().wall_now();
   timer_at_ = deadlines_.begin()->first;
-  timer_ = context_.owner.set_timer(std::min(std::max(timer_at_, now) - now, deadline_look_max),
-                                    InTurn::while_running, [this] { on_timer(); });
+  timer_ =
+      context_.owner.set_timer(std::min(std::max(timer_at_, now) - now, deadline_poll_interval_max),
+                               InTurn::while_running, [this] { on_timer(); });
 }
 
 void StartDeadlines::stop() {

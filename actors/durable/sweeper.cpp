@@ -14,7 +14,7 @@ namespace {
 constexpr base::Duration sweep_interval = std::chrono::minutes{3} - Sweeper::wake_delay;
 /// Receivers begin at its multiples, so that they share their reads and their commits.
 constexpr base::Duration sweep_grid = std::chrono::milliseconds{250};
-constexpr std::size_t senders_a_look_max = 1'000;
+constexpr std::size_t senders_a_poll_max = 1'000;
 constexpr std::size_t outbox_reads_max = 2;
 
 /// Whether it is certain that the outbox holds nothing for the receiver up to this delivery.
@@ -63,17 +63,17 @@ void Sweeper::begin() {
   round_ = std::make_unique<Round>(
       Round{senders_.quiet_at(context_.committer.is_erased() ? base::StateStore::never_due
                                                              : context_.owner.clock().wall_now())});
-  look_at_next();
+  check_next();
 }
 
 /// A sender that is not due at once has an empty outbox. Most are not.
-void Sweeper::look_at_next() {
+void Sweeper::check_next() {
   std::vector<RequestKey>& unseen = round_->unseen;
   if (unseen.empty()) {
     read_next();
     return;
   }
-  const std::size_t first = unseen.size() - std::min(unseen.size(), senders_a_look_max);
+  const std::size_t first = unseen.size() - std::min(unseen.size(), senders_a_poll_max);
   std::vector<std::string> names;
   names.reserve(unseen.size() - first);
   for (std::size_t i = first; i < unseen.size(); ++i) {
@@ -81,12 +81,12 @@ void Sweeper::look_at_next() {
   }
   context_.committer.store()->keep_due_at_once(
       std::move(names), [this, first, port = context_.owner.port()](const auto& due) {
-        port.post(InTurn::always, [this, first, due] { on_looked(first, due); });
+        port.post(InTurn::always, [this, first, due] { on_checked(first, due); });
       });
 }
 
 /// `due` is in the order of the names.
-void Sweeper::on_looked(std::size_t first, const base::Result<std::vector<std::string>>& due) {
+void Sweeper::on_checked(std::size_t first, const base::Result<std::vector<std::string>>& due) {
   if (!round_) {
     return;
   }
@@ -98,7 +98,7 @@ void Sweeper::on_looked(std::size_t first, const base::Result<std::vector<std::s
     (is_due ? round_->unread : round_->settled).push_back(std::move(last));
   }
   round_->unseen.resize(first);
-  look_at_next();
+  check_next();
 }
 
 void Sweeper::read_next() {

@@ -46,8 +46,8 @@ class Sweeper {
     bool has_unsettled = false;
   };
 
-  void look_at_next();
-  void on_looked(std::size_t first, const base::Result<std::vector<std::string>>& due);
+  void check_next();
+  void on_checked(std::size_t first, const base::Result<std::vector<std::string>>& due);
   void read_next();
   void on_read(const RequestKey& last, bool is_free);
   void end();

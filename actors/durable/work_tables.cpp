@@ -2,10 +2,10 @@
 
 #include "actors/durable/deduplicator.hpp"
 #include "actors/durable/failure_notes.hpp"
-#include "actors/durable/name_orders.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/queue_marks.hpp"
 #include "actors/durable/reminders.hpp"
+#include "actors/durable/stored_commands.hpp"
 #include "actors/state/unknown_fields.hpp"
 
 namespace troupe::actors {
@@ -32,8 +32,8 @@ base::Result<void> WorkTables::load(base::StateStore::State& opened) {
       continue;
     }
     if (auto loaded =
-            load_into<Outbox, Deduplicator, Reminders, NameOrders, FailureNotes, QueueMarks>(key,
-                                                                                             entry);
+            load_into<Outbox, Deduplicator, Reminders, StoredCommands, FailureNotes, QueueMarks>(
+                key, entry);
         !loaded) {
       return loaded;
     }
@@ -44,7 +44,7 @@ base::Result<void> WorkTables::load(base::StateStore::State& opened) {
   base::Result<void> result;
   for_each([&](WorkTable& table) { result = result ? table.on_loaded(opened) : result; });
   if (const auto* const marks = find<QueueMarks>(); marks != nullptr && find<Outbox>() != nullptr) {
-    marks->visit_places([this](const base::QueueMark& mark) { get<Outbox>().take_place(mark); });
+    marks->visit_positions([this](const base::QueueMark& mark) { get<Outbox>().take_place(mark); });
   }
   return result;
 }

@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "actors/durable/deduplicator.hpp"
-#include "actors/durable/name_orders.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
+#include "actors/durable/stored_commands.hpp"
 #include "actors/durable/testing/fake_owner.hpp"
 
 namespace troupe::actors {
@@ -24,7 +24,7 @@ class WorkTablesTest : public ::testing::Test {
     owner_.handle([&] {
       tables.get<Outbox>().add(owner_.find("b"), *testing::coin(7), {}, {});
       tables.get<Reminders>().set(base::WallTime{1s}, *testing::coin(7), "k");
-      tables.get<NameOrders>().add(Names::Order::stop, "c");
+      tables.get<StoredCommands>().add(Names::Order::stop, "c");
       ReplyRight asker{{&owner_.sink("asker"), {1}}, false, owner_.time.now()};
       answer(tables.get<Deduplicator>().admit({"Pay/1"}, asker, false));
       answer(tables.get<Deduplicator>().admit({.key = {"a", 1, 2}}, asker));

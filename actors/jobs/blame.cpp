@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "actors/durable/setbacks.hpp"
+#include "actors/durable/failed_attempts.hpp"
 
 namespace troupe::actors {
 
@@ -93,10 +93,10 @@ void Blame::note_end(const std::string& site, const SiteRun& run, RunReport::Sta
   }
 }
 
-void Blame::look(base::TimePoint now) {
-  if (!quarantine_.is_empty() && now >= next_look_) {
-    next_look_ = now + evidence_interval;
-    quarantine_.look(now);
+void Blame::poll(base::TimePoint now) {
+  if (!quarantine_.is_empty() && now >= next_poll_) {
+    next_poll_ = now + evidence_interval;
+    quarantine_.poll(now);
   }
 }
 

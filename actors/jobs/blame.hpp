@@ -51,8 +51,8 @@ class Blame {
   [[nodiscard]] std::shared_ptr<const SiteRun> note_start(std::string_view site, JobOffer& offer,
                                                           base::TimePoint now);
   void note_end(const std::string& site, const SiteRun& run, RunReport::State state);
-  /// See Quarantine::look(). Does nothing if the last call was a moment ago.
-  void look(base::TimePoint now);
+  /// See Quarantine::poll(). Does nothing if the last call was a moment ago.
+  void poll(base::TimePoint now);
 
   /// Whether the site may begin this job, which has waited `since` then, and no better site would.
   [[nodiscard]] bool admits(std::string_view site, const JobOffer& offer, base::TimePoint since,
@@ -77,7 +77,7 @@ class Blame {
   bool is_enabled_ = true;
   Sites sites_;
   Quarantine quarantine_{sites_};
-  base::TimePoint next_look_{};
+  base::TimePoint next_poll_{};
 };
 
 }  // namespace troupe::actors

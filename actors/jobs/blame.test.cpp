@@ -74,7 +74,7 @@ TEST_F(BlameTest, ItDoesNotWaitIfTheNewSitesCameFirst) {
   EXPECT_EQ(takers(stopped(3)), "");
 }
 
-TEST_F(BlameTest, AHoldIsNamedWhileAWorkerIsFreeAndEndsByAnOrderOrAnOption) {
+TEST_F(BlameTest, AHoldIsNamedWhileAWorkerIsFreeAndEndsByACommandOrAnOption) {
   fail("a", 3);
   JobOffer offer = job(3);
   EXPECT_EQ(hold_of(offer), JobHold::none);

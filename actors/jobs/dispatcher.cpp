@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/durable/setbacks.hpp"
+#include "actors/durable/failed_attempts.hpp"
 #include "actors/jobs/blame.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/state/job_messages.hpp"
@@ -17,8 +17,8 @@ namespace troupe::actors {
 namespace {
 
 /// The waits of Blame end without an event.
-constexpr base::Duration sites_look_interval = std::chrono::seconds{1};
-/// For one look. The others follow with the next ones.
+constexpr base::Duration sites_poll_interval = std::chrono::seconds{1};
+/// For one poll. The others follow with the next ones.
 constexpr std::size_t explanations_max = 4'096;
 
 bool has_handler_for(const Dispatcher::Room& room, std::uint32_t type) {
@@ -231,7 +231,7 @@ Envelope Dispatcher::next(const Room& room, base::TimePoint now) {
   }
   std::erase_if(deferred_, [](const auto& entry) { return entry.second.is_empty(); });
   if (blame_ != nullptr) {
-    blame_->look(now);
+    blame_->poll(now);
   }
   while (true) {
     OfferQueue* const queue = choose(*this, room, now);
@@ -283,7 +283,7 @@ bool Dispatcher::hold_for_key(Envelope& offer, const Room& room, base::TimePoint
   }
   const auto& content = offer->as<JobOffer>();
   const bool is_busy = keys_.is_busy(*key);
-  // Only a retry has lost its place in the order. A first attempt passes no job of its key, and
+  // Only a retry has lost its position in the order. A first attempt passes no job of its key, and
   // none passes it while it waits for a better site.
   const bool keeps_order = content.failed_at.empty() && !goes_first(content) &&
                            (busy_keys_.size_of(*key) > 0 ||
@@ -388,7 +388,7 @@ std::optional<base::TimePoint> Dispatcher::take_alarm() {
     time = std::min(time, early_watched_since_ + early_time);
   }
   if (has_rules_for_sites() || !held_.empty()) {
-    time = std::min(time, looked_at_ + sites_look_interval);
+    time = std::min(time, polled_at_ + sites_poll_interval);
   }
   if (!alarms_.empty() && alarms_.back() <= time) {
     return std::nullopt;
@@ -403,9 +403,9 @@ Dispatcher::Alarm Dispatcher::on_alarm(base::TimePoint now) {
   }
   rang_at_ = now;
   Alarm alarm;
-  if (now >= looked_at_ + sites_look_interval && (has_rules_for_sites() || !held_.empty())) {
-    looked_at_ = now;
-    blame_->look(now);
+  if (now >= polled_at_ + sites_poll_interval && (has_rules_for_sites() || !held_.empty())) {
+    polled_at_ = now;
+    blame_->poll(now);
     explain_holds(alarm, now);
   }
   if (now >= overdue_at_) {

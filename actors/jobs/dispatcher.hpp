@@ -159,8 +159,8 @@ class Dispatcher {
   Keys keys_;
   BusyKeys busy_keys_;
   Blame* blame_ = nullptr;
-  std::map<JobHold, std::size_t> held_;  ///< how many offers, at the last look
-  base::TimePoint looked_at_{};
+  std::map<JobHold, std::size_t> held_;  ///< how many offers, at the last poll
+  base::TimePoint polled_at_{};
   base::TimePoint explains_anew_at_{};
   JobLimits::Values own_limits_;
   JobLimits limits_;

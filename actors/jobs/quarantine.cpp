@@ -148,7 +148,7 @@ void Quarantine::compare_with(const std::string& site, const SiteRun& success) {
   }
 }
 
-void Quarantine::look(base::TimePoint now) {
+void Quarantine::poll(base::TimePoint now) {
   base::TimePoint oldest = now;
   for (const auto& [name, site] : sites_) {
     oldest = std::min(oldest, site.oldest_run());

@@ -63,7 +63,7 @@ class Quarantine {
   void note_end(const std::string& site, const SiteRun& run, RunReport::State state,
                 base::TimePoint now);
   /// Takes the evidence of the runs that still last.
-  void look(base::TimePoint now);
+  void poll(base::TimePoint now);
   void clear();
 
   [[nodiscard]] bool admits(std::string_view site, const JobOffer& offer,
@@ -74,7 +74,7 @@ class Quarantine {
   [[nodiscard]] Standing standing_of(std::string_view site) const;
   /// Whether all sites are clean.
   [[nodiscard]] bool is_empty() const { return strikes_.empty(); }
-  /// Whether a later look() may clear a site.
+  /// Whether a later poll() may clear a site.
   [[nodiscard]] bool awaits_evidence() const;
   /// For operators: names the sites that get only probes. Empty if there are none.
   [[nodiscard]] const std::string& text() const { return text_; }

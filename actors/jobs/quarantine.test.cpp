@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/jobs/testing/sites_test.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -66,7 +66,7 @@ TEST_F(QuarantineTest, ASiteIsBlamedIfAnotherSucceedsBetweenItsFailures) {
 }
 
 TEST_F(QuarantineTest, AnIdlePoolStopsNamingASiteButStaysWaryOfIt) {
-  const auto book = std::make_shared<WorkBook>();
+  const auto book = std::make_shared<WorkCounters>();
   blame.set_listener([book](const auto& sites) { book->set_quarantined("pool", sites); });
   fail("a", 3);
   succeed_after_a();

@@ -20,7 +20,7 @@ void RunOutputs::open(std::uint64_t run, Origin origin) {
   if (open_.contains(run)) {
     return;
   }
-  // From the calendar, so that a reader's place stays valid when this node restarts.
+  // From the calendar, so that a reader's position stays valid when this node restarts.
   last_serial_ = std::max(last_serial_ + 1,
                           static_cast<std::uint64_t>(clock_.wall_now().time_since_epoch().count()));
   const std::size_t share_before = share();

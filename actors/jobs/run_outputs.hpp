@@ -31,14 +31,14 @@ class ProcessHost : public detail::JobHost {
   [[nodiscard]] virtual std::optional<base::Duration> time_left(const detail::JobState& job) = 0;
 };
 
-/// A place in the output of one job on one node.
+/// A position in the output of one job on one node.
 struct OutputPlace {
   std::uint64_t serial = 0;  ///< of the run. It grows from run to run
   std::uint64_t offset = 0;
   TROUPE_MESSAGE(OutputPlace, serial, offset)
 };
 
-/// The output of one run, from some place up to its present end.
+/// The output of one run, from some position up to its present end.
 struct RunOutput {
   OutputPlace start{};
   base::Bytes bytes{};
@@ -82,7 +82,7 @@ class RunOutputs {
   /// Without effect unless the run is open.
   void end(std::uint64_t run);
   void drop_old();
-  /// The run of that place, if it is kept, and the later ones of the job, in their order.
+  /// The run of that position, if it is kept, and the later ones of the job, in their order.
   [[nodiscard]] std::vector<RunOutput> read(std::string_view job, OutputPlace from);
 
  private:

@@ -26,14 +26,14 @@ JobBody body_in_permit(MessageBlock& reply) {
 
 }  // namespace
 
-void explain_to_sender(RunBook& book, const AnyRef& sender, RunStep step) {
+void explain_to_sender(RunTracker& tracker, const AnyRef& sender, RunStep step) {
   constexpr base::Duration explanation_time = std::chrono::seconds{10};
-  book.links().send_request(sender, request_of(std::move(step)), explanation_time,
-                            [](Envelope&&) {});
+  tracker.links().send_request(sender, request_of(std::move(step)), explanation_time,
+                               [](Envelope&&) {});
 }
 
 void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run, OnPermit then) {
-  runner.book->note_offer(run, offer, runner.owner);
+  runner.tracker->note_offer(run, offer, runner.owner);
   // A process that its sender has forgotten would be stopped beside the job's next run, and might
   // clean up that run's files.
   const bool may_have_process = offer.forgives_losses;
@@ -43,17 +43,17 @@ void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run
                .takes_body = true,
                .attempt = offer.attempt,
                .shows_attempt = runner.shows_attempt || may_have_process,
-               .lacks_room = runner.book->lacks_room(),
+               .lacks_room = runner.tracker->lacks_room(),
                .forgives_losses = offer.forgives_losses};
   if (!runner.site.empty()) {
     step.details = RunDetails{.site = std::string{runner.site}};
   }
   const bool is_large = LargeBody::is_wrapped_in(offer.job.body);
   const std::uint64_t bytes = is_large ? LargeBody::in(offer.job.body).bytes : 0;
-  runner.book->links().send_request(
+  runner.tracker->links().send_request(
       offer.sender, request_of(std::move(step)),
       permit_time + static_cast<std::int64_t>(bytes) * time_a_byte,
-      [then = std::move(then), run, book = runner.book](Envelope&& reply) {
+      [then = std::move(then), run, tracker = runner.tracker](Envelope&& reply) {
         if (reply->kind != BlockKind::reply) {
           const bool is_open = detail::error_of(reply).kind == AskError::Kind::may_have_run;
           then(is_open ? Permit::unheard : Permit::denied, {});
@@ -61,7 +61,7 @@ void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run
         }
         JobBody given = body_in_permit(*reply);
         if (!given.checkpoint.empty()) {
-          book->inherit_checkpoint(run, std::move(given.checkpoint));
+          tracker->inherit_checkpoint(run, std::move(given.checkpoint));
         }
         then(Permit::given, std::move(given.body));
       });
@@ -69,9 +69,9 @@ void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run
 
 void note_not_begun(const Runner& runner, std::uint64_t run, Permit permit) {
   if (permit == Permit::denied) {
-    runner.book->drop(run);  // no sender will ask for it
+    runner.tracker->drop(run);  // no sender will ask for it
   } else {
-    runner.book->note(run, {RunReport::State::not_begun}, runner.owner);
+    runner.tracker->note(run, {RunReport::State::not_begun}, runner.owner);
   }
 }
 
@@ -115,10 +115,11 @@ void EarlyRun::give_up() {
     return;
   }
   if (permit == Permit::denied) {
-    runner_.book->drop(number_);
+    runner_.tracker->drop(number_);
   } else {
-    runner_.book->note(number_, {RunReport::State::not_begun, text_of(ReasonCode::crew_stays_busy)},
-                       runner_.owner);
+    runner_.tracker->note(number_,
+                          {RunReport::State::not_begun, text_of(ReasonCode::crew_stays_busy)},
+                          runner_.owner);
   }
 }
 
@@ -137,7 +138,7 @@ void EarlyRun::on_permit(Permit permit, base::Bytes large_body) {
   if (then) {
     then(permit, std::move(large_body));
   } else if (is_given_up && permit == Permit::denied && runner_.host->exists()) {
-    runner_.book->drop(number_);
+    runner_.tracker->drop(number_);
   }
 }
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/state/job_messages.hpp"
 #include "base/mutex.hpp"
 
@@ -25,15 +25,15 @@ using OnPermit = BlockFunction<void(Permit permit, base::Bytes large_body)>;
 
 /// The side that has taken an offer.
 struct Runner {
-  RunBook* book = nullptr;
-  const MessageSink* host = nullptr;  ///< the book is gone when this no longer exists
+  RunTracker* tracker = nullptr;
+  const MessageSink* host = nullptr;  ///< the tracker is gone when this no longer exists
   AnyRef ref{};                       ///< where the sender asks how the run has ended
-  base::ActorId owner{};              ///< see RunBook::note()
+  base::ActorId owner{};              ///< see RunTracker::note()
   bool shows_attempt = false;         ///< see RunStep
   std::string_view site{};            ///< see RunDetails; only for ask_to_begin()
 };
 
-/// Notes the run in the book, and asks the sender whether the job may begin.
+/// Notes the run in the tracker, and asks the sender whether the job may begin.
 void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run, OnPermit then);
 /// For a run whose permit is not `given`, or comes too late.
 void note_not_begun(const Runner& runner, std::uint64_t run, Permit permit);
@@ -73,6 +73,6 @@ class EarlyRun {
 };
 
 /// Sends a RunStep::Verb::explain, and awaits no answer.
-void explain_to_sender(RunBook& book, const AnyRef& sender, RunStep step);
+void explain_to_sender(RunTracker& tracker, const AnyRef& sender, RunStep step);
 
 }  // namespace troupe::actors

@@ -9,7 +9,7 @@
 
 namespace troupe::actors {
 
-/// What a subscriber has lost at one place of its mailbox, after the relay had given it (G16).
+/// What a subscriber has lost at one position of its mailbox, after the relay had given it (G16).
 /// Not thread-safe.
 class TopicGaps {
  public:
@@ -29,7 +29,7 @@ class TopicGaps {
 };
 
 /// The gaps between the messages of a PolicyLane, which knows each message by a number above 0.
-/// They take no place in the lane. Not thread-safe.
+/// They take no position in the lane. Not thread-safe.
 class LaneGaps {
  public:
   /// `before` is the last message of its priority in front of it, or 0.

@@ -7,14 +7,14 @@
 namespace troupe::actors {
 
 void EqualBodies::share(Envelope& message) {
-  constexpr std::size_t untidy_bodies_min = 64;
+  constexpr std::size_t prune_bodies_min = 64;
   TROUPE_CHECK(message->type == nullptr && !message->reply(), "it is an encoded tell");
   if (message->is_traced) {  // a block that shares has no room for a trace
     return;
   }
-  if (by_hash_.size() >= 2 * tidied_size_ + untidy_bodies_min) {
+  if (by_hash_.size() >= 2 * pruned_size_ + prune_bodies_min) {
     std::erase_if(by_hash_, [](const auto& known) { return known.second.expired(); });
-    tidied_size_ = by_hash_.size();
+    pruned_size_ = by_hash_.size();
   }
   const base::ByteView bytes = message->body();
   auto& known = by_hash_[std::hash<std::string_view>{}(base::as_text(bytes))];

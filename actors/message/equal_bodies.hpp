@@ -24,7 +24,7 @@ class EqualBodies {
 
  private:
   std::unordered_map<std::size_t, std::weak_ptr<const base::Bytes>> by_hash_;
-  std::size_t tidied_size_ = 0;
+  std::size_t pruned_size_ = 0;
 };
 
 }  // namespace troupe::actors

@@ -48,9 +48,9 @@ Envelope TopicLabel::on_copy_of(const MessageBlock& message) const {
   const LabelHead head{type, static_cast<std::uint32_t>(topic.size())};
   Envelope copy = copy_with_room(original, sizeof head + topic.size());
   copy->control = MessageBlock::label_mark;
-  char* const place = static_cast<char*>(copy->value()) + label_offset(original);
-  std::memcpy(place, &head, sizeof head);
-  std::ranges::copy(topic, place + sizeof head);
+  char* const address = static_cast<char*>(copy->value()) + label_offset(original);
+  std::memcpy(address, &head, sizeof head);
+  std::ranges::copy(topic, address + sizeof head);
   return copy;
 }
 
@@ -58,10 +58,10 @@ std::optional<TopicLabel> TopicLabel::of(const MessageBlock& message) {
   if (message.kind != BlockKind::message || message.control != MessageBlock::label_mark) {
     return std::nullopt;
   }
-  const char* const place = static_cast<const char*>(message.value()) + label_offset(message);
+  const char* const address = static_cast<const char*>(message.value()) + label_offset(message);
   LabelHead head{};
-  std::memcpy(&head, place, sizeof head);
-  return TopicLabel{{place + sizeof head, head.topic_bytes}, head.type};
+  std::memcpy(&head, address, sizeof head);
+  return TopicLabel{{address + sizeof head, head.topic_bytes}, head.type};
 }
 
 }  // namespace troupe::actors

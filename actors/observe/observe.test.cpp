@@ -4,15 +4,15 @@
 #include "actors/observe/event_ring.hpp"
 #include "actors/observe/own_metrics.hpp"
 #include "actors/observe/pool_names.hpp"
-#include "actors/observe/span_book.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/span_buffer.hpp"
+#include "actors/observe/work_counters.hpp"
 
 namespace troupe::actors {
 namespace {
 
-TEST(WorkBook, CountsAJobThatAwaitsAPoolOnlyWhileItsClientAsks) {
+TEST(WorkCounters, CountsAJobThatAwaitsAPoolOnlyWhileItsClientAsks) {
   constexpr base::TimePoint now{std::chrono::hours{1}};
-  WorkBook book;
+  WorkCounters book;
   book.note_awaiting("a", "parent/0", now);
   book.note_awaiting("b", "parent/1", now);
   EXPECT_EQ(book.awaiting("a", now + std::chrono::seconds{2}),
@@ -20,11 +20,11 @@ TEST(WorkBook, CountsAJobThatAwaitsAPoolOnlyWhileItsClientAsks) {
   EXPECT_TRUE(book.awaiting("a", now + std::chrono::seconds{3}).empty());
 }
 
-TEST(WorkBook, CountsAnEntryWhileItsTicketLives) {
-  WorkBook book;
-  WorkBook::Ticket first = book.open("painters", true, 5'500);
+TEST(WorkCounters, CountsAnEntryWhileItsTicketLives) {
+  WorkCounters book;
+  WorkCounters::Ticket first = book.open("painters", true, 5'500);
   {
-    WorkBook::Ticket second = book.open("painters", true, 9'100);
+    WorkCounters::Ticket second = book.open("painters", true, 9'100);
     first.set(base::JobState::running);
     EXPECT_EQ(book.figures().at(0).by_state,
               (std::array<std::uint64_t, base::open_job_states>{1, 1}));
@@ -38,8 +38,8 @@ TEST(WorkBook, CountsAnEntryWhileItsTicketLives) {
   EXPECT_EQ(figures.by_outcome, (decltype(figures.by_outcome){0, 0, 0, 1}));
 }
 
-TEST(WorkBook, HasNoReceiverForEachActor) {
-  WorkBook book;
+TEST(WorkCounters, HasNoReceiverForEachActor) {
+  WorkCounters book;
   for (int i = 0; i < 500; ++i) {
     (void)book.open("nobody/" + std::to_string(i), i % 2 == 0, 1);
   }
@@ -48,21 +48,21 @@ TEST(WorkBook, HasNoReceiverForEachActor) {
   for (int i = 0; i < 500; ++i) {
     (void)book.open("typo" + std::to_string(i), true, 1);
   }
-  EXPECT_EQ(book.figures().size(), WorkBook::strangers_max + 1);
+  EXPECT_EQ(book.figures().size(), WorkCounters::strangers_max + 1);
 }
 
-TEST(WorkBook, CountsEachPoolBeyondTheBoundOfLabels) {
-  WorkBook book;
+TEST(WorkCounters, CountsEachPoolBeyondTheBoundOfLabels) {
+  WorkCounters book;
   const auto waiting = [](const std::vector<WorkFigures>& all, const std::string& pool) {
     const auto at = std::ranges::find(all, pool, &WorkFigures::receiver);
     return at == all.end() ? 0 : at->count(base::JobState::waiting);
   };
-  std::vector<WorkBook::Ticket> early(WorkBook::strangers_max);
+  std::vector<WorkCounters::Ticket> early(WorkCounters::strangers_max);
   for (std::size_t i = 0; i < early.size(); ++i) {
     early[i] = book.open("run-" + std::to_string(i), true, 1);
   }
   (void)book.figures();
-  const WorkBook::Ticket late = book.open("latecomers", true, 1, 40);
+  const WorkCounters::Ticket late = book.open("latecomers", true, 1, 40);
   EXPECT_EQ(waiting(book.all_figures(), "latecomers"), 40U);
   EXPECT_EQ(waiting(book.figures(), "other"), 40U);
   early.pop_back();
@@ -74,14 +74,14 @@ TEST(WorkBook, CountsEachPoolBeyondTheBoundOfLabels) {
   EXPECT_EQ(waiting(book.all_figures(), "latecomers"), 40U);
 }
 
-TEST(WorkBook, ShowsANumberedNameByItselfOnceItIsKnownAsAPool) {
-  WorkBook book;
-  const WorkBook::Ticket job = book.open("card/0", true, 1);
+TEST(WorkCounters, ShowsANumberedNameByItselfOnceItIsKnownAsAPool) {
+  WorkCounters book;
+  const WorkCounters::Ticket job = book.open("card/0", true, 1);
   {
     const PoolNames names;
     names.set({"card/0"});
     EXPECT_EQ(book.figures().at(0).receiver, "card/0");
-    EXPECT_EQ(WorkBook::queue_of("card/0", true), "card/*");
+    EXPECT_EQ(WorkCounters::queue_of("card/0", true), "card/*");
   }
   EXPECT_EQ(book.figures().at(0).receiver, "card/*");
 }
@@ -132,12 +132,12 @@ TEST(OwnMetrics, BoundTheSeriesAndRefuseWhatWouldBreakAScrape) {
   }
 }
 
-TEST(SpanBook, TellsASlowReaderWhatWasDropped) {
-  SpanBook book{base::Random{1}};
-  for (std::uint64_t i = 0; i < SpanBook::spans_max + 7; ++i) {
+TEST(SpanBuffer, TellsASlowReaderWhatWasDropped) {
+  SpanBuffer book{base::Random{1}};
+  for (std::uint64_t i = 0; i < SpanBuffer::spans_max + 7; ++i) {
     book.add({.parent = i});
   }
-  const SpanBook::Batch batch = book.read(2, 3);
+  const SpanBuffer::Batch batch = book.read(2, 3);
   EXPECT_EQ(batch.dropped, 5U);
   EXPECT_EQ(batch.spans.at(0).parent, 7U);
   EXPECT_EQ(batch.next, 10U);

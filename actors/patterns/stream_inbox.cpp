@@ -9,7 +9,7 @@ namespace troupe::actors::detail {
 
 namespace {
 
-/// A full outbox has work for longer than this, so its receivers do not run dry between two looks.
+/// A full outbox has work for longer than this, so its receivers do not run dry between two polls.
 constexpr base::Duration backed_up_interval = std::chrono::milliseconds{10};
 
 AskError lost_stream_item() {

@@ -5,20 +5,22 @@
 
 namespace troupe::actors {
 
-void TopicHistory::add(TopicLife life) {
-  if (std::ranges::find(lives_, life.series, &TopicLife::series) != lives_.end()) {
+void TopicHistory::add(TopicLife incarnation) {
+  if (std::ranges::find(incarnations_, incarnation.series, &TopicLife::series) !=
+      incarnations_.end()) {
     return;
   }
-  // The word of an earlier life may come after that of a later one.
-  const auto place = std::ranges::upper_bound(lives_, life.epoch, {}, &TopicLife::epoch);
-  lives_.insert(place, std::move(life));
-  if (lives_.size() > lives_max) {
-    lives_.erase(lives_.begin());
+  // The word of an earlier incarnation may come after that of a later one.
+  const auto found_at =
+      std::ranges::upper_bound(incarnations_, incarnation.epoch, {}, &TopicLife::epoch);
+  incarnations_.insert(found_at, std::move(incarnation));
+  if (incarnations_.size() > lives_max) {
+    incarnations_.erase(incarnations_.begin());
   }
   constexpr std::size_t head_bytes = 80;  // with the names of its fields
   std::size_t bytes = 0;
-  // More relays lack the later lives, so these keep their messages.
-  for (auto each = lives_.rbegin(); each != lives_.rend(); ++each) {
+  // More relays lack the later incarnations, so these keep their messages.
+  for (auto each = incarnations_.rbegin(); each != incarnations_.rend(); ++each) {
     std::erase_if(each->messages, [&](const TopicMessage& message) {
       bytes += head_bytes + message.topic.size() + message.body.size();
       return bytes > bytes_max;
@@ -27,12 +29,12 @@ void TopicHistory::add(TopicLife life) {
 }
 
 std::vector<TopicLife> TopicHistory::since(std::uint64_t series) const {
-  return {std::ranges::find(lives_, series, &TopicLife::series), lives_.end()};
+  return {std::ranges::find(incarnations_, series, &TopicLife::series), incarnations_.end()};
 }
 
 void TopicHistory::forget_messages() {
-  for (TopicLife& life : lives_) {
-    life.messages = std::vector<TopicMessage>{};
+  for (TopicLife& incarnation : incarnations_) {
+    incarnation.messages = std::vector<TopicMessage>{};
   }
 }
 

@@ -6,11 +6,12 @@ namespace troupe::actors {
 namespace {
 
 TopicLife life_with(std::uint64_t epoch, std::uint64_t messages = 0, std::size_t bytes = 1) {
-  TopicLife life{.series = 100 - epoch, .epoch = epoch, .numbers = {{7, messages}}};
+  TopicLife incarnation{.series = 100 - epoch, .epoch = epoch, .numbers = {{7, messages}}};
   for (std::uint64_t number = 1; number <= messages; ++number) {
-    life.messages.push_back({"prices", life.series, {7, number}, 0, base::Bytes(bytes)});
+    incarnation.messages.push_back(
+        {"prices", incarnation.series, {7, number}, 0, base::Bytes(bytes)});
   }
-  return life;
+  return incarnation;
 }
 
 TEST(TopicHistory, HasEachLifeOnceAndInTheOrderOfTheEpochs) {

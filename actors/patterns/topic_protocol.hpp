@@ -6,7 +6,7 @@
 
 #include "actors/actor_system.hpp"
 
-// The messages between the actor of a topic, its next life, and the relays.
+// The messages between the actor of a topic, its next incarnation, and the relays.
 
 namespace troupe::actors {
 
@@ -16,7 +16,8 @@ struct TopicNumber {
   std::uint64_t last = 0;
   TROUPE_MESSAGE(TopicNumber, type, last)
 };
-/// To the relay of a node, for all its subscribers. `series` is new for each life of the topic.
+/// To the relay of a node, for all its subscribers. `series` is new for each incarnation of the
+/// topic.
 struct TopicMessage {
   std::string topic;
   std::uint64_t series = 0;
@@ -29,12 +30,12 @@ struct TopicMessage {
 /// From a relay: it has subscribers from now on, or none any more.
 struct TopicRelayHere {
   AnyRef relay;
-  bool had_earlier = false;  ///< an earlier life of the topic had this relay
+  bool had_earlier = false;  ///< an earlier incarnation of the topic had this relay
   std::uint64_t closed = 0;  ///< its series, if it has ended in order
   bool is_gone = false;
   TROUPE_MESSAGE(TopicRelayHere, relay, had_earlier, closed, is_gone)
 };
-/// A life of the topic that has ended in order.
+/// An incarnation of the topic that has ended in order.
 struct TopicLife {
   std::uint64_t series = 0;
   std::uint64_t epoch = 0;
@@ -42,7 +43,7 @@ struct TopicLife {
   std::vector<TopicMessage> messages{};  ///< if it was so short that a relay may lack them
   TROUPE_MESSAGE(TopicLife, series, epoch, numbers, messages)
 };
-/// To the next life of the topic: the series before its own.
+/// To the next incarnation of the topic: the series before its own.
 struct TopicBefore {
   std::uint64_t series = 0;
   std::vector<TopicLife> lives{};  ///< up to that one
@@ -59,12 +60,12 @@ struct TopicJoined {
   std::vector<TopicLife> lives{};
   TROUPE_MESSAGE(TopicJoined, topic, actor, series, numbers, follows, lives)
 };
-/// To all relays: this life ends in order, after these numbers.
+/// To all relays: this incarnation ends in order, after these numbers.
 struct TopicClosed {
   std::string topic;
   std::uint64_t series = 0;
   std::vector<TopicNumber> numbers;
-  /// From a later life, which has heard of this one only after the relay had joined.
+  /// From a later incarnation, which has heard of this one only after the relay had joined.
   bool is_skipped = false;
   TROUPE_MESSAGE(TopicClosed, topic, series, numbers, is_skipped)
 };

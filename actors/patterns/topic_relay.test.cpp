@@ -68,21 +68,21 @@ class TopicRelayAfterMoves : public ::testing::Test {
   Topics topics{world.system(), [this](const std::string&) { return home; }};
 };
 
-TEST_F(TopicRelayAfterMoves, CountsALifeThatTellsOfItselfAfterTheRelayHasJoined) {
+TEST_F(TopicRelayAfterMoves, CountsAnIncarnationThatTellsOfItselfAfterTheRelayHasJoined) {
   tell_of(first);
   tell_of(second);
   tell_of(second);
   EXPECT_EQ(missed_in_the_end(), Counts{5});
 }
 
-TEST_F(TopicRelayAfterMoves, CountsALifeOnceThatHasToldOfItselfBefore) {
+TEST_F(TopicRelayAfterMoves, CountsAnIncarnationOnceThatHasToldOfItselfBefore) {
   tell_of(second);
   tell_of(first);
   tell_of(second);
   EXPECT_EQ(missed_in_the_end(), Counts{5});
 }
 
-TEST_F(TopicRelayAfterMoves, MissesNothingOfALifeBeforeTheOneThatItKnew) {
+TEST_F(TopicRelayAfterMoves, MissesNothingOfAnIncarnationBeforeTheOneThatItKnew) {
   tell_of(first);
   tell_of({.series = 50, .epoch = 1, .numbers = {{type, 5}}});
   EXPECT_EQ(missed_in_the_end(), Counts{});

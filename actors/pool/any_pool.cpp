@@ -5,7 +5,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/actor_cell.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/system/job_run.hpp"
 #include "actors/system/observer.hpp"
 

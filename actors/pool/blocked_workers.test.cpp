@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "actors/actor_system.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/scheduler/worker_pool.hpp"
 
 // Jobs whose handlers block their threads, which no simulation can show.
@@ -58,7 +58,7 @@ class Miller : public Actor {
   TROUPE_STATE()
 };
 
-TEST(BlockedWorkers, LoseTheirPlacesUpToTheBoundAndTheirResultsAreDropped) {
+TEST(BlockedWorkers, LoseTheirWorkerSlotsUpToTheBoundAndTheirResultsAreDropped) {
   base::ManualClock clock;
   WorkerPool threads{{.workers = 2}};
   ActorSystem system{ActorSystemOptions{}, clock, threads};
@@ -70,7 +70,7 @@ TEST(BlockedWorkers, LoseTheirPlacesUpToTheBoundAndTheirResultsAreDropped) {
     }
   };
   Mill mill;
-  const RunBook& book = system.core().runs();
+  const RunTracker& book = system.core().runs();
   const auto pool = system.spawn<Grinder>({.own_thread = true, .workers = 1}, &mill).value();
   const auto miller = system.spawn<Miller>({}, &mill, pool).value();
   // Time passes only while a handler hangs.
@@ -82,15 +82,15 @@ TEST(BlockedWorkers, LoseTheirPlacesUpToTheBoundAndTheirResultsAreDropped) {
     clock.advance(1s);
     system.timers().run_due(clock.now());
   };
-  for (std::size_t count = 1; count <= RunBook::left_threads_max; ++count) {
+  for (std::size_t count = 1; count <= RunTracker::left_threads_max; ++count) {
     hang(count);
     (void)miller.tell(Grind{});
     wait_until([&] { return mill.replied == count; });
     EXPECT_EQ(book.left_threads(), count);
   }
-  hang(RunBook::left_threads_max + 1);
-  EXPECT_EQ(book.left_threads(), RunBook::left_threads_max);
-  EXPECT_EQ(book.running().size(), RunBook::left_threads_max + 1);
+  hang(RunTracker::left_threads_max + 1);
+  EXPECT_EQ(book.left_threads(), RunTracker::left_threads_max);
+  EXPECT_EQ(book.running().size(), RunTracker::left_threads_max + 1);
 
   mill.released.count_down();
   wait_until([&] { return book.running().empty(); });
@@ -99,7 +99,7 @@ TEST(BlockedWorkers, LoseTheirPlacesUpToTheBoundAndTheirResultsAreDropped) {
   system.stop_all([&] { is_stopped = true; });
   wait_until([&] { return is_stopped.load(); });
   threads.stop();
-  EXPECT_EQ(mill.replied, RunBook::left_threads_max);
+  EXPECT_EQ(mill.replied, RunTracker::left_threads_max);
   EXPECT_TRUE(system.ledger().is_balanced());
 }
 

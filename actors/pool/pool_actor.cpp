@@ -7,7 +7,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/actor_cell.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/pool/room_index.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/state/large_body.hpp"
@@ -325,7 +325,7 @@ bool PoolActor::give_what_waits() {
     }
   }
   if (is_ending_ ||
-      (setup_->is_crew && cell().system().runs().intake() != RunBook::Intake::all_jobs)) {
+      (setup_->is_crew && cell().system().runs().intake() != RunTracker::Intake::all_jobs)) {
     dispatcher().refuse_all("the pool is ending");
   }
   if (setup_->routing == Routing::by_key) {

@@ -17,7 +17,7 @@ enum class ReasonCode : std::uint8_t {
   recalled,         ///< the receiver refuses a delivery that its sender has taken back
   attempts_used,    ///< the receiver refuses a delivery that has begun often enough
   crew_stays_busy,  ///< a job that was permitted early has found no free worker
-  worker_left,      ///< a stopped handler goes on, and has lost its place
+  worker_left,      ///< a stopped handler goes on, and has lost its worker slot
   no_function,      ///< a worker that is no actor lacks the message
   answer_to_come,   ///< a StoredReplyTo will answer the request
   reply_dropped,    ///< the receiver has handled a delivery, and has erased its StoredReplyTo

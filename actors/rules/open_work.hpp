@@ -19,8 +19,8 @@ struct DrainTerms {
 
 /// The work that would be cut off if an actor ended now.
 struct OpenWork {
-  /// Coroutines, and requests whose ReplyTo has not answered. A request does not count once its asker
-  /// has gone, unless its coroutine may have effects.
+  /// Coroutines, and requests whose ReplyTo has not answered. A request does not count once its
+  /// asker has gone, unless its coroutine may have effects.
   std::uint32_t handlers = 0;
   bool has_more = false;    ///< an admitted message, or an answer of `once`, is on its way
   bool awaits_job = false;  ///< if the terms count jobs

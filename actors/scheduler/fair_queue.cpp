@@ -37,9 +37,9 @@ void FairQueue::Entry::update(Runnable::NextWork next) {
 }
 
 void FairQueue::Entry::follow_turn(Runnable::NextWork next) {
-  // A turn that has stopped before a later class has not used the place up.
+  // A turn that has stopped before a later class has not used the position up.
   if (work.work_class == home && next.work_class <= home) {
-    place = 0;
+    home_order = 0;
     home = Turn::Class::control;
   }
   order = 0;
@@ -53,13 +53,13 @@ base::Duration FairQueue::Share::usual_turn() const {
 void FairQueue::push(Entry entry) {
   const Turn::Class work = entry.work.work_class;
   if (entry.order == 0) {
-    // Work that passes the mailbox queues anew. With the old place, an actor that always has some
-    // would starve the others of that class (G4).
+    // Work that passes the mailbox queues anew. With the old position, an actor that always has
+    // some would starve the others of that class (G4).
     if (work < entry.home && work <= Turn::Class::stored) {
       entry.order = ++last_order_;
     } else {
       entry.home = work;
-      entry.order = entry.place = entry.place != 0 ? entry.place : ++last_order_;
+      entry.order = entry.home_order = entry.home_order != 0 ? entry.home_order : ++last_order_;
     }
   }
   std::vector<Entry>& heap = share_of(work).heap;

@@ -19,13 +19,13 @@ namespace troupe::actors {
 /// Not thread-safe. Owns no runnable, and calls none.
 class FairQueue {
  public:
-  /// A runnable, and its place. It keeps that while it leaves for other work, such as a control
+  /// A runnable, and its position. It keeps that while it leaves for other work, such as a control
   /// message.
   struct Entry {
     Runnable* runnable = nullptr;
     Runnable::NextWork work{};
-    std::uint64_t order = 0;  ///< within its class; 0 until push() gives it one
-    std::uint64_t place = 0;  ///< likewise, within `home`
+    std::uint64_t order = 0;       ///< within its class; 0 until push() gives it one
+    std::uint64_t home_order = 0;  ///< likewise, within `home`
     Turn::Class home = Turn::Class::control;
 
     /// Its next work has changed while it waited.

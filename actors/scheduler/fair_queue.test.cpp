@@ -100,7 +100,7 @@ TEST_F(FairQueues, AHandlerThatHangsDoesNotLockItsClassOut) {
   EXPECT_EQ(turns, 5);
 }
 
-TEST_F(FairQueues, AControlMessagePassesAndTheAskKeepsItsPlace) {
+TEST_F(FairQueues, AControlMessagePassesAndTheAskKeepsItsPosition) {
   const std::array added{add(Class::asks), add(Class::asks), add(Class::asks)};
   for (int round = 0; round < 3; ++round) {
     give_control_message(added[1]);

@@ -127,7 +127,7 @@ class Hesitant : public Actor {
 
 /// Records an order when the test says so.
 struct SlowNames final : Names {
-  void give_order(Order order, const std::string& name, std::function<void()> recorded) override {
+  void give_command(Order order, const std::string& name, std::function<void()> recorded) override {
     given.push_back((order == Order::start ? "start " : "stop ") + name);
     open.push_back(std::move(recorded));
   }

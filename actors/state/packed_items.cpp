@@ -32,12 +32,12 @@ PackedItem packed_item_at(base::ByteView block, std::size_t offset) {
 }
 
 /// Where a key lies in a block, or where it would have to lie.
-struct PackedPlace {
+struct PackedPosition {
   std::size_t offset = 0;
   base::ByteView value{};  ///< empty if the block lacks the key
 };
 
-PackedPlace packed_place_of(base::ByteView block, std::string_view key) {
+PackedPosition packed_position_of(base::ByteView block, std::string_view key) {
   std::size_t offset = 0;
   while (offset < block.size()) {
     const PackedItem item = packed_item_at(block, offset);
@@ -106,9 +106,9 @@ void PackedItems::set_small(std::string_view key, base::ByteView value) {
     return;
   }
   const auto block = std::prev(blocks_.upper_bound(key));
-  const PackedPlace place = packed_place_of(block->second, key);
-  const std::size_t old_bytes = place.value.empty() ? 0 : PackedItem{key, place.value}.size();
-  write_packed_item(block->second, place.offset, old_bytes, {key, value});
+  const PackedPosition position = packed_position_of(block->second, key);
+  const std::size_t old_bytes = position.value.empty() ? 0 : PackedItem{key, position.value}.size();
+  write_packed_item(block->second, position.offset, old_bytes, {key, value});
   if (old_bytes > 0) {
     --count_;
     bytes_ -= old_bytes - packed_head_bytes;
@@ -180,7 +180,7 @@ base::ByteView PackedItems::find(std::string_view key) const {
   if (blocks_.empty() || key > highest_) {
     return {};
   }
-  return packed_place_of(std::prev(blocks_.upper_bound(key))->second, key).value;
+  return packed_position_of(std::prev(blocks_.upper_bound(key))->second, key).value;
 }
 
 void PackedItems::for_each(const Visit& visit) const {

@@ -46,7 +46,7 @@ std::string former_line(const FieldChange& change, std::string_view now = {}) {
 
 }  // namespace
 
-std::string shortened_place(const std::string& text) {
+std::string shortened_path(const std::string& text) {
   constexpr std::size_t half = 100;
   return text.size() <= 3 * half ? text
                                  : text.substr(0, half) + " ... " + text.substr(text.size() - half);
@@ -134,7 +134,7 @@ void StateChanges::find_moves() {
       continue;
     }
     const auto other = std::ranges::find_if(all_, [&](const FieldChange& change) {
-      // The elements of a tuple share a place, and one may have a field that the other lacks.
+      // The elements of a tuple share a path, and one may have a field that the other lacks.
       return change.kind == missing && change.place != stored.place &&
              last_name_of(change.place) == last_name_of(stored.place);
     });
@@ -169,8 +169,8 @@ std::string StateChanges::doubts() const {
   int shown = 0;
   for (const FieldChange& change : all_) {
     if (change.is_doubt() && shown++ < shown_max) {
-      const FieldChange shorter{shortened_place(change.place), change.kind,
-                                shortened_place(change.other), change.owner};
+      const FieldChange shorter{shortened_path(change.place), change.kind,
+                                shortened_path(change.other), change.owner};
       if (!text.empty()) {
         text += text.ends_with(';') ? " " : ". ";
       }

@@ -13,8 +13,8 @@
 
 namespace troupe::actors {
 
-/// Leaves out the middle of a long text, because a place in a deep tree has thousands of parts.
-[[nodiscard]] std::string shortened_place(const std::string& text);
+/// Leaves out the middle of a long text, because a path in a deep tree has thousands of parts.
+[[nodiscard]] std::string shortened_path(const std::string& text);
 
 /// What a class does with one field of a state that another version has stored.
 struct FieldChange {
@@ -44,7 +44,7 @@ struct FieldChange {
   [[nodiscard]] bool is_doubt() const { return kind >= Kind::maybe_renamed; }
   /// The same, or a handler may fail.
   [[nodiscard]] bool is_risky() const { return is_doubt() || kind == Kind::unknown_inside; }
-  /// A sentence that begins with the place. That of a risk names the cure.
+  /// A sentence that begins with the path. That of a risk names the cure.
   [[nodiscard]] std::string text() const;
   auto operator<=>(const FieldChange&) const = default;
 };
@@ -90,7 +90,7 @@ class StateChanges {
   /// Whether the next save gives a stored value another form.
   [[nodiscard]] bool is_converted() const;
 
-  /// A recursive struct, or a map that has become a struct, has any number of places.
+  /// A recursive struct, or a map that has become a struct, has any number of paths.
   static constexpr std::size_t count_max = 500;
 
  private:

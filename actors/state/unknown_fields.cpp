@@ -129,9 +129,9 @@ std::uint64_t hash_of_parts(base::ByteView value, std::uint64_t path, InnerOrder
 }
 
 /// For each element that was read, its place among the stored ones. Empty if one is not found.
-std::vector<std::size_t> places_in_store(const std::vector<base::ByteView>& stored,
-                                         const std::vector<base::ByteView>& read,
-                                         InnerOrder order) {
+std::vector<std::size_t> indexes_in_store(const std::vector<base::ByteView>& stored,
+                                          const std::vector<base::ByteView>& read,
+                                          InnerOrder order) {
   // Only a path with the same values in both lists can identify an element. That leaves out the
   // fields that one version lacks, or writes in another way.
   std::unordered_map<std::uint64_t, std::uint64_t> surplus;
@@ -190,12 +190,12 @@ std::vector<base::ByteView> in_order_of(const std::vector<base::ByteView>& read,
   if (stored.size() != read.size()) {
     return stored;
   }
-  const auto rough = places_in_store(stored, read, InnerOrder::is_ignored);
+  const auto rough = indexes_in_store(stored, read, InnerOrder::is_ignored);
   const bool may_be_list = std::ranges::is_sorted(rough);
   if (may_be_list && std::ranges::equal(stored, read, agree_in_shared_parts)) {
     return stored;  // a list keeps its order, whatever the sets inside its elements do
   }
-  const auto exact = places_in_store(stored, read, InnerOrder::counts);
+  const auto exact = indexes_in_store(stored, read, InnerOrder::counts);
   std::vector<base::ByteView> ordered;
   for (const std::size_t place : exact.empty() ? rough : exact) {
     ordered.push_back(stored[place]);

@@ -81,7 +81,7 @@ TEST(UnknownFields, StayWithElementsThatGroupTheSameNumbersInAnotherWay) {
       {{{1, 2}, 5}, {{3, 4}, 6}}, {{{1, 3}, 7}, {{2, 4}, 8}}, {{{1, 4}, 9}, {{2, 3}, 10}}});
 }
 
-TEST(UnknownFields, KeepTheirPlacesInAListWhoseInnerSetsHaveAnotherOrder) {
+TEST(UnknownFields, KeepTheirPositionsInAListWhoseInnerSetsHaveAnotherOrder) {
   const base::Bytes stored = as_stored(std::vector<NewTile>{{{1, 2}, 7}, {{2, 1}, 8}});
   const base::Bytes read = as_stored(std::vector<OldTile>{{{2, 1}}, {{1, 2}}});
   EXPECT_TRUE(keep_unknown_fields({stored, read, read}) ==

@@ -10,16 +10,16 @@ namespace troupe::actors {
 
 namespace {
 
-/// Follows the notes of one reading through the bytes, to give each its place.
+/// Follows the notes of one reading through the bytes, to give each its path.
 class NoteWalk {
  public:
   NoteWalk(base::ByteView value, base::ReadNotes&& notes, const FormerNames& names,
-           std::string place)
+           std::string position)
       : value_(value),
         notes_(std::move(notes.all)),
         names_(names),
-        place_(std::move(place)),
-        outer_bytes_(place_.size()) {
+        path_(std::move(position)),
+        outer_bytes_(path_.size()) {
     std::ranges::stable_sort(notes_, {}, &Note::at);
   }
 
@@ -79,14 +79,14 @@ class NoteWalk {
                   Parent parent) {
     const bool is_keyed = has(own, Noted::keyed_list);
     const bool is_entry = parent == Parent::keyed_list;
-    const std::size_t outer = place_.size();
-    place_ += is_entry ? "" : "/*";
+    const std::size_t outer = path_.size();
+    path_ += is_entry ? "" : "/*";
     bool has_unknown = false;
     for (const base::ByteView element : elements) {
       has_unknown |= visit(element, PartialLists::element_of(path),
                            is_keyed ? Parent::keyed_list : Parent::other);
     }
-    place_.resize(outer);
+    path_.resize(outer);
     if (has_unknown) {
       lists.add(path, is_keyed);
     }
@@ -94,12 +94,12 @@ class NoteWalk {
   }
 
   bool visit_map(const Members& members, std::span<const Note> own, PartialLists::Path path) {
-    const std::size_t outer = place_.size();
+    const std::size_t outer = path_.size();
     bool has_unknown = false;
     std::vector<UnmatchedFields::Unknown> unknown;
     for (std::size_t i = 0; i < members.size(); i += 2) {
       std::string_view name = text_in(members[i]);
-      place_.append("/").append(has(own, Noted::map) ? "*" : name);
+      path_.append("/").append(has(own, Noted::map) ? "*" : name);
       const Member member = judge_key(members, members[i], own, name);
       const PartialLists::Path inner = PartialLists::member_of(path, name);
       if (member == Member::unknown) {
@@ -108,7 +108,7 @@ class NoteWalk {
         lists.add_dropped(inner);
       }
       has_unknown |= member != Member::read || visit(members[i + 1], inner, Parent::other);
-      place_.resize(outer);
+      path_.resize(outer);
     }
     find_renames(unknown, own);
     return has_unknown;
@@ -139,14 +139,14 @@ class NoteWalk {
     if (note.kind == Noted::superseded_field || has_key(members, note.name)) {
       // It may hold updates of an old program.
       const std::string owner{notes.back().struct_name};
-      changes.add({place_, Change::superseded, note.name, owner.empty() ? "its struct" : owner});
+      changes.add({path_, Change::superseded, note.name, owner.empty() ? "its struct" : owner});
       return Member::set_aside;
     }
     if (note.kind == Noted::renamed_field || note.kind == Noted::renamed_tag) {
       // Under its stored name it would pass for an unknown field, and be stored twice.
       name = note.name;
       edits_[key.data()] = {key.size(), base::to_wire(note.name)};
-      changes.add({place_, Change::other_name, note.name});
+      changes.add({path_, Change::other_name, note.name});
     }
     return Member::read;
   }
@@ -166,7 +166,7 @@ class NoteWalk {
       return Member::set_aside;  // such as $version
     }
     if (unknown.is_dropped) {
-      changes.add({place_, Change::retired});
+      changes.add({path_, Change::retired});
       return Member::dropped;
     }
     const auto wanted = std::ranges::find_if(of_struct, [&](const Note& note) {
@@ -175,16 +175,16 @@ class NoteWalk {
     });
     if (wanted != of_struct.end() && claimed_.insert(&*wanted).second) {
       found_keys_[key.data()] = {key.size(), base::to_wire(wanted->name)};
-      found_names.add({place_, Change::other_name, wanted->name});
+      found_names.add({path_, Change::other_name, wanted->name});
     }
-    changes.add({place_, Change::unknown, {}, std::string{unknown.struct_name}});
-    changes.add({place_, Change::unknown_inside, {}, std::string{unknown.struct_name}});
+    changes.add({path_, Change::unknown, {}, std::string{unknown.struct_name}});
+    changes.add({path_, Change::unknown_inside, {}, std::string{unknown.struct_name}});
     return Member::unknown;
   }
 
-  /// Whether the writer has said why the struct at `place_` lacks this field.
+  /// Whether the writer has said why the struct at `path_` lacks this field.
   [[nodiscard]] bool is_explained(std::string_view missing) const {
-    return names_.is_dropped(missing) || (place_.empty() && names_.had_stored_map(missing));
+    return names_.is_dropped(missing) || (path_.empty() && names_.had_stored_map(missing));
   }
 
   void find_renames(std::span<const UnmatchedFields::Unknown> unknown, std::span<const Note> own) {
@@ -196,20 +196,20 @@ class NoteWalk {
         owner = note.struct_name;
       }
     }
-    changes.find_renames({place_, owner, unknown, missing});
+    changes.find_renames({path_, owner, unknown, missing});
   }
 
   void judge(const Note& note, base::ByteView value) {
     switch (note.kind) {
       case Noted::missing_field:
         if (!is_explained(note.name)) {
-          changes.add({place_ + "/" + note.name, Change::missing});
+          changes.add({path_ + "/" + note.name, Change::missing});
         }
         break;
-      case Noted::merged_elements: changes.add({place_, Change::deduplicated}); break;
+      case Noted::merged_elements: changes.add({path_, Change::deduplicated}); break;
       case Noted::rounded_time:
       case Noted::rounded_to_double:
-      case Noted::rounded_to_float: changes.add({place_, Change::rounded}); break;
+      case Noted::rounded_to_float: changes.add({path_, Change::rounded}); break;
       // Only the type tells that -28 and 228 are one char, so a comparison needs this build's.
       case Noted::other_sign:
         edits_[value.data()] = {value.size(), base::to_wire(std::stoll(note.name))};
@@ -224,7 +224,7 @@ class NoteWalk {
   }
 
   void refuse(std::string_view expected) {
-    std::string misfit = place_.substr(outer_bytes_);
+    std::string misfit = path_.substr(outer_bytes_);
     misfits.insert(misfit.append(misfit.empty() ? "expected " : ": expected ").append(expected));
   }
 
@@ -243,7 +243,7 @@ class NoteWalk {
   base::ByteView value_;
   std::vector<Note> notes_;
   const FormerNames& names_;
-  std::string place_;
+  std::string path_;
   std::size_t outer_bytes_;
   Edits edits_;
   Edits found_keys_;               ///< unknown keys that are other names of missing fields
@@ -336,13 +336,13 @@ ValueReader::Result ValueReader::read(const Value& value) {
       return {.misfit = in.error().context};
     }
     // A batch leaves its empty fields out, and Troupe's own actors have no doubts. To give
-    // each missing field its place would cost more than the rest of the batch's start.
+    // each missing field its path would cost more than the rest of the batch's start.
     if (notes.all.empty() || (is_lenient_ && only_lacks_fields(notes))) {
       return {};
     }
-    std::string place = value.field.empty() ? "" : "/";
-    place.append(value.field).append(value.is_item ? "/*" : "");
-    NoteWalk walk{bytes, std::move(notes), names_, std::move(place)};
+    std::string position = value.field.empty() ? "" : "/";
+    position.append(value.field).append(value.is_item ? "/*" : "");
+    NoteWalk walk{bytes, std::move(notes), names_, std::move(position)};
     const bool has_unknown = walk.run(value.is_item ? 0 : PartialLists::member_of(0, value.field));
     if (walk.has_found_keys() && round < detail::stored_limits.depth_max) {
       changes_.add(walk.found_names);

@@ -9,7 +9,7 @@
 // docs/decisions/a-job-belongs-to-its-sender.md has the diagram.
 //
 // A *backoff* is a wait that ends at a known time. Users see the job as *failing* meanwhile, if it
-// has had a failure. A *pause* is an operator's order, except in the stored names JobPause,
+// has had a failure. A *pause* is an operator's command, except in the stored names JobPause,
 // PauseTally and `retry.pause`, which describe a backoff.
 //
 // No phase is stored. It follows from the fields that all releases write. Each step checks its

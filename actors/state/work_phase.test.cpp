@@ -46,7 +46,7 @@ TEST(WorkPhase, OfAJobThatBeginsAfterAFailedNoticeIsRunning) {
   EXPECT_TRUE(is_at_worker(job) && !awaits_attempt(job));
 }
 
-TEST(WorkPhase, OnlyARecallAloneLeavesAHandlerItsPlace) {
+TEST(WorkPhase, OnlyARecallAloneLeavesAHandlerItsWorkerSlot) {
   for (const Recaller first : {Recaller::operator_recall, Recaller::operator_cancel}) {
     for (const Recaller second : {Recaller::operator_recall, Recaller::operator_cancel}) {
       OutboxEntry job{.is_job = true};

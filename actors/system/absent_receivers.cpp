@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 
 namespace troupe::actors {
 
@@ -20,25 +20,25 @@ constexpr base::Duration large_group_pause = std::chrono::milliseconds{250};
 
 std::shared_ptr<void> AbsentReceivers::wait(const std::string& receiver, bool is_job,
                                             std::function<void()> try_again) {
-  auto place = std::make_shared<std::function<void()>>(std::move(try_again));
+  auto waiter = std::make_shared<std::function<void()>>(std::move(try_again));
   const base::MutexLock lock{mutex_};
   const auto [at, is_new] = receivers_.try_emplace(receiver);
   Receiver& absent = at->second;
-  if (absent.senders.size() > 2 * absent.tidied_size) {
+  if (absent.senders.size() > 2 * absent.pruned_size) {
     std::erase_if(absent.senders, [](const auto& sender) { return sender.expired(); });
-    absent.tidied_size = absent.senders.size();
+    absent.pruned_size = absent.senders.size();
   }
-  absent.senders.emplace_back(place);
+  absent.senders.emplace_back(waiter);
   absent.was_missed = true;
   absent.is_job = is_job;
   if (is_new) {
     begin_round(receiver, absent, pause_min);
   }
-  return place;
+  return waiter;
 }
 
 void AbsentReceivers::note_found(const std::string& receiver, bool is_job) {
-  const std::string group = WorkBook::queue_of(receiver, is_job);
+  const std::string group = WorkCounters::queue_of(receiver, is_job);
   const base::MutexLock lock{mutex_};
   if (const auto at = receivers_.find(receiver); at != receivers_.end()) {
     Receiver& absent = at->second;
@@ -90,7 +90,7 @@ void AbsentReceivers::end_round(const Turn& turn) {
     if (is_back) {
       release(turn.receiver, *absent, released);
     } else {
-      const std::string name = WorkBook::queue_of(turn.receiver, absent->is_job);
+      const std::string name = WorkCounters::queue_of(turn.receiver, absent->is_job);
       const auto [at, is_new] = groups_.try_emplace(name);
       Group& group = at->second;
       group.turns.push_back(turn);
@@ -126,13 +126,13 @@ void AbsentReceivers::give_turns(const std::string& group, bool is_regular) {
     }
     std::deque<Turn>& turns = at->second.turns;
     // Senders may fall asleep faster than their turns come.
-    if (turns.size() > 2 * at->second.tidied_size) {
+    if (turns.size() > 2 * at->second.pruned_size) {
       for (Turn& turn : std::exchange(turns, {})) {
         if (find(turn) != nullptr) {
           turns.push_back(std::move(turn));
         }
       }
-      at->second.tidied_size = turns.size();
+      at->second.pruned_size = turns.size();
     }
     const std::size_t count = is_regular ? 1 : turns_for_a_find;
     for (; released.size() < count && !turns.empty(); turns.pop_front()) {

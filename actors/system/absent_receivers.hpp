@@ -42,7 +42,7 @@ class AbsentReceivers {
   using Released = std::vector<std::shared_ptr<Sender>>;
   struct Receiver {
     std::deque<std::weak_ptr<Sender>> senders;
-    std::size_t tidied_size = 0;
+    std::size_t pruned_size = 0;
     std::size_t batch = 1;
     base::Duration pause = pause_min;
     std::uint64_t round = 0;  ///< timers and turns of earlier rounds do not count
@@ -57,7 +57,7 @@ class AbsentReceivers {
   /// The receivers whose next try is due. It exists while its timer runs.
   struct Group {
     std::deque<Turn> turns;
-    std::size_t tidied_size = 0;
+    std::size_t pruned_size = 0;
   };
 
   /// Null if the round is over. Forgets a receiver whose senders have all left.

@@ -22,7 +22,7 @@ namespace troupe::actors {
 /// as a message does.
 ///
 /// Thread-safe. At most `running_max` calls run, and `queued_max` wait for them; a further one ends
-/// as not_run. A call whose ask has ended keeps its place among the running ones until it returns.
+/// as not_run. A call whose ask has ended keeps its slot among the running ones until it returns.
 class BlockingCalls final : public MessageSink {
  public:
   static constexpr std::size_t running_max = 256;

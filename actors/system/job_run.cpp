@@ -13,7 +13,7 @@
 #include "actors/durable/retry.hpp"
 #include "actors/jobs/offer_queue.hpp"
 #include "actors/jobs/prefetch.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/names.hpp"
 #include "actors/request/coded_reason.hpp"
@@ -62,7 +62,7 @@ RunReport report_of(const Envelope& reply, const StoredDelivery& job) {
           .code = error.kind == AskError::Kind::refusal ? error.code : base::Errc::malformed};
 }
 
-/// One run in an actor. Whoever holds it last tells the book and the pool how it has ended.
+/// One run in an actor. Whoever holds it last tells the tracker and the pool how it has ended.
 ///
 /// begin() belongs to the cell's turn. The others may be called on any thread.
 class ActorRun : public std::enable_shared_from_this<ActorRun> {
@@ -71,7 +71,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       : cell_(worker),
         offer_(std::move(offer)),
         trace_(message.trace() != nullptr ? message.trace()->context : base::TraceContext{}),
-        place_(message.reply(), message.by_name, message.deadline) {}
+        worker_slot_(message.reply(), message.by_name, message.deadline) {}
   ActorRun(const ActorRun&) = delete;
   ActorRun& operator=(const ActorRun&) = delete;
   ~ActorRun() { end({RunReport::State::not_begun, "its worker ended before it began"}); }
@@ -168,7 +168,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     cell_.parts().use_stash().put_first(std::move(content));
   }
 
-  /// The book has ended the run. This frees its worker.
+  /// The tracker has ended the run. This frees its worker.
   void stop(bool keeps_place) {
     // In the actor's turn its handler waits, has kept a ReplyTo, has not begun, or has returned.
     in_turn([run = shared_from_this()] {
@@ -180,12 +180,12 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     if (!keeps_place) {
       // A handler that waits for the end of its child process has obeyed, and leaves no thread.
       const detail::JobState* const job = shared_job_;
-      leave_later(RunBook::stop_grace +
+      leave_later(RunTracker::stop_grace +
                   (job != nullptr ? job->process_stop_time.load() : base::Duration{}));
     }
   }
 
-  void leave_later(base::Duration delay = RunBook::stop_grace) {
+  void leave_later(base::Duration delay = RunTracker::stop_grace) {
     SystemCore& system = cell_.system();
     (void)system.timers().add(system.clock().now() + delay, [weak = weak_from_this()] {
       const std::shared_ptr<ActorRun> run = weak.lock();
@@ -193,9 +193,9 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
         return;
       }
       if (run->cell_.system().runs().leave_thread(run->number_)) {
-        run->free_place(failure_envelope({.reason = text_of(ReasonCode::worker_left)}));
+        run->free_worker_slot(failure_envelope({.reason = text_of(ReasonCode::worker_left)}));
       } else {
-        run->leave_later();  // it keeps its place while the node has too many such threads
+        run->leave_later();  // it keeps its worker slot while the node has too many such threads
       }
     });
   }
@@ -204,7 +204,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     if (has_ended_.exchange(true) || !cell_.exists()) {
       return;
     }
-    RunBook& book = cell_.system().runs();
+    RunTracker& tracker = cell_.system().runs();
     RunReport::State state = report.state;
     if (has_begun && job_->stop.stop_requested()) {
       state = cell_.system().clock().now() >= times_out_at_ ? RunReport::State::timed_out
@@ -217,11 +217,11 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     }
     Envelope answer = has_begun ? answer_for_pool(state) : not_begun_answer();
     if (report.state == RunReport::State::unknown) {
-      book.drop(number_);
+      tracker.drop(number_);
     } else {
-      book.note(number_, std::move(report));
+      tracker.note(number_, std::move(report));
     }
-    free_place(std::move(answer));
+    free_worker_slot(std::move(answer));
   }
 
   [[nodiscard]] Envelope answer_for_pool(RunReport::State state) const {
@@ -236,9 +236,9 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
                         RunReport{.state = state, .details = {.ran = ran}});
   }
 
-  void free_place(Envelope answer) {
-    if (!is_place_free_.exchange(true)) {
-      ActorCell::call_outside([&] { place_.send(std::move(answer)); });
+  void free_worker_slot(Envelope answer) {
+    if (!is_worker_slot_free_.exchange(true)) {
+      ActorCell::call_outside([&] { worker_slot_.send(std::move(answer)); });
       work_.reset();
     }
   }
@@ -254,11 +254,11 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
   std::atomic<const detail::JobState*> shared_job_{nullptr};  ///< the same, for other threads
   base::TimePoint began_{};
   base::TimePoint times_out_at_ = base::time_never;
-  // These two belong to the thread that sets is_place_free_.
-  ReplyRight place_;
+  // These two belong to the thread that sets is_worker_slot_free_.
+  ReplyRight worker_slot_;
   std::shared_ptr<void> work_ = cell_.late_work();  ///< a drain waits for it
   std::atomic<bool> has_ended_{false};
-  std::atomic<bool> is_place_free_{false};
+  std::atomic<bool> is_worker_slot_free_{false};
 };
 
 /// Gives the step to the cell's outbox, if the actor can act as a sender now.
@@ -311,11 +311,11 @@ RunLinks run_links_of(SystemCore& system, base::TransitBudget& budget) {
 std::uint64_t new_run_number(ActorCell& cell) {
   // Processes may have the same seed.
   const auto time = cell.system().clock().wall_now().time_since_epoch().count();
-  return (cell.random().next() ^ static_cast<std::uint64_t>(time)) | RunBook::run_bit;
+  return (cell.random().next() ^ static_cast<std::uint64_t>(time)) | RunTracker::run_bit;
 }
 
 Runner runner_at(ActorCell& cell, const ActorType& worker) {
-  return {.book = &cell.system().runs(),
+  return {.tracker = &cell.system().runs(),
           .host = &cell,
           .ref = cell.system().root().ref(),
           .shows_attempt = worker.takes_job_context};
@@ -374,25 +374,25 @@ void take_run_step(ActorCell& cell, Envelope message) {
     return;
   }
   RunStep* const step = decoded ? &decoded->value() : &message->as<RunStep>();
-  RunBook& book = cell.system().runs();
+  RunTracker& tracker = cell.system().runs();
   switch (step->verb) {
     case RunStep::Verb::begin:
     case RunStep::Verb::explain:
     case RunStep::Verb::inquire: tell_sender(cell, *step, std::move(asker)); return;
     case RunStep::Verb::await:
       if (step->is_cancelled) {
-        book.cancel(step->run, step->keeps_place);
+        tracker.cancel(step->run, step->keeps_place);
       }
-      book.await(step->run, std::move(asker), step->reply_bytes_max, step->known_checkpoint);
+      tracker.await(step->run, std::move(asker), step->reply_bytes_max, step->known_checkpoint);
       return;
     case RunStep::Verb::probe: break;
     case RunStep::Verb::forget:
-      book.forget(step->run, cell.type().passes_jobs_on ? cell.id() : base::ActorId{});
+      tracker.forget(step->run, cell.type().passes_jobs_on ? cell.id() : base::ActorId{});
       break;
-    case RunStep::Verb::adopt: book.adopt(step->run, step->take_report(), cell.id()); break;
+    case RunStep::Verb::adopt: tracker.adopt(step->run, step->take_report(), cell.id()); break;
     case RunStep::Verb::find:
       if (!cell.type().passes_jobs_on) {
-        ActorCell::call_outside([&] { asker.send(answer_to_find(book.is_at_work(step->run))); });
+        ActorCell::call_outside([&] { asker.send(answer_to_find(tracker.is_at_work(step->run))); });
       } else if (cell.is_running() && cell.has_object()) {
         asker.move_into(*message);  // only the actor knows what its workers have told
         cell.type().unhandled(cell.object(), std::move(message));

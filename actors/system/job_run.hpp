@@ -14,7 +14,7 @@ class ActorCell;
 class SystemCore;
 struct ActorType;
 
-/// For the book of a system that is being constructed.
+/// For the tracker of a system that is being constructed.
 [[nodiscard]] RunLinks run_links_of(SystemCore& system, base::TransitBudget& budget);
 /// In the cell's turn: a number that no other run has.
 [[nodiscard]] std::uint64_t new_run_number(ActorCell& cell);
@@ -39,7 +39,7 @@ struct RunAnswer {
 [[nodiscard]] Envelope answer_to_find(bool is_at_work);
 
 /// In the cell's turn: has its actor handle the job of this decoded offer next, if the sender
-/// agrees. Answers the offer when the actor is free again, or has lost its place.
+/// agrees. Answers the offer when the actor is free again, or has lost its worker slot.
 void run_offered_job(ActorCell& cell, Envelope offer);
 /// In the cell's turn: answers a RunStep that has passed its mailbox.
 void take_run_step(ActorCell& cell, Envelope message);

@@ -9,7 +9,7 @@ namespace troupe::actors {
 namespace {
 
 constexpr auto unordered = std::memory_order_relaxed;
-constexpr std::size_t places_tried_max = 16;
+constexpr std::size_t buckets_tried_max = 16;
 
 std::string whole_ms_text(base::Duration time) {
   return std::to_string(time / std::chrono::milliseconds{1}) + " ms";
@@ -19,7 +19,7 @@ std::uint32_t faded(std::uint32_t time) {
   return time - time / 16;
 }
 
-/// Never 0, which stands in an empty place.
+/// Never 0, which stands in an empty bucket.
 std::uint32_t hash_of_handler(base::ActorId actor, std::uint32_t type) {
   constexpr std::uint64_t mixer = 0x9E3779B97F4A7C15U;
   return static_cast<std::uint32_t>(((actor.value * mixer ^ type) * mixer) >> 32U) | 1U << 31U;
@@ -30,7 +30,7 @@ std::uint32_t hash_of_handler(base::ActorId actor, std::uint32_t type) {
 LoadShedder::Times* LoadShedder::find(KindId kind, std::uint32_t type, bool adds) {
   const std::uint64_t key = (std::uint64_t{kind} + 1) << 32U | type;
   const std::size_t home = (key * 0x9E3779B97F4A7C15U) >> 40U;
-  for (std::size_t tried = 0; tried < places_tried_max; ++tried) {
+  for (std::size_t tried = 0; tried < buckets_tried_max; ++tried) {
     Times& times = times_[(home + tried) % times_.size()];
     std::uint64_t found = times.key.load(unordered);
     if (found == 0 && !adds) {

@@ -73,7 +73,7 @@ class LoadShedder {
                                                       std::uint32_t type) const;
 
   std::array<Times, 1'024> times_;
-  /// Half of a hash of an actor and a message, and then own_time(). A newer one takes the place.
+  /// Half of a hash of an actor and a message, and then own_time(). A newer one takes the bucket.
   std::array<std::atomic<std::uint64_t>, 2'048> own_times_{};
   std::array<std::atomic<std::uint64_t>, causes> counts_{};
   std::atomic<KindId> last_kind_{other_kind};

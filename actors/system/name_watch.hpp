@@ -7,8 +7,8 @@
 
 namespace troupe::actors {
 
-/// A watch on its way to the actor of a name. It is a request, so that it keeps its place among the
-/// watcher's messages (G8). Unlike those it starts no actor, passes the mailbox, and is never a
+/// A watch on its way to the actor of a name. It is a request, so that it keeps its position among
+/// the watcher's messages (G8). Unlike those it starts no actor, passes the mailbox, and is never a
 /// dead letter. The reply is the actor that is watched from then on, or empty if none runs.
 struct TroupeNameWatch {
   using Reply = AnyRef;

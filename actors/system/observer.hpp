@@ -14,8 +14,8 @@
 #include "actors/observe/event_ring.hpp"
 #include "actors/observe/kind_figures.hpp"
 #include "actors/observe/own_metrics.hpp"
-#include "actors/observe/span_book.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/span_buffer.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/state/job_context.hpp"
 #include "base/mutex.hpp"
 
@@ -52,7 +52,7 @@ class Observer {
   /// Whether the log takes another such line about this kind now. Callers can make any number of
   /// names fail, and the events have them all. `what` lives forever.
   [[nodiscard]] bool has_room_in_log(KindId kind, std::string_view what);
-  /// `end` is a place in KindFigures::schedule_runs.
+  /// `end` is an index in KindFigures::schedule_runs.
   void note_schedule_run(KindId kind, std::size_t end);
   /// Sets `letter.receiver`, unless it has one.
   void note_dead_letter(DeadLetter& letter);
@@ -78,9 +78,9 @@ class Observer {
   /// Only the kinds that have done anything.
   [[nodiscard]] FiguresByKind figures() const;
   [[nodiscard]] EventRing& events() { return events_; }
-  [[nodiscard]] SpanBook& spans() { return spans_; }
+  [[nodiscard]] SpanBuffer& spans() { return spans_; }
   [[nodiscard]] OwnMetrics& own_metrics() { return own_metrics_; }
-  [[nodiscard]] WorkBook& work() { return work_; }
+  [[nodiscard]] WorkCounters& work() { return work_; }
 
   /// other_kind unless it is an actor of this system, or was the last one of its cell.
   [[nodiscard]] KindId kind_of(base::ActorId actor) const;
@@ -114,9 +114,9 @@ class Observer {
 
   SystemCore& system_;
   EventRing events_;
-  SpanBook spans_;
+  SpanBuffer spans_;
   OwnMetrics own_metrics_;
-  WorkBook work_;
+  WorkCounters work_;
   PerThread<InHand> in_hand_;
   std::array<std::atomic<bool>, kinds_max> is_worker_kind_{};
   /// The clock's ticks plus 1, or 0 if there was none.

@@ -31,9 +31,9 @@ Lineage lineage_of(ActorCell& cell) {
 }
 
 void Suspects::set(std::span<const base::ProcessDeath> deaths) {
-  std::bitset<places> filter;
+  std::bitset<buckets> filter;
   for (const base::ProcessDeath& death : deaths) {
-    filter.set(place_of(death.actor));
+    filter.set(bucket_of(death.actor));
     if (!death.message.empty()) {
       HandlerScope::suspect(base::fnv1a(death.message));
     }
@@ -43,7 +43,7 @@ void Suspects::set(std::span<const base::ProcessDeath> deaths) {
     return;
   }
   bans_ = bans_after(deaths);
-  for (std::size_t i = 0; i < places; ++i) {
+  for (std::size_t i = 0; i < buckets; ++i) {
     filter_[i] = filter[i];
   }
   has_any_ = !deaths.empty();

@@ -37,7 +37,7 @@ class Suspects {
 
   /// Takes no lock. True for each suspect, and for a few other actors.
   [[nodiscard]] bool may_contain(ActorCell& cell) const {
-    return has_any_.load(std::memory_order_acquire) && filter_[place_of(lineage_of(cell).actor)];
+    return has_any_.load(std::memory_order_acquire) && filter_[bucket_of(lineage_of(cell).actor)];
   }
   /// Throws the reason if the actor is given up.
   void check_start(ActorCell& cell) const;
@@ -46,11 +46,11 @@ class Suspects {
   [[nodiscard]] std::vector<Ban> bans_of(std::string_view actor) const;
 
  private:
-  static constexpr std::size_t places = 4096;
-  static std::size_t place_of(std::string_view actor) { return base::fnv1a(actor) % places; }
+  static constexpr std::size_t buckets = 4096;
+  static std::size_t bucket_of(std::string_view actor) { return base::fnv1a(actor) % buckets; }
 
   std::atomic<bool> has_any_{false};
-  std::array<std::atomic<bool>, places> filter_{};
+  std::array<std::atomic<bool>, buckets> filter_{};
   mutable base::Mutex mutex_;
   std::vector<Ban> bans_ TROUPE_GUARDED_BY(mutex_);
 };

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/message/peer_types.hpp"
 #include "actors/system/absent_receivers.hpp"
 #include "actors/system/activations.hpp"
@@ -33,8 +33,7 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
       options_(std::move(options)),
       requests_(std::make_unique<PendingRequests>(*this, clock, timers_)),
       errands_(scheduler),
-      runs_(std::make_unique<RunBook>(
-          clock, timers_, run_links_of(*this, *budget_))),
+      runs_(std::make_unique<RunTracker>(clock, timers_, run_links_of(*this, *budget_))),
       absent_receivers_(std::make_unique<AbsentReceivers>(clock, timers_)),
       former_subscribers_(std::make_unique<FormerSubscribers>()),
       peer_types_(std::make_unique<PeerTypes>()),

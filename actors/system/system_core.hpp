@@ -35,7 +35,7 @@ class LoadSizes;
 class Names;
 class Observer;
 class PeerTypes;
-class RunBook;
+class RunTracker;
 struct PageRequest;
 struct QueueNews;
 
@@ -97,7 +97,7 @@ class SystemCore {
   [[nodiscard]] const Lease& lease() const { return lease_; }
   [[nodiscard]] Activations& activations() const { return *activations_; }
   [[nodiscard]] Suspects& suspects() { return suspects_; }
-  [[nodiscard]] RunBook& runs() { return *runs_; }
+  [[nodiscard]] RunTracker& runs() { return *runs_; }
   [[nodiscard]] AbsentReceivers& absent_receivers() { return *absent_receivers_; }
 
   static constexpr std::uint64_t delivery_numbers = 64;
@@ -227,7 +227,7 @@ class SystemCore {
   Errands errands_;
   BlockedSends blocked_sends_;
   Suspects suspects_;
-  std::unique_ptr<RunBook> runs_;
+  std::unique_ptr<RunTracker> runs_;
   std::unique_ptr<AbsentReceivers> absent_receivers_;
   std::atomic<std::uint64_t> last_delivery_number_{0};
   std::atomic<std::uint32_t> loading_{0};

@@ -61,7 +61,7 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
       // A few names are compared sooner than a set is built.
       if (fields.size() <= 16 ? std::any_of(fields.begin(), field, is_same)
                               : !names.insert(field->name).second) {
-        fields.back().name = field->name;  // for the place in the error
+        fields.back().name = field->name;  // for the path in the error
         return fail("given twice");
       }
     }
@@ -118,15 +118,15 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
     return add(std::move(done));
   }
   bool fail(const std::string& what) {
-    std::string place;
+    std::string path;
     for (const auto& one : open_) {
-      place += '/';
+      path += '/';
       const auto* list = one.list();
-      place += list ? std::to_string(list->size())
-                    : (one.object()->empty() ? "" : one.object()->back().name);
+      path += list ? std::to_string(list->size())
+                   : (one.object()->empty() ? "" : one.object()->back().name);
     }
     code_ = base::Errc::invalid_argument;
-    problem_ = place.empty() ? what : place + ": " + what;
+    problem_ = path.empty() ? what : path + ": " + what;
     return false;
   }
 
@@ -154,10 +154,10 @@ Json to_library(const Value& value) {
           fields.reserve(held.size());
           std::set<std::string_view> names;  // the library would search all fields for each
           for (const auto& field : held) {
-            Json& place = names.insert(field.name).second
-                              ? fields.emplace_back(field.name, nullptr).second
-                              : fields[field.name];
-            place = to_library(field.value);
+            Json& path = names.insert(field.name).second
+                             ? fields.emplace_back(field.name, nullptr).second
+                             : fields[field.name];
+            path = to_library(field.value);
           }
           return object;
         } else if constexpr (std::is_same_v<Held, double>) {

@@ -111,7 +111,7 @@ class Encoder {
     return std::move(encoded_);
   }
   [[nodiscard]] base::Error error() const {
-    return {code_, place_.empty() ? problem_ : abridged(place_) + ": " + problem_};
+    return {code_, path_.empty() ? problem_ : abridged(path_) + ": " + problem_};
   }
 
  private:
@@ -121,7 +121,7 @@ class Encoder {
       return broken(type.error().context);
     }
     is_far_ = field.is_far;
-    const EnumPlace outer = std::exchange(enums_, {&field, 0});
+    const EnumContext outer = std::exchange(enums_, {&field, 0});
     const bool fits = value(*type, given) || inside(field.name);
     enums_ = outer;
     return fits;
@@ -347,22 +347,22 @@ class Encoder {
     return false;
   }
   bool inside(std::string_view name) {
-    place_.insert(0, "/" + std::string{name});
+    path_.insert(0, "/" + std::string{name});
     return false;
   }
 
-  struct EnumPlace {
+  struct EnumContext {
     const base::FieldSchema* field = nullptr;  ///< the innermost one
     std::uint32_t maps = 0;                    ///< of that field, around the value
   };
 
   const Structs& structs_;
-  EnumPlace enums_;
+  EnumContext enums_;
   EncodedPayload encoded_;
   base::WireWriter writer_;
   bool is_far_ = false;  ///< of the innermost field
   base::Errc code_ = base::Errc::invalid_argument;
-  std::string place_;
+  std::string path_;
   std::string problem_;
 };
 

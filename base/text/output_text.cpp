@@ -11,8 +11,8 @@ namespace {
 /// Enough for two colours of 24 bits.
 constexpr std::size_t control_sequence_bytes_max = 64;
 
-/// The place of the last byte of a control sequence (ECMA-48, 5.4), which may be behind the text.
-std::size_t final_byte_place(std::string_view text) {
+/// The offset of the last byte of a control sequence (ECMA-48, 5.4), which may be behind the text.
+std::size_t final_byte_offset(std::string_view text) {
   std::size_t at = 2;
   while (at < std::min(text.size(), control_sequence_bytes_max) && text[at] >= ' ' &&
          text[at] < '@') {
@@ -23,13 +23,13 @@ std::size_t final_byte_place(std::string_view text) {
 
 /// 0 unless the text begins with a whole one.
 std::size_t control_sequence_length(std::string_view text) {
-  const std::size_t last = text.starts_with("\x1b[") ? final_byte_place(text) : text.size();
+  const std::size_t last = text.starts_with("\x1b[") ? final_byte_offset(text) : text.size();
   return last < text.size() && text[last] >= '@' && text[last] <= '~' ? last + 1 : 0;
 }
 
 bool may_be_unfinished(std::string_view rest) {
   if (rest.starts_with("\x1b[")) {
-    return final_byte_place(rest) == rest.size();
+    return final_byte_offset(rest) == rest.size();
   }
   const auto is_high = [](char byte) { return static_cast<unsigned char>(byte) >= 0x80; };
   return rest == "\r" || rest == "\x1b" ||

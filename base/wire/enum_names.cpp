@@ -24,7 +24,7 @@ class NameReplacer {
     if (problem_.empty()) {
       return Bytes{whole.begin(), whole.end()};  // its reader says what is wrong with it
     }
-    return Error{Errc::invalid_argument, abridged(place_) + ": " + problem_};
+    return Error{Errc::invalid_argument, abridged(path_) + ": " + problem_};
   }
 
  private:
@@ -141,14 +141,14 @@ class NameReplacer {
     return false;
   }
   bool inside(std::string_view name) {
-    place_.insert(0, "/" + std::string{name});
+    path_.insert(0, "/" + std::string{name});
     return false;
   }
 
   const std::vector<StructSchema>& structs_;
   WireReader in_;
   WireWriter out_;
-  std::string place_;
+  std::string path_;
   std::string problem_;
 };
 

@@ -23,7 +23,7 @@ namespace troupe::base {
 
 /// The struct `type`, as a map by field name, with a number for each name of an enumerator. All
 /// else stays as it is, also what does not fit the schema. Fails as number_of() does, with the
-/// place.
+/// path.
 [[nodiscard]] Result<Bytes> with_enum_numbers(const std::vector<StructSchema>& structs,
                                               const std::string& type, ByteView value);
 

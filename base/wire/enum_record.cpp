@@ -16,7 +16,7 @@ namespace troupe::base {
 
 namespace {
 
-void add_place(EnumUse& use, const std::string& place) {
+void add_path(EnumUse& use, const std::string& place) {
   if (const auto at = std::ranges::lower_bound(use.places, place);
       at == use.places.end() || *at != place) {
     use.places.insert(at, place);
@@ -34,13 +34,13 @@ void add_use(EnumUses& uses, const EnumSchema& schema, const std::string& place)
   if (use == uses.end()) {
     use = uses.insert(use, {schema.name, {}, schema.enumerators});
   }
-  add_place(*use, schema.map == 0   ? place
-                  : schema.map == 1 ? place + " (key)"
-                                    : fmt::format("{} (key {})", place, schema.map));
+  add_path(*use, schema.map == 0   ? place
+                 : schema.map == 1 ? place + " (key)"
+                                   : fmt::format("{} (key {})", place, schema.map));
 }
 
 /// Empty if they have none in common.
-std::string_view shared_place(const EnumUse& a, const EnumUse& b) {
+std::string_view shared_path(const EnumUse& a, const EnumUse& b) {
   const auto found = std::ranges::find_first_of(a.places, b.places);
   return found == a.places.end() ? std::string_view{} : *found;
 }
@@ -82,7 +82,7 @@ bool has_all_names(const EnumUse& of, const EnumUse& in) {
   });
 }
 
-/// For an enum at other places: its field or its message may have been renamed, and it too.
+/// For an enum at other paths: its field or its message may have been renamed, and it too.
 bool may_be_same_enum(const EnumUse& recorded, const EnumUses& all_recorded, const EnumUse& own) {
   if (own.type == recorded.type) {
     return std::ranges::any_of(own.enumerators, [&](const Enumerator& one) {
@@ -96,31 +96,31 @@ bool may_be_same_enum(const EnumUse& recorded, const EnumUses& all_recorded, con
 /// The enums of a program that may get the values of a recorded one.
 std::vector<const EnumUse*> heirs_of(const EnumUse& recorded, const EnumUses& all_recorded,
                                      const EnumUses& own) {
-  std::vector<const EnumUse*> by_place;
+  std::vector<const EnumUse*> by_path;
   std::vector<const EnumUse*> by_name;
   for (const EnumUse& one : own) {
-    if (!shared_place(one, recorded).empty()) {
-      by_place.push_back(&one);
+    if (!shared_path(one, recorded).empty()) {
+      by_path.push_back(&one);
     } else if (may_be_same_enum(recorded, all_recorded, one)) {
       by_name.push_back(&one);
     }
   }
-  // Several enums may share a place, as the checkpoints of two workers do.
+  // Several enums may share a path, as the checkpoints of two workers do.
   const auto is_other = [&](const EnumUse* one) { return one->type != recorded.type; };
-  std::erase_if(by_place, [&, all = by_place](const EnumUse* one) {
+  std::erase_if(by_path, [&, all = by_path](const EnumUse* one) {
     return is_other(one) && std::ranges::any_of(all, [&](const EnumUse* kept) {
-             return !is_other(kept) && !shared_place(*kept, *one).empty();
+             return !is_other(kept) && !shared_path(*kept, *one).empty();
            });
   });
-  // One that is recorded at that place under its own name has not taken over from this one.
-  const bool has_place = !by_place.empty();
-  std::erase_if(by_place, [&](const EnumUse* one) {
+  // One that is recorded at that path under its own name has not taken over from this one.
+  const bool has_place = !by_path.empty();
+  std::erase_if(by_path, [&](const EnumUse* one) {
     return is_other(one) && std::ranges::any_of(all_recorded, [&](const EnumUse& was) {
              return was.type == one->type && agree(was, *one) && !agree(recorded, was) &&
-                    !shared_place(was, recorded).empty();
+                    !shared_path(was, recorded).empty();
            });
   });
-  return has_place ? by_place : by_name;
+  return has_place ? by_path : by_name;
 }
 
 /// Above all numbers of both. Flags get the next bit.
@@ -137,7 +137,7 @@ std::int64_t free_number(const Enumerators& taken) {
 
 void add_enum_uses(EnumUses& uses, const FieldSchema& root,
                    const std::vector<StructSchema>& structs) {
-  // Each struct that holds another one twice doubles its places, so only the nearest ones count.
+  // Each struct that holds another one twice doubles its paths, so only the nearest ones count.
   constexpr int places_max = 16;
   std::map<const StructSchema*, int> reached;
   using Outer = std::set<const StructSchema*>;  // a struct may contain itself
@@ -167,14 +167,14 @@ void add_enum_uses(EnumUses& uses, std::string root, SchemaBuilder::Add add) {
 void merge_enum_uses(EnumUses& recorded, const EnumUses& own) {
   for (const EnumUse& one : own) {
     const auto same = std::ranges::find_if(recorded, [&](const EnumUse& was) {
-      return was.type == one.type && !shared_place(was, one).empty() && agree(was, one);
+      return was.type == one.type && !shared_path(was, one).empty() && agree(was, one);
     });
     if (same == recorded.end()) {
       recorded.push_back(one);
       continue;
     }
     for (const std::string& place : one.places) {
-      add_place(*same, place);
+      add_path(*same, place);
     }
     for (const Enumerator& each : one.enumerators) {
       add_enumerator(same->enumerators, each.name, each.number);
@@ -194,7 +194,7 @@ std::string EnumConflict::why() const {
       changes.push_back(std::move(change));
     }
   }
-  const std::string_view place = shared_place(own, recorded);
+  const std::string_view place = shared_path(own, recorded);
   return fmt::format("{} in {} of '{}': {}", own.type, place.empty() ? own.places.front() : place,
                      owner, fmt::join(changes, ", "));
 }
@@ -229,9 +229,9 @@ EnumConflicts conflicts_with_owner(const EnumRecord& record, const std::string& 
     for (const EnumUse& recorded : uses->second) {
       const std::vector<const EnumUse*> heirs = heirs_of(recorded, uses->second, own);
       for (const EnumUse* heir : heirs) {
-        // Of namesakes at one place, such as two kinds of checkpoints, one is the recorded enum.
+        // Of namesakes at one path, such as two kinds of checkpoints, one is the recorded enum.
         const auto is_right = [&](const EnumUse* other) {
-          return agree(recorded, *other) && !shared_place(*other, *heir).empty();
+          return agree(recorded, *other) && !shared_path(*other, *heir).empty();
         };
         if (std::ranges::none_of(heirs, is_right)) {
           conflicts.push_back({owner, recorded, *heir});
@@ -249,7 +249,7 @@ EnumConflicts conflicts_with_any(const EnumRecord& record, const EnumUses& own) 
     bool has_match = false;
     for (const auto& [owner, uses] : record) {
       for (const EnumUse& recorded : uses) {
-        if (shared_place(recorded, one).empty() || recorded.type != one.type) {
+        if (shared_path(recorded, one).empty() || recorded.type != one.type) {
           continue;
         }
         if (agree(recorded, one)) {

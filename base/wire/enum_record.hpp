@@ -16,7 +16,7 @@ namespace troupe::base {
 /// An enum, and where its values lie.
 struct EnumUse {
   std::string type;  ///< its name in C++
-  /// Such as "state.step" or "Pay.items.unit". A place outlasts a new name of the enum.
+  /// Such as "state.step" or "Pay.items.unit". A path outlasts a new name of the enum.
   std::vector<std::string> places;
   Enumerators enumerators;
   bool operator==(const EnumUse&) const = default;
@@ -27,12 +27,12 @@ using EnumUses = std::vector<EnumUse>;
 /// each other, whatever their names are.
 using EnumRecord = std::map<std::string, EnumUses>;
 
-/// Adds the enums inside a value, whose own place is `root.name`. Leaves out those of Troupe.
+/// Adds the enums inside a value, whose own path is `root.name`. Leaves out those of Troupe.
 void add_enum_uses(EnumUses& uses, const FieldSchema& root,
                    const std::vector<StructSchema>& structs);
 /// The same for the type that `add` describes. No effect if that is null.
 void add_enum_uses(EnumUses& uses, std::string root, SchemaBuilder::Add add);
-/// Adds the names and places that `recorded` lacks. No name is ever dropped, because stored values
+/// Adds the names and paths that `recorded` lacks. No name is ever dropped, because stored values
 /// may have its number.
 void merge_enum_uses(EnumUses& recorded, const EnumUses& own);
 
@@ -51,7 +51,7 @@ struct EnumConflict {
 };
 using EnumConflicts = std::vector<EnumConflict>;
 
-/// For enums of this owner. They meet the recorded ones by their places, or else by their names.
+/// For enums of this owner. They meet the recorded ones by their paths, or else by their names.
 [[nodiscard]] EnumConflicts conflicts_with_owner(const EnumRecord& record, const std::string& owner,
                                                  const EnumUses& own);
 /// For enums whose owner is not known, such as those of a topic. Other programs may have namesakes.

@@ -40,7 +40,7 @@ std::string cure_for(const EnumUses& recorded, const EnumUses& own) {
   return conflicts.empty() ? "" : conflicts.front().cure();
 }
 
-TEST(EnumRecord, FindsThePlacesOfAllEnumsButThoseOfTroupe) {
+TEST(EnumRecord, FindsThePathsOfAllEnumsButThoseOfTroupe) {
   EnumUses uses;
   add_enum_uses(uses, "Order", &SchemaBuilder::add<recorded_shop::Order>);
   EXPECT_EQ(uses, (EnumUses{{"recorded_shop::Step",
@@ -109,7 +109,7 @@ TEST(EnumRecord, SeesAFieldGetAnotherEnumWhileTheFormerOneStays) {
       "");
 }
 
-TEST(EnumRecord, DoesNotTakeAStrangerAtAnotherPlaceForTheSameEnum) {
+TEST(EnumRecord, DoesNotTakeAStrangerAtAnotherPathForTheSameEnum) {
   EXPECT_EQ(cure_for({counted({"open", "closed"}, "State", "Door.state")},
                      {counted({"off", "on"}, "State", "Pump.state")}),
             "");
@@ -126,7 +126,7 @@ TEST(EnumRecord, DoesNotConfuseNamesakes) {
                   .empty());
 }
 
-TEST(EnumRecord, TellsApartTwoEnumsAtOnePlace) {
+TEST(EnumRecord, TellsApartTwoEnumsAtOnePath) {
   const EnumUse import = counted({"fetch", "write"}, "Import");
   const EnumUse other = counted({"fetch", "write"}, "Export");
   EXPECT_NE(cure_for({import, other}, {counted({"fetch", "check", "write"}, "Import"), other}), "");
@@ -142,7 +142,7 @@ TEST(EnumRecord, KnowsAnEnumOfAFormerOwnerByItsNameOrItsEnumerators) {
   EXPECT_TRUE(conflicts_with_former(former, {counted({"shut", "open"}, "Door")}).empty());
 }
 
-TEST(EnumRecord, HasEachPlaceOfAStruct) {
+TEST(EnumRecord, HasEachPathOfAStruct) {
   using recorded_shop::Item;
   EnumUses uses;
   add_enum_uses(uses, "trip", &SchemaBuilder::add<std::pair<Item, Item>>);

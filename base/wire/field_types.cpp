@@ -182,8 +182,8 @@ bool is_tuple_name(std::string_view name) {
   return name.substr(0, name.find('#')) == tuple_name;
 }
 
-std::string TuplePlaces::operator[](std::size_t place) const {
-  return std::to_string(place);
+std::string TupleFieldNames::operator[](std::size_t position) const {
+  return std::to_string(position);
 }
 
 bool read_tuple(WireReader& in, std::initializer_list<TupleElement> elements) {
@@ -199,18 +199,19 @@ bool read_tuple(WireReader& in, std::initializer_list<TupleElement> elements) {
   }
   std::vector<bool> were_read(is_map ? count : 0);
   for (std::size_t i = 0; i < count; ++i) {
-    std::size_t place = i;
+    std::size_t position = i;
     if (is_map) {
       std::string_view key;
       std::string digits;
-      if (!in.key(key, digits) || !read_key(key, place) || place >= count || were_read[place]) {
+      if (!in.key(key, digits) || !read_key(key, position) || position >= count ||
+          were_read[position]) {
         return in.fail("a list, or each of the keys 0 to " + std::to_string(count - 1));
       }
-      were_read[place] = true;
+      were_read[position] = true;
     }
-    const TupleElement& element = elements.begin()[place];
+    const TupleElement& element = elements.begin()[position];
     if (!element.read(in, element.value)) {
-      return in.fail_inside(std::to_string(place));
+      return in.fail_inside(std::to_string(position));
     }
   }
   in.leave();

@@ -258,8 +258,8 @@ inline constexpr std::string_view tuple_name = "std::tuple";
 [[nodiscard]] bool is_tuple_name(std::string_view name);
 
 /// The names of a tuple's fields.
-struct TuplePlaces {
-  [[nodiscard]] std::string operator[](std::size_t place) const;
+struct TupleFieldNames {
+  [[nodiscard]] std::string operator[](std::size_t position) const;
 };
 
 struct TupleElement {
@@ -267,7 +267,7 @@ struct TupleElement {
   bool (*read)(WireReader& in, void* value);
 };
 
-/// Reads a list with exactly these elements, or a map of them by TuplePlaces.
+/// Reads a list with exactly these elements, or a map of them by TupleFieldNames.
 [[nodiscard]] bool read_tuple(WireReader& in, std::initializer_list<TupleElement> elements);
 
 }  // namespace detail

@@ -9,7 +9,7 @@
 
 namespace troupe::base {
 
-/// The places where encoded bytes differ from the type that has read them. Not thread-safe.
+/// The locations where encoded bytes differ from the type that has read them. Not thread-safe.
 ///
 /// Set WireReader::notes to collect them. They are valid as long as the bytes.
 struct ReadNotes {

@@ -13,31 +13,31 @@ namespace {
 constexpr std::uint32_t rewritten_depth_max = 256;
 
 /// Where a number lies. A row is a map inside a list.
-enum class NumberPlace : std::uint8_t { outside, in_list, in_row };
+enum class NumberNesting : std::uint8_t { outside, in_list, in_row };
 
-/// Calls `visit` with the bytes and the place of each number of the next value, except in times.
+/// Calls `visit` with the bytes and the nesting of each number of the next value, except in times.
 template <class Visit>
 // NOLINTNEXTLINE(misc-no-recursion): the reader limits the depth
-bool visit_numbers(WireReader& in, NumberPlace place, const Visit& visit) {
+bool visit_numbers(WireReader& in, NumberNesting nesting, const Visit& visit) {
   const WireReader::Kind kind = in.peek();
   const bool is_map = kind == WireReader::Kind::map;
   if (!is_map && kind != WireReader::Kind::array) {
     const ByteView rest = in.remaining();
     if (in.skip() && (kind == WireReader::Kind::integer || kind == WireReader::Kind::floating)) {
-      visit(rest.first(rest.size() - in.remaining_bytes()), place);
+      visit(rest.first(rest.size() - in.remaining_bytes()), nesting);
     }
     return !in.failed();
   }
   if (!is_map && read_far_time(in)) {  // readers know it by the widths of its numbers
     return true;
   }
-  if (place == (is_map ? NumberPlace::in_list : NumberPlace::outside)) {
-    place = is_map ? NumberPlace::in_row : NumberPlace::in_list;
+  if (nesting == (is_map ? NumberNesting::in_list : NumberNesting::outside)) {
+    nesting = is_map ? NumberNesting::in_row : NumberNesting::in_list;
   }
   std::uint32_t count = 0;
   bool ok = is_map ? in.enter_map(count) : in.enter_array(count);
   for (; ok && count > 0; --count) {
-    ok = (!is_map || visit_numbers(in, place, visit)) && visit_numbers(in, place, visit);
+    ok = (!is_map || visit_numbers(in, nesting, visit)) && visit_numbers(in, nesting, visit);
   }
   in.leave();
   return ok;
@@ -49,29 +49,29 @@ Bytes rewrite_numbers(ByteView value, void (*write)(WireWriter&, double), const 
   WireWriter out;
   WireReader in{value, nullptr, {.depth_max = rewritten_depth_max, .elements_max = ~0U}};
   const std::byte* copied = value.data();
-  const auto rewrite = [&](ByteView number, NumberPlace place) {
-    if (double real = 0; selects(number, place) && WireReader{number}.floating(real)) {
+  const auto rewrite = [&](ByteView number, NumberNesting nesting) {
+    if (double real = 0; selects(number, nesting) && WireReader{number}.floating(real)) {
       out.raw({copied, number.data()});
       write(out, real);
       copied = number.data() + number.size();
     }
   };
-  if (!visit_numbers(in, NumberPlace::outside, rewrite) || !in.at_end()) {
+  if (!visit_numbers(in, NumberNesting::outside, rewrite) || !in.at_end()) {
     return {value.begin(), value.end()};
   }
   out.raw({copied, value.data() + value.size()});
   return out.take();
 }
 
-Bytes with_floats_up_to(NumberPlace deepest, ByteView value,
+Bytes with_floats_up_to(NumberNesting deepest, ByteView value,
                         std::span<const std::uint32_t> offsets) {
   auto next = offsets.begin();
-  return rewrite_numbers(value, detail::write_float64, [&](ByteView number, NumberPlace place) {
+  return rewrite_numbers(value, detail::write_float64, [&](ByteView number, NumberNesting nesting) {
     const std::ptrdiff_t offset = number.data() - value.data();
     while (next != offsets.end() && *next < offset) {
       ++next;
     }
-    return next != offsets.end() && *next == offset && place <= deepest;
+    return next != offsets.end() && *next == offset && nesting <= deepest;
   });
 }
 
@@ -114,11 +114,11 @@ void write_as_integer_if_whole(WireWriter& out, double value) {
 }
 
 Bytes with_floats(ByteView value, std::span<const std::uint32_t> offsets) {
-  return with_floats_up_to(NumberPlace::in_row, value, offsets);
+  return with_floats_up_to(NumberNesting::in_row, value, offsets);
 }
 
 Bytes with_floats_outside_of_rows(ByteView value, std::span<const std::uint32_t> offsets) {
-  return with_floats_up_to(NumberPlace::in_list, value, offsets);
+  return with_floats_up_to(NumberNesting::in_list, value, offsets);
 }
 
 Bytes with_floats_of_fields(ByteView fields, std::span<const std::uint32_t> offsets,
@@ -133,10 +133,10 @@ Bytes with_floats_of_fields(ByteView fields, std::span<const std::uint32_t> offs
       ++next;
     }
   };
-  const auto choose = [&](ByteView number, NumberPlace place) {
+  const auto choose = [&](ByteView number, NumberNesting nesting) {
     const auto offset = static_cast<std::size_t>(number.data() - fields.data());
     skip_to(offset);
-    if (next != offsets.end() && *next == offset && place != NumberPlace::in_row) {
+    if (next != offsets.end() && *next == offset && nesting != NumberNesting::in_row) {
       chosen.push_back(*next);
     }
   };
@@ -148,7 +148,7 @@ Bytes with_floats_of_fields(ByteView fields, std::span<const std::uint32_t> offs
                   nullptr,
                   {.depth_max = rewritten_depth_max - 1, .elements_max = ~0U}};
     // A field that is too deep, or is not one value, decides the bytes of the others too.
-    if (!visit_numbers(in, NumberPlace::outside, choose) || !in.at_end()) {
+    if (!visit_numbers(in, NumberNesting::outside, choose) || !in.at_end()) {
       return with_floats_outside_of_rows(fields, offsets);
     }
     skip_to(field.end);
@@ -159,7 +159,7 @@ Bytes with_floats_of_fields(ByteView fields, std::span<const std::uint32_t> offs
 
 Bytes without_whole_floats(ByteView value) {
   return rewrite_numbers(
-      value, write_as_integer_if_whole, [](ByteView number, NumberPlace /*place*/) {
+      value, write_as_integer_if_whole, [](ByteView number, NumberNesting /*place*/) {
         return number.front() == std::byte{0xCB};  // a float of 32 bits could grow
       });
 }

@@ -19,7 +19,7 @@ void BatchWaitNotes::show(const control::BatchStatus& told) {
     awaited_until_ = now + wait_note_interval;
   }
   const control::BatchStatus status = with_awaited_states(told, awaited_);
-  // The time that is left changes with each look, and is no news.
+  // The time that is left changes with each poll, and is no news.
   std::string news = batch_start_sentence(status, base::WallTime::max());
   const bool is_before_start = !news.empty();
   if (!is_before_start && !status.is_over()) {

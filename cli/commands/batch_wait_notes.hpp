@@ -16,7 +16,7 @@ class BatchWaitNotes {
   explicit BatchWaitNotes(const Context& context)
       : context_(context), bar_(context.output.terminal(), context.clock) {}
 
-  /// For a look that has brought no result.
+  /// For a poll that has brought no result.
   void show(const control::BatchStatus& told);
   void show_progress(const control::BatchStatus& status);
   /// Removes the progress bar, before other output.

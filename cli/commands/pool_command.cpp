@@ -32,22 +32,22 @@ bool read_pool_limit(const std::string& text, std::optional<Number>& limit) {
   return error == std::errc{} && end == last && !text.starts_with('-') && std::isfinite(number);
 }
 
-Checked<control::SteerPool> pool_order_of(const PoolCommand& command) {
-  control::SteerPool order{.pool = command.pool, .resets_limits = command.resets};
+Checked<control::SteerPool> pool_request_of(const PoolCommand& command) {
+  control::SteerPool change{.pool = command.pool, .resets_limits = command.resets};
   if (command.what != PoolVerb::limit) {
-    order.pauses = command.what == PoolVerb::pause;
+    change.pauses = command.what == PoolVerb::pause;
   }
-  if (!read_pool_limit(command.running, order.running_jobs_max)) {
+  if (!read_pool_limit(command.running, change.running_jobs_max)) {
     return Problem{ExitCode::usage, "wrong value for --running",
                    "'" + command.running + "' is no number of jobs",
                    "write it as 4, or 0 for no limit"};
   }
-  if (!read_pool_limit(command.per_second, order.jobs_per_second)) {
+  if (!read_pool_limit(command.per_second, change.jobs_per_second)) {
     return Problem{ExitCode::usage, "wrong value for --per-second",
                    "'" + command.per_second + "' is no rate",
                    "write it as 20 or 0.5, or 0 for no limit"};
   }
-  return order;
+  return change;
 }
 
 /// The rule of the name, or else of the narrowest pattern that has it.
@@ -110,8 +110,8 @@ Problem problem_of_unknown_pool(const PoolCommand& command, const control::PoolR
           std::move(stored), advice_for_receiver(command.pool, context)};
 }
 
-Done steer_pool(const PoolCommand& command, const control::SteerPool& order, Context& context) {
-  const auto result = ask_control(WorkAsking{context}.asking, order);
+Done steer_pool(const PoolCommand& command, const control::SteerPool& change, Context& context) {
+  const auto result = ask_control(WorkAsking{context}.asking, change);
   if (!result.ok()) {
     return result.error();
   }
@@ -130,7 +130,7 @@ Done steer_pool(const PoolCommand& command, const control::SteerPool& order, Con
   output.done(steering_sentence(command, *result, context.clock.wall_now()), command.pool,
               to_value(*result));
   output.flush();
-  if (order.running_jobs_max == 0U || order.jobs_per_second == 0.0) {
+  if (change.running_jobs_max == 0U || change.jobs_per_second == 0.0) {
     output.note("0 means no limit; to let no job begin: troupe work pause " +
                 shell_operand(command.pool));
   }
@@ -158,8 +158,8 @@ Done run_command(const PoolCommand& command, Context& context) {
       !command.resets) {
     return show_pool_rule(command.pool, context);
   }
-  const auto order = pool_order_of(command);
-  return order.ok() ? steer_pool(command, *order, context) : order.error();
+  const auto change = pool_request_of(command);
+  return change.ok() ? steer_pool(command, *change, context) : change.error();
 }
 
 }  // namespace troupe::cli

@@ -15,8 +15,8 @@ namespace troupe::cli {
 
 namespace {
 
-Checked<control::SteerFailedJobs> failed_jobs_order(const WorkCommand& command,
-                                                    const control::WorkFilter& filter) {
+Checked<control::SteerFailedJobs> failed_jobs_request(const WorkCommand& command,
+                                                      const control::WorkFilter& filter) {
   const control::WorkFilter taken{.receiver = filter.receiver,
                                   .failure = filter.failure,
                                   .state = filter.state,
@@ -42,11 +42,11 @@ Checked<control::SteerFailedJobs> failed_jobs_order(const WorkCommand& command,
                                   .is_dry_run = command.is_dry_run};
 }
 
-std::string failed_jobs_sentence(const control::SteerFailedJobs& order,
+std::string failed_jobs_sentence(const control::SteerFailedJobs& change,
                                  const control::FailedJobsSteered& done) {
-  const char* const planned = order.accepts ? "would accept" : "would retry";
-  const char* const past = order.accepts ? "accepted" : "retried";
-  return fmt::format("{} {} of {} failed {}", order.is_dry_run ? planned : past, done.changed,
+  const char* const planned = change.accepts ? "would accept" : "would retry";
+  const char* const past = change.accepts ? "accepted" : "retried";
+  return fmt::format("{} {} of {} failed {}", change.is_dry_run ? planned : past, done.changed,
                      done.total, done.total == 1 ? "job" : "jobs");
 }
 
@@ -54,30 +54,30 @@ std::string failed_jobs_sentence(const control::SteerFailedJobs& order,
 
 Done steer_failed_jobs(const WorkCommand& command, const control::WorkFilter& filter,
                        Context& context) {
-  auto order = failed_jobs_order(command, filter);
-  if (!order.ok()) {
-    return order.error();
+  auto change = failed_jobs_request(command, filter);
+  if (!change.ok()) {
+    return change.error();
   }
   Output& output = context.output;
   ProgressBar bar{output.terminal(), context.clock};
   control::FailedJobsSteered done;
   do {
-    auto step = ask_control(WorkAsking{context}.asking, *order);
+    auto step = ask_control(WorkAsking{context}.asking, *change);
     if (!step.ok()) {
       bar.clear();
-      if (!order->after.empty()) {
-        output.note(failed_jobs_sentence(*order, done) +
+      if (!change->after.empty()) {
+        output.note(failed_jobs_sentence(*change, done) +
                     " so far; repeat the command for the rest");
       }
       return step.error();
     }
     done = std::move(*step);
-    order->after = done.next;
+    change->after = done.next;
     bar.expect(done.total);
     bar.show(done.seen, "failed jobs");
   } while (!done.next.empty());
   bar.clear();
-  output.done(failed_jobs_sentence(*order, done), order->receiver, to_value(done));
+  output.done(failed_jobs_sentence(*change, done), change->receiver, to_value(done));
   output.flush();
   if (!done.skipped.empty()) {
     output.alert(done.skipped);

@@ -70,11 +70,11 @@ Done set_schedule(const ScheduleCommand& command, Context& context) {
     return Problem{ExitCode::payload, "the input has no job", "a schedule needs at least one",
                    "check the file or the pipe; the schedule is unchanged"};
   }
-  control::SetSchedule order{command.jobs.pool, command.jobs.message, command.cron, command.zone,
-                             std::move(jobs.messages)};
-  order.options = {.overlaps = command.overlaps, .is_typed = pool->is_described};
-  control::set_job_options(order.options, *options);
-  const auto change = BatchAsker{command.name, context, true, BatchAsker::schedule}.ask(order);
+  control::SetSchedule setting{command.jobs.pool, command.jobs.message, command.cron, command.zone,
+                               std::move(jobs.messages)};
+  setting.options = {.overlaps = command.overlaps, .is_typed = pool->is_described};
+  control::set_job_options(setting.options, *options);
+  const auto change = BatchAsker{command.name, context, true, BatchAsker::schedule}.ask(setting);
   if (!change.ok()) {
     return change.error();
   }

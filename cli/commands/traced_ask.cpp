@@ -40,11 +40,11 @@ class TracingCluster final : public Cluster {
 
 /// Handlers may go on after the reply. So it asks until no more spans come.
 Checked<control::SpansReply> collect_spans(const std::string& trace, Context& context) {
-  constexpr int looks_max = 8;
+  constexpr int polls_max = 8;
   std::size_t known = 0;
-  for (int look = 1;; ++look) {
+  for (int poll = 1;; ++poll) {
     auto reply = ask_control(context.asking(), control::Spans{trace});
-    if (!reply.ok() || look == looks_max || (look > 1 && reply->spans.size() == known)) {
+    if (!reply.ok() || poll == polls_max || (poll > 1 && reply->spans.size() == known)) {
       return reply;
     }
     known = reply->spans.size();

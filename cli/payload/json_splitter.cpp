@@ -23,12 +23,12 @@ std::optional<Checked<std::string>> JsonSplitter::next() {
         continue;
       }
       begun_ = number_;
-      if (place_ == Place::outside
+      if (position_ == Position::outside
               ? c != '{'
-              : place_ == Place::after_element || c == ',' || c == ']' || c == '}') {
-        const char* expected = place_ == Place::outside         ? "an object or an array"
-                               : place_ == Place::after_element ? "',' or ']'"
-                                                                : "a value";
+              : position_ == Position::after_element || c == ',' || c == ']' || c == '}') {
+        const char* expected = position_ == Position::outside         ? "an object or an array"
+                               : position_ == Position::after_element ? "',' or ']'"
+                                                                      : "a value";
         return Problem{ExitCode::payload, "the input is not JSON, so the rest is not read",
                        std::string{"expected "} + expected + ", got '" +
                            base::abridged(line_.substr(at_, line_.size() - at_ - 1), 40) + "'",
@@ -36,7 +36,7 @@ std::optional<Checked<std::string>> JsonSplitter::next() {
       }
     }
     if (take(c)) {
-      place_ = place_ == Place::outside ? place_ : Place::after_element;
+      position_ = position_ == Position::outside ? position_ : Position::after_element;
       return std::exchange(value_, {});
     }
     if (value_.size() > payload_bytes_max) {
@@ -48,13 +48,14 @@ std::optional<Checked<std::string>> JsonSplitter::next() {
 }
 
 bool JsonSplitter::skip_between(char c) {
-  if (c == '[' && place_ == Place::outside) {
-    place_ = Place::before_first;
+  if (c == '[' && position_ == Position::outside) {
+    position_ = Position::before_first;
     begun_ = number_;
-  } else if (c == ',' && place_ == Place::after_element) {
-    place_ = Place::before_element;
-  } else if (c == ']' && (place_ == Place::before_first || place_ == Place::after_element)) {
-    place_ = Place::outside;
+  } else if (c == ',' && position_ == Position::after_element) {
+    position_ = Position::before_element;
+  } else if (c == ']' &&
+             (position_ == Position::before_first || position_ == Position::after_element)) {
+    position_ = Position::outside;
   } else {
     return c == ' ' || c == '\t' || c == '\n';
   }
@@ -83,7 +84,7 @@ bool JsonSplitter::take(char c) {
 }
 
 std::optional<Problem> JsonSplitter::problem_of_end() const {
-  if (value_.empty() && place_ == Place::outside) {
+  if (value_.empty() && position_ == Position::outside) {
     return std::nullopt;
   }
   return Problem{ExitCode::payload,

@@ -23,7 +23,7 @@ class JsonSplitter {
   [[nodiscard]] std::size_t number() const { return begun_; }
 
  private:
-  enum class Place : std::uint8_t { outside, before_first, before_element, after_element };
+  enum class Position : std::uint8_t { outside, before_first, before_element, after_element };
 
   /// Whether the character is a bracket, comma or blank between values. Moves on if so.
   bool skip_between(char c);
@@ -34,7 +34,7 @@ class JsonSplitter {
   std::size_t at_ = 0;  ///< in `line_`
   std::size_t number_ = 0;
   std::size_t begun_ = 0;
-  Place place_ = Place::outside;
+  Position position_ = Position::outside;
   std::string value_;
   std::size_t depth_ = 0;
   bool is_in_text_ = false;

@@ -13,7 +13,7 @@ base::Bytes first_snapshot(const std::vector<registry::Record>& records, std::ui
   state.reboot(epoch);
   registry::StoreRequest request;
   request.number = 1;
-  // The store must know these lives to end them. Else a new node could be taken for one.
+  // The store must know these incarnations to end them. Else a new node could be taken for one.
   for (const registry::Record& record : records) {
     state.apply(record.holder, request);
     state.apply(record.claim.requester, request);

@@ -28,7 +28,7 @@ using base::Errc;
 constexpr const char* as_the_nodes = "give the same --store or --data, and --cluster, as the nodes";
 
 /// One of `folder` and `url` is set.
-struct StorePlace {
+struct StoreLocation {
   std::string cluster;
   std::string folder;
   std::string url;
@@ -42,8 +42,9 @@ class ExportEnded : public std::runtime_error {
 };
 
 /// A node may have joined a cluster with another store than that in its own folder.
-Checked<StorePlace> place_in_data(const StoreCommand& command, const std::filesystem::path& data,
-                                  const std::string& cluster) {
+Checked<StoreLocation> location_in_data(const StoreCommand& command,
+                                        const std::filesystem::path& data,
+                                        const std::string& cluster) {
   std::string folder = "store";
   if (std::ifstream last{data / "last-store"};
       last && command.what != StoreCommand::What::import_lines) {
@@ -53,7 +54,7 @@ Checked<StorePlace> place_in_data(const StoreCommand& command, const std::filesy
     return Problem{ExitCode::unknown, "the store of this node is no folder of its machine",
                    (data / "last-store").string() + " says where it is", as_the_nodes};
   }
-  return StorePlace{cluster, (data / folder).string(), {}};
+  return StoreLocation{cluster, (data / folder).string(), {}};
 }
 
 /// The first source that names a store or a data folder decides: flags, variables, or the file.
@@ -82,7 +83,7 @@ Checked<NodeSettings> find_node_settings(const StoreCommand& command, const Sett
   return in_file;
 }
 
-Checked<StorePlace> find_place(const StoreCommand& command, const NodeSettings& settings) {
+Checked<StoreLocation> find_location(const StoreCommand& command, const NodeSettings& settings) {
   const std::string cluster = settings.cluster.empty() ? "troupe" : settings.cluster;
   if (!transport::is_valid_name(cluster)) {
     return Problem{ExitCode::usage, "no cluster can be called '" + cluster + "'", {}, as_the_nodes};
@@ -95,7 +96,7 @@ Checked<StorePlace> find_place(const StoreCommand& command, const NodeSettings& 
                        "without these, they use --store troupe-data"};
   }
   if (settings.store.empty()) {
-    return place_in_data(command, settings.data, cluster);
+    return location_in_data(command, settings.data, cluster);
   }
   if (const auto good = store::check_store_text(settings.store); !good) {
     return Problem{ExitCode::usage, "wrong value for --store",
@@ -103,8 +104,9 @@ Checked<StorePlace> find_place(const StoreCommand& command, const NodeSettings& 
                    "write postgresql://USER@HOST/DATABASE; for a folder, put ./ before it"};
   }
   return store::is_database_url(settings.store)
-             ? StorePlace{cluster, {}, settings.store}
-             : StorePlace{cluster, (std::filesystem::path{settings.store} / cluster).string(), {}};
+             ? StoreLocation{cluster, {}, settings.store}
+             : StoreLocation{
+                   cluster, (std::filesystem::path{settings.store} / cluster).string(), {}};
 }
 
 Problem problem_of_store(const std::string& what, const base::Error& error) {
@@ -135,9 +137,9 @@ bool can_go_back_to(const std::string& release) {
 /// One run of `troupe store`.
 class StoreRun {
  public:
-  StoreRun(const StoreCommand& command, StorePlace place, const World& world, Output& output)
+  StoreRun(const StoreCommand& command, StoreLocation location, const World& world, Output& output)
       : command_(command),
-        place_(std::move(place)),
+        location_(std::move(location)),
         world_(world),
         output_(output),
         progress_(world.notes_are_terminal && !output.options().quiet ? &world.notes : nullptr,
@@ -155,7 +157,7 @@ class StoreRun {
   void report(const char* verb, const ExportCounts& counts);
 
   const StoreCommand& command_;
-  const StorePlace place_;
+  const StoreLocation location_;
   const World& world_;
   Output& output_;
   ProgressBar progress_;
@@ -163,7 +165,7 @@ class StoreRun {
 };
 
 Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&)> write) {
-  ExportWriter writer{{place_.cluster, world_.clock.wall_now(), std::move(write),
+  ExportWriter writer{{location_.cluster, world_.clock.wall_now(), std::move(write),
                        [this](const std::string& damage) { on_damage(damage); }},
                       progress_};
   BatchCheck checks{writer};
@@ -172,9 +174,10 @@ Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&
   auto& visitor = is_check ? static_cast<store::StoreVisitor&>(checks) : writer;
   try {
     const auto read =
-        place_.url.empty()
-            ? store::export_folder(place_.folder, writer.names(), visitor, command_.skips_damaged)
-            : store::export_postgres({place_.url, place_.cluster}, writer.names(), visitor,
+        location_.url.empty()
+            ? store::export_folder(location_.folder, writer.names(), visitor,
+                                   command_.skips_damaged)
+            : store::export_postgres({location_.url, location_.cluster}, writer.names(), visitor,
                                      [this](const auto& text) { output_.warn_once({text}); });
     progress_.clear();
     if (!read) {
@@ -254,13 +257,13 @@ Done StoreRun::import_lines() {
       return Problem{ExitCode::input_file, store::system_error(command_.file).context, {}, {}};
     }
   }
-  const auto builder = place_.url.empty()
-                           ? store::import_into_folder(place_.folder, place_.cluster)
-                           : store::import_into_postgres({place_.url, place_.cluster});
-  const auto counts = builder
-                          ? read_export(has_file() ? file : world_.input, **builder, progress_,
-                                        world_.clock, place_.is_cluster_given ? "" : place_.cluster)
-                          : builder.error();
+  const auto builder = location_.url.empty()
+                           ? store::import_into_folder(location_.folder, location_.cluster)
+                           : store::import_into_postgres({location_.url, location_.cluster});
+  const auto counts =
+      builder ? read_export(has_file() ? file : world_.input, **builder, progress_, world_.clock,
+                            location_.is_cluster_given ? "" : location_.cluster)
+              : builder.error();
   progress_.clear();
   if (!counts) {
     const bool is_unsure = builder && counts.error().code == Errc::unavailable;
@@ -286,7 +289,7 @@ void StoreRun::report(const char* verb, const ExportCounts& counts) {
   if (command_.release) {
     result.push_back({"obstacles", Value::List{}});
   }
-  output_.done(summary(verb, counts), place_.cluster, result);
+  output_.done(summary(verb, counts), location_.cluster, result);
 }
 
 }  // namespace
@@ -297,12 +300,12 @@ Done run_store(const StoreCommand& command, const Settings& settings, const Worl
   if (!of_nodes) {
     return of_nodes.error();
   }
-  auto place = find_place(command, *of_nodes);
-  if (!place) {
-    return place.error();
+  auto location = find_location(command, *of_nodes);
+  if (!location) {
+    return location.error();
   }
-  place->is_cluster_given = !of_nodes->cluster.empty();
-  StoreRun run{command, std::move(place).value(), world, output};
+  location->is_cluster_given = !of_nodes->cluster.empty();
+  StoreRun run{command, std::move(location).value(), world, output};
   switch (command.what) {
     case StoreCommand::What::export_lines: return run.export_lines();
     case StoreCommand::What::import_lines: return run.import_lines();

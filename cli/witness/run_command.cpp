@@ -14,7 +14,7 @@ namespace {
 
 /// The lease decides soon after that, and whoever restarts the node waits meanwhile.
 constexpr base::Duration report_time_max = std::chrono::seconds{1};
-constexpr base::Duration report_look_interval = std::chrono::milliseconds{2};
+constexpr base::Duration report_poll_interval = std::chrono::milliseconds{2};
 constexpr std::size_t death_note_bytes_max = 4'096;
 /// As a shell has them.
 constexpr int cannot_run_code = 126;
@@ -44,7 +44,7 @@ base::Result<void> report_death(const node::control::WitnessNote& note, const ba
   std::string failure;
   while (!calls.empty()) {
     for (auto at = calls.begin(); at != calls.end();) {
-      if (!at->first->wait(*at->second, clock.now() + report_look_interval)) {
+      if (!at->first->wait(*at->second, clock.now() + report_poll_interval)) {
         ++at;
       } else if (const auto& error = at->second->answer.error) {
         failure = error->reason;

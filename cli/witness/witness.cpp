@@ -118,9 +118,9 @@ int Witness::wait(const base::Clock& clock) {
     }
     std::array<pollfd, 2> sources{{{signals_, POLLIN, 0}, {socket_, POLLIN, 0}}};
     const base::TimePoint now = clock.now();
-    oom_.look(child_, now);
+    oom_.poll(child_, now);
     const auto pause = std::chrono::ceil<std::chrono::milliseconds>(
-        std::min<base::Duration>(oom_.next_look() - now, std::chrono::hours{1}));
+        std::min<base::Duration>(oom_.next_poll() - now, std::chrono::hours{1}));
     poll(sources.data(), sources.size(), static_cast<int>(pause.count()));
     read_notes();
     pass_signals_on();

@@ -16,14 +16,15 @@ namespace {
 /// Less than a PatientAsk waits for one attempt.
 constexpr std::uint32_t cancel_wait_ms = 15'000;
 
-Client::SteeredPool send_pool_order(clients::Session session, const node::control::SteerPool& order,
-                                    const std::string& verb) {
-  // An order that came minutes late could undo a later one of somebody else.
+Client::SteeredPool send_pool_command(clients::Session session,
+                                      const node::control::SteerPool& command,
+                                      const std::string& verb) {
+  // A command that came minutes late could undo a later one of somebody else.
   session.patience = session.timeout;
   auto steered = clients::PatientAsk{session,
-                                     clients::request_of(node::control::actor_name, order, {},
+                                     clients::request_of(node::control::actor_name, command, {},
                                                          clients::Repeat::always),
-                                     "cannot " + verb + " the pool '" + order.pool + "'"}
+                                     "cannot " + verb + " the pool '" + command.pool + "'"}
                      .get<node::control::PoolSteered>();
   const node::control::PoolRule& rule = steered.after;
   return {.is_paused = rule.paused_since.has_value(),
@@ -96,14 +97,14 @@ std::vector<std::string> Client::cancel_batches(const std::string& prefix) const
     throw ClientError{failure, base::Errc::invalid_argument,
                       "an empty prefix would cancel every batch; give the beginning of their ids"};
   }
-  const control::CancelWork order{
+  const control::CancelWork command{
       .filter = {.sender = control::batch_prefix + prefix}, .all = true, .wait_ms = cancel_wait_ms};
   std::vector<std::string> ids;
   for (;;) {
     auto done =
         clients::PatientAsk{
-            session_, clients::request_of(control::actor_name, order, {}, clients::Repeat::always),
-            failure}
+            session_,
+            clients::request_of(control::actor_name, command, {}, clients::Repeat::always), failure}
             .get<control::WorkChanged>();
     std::ranges::move(done.batches, std::back_inserter(ids));
     if (done.unanswered.empty() && done.unknown.empty()) {
@@ -126,7 +127,7 @@ Client::ScheduleChanged Client::store_schedule(const clients::Session& session,
                                                const std::string& name, const std::string& cron,
                                                node::control::SubmitBatch jobs,
                                                const ScheduleOptions& options) {
-  node::control::SetSchedule order{
+  node::control::SetSchedule command{
       .to = std::move(jobs.to),
       .message = std::move(jobs.message),
       .cron = cron,
@@ -134,8 +135,8 @@ Client::ScheduleChanged Client::store_schedule(const clients::Session& session,
       .messages = std::move(jobs.messages),
       .options = {.priority = jobs.priority, .overlaps = options.overlap, .is_typed = true},
       .char_spans = std::move(jobs.char_spans)};
-  node::control::set_job_options(order.options, node::control::copy_job_options(options));
-  return clients::ScheduleLink{session, name}.set(order);
+  node::control::set_job_options(command.options, node::control::copy_job_options(options));
+  return clients::ScheduleLink{session, name}.set(command);
 }
 
 Client::ScheduleStatus Client::schedule(const std::string& name) const {
@@ -163,23 +164,23 @@ Client::ScheduleStatus Client::remove_schedule(const std::string& name) const {
 }
 
 Client::SteeredPool Client::pause_pool(const std::string& pool) const {
-  return send_pool_order(session_, {.pool = pool, .pauses = true}, "pause");
+  return send_pool_command(session_, {.pool = pool, .pauses = true}, "pause");
 }
 
 Client::SteeredPool Client::resume_pool(const std::string& pool) const {
-  return send_pool_order(session_, {.pool = pool, .pauses = false}, "resume");
+  return send_pool_command(session_, {.pool = pool, .pauses = false}, "resume");
 }
 
 Client::SteeredPool Client::limit_pool(const std::string& pool, const PoolLimits& limits) const {
-  return send_pool_order(session_,
-                         {.pool = pool,
-                          .running_jobs_max = limits.running_jobs_max,
-                          .jobs_per_second = limits.jobs_per_second},
-                         "limit");
+  return send_pool_command(session_,
+                           {.pool = pool,
+                            .running_jobs_max = limits.running_jobs_max,
+                            .jobs_per_second = limits.jobs_per_second},
+                           "limit");
 }
 
 Client::SteeredPool Client::reset_pool_limits(const std::string& pool) const {
-  return send_pool_order(session_, {.pool = pool, .resets_limits = true}, "reset the limits of");
+  return send_pool_command(session_, {.pool = pool, .resets_limits = true}, "reset the limits of");
 }
 
 }  // namespace troupe

@@ -53,11 +53,11 @@ class Client {
     std::optional<std::uint32_t> running_jobs_max{};
     std::optional<double> jobs_per_second{};
   };
-  /// What holds for a pool after an order.
+  /// What holds for a pool after a command.
   struct SteeredPool {
     bool is_paused = false;
     PoolLimits limits{};  ///< an empty one is the program's
-    /// Otherwise no node, worker or job has the name, so it may be mistyped. The order is stored
+    /// Otherwise no node, worker or job has the name, so it may be mistyped. The command is stored
     /// either way.
     bool is_known = false;
     std::vector<std::string> unanswered{};  ///< nodes that obey once they have read the store
@@ -262,7 +262,7 @@ class Client {
   }
 
   /// No job of the pool, or of each pool of a pattern such as "render/*", begins until it is
-  /// resumed. Running jobs go on. The order is stored, and needs the role operate.
+  /// resumed. Running jobs go on. The command is stored, and needs the role operate.
   ///
   /// This and the next three block, and throw ClientError.
   SteeredPool pause_pool(const std::string& pool) const;

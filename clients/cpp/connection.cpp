@@ -23,10 +23,10 @@ namespace {
 
 /// How long the connection's thread leaves the link to the askers.
 constexpr base::Duration turn_time = std::chrono::milliseconds{1};
-/// Between two looks at an idle link, which needs heartbeats.
+/// Between two polls of an idle link, which needs heartbeats.
 constexpr base::Duration idle_time = std::chrono::seconds{1};
-/// In a simulation, between two looks at the deadlines while it connects.
-constexpr base::Duration dial_look_interval = std::chrono::milliseconds{50};
+/// In a simulation, between two polls of the deadlines while it connects.
+constexpr base::Duration dial_poll_interval = std::chrono::milliseconds{50};
 /// So many requests leave without waiting for more, and the node works while the asker makes
 /// others.
 constexpr std::size_t calls_a_frame = 96;
@@ -398,7 +398,7 @@ base::TimePoint Connection::advance() {
   if (open_calls_ == 0) {
     return base::time_never;
   }
-  return is_dialing ? now + dial_look_interval : exchange_.next_time(now);
+  return is_dialing ? now + dial_poll_interval : exchange_.next_time(now);
 }
 
 void Connection::run() {

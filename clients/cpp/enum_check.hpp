@@ -11,7 +11,7 @@
 
 namespace troupe::clients {
 
-/// For Request::enums, so it is null if there are none. `root` is the place of the message.
+/// For Request::enums, so it is null if there are none. `root` is the path of the message.
 [[nodiscard]] const base::EnumUses* keep_enums(std::string_view root,
                                                const actors::detail::DraftMessage& types);
 /// Those of a message and its reply. Hidden, so that each plugin keeps its own.

@@ -26,12 +26,12 @@ constexpr base::Duration room_pause = std::chrono::milliseconds{10};
 constexpr base::Duration receipt_wait_max = std::chrono::seconds{1};
 /// Between two searches for calls whose time is over.
 constexpr base::Duration expire_interval = std::chrono::milliseconds{5};
-/// Between two looks at the node's signs of life.
-constexpr base::Duration look_interval = std::chrono::milliseconds{100};
+/// Between two polls of the node's signs of life.
+constexpr base::Duration poll_interval = std::chrono::milliseconds{100};
 /// How long all new requests may wait because one wants another node.
 constexpr base::Duration move_wait_max = std::chrono::seconds{1};
-/// Between two looks at the links to nodes that leave. The owner waits only for the present one.
-constexpr base::Duration parting_look_interval = std::chrono::milliseconds{2};
+/// Between two polls of the links to nodes that leave. The owner waits only for the present one.
+constexpr base::Duration parting_poll_interval = std::chrono::milliseconds{2};
 
 Answer failed(Fate fate, Outcome outcome, std::string why) {
   return {.error = AskError{fate, outcome, std::move(why)}};
@@ -519,7 +519,7 @@ base::TimePoint Exchange::next_time(base::TimePoint now) const {
     return now;
   }
   const bool wants_link = !link_ && !waiting_.empty();
-  return std::min({expire_at_, now + (parting_.empty() ? look_interval : parting_look_interval),
+  return std::min({expire_at_, now + (parting_.empty() ? poll_interval : parting_poll_interval),
                    wants_link ? dial_at_ : base::time_never});
 }
 

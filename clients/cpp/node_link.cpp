@@ -177,14 +177,14 @@ void NodeLink::forget(const Call& call) {
 
 void NodeLink::probe(base::TimePoint now) {
   if (!probed_at_) {
-    probed_at_ = looked_at_ = now;
+    probed_at_ = polled_at_ = now;
     transport_->probe();
   }
 }
 
 base::Duration NodeLink::silence(base::TimePoint now, base::Duration away_min) {
   // If this process has stood still, the sign of life may lie unread in its socket.
-  const bool was_away = now - std::exchange(looked_at_, now) > away_min;
+  const bool was_away = now - std::exchange(polled_at_, now) > away_min;
   if (probed_at_ && (was_away || transport_->heard_at() >= *probed_at_)) {
     probed_at_.reset();
   }

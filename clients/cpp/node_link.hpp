@@ -75,7 +75,7 @@ class NodeLink {
   const Request* last_in_frame_ = nullptr;
   std::uint64_t first_number_in_frame_ = 0;
   bool has_had_stream_ = false;
-  base::TimePoint looked_at_{};
+  base::TimePoint polled_at_{};
   std::optional<base::TimePoint> probed_at_;
 };
 

@@ -10,17 +10,17 @@ namespace troupe::clients {
 
 namespace control = node::control;
 
-std::uint64_t steer_failed_jobs(const Session& session, control::SteerFailedJobs order) {
+std::uint64_t steer_failed_jobs(const Session& session, control::SteerFailedJobs command) {
   const std::string failure = fmt::format("cannot {} all failed jobs of '{}'",
-                                          order.accepts ? "accept" : "retry", order.receiver);
+                                          command.accepts ? "accept" : "retry", command.receiver);
   control::FailedJobsSteered done;
   do {
     // A repeat would give new attempts to the jobs that have failed again meanwhile.
-    const Repeat repeat = order.accepts ? Repeat::always : Repeat::if_not_run;
-    done = PatientAsk{session, request_of(control::actor_name, order, {}, repeat), failure}
+    const Repeat repeat = command.accepts ? Repeat::always : Repeat::if_not_run;
+    done = PatientAsk{session, request_of(control::actor_name, command, {}, repeat), failure}
                .get<control::FailedJobsSteered>();
-    order.after = done.next;
-  } while (!order.after.empty());
+    command.after = done.next;
+  } while (!command.after.empty());
   if (!done.unknown.empty()) {
     throw ClientError{failure, base::Errc::unavailable,
                       fmt::format("{}; {} are done, so call it again for the rest",

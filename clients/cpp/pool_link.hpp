@@ -10,8 +10,8 @@
 
 namespace troupe::clients {
 
-/// Takes all steps of the order, and returns how many jobs it has changed.
-std::uint64_t steer_failed_jobs(const Session& session, node::control::SteerFailedJobs order);
+/// Takes all steps of the command, and returns how many jobs it has changed.
+std::uint64_t steer_failed_jobs(const Session& session, node::control::SteerFailedJobs command);
 
 /// See Client::logs().
 [[nodiscard]] std::string read_job_output(const Session& session,

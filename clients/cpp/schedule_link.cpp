@@ -27,13 +27,13 @@ typename M::Reply ScheduleLink::ask(const M& message, const std::string& verb) c
       .get<typename M::Reply>();
 }
 
-/// A key with patterns may steer a schedule only if the order names its pool and its message.
+/// A key with patterns may steer a schedule only if the command names its pool and its message.
 template <class M>
-control::ScheduleStatus ScheduleLink::steer(M order, const std::string& verb) const {
+control::ScheduleStatus ScheduleLink::steer(M command, const std::string& verb) const {
   control::ScheduleStatus before = ask(control::ShowSchedule{}, verb);
-  order.to = std::move(before.to);
-  order.message = std::move(before.message);
-  return ask(order, verb).status;
+  command.to = std::move(before.to);
+  command.message = std::move(before.message);
+  return ask(command, verb).status;
 }
 
 std::vector<control::ScheduleStatus> ScheduleLink::list(const Session& session,

@@ -31,7 +31,7 @@ class ScheduleLink {
   template <class M>
   [[nodiscard]] typename M::Reply ask(const M& message, const std::string& verb) const;
   template <class M>
-  [[nodiscard]] node::control::ScheduleStatus steer(M order, const std::string& verb) const;
+  [[nodiscard]] node::control::ScheduleStatus steer(M command, const std::string& verb) const;
 
   Session session_;
   std::string name_;

@@ -69,7 +69,7 @@ std::string StatePages::read(const node::control::StateRow& row,
   actors::ValueReader reader{nullptr, std::move(names), false};
   std::string lacking;
   bool is_written = false;
-  const auto decode_and_look = [&](base::WireReader& in) {
+  const auto decode_and_inspect = [&](base::WireReader& in) {
     const bool ok = decode(in);
     if (!is_written) {
       lacking = first_lacking_field(*in.notes);
@@ -81,7 +81,7 @@ std::string StatePages::read(const node::control::StateRow& row,
     return actors::detail::stored_bytes(encode);
   };
   std::string problem = actors::read_or_refuse(
-      reader, {.stored = fields, .field = {}, .decode = decode_and_look, .encode = write});
+      reader, {.stored = fields, .field = {}, .decode = decode_and_inspect, .encode = write});
   // on_upgrade() would give such a field a value, which the scan cannot know.
   if (problem.empty() && !lacking.empty() && version_of(row) < row.hosted_version) {
     problem = fmt::format(

@@ -106,7 +106,7 @@ Census::Pools Census::count_store() {
   Pools pools;
   std::set<std::string> paused;
   for (const auto& [id, batch] : batches) {
-    count_stored_jobs(batches, batch, pools[actors::WorkBook::group_of(batch.status.to, true)]);
+    count_stored_jobs(batches, batch, pools[actors::WorkCounters::group_of(batch.status.to, true)]);
     if (batch.is_paused()) {
       paused.insert(node::control::batch_prefix + id);
     }
@@ -121,9 +121,9 @@ Census::Pools Census::count_store() {
         const bool is_paused = paused.contains(sender.name) && !actors::is_at_worker(entry);
         const std::string state{
             actors::is_scheduled(entry) ? "delayed" : to_string(actors::work_state_of(entry))};
-        ++pools[actors::WorkBook::group_of(entry.to->name, true)][is_paused ? "paused" : state];
+        ++pools[actors::WorkCounters::group_of(entry.to->name, true)][is_paused ? "paused" : state];
       } else if (entry.to) {
-        ++pools[actors::WorkBook::group_of(entry.to->name, true)]["unoffered"];
+        ++pools[actors::WorkCounters::group_of(entry.to->name, true)]["unoffered"];
       }
     }
   }
@@ -133,10 +133,10 @@ Census::Pools Census::count_store() {
 }
 
 void Census::compare() {
-  if (world_.now() < looks_at_ || world_.running().empty() || world_.states().is_away) {
+  if (world_.now() < polls_at_ || world_.running().empty() || world_.states().is_away) {
     return;
   }
-  looks_at_ = world_.now() + census_interval;
+  polls_at_ = world_.now() + census_interval;
   Pools present = count_store();
   if (load_ && load_->result && load_->result->ok() && load_->result->value().partial.empty()) {
     judge(load_->result->value(), present);

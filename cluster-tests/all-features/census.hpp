@@ -39,7 +39,7 @@ class Census {
   std::size_t submitted_ = 0;
   std::shared_ptr<harness::Asked<node::control::BatchSubmitted>> submitting_;
   std::shared_ptr<harness::Asked<node::control::WorkLoadReply>> load_;
-  base::TimePoint looks_at_{};
+  base::TimePoint polls_at_{};
   Pools truth_;                        ///< when load_ was asked
   std::map<std::string, int> errors_;  ///< looks in a row, by pool
   bool has_agreed_ = false;

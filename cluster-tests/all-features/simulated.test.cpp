@@ -205,10 +205,10 @@ class SimulatedMachines final : public Machines,
   /// Once the faults are over, no healthy worker idles while a job could begin.
   void watch_idle_workers() {
     using ListWork = node::control::ListWork;
-    if (history_.phase() != Phase::quiet || world.now() < looks_at_ || world.running().empty()) {
+    if (history_.phase() != Phase::quiet || world.now() < polls_at_ || world.running().empty()) {
       return;
     }
-    looks_at_ = world.now() + std::chrono::seconds{2};
+    polls_at_ = world.now() + std::chrono::seconds{2};
     const auto before = std::exchange(idle_looks_, {});
     if (jobs_ && jobs_->result && jobs_->result->ok() && world.has_converged()) {
       for (const node::control::WorkRow& job : jobs_beside_idle_workers(jobs_->result->value())) {
@@ -286,7 +286,7 @@ class SimulatedMachines final : public Machines,
   }
 
   History& history_;
-  base::TimePoint looks_at_{};
+  base::TimePoint polls_at_{};
   std::shared_ptr<harness::Asked<node::control::WorkPage>> jobs_;
   std::map<std::string, int> idle_looks_;  ///< in a row, by job
   std::multimap<std::string, std::unique_ptr<harness::ExternalWorker>>

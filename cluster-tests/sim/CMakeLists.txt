@@ -20,8 +20,8 @@ troupe_tests(lifecycle-tests
 troupe_tests(durable-tests SOURCES durable_work.test.cpp steered_jobs.test.cpp batches.test.cpp
   backlog.test.cpp bad_jobs.test.cpp history.test.cpp planned_work.test.cpp
   # These lie beside their classes, which need a node.
-  ../../jobs/batch/job_orders.test.cpp ../../jobs/batch/submitter.test.cpp
+  ../../jobs/batch/job_commands.test.cpp ../../jobs/batch/submitter.test.cpp
   ../../jobs/batch/stranded_batches.test.cpp
   ../../jobs/admin/queue_counts.test.cpp ../../jobs/admin/failed_jobs_step.test.cpp
-  ../../jobs/admin/batch_changes.test.cpp ../../jobs/admin/survey.test.cpp
+  ../../jobs/admin/batch_changes.test.cpp ../../jobs/admin/scatter_gather.test.cpp
   LINKS cluster_harness)

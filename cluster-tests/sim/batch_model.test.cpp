@@ -128,7 +128,7 @@ class Trial {
   void run() {
     ASSERT_TRUE(world_.start_all());
     for (int order = 0; order < 24 && !::testing::Test::HasFailure(); ++order) {
-      give_order(below(2) == 0 ? 0 : below(3));
+      give_command(below(2) == 0 ? 0 : below(3));
       compare();
     }
     for (std::size_t at = 0; at < 3 && !::testing::Test::HasFailure(); ++at) {
@@ -149,7 +149,7 @@ class Trial {
       if (steps_.size() < 6) {
         submit(at, chain_.stages[at].jobs.size() + 1 + below(4));
       } else if (below(2) == 0) {
-        give_order(at);
+        give_command(at);
       } else {
         below(6) == 0 ? steer_failed(below(2) == 0) : change_by_filter();
       }
@@ -191,7 +191,7 @@ class Trial {
 
   // An order that lets jobs begin changes the model first. One that stops them changes it last.
 
-  void give_order(std::size_t at) {
+  void give_command(std::size_t at) {
     Batch& batch = chain_.stages[at];
     if (!batch.exists) {
       submit(at, 1 + below(batch.intended + 2));

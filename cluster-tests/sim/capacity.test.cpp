@@ -172,7 +172,7 @@ TEST_F(Capacity, OfManyNodesIsNotSpentOnAllMovesAtOnce) {
   EXPECT_GT(moved(), early);
 }
 
-TEST_F(Capacity, IsNotSpentOnARequestThatANodePassesToItsEarlierLife) {
+TEST_F(Capacity, IsNotSpentOnARequestThatANodePassesToItsEarlierIncarnation) {
   start({{}, {}, {}});
   const std::string name = meters_on("n3", 1).at(0);
   world.crash("n3");

@@ -206,7 +206,7 @@ TEST_F(LastingWork, TheReportFollowsTheReason) {
   EXPECT_NE(pins().find("is at work"), std::string::npos) << pins();
 }
 
-TEST_F(LastingWork, AnOrderDoesNotEndTheReport) {
+TEST_F(LastingWork, ACommandDoesNotEndTheReport) {
   sell_and_add_a_node({.waits_ms = 3'600'000});
   ASSERT_TRUE(reports_pins_within(30s));
   world.run_for(3s);

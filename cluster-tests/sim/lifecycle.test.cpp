@@ -212,12 +212,12 @@ TEST_F(NamedLives, StopAndStartWorkWhileNoHostIsUp) {
   EXPECT_EQ(diaries["job/2"].running, 1);
 }
 
-TEST_F(NamedLives, RecordedOrdersKeepTheirSequenceAndOutliveAllNodes) {
+TEST_F(NamedLives, RecordedCommandsKeepTheirSequenceAndOutliveAllNodes) {
   using Order = actors::Names::Order;
   int open = 0;
   const auto give = [&](Order order, const std::string& name) {
     ++open;
-    any_node().give_order(order, name, [&open] { --open; });
+    any_node().give_command(order, name, [&open] { --open; });
   };
   for (int i = 0; i < 2000; ++i) {
     give(Order::start, "job/" + std::to_string(i));

@@ -128,7 +128,7 @@ class OneQueue : public WorldTest {
   void set_paused(bool pauses) {
     order(control::actor_name, control::SteerPool{.pool = pool_, .pauses = pauses});
   }
-  actors::WorkBook& book(const std::string& name) {
+  actors::WorkCounters& book(const std::string& name) {
     return world.node(name).system().core().observer().work();
   }
   std::vector<base::MarkRow> marks() { return world.states().connect()->list_marks({})->rows; }

@@ -975,7 +975,7 @@ TEST_F(PlannedAlone, ADrainLosesNothingByAMessageThatOnlyWakesABatchOrASchedule)
   EXPECT_EQ(restart_while_telling("system/schedule/night", node::BatchNews{}), 0U);
 }
 
-TEST_F(PlannedAlone, ADrainCountsAndNamesAnOrderThatItsBatchHasNotGot) {
+TEST_F(PlannedAlone, ADrainCountsAndNamesACommandThatItsBatchHasNotGot) {
   submit("later", seams(1), {.delay = 1h});
   base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "");
   ::testing::internal::CaptureStderr();

@@ -441,7 +441,7 @@ TEST_F(SteeredJobs, AnExternalWorkerThatHangsWhenItIsWokenStrandsNoJob) {
   EXPECT_TRUE(hanging->result.has_value());
 }
 
-TEST_F(SteeredJobs, ARecalledHandlerKeepsItsPlaceUntilItsTimeLimit) {
+TEST_F(SteeredJobs, ARecalledHandlerKeepsItsWorkerSlotUntilItsTimeLimit) {
   hire();
   shoot("external", {"recalled", 1000h, "never"}, {.timeout = 30s});
   shoot("external", {"next"});
@@ -651,7 +651,7 @@ TEST_F(SteeredJobs, ANodeThatWasDeclaredDownStopsItsRuns) {
   EXPECT_EQ(end_after(5s, "next"), "replied");
 }
 
-TEST_F(SteeredJobs, AJobThatWasPermittedEarlyWaitsBehindNoLongOneAndKeepsItsPlace) {
+TEST_F(SteeredJobs, AJobThatWasPermittedEarlyWaitsBehindNoLongOneAndKeepsItsPosition) {
   direct([](Director& own) {
     for (const Shot& shot : {Shot{"short"}, {"long", 10s}, {"a"}, {"b"}, {"c"}}) {
       own.shoot("pool", shot, {.attempts = 2, .key = shot.name});

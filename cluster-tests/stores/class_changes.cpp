@@ -184,7 +184,7 @@ class Table {
     add<InClass<Old>, InClass<New>>(row);
   }
   template <template <class> class In>
-  void add_place(const std::string& place) {
+  void add_path(const std::string& place) {
     add<In<Plain>, In<Two>>("add." + place);
     add<In<Two>, In<Plain>>("remove." + place);
     add<In<Plain>, In<Renamed>>("rename." + place);
@@ -229,14 +229,14 @@ class Table {
 
 void add_rows(Table& table) {
   using namespace std::chrono;
-  table.add_place<InClass>("class");
-  table.add_place<InPlainBase>("base");
-  table.add_place<InStruct>("struct");
-  table.add_place<InList>("list");
-  table.add_place<InMap>("map");
-  table.add_place<InHashMap>("hash-map");
-  table.add_place<InPairMap>("pair-map");
-  table.add_place<InStoredMap>("stored-map");
+  table.add_path<InClass>("class");
+  table.add_path<InPlainBase>("base");
+  table.add_path<InStruct>("struct");
+  table.add_path<InList>("list");
+  table.add_path<InMap>("map");
+  table.add_path<InHashMap>("hash-map");
+  table.add_path<InPairMap>("pair-map");
+  table.add_path<InStoredMap>("stored-map");
   table.add_in_class<Plain, Upgraded>("upgrade");
   table.add_in_class<Plain, WronglyUpgraded>("wrong-upgrade");
   table.add<InList<Two>, InClass<DroppingUpgrade>>("to-time.dropped");

@@ -51,7 +51,7 @@ HEADERS = (
 INTERNAL = re.compile(
     r"~.*|operator=|await_\w+|promise_type|\w+_any|find_as|\w+::(?:cell|core|sink|requests)"
     r"|AnyRef::(?:AnyRef|post\w*|deliver|request|outcome_of_nobody|take|is_for_other_node)"
-    r"|Node::(?:step|set_waker|give_order|key_of|hosts_message|Order|Expected|class_name)"
+    r"|Node::(?:step|set_waker|give_command|key_of|hosts_message|Order|Expected|class_name)"
     r"|Ask::(?:OpenAsk|resume_when_ready|note_wait)|Task::(?:Task|start|done|take)"
     r"|(Client(?:Ref|Ask|Stream|Subscription|Error|Batch)|StateScan)::(?:\1|Iterator)"
     r"|OldState::(?:OldState|Names|Find)|Undelivered::Undelivered"

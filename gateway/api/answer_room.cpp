@@ -40,7 +40,7 @@ void AnswerRoom::hold(const std::shared_ptr<HttpExchange>& client, std::size_t b
   }
   booking->resize(bytes);
   if (held_.empty()) {
-    run_after_(interval, [this] { look(); });
+    run_after_(interval, [this] { poll(); });
   }
   held_.push_back({client, booking});
   client->keep_until_sent(std::move(booking));
@@ -51,10 +51,10 @@ bool AnswerRoom::is_short() const {
          budget_.used(answers_use) > budget_.capacity(answers_use);
 }
 
-void AnswerRoom::look() {
+void AnswerRoom::poll() {
   held_.remove_if([](const Held& one) { return one.booking.expired() || one.client.expired(); });
   if (!held_.empty()) {
-    run_after_(interval, [this] { look(); });
+    run_after_(interval, [this] { poll(); });
   }
   slow_.clear();
   for (Held& one : held_) {
@@ -80,7 +80,7 @@ void AnswerRoom::hang_up_while_short() {
       room->run_after_({}, [room] { room->hang_up_while_short(); });
       return;
     }
-    // Since the last look, the client may have taken its answer and sent another request.
+    // Since the last poll, the client may have taken its answer and sent another request.
     if (const auto client = slow_.back().client.lock(); client && !slow_.back().booking.expired()) {
       client->hang_up();
     }

@@ -48,19 +48,19 @@ class AnswerRoom {
   struct Held {
     std::weak_ptr<HttpExchange> client;
     std::weak_ptr<base::TransitBudget::Booking> booking;  ///< the client has it
-    std::size_t unsent_bytes = SIZE_MAX;                  ///< at the last look
+    std::size_t unsent_bytes = SIZE_MAX;                  ///< at the last poll
   };
 
   [[nodiscard]] std::size_t page_bytes() const;
   [[nodiscard]] bool is_short() const;
-  void look();
+  void poll();
   void hang_up_while_short();
 
   base::TransitBudget& budget_;
   const RunAfter run_after_;
   const std::shared_ptr<AnswerQueue> queue_;
-  std::vector<Held> slow_;  ///< at the last look, the largest last
-  std::list<Held> held_;    ///< look() is planned unless it is empty
+  std::vector<Held> slow_;  ///< at the last poll, the largest last
+  std::list<Held> held_;    ///< poll() is planned unless it is empty
 };
 
 }  // namespace troupe::node::gateway

@@ -7,7 +7,7 @@ namespace troupe::node::gateway {
 namespace {
 
 /// Of a shared request. Each reader has its own deadline too.
-constexpr base::Duration shared_look_timeout = std::chrono::seconds{10};
+constexpr base::Duration shared_poll_timeout = std::chrono::seconds{10};
 
 std::size_t bytes_of_page(const control::BatchResults& page) {
   constexpr std::size_t bytes_around_a_result = 64;
@@ -48,17 +48,17 @@ void BatchReads::begin(Reader reader, std::uint64_t ended) {
   if (reader.request.from < ended) {
     read_page(std::move(reader));
   } else {
-    look_for_first(std::make_shared<Reader>(std::move(reader)));
+    poll_for_first(std::make_shared<Reader>(std::move(reader)));
   }
 }
 
-void BatchReads::look_for_first(const std::shared_ptr<Reader>& reader) {
+void BatchReads::poll_for_first(const std::shared_ptr<Reader>& reader) {
   control::ReadBatch request = reader->request;
   request.limit = 1;
   const std::tuple key{reader->call.name, reader->is_in_order,
                        std::string{base::as_text(base::to_wire(request))}};
   Call call = reader->call;
-  if (reader->timeout < shared_look_timeout) {
+  if (reader->timeout < shared_poll_timeout) {
     run_after_(reader->timeout, [weak = std::weak_ptr{reader}] {
       if (const auto late = weak.lock()) {
         const actors::AskError error{actors::AskError::Kind::may_have_run, base::Outcome::expired,
@@ -66,19 +66,19 @@ void BatchReads::look_for_first(const std::shared_ptr<Reader>& reader) {
         std::exchange(late->got, nullptr)(problem_of(error, true));
       }
     });
-    call.deadline = calls_.now() + shared_look_timeout;
+    call.deadline = calls_.now() + shared_poll_timeout;
   }
-  const auto look = looks_.join(key, {this, reader});
-  if (look == nullptr) {
+  const auto poll = polls_.join(key, {this, reader});
+  if (poll == nullptr) {
     return;
   }
   call.client = nullptr;  // the others still want it if this one goes
-  call.is_answered = {look, &look->is_answered};
+  call.is_answered = {poll, &poll->is_answered};
   ask(std::move(call), request, reader->is_in_order,
-      [this, key, look](Checked<control::BatchResults> answer) {
+      [this, key, poll](Checked<control::BatchResults> answer) {
         const auto first =
             std::make_shared<const Checked<control::BatchResults>>(std::move(answer));
-        for (auto& [owner, waiter] : looks_.finish(key, *look)) {
+        for (auto& [owner, waiter] : polls_.finish(key, *poll)) {
           owner->pass_first(std::move(waiter), first);
         }
       });

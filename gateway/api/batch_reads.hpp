@@ -29,11 +29,11 @@ class BatchReads {
   };
   using Got = std::function<void(Checked<Page>)>;
   /// By the name of the batch, the order, and the encoded request that the readers share.
-  using Looks = SharedAsks<std::tuple<std::string, bool, std::string>,
+  using Polls = SharedAsks<std::tuple<std::string, bool, std::string>,
                            std::pair<BatchReads*, std::shared_ptr<Reader>>>;
 
-  BatchReads(Calls& calls, AnswerRoom& room, Looks& looks, RunAfter run_after)
-      : calls_(calls), room_(room), looks_(looks), run_after_(std::move(run_after)) {}
+  BatchReads(Calls& calls, AnswerRoom& room, Polls& polls, RunAfter run_after)
+      : calls_(calls), room_(room), polls_(polls), run_after_(std::move(run_after)) {}
 
   /// `ended`: the batch is known to have so many results. The wait for room does not count for the
   /// call's deadline.
@@ -53,7 +53,7 @@ class BatchReads {
   void begin(Reader reader, std::uint64_t ended);
   void ask(Call call, control::ReadBatch request, bool is_in_order,
            std::function<void(Checked<control::BatchResults>)> answered);
-  void look_for_first(const std::shared_ptr<Reader>& reader);
+  void poll_for_first(const std::shared_ptr<Reader>& reader);
   /// Thread-safe. `first` is shared among all readers that have waited for it.
   void pass_first(std::shared_ptr<Reader> reader,
                   std::shared_ptr<const Checked<control::BatchResults>> first);
@@ -62,7 +62,7 @@ class BatchReads {
 
   Calls& calls_;
   AnswerRoom& room_;
-  Looks& looks_;
+  Polls& polls_;
   const RunAfter run_after_;
 };
 

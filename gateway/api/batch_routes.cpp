@@ -33,18 +33,18 @@ void BatchRoutes::cancel_prefix(const Request& request) {
   const std::string_view body = request.http->body();
   converter_.run(
       body.size(), request.http, [body] { return parse_cancel_of_prefix(body); },
-      [this, request](Checked<control::CancelWork> order) {
-        if (!order.ok()) {
-          answer(request, order.error());
+      [this, request](Checked<control::CancelWork> command) {
+        if (!command.ok()) {
+          answer(request, command.error());
           return;
         }
         // The service has to give up before this request does, or a partial answer would be lost.
         const base::Duration timeout = request.route.timeout;
-        order->wait_ms = static_cast<std::uint32_t>(
+        command->wait_ms = static_cast<std::uint32_t>(
             std::max<std::int64_t>(timeout * 2 / 3 / std::chrono::milliseconds{1}, 1));
         relay(request,
               {.name = control::actor_name, .deadline = calls_.now() + timeout, .key = request.key},
-              *order);
+              *command);
       });
 }
 

@@ -84,7 +84,7 @@ Gateway::Gateway(Parts parts, Shared& shared, RunAfter run_after, base::Random r
       calls_(parts_.system, parts_.names, run_after_),
       schemas_(calls_, shared.schemas, parts_.kind_of),
       room_(parts_.system.budget(), shared.answers, run_after_),
-      reads_(calls_, room_, shared.looks, run_after_),
+      reads_(calls_, room_, shared.polls, run_after_),
       converter_(shared.json, run_after_),
       batches_({run_after_, calls_, schemas_, room_, reads_, converter_}, random),
       jobs_(calls_, room_, converter_),

@@ -51,7 +51,7 @@ class Gateway {
   struct Shared {
     std::shared_ptr<AnswerQueue> answers = std::make_shared<AnswerQueue>();
     Schemas::Cache schemas;
-    BatchReads::Looks looks;
+    BatchReads::Polls polls;
     JsonThread json;
   };
 

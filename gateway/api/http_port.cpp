@@ -12,8 +12,8 @@ namespace troupe::node::gateway {
 
 namespace {
 
-/// Differs between nodes, and between the lives of one.
-base::Random random_of_life(const Gateway::Parts& parts) {
+/// Differs between nodes, and between the incarnations of one.
+base::Random random_of_incarnation(const Gateway::Parts& parts) {
   const auto now = parts.system.clock().wall_now().time_since_epoch();
   return base::Random{base::Random{base::fnv1a(parts.options.node)}.next() ^
                       static_cast<std::uint64_t>(now.count())};
@@ -31,7 +31,7 @@ std::size_t http_threads_of(const Gateway::Options& options) {
 }  // namespace
 
 HttpPort::HttpPort(const Gateway::Parts& parts)
-    : random_(random_of_life(parts)), server_(parts.options.address, random_.split()) {
+    : random_(random_of_incarnation(parts)), server_(parts.options.address, random_.split()) {
   const std::size_t threads = http_threads_of(parts.options);
   for (std::size_t number = 0; number < threads; ++number) {
     gateways_.emplace_back(parts, shared_, server_.on_thread(number), random_.split());

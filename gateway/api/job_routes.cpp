@@ -49,7 +49,7 @@ void JobRoutes::ask_control(const Request& request, Message message) {
 }
 
 template <class Message, class Parse>
-void JobRoutes::order(const Request& request, std::string Message::* pool, Parse parse) {
+void JobRoutes::send_command(const Request& request, std::string Message::* pool, Parse parse) {
   converter_.run(request.http->body().size(), request.http, std::move(parse),
                  [this, request, pool](Checked<Message> message) {
                    if (!message.ok()) {
@@ -128,13 +128,13 @@ void JobRoutes::serve_pools(const Request& request) {
       break;
     case Route::What::retry_pool:
     case Route::What::accept_pool:
-      order(request, &control::SteerFailedJobs::receiver,
-            [body, accepts = route.what == Route::What::accept_pool] {
-              return parse_failed_jobs_step(body, accepts);
-            });
+      send_command(request, &control::SteerFailedJobs::receiver,
+                   [body, accepts = route.what == Route::What::accept_pool] {
+                     return parse_failed_jobs_step(body, accepts);
+                   });
       break;
     case Route::What::limit_pool:
-      order(request, &control::SteerPool::pool, [body] { return parse_limits(body); });
+      send_command(request, &control::SteerPool::pool, [body] { return parse_limits(body); });
       break;
     default:
       ask_control(request, control::SteerPool{route.name, route.what == Route::What::pause_pool});

@@ -25,7 +25,7 @@ class JobRoutes : public RelayedRoutes {
   void ask_control(const Request& request, Message message);
   /// Sends what `parse` makes of the body, with the route's name in the field `pool`.
   template <class Message, class Parse>
-  void order(const Request& request, std::string Message::* pool, Parse parse);
+  void send_command(const Request& request, std::string Message::* pool, Parse parse);
 };
 
 }  // namespace troupe::node::gateway

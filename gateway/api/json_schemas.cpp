@@ -129,7 +129,7 @@ void JsonSchemas::collect(const control::KindRow& kind, std::string_view type, W
   if (schema == nullptr) {
     return;
   }
-  const auto [place, is_new] = places_.try_emplace(deep_shape(kind, *schema), structs_.size());
+  const auto [found_at, is_new] = indexes_.try_emplace(deep_shape(kind, *schema), structs_.size());
   if (is_new) {
     std::string plain = schema->name;
     if (base::detail::is_tuple_name(plain)) {
@@ -141,7 +141,7 @@ void JsonSchemas::collect(const control::KindRow& kind, std::string_view type, W
         {&kind, schema,
          names_.take(name) ? name : names_.take_fresh(identifier_of(kind.kind + plain))});
   }
-  Struct& one = structs_[place->second];
+  Struct& one = structs_[found_at->second];
   if (!std::exchange(way == Way::request ? one.is_in_requests : one.is_in_replies, true)) {
     for (const base::FieldSchema& field : schema->fields) {
       collect(kind, field.type, way);
@@ -183,11 +183,12 @@ Value JsonSchemas::of(const control::KindRow& kind, const base::FieldSchema& fie
     case Is::structure: break;
   }
   const base::StructSchema* const schema = struct_in(kind, type.name);
-  const auto place = schema == nullptr ? places_.end() : places_.find(deep_shape(kind, *schema));
-  if (place == places_.end()) {
+  const auto found_at =
+      schema == nullptr ? indexes_.end() : indexes_.find(deep_shape(kind, *schema));
+  if (found_at == indexes_.end()) {
     return Object{};
   }
-  const Struct& one = structs_[place->second];
+  const Struct& one = structs_[found_at->second];
   Value named =
       Object{{"$ref", "#/components/schemas/" + (way == Way::request ? one.name : one.reply_name)}};
   if (way == Way::reply || !base::detail::is_tuple_name(schema->name)) {

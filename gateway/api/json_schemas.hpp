@@ -51,7 +51,7 @@ class JsonSchemas {
   [[nodiscard]] base::json::Value define(const Struct& one, Way way) const;
 
   std::vector<Struct> structs_;
-  std::map<std::string, std::size_t> places_;  ///< in `structs_`, by the shape
+  std::map<std::string, std::size_t> indexes_;  ///< in `structs_`, by the shape
   Identifiers names_;
 };
 

@@ -365,20 +365,20 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
 }
 
 Checked<PostedSchedule> encode_schedule(const control::KindRow& pool, PostedSchedule schedule) {
-  control::SetSchedule& order = schedule.terms;
-  if (const auto checked = check_job_message(pool, order.message); !checked.ok()) {
+  control::SetSchedule& command = schedule.terms;
+  if (const auto checked = check_job_message(pool, command.message); !checked.ok()) {
     return checked.error();
   }
   std::size_t bytes = 0;
   for (const Value& fields : std::exchange(schedule.messages, {})) {
-    auto job = encode_job(pool, order.message, fields, order.messages.size());
+    auto job = encode_job(pool, command.message, fields, command.messages.size());
     if (!job.ok()) {
       return job.error();
     }
     bytes += job->value.bytes.size();
-    order.messages.push_back(std::move(*job).body());
+    command.messages.push_back(std::move(*job).body());
     // The refusal of the schedule would become 429, which tells a client to try again.
-    if (order.messages.size() > control::batch_part_messages ||
+    if (command.messages.size() > control::batch_part_messages ||
         bytes > control::schedule_bytes_max) {
       return Problem{413, "limit_exceeded",
                      fmt::format("a schedule has at most {} messages, of {} bytes together; let it "

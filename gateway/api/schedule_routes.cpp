@@ -53,14 +53,14 @@ void ScheduleRoutes::set(const Request& request, const Schemas::Schema& pool) {
     auto posted = parse_schedule(body);
     return posted.ok() ? encode_schedule(*pool, std::move(*posted)) : posted.error();
   };
-  const auto then = [this, request](Checked<PostedSchedule> order) {
-    if (!order.ok()) {
-      answer(request, order.error());
+  const auto then = [this, request](Checked<PostedSchedule> command) {
+    if (!command.ok()) {
+      answer(request, command.error());
       return;
     }
-    const HttpHeaders headers{{"Location", schedule_path(order->name)}};
-    calls_.ask(call_to(request, control::schedule_prefix + order->name, true),
-               std::move(order->terms),
+    const HttpHeaders headers{{"Location", schedule_path(command->name)}};
+    calls_.ask(call_to(request, control::schedule_prefix + command->name, true),
+               std::move(command->terms),
                [this, request, headers](const Checked<control::ScheduleChanged>& done) {
                  if (done.ok()) {
                    answer(request, answer_json(*done), nullptr, headers);

@@ -46,14 +46,15 @@ Schemas::Schema Schemas::recall(const std::string& name) {
 }
 
 void Schemas::describe(const std::string& name, Found found) {
-  const auto [place, is_first] = waiting_.try_emplace(key_of(name));
+  const auto [found_at, is_first] = waiting_.try_emplace(key_of(name));
   if (found) {
-    place->second.push_back(std::move(found));
+    found_at->second.push_back(std::move(found));
   }
   if (!is_first) {
     return;
   }
-  const auto take = [this, name, key = place->first](const Checked<control::DescribeReply>& reply) {
+  const auto take = [this, name,
+                     key = found_at->first](const Checked<control::DescribeReply>& reply) {
     const auto waiting = waiting_.extract(key);
     Checked<Schema> result = Problem{};
     if (reply.ok() && reply->kind.kind.empty() && reply->kind.messages.empty() &&

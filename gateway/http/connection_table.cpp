@@ -27,7 +27,7 @@ ConnectionTable::Added ConnectionTable::add() {
     const Id id{choose_thread(), ++last_number_};
     ++counts_[id.thread];
     ++unused_;
-    added.place = {id, idle_.insert(idle_.end(), Row{id})};
+    added.handle = {id, idle_.insert(idle_.end(), Row{id})};
   }
   if (evicted) {
     evict_(*evicted);
@@ -49,19 +49,19 @@ std::size_t ConnectionTable::choose_thread() {
   return chosen;
 }
 
-void ConnectionTable::remove(const Place& place) {
+void ConnectionTable::remove(const Handle& handle) {
   const base::MutexLock lock{mutex_};
-  mark_evicted(place.row);
-  evicted_.erase(place.row);
-  --counts_[place.id.thread];
+  mark_evicted(handle.row);
+  evicted_.erase(handle.row);
+  --counts_[handle.id.thread];
 }
 
-ConnectionTable::Admission ConnectionTable::admit_request(const Place& place) {
+ConnectionTable::Admission ConnectionTable::admit_request(const Handle& handle) {
   std::optional<Id> evicted;
   {
     const base::MutexLock lock{mutex_};
     // Its connection is about to close, so the request would take effect without an answer.
-    if (place.row->activity == Activity::evicted || is_closed_) {
+    if (handle.row->activity == Activity::evicted || is_closed_) {
       return Admission::evicted;
     }
     if (open_requests() >= limits_.requests_max) {
@@ -70,7 +70,7 @@ ConnectionTable::Admission ConnectionTable::admit_request(const Place& place) {
       }
       evicted = mark_evicted(deserted_.begin());
     }
-    move(place.row, Activity::busy);
+    move(handle.row, Activity::busy);
   }
   if (evicted) {
     evict_(*evicted);
@@ -78,19 +78,19 @@ ConnectionTable::Admission ConnectionTable::admit_request(const Place& place) {
   return Admission::admitted;
 }
 
-void ConnectionTable::set_activity(const Place& place, Activity activity) {
+void ConnectionTable::set_activity(const Handle& handle, Activity activity) {
   const base::MutexLock lock{mutex_};
-  if (place.row->activity != Activity::evicted) {
-    move(place.row, activity);
+  if (handle.row->activity != Activity::evicted) {
+    move(handle.row, activity);
   }
 }
 
-bool ConnectionTable::admit_body(const Place& place, Body body) {
+bool ConnectionTable::admit_body(const Handle& handle, Body body) {
   std::vector<Id> evicted;
   bool fits = false;
   {
     const base::MutexLock lock{mutex_};
-    const std::size_t growth = body.bytes - place.row->body_bytes;
+    const std::size_t growth = body.bytes - handle.row->body_bytes;
     for (auto next = deserted_.begin();
          next != deserted_.end() && body_bytes_ + growth > body.all_bytes_max;) {
       if (const auto row = next++; row->body_bytes > 0) {
@@ -100,7 +100,7 @@ bool ConnectionTable::admit_body(const Place& place, Body body) {
     fits = body_bytes_ + growth <= body.all_bytes_max;
     if (fits && body.has_arrived) {
       body_bytes_ += growth;
-      place.row->body_bytes = body.bytes;
+      handle.row->body_bytes = body.bytes;
     }
   }
   for (const Id id : evicted) {
@@ -109,9 +109,9 @@ bool ConnectionTable::admit_body(const Place& place, Body body) {
   return fits;
 }
 
-void ConnectionTable::release_body(const Place& place) {
+void ConnectionTable::release_body(const Handle& handle) {
   const base::MutexLock lock{mutex_};
-  body_bytes_ -= std::exchange(place.row->body_bytes, 0);
+  body_bytes_ -= std::exchange(handle.row->body_bytes, 0);
 }
 
 void ConnectionTable::drain(base::Duration timeout) {

@@ -37,7 +37,7 @@ class ConnectionTable {
     idle,  ///< waits for its client
     busy,  ///< has an open request
     /// Busy, but its client has closed its side. Only a write would show whether the client still
-    /// reads, so it is served until its place is needed.
+    /// reads, so it is served until its slot is needed.
     deserted,
     evicted,
   };
@@ -54,12 +54,12 @@ class ConnectionTable {
 
  public:
   /// Valid until remove().
-  struct Place {
+  struct Handle {
     Id id;
     Rows::iterator row;
   };
   struct Added {
-    Place place;
+    Handle handle;
     /// Let this thread close its evicted connections before the next add().
     std::optional<std::size_t> awaited_thread{};
   };
@@ -69,12 +69,12 @@ class ConnectionTable {
 
   /// Chooses a thread with the fewest connections. A full table evicts the longest idle one.
   [[nodiscard]] Added add();
-  void remove(const Place& place);
+  void remove(const Handle& handle);
 
   /// Makes an idle connection busy. A full table first evicts the earliest deserted one.
-  [[nodiscard]] Admission admit_request(const Place& place);
+  [[nodiscard]] Admission admit_request(const Handle& handle);
   /// An evicted connection stays so.
-  void set_activity(const Place& place, Activity activity);
+  void set_activity(const Handle& handle, Activity activity);
 
   struct Body {
     std::size_t bytes = 0;
@@ -82,8 +82,8 @@ class ConnectionTable {
     bool has_arrived = true;  ///< otherwise it does not count yet
   };
   /// Whether the connection's body may grow to this size. Evicts deserted requests for it.
-  [[nodiscard]] bool admit_body(const Place& place, Body body);
-  void release_body(const Place& place);
+  [[nodiscard]] bool admit_body(const Handle& handle, Body body);
+  void release_body(const Handle& handle);
 
   /// Blocks until no request is open, or for `timeout`. Afterwards it admits none.
   void drain(base::Duration timeout);

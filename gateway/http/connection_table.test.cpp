@@ -12,13 +12,13 @@ class ConnectionTableTest : public ::testing::Test {
  protected:
   using Activity = ConnectionTable::Activity;
   using Admission = ConnectionTable::Admission;
-  using Place = ConnectionTable::Place;
+  using Handle = ConnectionTable::Handle;
 
-  Place add() { return table_.add().place; }
-  Place add_busy() {
-    const Place place = add();
-    EXPECT_EQ(table_.admit_request(place), Admission::admitted);
-    return place;
+  Handle add() { return table_.add().handle; }
+  Handle add_busy() {
+    const Handle handle = add();
+    EXPECT_EQ(table_.admit_request(handle), Admission::admitted);
+    return handle;
   }
 
   std::vector<std::uint64_t> evicted_;
@@ -46,8 +46,8 @@ TEST_F(ConnectionTableTest, SpreadsLongConnectionsWhateverShortOnesComeBetween) 
 
 TEST_F(ConnectionTableTest, EvictsTheLongestIdleOfAllThreadsAndRunsNoRequestOfIt) {
   add_busy();
-  const Place used = add();
-  const Place oldest = add();
+  const Handle used = add();
+  const Handle oldest = add();
   table_.set_activity(used, Activity::idle);
   for (int count = 3; count < 101; ++count) {
     add();
@@ -58,16 +58,16 @@ TEST_F(ConnectionTableTest, EvictsTheLongestIdleOfAllThreadsAndRunsNoRequestOfIt
 }
 
 TEST_F(ConnectionTableTest, NamesTheThreadThatIsBehindWithClosing) {
-  const Place oldest = add();
+  const Handle oldest = add();
   for (std::size_t count = 2; count < 100 + ConnectionTable::evicted_max; ++count) {
     EXPECT_FALSE(table_.add().awaited_thread);
   }
   EXPECT_EQ(table_.add().awaited_thread, oldest.id.thread);
 }
 
-TEST_F(ConnectionTableTest, GivesOnlyThePlaceOfADesertedRequestToAnother) {
+TEST_F(ConnectionTableTest, GivesOnlyTheSlotOfADesertedRequestToAnother) {
   add_busy();
-  const Place gone = add_busy();
+  const Handle gone = add_busy();
   EXPECT_EQ(table_.admit_request(add()), Admission::full);
   table_.set_activity(gone, Activity::deserted);
   add_busy();
@@ -77,8 +77,8 @@ TEST_F(ConnectionTableTest, GivesOnlyThePlaceOfADesertedRequestToAnother) {
 }
 
 TEST_F(ConnectionTableTest, CountsTheBodiesOfAllThreadsOnce) {
-  const Place first = add_busy();
-  const Place second = add();
+  const Handle first = add_busy();
+  const Handle second = add();
   EXPECT_TRUE(table_.admit_body(second, {100, 100, false}));
   EXPECT_TRUE(table_.admit_body(first, {50, 100}));
   EXPECT_TRUE(table_.admit_body(first, {60, 100}));
@@ -93,7 +93,7 @@ TEST_F(ConnectionTableTest, CountsTheBodiesOfAllThreadsOnce) {
 }
 
 TEST_F(ConnectionTableTest, AdmitsNoRequestAfterItsDrain) {
-  const Place late = add();
+  const Handle late = add();
   table_.drain(std::chrono::hours{1});
   EXPECT_EQ(table_.admit_request(late), Admission::evicted);
 }

@@ -51,9 +51,9 @@ ConnectionTable::Limits connection_limits(std::size_t threads) {
 
 /// The system then completes no further handshake. Its client tries again, and is refused.
 void ignore_new_connections(int listener) {
-  constexpr std::uint32_t place_of_tcp_flags = 13;
+  constexpr std::uint32_t offset_of_tcp_flags = 13;
   constexpr std::uint32_t syn = 2;
-  std::array<sock_filter, 4> steps{{{BPF_LD | BPF_B | BPF_ABS, 0, 0, place_of_tcp_flags},
+  std::array<sock_filter, 4> steps{{{BPF_LD | BPF_B | BPF_ABS, 0, 0, offset_of_tcp_flags},
                                     {BPF_JMP | BPF_JSET | BPF_K, 0, 1, syn},
                                     {BPF_RET | BPF_K, 0, 0, 0},
                                     {BPF_RET | BPF_K, 0, 0, UINT32_MAX}}};
@@ -156,8 +156,8 @@ void HttpServer::Server::close_port() {
   for (std::size_t count = 0; count < connections_max; ++count) {
     const int descriptor = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
     if (descriptor >= 0) {
-      const ConnectionTable::Place place = table_.add().place;
-      thread(place.id.thread).serve(descriptor, protocol_, place);
+      const ConnectionTable::Handle handle = table_.add().handle;
+      thread(handle.id.thread).serve(descriptor, protocol_, handle);
     } else if (errno != ECONNABORTED) {
       break;
     }
@@ -201,7 +201,7 @@ void HttpServer::Server::accept() {
       return;
     }
     const ConnectionTable::Added added = table_.add();
-    thread(added.place.id.thread).serve(descriptor, protocol_, added.place);
+    thread(added.handle.id.thread).serve(descriptor, protocol_, added.handle);
     if (added.awaited_thread) {
       // Otherwise the descriptors of evicted connections would pile up behind a slow thread.
       thread(*added.awaited_thread).run_after({}, [this] { accept_after({}); });

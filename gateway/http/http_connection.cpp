@@ -78,8 +78,8 @@ void HttpConnection::close() {
   queued_.clear();
   kept_.clear();
   kept_for_writing_.clear();
-  context_.table.remove(place_);
-  context_.closed(place_.id.number);
+  context_.table.remove(handle_);
+  context_.closed(handle_.id.number);
 }
 
 void HttpConnection::drop() {
@@ -232,7 +232,7 @@ void HttpConnection::enter(State state, std::chrono::seconds time, Activity acti
   const bool was_used = std::exchange(state_, state) != state && activity == Activity::idle;
   time_left_ = time;
   if (std::exchange(activity_, activity) != activity || was_used) {
-    context_.table.set_activity(place_, activity);
+    context_.table.set_activity(handle_, activity);
   }
 }
 
@@ -335,7 +335,7 @@ void HttpConnection::parse() {
 }
 
 void HttpConnection::pass_request_on() {
-  const ConnectionTable::Admission admission = context_.table.admit_request(place_);
+  const ConnectionTable::Admission admission = context_.table.admit_request(handle_);
   if (admission == ConnectionTable::Admission::evicted) {
     close();
   } else if (admission == ConnectionTable::Admission::full) {
@@ -398,7 +398,8 @@ bool HttpConnection::book_body() {
 
 bool HttpConnection::find_room(std::size_t bytes, bool has_arrived) {
   const std::size_t bound = large_bodies_bytes_max / (bytes > HttpServer::body_bytes_max ? 2 : 1);
-  if (bytes <= header_bytes_max || context_.table.admit_body(place_, {bytes, bound, has_arrived})) {
+  if (bytes <= header_bytes_max ||
+      context_.table.admit_body(handle_, {bytes, bound, has_arrived})) {
     return true;
   }
   refuse(429, Errc::limit_exceeded, fmt::format("all open requests have at most {} bytes", bound));
@@ -455,7 +456,7 @@ void HttpConnection::write() {
 
 void HttpConnection::on_answered() {
   if (body().size() > header_bytes_max) {
-    context_.table.release_body(place_);
+    context_.table.release_body(handle_);
   }
   if (!closes_ && !context_.is_stopping) {
     begin_request(idle_time_max);

@@ -32,8 +32,8 @@ class HttpConnection final : public HttpExchange,
     bool is_stopping = false;
   };
 
-  HttpConnection(Context& context, http_socket::Socket socket, ConnectionTable::Place place)
-      : context_(context), socket_(std::move(socket)), place_(place) {}
+  HttpConnection(Context& context, http_socket::Socket socket, ConnectionTable::Handle handle)
+      : context_(context), socket_(std::move(socket)), handle_(handle) {}
 
   void start();
   void close();
@@ -109,7 +109,7 @@ class HttpConnection final : public HttpExchange,
 
   Context& context_;
   http_socket::Socket socket_;
-  const ConnectionTable::Place place_;
+  const ConnectionTable::Handle handle_;
   Activity activity_ = Activity::idle;  ///< as last told to the table
   State state_ = State::reading;
   std::chrono::seconds time_left_{};

@@ -51,15 +51,15 @@ void HttpThread::run_after(base::Duration delay, std::function<void()> work) {
   timer->async_wait([timer, work = std::move(work)](ErrorCode) { work(); });
 }
 
-void HttpThread::serve(int descriptor, tcp protocol, ConnectionTable::Place place) {
-  run_after({}, [this, descriptor, protocol, place] {
+void HttpThread::serve(int descriptor, tcp protocol, ConnectionTable::Handle handle) {
+  run_after({}, [this, descriptor, protocol, handle] {
     Socket socket{io_};
     if (adopt(socket, protocol, descriptor)) {
-      context_.table.remove(place);
+      context_.table.remove(handle);
       return;
     }
-    const auto connection = std::make_shared<HttpConnection>(context_, std::move(socket), place);
-    connections_.emplace(place.id.number, connection);
+    const auto connection = std::make_shared<HttpConnection>(context_, std::move(socket), handle);
+    connections_.emplace(handle.id.number, connection);
     plan_tick();
     connection->start();
   });

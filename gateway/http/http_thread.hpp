@@ -31,7 +31,7 @@ class HttpThread {
 
   void run_after(base::Duration delay, std::function<void()> work);
   /// Takes over an accepted socket.
-  void serve(int descriptor, http_socket::tcp protocol, ConnectionTable::Place place);
+  void serve(int descriptor, http_socket::tcp protocol, ConnectionTable::Handle handle);
   /// Closes a connection that the table has evicted, unless it has ended meanwhile.
   void drop(std::uint64_t number);
   /// Ends each stream with this text, and each other connection after its next answer.

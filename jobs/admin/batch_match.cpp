@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t backoff_jobs_a_read = 2'000;
 
-SteerPausedJobs order_for_stored_jobs(const BatchFields& batch, const WorkSelection& selection) {
+SteerPausedJobs command_for_stored_jobs(const BatchFields& batch, const WorkSelection& selection) {
   const control::WorkFilter& filter = selection.request().filter;
   const std::int64_t now_ms = ms_since_1970(selection.now());
   SteerPausedJobs order{selection.request().verb == WorkVerb::cancel, filter.failure,
@@ -111,7 +111,7 @@ std::optional<BatchMatch> BatchMatch::of(const BatchFields& batch, const WorkSel
                               .priority = batch.terms.priority,
                               .is_cancelled = status.is_cancelled},
                    .open = status.open(),
-                   .order = order_for_stored_jobs(batch, selection)};
+                   .order = command_for_stored_jobs(batch, selection)};
   note_batch(batch, 0, selection.now(), match.shared);
   if (selection.request().ends_batches) {
     return match;
@@ -146,7 +146,7 @@ BackoffSearch::BackoffSearch(BatchFields fields, const WorkSelection& selection,
 
 void BackoffSearch::read_from(std::string key) {
   const auto take_jobs = [this](const Values& values) {
-    // The batch will choose by this same order, so the count is that of the change.
+    // The batch will choose by this same command, so the count is that of the change.
     const BackoffJobs::Order order = match_.order.for_backoff_jobs();
     for (const auto& value : values) {
       const auto job = base::from_wire<BackoffJobs::Job>(value.bytes).value();
@@ -164,7 +164,7 @@ void BackoffSearch::read_from(std::string key) {
     }
     match_.lacks_backoff_jobs = false;
   };
-  read({BackoffJobs::folder_of(batch().life()), std::move(key), backoff_jobs_a_read,
+  read({BackoffJobs::folder_of(batch().incarnation()), std::move(key), backoff_jobs_a_read,
         batch().pauses.largest},
        take_jobs);
 }

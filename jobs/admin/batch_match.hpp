@@ -12,7 +12,7 @@
 
 namespace troupe::node {
 
-/// The jobs outside of a batch's outbox that a request selects, and the order that reaches just
+/// The jobs outside of a batch's outbox that a request selects, and the command that reaches just
 /// those. A list, a dry run and a change all use it.
 struct BatchMatch {
   /// Empty if no job of the batch can match, wherever it lies.

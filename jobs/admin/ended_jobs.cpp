@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "actors/durable/retry.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
@@ -28,7 +28,7 @@ constexpr std::size_t notes_a_read_min = 100;
 constexpr std::size_t sampled_batches_max = 200;
 constexpr std::size_t failed_marks_a_read = 200;
 /// Stands before the cursor; see EndedJobsPage::skips_open_.
-constexpr char skips_open_sign = 's';
+constexpr char skips_open_prefix = 's';
 constexpr std::size_t counted_notes_max = 1'000;
 constexpr FailureTally::Bounds counted_bounds{.groups = 200, .nodes = 20};
 constexpr std::size_t ended_groups_shown = 50;
@@ -77,7 +77,7 @@ EndedJobsPage::EndedJobsPage(const StoredValues& store, base::WallTime now,
         base::Errc::invalid_argument};
   }
   const bool begins_with_open = filter_.wants_trouble() || !filter_.batch.empty();
-  skips_open_ = request_.after.starts_with(skips_open_sign);
+  skips_open_ = request_.after.starts_with(skips_open_prefix);
   const std::optional<Cursor> cursor =
       request_.after.empty() ? Cursor{begins_with_open ? Source::open_batches : Source::histories}
                              : Cursor::parse(request_.after.substr(skips_open_ ? 1 : 0));
@@ -159,7 +159,7 @@ actors::Task<control::EndedJobs> EndedJobsPage::read() {
     page_.next.clear();
   }
   if (skips_open_ && !page_.next.empty()) {
-    page_.next.insert(0, 1, skips_open_sign);
+    page_.next.insert(0, 1, skips_open_prefix);
   }
   co_return std::move(page_);
 }
@@ -478,7 +478,7 @@ EndedJobsPage::Step EndedJobsPage::count_batches(std::vector<std::string> ids) {
     const auto at = batches->find(id);
     if (at != batches->end() && at->second.ok() && is_wanted(*at->second)) {
       const BatchFields& batch = *at->second;
-      counted_[actors::WorkBook::group_of(batch.status.to, true)] += batch.failed_jobs();
+      counted_[actors::WorkCounters::group_of(batch.status.to, true)] += batch.failed_jobs();
       std::ranges::for_each(batch.failure_groups(), std::bind_front(&EndedJobsPage::count, this));
     }
   }
@@ -499,7 +499,7 @@ void EndedJobsPage::add_unread_jobs(std::vector<control::JobFailures>& groups,
     }
     std::set<std::string> messages;
     for (const control::JobFailures& group : groups) {
-      if (actors::WorkBook::group_of(group.to, true) == pool.receiver) {
+      if (actors::WorkCounters::group_of(group.to, true) == pool.receiver) {
         messages.insert(group.message);
       }
     }

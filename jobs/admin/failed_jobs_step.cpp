@@ -6,14 +6,14 @@
 #include <utility>
 
 #include "actors/durable/retry.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/state/job_id.hpp"
 #include "base/text/characters.hpp"
 #include "jobs/admin/job_views.hpp"
 #include "jobs/admin/stored_histories.hpp"
 #include "jobs/batch/failure_sifter.hpp"
+#include "jobs/batch/job_commands.hpp"
 #include "jobs/batch/job_listing.hpp"
-#include "jobs/batch/job_orders.hpp"
 
 namespace troupe::node {
 
@@ -25,7 +25,7 @@ constexpr base::Duration failed_step_store_time = std::chrono::seconds{4};
 constexpr std::uint64_t failed_step_jobs = 1'000;
 /// The node of a batch may have died just now.
 constexpr base::Duration failed_batch_answer_time = std::chrono::seconds{20};
-/// Each order wakes a batch.
+/// Each command wakes a batch.
 constexpr std::size_t failed_batches_at_once = 250;
 /// Each goes straight into the memory of its batch.
 constexpr std::size_t single_retries_max = 100;
@@ -123,7 +123,7 @@ actors::Task<control::FailedJobsSteered> FailedJobsStep::run() {
        is_first = false) {
     auto taking = cursor_.batch.id.empty() ? take_marks() : go_on_with_batch();
     taken = co_await std::move(taking);
-    auto awaiting = await_orders();
+    auto awaiting = await_commands();
     co_await std::move(awaiting);
   }
   const base::Bytes end = base::to_wire(cursor_);
@@ -149,7 +149,7 @@ actors::Task<> FailedJobsStep::count_total() {
   }
   const std::string& pool = request_.receiver;
   const control::WorkLoad question{
-      .receiver = pool.ends_with('*') ? pool : actors::WorkBook::group_of(pool, true)};
+      .receiver = pool.ends_with('*') ? pool : actors::WorkCounters::group_of(pool, true)};
   auto asking = ask_node(control_, question);
   const auto told = co_await std::move(asking);
   const control::WorkLoadReply load = told.value_or({});
@@ -234,10 +234,10 @@ void FailedJobsStep::take_batch(const BatchFields& batch) {
   cursor_.counts.seen += jobs;
   cursor_.counts.matched += jobs;
   if (!request_.is_dry_run) {
-    orders_.push_back({status.id, jobs,
-                       request_.accepts
-                           ? ask(status.id, control::AcceptBatch{status.to, status.message})
-                           : ask(status.id, control::RetryBatch{status.to, status.message})});
+    commands_.push_back({status.id, jobs,
+                         request_.accepts
+                             ? ask(status.id, control::AcceptBatch{status.to, status.message})
+                             : ask(status.id, control::RetryBatch{status.to, status.message})});
   } else if (const std::string obstacle =
                  request_.accepts ? obstacle_to_accept(batch) : obstacle_to_retry(batch);
              obstacle.empty()) {
@@ -247,16 +247,16 @@ void FailedJobsStep::take_batch(const BatchFields& batch) {
   }
 }
 
-actors::Task<> FailedJobsStep::await_orders() {
-  for (Order& order : orders_) {
-    const auto told = co_await std::move(order.answer);
+actors::Task<> FailedJobsStep::await_commands() {
+  for (SentCommand& command : commands_) {
+    const auto told = co_await std::move(command.answer);
     if (told.ok()) {
-      cursor_.counts.changed += order.jobs;
+      cursor_.counts.changed += command.jobs;
     } else {
-      note_miss(order.id, told.error());
+      note_miss(command.id, told.error());
     }
   }
-  orders_.clear();
+  commands_.clear();
 }
 
 FailedJobsStep::Step FailedJobsStep::go_on_with_batch() {

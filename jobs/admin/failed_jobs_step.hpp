@@ -14,7 +14,7 @@ namespace troupe::node {
 /// Answers one control::SteerFailedJobs. All that the next step needs is in the cursor, so any node
 /// can take it.
 ///
-/// A batch that is over, and of which all failed jobs match, gets one order. In any other one, a
+/// A batch that is over, and of which all failed jobs match, gets one command. In any other one, a
 /// few jobs are retried one by one, and many by SiftFailures. Belongs to one coroutine.
 class FailedJobsStep {
  public:
@@ -39,11 +39,11 @@ class FailedJobsStep {
     MarkWalk::Position position{};
     BegunBatch batch{};
     control::FailedJobsSteered counts{};
-    std::uint64_t missed = 0;  ///< orders
+    std::uint64_t missed = 0;  ///< commands
     std::string miss{};        ///< why the first of them has failed
     TROUPE_MESSAGE(FailedJobsCursor, began, position, batch, counts, missed, miss)
   };
-  struct Order {
+  struct SentCommand {
     std::string id;
     std::uint64_t jobs;
     actors::Ask<control::BatchStatus> answer;
@@ -64,7 +64,7 @@ class FailedJobsStep {
   [[nodiscard]] Step go_on_with_batch();
   [[nodiscard]] Step retry_listed_jobs();
   actors::Task<> sift();
-  actors::Task<> await_orders();
+  actors::Task<> await_commands();
 
   actors::ActorSystem& system_;
   const actors::AnyRef control_;
@@ -74,7 +74,7 @@ class FailedJobsStep {
   const StoredBatches batches_{values_};
   Cursor cursor_;
   control::WorkFilter filter_;
-  std::vector<Order> orders_;
+  std::vector<SentCommand> commands_;
   std::uint64_t seen_before_ = 0;
   bool is_done_ = false;
 };

@@ -17,12 +17,12 @@ class FailedJobs : public testing::MailFixture {
   using Ids = std::multiset<std::string>;
 
   /// Returns how many jobs have changed.
-  std::uint64_t steer(control::SteerFailedJobs order) {
+  std::uint64_t steer(control::SteerFailedJobs command) {
     for (int steps = 0; steps < 50; ++steps) {
-      const control::FailedJobsSteered step = ask(order).value();
+      const control::FailedJobsSteered step = ask(command).value();
       EXPECT_EQ(step.unknown, std::vector<std::string>{});
       settle();
-      order.after = step.next;
+      command.after = step.next;
       if (step.next.empty()) {
         return step.changed;
       }
@@ -153,20 +153,21 @@ TEST_F(FailedJobs, AcceptsThoseOfEndedBatchesAndNamesTheOthers) {
   EXPECT_NE(step.unknown.at(0).find("'open'"), std::string::npos);
 }
 
-TEST_F(FailedJobs, RefusesBadOrdersAndPassesOverADamagedBatch) {
-  using Order = control::SteerFailedJobs;
-  for (const Order& order : {Order{}, Order{.receiver = "mail", .after = "x"},
-                             Order{.receiver = "mail", .failure = "a", .accepts = true}}) {
-    EXPECT_EQ(ask(order).error().code, base::Errc::invalid_argument);
+TEST_F(FailedJobs, RefusesBadCommandsAndPassesOverADamagedBatch) {
+  using SentCommand = control::SteerFailedJobs;
+  for (const SentCommand& command :
+       {SentCommand{}, SentCommand{.receiver = "mail", .after = "x"},
+        SentCommand{.receiver = "mail", .failure = "a", .accepts = true}}) {
+    EXPECT_EQ(ask(command).error().code, base::Errc::invalid_argument);
   }
   submit("damaged", {"down"});
   submit("whole", {"down"});
   settle();
   ASSERT_TRUE(world.states().connect()->set_fields("system/batch/damaged", base::to_wire(7)).ok());
-  const auto step = ask(Order{.receiver = "mail"}).value();
+  const auto step = ask(SentCommand{.receiver = "mail"}).value();
   EXPECT_EQ(std::tuple(step.changed, step.unknown.size()), std::tuple(1U, 1U));
   world.states().is_away = true;
-  EXPECT_EQ(ask(Order{.receiver = "mail"}).error().code, base::Errc::unavailable);
+  EXPECT_EQ(ask(SentCommand{.receiver = "mail"}).error().code, base::Errc::unavailable);
 }
 
 }  // namespace

@@ -59,7 +59,8 @@ actors::Task<base::Result<NamedJobs::Job>> NamedJobs::find(actors::BatchJobId id
     if (const auto served = co_await std::move(serving); !served.ok()) {
       co_return served.error();
     }
-    if (JobLookup::Found found = lookup.take_found(); found.place != JobLookup::Place::unknown) {
+    if (JobLookup::Found found = lookup.take_found();
+        found.location != JobLookup::Location::unknown) {
       status = std::move(found.job);
     }
   }
@@ -154,12 +155,12 @@ actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const
 actors::Task<> NamedJobs::change(const ScanWork& request, Job job, ScanResult& result) const {
   const actors::BatchJobId id =
       actors::BatchJobId::parse(job.status.id).value_or(actors::BatchJobId{});
-  const control::SteerJob order{.to = job.status.to,
-                                .message = job.status.message,
-                                .index = id.index,
-                                .cancels = request.verb == WorkVerb::cancel,
-                                .is_dry_run = request.is_dry_run};
-  auto asking = ask(id.batch, order);
+  const control::SteerJob command{.to = job.status.to,
+                                  .message = job.status.message,
+                                  .index = id.index,
+                                  .cancels = request.verb == WorkVerb::cancel,
+                                  .is_dry_run = request.is_dry_run};
+  auto asking = ask(id.batch, command);
   const auto told = co_await std::move(asking);
   if (!told.ok()) {
     note_gap(result, job.status.id, error_of_batch(told.error()));

@@ -12,7 +12,7 @@
 
 namespace troupe::node {
 
-/// Between nodes; see RunBook::read_output().
+/// Between nodes; see RunTracker::read_output().
 struct ReadRunOutputs {
   using Reply = std::vector<actors::RunOutput>;
   std::string job{};
@@ -23,7 +23,7 @@ struct ReadRunOutputs {
 /// How far a reader has got in the output of one job. The reader keeps it, as a text, so no node
 /// remembers its readers.
 ///
-/// It has a place for each node, because numbers of attempts come again, and clocks differ.
+/// It has a position for each node, because numbers of attempts come again, and clocks differ.
 struct OutputCursor {
   struct AtNode {
     actors::OutputPlace place{};

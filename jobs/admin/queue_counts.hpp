@@ -38,7 +38,7 @@ class QueueCounts : public std::enable_shared_from_this<QueueCounts> {
   struct Host {
     /// Null while the store is not open.
     std::function<std::shared_ptr<base::StateStore>()> store;
-    /// See actors::WorkBook::are_marks_partial().
+    /// See actors::WorkCounters::are_marks_partial().
     std::function<bool()> are_marks_partial;
   };
   struct Reading {

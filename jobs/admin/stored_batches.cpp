@@ -211,7 +211,7 @@ void StoredBatches::Selection::add(const base::StateStore::Row& row,
   if (!selection.wants_sender(row.name)) {
     return;
   }
-  // One damaged batch must not keep an order from all others.
+  // One damaged batch must not keep a command from all others.
   if (const auto batch = batch_in(row); !batch.ok()) {
     ++unreadable;
     damage = std::max(damage, "'" + row.name + "': " + batch.error().context);

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "base/json/json.hpp"
 #include "base/json/json_payload.hpp"
@@ -21,7 +21,7 @@
 #include "jobs/admin/named_jobs.hpp"
 #include "jobs/admin/own_jobs.hpp"
 #include "jobs/admin/stored_schedules.hpp"
-#include "jobs/batch/job_orders.hpp"
+#include "jobs/batch/job_commands.hpp"
 #include "jobs/batch/job_status.hpp"
 #include "protocol/audit_log.hpp"
 #include "protocol/permissions.hpp"
@@ -114,7 +114,7 @@ actors::Task<control::WorkPage> WorkActor::on(control::ListWork request) {
                 .with_totals = request.with_totals,
                 .wait_ms = bounded_wait_ms(request.wait_ms, store_wait_default_ms),
                 .sleeping_max = request.sleeping_max};
-  auto surveying = survey_with_named_jobs(std::move(scan));
+  auto surveying = gather_with_named_jobs(std::move(scan));
   ScanResult result = co_await std::move(surveying);
   result.page.failures.resize(std::min(result.page.failures.size(), failure_groups_shown));
   co_return std::move(result.page);
@@ -366,7 +366,7 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
     resumed = co_await std::move(selecting);
     of_outboxes.wait_ms -= resumed.batches.empty() && !resumed.failure ? 0 : request.wait_ms / 4;
   }
-  auto surveying = survey_with_named_jobs(std::move(of_outboxes), limits);
+  auto surveying = gather_with_named_jobs(std::move(of_outboxes), limits);
   ScanResult result = co_await std::move(surveying);
   auto ordering = batches.order(resumed, request, changed);
   co_await std::move(ordering);
@@ -481,7 +481,7 @@ actors::Task<std::optional<control::WorkDetails>> WorkActor::show_open(
     std::string id, std::vector<std::string>& unknown) {
   ScanWork scan{.limit = 1, .wait_ms = store_wait_default_ms};
   scan.filter.ids.push_back(std::move(id));
-  auto surveying = Survey::run(system(), desk_->view(), listed_, std::move(scan));
+  auto surveying = ScatterGather::run(system(), desk_->view(), listed_, std::move(scan));
   ScanResult result = co_await std::move(surveying);
   control::WorkPage& page = result.page;
   if (page.rows.empty()) {
@@ -502,7 +502,7 @@ actors::Task<std::optional<control::WorkDetails>> WorkActor::show_open(
   co_return details;
 }
 
-actors::Task<ScanResult> WorkActor::survey_with_named_jobs(ScanWork request,
+actors::Task<ScanResult> WorkActor::gather_with_named_jobs(ScanWork request,
                                                            const LimitedRequest* limits) {
   check_scan(request);
   ScanResult named;
@@ -518,7 +518,7 @@ actors::Task<ScanResult> WorkActor::survey_with_named_jobs(ScanWork request,
   ScanResult result;
   result.page.total = request.with_totals ? 0 : -1;
   if (selects_more) {
-    auto surveying = Survey::run(system(), desk_->view(), listed_, std::move(request));
+    auto surveying = ScatterGather::run(system(), desk_->view(), listed_, std::move(request));
     result = co_await std::move(surveying);
   }
   result.matched += named.matched;

@@ -11,8 +11,8 @@
 #include "actors/actor_system.hpp"
 #include "jobs/admin/awake_senders.hpp"
 #include "jobs/admin/output_cursor.hpp"
+#include "jobs/admin/scatter_gather.hpp"
 #include "jobs/admin/stored_batches.hpp"
-#include "jobs/admin/survey.hpp"
 #include "jobs/admin/work_desk.hpp"
 #include "jobs/admin/work_scan.hpp"
 #include "jobs/batch/batch_fences.hpp"
@@ -58,8 +58,8 @@ class WorkActor final : public actors::Actor {
   actors::Task<control::WorkDetails> show(std::string id);
   actors::Task<std::optional<control::WorkDetails>> show_open(std::string id,
                                                               std::vector<std::string>& unknown);
-  /// A Survey, and the jobs that the filter names as "BATCH/INDEX".
-  actors::Task<ScanResult> survey_with_named_jobs(ScanWork request,
+  /// A ScatterGather, and the jobs that the filter names as "BATCH/INDEX".
+  actors::Task<ScanResult> gather_with_named_jobs(ScanWork request,
                                                   const LimitedRequest* limits = nullptr);
   actors::Task<control::WorkChanged> change(ScanWork request, bool allows_all,
                                             const LimitedRequest* limits = nullptr);
@@ -74,7 +74,7 @@ class WorkActor final : public actors::Actor {
 
   const std::shared_ptr<const WorkDesk> desk_;
   AwakeSenders awake_;
-  Survey::Listed listed_;
+  ScatterGather::Listed listed_;
 };
 
 }  // namespace troupe::node

@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "actors/durable/retry.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/state/large_body.hpp"
 #include "jobs/batch/failure_tally.hpp"
 
@@ -129,7 +129,7 @@ void WorkFindings::cut_rows() {
 // Totals.
 
 void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
-  const std::string receiver = actors::WorkBook::group_of(row.receiver, row.kind == "job");
+  const std::string receiver = actors::WorkCounters::group_of(row.receiver, row.kind == "job");
   const auto one_if = [](bool is_so) { return is_so ? 1U : 0U; };
   add_total(
       {receiver, row.kind, one_if(phase_of(row) == JobState::waiting),
@@ -156,7 +156,7 @@ void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
 }
 
 void WorkFindings::count_stored(const control::WorkRow& row, std::uint64_t count) {
-  const std::string receiver = actors::WorkBook::group_of(row.receiver, true);
+  const std::string receiver = actors::WorkCounters::group_of(row.receiver, true);
   const auto count_if = [&](JobState phase) { return phase_of(row) == phase ? count : 0; };
   counts_.matched += count;
   add_total({.receiver = receiver,
@@ -222,9 +222,9 @@ std::vector<control::FailureGroup> WorkFindings::take_groups() {
 }
 
 void WorkFindings::add_running(control::WorkRow row) {
-  const auto place = std::ranges::upper_bound(longest_, row.running_ms, std::greater{},
-                                              &control::WorkRow::running_ms);
-  longest_.insert(place, std::move(row));
+  const auto found_at = std::ranges::upper_bound(longest_, row.running_ms, std::greater{},
+                                                 &control::WorkRow::running_ms);
+  longest_.insert(found_at, std::move(row));
   longest_.resize(std::min(longest_.size(), longest_max));
 }
 

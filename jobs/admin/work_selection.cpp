@@ -6,7 +6,7 @@
 
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/retry.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "actors/state/job_id.hpp"
 #include "base/text/characters.hpp"
@@ -41,7 +41,7 @@ std::string schedule_text(const actors::ReminderEntry& entry) {
 bool is_wanted_receiver(std::string_view wanted, std::string_view receiver, bool is_job) {
   return control::is_wanted_name(wanted, receiver) ||
          (wanted == actors::kind_name(actors::other_kind) &&
-          actors::WorkBook::group_of(receiver, is_job) == wanted);
+          actors::WorkCounters::group_of(receiver, is_job) == wanted);
 }
 
 base::WallTime busy_batches_due(base::WallTime now) {

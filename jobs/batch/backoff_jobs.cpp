@@ -28,7 +28,7 @@ void BackoffJobs::add(actors::DeferredValues& values, Job job) {
   const base::Bytes value = base::to_wire(job);
   values.put(key, value);
   const actors::JobPause& pause = job.pause;
-  values.put(JobStory::key_of_backoff(life_, job.index, job.number),
+  values.put(JobStory::key_of_backoff(incarnation_, job.index, job.number),
              base::to_wire(JobStory{.index = job.index,
                                     .runs = pause.runs,
                                     .attempts = pause.setbacks.attempts,
@@ -45,28 +45,28 @@ void BackoffJobs::add(actors::DeferredValues& values, Job job) {
 void BackoffJobs::remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value,
                          const Job& job) {
   values.remove(value.key, value.bytes.size());
-  values.remove(JobStory::key_of_backoff(life_, job.index, job.number), JobStory::bytes_max);
+  values.remove(JobStory::key_of_backoff(incarnation_, job.index, job.number), JobStory::bytes_max);
   stored_.tally.remove(job.kind);
   if (--stored_.count == 0) {
     stored_ = {.added = stored_.added};
   }
 }
 
-void BackoffJobs::give_order(Order order, std::optional<std::uint64_t> until) {
+void BackoffJobs::give_command(Order command, std::optional<std::uint64_t> until) {
   if (stored_.count > 0) {
-    order.until = std::min(until.value_or(stored_.added), stored_.added);
-    stored_.orders.push_back(std::move(order));
+    command.until = std::min(until.value_or(stored_.added), stored_.added);
+    stored_.orders.push_back(std::move(command));
     stored_.unordered.clear();
-    has_new_orders_ = true;
+    has_new_commands_ = true;
   }
 }
 
 void BackoffJobs::revoke_cancels() {
-  for (Order& order : stored_.orders) {
-    if (order.verb == Verb::cancel) {
-      order.verb = Verb::renew;
+  for (Order& command : stored_.orders) {
+    if (command.verb == Verb::cancel) {
+      command.verb = Verb::renew;
       stored_.unordered.clear();
-      has_new_orders_ = true;
+      has_new_commands_ = true;
     }
   }
 }
@@ -74,7 +74,7 @@ void BackoffJobs::revoke_cancels() {
 void BackoffJobs::note_time(base::WallTime now) {
   if (stored_.count > 0 && stored_.orders.empty() &&
       next_time() - now - calendar_slack > stored_.longest) {
-    give_order({.verb = Verb::shorten});
+    give_command({.verb = Verb::shorten});
   }
 }
 
@@ -98,7 +98,7 @@ bool BackoffJobs::may_cancel() const {
 
 actors::DeferredValues::Query BackoffJobs::begin_read(std::size_t jobs) {
   lowest_added_.clear();
-  has_new_orders_ = false;
+  has_new_commands_ = false;
   return {folder(),
           stored_.orders.empty() ? stored_.first : std::max(stored_.first, stored_.unordered), jobs,
           stored_.largest};
@@ -106,13 +106,13 @@ actors::DeferredValues::Query BackoffJobs::begin_read(std::size_t jobs) {
 
 bool BackoffJobs::take(actors::DeferredValues& values, const Values& found, base::WallTime now,
                        const Leave& leave) {
-  if (has_new_orders_) {
-    return true;  // the next read begins at the first job, for the new order
+  if (has_new_commands_) {
+    return true;  // the next read begins at the first job, for the new command
   }
   if (stored_.orders.empty()) {
     return take_due(values, found, now, leave);
   }
-  take_ordered(values, found, now, leave);
+  take_commanded(values, found, now, leave);
   return true;
 }
 
@@ -133,13 +133,14 @@ bool BackoffJobs::take_due(actors::DeferredValues& values, const Values& found, 
   return true;
 }
 
-void BackoffJobs::take_ordered(actors::DeferredValues& values, const Values& found,
-                               base::WallTime now, const Leave& leave) {
+void BackoffJobs::take_commanded(actors::DeferredValues& values, const Values& found,
+                                 base::WallTime now, const Leave& leave) {
   // Cancels have a pass of their own, or they would wait behind a job that finds no room.
   const bool only_cancels = may_cancel();
   if (found.empty()) {
-    std::erase_if(stored_.orders,
-                  [&](const Order& order) { return !only_cancels || order.verb == Verb::cancel; });
+    std::erase_if(stored_.orders, [&](const Order& command) {
+      return !only_cancels || command.verb == Verb::cancel;
+    });
     stored_.unordered.clear();
   }
   for (const actors::DeferredValues::Value& value : found) {
@@ -178,11 +179,11 @@ bool BackoffJobs::Order::selects(const Job& job) const {
 /// The last one counts. A job that has failed again since is a new one, or a retry would never end.
 std::optional<BackoffJobs::Verb> BackoffJobs::Stored::verb_for(const Job& job) const {
   std::optional<Verb> chosen;
-  for (const Order& order : orders) {
+  for (const Order& command : orders) {
     // As in the outbox, the end of a backoff takes back neither a cancel nor new attempts.
-    const bool stays = order.verb == Verb::resume && chosen && chosen != Verb::shorten;
-    if (job.number < order.until && !stays && order.selects(job)) {
-      chosen = order.verb;
+    const bool stays = command.verb == Verb::resume && chosen && chosen != Verb::shorten;
+    if (job.number < command.until && !stays && command.selects(job)) {
+      chosen = command.verb;
     }
   }
   return chosen;

@@ -35,7 +35,7 @@ class BackoffJobs {
     renew,    ///< it gets new attempts
     shorten,  ///< its pause ends no later than if it began now
   };
-  /// Further parts of a control::WorkFilter. An order that 0.4.0 has stored has none.
+  /// Further parts of a control::WorkFilter. A command that 0.4.0 has stored has none.
   struct Narrowing {
     bool has_failed = false;
     std::string node{};
@@ -69,32 +69,35 @@ class BackoffJobs {
     std::size_t largest = 0;
     base::Duration longest{};  ///< of the pauses
     std::vector<Order> orders{};
-    std::string unordered{};  ///< the orders have reached the keys before it
+    std::string unordered{};  ///< the commands have reached the keys before it
     PauseTally tally{};
     TROUPE_MESSAGE(PausedJobs, count, added, first, largest, longest, orders, unordered, tally)
 
-    /// What the orders do to this job when they reach it.
+    /// What the commands do to this job when they reach it.
     [[nodiscard]] std::optional<Verb> verb_for(const Job& job) const;
   };
 
-  /// Both outlive it. `life` tells the batch from an expired one with the same id.
-  BackoffJobs(Stored& stored, const std::string& life) : stored_(stored), life_(life) {}
+  /// Both outlive it. `incarnation` tells the batch from an expired one with the same id.
+  BackoffJobs(Stored& stored, const std::string& incarnation)
+      : stored_(stored), incarnation_(incarnation) {}
 
   void add(actors::DeferredValues& values, Job job);
   /// Sets its `until`, by default so that it reaches all present jobs.
-  void give_order(Order order, std::optional<std::uint64_t> until = {});
+  void give_command(Order command, std::optional<std::uint64_t> until = {});
   /// The jobs that a cancel has not reached yet get new attempts instead.
   void revoke_cancels();
   /// The calendar that has set the times may have been ahead.
   void note_time(base::WallTime now);
 
-  [[nodiscard]] static std::string folder_of(const std::string& life) { return "paused-" + life; }
+  [[nodiscard]] static std::string folder_of(const std::string& incarnation) {
+    return "paused-" + incarnation;
+  }
   [[nodiscard]] std::uint64_t size() const { return stored_.count; }
   /// No pause ends before this time.
   [[nodiscard]] base::WallTime next_time() const;
   /// Whether a job may leave now.
   [[nodiscard]] bool has_next(base::WallTime now) const;
-  /// Whether an order may end jobs, which needs no room in the outbox.
+  /// Whether a command may end jobs, which needs no room in the outbox.
   [[nodiscard]] bool may_cancel() const;
   /// For about so many jobs. take() follows, with the query and its values.
   [[nodiscard]] actors::DeferredValues::Query begin_read(std::size_t jobs);
@@ -105,23 +108,23 @@ class BackoffJobs {
  private:
   [[nodiscard]] bool take_due(actors::DeferredValues& values, const Values& found,
                               base::WallTime now, const Leave& leave);
-  void take_ordered(actors::DeferredValues& values, const Values& found, base::WallTime now,
-                    const Leave& leave);
-  [[nodiscard]] std::string folder() const { return folder_of(life_); }
+  void take_commanded(actors::DeferredValues& values, const Values& found, base::WallTime now,
+                      const Leave& leave);
+  [[nodiscard]] std::string folder() const { return folder_of(incarnation_); }
   [[nodiscard]] static base::WallTime time_in(const std::string& key);
   void remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value,
               const Job& job);
 
   Stored& stored_;
-  const std::string& life_;
+  const std::string& incarnation_;
   // Of the last read.
   std::string lowest_added_;  ///< since it began
-  bool has_new_orders_ = false;
+  bool has_new_commands_ = false;
 };
 
 }  // namespace troupe::node
 
-/// An order without a narrowing keeps the bytes with which 0.4.0 has stored it.
+/// A command without a narrowing keeps the bytes with which 0.4.0 has stored it.
 template <>
 struct troupe::base::WireCodec<troupe::node::BackoffJobs::Order>
     : node::SparseCodec<node::BackoffJobs::Order, 5> {};

@@ -41,8 +41,8 @@ class BackoffJobsTest : public ::testing::Test {
 
   actors::testing::FakeOwner owner;
   BackoffJobs::Stored stored;
-  const std::string life = "1";
-  BackoffJobs jobs{stored, life};
+  const std::string incarnation = "1";
+  BackoffJobs jobs{stored, incarnation};
 };
 
 TEST_F(BackoffJobsTest, ComeBackWhenTheirPausesEndAndLeaveNothing) {
@@ -75,18 +75,18 @@ TEST_F(BackoffJobsTest, MissNoJobThatComesDuringARead) {
   EXPECT_EQ(take(), "3r");
 }
 
-TEST_F(BackoffJobsTest, ObeyAnOrderOnlyIfTheyWereThereAndHaveItsFailure) {
+TEST_F(BackoffJobsTest, ObeyACommandOnlyIfTheyWereThereAndHaveItsFailure) {
   add(1, 1h, "no font 12");
   add(2, 2h, "a bug");
   add(3, 3h, "no font 13");
-  jobs.give_order({Verb::cancel, "no font #"});
+  jobs.give_command({Verb::cancel, "no font #"});
   add(4, 4h, "no font 14");
   EXPECT_EQ(take(1), "1c");
-  jobs.give_order({Verb::resume, "font"});
+  jobs.give_command({Verb::resume, "font"});
   EXPECT_EQ(take(), "3c4r");
   EXPECT_EQ(jobs.size(), 1U);
-  jobs.give_order({Verb::cancel});
-  jobs.give_order({Verb::renew});
+  jobs.give_command({Verb::cancel});
+  jobs.give_command({Verb::renew});
   EXPECT_EQ(take(), "2n");
 }
 
@@ -94,11 +94,11 @@ TEST_F(BackoffJobsTest, AreCancelledBeforeOthersNeedRoomUnlessARetryComesFirst) 
   add(1, 1h);
   add(2, 2h);
   add(3, 3h);
-  jobs.give_order({.verb = Verb::cancel, .index = 2});
+  jobs.give_command({.verb = Verb::cancel, .index = 2});
   jobs.revoke_cancels();
-  jobs.give_order({.verb = Verb::resume});
-  jobs.give_order({.verb = Verb::cancel, .index = 3});
-  jobs.give_order({.verb = Verb::cancel, .only_waiting = true});
+  jobs.give_command({.verb = Verb::resume});
+  jobs.give_command({.verb = Verb::cancel, .index = 3});
+  jobs.give_command({.verb = Verb::cancel, .only_waiting = true});
   EXPECT_EQ(take(), "3c1r2n");
 }
 

@@ -8,7 +8,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/durable/queue_marks.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/message/trace_scope.hpp"
 #include "actors/state/failure_note.hpp"
 #include "actors/system/observer.hpp"
@@ -29,8 +29,8 @@ constexpr std::size_t input_page_bytes = std::size_t{64} << 10U;
 /// The last page is written again with each save, so it is small.
 constexpr std::size_t result_page_bytes = 512;
 constexpr base::Duration reader_wait = std::chrono::seconds{1};
-/// A look visits the whole outbox.
-constexpr base::Duration obstacle_look_interval = std::chrono::milliseconds{200};
+/// A check visits the whole outbox.
+constexpr base::Duration obstacle_poll_interval = std::chrono::milliseconds{200};
 constexpr std::size_t failure_text_bytes_max = 300;
 /// A batch that is over leaves memory so soon. A service may submit thousands in each second, and
 /// they take a fifth less time if the next ones find that memory still in the processor's caches.
@@ -63,7 +63,7 @@ BatchActor::BatchActor(std::shared_ptr<const BatchFences> fences)
       feeder_(fields_, system().core(), outbox(),
               {[this] { return actors::AnyRef{find<actors::Protocol<>>(status_.to)}; },
                [this] { go_on(); }}),
-      orders_(fields_, feeder_, system().core(), outbox(), [this] { go_on(); }),
+      commands_(fields_, feeder_, system().core(), outbox(), [this] { go_on(); }),
       behind_(followers_, {std::bind_front(&BatchActor::tell_follower, this),
                            [this] { on_followers_answered(); }}) {}
 
@@ -97,11 +97,11 @@ control::BatchStatus BatchActor::status() const {
 }
 
 /// Only before a handler gives jobs: the outbox cannot visit them until they are committed.
-void BatchActor::look_for_obstacle() {
-  if (now() < next_look_) {
+void BatchActor::check_for_obstacle() {
+  if (now() < next_poll_) {
     return;
   }
-  next_look_ = now() + obstacle_look_interval;
+  next_poll_ = now() + obstacle_poll_interval;
   const auto obstacle = outbox().obstacle();
   if (fields_.is_paused()) {
     obstacle_ = "the batch is paused";
@@ -137,7 +137,7 @@ void BatchActor::on_start() {
   if (status_.size > 1 && !fields_.is_held()) {
     fields_.update_times(wall_now());
   }
-  // So a look at a batch that is over costs no save.
+  // So a read of a batch that is over costs no save.
   reminded_at_ = behind_.are_told() ? fields_.expiry() : std::nullopt;
   const bool has_overslept = reminded_at_ && *reminded_at_ <= wall_now();
   go_on();
@@ -160,10 +160,10 @@ void BatchActor::create(const control::SubmitBatch& part, const control::BatchPl
   terms_.has_own_retention = part.has_own_retention;  // see BatchFields::awaits_operator()
   terms_.key = part.key.empty() ? status_.id : part.key;
   // Pages of an expired batch with this id may still lie in the store.
-  const std::string life = fmt::format("{:x}", ms_since_1970(status_.created));
-  inputs_ = {"in-" + life, input_page_bytes};
-  results_ = {"out-" + life, result_page_bytes};
-  failures_ = {"failed-" + life, result_page_bytes};
+  const std::string incarnation = fmt::format("{:x}", ms_since_1970(status_.created));
+  inputs_ = {"in-" + incarnation, input_page_bytes};
+  results_ = {"out-" + incarnation, result_page_bytes};
+  failures_ = {"failed-" + incarnation, result_page_bytes};
   if (plan != control::BatchPlan{}) {
     gate_ = BatchGate::of(plan, status_.created);
   }
@@ -197,7 +197,7 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
     create(part, plan);
     is_cancelled = fences_->covers(status_.id, now());
   } else {
-    look_for_obstacle();
+    check_for_obstacle();
   }
   if (gate_ && !status_.is_cancelled) {
     for (const BatchNews& news : before) {
@@ -220,7 +220,7 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
     feeder_.add(bodies, 0);
   }
   if (is_cancelled) {
-    orders_.cancel_all();
+    commands_.cancel_all();
   }
   if (part.is_last) {
     complete_batch(fields_);
@@ -307,7 +307,7 @@ BatchStanding BatchActor::on(const SubmitOccurrence& m) {
 BatchStanding BatchActor::on(const FollowBatch& m) {
   require({}, {});
   BatchStanding present = behind_.add(values(), m.follower, fields_.standing_at(wall_now()),
-                                      fields_.life(), status_.created);
+                                      fields_.incarnation(), status_.created);
   go_on();
   return present;
 }
@@ -318,7 +318,7 @@ bool BatchActor::on(const GiveUpFailingJobs& /*unused*/) {
               !system().core().runs().rules().is_paused(status_.to) &&
               outbox().failing_jobs() + pauses_.tally.failing() == status_.open();
   if (gives_up_) {
-    backoff_.give_order({.verb = BackoffJobs::Verb::resume});  // they end in the outbox
+    backoff_.give_command({.verb = BackoffJobs::Verb::resume});  // they end in the outbox
   }
   const bool is_ending = gives_up_ || fields_.is_finished();
   go_on();
@@ -335,7 +335,7 @@ BatchNewsTaken BatchActor::on(const BatchNews& m) {
     return {};
   }
   if (fields_.note_news(m, fields_.is_finished(), wall_now())) {
-    orders_.cancel_all();
+    commands_.cancel_all();
   }
   go_on();
   return {.needs_batch = fields_.needs_earlier_stages()};
@@ -367,7 +367,7 @@ void BatchActor::on_followers_answered() {
 
 control::BatchStatus BatchActor::on(const control::ShowBatch& /*unused*/) {
   require({}, {});
-  look_for_obstacle();
+  check_for_obstacle();
   control::BatchStatus whole = status();
   whole.failures = fields_.failure_groups();
   return whole;
@@ -375,51 +375,51 @@ control::BatchStatus BatchActor::on(const control::ShowBatch& /*unused*/) {
 
 control::BatchStatus BatchActor::on(const control::CancelBatch& m) {
   require(m.to, m.message);
-  orders_.cancel_all();
+  commands_.cancel_all();
   go_on();
   return status();
 }
 
 control::BatchStatus BatchActor::on(const control::RetryBatch& m) {
   require(m.to, m.message);
-  look_for_obstacle();
-  orders_.retry_all();
+  check_for_obstacle();
+  commands_.retry_all();
   go_on();
   return status();
 }
 
 control::BatchStatus BatchActor::on(const control::AcceptBatch& m) {
   require(m.to, m.message);
-  orders_.accept_failures();
+  commands_.accept_failures();
   go_on();
   return status();
 }
 
 void BatchActor::on(const control::ShowJob& m, actors::ReplyTo<control::JobStatus> reply) {
   require(m.to, m.message);
-  orders_.show(m.index, std::move(reply));
+  commands_.show(m.index, std::move(reply));
 }
 
 void BatchActor::on(const SiftFailures& m, actors::ReplyTo<FailuresSifted> reply) {
   require({}, {});
-  orders_.sift(m, std::move(reply));
+  commands_.sift(m, std::move(reply));
 }
 
 void BatchActor::on(const IsRunCancelled& m, actors::ReplyTo<bool> reply) {
-  orders_.tell_if_cancelled(m.index, std::move(reply));
+  commands_.tell_if_cancelled(m.index, std::move(reply));
 }
 
 void BatchActor::on(const control::SteerJob& m, actors::ReplyTo<control::JobSteered> reply) {
   require(m.to, m.message);
-  orders_.steer(m, std::move(reply));
+  commands_.steer(m, std::move(reply));
 }
 
 control::BatchStatus BatchActor::on(const control::PauseBatch& m) {
   require(m.to, m.message);
   if (fields_.is_paused() == m.resumes && !status_.is_over()) {
     fields_.use_trouble().is_paused = !m.resumes;
-    next_look_ = {};
-    look_for_obstacle();
+    next_poll_ = {};
+    check_for_obstacle();
     go_on();
   }
   return status();
@@ -454,7 +454,7 @@ void BatchActor::erase_if_expired() {
 
 control::BatchStatus BatchActor::on(const SteerPausedJobs& m) {
   require({}, {});
-  orders_.steer_stored(m);
+  commands_.steer_stored(m);
   go_on();
   return status();
 }
@@ -513,7 +513,7 @@ void BatchActor::go_on() {
   if (const std::string schedule = schedule_to_tell(fields_);
       !schedule.empty() && fields_.is_expiring(wall_now())) {
     status_.tells_schedule = true;
-    (void)behind_.add(values(), schedule, fields_.standing_at(wall_now()), fields_.life(),
+    (void)behind_.add(values(), schedule, fields_.standing_at(wall_now()), fields_.incarnation(),
                       status_.created);
   }
   if (followers_) {
@@ -626,7 +626,7 @@ void BatchActor::on(const control::ReadBatchInOrder& m,
 }
 
 void BatchActor::add_reader(ResultReaders::Reader reader) {
-  look_for_obstacle();
+  check_for_obstacle();
   if (readers_.add(values(), std::move(reader)) && !std::exchange(wakes_readers_, true)) {
     begun_at_last_wake_ = outbox().load().begun;
     (void)after(reader_wait, WakeBatchReaders{});

@@ -14,8 +14,8 @@
 #include "jobs/batch/backoff_jobs.hpp"
 #include "jobs/batch/batch_fences.hpp"
 #include "jobs/batch/batch_fields.hpp"
+#include "jobs/batch/job_commands.hpp"
 #include "jobs/batch/job_feeder.hpp"
-#include "jobs/batch/job_orders.hpp"
 #include "jobs/batch/paged_log.hpp"
 #include "jobs/batch/result_readers.hpp"
 #include "jobs/batch/steer_paused_jobs.hpp"
@@ -90,7 +90,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   [[nodiscard]] actors::DeferredValues& values() const { return outbox().values(); }
   void require(const std::string& to, const std::string& message) const;
   [[nodiscard]] control::BatchStatus status() const;
-  void look_for_obstacle();
+  void check_for_obstacle();
 
   [[nodiscard]] Submission::Step check(const control::SubmitBatch& part,
                                        const control::BatchPlan& plan) const;
@@ -134,11 +134,11 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   ResultReaders readers_{fields_, [this] { return status(); }};
   JobFeeder feeder_;
   BackoffJobs& backoff_ = feeder_.backoff();
-  JobOrders orders_;
+  JobCommands commands_;
   Followers behind_;
   std::optional<base::WallTime> reminded_at_ = base::StateStore::never_due;  ///< empty: unknown
   std::string obstacle_;  ///< why jobs wait or are repeated
-  base::TimePoint next_look_{};
+  base::TimePoint next_poll_{};
   std::uint64_t begun_at_last_wake_ = 0;  ///< see JobLoad::begun
   /// Set while a batch that has slept through its expiry asks its followers: so many have let it
   /// go. Submits wait in the stash meanwhile.

@@ -42,7 +42,7 @@ struct FailedJob {
 
 /// What most batches never need.
 struct BatchTrouble {
-  /// For each of `retried`, `cancelled`, and the orders of BackoffJobs. All are in each save.
+  /// For each of `retried`, `cancelled`, and the commands of BackoffJobs. All are in each save.
   static constexpr std::size_t marks_max = 1'000;
 
   bool is_paused = false;
@@ -141,7 +141,7 @@ struct BatchFields {
                  followers)
 
   /// Tells the batch from an expired one with the same id, whose values may still be in the store.
-  [[nodiscard]] const std::string& life() const { return inputs.name; }
+  [[nodiscard]] const std::string& incarnation() const { return inputs.name; }
   [[nodiscard]] BatchTrouble& use_trouble() { return trouble ? *trouble : trouble.emplace(); }
   [[nodiscard]] bool is_paused() const { return trouble && trouble->is_paused; }
   /// Whether its plan lets no job begin yet.

@@ -26,7 +26,7 @@ enum class BatchPhase : std::uint8_t {
 [[nodiscard]] bool takes_jobs(BatchPhase phase);
 /// Whether it has jobs left, or could get further ones.
 [[nodiscard]] bool can_be_cancelled(const BatchFields& batch);
-/// Whether all that its client meant to submit has replied. No order changes such a batch.
+/// Whether all that its client meant to submit has replied. No command changes such a batch.
 [[nodiscard]] bool has_succeeded(const BatchFields& batch);
 /// Fails with `malformed`, and names the invariant.
 [[nodiscard]] base::Result<void> check_invariants(const BatchFields& batch);

@@ -28,7 +28,7 @@ JobEnd end_in_result(std::uint64_t position, base::ByteView record) {
 }  // namespace
 
 BatchReading::BatchReading(BatchFields batch)
-    : batch_(std::move(batch)), ends_(batch_.ends.named_log(batch_.life())) {}
+    : batch_(std::move(batch)), ends_(batch_.ends.named_log(batch_.incarnation())) {}
 
 void BatchReading::take(Values values) {
   TROUPE_CHECK(wanted_.has_value(), "only a search that wants values gets some");
@@ -37,20 +37,20 @@ void BatchReading::take(Values values) {
 }
 
 void BatchReading::serve(const std::shared_ptr<BatchReading>& search,
-                         actors::DeferredValues& values, std::weak_ptr<void> life,
+                         actors::DeferredValues& values, std::weak_ptr<void> lifetime,
                          std::function<void()> then) {
   const std::optional<Query>& query = search->wanted();
   if (!query) {
     then();
     return;
   }
-  values.read(*query,
-              [search, &values, life = std::move(life), then = std::move(then)](Values found) {
-                if (!life.expired()) {
-                  search->take(std::move(found));
-                  serve(search, values, life, then);
-                }
-              });
+  values.read(*query, [search, &values, lifetime = std::move(lifetime),
+                       then = std::move(then)](Values found) {
+    if (!lifetime.expired()) {
+      search->take(std::move(found));
+      serve(search, values, lifetime, then);
+    }
+  });
 }
 
 void BatchReading::read(Query query, std::function<void(Values)> then) {
@@ -125,7 +125,7 @@ void BatchReading::read_story(std::uint64_t index,
     then(std::nullopt);
     return;
   }
-  read({.folder = JobStory::folder(batch_.life(), index),
+  read({.folder = JobStory::folder(batch_.incarnation(), index),
         .parts = stories_a_job_max,
         .largest = JobStory::bytes_max},
        [this, then](const Values& values) {

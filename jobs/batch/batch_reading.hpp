@@ -30,9 +30,9 @@ class BatchReading {
   [[nodiscard]] const std::optional<Query>& wanted() const { return wanted_; }
   void take(Values values);
   /// For the batch's own actor: makes the reads, and calls `then`, maybe before it returns. Once
-  /// `life` has ended, it does neither.
+  /// `lifetime` has ended, it does neither.
   static void serve(const std::shared_ptr<BatchReading>& search, actors::DeferredValues& values,
-                    std::weak_ptr<void> life, std::function<void()> then);
+                    std::weak_ptr<void> lifetime, std::function<void()> then);
 
  protected:
   using Then = std::function<void()>;

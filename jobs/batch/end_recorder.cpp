@@ -68,7 +68,7 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
   // Most jobs succeed at once. Their JobEnd says all, so they cost no stored value of their own.
   const bool is_plain = end.is_reply && log.kept.size() <= 1 && end.runs <= 1 && result.why.empty();
   brief.has_story = brief.outcome == JobOutcome::failed || (!is_plain && !log.kept.empty());
-  batch.ends.append(values, batch.life(), brief);
+  batch.ends.append(values, batch.incarnation(), brief);
 
   if (!end.is_reply) {
     // The outbox drops the message and the checkpoint now, but a retry needs both.
@@ -83,7 +83,7 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
     return;
   }
   const base::WallTime ended = time_at_ms(ended_ms);
-  values.put(JobStory::key_of_end(batch.life(), index, result.position),
+  values.put(JobStory::key_of_end(batch.incarnation(), index, result.position),
              base::to_wire(JobStory{.index = index,
                                     .outcome = brief.outcome,
                                     .runs = end.runs,
@@ -104,7 +104,8 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
 base::Bytes record_retry(const BatchFields& batch, actors::DeferredValues& values,
                          const FailedJob& job) {
   if (job.story) {
-    values.remove(JobStory::key_of_end(batch.life(), job.index, *job.story), JobStory::bytes_max);
+    values.remove(JobStory::key_of_end(batch.incarnation(), job.index, *job.story),
+                  JobStory::bytes_max);
   }
   actors::AttemptLog log = actors::AttemptLog::in(job.attempts);
   log.note_retry();

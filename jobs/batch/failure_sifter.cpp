@@ -17,14 +17,14 @@ constexpr std::size_t sifted_pages_max = 64;
 
 }  // namespace
 
-FailureSifter::FailureSifter(BatchFields fields, SiftFailures order)
-    : BatchReading(std::move(fields)), order_(std::move(order)) {
+FailureSifter::FailureSifter(BatchFields fields, SiftFailures command)
+    : BatchReading(std::move(fields)), command_(std::move(command)) {
   const PagedLog& log = batch().failures;
   TROUPE_CHECK(log.begin == batch().retried_failures && log.begin < log.end && log.paged == log.end,
                "only whole pages of failures that hold are sifted");
   read(log.query(log.begin, sifted_pages_max), [this](Values values) {
     for (PagedLog::Page& page : PagedLog::pages_in(std::move(values))) {
-      if (!pages_.empty() && pages_.back().end >= order_.until) {
+      if (!pages_.empty() && pages_.back().end >= command_.until) {
         break;
       }
       for (const base::ByteView record : page.records()) {
@@ -80,7 +80,7 @@ FailuresSifted FailureSifter::apply(BatchFields& present, actors::DeferredValues
         job.story ? status_of(batch(), *job.story) : status_of(batch(), job.end);
     const bool has_failed = job.end.outcome == JobOutcome::failed;
     sifted.seen += has_failed ? 1 : 0;
-    if (!has_failed || !is_selected_end(order_.filter, status)) {
+    if (!has_failed || !is_selected_end(command_.filter, status)) {
       move_to_end(present, values, std::move(job));
       continue;
     }
@@ -96,7 +96,7 @@ FailuresSifted FailureSifter::apply(BatchFields& present, actors::DeferredValues
     present.failures.pop(values, page);
   }
   present.retried_failures = present.failures.begin;
-  sifted.is_done = present.retried_failures >= order_.until;
+  sifted.is_done = present.retried_failures >= command_.until;
   return sifted;
 }
 
@@ -118,14 +118,16 @@ void FailureSifter::move_to_end(BatchFields& present, actors::DeferredValues& va
     result.code = story.code;
     job.record.story = story.position = end.position;
     story.failure = end.failure;
-    values.remove(JobStory::key_of_end(present.life(), end.index, before), JobStory::bytes_max);
-    values.put(JobStory::key_of_end(present.life(), end.index, end.position), base::to_wire(story));
+    values.remove(JobStory::key_of_end(present.incarnation(), end.index, before),
+                  JobStory::bytes_max);
+    values.put(JobStory::key_of_end(present.incarnation(), end.index, end.position),
+               base::to_wire(story));
   }
   if (end.outcome == JobOutcome::failed) {  // the last failure may be among the retried ones
     present.status.failure = base::abridged(result.why, last_failure_bytes_max);
   }
   present.results.append(values, base::to_wire(result));
-  present.ends.append(values, present.life(), end);
+  present.ends.append(values, present.incarnation(), end);
   present.failures.append(values, base::to_wire(job.record));
 }
 

@@ -33,9 +33,9 @@ struct SiftFailures {
 class FailureSifter final : public BatchReading {
  public:
   /// Requires failures that all lie in pages, and of which none awaits a retry.
-  FailureSifter(BatchFields fields, SiftFailures order);
+  FailureSifter(BatchFields fields, SiftFailures command);
 
-  /// For the actor's turn, after the reads. Changes nothing if another order has come between.
+  /// For the actor's turn, after the reads. Changes nothing if another command has come between.
   [[nodiscard]] FailuresSifted apply(BatchFields& present, actors::DeferredValues& values,
                                      BackoffJobs& backoff, base::WallTime now);
 
@@ -50,7 +50,7 @@ class FailureSifter final : public BatchReading {
   void read_stories(std::size_t from);
   static void move_to_end(BatchFields& present, actors::DeferredValues& values, Job job);
 
-  const SiftFailures order_;
+  const SiftFailures command_;
   std::vector<PagedLog::Page> pages_;
   std::vector<Job> jobs_;
   std::size_t ends_found_ = 0;

@@ -40,11 +40,11 @@ void Followers::note(Stored& stored, const BatchStanding& present) {
 }
 
 BatchStanding Followers::add(actors::DeferredValues& values, const std::string& follower,
-                             const BatchStanding& present, const std::string& life,
+                             const BatchStanding& present, const std::string& incarnation,
                              base::WallTime created) {
   if (!stored_) {
     const auto first_round = created.time_since_epoch() / std::chrono::microseconds{1};
-    stored_ = Stored{.names = {"behind-" + life, followers_page_bytes},
+    stored_ = Stored{.names = {"behind-" + incarnation, followers_page_bytes},
                      .standing = {.round = static_cast<std::uint64_t>(first_round)}};
   }
   Stored& stored = *stored_;
@@ -68,7 +68,7 @@ base::WallTime Followers::next_time() const {
   if (are_told()) {
     return base::StateStore::never_due;
   }
-  return is_busy_ ? next_look_ : rest_until_;
+  return is_busy_ ? next_poll_ : rest_until_;
 }
 
 void Followers::go_on(actors::DeferredValues& values, const BatchStanding& present,
@@ -82,8 +82,8 @@ void Followers::go_on(actors::DeferredValues& values, const BatchStanding& prese
     rest_until_ = now + (is_needed_ ? keeping_time
                                     : base::Backoff{pause_min, pause_max}.exact_delay(++passes_));
   }
-  if (next_look_ <= now) {
-    next_look_ = now + pause_min;
+  if (next_poll_ <= now) {
+    next_poll_ = now + pause_min;
   }
   if (is_busy_ || are_told() || now < rest_until_) {
     return;
@@ -95,16 +95,17 @@ void Followers::go_on(actors::DeferredValues& values, const BatchStanding& prese
     tell_page({stored.names.end, stored.names.tail});
     return;
   }
-  stored.names.read(values, from, 1,
-                    [this, life = std::weak_ptr{life_}](const std::vector<PagedLog::Page>& pages) {
-                      if (life.expired()) {
-                        return;
-                      }
-                      if (pages.empty()) {
-                        PagedLog::throw_missing_page();
-                      }
-                      tell_page(pages.front());
-                    });
+  stored.names.read(
+      values, from, 1,
+      [this, incarnation = std::weak_ptr{life_}](const std::vector<PagedLog::Page>& pages) {
+        if (incarnation.expired()) {
+          return;
+        }
+        if (pages.empty()) {
+          PagedLog::throw_missing_page();
+        }
+        tell_page(pages.front());
+      });
 }
 
 void Followers::tell_page(const PagedLog::Page& page) {
@@ -117,10 +118,10 @@ void Followers::tell_page(const PagedLog::Page& page) {
   const BatchStanding standing = stored_->standing;
   const auto answers = std::make_shared<Answers>(Answers{standing.round, page.end, names.size()});
   const OnAnswer take = [this, answers, is_expiring = standing.is_expiring,
-                         life = std::weak_ptr{life_}](std::optional<BatchNewsTaken> answer) {
+                         incarnation = std::weak_ptr{life_}](std::optional<BatchNewsTaken> answer) {
     answers->has_silent = answers->has_silent || !answer;
     answers->is_needed = answers->is_needed || (is_expiring && answer && answer->needs_batch);
-    if (--answers->open == 0 && !life.expired() && stored_) {
+    if (--answers->open == 0 && !incarnation.expired() && stored_) {
       end_page(*stored_, *answers);
       links_.on_change();
     }

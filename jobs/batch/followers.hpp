@@ -45,9 +45,10 @@ class Followers {
   Followers(std::optional<Stored>& stored, Links links)
       : stored_(stored), links_(std::move(links)) {}
 
-  /// Returns what the follower has to know now. `life` and `created` are those of the batch.
+  /// Returns what the follower has to know now. `incarnation` and `created` are those of the batch.
   BatchStanding add(actors::DeferredValues& values, const std::string& follower,
-                    const BatchStanding& present, const std::string& life, base::WallTime created);
+                    const BatchStanding& present, const std::string& incarnation,
+                    base::WallTime created);
   /// After each change of the batch. Of `present`, the rounds are ignored.
   void go_on(actors::DeferredValues& values, const BatchStanding& present, base::WallTime now);
   /// Ends the pause before the next attempt.
@@ -81,7 +82,7 @@ class Followers {
   bool is_needed_ = false;
   std::uint32_t passes_ = 0;  ///< that have left a follower untold
   base::WallTime rest_until_{};
-  base::WallTime next_look_{};
+  base::WallTime next_poll_{};
   const std::shared_ptr<void> life_ = std::make_shared<int>();
 };
 

@@ -23,16 +23,17 @@ std::string_view to_string(JobOutcome outcome) {
   return "failed";
 }
 
-PagedLog JobEnds::named_log(const std::string& life) const {
+PagedLog JobEnds::named_log(const std::string& incarnation) const {
   PagedLog named = log;
-  named.name = "ends-" + life;
+  named.name = "ends-" + incarnation;
   named.page_bytes = ends_page_bytes;
   return named;
 }
 
-void JobEnds::append(actors::DeferredValues& values, const std::string& life, const JobEnd& end) {
+void JobEnds::append(actors::DeferredValues& values, const std::string& incarnation,
+                     const JobEnd& end) {
   if (log.name.empty()) {
-    log = named_log(life);
+    log = named_log(incarnation);
   }
   // A node of 0.2.0 has ended jobs meanwhile. Those before stay known by their results.
   if (log.end != end.position) {

@@ -41,10 +41,10 @@ struct JobEnds {
   std::uint64_t lead = 0;  ///< no index is further ahead of its position
   std::vector<std::string> nodes{};
 
-  /// `life` tells the batch from an expired one with the same id.
-  void append(actors::DeferredValues& values, const std::string& life, const JobEnd& end);
+  /// `incarnation` tells the batch from an expired one with the same id.
+  void append(actors::DeferredValues& values, const std::string& incarnation, const JobEnd& end);
   /// The log, with the name under which its pages are stored.
-  [[nodiscard]] PagedLog named_log(const std::string& life) const;
+  [[nodiscard]] PagedLog named_log(const std::string& incarnation) const;
   [[nodiscard]] JobEnd read(std::uint64_t position, base::ByteView record) const;
 };
 

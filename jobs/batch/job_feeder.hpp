@@ -72,7 +72,7 @@ class JobFeeder {
   BackoffJobs backoff_{batch_.pauses, batch_.inputs.name};
   std::size_t jobs_a_page_ = PagedLog::page_records_max;  ///< at the last read
   /// The store may answer after a restart has replaced this object.
-  const std::shared_ptr<void> life_ = std::make_shared<int>();
+  const std::shared_ptr<void> lifetime_ = std::make_shared<int>();
   bool is_feeding_ = false;
   bool were_backoff_jobs_last_ = false;
 };

@@ -56,9 +56,9 @@ void JobListing::offer(control::JobStatus job) {
 }
 
 void JobListing::read_stories() {
-  const std::string& life = batch().life();
-  read({.folder = JobStory::folder(life),
-        .from = JobStory::folder(life, next_.value_or(0)),
+  const std::string& incarnation = batch().incarnation();
+  read({.folder = JobStory::folder(incarnation),
+        .from = JobStory::folder(incarnation, next_.value_or(0)),
         .parts = std::max(limit_ + 1, stories_a_step_min)},
        [this](const Values& values) {
          if (values.empty()) {

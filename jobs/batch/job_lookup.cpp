@@ -28,11 +28,11 @@ bool JobLookup::update(const BatchFields& present) {
   using Standing = BatchFields::Standing;
   using Verb = BackoffJobs::Verb;
   control::JobStatus& job = found_.job;
-  if (found_.place == Place::inputs) {
+  if (found_.location == Location::inputs) {
     job.is_cancelled = present.cancels_paged_job(index_, std::nullopt);
     return index_ >= present.first_input();
   }
-  if (found_.place == Place::ended) {
+  if (found_.location == Location::ended) {
     if (found_.position >= batch().results.end) {
       return false;  // it has ended during the search, which so has missed its reply or its message
     }
@@ -49,7 +49,7 @@ bool JobLookup::update(const BatchFields& present) {
   if (verb && verb != Verb::shorten) {
     job.next_time.reset();
   }
-  // A retry must not go to the place from which a cancel has just taken the job.
+  // A retry must not go to the location from which a cancel has just taken the job.
   return batch().pauses.verb_for(*in_backoff_) != Verb::cancel ||
          present.results.end == batch().results.end;
 }
@@ -57,7 +57,7 @@ bool JobLookup::update(const BatchFields& present) {
 void JobLookup::find_input() {
   const std::uint64_t position = batch().inputs_begin() + (index_ - batch().first_input());
   const auto take_input = [this](std::uint64_t /*position*/, base::ByteView record) {
-    found_.place = Place::inputs;
+    found_.location = Location::inputs;
     set_input(found_.job, base::from_wire<PagedJob>(record).value().body);
     return false;
   };
@@ -67,7 +67,7 @@ void JobLookup::find_input() {
 void JobLookup::take_story(const JobStory& story) {
   found_.job = status_of(batch(), story);
   found_.position = story.position;
-  found_.place = story.outcome ? Place::ended : Place::backoff;
+  found_.location = story.outcome ? Location::ended : Location::backoff;
   if (story.outcome == JobOutcome::succeeded) {
     read_result(story.position, [] {});
   } else if (story.outcome) {
@@ -85,7 +85,7 @@ void JobLookup::take_story(const JobStory& story) {
 }
 
 void JobLookup::find_end() {
-  const auto look_at = [this](JobEnd end) {
+  const auto inspect = [this](JobEnd end) {
     if (end.index == index_ &&
         (end.outcome == JobOutcome::succeeded ||
          batch().standing_of(end.position, end.failure) != BatchFields::Standing::is_past)) {
@@ -94,7 +94,7 @@ void JobLookup::find_end() {
     return !end_;
   };
   const std::uint64_t first = has_all_ends() ? index_ - std::min(index_, batch().ends.lead) : 0;
-  walk_ends(first, batch().results.end, look_at, [this] {
+  walk_ends(first, batch().results.end, inspect, [this] {
     if (end_) {
       take_end(*end_);
     }
@@ -102,7 +102,7 @@ void JobLookup::find_end() {
 }
 
 void JobLookup::take_end(const JobEnd& end) {
-  found_.place = Place::ended;
+  found_.location = Location::ended;
   found_.position = end.position;
   if (end.outcome == JobOutcome::succeeded) {
     found_.job = status_of(batch(), end);
@@ -134,7 +134,7 @@ void JobLookup::read_result(std::uint64_t position, const Then& then) {
 
 /// 0.2.0 has not noted where the message of a failed job is. Its last one is behind all retries.
 void JobLookup::read_failure(std::optional<std::uint64_t> failure) {
-  const auto look_at = [this](std::uint64_t position, base::ByteView record) {
+  const auto inspect = [this](std::uint64_t position, base::ByteView record) {
     FailedJob failed = base::from_wire<FailedJob>(record).value();
     if (failed.index != index_ ||
         (batch().trouble && batch().trouble->retried.contains(position))) {
@@ -146,7 +146,7 @@ void JobLookup::read_failure(std::optional<std::uint64_t> failure) {
     return false;
   };
   walk(batch().failures, failure.value_or(batch().retried_failures),
-       failure ? *failure + 1 : batch().failures.end, look_at, [] {});
+       failure ? *failure + 1 : batch().failures.end, inspect, [] {});
 }
 
 }  // namespace troupe::node

@@ -14,14 +14,14 @@ namespace troupe::node {
 /// neighbours.
 class JobLookup final : public BatchReading {
  public:
-  enum class Place : std::uint8_t {
+  enum class Location : std::uint8_t {
     unknown,  ///< it is in the outbox, or has moved during the search
     inputs,
     backoff,
     ended,  ///< also if it waits for its retry
   };
   struct Found {
-    Place place = Place::unknown;
+    Location location = Location::unknown;
     control::JobStatus job{};
     // If it has failed or was cancelled.
     std::uint64_t position = 0;
@@ -32,8 +32,8 @@ class JobLookup final : public BatchReading {
   /// Requires an index that the batch has.
   JobLookup(BatchFields fields, std::uint64_t index);
 
-  /// Once it wants no further read: applies the orders that the batch has got since the search
-  /// began. Returns false if the job was not found, or may have left its place.
+  /// Once it wants no further read: applies the commands that the batch has got since the search
+  /// began. Returns false if the job was not found, or may have left its location.
   [[nodiscard]] bool update(const BatchFields& present);
   /// Once it wants no further read.
   [[nodiscard]] Found take_found() { return std::move(found_); }

@@ -5,7 +5,7 @@
 #include "base/job_state.hpp"
 #include "protocol/work_protocol.hpp"
 
-// What each order does in the states of a job. Pure functions.
+// What each command does in the states of a job. Pure functions.
 
 namespace troupe::node {
 
@@ -32,7 +32,7 @@ using base::JobState;
   return phase == JobState::waiting || phase == JobState::failing;
 }
 
-enum class JobOrder : std::uint8_t { cancel, retry };
+enum class JobCommand : std::uint8_t { cancel, retry };
 enum class JobEffect : std::uint8_t {
   none,
   cancel,
@@ -40,10 +40,10 @@ enum class JobEffect : std::uint8_t {
   renew,   ///< it gets new attempts
 };
 
-/// The place of the job decides only how the effect is stored.
-[[nodiscard]] inline JobEffect effect_of(JobOrder order, const control::JobStatus& job) {
-  const bool cancels = order == JobOrder::cancel;
-  // A cancelled job may get its result much later, and no order must depend on that.
+/// The location of the job decides only how the effect is stored.
+[[nodiscard]] inline JobEffect effect_of(JobCommand command, const control::JobStatus& job) {
+  const bool cancels = command == JobCommand::cancel;
+  // A cancelled job may get its result much later, and no command must depend on that.
   switch (job.is_cancelled ? JobState::cancelled : phase_of(job)) {
     case JobState::scheduled:
     case JobState::blocked:

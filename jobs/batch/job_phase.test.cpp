@@ -8,25 +8,25 @@ namespace troupe::node {
 namespace {
 
 /// A letter for each phase: nothing, cancel, resume or new attempts.
-std::string effects(JobOrder order, control::JobStatus job) {
+std::string effects(JobCommand command, control::JobStatus job) {
   std::string all;
   for (const JobState state : base::shown_job_states) {
     job.state = to_string(state);
     EXPECT_EQ(phase_of(job), state);
-    all += "-crn"[static_cast<int>(effect_of(order, job))];
+    all += "-crn"[static_cast<int>(effect_of(command, job))];
   }
   return all;
 }
 
-TEST(JobPhase, DecidesWhatAnOrderDoes) {
-  EXPECT_EQ(effects(JobOrder::cancel, {}), "cccccc---");
-  EXPECT_EQ(effects(JobOrder::retry, {}), "-------nn");
-  EXPECT_EQ(effects(JobOrder::retry, {.next_time = base::WallTime{}}), "--r-rr-nn");
+TEST(JobPhase, DecidesWhatACommandDoes) {
+  EXPECT_EQ(effects(JobCommand::cancel, {}), "cccccc---");
+  EXPECT_EQ(effects(JobCommand::retry, {}), "-------nn");
+  EXPECT_EQ(effects(JobCommand::retry, {.next_time = base::WallTime{}}), "--r-rr-nn");
 }
 
 TEST(JobPhase, TreatsACancelledJobAlikeBeforeAndAfterItsEnd) {
-  EXPECT_EQ(effects(JobOrder::cancel, {.is_cancelled = true}), "---------");
-  EXPECT_EQ(effects(JobOrder::retry, {.is_cancelled = true}), "nnnnnnnnn");
+  EXPECT_EQ(effects(JobCommand::cancel, {.is_cancelled = true}), "---------");
+  EXPECT_EQ(effects(JobCommand::retry, {.is_cancelled = true}), "nnnnnnnnn");
 }
 
 }  // namespace

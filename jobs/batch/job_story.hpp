@@ -36,18 +36,20 @@ struct JobStory {
   TROUPE_MESSAGE(JobStory, index, outcome, runs, attempts, why, time, position, failure, reason,
                  code, pause_key, is_failing)
 
-  [[nodiscard]] static std::string folder(const std::string& life) { return "job-" + life; }
-  [[nodiscard]] static std::string folder(const std::string& life, std::uint64_t job) {
-    return fmt::format("{}/{:012}", folder(life), job);
+  [[nodiscard]] static std::string folder(const std::string& incarnation) {
+    return "job-" + incarnation;
+  }
+  [[nodiscard]] static std::string folder(const std::string& incarnation, std::uint64_t job) {
+    return fmt::format("{}/{:012}", folder(incarnation), job);
   }
   // A value is written once, so each end and each pause has a key of its own.
-  [[nodiscard]] static std::string key_of_end(const std::string& life, std::uint64_t job,
+  [[nodiscard]] static std::string key_of_end(const std::string& incarnation, std::uint64_t job,
                                               std::uint64_t result) {
-    return fmt::format("{}/{:012}", folder(life, job), result);
+    return fmt::format("{}/{:012}", folder(incarnation, job), result);
   }
-  [[nodiscard]] static std::string key_of_backoff(const std::string& life, std::uint64_t job,
+  [[nodiscard]] static std::string key_of_backoff(const std::string& incarnation, std::uint64_t job,
                                                   std::uint64_t number) {
-    return fmt::format("{}/p{}", folder(life, job), number);
+    return fmt::format("{}/p{}", folder(incarnation, job), number);
   }
 };
 

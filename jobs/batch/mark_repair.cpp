@@ -71,7 +71,7 @@ void MarkRepair::tick(const View& view) {
       (progress_ && progress_->revision < view.unmarked_at)) {
     progress_.reset();
     step_.reset();
-    setbacks_ = 0;
+    failed_rounds_ = 0;
     goes_on_at_ = clock_.now() + delay;
     return;
   }
@@ -208,13 +208,13 @@ void MarkRepair::end_step(Step& step) {
     next.has_gaps = true;
   }
   if (next.phase == Phase::stragglers && !next.stragglers.empty()) {
-    if (std::has_single_bit(++setbacks_)) {
+    if (std::has_single_bit(++failed_rounds_)) {
       base::log(base::LogLevel::warn, "node",
                 "the counts of jobs stay partial, because {} senders do not answer, such as '{}': "
                 "start a node that hosts them, or erase their states",
                 next.stragglers.size(), *next.stragglers.begin());
     }
-    goes_on_at_ = clock_.now() + stragglers_backoff.exact_delay(setbacks_);
+    goes_on_at_ = clock_.now() + stragglers_backoff.exact_delay(failed_rounds_);
   } else if (next.phase == Phase::stragglers && next.has_gaps) {
     next = start_at(next.revision);  // those that were not noted may answer now too
   } else if (next.phase == Phase::stragglers) {

@@ -100,7 +100,7 @@ class MarkRepair {
   std::shared_ptr<Step> step_;        ///< callbacks do not keep it
   base::TimePoint goes_on_at_{};
   std::size_t pages_left_ = 0;  ///< in this tick
-  std::uint32_t setbacks_ = 0;
+  std::uint32_t failed_rounds_ = 0;
 };
 
 }  // namespace troupe::node

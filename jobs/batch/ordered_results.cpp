@@ -23,7 +23,7 @@ OrderedResults::OrderedResults(BatchFields fields, std::uint64_t from, std::uint
     : BatchReading(std::move(fields)), from_(from), until_(until) {
   TROUPE_CHECK(from <= until && until <= batch().status.size, "only submitted jobs have results");
   positions_.resize(until - from);
-  const auto look_at = [this](const JobEnd& end) {
+  const auto inspect = [this](const JobEnd& end) {
     // A failure that was retried is no result any more.
     if (end.index >= from_ && end.index < until_ && !positions_[end.index - from_] &&
         (end.outcome == JobOutcome::succeeded ||
@@ -35,7 +35,7 @@ OrderedResults::OrderedResults(BatchFields fields, std::uint64_t from, std::uint
   };
   // No job has ended more than `lead` places early, so earlier positions have no wanted index.
   const std::uint64_t first = has_all_ends() ? from - std::min(from, batch().ends.lead) : 0;
-  walk_ends(first, from == until ? first : batch().results.end, look_at,
+  walk_ends(first, from == until ? first : batch().results.end, inspect,
             [this] { choose_positions(); });
 }
 

@@ -67,7 +67,7 @@ void ResultReaders::answer_in_order(actors::DeferredValues& values, Reader reade
   const auto search = std::make_shared<OrderedResults>(batch_, from, until);
   const auto held = std::make_shared<Reader>(std::move(reader));
   const bool is_torn = batch_.status.replied + batch_.status.failed > batch_.status.size;
-  BatchReading::serve(search, values, life_, [=, reply = std::move(reply)]() mutable {
+  BatchReading::serve(search, values, lifetime_, [=, reply = std::move(reply)]() mutable {
     reply.results = search->take_results();
     // Each client would ask again at once, and for ever.
     if (is_torn && reply.status.is_over() && reply.results.empty() && from < reply.status.size) {
@@ -96,9 +96,9 @@ void ResultReaders::answer(actors::DeferredValues& values, Reader reader) {
   const std::size_t limit = held->request.limit;
   batch_.results.read(values, held->request.from,
                       limit == 0 ? pages_an_answer : std::min(limit, pages_an_answer),
-                      [this, held, life = std::weak_ptr{life_}](const auto& pages) {
+                      [this, held, lifetime = std::weak_ptr{lifetime_}](const auto& pages) {
                         // The store may answer after a restart has replaced this object.
-                        if (life.expired()) {
+                        if (lifetime.expired()) {
                           return;
                         }
                         if (pages.empty()) {

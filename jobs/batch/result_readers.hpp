@@ -44,7 +44,7 @@ class ResultReaders {
   const BatchFields& batch_;
   const std::function<control::BatchStatus()> status_;
   std::vector<Reader> waiting_;
-  const std::shared_ptr<void> life_ = std::make_shared<int>();
+  const std::shared_ptr<void> lifetime_ = std::make_shared<int>();
 };
 
 }  // namespace troupe::node

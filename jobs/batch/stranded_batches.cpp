@@ -107,7 +107,7 @@ void StrandedBatches::sift(base::StateStore& store, const base::StateStore::Page
   }
   std::vector<std::string> names(found.size());
   std::ranges::transform(found, names.begin(), &Suspect::name);
-  // A batch that the store knows to have work is left asleep, so that it keeps its place.
+  // A batch that the store knows to have work is left asleep, so that it keeps its position.
   store.keep_due_at_once(
       std::move(names), posted([this, found](const base::Result<std::vector<std::string>>& kept) {
         if (kept.ok()) {

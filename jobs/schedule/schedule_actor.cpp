@@ -24,7 +24,7 @@ namespace {
 constexpr base::Duration open_run_answer_time = std::chrono::seconds{30};
 constexpr base::Duration shown_run_answer_time = std::chrono::seconds{1};
 /// A batch that moves forgets that it gives up its jobs, so it is told again.
-constexpr base::Duration ending_run_look_interval = std::chrono::minutes{1};
+constexpr base::Duration ending_run_poll_interval = std::chrono::minutes{1};
 constexpr std::size_t run_why_bytes_max = 300;
 
 /// Throws Refusal.
@@ -37,28 +37,29 @@ actors::CronTimes checked_times(const control::SetSchedule& m) {
 }
 
 /// Whole floats become integers if the messages would be too large otherwise.
-control::SetSchedule fitted_schedule(control::SetSchedule order) {
+control::SetSchedule fitted_schedule(control::SetSchedule command) {
   std::size_t bytes = 0;
-  for (const base::Bytes& message : order.messages) {
+  for (const base::Bytes& message : command.messages) {
     bytes += message.size();
   }
   if (bytes > control::schedule_bytes_max) {
-    for (base::Bytes& message : order.messages) {
+    for (base::Bytes& message : command.messages) {
       message = base::without_whole_floats(message);
     }
   }
-  order.char_spans.clear();  // they serve only to compare
-  return order;
+  command.char_spans.clear();  // they serve only to compare
+  return command;
 }
 
 /// Another build of the client may have set the stored ones.
-bool has_same_messages(const control::SetSchedule& order, const std::vector<base::Bytes>& stored) {
-  bool is_same = order.messages.size() == stored.size();
+bool has_same_messages(const control::SetSchedule& command,
+                       const std::vector<base::Bytes>& stored) {
+  bool is_same = command.messages.size() == stored.size();
   for (std::size_t at = 0; is_same && at < stored.size(); ++at) {
-    is_same = base::are_same_values(order.messages[at], stored[at]);
-    if (!is_same && at < order.char_spans.size()) {
+    is_same = base::are_same_values(command.messages[at], stored[at]);
+    if (!is_same && at < command.char_spans.size()) {
       const base::CompactValue other = base::with_other_char_sign(
-          {.bytes = order.messages[at], .char_spans = order.char_spans[at]});
+          {.bytes = command.messages[at], .char_spans = command.char_spans[at]});
       is_same = base::are_same_values(other.bytes, stored[at]);
     }
   }
@@ -285,7 +286,7 @@ actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
   // The occurrence stays due, and end_run() brings it back.
   if (is_run_ending && fields_.open_run() != nullptr) {
     const bool is_told = fields_.open_run()->shown.batch == told;  // retries reopen earlier runs
-    remind(is_told ? now + ending_run_look_interval : now, LookAtSchedule{});
+    remind(is_told ? now + ending_run_poll_interval : now, LookAtSchedule{});
     co_return;
   }
   course_.last = due;
@@ -312,8 +313,8 @@ actors::Task<bool> ScheduleActor::give_up_failing_run() {
   }
   const auto batch =
       find<actors::Protocol<GiveUpFailingJobs>>(control::batch_prefix + open->shown.batch);
-  const GiveUpFailingJobs order{};
-  auto asking = batch.ask(order, open_run_answer_time);
+  const GiveUpFailingJobs command{};
+  auto asking = batch.ask(command, open_run_answer_time);
   const auto is_ending = co_await std::move(asking);
   co_return is_ending.value_or(false);  // a node of 0.6.0 does not know the message
 }

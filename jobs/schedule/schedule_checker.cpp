@@ -43,8 +43,8 @@ void list_stage(control::RunStages& run, control::RunStage stage) {
   const auto rank = [](const control::RunStage& of) {
     return std::ranges::find(stage_states, of.state) - stage_states.begin();
   };
-  const auto place = std::ranges::upper_bound(run.stages, rank(stage), {}, rank);
-  run.stages.insert(place, std::move(stage));
+  const auto found_at = std::ranges::upper_bound(run.stages, rank(stage), {}, rank);
+  run.stages.insert(found_at, std::move(stage));
   run.stages.resize(std::min(run.stages.size(), ScheduleChecker::stages_shown_max));
 }
 

@@ -37,12 +37,12 @@ void BatchJobs::visit_fields(const Take& take) const {
 bool BatchJobs::has_messages_in(const std::string& key) const {
   // The names tell the values of this batch from those of an expired one with its id.
   return is_in_folder(key, batch_.inputs.name) ||
-         is_in_folder(key, BackoffJobs::folder_of(batch_.life())) ||
+         is_in_folder(key, BackoffJobs::folder_of(batch_.incarnation())) ||
          (batch_.waiting_retries() > 0 && is_in_folder(key, batch_.failures.name));
 }
 
 void BatchJobs::visit_value(const actors::DeferredValues::Value& value, const Take& take) const {
-  if (is_in_folder(value.key, BackoffJobs::folder_of(batch_.life()))) {
+  if (is_in_folder(value.key, BackoffJobs::folder_of(batch_.incarnation()))) {
     const auto job = base::from_wire<BackoffJobs::Job>(value.bytes);
     if (job.ok() && batch_.pauses.verb_for(job.value()) != BackoffJobs::Verb::cancel) {
       take(job.value().body);

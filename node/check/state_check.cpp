@@ -12,7 +12,7 @@
 #include "actors/state/map_entries.hpp"
 #include "node/check/check_report.hpp"
 #include "node/check/work_trial.hpp"
-#include "node/hosting/enum_book.hpp"
+#include "node/hosting/enum_registry.hpp"
 #include "node/names/store_identity.hpp"
 #include "registry/names/log_entry.hpp"
 #include "store/copy/folder_export.hpp"
@@ -173,7 +173,8 @@ int check_stored_states(const Config& config, const Kinds& kinds) {
   }
   const CheckReport& report = visitor.finish();
   std::cout << report.text() << std::flush;
-  if (const auto enums = EnumBook::check(kinds, config.forget_enums, names.settings()); !enums) {
+  if (const auto enums = EnumRegistry::check(kinds, config.forget_enums, names.settings());
+      !enums) {
     std::cout << "a node would not start: " << enums.error().context << '\n' << std::flush;
     return 1;
   }

@@ -279,7 +279,7 @@ const std::vector<std::uint32_t>& WorkTrial::messages_of(const Kind& kind) {
 std::size_t WorkTrial::place_of(const actors::RequestKey& key, std::uint32_t type_id) {
   return std::hash<std::string>{}(
              fmt::format("{}/{}/{}/{}", key.text, key.epoch, key.number, type_id)) %
-         awaited_places;
+         awaited_indexes;
 }
 
 }  // namespace troupe::node

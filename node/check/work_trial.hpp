@@ -58,7 +58,7 @@ class WorkTrial {
     std::string why;
   };
 
-  static constexpr std::size_t awaited_places = std::size_t{1} << 24U;
+  static constexpr std::size_t awaited_indexes = std::size_t{1} << 24U;
   static constexpr std::size_t bad_replies_max = 10'000;
 
   void try_reminder(base::ByteView entry);
@@ -83,7 +83,7 @@ class WorkTrial {
   std::map<const Kind*, std::vector<std::uint32_t>> messages_;
   /// A reply lies with the receiver, which may come before or after its sender. So this has a bit
   /// for the hash of each delivery whose sender wants one.
-  std::vector<bool> awaited_ = std::vector<bool>(awaited_places);
+  std::vector<bool> awaited_ = std::vector<bool>(awaited_indexes);
   std::vector<BadReply> bad_replies_;
 
   // Of the last state.

@@ -28,8 +28,8 @@ namespace {
 
 constexpr long pidfd_open_call = 434;  // on all architectures; older headers lack it
 /// For ends of which no descriptor tells.
-constexpr base::Duration end_look_interval_min = std::chrono::milliseconds{1};
-constexpr base::Duration end_look_interval_max = std::chrono::milliseconds{50};
+constexpr base::Duration end_poll_interval_min = std::chrono::milliseconds{1};
+constexpr base::Duration end_poll_interval_max = std::chrono::milliseconds{50};
 /// A child that another thread is just starting holds all pipes for a moment.
 constexpr base::Duration output_grace_min = std::chrono::seconds{1};
 /// Children leave so many descriptors to the node's links and its store.
@@ -40,14 +40,14 @@ constexpr base::Duration dying_time = std::chrono::seconds{5};
 constexpr std::uint64_t growth_bytes_a_nanosecond = 4;
 constexpr base::Duration memory_interval_min = std::chrono::milliseconds{10};
 constexpr base::Duration memory_interval_max = std::chrono::milliseconds{250};
-/// A look at gigabytes of shared pages is slow, so the next one waits so many times as long.
+/// A poll of gigabytes of shared pages is slow, so the next one waits so many times as long.
 constexpr int memory_rest_factor = 4;
 constexpr base::Duration memory_rest_max = std::chrono::seconds{2};
-/// Most jobs end before the first look at their processor time.
-constexpr base::Duration first_processor_look = std::chrono::seconds{1};
-constexpr base::Duration processor_look_interval = std::chrono::seconds{10};
+/// Most jobs end before the first poll of their processor time.
+constexpr base::Duration first_processor_poll = std::chrono::seconds{1};
+constexpr base::Duration processor_poll_interval = std::chrono::seconds{10};
 /// A program that only polls for something uses less in an interval.
-constexpr base::Duration computing_time_min = processor_look_interval / 100;
+constexpr base::Duration computing_time_min = processor_poll_interval / 100;
 constexpr std::size_t read_bytes = std::size_t{64} << 10U;
 /// They empty the largest pipe. A process that has left the group may write for ever.
 constexpr int last_reads_max = 16;
@@ -182,11 +182,11 @@ ChildProcess::ChildProcess(Options& options, const base::Clock& clock)
       output_end_(options.output_bytes_max) {}
 
 base::Result<void> ChildProcess::begin(Launch what, std::string_view input) {
-  const base::Result<GroupPlace*> place = GroupKeeper::of_this_process().take_place();
-  if (!place.ok()) {
-    return place.error();
+  const base::Result<GroupSlot*> group_slot = GroupKeeper::of_this_process().take_slot();
+  if (!group_slot.ok()) {
+    return group_slot.error();
   }
-  place_ = what.place = *place;
+  group_slot_ = what.group_slot = *group_slot;
   const Descriptor input_file = input.empty() ? Descriptor{} : file_with(input);
   bell_ = Descriptor{::eventfd(0, EFD_CLOEXEC)};
   if (!bell_ || (!input.empty() && !input_file)) {
@@ -214,7 +214,7 @@ base::Result<void> ChildProcess::begin(Launch what, std::string_view input) {
   id_ = *launched;
   process_ = Descriptor{static_cast<int>(::syscall(pidfd_open_call, id_, 0))};
   last_change_at_ = clock_.now();
-  plan_memory_look(0, {});
+  plan_memory_poll(0, {});
   return {};
 }
 
@@ -223,24 +223,24 @@ ChildProcess::~ChildProcess() {
     kill_group();
     reap_leader();
   }
-  if (place_ != nullptr) {
-    GroupKeeper::of_this_process().give_back(*place_);
+  if (group_slot_ != nullptr) {
+    GroupKeeper::of_this_process().give_back(*group_slot_);
   }
 }
 
 ChildProcess::Event ChildProcess::wait(base::TimePoint until, int descriptor, short events,
                                        base::TimePoint began) {
   base::TimePoint now = clock_.now();
-  // A short job is not killed for what earlier ones have leaked. Its caller looks afterwards.
-  const base::TimePoint first_memory_look = std::min(now, began) + memory_interval_min;
+  // A short job is not killed for what earlier ones have leaked. Its caller polls afterwards.
+  const base::TimePoint first_memory_poll = std::min(now, began) + memory_interval_min;
   while (!has_ended_) {
-    keep_limits(now, first_memory_look);
-    look_at_processor(now);
-    oom_.look(id_, now);
+    keep_limits(now, first_memory_poll);
+    poll_processor(now);
+    oom_.poll(id_, now);
     const bool is_running = stage_ == Stage::running;
     const base::TimePoint wake_at =
-        std::min({until, kill_at_, processor_look_at_, std::max(memory_look_at_, first_memory_look),
-                  next_end_look(now), oom_.next_look()});
+        std::min({until, kill_at_, processor_poll_at_, std::max(memory_poll_at_, first_memory_poll),
+                  next_end_poll(now), oom_.next_poll()});
     std::array<pollfd, 5> polled{{{streams_[0].number(), POLLIN, 0},
                                   {streams_[1].number(), POLLIN, 0},
                                   {descriptor, events, 0},
@@ -271,12 +271,12 @@ ChildProcess::Event ChildProcess::wait(base::TimePoint until, int descriptor, sh
   return Event::ended;
 }
 
-base::TimePoint ChildProcess::next_end_look(base::TimePoint now) const {
+base::TimePoint ChildProcess::next_end_poll(base::TimePoint now) const {
   if (process_ && stage_ != Stage::terminated) {
     return base::time_never;
   }
   return now +
-         std::clamp((now - last_change_at_) / 8, end_look_interval_min, end_look_interval_max);
+         std::clamp((now - last_change_at_) / 8, end_poll_interval_min, end_poll_interval_max);
 }
 
 void ChildProcess::on_leader_ended() {
@@ -347,16 +347,16 @@ void ChildProcess::keep_limits(base::TimePoint now, base::TimePoint memory_due) 
 void ChildProcess::show_as(const actors::JobContext& job) {
   shown_job_ = actors::detail::state_of_job(job);
   processor_time_.reset();
-  processor_look_at_ =
-      shown_job_ != nullptr ? clock_.now() + first_processor_look : base::time_never;
+  processor_poll_at_ =
+      shown_job_ != nullptr ? clock_.now() + first_processor_poll : base::time_never;
 }
 
 /// Tells a program that computes in silence from one that hangs.
-void ChildProcess::look_at_processor(base::TimePoint now) {
-  if (now < processor_look_at_) {
+void ChildProcess::poll_processor(base::TimePoint now) {
+  if (now < processor_poll_at_) {
     return;
   }
-  processor_look_at_ = now + processor_look_interval;
+  processor_poll_at_ = now + processor_poll_interval;
   const base::Duration used = processor_time_of(processes());
   const std::optional<base::Duration> before = std::exchange(processor_time_, used);
   if (auto* const host = actors::ProcessHost::of(shown_job_);
@@ -378,21 +378,21 @@ void ChildProcess::note_cut_off() {
 }
 
 bool ChildProcess::has_too_much_memory() {
-  if (memory_look_at_ == base::time_never || clock_.now() < memory_look_at_) {
+  if (memory_poll_at_ == base::time_never || clock_.now() < memory_poll_at_) {
     return false;
   }
   const base::TimePoint began = clock_.now();
   const std::uint64_t used = memory_of_processes(processes(), memory_bytes_max_);
-  plan_memory_look(used, clock_.now() - began);
+  plan_memory_poll(used, clock_.now() - began);
   return used > memory_bytes_max_;
 }
 
 /// For the time at which the child could reach its bound.
-void ChildProcess::plan_memory_look(std::uint64_t used, base::Duration cost) {
+void ChildProcess::plan_memory_poll(std::uint64_t used, base::Duration cost) {
   if (memory_bytes_max_ != 0) {
     const std::uint64_t room = memory_bytes_max_ - std::min(used, memory_bytes_max_);
     const base::Duration time{static_cast<std::int64_t>(room / growth_bytes_a_nanosecond)};
-    memory_look_at_ =
+    memory_poll_at_ =
         clock_.now() + std::max(std::clamp(time, memory_interval_min, memory_interval_max),
                                 std::min(memory_rest_factor * cost, memory_rest_max));
   }
@@ -434,7 +434,7 @@ void ChildProcess::signal_group(int signal) const {
 
 void ChildProcess::kill_group() {
   if (std::exchange(stage_, Stage::killed) != Stage::killed) {
-    kill_at_ = memory_look_at_ = base::time_never;
+    kill_at_ = memory_poll_at_ = base::time_never;
     last_change_at_ = clock_.now();
     signal_group(SIGKILL);
   }
@@ -488,7 +488,7 @@ int ChildProcess::reap_leader() {
     end_.exit_code = WEXITSTATUS(status);
     end_.passed_memory_bytes = 0;  // it was done before the signal came
   }
-  end_.start_error = place_->start_error;
+  end_.start_error = group_slot_->start_error;
   return status;
 }
 
@@ -508,7 +508,7 @@ std::vector<pid_t> ChildProcess::reap_groups() {
   std::vector<pid_t> groups = other_groups_;
   if (is_own_group_over_ || is_empty(id_)) {
     is_own_group_over_ = true;
-    place_->group = 0;
+    group_slot_->group = 0;
   } else {
     groups.push_back(id_);
   }
@@ -542,8 +542,8 @@ void ChildProcess::finish() {
   if (auto* const host = actors::ProcessHost::of(shown_job_); host != nullptr && has_told_grace_) {
     host->on_grace(*shown_job_, false);
   }
-  memory_look_at_ = base::time_never;
-  place_->group = 0;
+  memory_poll_at_ = base::time_never;
+  group_slot_->group = 0;
   for (const Stream stream : {Stream::output, Stream::errors}) {
     const Descriptor& pipe = streams_.at(static_cast<std::size_t>(stream));
     for (int reads = 0; pipe && reads < last_reads_max; ++reads) {

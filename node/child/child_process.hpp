@@ -138,7 +138,7 @@ class ChildProcess {
   /// Thread-safe. wait() sends SIGTERM to the group, and SIGKILL to what is left after the grace.
   void stop();
   /// Whether the child has passed its bound of memory. Looks only if it may have since the last
-  /// look. wait() does that by itself, and kills the group then.
+  /// poll. wait() does that by itself, and kills the group then.
   [[nodiscard]] bool has_too_much_memory();
   /// The job's host hears of the child's output and its use of the processor. The job must outlive
   /// each wait(). An Obedience does this too.
@@ -163,9 +163,9 @@ class ChildProcess {
   ChildProcess(Options& options, const base::Clock& clock);
   [[nodiscard]] base::Result<void> begin(Launch what, std::string_view input);
   void keep_limits(base::TimePoint now, base::TimePoint memory_due);
-  void look_at_processor(base::TimePoint now);
-  void plan_memory_look(std::uint64_t used, base::Duration cost);
-  [[nodiscard]] base::TimePoint next_end_look(base::TimePoint now) const;
+  void poll_processor(base::TimePoint now);
+  void plan_memory_poll(std::uint64_t used, base::Duration cost);
+  [[nodiscard]] base::TimePoint next_end_poll(base::TimePoint now) const;
   [[nodiscard]] std::vector<pid_t> processes() const;
   void on_leader_ended();
   void begin_grace();
@@ -190,9 +190,9 @@ class ChildProcess {
   OutputEnd errors_end_{4'096};
   actors::detail::JobState* job_ = nullptr;  ///< see Obedience
   const actors::detail::JobState* shown_job_ = nullptr;
-  base::TimePoint processor_look_at_ = base::time_never;
-  std::optional<base::Duration> processor_time_;  ///< at the last look
-  GroupPlace* place_ = nullptr;
+  base::TimePoint processor_poll_at_ = base::time_never;
+  std::optional<base::Duration> processor_time_;  ///< at the last poll
+  GroupSlot* group_slot_ = nullptr;
   pid_t id_ = 0;
   std::vector<pid_t> other_groups_;  ///< of its descendants, when it was stopped
   std::vector<pid_t> survivors_;     ///< of all these groups, when they were last searched
@@ -207,7 +207,7 @@ class ChildProcess {
   bool has_told_grace_ = false;
   base::TimePoint last_change_at_{};  ///< after which an end is likely
   base::TimePoint kill_at_ = base::time_never;
-  base::TimePoint memory_look_at_ = base::time_never;
+  base::TimePoint memory_poll_at_ = base::time_never;
   base::OomWatch oom_;
   End end_;
 };

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/message/trace_scope.hpp"
 #include "actors/scheduler/usable_cores.hpp"
 #include "actors/system/observer.hpp"

@@ -28,13 +28,13 @@ constexpr const char* keeper_variable = "TROUPE_KEEPER";
 constexpr const char* keeper_name = "troupe-keeper";
 constexpr int keeper_pipe = 3;
 constexpr int keeper_table = 4;
-constexpr int parent_look_ms = 500;
-constexpr std::size_t group_table_bytes = GroupKeeper::places_max * sizeof(GroupPlace);
+constexpr int parent_poll_ms = 500;
+constexpr std::size_t group_table_bytes = GroupKeeper::slots_max * sizeof(GroupSlot);
 
-GroupPlace* map_group_table(int table) {
+GroupSlot* map_group_table(int table) {
   void* const memory =
       ::mmap(nullptr, group_table_bytes, PROT_READ | PROT_WRITE, MAP_SHARED, table, 0);
-  return memory != MAP_FAILED ? static_cast<GroupPlace*>(memory) : nullptr;
+  return memory != MAP_FAILED ? static_cast<GroupSlot*>(memory) : nullptr;
 }
 
 /// The whole life of the keeper.
@@ -47,11 +47,11 @@ void keep_groups() {
   const pid_t parent = ::getppid();
   // A copy of the node that fork() has made may hold the pipe open.
   for (pollfd pipe{keeper_pipe, POLLIN, 0};
-       ::poll(&pipe, 1, parent_look_ms) <= 0 && ::getppid() == parent;) {
+       ::poll(&pipe, 1, parent_poll_ms) <= 0 && ::getppid() == parent;) {
   }
-  if (const GroupPlace* const places = map_group_table(keeper_table)) {
-    for (const GroupPlace& place : std::span{places, GroupKeeper::places_max}) {
-      if (const pid_t group = place.group; group > 1) {
+  if (const GroupSlot* const places = map_group_table(keeper_table)) {
+    for (const GroupSlot& group_slot : std::span{places, GroupKeeper::slots_max}) {
+      if (const pid_t group = group_slot.group; group > 1) {
         ::kill(-group, SIGKILL);
       }
     }
@@ -89,7 +89,7 @@ GroupKeeper& GroupKeeper::of_this_process() {
   return *keeper;
 }
 
-base::Result<GroupPlace*> GroupKeeper::take_place() {
+base::Result<GroupSlot*> GroupKeeper::take_slot() {
   const base::MutexLock lock{mutex_};
   // After a fork(), the table and its keeper are those of the parent.
   if (owner_ != ::getpid()) {
@@ -104,29 +104,29 @@ base::Result<GroupPlace*> GroupKeeper::take_place() {
     }
   }
   if (!free_.empty()) {
-    GroupPlace* const place = free_.back();
+    GroupSlot* const group_slot = free_.back();
     free_.pop_back();
-    return place;
+    return group_slot;
   }
-  if (used_ == places_max) {
+  if (used_ == slots_max) {
     return base::Error{base::Errc::limit_exceeded,
-                       "this process has " + std::to_string(places_max) + " children already"};
+                       "this process has " + std::to_string(slots_max) + " children already"};
   }
-  return new (places_ + used_++) GroupPlace;
+  return new (slots_ + used_++) GroupSlot;
 }
 
-void GroupKeeper::give_back(GroupPlace& place) {
-  place.group = 0;
-  place.start_error = 0;
+void GroupKeeper::give_back(GroupSlot& group_slot) {
+  group_slot.group = 0;
+  group_slot.start_error = 0;
   const base::MutexLock lock{mutex_};
-  free_.push_back(&place);
+  free_.push_back(&group_slot);
 }
 
 base::Result<void> GroupKeeper::make_table() {
   table_ = Descriptor{::memfd_create("troupe-groups", MFD_CLOEXEC)};
   const bool has_size = table_ && ::ftruncate(table_.number(), group_table_bytes) == 0;
-  places_ = has_size ? map_group_table(table_.number()) : nullptr;
-  if (places_ == nullptr) {
+  slots_ = has_size ? map_group_table(table_.number()) : nullptr;
+  if (slots_ == nullptr) {
     return error_of_system("there is no table for child processes");
   }
   owner_ = ::getpid();

@@ -20,15 +20,15 @@ namespace troupe::node {
 /// Thread-safe. There is one for each process, which starts with the first child.
 class GroupKeeper {
  public:
-  static constexpr std::size_t places_max = 16'384;
+  static constexpr std::size_t slots_max = 16'384;
 
   [[nodiscard]] static GroupKeeper& of_this_process();
 
-  /// A place for one child. Starts the keeper, unless it runs. Fails with unavailable or
+  /// A slot for one child. Starts the keeper, unless it runs. Fails with unavailable or
   /// limit_exceeded.
-  [[nodiscard]] base::Result<GroupPlace*> take_place();
+  [[nodiscard]] base::Result<GroupSlot*> take_slot();
   /// Its group has been killed.
-  void give_back(GroupPlace& place);
+  void give_back(GroupSlot& group_slot);
 
  private:
   [[nodiscard]] base::Result<void> make_table() TROUPE_REQUIRES(mutex_);
@@ -39,9 +39,9 @@ class GroupKeeper {
   pid_t keeper_ TROUPE_GUARDED_BY(mutex_) = 0;
   Descriptor table_ TROUPE_GUARDED_BY(mutex_);
   Descriptor pipe_ TROUPE_GUARDED_BY(mutex_);
-  GroupPlace* places_ TROUPE_GUARDED_BY(mutex_) = nullptr;
+  GroupSlot* slots_ TROUPE_GUARDED_BY(mutex_) = nullptr;
   std::size_t used_ TROUPE_GUARDED_BY(mutex_) = 0;
-  std::vector<GroupPlace*> free_ TROUPE_GUARDED_BY(mutex_);
+  std::vector<GroupSlot*> free_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::node

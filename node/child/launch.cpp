@@ -129,9 +129,9 @@ void offer_to_memory_killer() {
   if (vectors.terminal >= 0) {
     (void)::ioctl(vectors.terminal, TIOCNOTTY);
   }
-  if (what.place != nullptr) {
+  if (what.group_slot != nullptr) {
     // While this process still holds the keeper's pipe open, so the keeper cannot miss it.
-    what.place->group = ::getpid();
+    what.group_slot->group = ::getpid();
     (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);  // for the case that the keeper is killed too
     offer_to_memory_killer();
   }
@@ -144,8 +144,8 @@ void offer_to_memory_killer() {
       ::execve(what.program.c_str(), vectors.arguments.data(), vectors.environment.data());
     }
   }
-  if (what.place != nullptr) {
-    what.place->start_error = errno;
+  if (what.group_slot != nullptr) {
+    what.group_slot->start_error = errno;
   }
   ::syscall(SYS_exit_group, exit_not_started);  // sanitizers do work of their own in _exit()
 }

@@ -11,7 +11,7 @@
 namespace troupe::node {
 
 /// What a child writes before its program begins. It lies in memory that the GroupKeeper shares.
-struct GroupPlace {
+struct GroupSlot {
   std::atomic<pid_t> group{0};
   std::atomic<int> start_error{0};  ///< an errno
 };
@@ -26,7 +26,7 @@ struct Launch {
   std::vector<int> descriptors{};
   /// Null for the keeper. Any other process also ends with the calling thread, and is the kernel's
   /// first choice when memory runs out.
-  GroupPlace* place = nullptr;
+  GroupSlot* group_slot = nullptr;
   /// Runs in a copy of this process, in place of a program. It must be safe in a signal handler.
   void (*function)() = nullptr;
 };

@@ -84,7 +84,7 @@ void OwnProgram::note_start(int count, char** arguments) {
       (void)::fcntl(number, F_SETFD, FD_CLOEXEC);
     }
     ::unsetenv(worker_variable);  // NOLINT(concurrency-mt-unsafe): there is no thread yet
-    encoded_order_ = read_standard_input();
+    encoded_setup_ = read_standard_input();
     (void)::prctl(PR_SET_NAME, "troupe-worker");
   }
   arguments_.assign(arguments, arguments + count);
@@ -98,8 +98,8 @@ void OwnProgram::note_start(int count, char** arguments) {
 
 const WorkerOrder* OwnProgram::order() {
   const base::MutexLock lock{mutex_};
-  if (encoded_order_ && !order_) {
-    auto decoded = base::from_wire<WorkerOrder>(base::as_bytes(*encoded_order_));
+  if (encoded_setup_ && !order_) {
+    auto decoded = base::from_wire<WorkerOrder>(base::as_bytes(*encoded_setup_));
     TROUPE_CHECK(decoded.ok(), "only a node sets TROUPE_WORKER_DESCRIPTORS");
     order_ = std::move(decoded).value();
   }

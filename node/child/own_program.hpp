@@ -64,7 +64,7 @@ class OwnProgram {
   std::vector<std::string> arguments_;
   std::vector<std::string> environment_;
   std::string folder_;
-  std::optional<std::string> encoded_order_;
+  std::optional<std::string> encoded_setup_;
   bool has_started_ = false;
 
   base::Mutex mutex_;

@@ -9,7 +9,7 @@
 #include <stdexcept>
 
 #include "actors/actor_system.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/system/observer.hpp"
 #include "base/line_writer.hpp"
 #include "base/log.hpp"
@@ -21,8 +21,8 @@ namespace troupe::node {
 namespace {
 
 /// Between messages, the process's output is read and its end is noticed so often. While it starts,
-/// the actor takes orders so often.
-constexpr base::Duration process_look_interval = std::chrono::milliseconds{100};
+/// the actor takes commands so often.
+constexpr base::Duration process_poll_interval = std::chrono::milliseconds{100};
 constexpr base::Duration slow_start_time = std::chrono::seconds{10};
 /// A process that has closed its channel is about to end. Otherwise it is stopped after this time.
 constexpr base::Duration exit_wait = std::chrono::seconds{1};
@@ -143,7 +143,7 @@ void ProcessWorker::on_start() {
        {replaced_for_crash, replaced_for_stop, replaced_for_memory, replaced_for_jobs}) {
     system().core().observer().note_replaced_workers(own_.identity().kind, cause, 0);
   }
-  call_later(process_look_interval, &ProcessWorker::look);
+  call_later(process_poll_interval, &ProcessWorker::poll);
   begin_process();
 }
 
@@ -195,7 +195,7 @@ void ProcessWorker::begin_process() {
 }
 
 void ProcessWorker::await_ready() {
-  const std::optional<WorkerNews> news = next_news(now(), now() + process_look_interval);
+  const std::optional<WorkerNews> news = next_news(now(), now() + process_poll_interval);
   if (news && news->what == WorkerNews::What::ready) {
     process_->is_ready = true;
     std::exchange(release_messages_, {})();
@@ -233,8 +233,8 @@ void ProcessWorker::replace_process(std::string_view cause) {
   begin_process();
 }
 
-void ProcessWorker::look() {
-  call_later(process_look_interval, &ProcessWorker::look);
+void ProcessWorker::poll() {
+  call_later(process_poll_interval, &ProcessWorker::poll);
   if (!process_ || !process_->is_ready) {
     return;
   }

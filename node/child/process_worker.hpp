@@ -59,7 +59,7 @@ class ProcessWorker final : public actors::Actor {
   void await_ready();
   void end_process();
   void replace_process(std::string_view cause);
-  void look();
+  void poll();
   void call_later(base::Duration delay, void (ProcessWorker::*function)());
 
   [[nodiscard]] actors::Handled handle(const actors::MessageBlock& message);

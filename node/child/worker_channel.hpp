@@ -67,7 +67,7 @@ struct WorkerNews {
   std::uint64_t total = 0;
   std::vector<CountedMetric> metrics{};
   std::string output{};    ///< of the programs that a job runs, or a failed one has run
-  std::string shortage{};  ///< see RunBook::shortage()
+  std::string shortage{};  ///< see RunTracker::shortage()
   TROUPE_MESSAGE(WorkerNews, what, reply, error, done, total, metrics, output, shortage)
 };
 

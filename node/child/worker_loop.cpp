@@ -17,7 +17,7 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/rules/process_rule.hpp"
 #include "actors/system/observer.hpp"
 #include "base/json/json_payload.hpp"

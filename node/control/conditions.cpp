@@ -8,7 +8,7 @@
 #include <span>
 #include <utility>
 
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "base/log.hpp"
 #include "base/text/time_text.hpp"
 
@@ -99,7 +99,8 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   }
   // A member stays ready, because the old node has no link to it.
   add(Code::old_member, {now, symptoms.old_member});
-  // The registry ends the lives of the side that has to give way. The other side goes on serving.
+  // The registry ends the incarnations of the side that has to give way. The other side goes on
+  // serving.
   add(Code::split, {now, symptoms.split});
   add(Code::foreign_seed, {now, symptoms.foreign_seed});
   add(Code::store_distant, {now, symptoms.store_distant});
@@ -157,7 +158,7 @@ void Conditions::add_store(const base::StateStore::Health& store) {
 }
 
 void Conditions::add_left_threads(std::size_t count) {
-  constexpr std::size_t count_max = actors::RunBook::left_threads_max;
+  constexpr std::size_t count_max = actors::RunTracker::left_threads_max;
   if (count > 0) {
     add(Code::jobs_stuck,
         {now_,

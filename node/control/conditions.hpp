@@ -27,15 +27,15 @@ struct Symptoms {
   std::string pins{};
   /// The cluster thread sets it each second. time_never: that thread is not meant to run.
   base::TimePoint heartbeat = base::time_never;
-  std::size_t left_threads = 0;  ///< see RunBook::leave_thread()
+  std::size_t left_threads = 0;  ///< see RunTracker::leave_thread()
   std::string overload{};        ///< see Overload::text()
   /// Since then it has been at its bound of memory, and no actor could sleep.
   base::TimePoint stuck_since = base::time_never;
-  /// See WorkBook::quarantined().
+  /// See WorkCounters::quarantined().
   std::map<std::string, std::vector<std::string>> quarantined{};
   std::string failing_starts{};  ///< see FailingSlots::text()
   std::string down_names{};      ///< see DownNames
-  std::string shortage{};        ///< see RunBook::shortage()
+  std::string shortage{};        ///< see RunTracker::shortage()
   std::string old_member{};      ///< see old_nodes_text()
   std::string split{};           ///< see JoinReport
   std::string foreign_seed{};

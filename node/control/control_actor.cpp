@@ -1,4 +1,3 @@
-#include "node/control/named_values.hpp"
 #include "node/control/control_actor.hpp"
 
 #include <algorithm>
@@ -6,12 +5,13 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/coroutine/channel.hpp"
-#include "actors/jobs/run_book.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/system/observer.hpp"
 #include "base/text/suggest.hpp"
-#include "node/control/ledger_audit.hpp"
 #include "node/control/handler_why.hpp"
+#include "node/control/ledger_audit.hpp"
+#include "node/control/named_values.hpp"
 #include "node/control/outbox_control.hpp"
 #include "node/control/pool_why.hpp"
 #include "node/control/state_control.hpp"
@@ -19,8 +19,8 @@
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"
 #include "node/routing/client_gate.hpp"
-#include "registry/messages.hpp"
 #include "protocol/audit_log.hpp"
+#include "registry/messages.hpp"
 
 namespace troupe::node {
 
@@ -534,7 +534,7 @@ Task<control::WhyReply> ControlActor::explain_with_jobs(control::Why message) {
   const bool is_surely_pool = is_pool(reply) || (kind != nullptr && kind->options.workers > 0);
   // Any actor without state can get jobs.
   const bool may_get_jobs = message.name != control::actor_name &&
-                            actors::WorkBook::group_of(message.name, true) == message.name &&
+                            actors::WorkCounters::group_of(message.name, true) == message.name &&
                             (kind == nullptr || kind->type->state == nullptr);
   if (is_surely_pool || may_get_jobs) {
     auto adding = add_pool_jobs(self(), system().core().runs().rules(), std::move(reply), is_surely_pool);

@@ -7,15 +7,15 @@
 #include <string>
 #include <utility>
 
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/system/observer.hpp"
 #include "base/transit_budget.hpp"
 #include "base/version.hpp"
-#include "protocol/audit_log.hpp"
-#include "node/node_core.hpp"
+#include "jobs/admin/queue_counts.hpp"
 #include "jobs/schedule/schedule_watch.hpp"
 #include "node/monitoring/node_watch.hpp"
-#include "jobs/admin/queue_counts.hpp"
+#include "node/node_core.hpp"
+#include "protocol/audit_log.hpp"
 
 // What a node tells of itself: its health, its figures, and why its named actors pause.
 
@@ -29,8 +29,8 @@ std::map<std::string, SilenceFigures> silences_of(const std::vector<actors::Runn
     if (job.is_stopped) {
       continue;  // the condition jobs_stuck is about those
     }
-    std::string pool = actors::WorkBook::group_of(job.receiver, true);
-    if (longest.size() >= actors::WorkBook::strangers_max && !longest.contains(pool)) {
+    std::string pool = actors::WorkCounters::group_of(job.receiver, true);
+    if (longest.size() >= actors::WorkCounters::strangers_max && !longest.contains(pool)) {
       pool = actors::kind_name(actors::other_kind);
     }
     SilenceFigures& of_pool = longest[pool];
@@ -39,8 +39,8 @@ std::map<std::string, SilenceFigures> silences_of(const std::vector<actors::Runn
   return longest;
 }
 
-void add_work_figures(MetricsSnapshot& snapshot, const QueueCounts& counts, actors::WorkBook& book,
-                      base::WallTime now) {
+void add_work_figures(MetricsSnapshot& snapshot, const QueueCounts& counts,
+                      actors::WorkCounters& book, base::WallTime now) {
   const bool is_in_charge = counts.is_in_charge();
   const control::WorkLoadReply load =
       is_in_charge ? counts.read().load(now) : control::WorkLoadReply{};
@@ -52,7 +52,7 @@ void add_work_figures(MetricsSnapshot& snapshot, const QueueCounts& counts, acto
   snapshot.marks = {is_in_charge, !load.partial.empty() || book.lacks_senders(),
                     !load.missing_index.empty(), load.age_ms};
   for (const control::ReceiverLoad& row : load.receivers) {
-    std::string receiver = actors::WorkBook::group_of(row.receiver, true);
+    std::string receiver = actors::WorkCounters::group_of(row.receiver, true);
     if (!std::ranges::binary_search(snapshot.work, receiver, {}, &actors::WorkFigures::receiver)) {
       receiver = actors::kind_name(actors::other_kind);
     }
@@ -152,7 +152,7 @@ CapacityFigures NodeCore::note_capacity() {
 }
 
 JoinReport::View NodeCore::join_view() const {
-  return {transport_.address(), has_joined_, cluster_->hindrance(), cluster_->strangers(),
+  return {transport_.address(), has_joined_, cluster_->hindrance(), cluster_->unjoined(),
           cluster_options_.seeds};
 }
 
@@ -170,7 +170,7 @@ std::string NodeCore::why_not_ready() const {
   }
   if (const std::vector<std::string>& nodes = cluster_->awaited(); !nodes.empty()) {
     const bool shares_address =
-        std::ranges::count(view.strangers, view.address, &registry::Stranger::address) != 0;
+        std::ranges::count(view.unjoined, view.address, &registry::UnjoinedNode::address) != 0;
     const bool is_one = nodes.size() == 1;
     return fmt::format("it has no connection to the member{} {}, and joins again when it has; ",
                        is_one ? "" : "s", fmt::join(nodes, ", ")) +
@@ -214,9 +214,9 @@ void NodeCore::note_conditions() {
                     .failing_starts = hosting_.failing_slots().text(),
                     .down_names = hosting_.down_names(),
                     .shortage = system_.core().runs().shortage()};
-  crashes_.look(system_.core().observer().events(), clock_.now());
+  crashes_.poll(system_.core().observer().events(), clock_.now());
   symptoms.crashes = crashes_.text(id().name);
-  unreadable_.look(system_.core().observer().events(), system_.core().peer_types(), clock_.now());
+  unreadable_.poll(system_.core().observer().events(), system_.core().peer_types(), clock_.now());
   symptoms.unreadable_work = unreadable_.text();
   symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());
   symptoms.ignored_keys = ignored_keys_ ? ignored_keys_() : "";

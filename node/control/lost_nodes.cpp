@@ -65,9 +65,9 @@ registry::Settings LostNodes::change(const std::vector<registry::Member>& member
   }
   std::vector<control::LostNode> kept = all(members);
   std::ranges::stable_sort(kept, std::greater{}, &control::LostNode::since);
-  for (std::size_t place = 0; place < kept.size(); ++place) {
-    const control::LostNode& node = kept[place];
-    if (place >= nodes_max) {
+  for (std::size_t index = 0; index < kept.size(); ++index) {
+    const control::LostNode& node = kept[index];
+    if (index >= nodes_max) {
       unstored_.erase(node.name);
     } else if (unstored_.contains(node.name)) {
       change[setting_of_lost(node.name)] = base::to_wire(node);

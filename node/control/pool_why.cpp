@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "actors/coroutine/channel.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/pool/any_pool.hpp"
 #include "jobs/admin/job_views.hpp"
 #include "node/control/why.hpp"
@@ -35,7 +35,7 @@ std::uint64_t open_jobs(const control::ReceiverLoad& load) {
 /// Empty if the counters have this name together with others.
 std::optional<control::ReceiverLoad> own_counters(const control::WorkLoadReply& load,
                                                   const std::string& name) {
-  if (actors::WorkBook::group_of(name, true) != name ||
+  if (actors::WorkCounters::group_of(name, true) != name ||
       std::ranges::count(load.partial, "grouped", &control::CountsGap::code) > 0) {
     return std::nullopt;
   }

@@ -6,7 +6,7 @@
 
 #include "actors/coroutine/channel.hpp"
 #include "actors/observe/pool_names.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/pool/any_pool.hpp"
 #include "node/node_core.hpp"
 #include "registry/slots.hpp"
@@ -60,7 +60,7 @@ actors::Task<WorkerCounts> count_pool_workers(NodeCore& core) {
   for (; asked > 0; --asked) {
     const auto counted = co_await told.receive();
     if (counted && counted->second.all + counted->second.busy > 0) {
-      WorkerCount& sum = workers[actors::WorkBook::group_of(counted->first, true)];
+      WorkerCount& sum = workers[actors::WorkCounters::group_of(counted->first, true)];
       sum.all += counted->second.all;
       sum.busy += counted->second.busy;
     }

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "actors/coroutine/channel.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/pool/any_pool.hpp"
 #include "base/log.hpp"
 #include "jobs/admin/job_views.hpp"
@@ -32,7 +32,7 @@ constexpr const char* name_moves_text = "the name is starting or moving";
 
 /// After an error, the worker tells again how its last job ended. One that has places also logs it.
 bool wants_error(const control::Work& work) {
-  return (work.done & actors::RunBook::run_bit) != 0 || work.place != 0;
+  return (work.done & actors::RunTracker::run_bit) != 0 || work.place != 0;
 }
 
 void ask_again(bool as_error, const WorkRequest::Answer& answer, const std::string& why) {

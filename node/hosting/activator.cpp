@@ -9,15 +9,16 @@ namespace troupe::node {
 using base::Errc;
 using base::Error;
 
-base::Result<actors::AnyRef> Activator::activate(const Order& order) {
-  auto actor = order.own != nullptr ? base::Result<OwnActor>{*order.own} : actor_of_kind(order);
+base::Result<actors::AnyRef> Activator::activate(const Request& request) {
+  auto actor =
+      request.own != nullptr ? base::Result<OwnActor>{*request.own} : actor_of_kind(request);
   if (!actor.ok()) {
     return actor.error();
   }
   actors::SpawnOptions& options = actor->options;
-  options.name = order.name;
-  options.epoch = order.epoch;
-  if (!order.may_sleep) {
+  options.name = request.name;
+  options.epoch = request.epoch;
+  if (!request.may_sleep) {
     options.idle = base::Duration::max();
   }
   if (actor->type->state != nullptr) {
@@ -27,15 +28,15 @@ base::Result<actors::AnyRef> Activator::activate(const Order& order) {
     }
     options.store = store.value();
   }
-  options.on_exit = exit_hook(order, std::move(options.on_exit));
-  if (order.has_successor && !options.on_left) {
+  options.on_exit = exit_hook(request, std::move(options.on_exit));
+  if (request.has_successor && !options.on_left) {
     options.on_left =
-        options.workers > 0 ? router_.to_successor(order.name) : router_.to_own_successor();
+        options.workers > 0 ? router_.to_successor(request.name) : router_.to_own_successor();
   }
-  if (order.adjust) {
-    order.adjust(options);
+  if (request.adjust) {
+    request.adjust(options);
   }
-  const auto kind = order.own == nullptr ? kinds_.find(order.kind) : nullptr;
+  const auto kind = request.own == nullptr ? kinds_.find(request.kind) : nullptr;
   if (kind != nullptr && options.workers > 0) {
     return spawn_pool(system_, *kind, std::move(options), hosted_, router_);
   }
@@ -64,26 +65,26 @@ bool Activator::fails_over(const std::string& kind) const {
   return found != nullptr && found->options.fails_over;
 }
 
-base::Result<OwnActor> Activator::actor_of_kind(const Order& order) const {
-  const auto kind = kinds_.find(order.kind);
+base::Result<OwnActor> Activator::actor_of_kind(const Request& request) const {
+  const auto kind = kinds_.find(request.kind);
   if (kind == nullptr) {
-    return Error{Errc::not_found, system_.node().name + " does not host '" + order.kind + "'"};
+    return Error{Errc::not_found, system_.node().name + " does not host '" + request.kind + "'"};
   }
-  auto factory = kind->prepare(order.args);
+  auto factory = kind->prepare(request.args);
   if (!factory.ok()) {
     return Error{Errc::invalid_argument,
-                 "arguments of kind '" + order.kind + "': " + factory.error().context};
+                 "arguments of kind '" + request.kind + "': " + factory.error().context};
   }
-  auto options = order.options.empty() ? base::Result<actors::SpawnOptions>{kind->options}
-                                       : decode_options(order.options);
+  auto options = request.options.empty() ? base::Result<actors::SpawnOptions>{kind->options}
+                                         : decode_options(request.options);
   if (!options.ok()) {
     return options.error();
   }
   return OwnActor{kind->counted_type, std::move(factory).value(), std::move(options).value()};
 }
 
-actors::ExitHook Activator::exit_hook(const Order& order, actors::ExitHook users) {
-  const auto report_for = [on_exit = order.on_exit](const auto& proceed) {
+actors::ExitHook Activator::exit_hook(const Request& request, actors::ExitHook users) {
+  const auto report_for = [on_exit = request.on_exit](const auto& proceed) {
     const auto ended = actors::Activation::current();
     return [on_exit, proceed, name = std::string{ended.status().name}, exit = ended.exit_report()] {
       (*on_exit)(name, exit, proceed);

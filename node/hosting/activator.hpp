@@ -32,7 +32,7 @@ class Activator {
   using OnExit = std::function<void(const std::string& name, const actors::ExitReport&,
                                     const std::function<void()>& proceed)>;
   /// Valid only during activate(), because it refers to the values of its caller.
-  struct Order {
+  struct Request {
     const std::string& name;
     const std::string& kind;
     std::uint64_t epoch = 0;
@@ -57,7 +57,7 @@ class Activator {
         states_(std::move(states)) {}
 
   /// Fails if this node lacks the kind, the arguments do not fit, or the store cannot be opened.
-  [[nodiscard]] base::Result<actors::AnyRef> activate(const Order& order);
+  [[nodiscard]] base::Result<actors::AnyRef> activate(const Request& request);
 
   /// Whether the actors of this kind have TROUPE_STATE.
   [[nodiscard]] bool is_stored(const std::string& kind) const;
@@ -69,8 +69,8 @@ class Activator {
   [[nodiscard]] bool fails_over(const std::string& kind) const;
 
  private:
-  [[nodiscard]] base::Result<OwnActor> actor_of_kind(const Order& order) const;
-  [[nodiscard]] actors::ExitHook exit_hook(const Order& order, actors::ExitHook users);
+  [[nodiscard]] base::Result<OwnActor> actor_of_kind(const Request& request) const;
+  [[nodiscard]] actors::ExitHook exit_hook(const Request& request, actors::ExitHook users);
 
   ClusterLoop& loop_;
   actors::ActorSystem& system_;

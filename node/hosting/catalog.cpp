@@ -98,7 +98,8 @@ void Catalog::open(const registry::Record& record, const OwnActor* own) {
     return;
   }
   Slot& slot = found->second;
-  // The record forgets its stops once the slot is bound, and only an actor with a store can save them.
+  // The record forgets its stops once the slot is bound, and only an actor with a store can save
+  // them.
   if (!record.stopped.empty() && slot.state != Slot::State::closing &&
       activator_.lacks_store(slot.kind)) {
     run_after(system_, store_retry_interval, [this, record] { open(record); });
@@ -111,7 +112,7 @@ void Catalog::open(const registry::Record& record, const OwnActor* own) {
     activate_in(record.name, record.name, own);
   } else {
     for (const std::string& name : record.stopped) {
-      if (claims_.place_of(name).slot == record.name && !stop(name) && actor_of(name)) {
+      if (claims_.location_of(name).slot == record.name && !stop(name) && actor_of(name)) {
         slot.stopping.insert(name);
       }
     }
@@ -144,9 +145,9 @@ void Catalog::on_settled(const registry::Record& record) {
   }
 }
 
-void Catalog::begin_move(const std::string& slot, base::NodeId relief, bool is_failing) {
+void Catalog::begin_move(const std::string& slot, base::NodeId target, bool is_failing) {
   TROUPE_CHECK(epoch_of(slot) != 0, "only an open slot begins to move");
-  slot_at(slot).relief = std::move(relief);
+  slot_at(slot).target = std::move(target);
   slot_at(slot).is_failing = is_failing;
   shut(slot_at(slot), Slot::State::moving);
   for (const auto& [name, actor] : actors_in(slot)) {
@@ -177,29 +178,29 @@ void Catalog::cancel_move(const std::string& slot) {
   }
 }
 
-void Catalog::close(const registry::StopHere& order) {
-  const auto found = slots_.find(order.name);
-  if (found == slots_.end() || found->second.epoch != order.epoch) {
-    claims_.report_stopped(order.name, order.epoch);
+void Catalog::close(const registry::StopHere& command) {
+  const auto found = slots_.find(command.name);
+  if (found == slots_.end() || found->second.epoch != command.epoch) {
+    claims_.report_stopped(command.name, command.epoch);
     return;
   }
   Slot& slot = found->second;
   if (slot.is_single && slot.state != Slot::State::closing) {
-    base::log(LogLevel::info, "node", "stopping '{}': {}", order.name, order.reason);
+    base::log(LogLevel::info, "node", "stopping '{}': {}", command.name, command.reason);
   }
-  if (const registry::Record* record = claims_.cluster().find(order.name);
+  if (const registry::Record* record = claims_.cluster().find(command.name);
       record != nullptr && record->state == registry::NameState::moving && !record->respawn) {
-    note_stop_by_name(system_, actor_of(order.name));
+    note_stop_by_name(system_, actor_of(command.name));
   }
-  slot.why_closed = order.reason;
+  slot.why_closed = command.reason;
   shut(slot, Slot::State::closing);
   if (!stays_open_) {
     slot.is_arriving = false;
-    for (const auto& [name, actor] : actors_in(order.name)) {
+    for (const auto& [name, actor] : actors_in(command.name)) {
       hand_over(name);
     }
   }
-  finish_if_empty(order.name);
+  finish_if_empty(command.name);
 }
 
 void Catalog::release_if_unused(const std::string& name) {
@@ -250,7 +251,7 @@ void Catalog::finish_if_empty(const std::string& slot) {
     (bytes <= resumed_bytes_max ? resumed : not_resumed_).push_back(name);
   }
   if (closed.state == Slot::State::moving) {
-    claims_.give_away(slot, closed.epoch, std::move(resumed), closed.relief, closed.is_failing);
+    claims_.give_away(slot, closed.epoch, std::move(resumed), closed.target, closed.is_failing);
   } else {
     claims_.report_stopped(slot, closed.epoch, std::move(resumed));
   }
@@ -281,11 +282,11 @@ void Catalog::reset() {
 // The start of an activation.
 
 void Catalog::activate(const std::string& name) {
-  activate_in(claims_.place_of(name).slot, name, nullptr, true);
+  activate_in(claims_.location_of(name).slot, name, nullptr, true);
 }
 
 void Catalog::activate_if_started(const std::string& name) {
-  const std::string slot = claims_.place_of(name).slot;
+  const std::string slot = claims_.location_of(name).slot;
   if (const Slot* held = find_slot(slot); held != nullptr && held->kept.contains(name)) {
     activate_in(slot, name);
   }
@@ -327,7 +328,7 @@ void Catalog::activate_in(const std::string& slot, const std::string& name, cons
       (present != activations_.end() && present->second.state != Activation::State::pausing)) {
     return;
   }
-  if (!slot_at(slot).is_single && claims_.place_of(name).slot != slot) {
+  if (!slot_at(slot).is_single && claims_.location_of(name).slot != slot) {
     names_.release(name);  // a narrower kind hosts it now, and it must not run twice (G10)
     return;
   }
@@ -344,7 +345,7 @@ void Catalog::activate_in(const std::string& slot, const std::string& name, cons
 
 void Catalog::activate_in_drain(const std::string& name,
                                 const std::function<void(base::ActorId)>& prepare) {
-  const std::string slot = claims_.place_of(name).slot;
+  const std::string slot = claims_.location_of(name).slot;
   const Slot* held = find_slot(slot);
   const auto failed = failed_starts_.find(name);
   const bool backs_off = failed != failed_starts_.end() &&
@@ -361,13 +362,13 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
   held.own_type = start.own != nullptr ? start.own->type : nullptr;
   const End::Origin origin = origin_of(held, name);
   bool is_for_message = false;
-  Activator::Order order{
+  Activator::Request command{
       .name = name,
       .kind = held.kind,
       .epoch = claims_.epoch_of(name, held.epoch),
       .own = start.own,
       .may_sleep = !held.is_single && origin == End::Origin::message,
-      .has_successor = origin != End::Origin::spawn || !claims_.place_of(name).kind.empty(),
+      .has_successor = origin != End::Origin::spawn || !claims_.location_of(name).kind.empty(),
       .adjust =
           [&](actors::SpawnOptions& options) {
             options.is_successor = held.continued.erase(name) > 0;
@@ -385,17 +386,17 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
           },
       .on_exit = &on_exit_};
   if (const auto* record = held.is_single ? claims_.cluster().find(slot) : nullptr) {
-    order.args = record->args;
-    order.options = record->options;
+    command.args = record->args;
+    command.options = record->options;
   }
-  const auto actor = activator_.activate(order);
+  const auto actor = activator_.activate(command);
   if (!actor.ok()) {
     on_spawn_failed(slot, name, actor.error());
     return;
   }
   set(slot, name,
       {.stamp = is_for_message ? stamp_of(system_.clock().now()) : 0, .actor = actor->id()});
-  if (gate_ != nullptr && order.may_sleep && activator_.is_stored(held.kind)) {
+  if (gate_ != nullptr && command.may_sleep && activator_.is_stored(held.kind)) {
     gate_->on_awake(actor->id());
   }
   if (start.prepare) {
@@ -406,7 +407,7 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
     base::log(LogLevel::info, "node", "started '{}' of {}, epoch {}", name,
               held.kind.empty() ? "no kind" : "kind " + held.kind, held.epoch);
     forget_later(std::exchange(held.last_actor, actor->id()), name);
-    if (order.has_successor) {
+    if (command.has_successor) {
       (void)router_.successor_of(actor->id(), name);  // for what other nodes send after its end
     }
     claims_.report_bound(slot, held.epoch, actor->id());
@@ -448,7 +449,7 @@ Catalog::End::Origin Catalog::origin_of(const Slot& slot, const std::string& nam
 bool Catalog::stop(const std::string& name) {
   const bool was_active = activations_.contains(name);
   stop_actor(name);
-  if (const auto slot = slots_.find(claims_.place_of(name).slot); slot != slots_.end()) {
+  if (const auto slot = slots_.find(claims_.location_of(name).slot); slot != slots_.end()) {
     Slot& held = slot->second;
     const bool has_marks = fails_over(held.kind) && !supervision_.supervises(name);
     held.resumed.erase(name);
@@ -685,7 +686,7 @@ std::uint32_t Catalog::count_failed_starts(const std::string& name, bool has_fai
 bool Catalog::lock(const std::string& name, const LockedWork& work) {
   const auto found = activations_.find(name);
   if (found == activations_.end() || has_timer(found->second.state)) {
-    run_locked(claims_.place_of(name).slot, name, work);
+    run_locked(claims_.location_of(name).slot, name, work);
     return true;
   }
   return found->second.state == Activation::State::stopping &&

@@ -67,7 +67,7 @@ class Catalog {
     /// Of Record::stopped, until their states say so. The slot is bound only after that.
     std::set<std::string> stopping{};
     std::string why_closed{};
-    base::NodeId relief{};     ///< while it moves for its load: the node that gets it
+    base::NodeId target{};     ///< while it moves for its load: the node that gets it
     bool is_failing = false;   ///< that move is for failed starts instead
     std::uint32_t actors = 0;  ///< how many of `names` have one
     // With one name.
@@ -135,11 +135,11 @@ class Catalog {
   /// The record of a slot is bound or free, on any node.
   void on_settled(const registry::Record& record);
   /// Gives the slot away when its actors have ended, each as soon as it loses nothing by that.
-  /// For `relief`, see registry::Cluster::give_away().
-  void begin_move(const std::string& slot, base::NodeId relief = {}, bool is_failing = false);
+  /// For `target`, see registry::Cluster::give_away().
+  void begin_move(const std::string& slot, base::NodeId target = {}, bool is_failing = false);
   void cancel_move(const std::string& slot);
   /// Ends the actors, and then the slot. During a drain, ActorDrain ends the actors.
-  void close(const registry::StopHere& order);
+  void close(const registry::StopHere& command);
   /// Frees a slot with one name, unless its actor runs.
   void release_if_unused(const std::string& name);
   /// From now on messages start no actor, except in slots of the kinds that `stays_open`.

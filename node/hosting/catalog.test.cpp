@@ -60,7 +60,7 @@ TEST_F(CatalogTest, LocksANameOnceItsActorHasEndedAndStartsNothingMeanwhile) {
 }
 
 TEST_F(CatalogTest, MovesASlotAfterTheWorkOfItsActorsUnlessThatIsCalledOff) {
-  const std::string slot = claims.place_of("job/1").slot;
+  const std::string slot = claims.location_of("job/1").slot;
   for (const bool is_called_off : {true, false}) {
     (void)find("job/1").tell(Add{300});
     run_for(100ms);

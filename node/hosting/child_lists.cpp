@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "actors/activation.hpp"
-#include "actors/durable/name_orders.hpp"
 #include "actors/durable/state_keeper.hpp"
+#include "actors/durable/stored_commands.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 
@@ -25,10 +25,10 @@ constexpr base::Duration start_poll_min = std::chrono::milliseconds{1};
 constexpr base::Duration start_poll_max = std::chrono::milliseconds{100};
 constexpr std::size_t left_overs_named_max = 20;
 
-/// Null if the actor gives its orders at once.
-const actors::NameOrders* stored_orders_of(actors::StateKeeper* state) {
+/// Null if the actor gives its commands at once.
+const actors::StoredCommands* stored_commands_of(actors::StateKeeper* state) {
   const actors::WorkTables* const tables = state != nullptr ? state->used_tables() : nullptr;
-  return tables != nullptr ? tables->find<actors::NameOrders>() : nullptr;
+  return tables != nullptr ? tables->find<actors::StoredCommands>() : nullptr;
 }
 
 }  // namespace
@@ -57,9 +57,9 @@ void ChildLists::read(Reading reading) {
     if (!status.has_object && !own.then) {
       return;  // on_start_step follows
     }
-    // A stored actor gives its orders after its save. The next name must not begin before them.
-    const actors::NameOrders* const orders =
-        status.has_object ? stored_orders_of(parent.state()) : nullptr;
+    // A stored actor gives its commands after its save. The next name must not begin before them.
+    const actors::StoredCommands* const orders =
+        status.has_object ? stored_commands_of(parent.state()) : nullptr;
     if (orders != nullptr && own.last_order == 0) {
       own.last_order = orders->last_number();
     }
@@ -97,12 +97,12 @@ void ChildLists::take(const std::string& parent, List list) {
     list.warned_of = std::move(kept->second.warned_of);
     list.to_warn_of = std::move(kept->second.to_warn_of);
     kept->second = std::move(list);
-    look_again_();
+    recheck_();
   }
 }
 
 void ChildLists::declare(const std::string& parent, const List& list) {
-  if (const Catalog::Slot* slot = catalog_.find_slot(claims_.place_of(parent).slot)) {
+  if (const Catalog::Slot* slot = catalog_.find_slot(claims_.location_of(parent).slot)) {
     told_.emplace(parent, TreeEvent::Kind::declare);
     claims_.note({.kind = TreeEvent::Kind::declare,
                   .name = parent,
@@ -116,7 +116,7 @@ void ChildLists::declare(const std::string& parent, const List& list) {
 
 void ChildLists::follow(const Tree& tree, const TreeName& name) {
   // Its holder says that, because the parent may not run.
-  if (name.is_passed_over && catalog_.epoch_of(claims_.place_of(name.name).slot) != 0) {
+  if (name.is_passed_over && catalog_.epoch_of(claims_.location_of(name.name).slot) != 0) {
     note_once({.kind = TreeEvent::Kind::take_in, .name = name.name});
   }
   const TreeName* const parent = tree.parent_of(name.name);
@@ -162,7 +162,7 @@ void ChildLists::follow_undeclared(const Tree& tree, const TreeName& name,
   const base::TimePoint now = system_.clock().now();
   const auto [since, is_new] = unhosted_since_.try_emplace(name.name, now);
   if (is_new) {
-    run_after(system_, host_wait_max, look_again_);
+    run_after(system_, host_wait_max, recheck_);
   }
   // Its only host may just be restarting.
   const bool has_waited = now >= since->second + host_wait_max;
@@ -197,7 +197,7 @@ void ChildLists::forget(const Tree& tree, const TreeName& name) {
   }
 }
 
-/// One line names all that the same look finds.
+/// One line names all that the same poll finds.
 void ChildLists::warn_of(const std::string& name, const std::string& parent) {
   List& list = lists_.at(parent);
   if (!list.warned_of.insert(name).second) {

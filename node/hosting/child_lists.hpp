@@ -24,15 +24,15 @@ class ChildLists {
   /// by then.
   static constexpr base::Duration host_wait_max = std::chrono::seconds{10};
 
-  /// After `look_again`, follow() has to be called for each name.
+  /// After `recheck`, follow() has to be called for each name.
   ChildLists(ClusterLoop& loop, actors::ActorSystem& system, const HostedKinds& hosted,
-             Claims& claims, const Catalog& catalog, std::function<void()> look_again)
+             Claims& claims, const Catalog& catalog, std::function<void()> recheck)
       : loop_(loop),
         system_(system),
         hosted_(hosted),
         claims_(claims),
         catalog_(catalog),
-        look_again_(std::move(look_again)) {}
+        recheck_(std::move(recheck)) {}
 
   /// The program on this node has called start() for the name.
   void note_start(const std::string& name) { started_here_.insert(name); }
@@ -81,7 +81,7 @@ class ChildLists {
   const HostedKinds& hosted_;
   Claims& claims_;
   const Catalog& catalog_;
-  const std::function<void()> look_again_;
+  const std::function<void()> recheck_;
   std::map<std::string, List> lists_;   ///< by parent
   std::set<std::string> started_here_;  ///< until they are stopped or forgotten
   std::map<std::string, base::TimePoint> unhosted_since_;

@@ -26,8 +26,10 @@ class ListingParent : public actors::Actor {
 class OrderingNames final : public actors::Names {
  public:
   OrderingNames(Hosting& hosting, NameDirectory& names) : hosting_(hosting), names_(names) {}
-  void start_any(const std::string& name) override { hosting_.give_order(Order::start, name, {}); }
-  void stop(const std::string& name) override { hosting_.give_order(Order::stop, name, {}); }
+  void start_any(const std::string& name) override {
+    hosting_.give_command(Order::start, name, {});
+  }
+  void stop(const std::string& name) override { hosting_.give_command(Order::stop, name, {}); }
   actors::AnyRef find_any(const std::string& name) override { return names_.ref(name); }
   [[nodiscard]] std::vector<actors::Member> members() const override { return {}; }
   base::Outcome publish_any(const std::string&, actors::Envelope&&) override {

@@ -16,12 +16,13 @@ namespace {
 
 constexpr base::Duration table_poll = std::chrono::milliseconds{100};
 
-registry::Claim claim_for(std::uint64_t token, const Place& place, const std::string& placement) {
+registry::Claim claim_for(std::uint64_t token, const NameLocation& location,
+                          const std::string& placement) {
   return {.token = token,
-          .name = place.slot,
-          .kind = place.kind,
+          .name = location.slot,
+          .kind = location.kind,
           .respawn = true,
-          .placement = place.is_single ? placement : ""};
+          .placement = location.is_single ? placement : ""};
 }
 
 }  // namespace
@@ -36,10 +37,10 @@ bool is_single(const std::string& record) {
   return !registry::is_slot(record) && !registry::is_tree(record);
 }
 
-Place Claims::place_of(const std::string& name) const {
+NameLocation Claims::location_of(const std::string& name) const {
   std::string kind = hosted_.host_of(name);
   if (!registry::is_pattern(kind)) {
-    return actors::is_actor_name(name) ? Place{std::move(kind), name} : Place{};
+    return actors::is_actor_name(name) ? NameLocation{std::move(kind), name} : NameLocation{};
   }
   if (is_single(name) && cluster().find(name) != nullptr) {
     return {{}, name};  // it was spawned before any node hosted the pattern
@@ -49,7 +50,7 @@ Place Claims::place_of(const std::string& name) const {
 }
 
 const registry::Record* Claims::record_of(const std::string& name) const {
-  return cluster().find(place_of(name).slot);
+  return cluster().find(location_of(name).slot);
 }
 
 void Claims::set_epoch_min(const std::string& kind, std::uint64_t epoch) {
@@ -80,8 +81,9 @@ void Claims::claim(registry::Claim claim, Done done, Grant grant) {
     done(Error{Errc::invalid_argument, std::string{actors::actor_name_rule}});
     return;
   }
-  if (const Place place = place_of(claim.name); !place.is_single && hosted_.contains(place.kind)) {
-    done(Error{Errc::invalid_argument, "'" + claim.name + "' belongs to '" + place.kind +
+  if (const NameLocation location = location_of(claim.name);
+      !location.is_single && hosted_.contains(location.kind)) {
+    done(Error{Errc::invalid_argument, "'" + claim.name + "' belongs to '" + location.kind +
                                            "'; its first message starts it"});
     return;
   }
@@ -99,15 +101,16 @@ void Claims::claim(registry::Claim claim, Done done, Grant grant) {
   registry_.carry_out(registry_.cluster().claim(std::move(claim), now()));
 }
 
-void Claims::claim_slot(const Place& place, const std::string& placement, Done done) {
+void Claims::claim_slot(const NameLocation& location, const std::string& placement, Done done) {
   if (const std::uint64_t token = open(std::move(done), Lasts::process)) {
-    registry_.carry_out(registry_.cluster().claim(claim_for(token, place, placement), now()));
+    registry_.carry_out(registry_.cluster().claim(claim_for(token, location, placement), now()));
   }
 }
 
-void Claims::keep(const Place& place, const registry::Keep& keep, Done done) {
+void Claims::keep(const NameLocation& location, const registry::Keep& keep, Done done) {
   if (const std::uint64_t token = open(std::move(done), Lasts::power_cut)) {
-    registry_.carry_out(registry_.cluster().keep(claim_for(token, place, "spread"), keep, now()));
+    registry_.carry_out(
+        registry_.cluster().keep(claim_for(token, location, "spread"), keep, now()));
   }
 }
 
@@ -131,7 +134,7 @@ bool Claims::may_be_lost(Origin origin) const {
   return origin && *origin != system_.core().lease().boot();
 }
 
-Error Claims::lost_order() {
+Error Claims::lost_command() {
   return {Errc::refused, "the store went back, and may have lost this order"};
 }
 
@@ -146,10 +149,10 @@ void Claims::note(registry::TreeEvent event, Done done, Origin origin) {
   if (const auto request = requests_.find(event.token);
       request != requests_.end() && request->second.origin) {
     if (may_be_lost(request->second.origin)) {
-      finish({event.token, lost_order()});
+      finish({event.token, lost_command()});
       return;
     }
-    // Only the next life learns whether the store went back.
+    // Only the next incarnation learns whether the store went back.
     if (!cluster().has_table()) {
       run_after(system_, table_poll, [this, event] { note(event); });
       return;
@@ -208,25 +211,25 @@ void Claims::report_stopped(const std::string& slot, std::uint64_t epoch,
 }
 
 void Claims::give_away(const std::string& slot, std::uint64_t epoch,
-                       std::vector<std::string> resumed, base::NodeId relief, bool is_failing) {
+                       std::vector<std::string> resumed, base::NodeId target, bool is_failing) {
   if (!is_closed_) {
     registry_.carry_out(registry_.cluster().give_away(slot, epoch, now(), std::move(resumed),
-                                                      std::move(relief), is_failing));
+                                                      std::move(target), is_failing));
   }
 }
 
-bool Claims::on_granted(const registry::StartHere& order) {
-  if (order.token == 0) {
+bool Claims::on_granted(const registry::StartHere& command) {
+  if (command.token == 0) {
     return false;
   }
-  const auto request = requests_.find(order.token);
+  const auto request = requests_.find(command.token);
   if (request == requests_.end()) {
-    report_failed(order.record.name, order.record.epoch, "the name was granted too late");
+    report_failed(command.record.name, command.record.epoch, "the name was granted too late");
     return true;
   }
   const Grant grant = request->second.grant;
   if (grant) {
-    grant(order.record);
+    grant(command.record);
   }
   return static_cast<bool>(grant);
 }

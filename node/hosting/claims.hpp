@@ -21,7 +21,7 @@ namespace troupe::node {
 [[nodiscard]] bool is_single(const std::string& record);
 
 /// Where the registry keeps a name.
-struct Place {
+struct NameLocation {
   std::string kind;  ///< that hosts the name; empty if no message can start it
   std::string slot;  ///< the name of the record; empty if the name can have none
   bool is_single = true;
@@ -47,8 +47,8 @@ class Claims {
   using Done = std::function<void(const base::Result<control::NameRow>&)>;
   /// Takes a name that was granted to this node, in place of the usual start.
   using Grant = std::function<void(const registry::Record&)>;
-  /// Of an order that a stored actor has given: Lease::boot() at that time. If the store goes back,
-  /// the order fails, and the actor's next holder gives it again unless it is lost (G15).
+  /// Of a command that a stored actor has given: Lease::boot() at that time. If the store goes
+  /// back, the command fails, and the actor's next holder gives it again unless it is lost (G15).
   using Origin = std::optional<std::uint64_t>;
   static constexpr base::Duration grant_wait_max = std::chrono::seconds{10};
 
@@ -58,9 +58,9 @@ class Claims {
   /// Claims a name without "*". With `grant`, it fails with timed_out after grant_wait_max.
   void claim(registry::Claim claim, Done done, Grant grant = nullptr);
   /// Claims the slot of a hosted name. `placement` counts for a slot with one name.
-  void claim_slot(const Place& place, const std::string& placement, Done done);
+  void claim_slot(const NameLocation& location, const std::string& placement, Done done);
   /// See registry::Cluster::keep().
-  void keep(const Place& place, const registry::Keep& keep, Done done);
+  void keep(const NameLocation& location, const registry::Keep& keep, Done done);
   /// Ends when the name is free.
   void withdraw(const std::string& name, Done done);
   /// Calls `then` when the record is as new as this call, or after grant_wait_max.
@@ -75,25 +75,25 @@ class Claims {
   void report_stopped(const std::string& slot, std::uint64_t epoch,
                       std::vector<std::string> resumed = {});
   /// The state of this name has a higher epoch than its slot. Asks for higher epochs, which ends
-  /// this life. Returns false if that has been tried too often.
+  /// this incarnation. Returns false if that has been tried too often.
   [[nodiscard]] bool report_outdated(const std::string& name);
   void give_away(const std::string& slot, std::uint64_t epoch,
-                 std::vector<std::string> resumed = {}, base::NodeId relief = {},
+                 std::vector<std::string> resumed = {}, base::NodeId target = {},
                  bool is_failing = false);
 
   /// Returns true if a request has taken the name, or has ended before it was granted.
-  bool on_granted(const registry::StartHere& order);
+  bool on_granted(const registry::StartHere& command);
   void on_done(const registry::ClaimDone& done);
   /// The node has left or ends: requests fail with `closed`, and nothing is reported any more.
   void close();
 
   [[nodiscard]] bool may_be_lost(Origin origin) const;
-  [[nodiscard]] static base::Error lost_order();
+  [[nodiscard]] static base::Error lost_command();
   [[nodiscard]] bool is_closed() const { return is_closed_; }
   /// Whether a result waits for the disk.
   [[nodiscard]] bool awaits_sync() const { return unsynced_ > 0; }
   [[nodiscard]] const registry::Cluster& cluster() const { return registry_.cluster(); }
-  [[nodiscard]] Place place_of(const std::string& name) const;
+  [[nodiscard]] NameLocation location_of(const std::string& name) const;
   /// The record of the name's slot, or null.
   [[nodiscard]] const registry::Record* record_of(const std::string& name) const;
   /// The names of this kind have gone to a pattern. They need at least this epoch there.

@@ -40,7 +40,7 @@ TEST_F(ClaimsTest, EndOnceWhenTheNodeEnds) {
 
 TEST_F(ClaimsTest, DoNotTakeAKeyForTheRecordOfASlot) {
   ASSERT_EQ(add("job/1"), 1);
-  EXPECT_FALSE(claims.place_of(claims.place_of("job/1").slot).is_single);
+  EXPECT_FALSE(claims.location_of(claims.location_of("job/1").slot).is_single);
 }
 
 }  // namespace

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "actors/activation.hpp"
-#include "actors/jobs/run_book.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/pool/pool_actor.hpp"
 #include "actors/system/observer.hpp"
 #include "node/hosting/run_after.hpp"
@@ -69,7 +69,7 @@ base::Result<Crew> Crews::find(const FindCrew& wanted) {
   }
   entry.asked = system_.clock().now();
   entry.crew.uptime = entry.asked - started_;
-  entry.crew.refuses_jobs = system_.core().runs().intake() != actors::RunBook::Intake::all_jobs;
+  entry.crew.refuses_jobs = system_.core().runs().intake() != actors::RunTracker::Intake::all_jobs;
   if (!std::exchange(is_timer_set_, true)) {
     end_unasked();
   }
@@ -88,7 +88,7 @@ std::vector<std::string> Crews::pools() const {
 std::map<std::string, std::uint64_t> Crews::workers() const {
   std::map<std::string, std::uint64_t> all;
   for (const auto& [pool, entry] : crews_) {
-    all[actors::WorkBook::group_of(pool, true)] += entry.crew.workers;
+    all[actors::WorkCounters::group_of(pool, true)] += entry.crew.workers;
   }
   for (const auto& kind : kinds_.all()) {
     if (kind->options.workers > 0) {
@@ -140,7 +140,7 @@ void Crews::end_unasked() {
   const base::TimePoint now = system_.clock().now();
   for (auto& [name, entry] : crews_) {
     if (system_.core().lease().until() <= now) {
-      // Without the store, the pool pauses too. It gets its whole time after the next look.
+      // Without the store, the pool pauses too. It gets its whole time after the next poll.
       entry.asked = now + unasked_max;
     } else if (entry.asked + unasked_max <= now) {
       // A crew with jobs stays the crew of its name. A second one would double the workers.

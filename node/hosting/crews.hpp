@@ -73,7 +73,7 @@ class Crews {
   }
   /// Those that have a crew here.
   [[nodiscard]] std::vector<std::string> pools() const;
-  /// By actors::WorkBook::group_of(). Also for a hosted pool whose crew has not started.
+  /// By actors::WorkCounters::group_of(). Also for a hosted pool whose crew has not started.
   [[nodiscard]] std::map<std::string, std::uint64_t> workers() const;
   /// Whether a crew still runs.
   [[nodiscard]] bool is_busy() const;

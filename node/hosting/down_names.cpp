@@ -14,7 +14,7 @@ namespace troupe::node {
 namespace {
 
 /// For each thousand names, so that their number does not add to the load of a node.
-constexpr base::Duration down_look_interval = std::chrono::seconds{2};
+constexpr base::Duration down_poll_interval = std::chrono::seconds{2};
 /// A name that has just moved here gets this time to start.
 constexpr base::Duration arrival_time = std::chrono::seconds{5};
 
@@ -37,8 +37,8 @@ std::string DownNames::report() {
     return {};
   }
   const base::TimePoint now = system_.clock().now();
-  if (now >= looks_at_) {
-    look();
+  if (now >= polls_at_) {
+    poll();
   }
   // The causes come first: the names that wait for another one may be many.
   std::vector<const Downs::value_type*> reported;
@@ -69,7 +69,7 @@ std::string DownNames::report() {
          "is not needed";
 }
 
-void DownNames::look() {
+void DownNames::poll() {
   is_leader_ = claims_.cluster().leader() == system_.node();
   std::erase_if(probed_,
                 [this](const auto& each) { return catalog_.actor_of(each.first) != each.second; });
@@ -96,21 +96,21 @@ void DownNames::look() {
   }
   const Downs before = std::exchange(down_, {});
   for (const std::string& name : started) {
-    look_at(name, before);
+    check(name, before);
   }
-  for (const std::string& name : orders_.unhosted()) {
+  for (const std::string& name : commands_.unhosted()) {
     note_down(name, before, "no node hosts it", true);  // no other node knows of this start
   }
-  orders_.forget_settled();
-  for (const std::string& name : orders_.unstarted()) {
+  commands_.forget_settled();
+  for (const std::string& name : commands_.unstarted()) {
     note_down(name, before, std::string{full_tree}, true);
   }
   const auto thousands = (started.size() + claims_.cluster().records().size() / 10) / 1000;
-  looks_at_ = system_.clock().now() +
-              down_look_interval * (1 + static_cast<base::Duration::rep>(thousands));
+  polls_at_ = system_.clock().now() +
+              down_poll_interval * (1 + static_cast<base::Duration::rep>(thousands));
 }
 
-void DownNames::look_at(const std::string& name, const Downs& before) {
+void DownNames::check(const std::string& name, const Downs& before) {
   const auto earlier = before.find(name);
   if (const base::ActorId actor = catalog_.actor_of(name)) {
     // An actor that has not answered the last probe is in a handler, so it runs.
@@ -162,7 +162,7 @@ void DownNames::note_down(const std::string& name, const Downs& before, std::str
 }
 
 std::string DownNames::obstacle_of(const std::string& name) {
-  if (orders_.unstarted().contains(name)) {
+  if (commands_.unstarted().contains(name)) {
     return std::string{full_tree};
   }
   const bool is_wanted = trees_.supervises(name) || is_started(name);
@@ -174,7 +174,7 @@ bool DownNames::is_started(const std::string& name) const {
     return !trees_.tree_of(name)->is_stopped(name);
   }
   const registry::Record* const record = claims_.record_of(name);
-  return orders_.unhosted().contains(name) ||
+  return commands_.unhosted().contains(name) ||
          (record != nullptr &&
           (is_single(record->name) ? record->is_started
                                    : registry::kept_names(*record).contains(name)));

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "node/hosting/orders.hpp"
+#include "node/hosting/name_commands.hpp"
 
 namespace troupe::node {
 
@@ -19,16 +19,17 @@ class DownNames {
   static constexpr std::size_t named_max = 20;
 
   DownNames(ClusterLoop& loop, actors::ActorSystem& system, const HostedKinds& hosted,
-            const Claims& claims, const Catalog& catalog, TreeSupervisor& trees, Orders& orders)
+            const Claims& claims, const Catalog& catalog, TreeSupervisor& trees,
+            NameCommands& commands)
       : loop_(loop),
         system_(system),
         hosted_(hosted),
         claims_(claims),
         catalog_(catalog),
         trees_(trees),
-        orders_(orders) {}
+        commands_(commands) {}
 
-  /// Empty if all is well. Call it each second: from time to time it looks at all started names.
+  /// Empty if all is well. Call it each second: from time to time it polls all started names.
   [[nodiscard]] std::string report();
   /// What keeps a started name from beginning. Empty if it runs, is not started, or has only its
   /// own start ahead.
@@ -46,8 +47,8 @@ class DownNames {
   };
   using Downs = std::map<std::string, Down>;
 
-  void look();
-  void look_at(const std::string& name, const Downs& before);
+  void poll();
+  void check(const std::string& name, const Downs& before);
   void probe(const std::string& name, base::ActorId actor);
   void note_down(const std::string& name, const Downs& before, std::string cause, bool is_own);
   [[nodiscard]] std::string obstacle_of_started(const std::string& name);
@@ -59,10 +60,10 @@ class DownNames {
   const Claims& claims_;
   const Catalog& catalog_;
   TreeSupervisor& trees_;
-  Orders& orders_;
+  NameCommands& commands_;
   Downs down_;
   std::map<std::string, base::ActorId> probed_;  ///< they have not answered yet
-  base::TimePoint looks_at_{};
+  base::TimePoint polls_at_{};
   bool is_leader_ = false;
 };
 

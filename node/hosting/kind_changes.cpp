@@ -12,7 +12,7 @@ namespace troupe::node {
 
 namespace {
 
-constexpr base::Duration kind_look_interval = std::chrono::seconds{1};
+constexpr base::Duration kind_poll_interval = std::chrono::seconds{1};
 /// Nodes that are replaced under new names would add to them for ever.
 constexpr std::size_t former_hosts_max = 1'000;
 
@@ -36,20 +36,20 @@ std::vector<registry::Record> records_of_kind(const registry::Cluster& cluster,
 
 }  // namespace
 
-void KindChanges::look_soon() {
-  if (!std::exchange(will_look_, true)) {
+void KindChanges::poll_soon() {
+  if (!std::exchange(will_poll_, true)) {
     loop_.post([this] {
-      will_look_ = false;
-      look();
+      will_poll_ = false;
+      poll();
     });
   }
 }
 
-void KindChanges::look_later() {
-  if (!std::exchange(will_look_later_, true)) {
-    run_after(system_, kind_look_interval, [this] {
-      will_look_later_ = false;
-      look();
+void KindChanges::poll_later() {
+  if (!std::exchange(will_poll_later_, true)) {
+    run_after(system_, kind_poll_interval, [this] {
+      will_poll_later_ = false;
+      poll();
     });
   }
 }
@@ -57,24 +57,24 @@ void KindChanges::look_later() {
 void KindChanges::on_record(const registry::Record& record) {
   highest_epoch_ = std::max(highest_epoch_, record.epoch);
   if (record.state == registry::NameState::unplaced &&
-      (will_look_later_ || nested_.contains(record.kind))) {
+      (will_poll_later_ || nested_.contains(record.kind))) {
     // A node gets no news of its own leaving. But it has to pass its messages on (G12).
     if (claims_.cluster().self().leaving) {
       hosted_.add(claims_.cluster().members());
     }
-    look_soon();  // the last host may just have let go, and messages wait
+    poll_soon();  // the last host may just have let go, and messages wait
   } else if (record.state == registry::NameState::released && record.kind == record.name) {
-    catalog_.activate_if_started(record.name);  // until now, this record was its place
+    catalog_.activate_if_started(record.name);  // until now, this record was its location
     if (record.holder.name.empty() && hosted_.replaced().contains(record.kind)) {
       removed_.insert(record.kind);  // another node has found that, and has withdrawn the record
-      look_soon();
+      poll_soon();
     }
   } else if (record.state == registry::NameState::bound && record.holder == system_.node()) {
     move_starts_out_of(record);
   }
 }
 
-void KindChanges::look() {
+void KindChanges::poll() {
   if (claims_.is_closed() || !claims_.cluster().has_table()) {
     return;
   }
@@ -105,18 +105,19 @@ void KindChanges::look() {
       give_names(kind, pattern);
       move_starts(kind, pattern);
     } else {
-      look_later();
+      poll_later();
     }
   }
 }
 
-/// Their next messages start these actors in their new place, so the present ones must end (G10).
+/// Their next messages start these actors in their new location, so the present ones must end
+/// (G10).
 void KindChanges::take_names(const std::string& kind) {
   const std::string prefix = registry::is_pattern(kind) ? kind.substr(0, kind.size() - 1) : kind;
   std::vector<std::string> misplaced;
   const auto& all = catalog_.activations();
   for (auto at = all.lower_bound(prefix); at != all.end() && at->first.starts_with(prefix); ++at) {
-    if (*at->second.slot != claims_.place_of(at->first).slot) {
+    if (*at->second.slot != claims_.location_of(at->first).slot) {
       misplaced.push_back(at->first);
     }
   }
@@ -172,7 +173,7 @@ void KindChanges::give_names(const std::string& kind, const std::string& pattern
       names.insert(names.end(), slot->kept.begin(), slot->kept.end());
     }
     for (const std::string& name : names) {
-      if (is_of_kind(name, kind) && claims_.place_of(name).kind == pattern &&
+      if (is_of_kind(name, kind) && claims_.location_of(name).kind == pattern &&
           !catalog_.activations().contains(name)) {
         names_.release(name);  // starts the actor if messages wait
         catalog_.activate_if_started(name);
@@ -191,17 +192,17 @@ void KindChanges::move_starts(const std::string& kind, const std::string& patter
     if (registry::is_held(record.state)) {
       continue;
     }
-    const Place from{kind, record.name, is_single(record.name)};
+    const NameLocation from{kind, record.name, is_single(record.name)};
     if (!from.is_single) {
       for (const std::string& name : registry::kept_names(record)) {
-        move_start(name, from, claims_.place_of(name));
+        move_start(name, from, claims_.location_of(name));
       }
     } else if (record.is_started) {
       move_start(kind, from, {pattern, registry::slot_of(kind, pattern), false});
     } else if (moving_.insert(kind).second) {
       claims_.withdraw(kind, [this, kind](const auto& /*result*/) {
         moving_.erase(kind);
-        look_later();
+        poll_later();
       });
     }
   }
@@ -217,26 +218,27 @@ void KindChanges::move_starts_out_of(const registry::Record& slot) {
     return;
   }
   for (const std::string& name : registry::kept_names(slot)) {
-    const Place to = claims_.place_of(name);
+    const NameLocation to = claims_.location_of(name);
     if (to.kind == slot.kind || !nested_.contains(to.kind)) {
       continue;
     }
     if (catalog_.activations().contains(name)) {
-      look_later();  // the next actor must not begin before this one has ended
+      poll_later();  // the next actor must not begin before this one has ended
     } else {
       move_start(name, {slot.kind, slot.name, false}, to);
     }
   }
 }
 
-/// The new place gets the start first, so that no crash in between loses it.
-void KindChanges::move_start(const std::string& name, const Place& from, const Place& to) {
+/// The new location gets the start first, so that no crash in between loses it.
+void KindChanges::move_start(const std::string& name, const NameLocation& from,
+                             const NameLocation& to) {
   if (to.kind.empty() || to.slot == from.slot || !moving_.insert(name).second) {
     return;
   }
   const Claims::Done done = [this, name](const auto& /*result*/) {
     moving_.erase(name);
-    look_later();  // again, if it has failed
+    poll_later();  // again, if it has failed
   };
   claims_.keep(to, {name, true}, [this, name, from, done](const auto& result) {
     if (!result.ok()) {

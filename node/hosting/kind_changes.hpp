@@ -31,18 +31,18 @@ class KindChanges {
         trees_(trees) {}
 
   /// The members have changed, or the node knows the names of its cluster now.
-  void look_soon();
+  void poll_soon();
   void on_record(const registry::Record& record);
 
  private:
-  void look();
-  void look_later();
+  void poll();
+  void poll_later();
   void take_names(const std::string& kind);
   [[nodiscard]] bool is_removed(const std::string& kind, const std::string& pattern);
   void give_names(const std::string& kind, const std::string& pattern);
   void move_starts(const std::string& kind, const std::string& pattern);
   void move_starts_out_of(const registry::Record& slot);
-  void move_start(const std::string& name, const Place& from, const Place& to);
+  void move_start(const std::string& name, const NameLocation& from, const NameLocation& to);
 
   ClusterLoop& loop_;
   actors::ActorSystem& system_;
@@ -57,8 +57,8 @@ class KindChanges {
   std::set<std::string> removed_;
   std::set<std::string> moving_;  ///< names whose start is being recorded elsewhere
   std::uint64_t highest_epoch_ = 0;
-  bool will_look_ = false;
-  bool will_look_later_ = false;
+  bool will_poll_ = false;
+  bool will_poll_later_ = false;
 };
 
 }  // namespace troupe::node

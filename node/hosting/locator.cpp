@@ -75,7 +75,7 @@ void Locator::start_for_message(const std::string& name) {
 
 void Locator::find_holder(const std::string& name, const OnHolder& then) {
   loop_.post([this, name, then] {
-    const std::string slot = claims_.place_of(name).slot;
+    const std::string slot = claims_.location_of(name).slot;
     const auto held = [this, slot] {
       const registry::Record* const record = claims_.cluster().find(slot);
       return record != nullptr && registry::is_held(record->state) ? record : nullptr;
@@ -94,21 +94,21 @@ void Locator::find_holder(const std::string& name, const OnHolder& then) {
 }
 
 void Locator::reach(const std::string& name) {
-  const Place place = claims_.place_of(name);
-  if (claims_.is_closed() || place.kind.empty() || catalog_.actor_of(name)) {
+  const NameLocation location = claims_.location_of(name);
+  if (claims_.is_closed() || location.kind.empty() || catalog_.actor_of(name)) {
     return;  // an actor that ends sees that a message waits
   }
-  const registry::Record* record = claims_.cluster().find(place.slot);
+  const registry::Record* record = claims_.cluster().find(location.slot);
   if (record == nullptr || record->state != NameState::bound) {
     warn_if_no_host_comes(system_, hosted_, names_, name);
   }
   if (record == nullptr) {
     // An earlier stop of a name without "*" would withdraw this claim, and end the new actor.
-    if (place.is_single && defer_behind_stop_ &&
+    if (location.is_single && defer_behind_stop_ &&
         defer_behind_stop_(name, [this, name] { reach(name); })) {
       return;
     }
-    claim(place);
+    claim(location);
   } else if (record->holder == system_.node()) {
     catalog_.activate(name);
   } else if (record->state == NameState::bound) {
@@ -154,9 +154,9 @@ void Locator::ask_awaited_holders() {
   }
 }
 
-void Locator::claim(const Place& place) {
-  if (claiming_.insert(place.slot).second) {
-    claims_.claim_slot(place, "spread", [this, slot = place.slot](const auto& result) {
+void Locator::claim(const NameLocation& location) {
+  if (claiming_.insert(location.slot).second) {
+    claims_.claim_slot(location, "spread", [this, slot = location.slot](const auto& result) {
       claiming_.erase(slot);
       // One timer serves all names of the slot. With one for each, their number would multiply.
       if (!result.ok() && result.error().code != base::Errc::refused &&
@@ -236,7 +236,7 @@ std::vector<std::string> Locator::names_of(const std::string& slot) const {
   }
   std::vector<std::string> names = names_.names_in(registry::slot_number(slot));
   std::erase_if(names,
-                [&](const std::string& name) { return claims_.place_of(name).slot != slot; });
+                [&](const std::string& name) { return claims_.location_of(name).slot != slot; });
   return names;
 }
 

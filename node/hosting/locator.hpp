@@ -38,7 +38,7 @@ class Locator final : public NameStarter {
   void follow(const registry::Record& slot, bool is_news = false);
   /// Each second. Messages wait on while the store of a name's last holder keeps it from moving.
   void ask_awaited_holders();
-  /// See Orders::defer_behind_stop().
+  /// See NameCommands::defer_behind_stop().
   using Defer = std::function<bool(const std::string& name, const std::function<void()>& then)>;
   void set_defer_behind_stop(Defer function) { defer_behind_stop_ = std::move(function); }
   /// The node joins again.
@@ -47,7 +47,7 @@ class Locator final : public NameStarter {
   [[nodiscard]] std::vector<std::string> names_of(const std::string& slot) const;
 
  private:
-  void claim(const Place& place);
+  void claim(const NameLocation& location);
   void claim_again(const std::string& slot);
 
   ClusterLoop& loop_;

@@ -76,7 +76,7 @@ bool StartOrder::awaits_list_of(const TreeName& parent) {
   const base::TimePoint now = system_.clock().now();
   const auto [until, is_new] = awaited_until_.try_emplace(parent.name, now + parent_wait_max);
   if (is_new) {
-    run_after(system_, parent_wait_max, look_again_);
+    run_after(system_, parent_wait_max, recheck_);
   }
   return now < until->second;
 }

@@ -21,9 +21,9 @@ class StartOrder {
   /// the timeout of an ask, because an on_start() on its own thread may wait for a child.
   static constexpr base::Duration parent_wait_max = std::chrono::seconds{3};
 
-  /// `look_again` is called when such a wait is over.
-  StartOrder(actors::ActorSystem& system, const Claims& claims, std::function<void()> look_again)
-      : system_(system), claims_(claims), look_again_(std::move(look_again)) {}
+  /// `recheck` is called when such a wait is over.
+  StartOrder(actors::ActorSystem& system, const Claims& claims, std::function<void()> recheck)
+      : system_(system), claims_(claims), recheck_(std::move(recheck)) {}
 
   /// The node knows the names of its cluster. Until then, each tree is one that it has found.
   void on_ready() { is_ready_ = true; }
@@ -41,7 +41,7 @@ class StartOrder {
 
   actors::ActorSystem& system_;
   const Claims& claims_;
-  const std::function<void()> look_again_;
+  const std::function<void()> recheck_;
   bool is_ready_ = false;
   /// The names that this node has found, with their epochs, until they have begun anywhere.
   std::map<std::string, std::uint64_t> found_;

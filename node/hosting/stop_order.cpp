@@ -16,14 +16,14 @@ void StopOrder::begin_drain(base::Duration time) {
 
 bool StopOrder::may_end(const Tree& tree, const TreeName& name) {
   // In an open slot it is the tree that ends the actor, in an order of its own.
-  if (clock_.now() >= holds_until_ || catalog_.epoch_of(claims_.place_of(name.name).slot) != 0 ||
+  if (clock_.now() >= holds_until_ || catalog_.epoch_of(claims_.location_of(name.name).slot) != 0 ||
       !may_stop_for_good(name.name)) {
     return true;
   }
   const Sequence& sequence = sequence_of(tree, name.name);
   const bool is_ordered = tree.is_ordered(name);
   // Each waits only for later names, so no two wait for each other.
-  for (std::size_t i = sequence.places.at(name.name) + 1; i < sequence.names.size(); ++i) {
+  for (std::size_t i = sequence.indexes.at(name.name) + 1; i < sequence.names.size(); ++i) {
     const TreeName& later = *tree.find(sequence.names[i]);
     if (!is_ordered && !registry::is_below(later.name, name.name)) {
       break;
@@ -40,7 +40,7 @@ const StopOrder::Sequence& StopOrder::sequence_of(const Tree& tree, const std::s
   Sequence& sequence = entry->second;
   if (is_new) {
     for (const TreeName* each : registry::start_sequence(tree)) {
-      sequence.places.emplace(each->name, sequence.names.size());
+      sequence.indexes.emplace(each->name, sequence.names.size());
       sequence.names.push_back(each->name);
     }
   }
@@ -51,7 +51,7 @@ bool StopOrder::may_stop_for_good(const std::string& name) const {
   const base::NodeId self = claims_.cluster().self().id;
   return clock_.now() < knows_leavers_at_ ||
          std::ranges::all_of(
-             hosted_.hosts_of(claims_.place_of(name).kind),
+             hosted_.hosts_of(claims_.location_of(name).kind),
              [&self](const base::NodeId& host) { return host == self; });
 }
 
@@ -59,7 +59,8 @@ bool StopOrder::may_stop_for_good(const std::string& name) const {
 bool StopOrder::is_about_to_end(const TreeName& name) const {
   if (catalog_.actor_of(name.name)) {
     // A slot that stays open serves the open handlers, so it closes only after them.
-    return catalog_.epoch_of(claims_.place_of(name.name).slot) == 0 && may_stop_for_good(name.name);
+    return catalog_.epoch_of(claims_.location_of(name.name).slot) == 0 &&
+           may_stop_for_good(name.name);
   }
   const registry::Record* const record = claims_.record_of(name.name);
   if (!name.runs || record == nullptr || !registry::is_held(record->state) ||

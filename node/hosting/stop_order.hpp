@@ -33,7 +33,7 @@ class StopOrder {
  private:
   struct Sequence {
     std::vector<std::string> names;  ///< see registry::start_sequence()
-    std::unordered_map<std::string, std::size_t> places;
+    std::unordered_map<std::string, std::size_t> indexes;
   };
 
   [[nodiscard]] const Sequence& sequence_of(const registry::Tree& tree, const std::string& name);

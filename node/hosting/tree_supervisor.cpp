@@ -270,7 +270,7 @@ void TreeSupervisor::on_lost(const registry::TreeEventLost& lost) {
 // Actors of this node.
 
 TreeSupervisor::Here TreeSupervisor::here(const std::string& name) const {
-  return {claims_.epoch_of(name, catalog_.epoch_of(claims_.place_of(name).slot)),
+  return {claims_.epoch_of(name, catalog_.epoch_of(claims_.location_of(name).slot)),
           catalog_.actor_of(name)};
 }
 
@@ -476,7 +476,7 @@ void TreeSupervisor::answer_stops() {
     }
     control::NameRow row;
     row.name = at->first;
-    row.kind = claims_.place_of(row.name).kind;
+    row.kind = claims_.location_of(row.name).kind;
     row.state = "stopped";
     for (const Claims::Done& done : at->second) {
       done(row);
@@ -556,7 +556,8 @@ void TreeSupervisor::reconcile_running(const Tree& tree, const TreeName& name,
   if (name.runs && name.epoch == 0) {
     own.begun = name.order;
   }
-  const auto kind = own.ends_at_failure ? nullptr : kinds_.find(claims_.place_of(name.name).kind);
+  const auto kind =
+      own.ends_at_failure ? nullptr : kinds_.find(claims_.location_of(name.name).kind);
   if (kind != nullptr && take_over_restarts(name, kind->options)) {
     system_.run_in_turn(actor,
                         [] { actors::Activation::current().set_restart_policy(restart_by_tree); });
@@ -648,7 +649,7 @@ void TreeSupervisor::listen(const std::string& name, base::ActorId actor,
 void TreeSupervisor::halt_in_time(const TreeName& name, const Here& here) {
   Own& own = own_[name.name];
   if (std::exchange(own.halting, here.actor) != here.actor) {
-    const auto kind = kinds_.find(claims_.place_of(name.name).kind);
+    const auto kind = kinds_.find(claims_.location_of(name.name).kind);
     own.halts_until = base::later(system_.clock().now(),
                                   kind != nullptr ? kind->options.stop_timeout
                                                   : actors::SpawnOptions::stop_timeout_default);
@@ -665,7 +666,7 @@ void TreeSupervisor::halt_in_time(const TreeName& name, const Here& here) {
 }
 
 /// One below it failed too often. It hears of that like a watcher, or it fails, too. If it does not
-/// run now, its next life starts that one again.
+/// run now, its next incarnation starts that one again.
 void TreeSupervisor::tell_parent(const Tree& tree, const TreeName& name) {
   const TreeName* parent = tree.parent_of(name.name);
   const base::ActorId actor = parent == nullptr ? base::ActorId{} : here(parent->name).actor;
@@ -699,8 +700,8 @@ void TreeSupervisor::reconcile_unheld(const Tree& tree, const TreeName& name) {
 }
 
 void TreeSupervisor::claim(const std::string& name) {
-  const Place place = claims_.place_of(name);
-  if (place.kind.empty() || !claiming_.insert(name).second) {
+  const NameLocation location = claims_.location_of(name);
+  if (location.kind.empty() || !claiming_.insert(name).second) {
     return;  // tries again when a node comes
   }
   const Claims::Done done = [this, name](const auto& result) {
@@ -711,11 +712,11 @@ void TreeSupervisor::claim(const std::string& name) {
       reconcile_later(begin_again_after);
     }
   };
-  claims_.claim_slot(place, "spread", done);
+  claims_.claim_slot(location, "spread", done);
 }
 
 TreeStrategy TreeSupervisor::strategy_of(const std::string& name) const {
-  const auto kind = kinds_.find(claims_.place_of(name).kind);
+  const auto kind = kinds_.find(claims_.location_of(name).kind);
   if (kind == nullptr) {
     return TreeStrategy::one_for_one;
   }
@@ -727,7 +728,7 @@ TreeStrategy TreeSupervisor::strategy_of(const std::string& name) const {
 }
 
 bool TreeSupervisor::restarts_subtree(const std::string& name) {
-  const auto kind = kinds_.find(claims_.place_of(name).kind);
+  const auto kind = kinds_.find(claims_.location_of(name).kind);
   return kind != nullptr && kind->options.restarts_subtree;
 }
 

@@ -71,7 +71,8 @@ Task<> ClusterTasks::run(Task<> task, std::uint64_t number) {
 
 void ClusterTasks::cancel_all() {
   generation_ = std::make_shared<char>();
-  loop_.post([this, last = last_number_] { tasks_.erase(tasks_.begin(), tasks_.upper_bound(last)); });
+  loop_.post(
+      [this, last = last_number_] { tasks_.erase(tasks_.begin(), tasks_.upper_bound(last)); });
 }
 
 Task<> ClusterTasks::yield() {

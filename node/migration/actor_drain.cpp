@@ -198,7 +198,8 @@ void ActorDrain::note_cut_off(const std::string& name, const actors::OpenWork& w
 }
 
 bool ActorDrain::awaits_stopped_jobs() const {
-  return std::ranges::any_of(held_, [](const auto& each) { return each.second.awaits_stopped_jobs; });
+  return std::ranges::any_of(held_,
+                             [](const auto& each) { return each.second.awaits_stopped_jobs; });
 }
 
 // Rounds.
@@ -263,7 +264,7 @@ void ActorDrain::end_actors_of(const Catalog::Slot& slot) {
 
 void ActorDrain::start_actor(const std::string& name) {
   Catalog& catalog = parts_.catalog;
-  if (!catalog.actor_of(name) && catalog.epoch_of(parts_.claims.place_of(name).slot) == 0) {
+  if (!catalog.actor_of(name) && catalog.epoch_of(parts_.claims.location_of(name).slot) == 0) {
     catalog.activate_in_drain(name, [this](base::ActorId actor) {
       parts_.system.run_in_turn(actor, [] { actors::Activation::current().hold(); });
     });
@@ -285,7 +286,7 @@ void ActorDrain::start_awaited_actors() {
   }
   for (const std::string& name : parts_.names.awaited_by(
            [this](const auto& message) { return admission_->admits(message, parts_.system); })) {
-    if (has_all_slots || kept_slots.contains(parts_.claims.place_of(name).slot)) {
+    if (has_all_slots || kept_slots.contains(parts_.claims.location_of(name).slot)) {
       start_actor(name);
     }
   }

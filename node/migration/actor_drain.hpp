@@ -24,8 +24,8 @@ namespace troupe::node {
 /// - a message without a reply, while the actor holds a ReplyTo
 /// - in a few short *windows*, any message from an actor, because a chain may pass other nodes
 ///
-/// Such a message also starts its actor again, if open handlers keep its slot on this node. An actor
-/// that no other node can take over also handles its mail; see LastMail.
+/// Such a message also starts its actor again, if open handlers keep its slot on this node. An
+/// actor that no other node can take over also handles its mail; see LastMail.
 ///
 /// Its owner calls it in *rounds*, because actors start and messages arrive while slots move. Owned
 /// by the cluster thread.
@@ -60,7 +60,8 @@ class ActorDrain {
   void restart() { began_at_ = parts_.tasks.now(); }
   /// From now on no actor stays for its open handlers.
   void cut_off() { is_overdue_ = true; }
-  /// Decides which messages are admitted. The requests of `also_open` are, as of actors that it holds.
+  /// Decides which messages are admitted. The requests of `also_open` are, as of actors that it
+  /// holds.
   void begin_round(const OpenHandlers::Actors& also_open, bool keeps_window_open);
   /// These two do nothing for an actor that it already holds.
   void end_actors_of(const Catalog::Slot& slot);
@@ -69,7 +70,8 @@ class ActorDrain {
   void start_actor(const std::string& name);
   /// Does so for the names for which an admitted message waits.
   void start_awaited_actors();
-  void note_cut_off(const std::string& name, const actors::OpenWork& work, base::ActorId actor = {});
+  void note_cut_off(const std::string& name, const actors::OpenWork& work,
+                    base::ActorId actor = {});
 
   [[nodiscard]] bool is_empty() const { return held_.empty(); }
   [[nodiscard]] bool is_overdue() const { return is_overdue_; }

@@ -17,7 +17,7 @@ class ActorDrainTest : public WithCatalog {
     drain.empty_slot(slot, 5s);
   }
 
-  const std::string slot = claims.place_of("job/1").slot;
+  const std::string slot = claims.location_of("job/1").slot;
   base::ActorId actor;
   const Successors successors{kinds, hosted, claims, self};
   const SlotKeeper keeper{tasks, claims, catalog};

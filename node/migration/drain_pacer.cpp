@@ -85,7 +85,7 @@ void DrainPacer::put_to_sleep(const std::string& name, base::ActorId actor,
                               const std::shared_ptr<void>& slice) {
   system_.run_in_turn(actor, [this, name, actor, slice] {
     const auto self = actors::Activation::current();
-    if (self.tie() != actors::Tie::none || self.mailbox().messages > 0) {
+    if (self.pin() != actors::Tie::none || self.mailbox().messages > 0) {
       return;
     }
     self.hold();

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "node/hosting/run_after.hpp"
 
 namespace troupe::node {
@@ -15,8 +15,8 @@ namespace {
 constexpr base::Duration last_handlers_time = std::chrono::seconds{5};
 /// A handler is long once it has kept its slot open for this time, or for a tenth of the drain's.
 constexpr base::Duration long_handler_time = std::chrono::seconds{1};
-/// During so many surveys, about a second, the batches of a node that leaves arrive and start.
-constexpr int idle_surveys_max = 5;
+/// During so many polls, about a second, the batches of a node that leaves arrive and start.
+constexpr int idle_polls_max = 5;
 
 /// The stored kinds whose slots may still come to this node, from others that leave.
 std::set<std::string> stored_kinds_of_leavers(const Kinds& kinds,
@@ -67,8 +67,8 @@ Task<> Drainer::await_joint_stop() {
   std::vector<registry::Member> before = claims_.cluster().members();
   std::erase_if(before, std::not_fn(registry::is_live));
   const base::Duration step =
-      std::min(ActorDrain::joint_stop_time,
-               (actors_.deadline() - began_at) / 10 / std::max<std::ptrdiff_t>(1, std::ssize(before)));
+      std::min(ActorDrain::joint_stop_time, (actors_.deadline() - began_at) / 10 /
+                                                std::max<std::ptrdiff_t>(1, std::ssize(before)));
   std::erase_if(before, [this](const registry::Member& member) {
     return registry::is_older(member.id, system_.node());
   });
@@ -81,7 +81,8 @@ Task<> Drainer::await_joint_stop() {
     if (now() >= began_at + (hosts * step) || shared.kinds.empty()) {
       has_mail = false;
     } else if (!has_mail || now() < began_at + (step / 2)) {
-      // Later it keeps to its turn. If it went when its mail runs out, that might be another's turn.
+      // Later it keeps to its turn. If it went when its mail runs out, that might be another's
+      // turn.
       has_mail = co_await mail_.is_any_waiting(shared, now() + ActorDrain::round_interval);
     }
     const bool has_jobs = now() < began_at + (std::ssize(before) * step) &&
@@ -90,7 +91,7 @@ Task<> Drainer::await_joint_stop() {
     if (!has_mail && !has_jobs) {
       co_return;
     }
-    runs().limit_intake(actors::RunBook::Intake::external_jobs);
+    runs().limit_intake(actors::RunTracker::Intake::external_jobs);
     co_await tasks_.delay(ActorDrain::round_interval);
   }
 }
@@ -98,7 +99,7 @@ Task<> Drainer::await_joint_stop() {
 Task<> Drainer::finish_handlers() {
   course_.enter(DrainPhase::handlers);
   // Batches go on offering jobs, and each one that began here would prolong the drain.
-  runs().limit_intake(actors::RunBook::Intake::external_jobs);
+  runs().limit_intake(actors::RunTracker::Intake::external_jobs);
   tasks_.spawn(watch_jobs_of_leavers());
   OpenHandlers::Actors working;
   for (const auto& [slot_name, slot] : catalog_.slots()) {
@@ -182,10 +183,10 @@ void Drainer::cut_off_workers() {
   const std::string why =
       "the drain of the node " + system_.node().name + " ran out of time, and stopped it";
   actors_.cut_off();  // only together with the jobs, so that no sender ends before its job
-  for (const auto& [receiver, jobs] :
-       runs().stop_all(why, actors::RunBook::StopCause::drain)) {
-    actors_.note_cut_off(crews_.has(receiver) ? receiver + std::string{actors::crew_suffix} : receiver,
-                 {.handlers = jobs});
+  for (const auto& [receiver, jobs] : runs().stop_all(why, actors::RunTracker::StopCause::drain)) {
+    actors_.note_cut_off(
+        crews_.has(receiver) ? receiver + std::string{actors::crew_suffix} : receiver,
+        {.handlers = jobs});
   }
   crews_.end_all();
   crews_.cut_off([this](const std::string& crew, std::uint32_t messages) {
@@ -231,7 +232,7 @@ Task<> Drainer::run_rounds_until(std::function<bool()> is_done) {
 void Drainer::run_round() {
   if (keeper_.keeps_any() && now() > actors_.began_at()) {
     // A slot that works on must begin no job, because that would prolong the drain.
-    runs().limit_intake(actors::RunBook::Intake::external_jobs);
+    runs().limit_intake(actors::RunTracker::Intake::external_jobs);
   }
   mail_.begin_round(plan_mail());
   OpenHandlers::Actors also_open = earlier_handlers_.busy_actors();
@@ -259,24 +260,24 @@ Task<> Drainer::watch_jobs_of_leavers() {
   while (course_.is_before_handover()) {
     const base::TimePoint next_at = now() + ActorDrain::joint_stop_time;
     if (successors_.is_last_node() && !successors_.leavers().empty()) {
-      ++idle_surveys_;
-      const Signal survey{tasks_};
-      for (const auto token = survey.token(); const auto& [name, each] : catalog_.activations()) {
+      ++idle_polls_;
+      const Signal answers{tasks_};
+      for (const auto token = answers.token(); const auto& [name, each] : catalog_.activations()) {
         if (each.actor && name.starts_with(control::batch_prefix)) {
           tasks_.spawn(ask_for_jobs(each.actor, token));
         }
       }
-      co_await survey.wait();
+      co_await answers.wait();
     }
     co_await tasks_.delay(std::max(next_at - now(), base::Duration{}));
   }
 }
 
-Task<> Drainer::ask_for_jobs(base::ActorId batch, std::shared_ptr<void> /*survey*/) {
+Task<> Drainer::ask_for_jobs(base::ActorId batch, std::shared_ptr<void> /*answers*/) {
   const auto nodes = co_await tasks_.in_turn(batch, std::mem_fn(&actors::Activation::job_nodes));
   if (nodes && std::ranges::any_of(successors_.leavers(),
                                    [&](const auto& node) { return nodes->contains(node); })) {
-    idle_surveys_ = 0;
+    idle_polls_ = 0;
   }
 }
 
@@ -285,14 +286,14 @@ bool Drainer::has_finished_jobs() {
   if (!successors_.is_last_node()) {
     return true;
   }
-  const actors::RunBook::OpenRuns open = runs().open_runs();
+  const actors::RunTracker::OpenRuns open = runs().open_runs();
   if (open.has_own) {
     return false;  // it may wait for jobs that it gives to external workers
   }
-  if (!actors_.is_overdue() && idle_surveys_ < idle_surveys_max && !successors_.leavers().empty()) {
+  if (!actors_.is_overdue() && idle_polls_ < idle_polls_max && !successors_.leavers().empty()) {
     return false;
   }
-  runs().limit_intake(actors::RunBook::Intake::results);
+  runs().limit_intake(actors::RunTracker::Intake::results);
   // External jobs outlive a node, so they keep only one whose actors they may need.
   return !open.has_external || !is_only_host_ || actors_.is_overdue();
 }
@@ -302,7 +303,7 @@ bool Drainer::has_stored_results() {
   if (!successors_.is_last_node()) {
     return true;
   }
-  runs().limit_intake(actors::RunBook::Intake::nothing);
+  runs().limit_intake(actors::RunTracker::Intake::nothing);
   return !runs().open_runs().has_unconfirmed;
 }
 
@@ -323,7 +324,7 @@ bool Drainer::has_finished_mail() {
     mail_.renew();
     return false;
   }
-  const actors::RunBook::OpenRuns open = runs().open_runs();
+  const actors::RunTracker::OpenRuns open = runs().open_runs();
   // The clients are sent away only a moment after the last job.
   return mail_.is_done() && (!has_unseen_client_mail_ || open.has_own || open.has_external);
 }
@@ -361,9 +362,10 @@ LastMail::Scope Drainer::plan_mail() {
 
   // While jobs run, the node accepts the messages of clients. But external jobs may follow each
   // other for ever, until has_finished_jobs() ends that.
-  const actors::RunBook::OpenRuns open = runs().open_runs();
+  const actors::RunTracker::OpenRuns open = runs().open_runs();
   has_unseen_client_mail_ = has_unseen_client_mail_ || open.has_own || open.has_external;
-  const bool is_endless = open.has_external && !(awaits_only_workers() && successors_.is_last_node());
+  const bool is_endless =
+      open.has_external && !(awaits_only_workers() && successors_.is_last_node());
   if (has_unseen_client_mail_ && !is_endless) {
     scope.is_all_accepted = true;
     has_unseen_client_mail_ = clients_.intake() == ClientIntake::all;

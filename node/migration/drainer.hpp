@@ -66,7 +66,7 @@ class Drainer {
   Task<> run_rounds_until(std::function<bool()> is_done);
   void run_round();
   Task<> watch_jobs_of_leavers();
-  Task<> ask_for_jobs(base::ActorId batch, std::shared_ptr<void> survey);
+  Task<> ask_for_jobs(base::ActorId batch, std::shared_ptr<void> answers);
   [[nodiscard]] bool has_finished_jobs();
   [[nodiscard]] bool has_finished_mail();
   [[nodiscard]] bool has_stored_results();
@@ -77,7 +77,7 @@ class Drainer {
   [[nodiscard]] bool awaits_only_workers() const {
     return course_.phase() == DrainPhase::jobs || course_.phase() == DrainPhase::crews;
   }
-  [[nodiscard]] actors::RunBook& runs() const { return system_.core().runs(); }
+  [[nodiscard]] actors::RunTracker& runs() const { return system_.core().runs(); }
   [[nodiscard]] base::TimePoint now() const { return tasks_.now(); }
 
   actors::ActorSystem& system_;
@@ -99,7 +99,7 @@ class Drainer {
   OpenHandlers earlier_handlers_;
   base::TimePoint last_handlers_at_{};   ///< from then on, no slot works on
   std::size_t ending_names_ = 0;         ///< in the last round
-  int idle_surveys_ = 0;                 ///< begun since a job was seen on a node that leaves
+  int idle_polls_ = 0;                   ///< begun since a job was seen on a node that leaves
   bool has_unseen_client_mail_ = false;  ///< jobs have kept the node open to clients
   bool is_only_host_ = false;            ///< of some kind of the program
   bool may_crews_need_node_ = false;     ///< only this node hosts some kind that is no pool

@@ -20,7 +20,7 @@ namespace {
 constexpr base::Duration decision_interval = std::chrono::seconds{1};
 /// Also a name that gets a message only every few minutes fails twice in this time.
 constexpr base::Duration slot_failures_kept = std::chrono::minutes{10};
-constexpr base::Duration failing_look_interval = std::chrono::seconds{5};
+constexpr base::Duration failing_check_interval = std::chrono::seconds{5};
 constexpr std::size_t names_a_look_max = 8;
 
 /// Others were placed by their user, or have the runtime's own actors.
@@ -39,7 +39,7 @@ void FailingSlots::on_failed_start(const Catalog::FailedStart& failed) {
     return;
   }
   const base::TimePoint now = system_.clock().now();
-  // Callers choose the keys of a pattern, and bad ones must not make the node look sick.
+  // Callers choose the keys of a pattern, and bad ones must not make the node seem sick.
   const auto started = last_start(record->kind);
   const bool is_key = !is_single(failed.slot) && !failed.is_given_up;
   if (is_key && (failed.is_refused || (started && now < *started + without_start_min))) {
@@ -59,12 +59,12 @@ void FailingSlots::on_failed_start(const Catalog::FailedStart& failed) {
     slot.decides_at = slot.failed_at + decision_interval;
     decide(*record, slot);
   }
-  look_soon();
+  check_soon();
 }
 
 void FailingSlots::on_changed(const registry::Record& record) {
   if (!record.avoids.name.empty() && record.holder == system_.node()) {
-    look_soon();
+    check_soon();
   }
 }
 
@@ -127,9 +127,9 @@ void FailingSlots::decide(const registry::Record& record, Slot& slot) {
 /// Actors that work here might not start there, as in an outage of all nodes. Those that are still
 /// starting do not count, because a busy slot always has some.
 Task<> FailingSlots::move_unless_running(std::string name, base::NodeId to) {
-  const Rebalancer::Surveys surveys = co_await rebalancer_.survey(std::vector{name});
+  const Rebalancer::PinsBySlot pins_of = co_await rebalancer_.inspect(std::vector{name});
   Slot& slot = slots_[name];
-  slot.fate = surveys.at(name).running > 0 ? Fate::has_actors : Fate::moves;
+  slot.fate = pins_of.at(name).running > 0 ? Fate::has_actors : Fate::moves;
   if (slot.fate == Fate::moves) {
     ++slot.moves;
     rebalancer_.move_for_failed_starts(name, to);
@@ -157,22 +157,22 @@ std::optional<base::NodeId> FailingSlots::next_host(const registry::Record& slot
   return others[moved_before % others.size()].second;
 }
 
-void FailingSlots::look_soon() {
-  if (!std::exchange(will_look_, true)) {
-    run_lazily(system_, failing_look_interval, [this] { look(); });
+void FailingSlots::check_soon() {
+  if (!std::exchange(is_check_planned_, true)) {
+    run_lazily(system_, failing_check_interval, [this] { check(); });
   }
 }
 
-void FailingSlots::look() {
-  will_look_ = false;
+void FailingSlots::check() {
+  is_check_planned_ = false;
   const base::TimePoint now = system_.clock().now();
   std::erase_if(slots_, [now](const auto& each) {
     return each.second.failed_at + slot_failures_kept <= now;
   });
-  look_for_starts_elsewhere();
-  look_at_homes();
-  if (!slots_.empty() || rebalancer_.has_guests()) {
-    look_soon();
+  check_for_starts_elsewhere();
+  check_homes();
+  if (!slots_.empty() || rebalancer_.has_offloaded_slots()) {
+    check_soon();
   }
 }
 
@@ -180,7 +180,7 @@ void FailingSlots::look() {
 template <class Question>
 void FailingSlots::ask(const base::NodeId& node, Question question, std::function<void()> if_so) {
   actors::send_request(router_.ref(node, control_actor_id), actors::request_of(std::move(question)),
-                       failing_look_interval,
+                       failing_check_interval,
                        [&loop = tasks_, if_so = std::move(if_so)](actors::Envelope&& reply) {
                          if (reply->kind == actors::BlockKind::reply &&
                              actors::value_in<bool>(*reply).value_or(false)) {
@@ -190,7 +190,7 @@ void FailingSlots::ask(const base::NodeId& node, Question question, std::functio
 }
 
 /// Only a name that has failed here and runs elsewhere shows that the fault is this node's.
-void FailingSlots::look_for_starts_elsewhere() {
+void FailingSlots::check_for_starts_elsewhere() {
   std::vector<std::pair<const Slot*, base::NodeId>> moved;
   for (const auto& [name, slot] : slots_) {
     const registry::Record* const record = claims_.cluster().find(name);
@@ -206,9 +206,9 @@ void FailingSlots::look_for_starts_elsewhere() {
   }
 }
 
-void FailingSlots::look_at_homes() {
+void FailingSlots::check_homes() {
   std::map<Home, std::vector<std::string>> guests;
-  for (const registry::Misplaced& each : rebalancer_.avoiding_guests(rest_time)) {
+  for (const registry::Misplaced& each : rebalancer_.slots_avoiding_home(rest_time)) {
     guests[{each.wanted, claims_.cluster().find(each.name)->kind}].push_back(each.name);
   }
   std::erase_if(trials_, [&guests](const auto& each) { return !guests.contains(each.first); });
@@ -232,7 +232,7 @@ void FailingSlots::try_home(Trials& trials, std::vector<std::string> slots) {
   if (now < trials.next_at) {
     return;
   }
-  trials.next_at = now + std::min(now - trials.since, Rebalancer::guest_idle_max);
+  trials.next_at = now + std::min(now - trials.since, Rebalancer::offloaded_idle_max);
   // One with awake actors is in use, so something will start there soon.
   const auto is_unused = [this](const std::string& slot) {
     const Catalog::Slot* const held = catalog_.find_slot(slot);

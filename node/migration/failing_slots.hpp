@@ -36,8 +36,9 @@ struct HasNameStarted {
 /// hash chooses the next host, and a slot that has just come waits. A poison name then moves one
 /// empty slot each minute, and an outage of all nodes shuffles the empty slots evenly.
 ///
-/// The slot is a guest of its next host; see Rebalancer. That host asks the slot's own node whether
-/// the kind starts there again. A node without slots would never know, so it gets one for a trial.
+/// The slot is offloaded to its next host; see Rebalancer. That host asks the slot's own node
+/// whether the kind starts there again. A node without slots would never know, so it gets one for a
+/// trial.
 ///
 /// Owned by the cluster thread.
 class FailingSlots {
@@ -103,10 +104,10 @@ class FailingSlots {
   [[nodiscard]] bool is_failing(const std::string& kind) const;
   void decide(const registry::Record& record, Slot& slot);
   Task<> move_unless_running(std::string name, base::NodeId to);
-  void look_soon();
-  void look();
-  void look_for_starts_elsewhere();
-  void look_at_homes();
+  void check_soon();
+  void check();
+  void check_for_starts_elsewhere();
+  void check_homes();
   void try_home(Trials& trials, std::vector<std::string> slots);
   template <class Question>
   void ask(const base::NodeId& node, Question question, std::function<void()> if_so);
@@ -121,7 +122,7 @@ class FailingSlots {
   std::map<std::string, Kind> kinds_;  ///< that have ever failed here
   std::map<Home, Trials> trials_;
   std::size_t names_asked_ = 0;
-  bool will_look_ = false;
+  bool is_check_planned_ = false;
 };
 
 }  // namespace troupe::node

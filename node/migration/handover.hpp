@@ -120,7 +120,7 @@ class Handover {
   Locator& locator_;
   std::map<base::NodeId, Batch> batches_;  ///< by former holder
   std::set<std::string> owed_;
-  std::vector<Pass> passes_;  ///< for which the members have not been asked yet
+  std::vector<Pass> passes_;          ///< for which the members have not been asked yet
   std::optional<Signal> last_round_;  ///< raised when the members have confirmed
   std::multiset<base::NodeId> open_requests_;
   std::map<base::NodeId, Passed> passed_;  ///< in a drain, until they are acknowledged

@@ -40,13 +40,14 @@ Task<bool> LastMail::is_any_waiting(Scope scope, base::TimePoint deadline) {
   }
   if (token) {
     token.reset();
-    if (const bool have_answered = co_await pools.wait(deadline); !have_answered || *has_pool_mail) {
+    if (const bool have_answered = co_await pools.wait(deadline);
+        !have_answered || *has_pool_mail) {
       co_return true;
     }
   }
   const auto is_mail = [](const auto& message) { return sender_of_mail(message).has_value(); };
   co_return std::ranges::any_of(names_.awaited_by(is_mail), [&](const std::string& name) {
-    return scope.kinds.contains(claims_.place_of(name).kind);
+    return scope.kinds.contains(claims_.location_of(name).kind);
   });
 }
 
@@ -123,7 +124,7 @@ void LastMail::end_round(const Start& start) {
     }
   }
   for (const std::string& name : rule_.wanted()) {
-    if (covers(claims_.place_of(name).kind) && names_.parked_for(name) > 0) {
+    if (covers(claims_.location_of(name).kind) && names_.parked_for(name) > 0) {
       start(name);
     }
     if (!rule_.actor_of(name) && !may_start_later(name)) {
@@ -135,7 +136,7 @@ void LastMail::end_round(const Start& start) {
 
 /// False if its start has failed: the drain does not wait through the back-off.
 bool LastMail::may_start_later(const std::string& name) const {
-  const Place place = claims_.place_of(name);
+  const NameLocation place = claims_.location_of(name);
   // In an open slot the actor starts and works as always. Only a pool is watched there.
   if (place.kind.empty() || !covers(place.kind) ||
       (catalog_.epoch_of(place.slot) != 0 && !scope_.pools.contains(place.kind))) {
@@ -219,7 +220,7 @@ std::vector<std::string> LastMail::parked(const std::function<bool(std::uint64_t
     return sender && fits(*sender);
   });
   std::erase_if(names, [this](const std::string& name) {
-    const std::string kind = claims_.place_of(name).kind;
+    const std::string kind = claims_.location_of(name).kind;
     return rule_.actor_of(name) || kind.empty() || !covers(kind);
   });
   return names;

@@ -15,8 +15,8 @@ namespace troupe::node {
 
 /// Follows the mail of the kinds that no other node can take over, until it is handled (G12).
 ///
-/// It tells MailRule of actors, pools and parked messages. ActorDrain gives the actors their passes,
-/// and starts the wanted names. Owned by the cluster thread.
+/// It tells MailRule of actors, pools and parked messages. ActorDrain gives the actors their
+/// passes, and starts the wanted names. Owned by the cluster thread.
 class LastMail {
  public:
   using Start = std::function<void(const std::string& name)>;

@@ -19,11 +19,11 @@ namespace {
 
 constexpr base::Duration load_look_interval = std::chrono::seconds{1};
 /// Longer than the time over which loads are measured, so that all see the last moves.
-constexpr base::Duration relief_pause = std::chrono::seconds{13};
+constexpr base::Duration offload_pause = std::chrono::seconds{13};
 constexpr base::Duration load_answer_time = std::chrono::milliseconds{800};
 /// An actor whose handler hangs does not say whether it may move.
-constexpr base::Duration survey_time_max = std::chrono::milliseconds{700};
-constexpr std::size_t surveyed_slots_max = 256;
+constexpr base::Duration inspection_time_max = std::chrono::milliseconds{700};
+constexpr std::size_t inspected_slots_max = 256;
 /// A slot that was seen at work less often is not worth a move.
 constexpr double busy_slot_min = 0.002;
 
@@ -45,13 +45,13 @@ void LoadBalancer::start() {
     return;
   }
   const base::TimePoint now = system_.clock().now();
-  if (++looks_ % overloaded_seconds_min == 0 && rebalancer_.has_guests()) {
+  if (++checks_ % overloaded_seconds_min == 0 && rebalancer_.has_offloaded_slots()) {
     for (const auto& [slot, load] : busy_slots()) {
       rebalancer_.note_busy(slot);
     }
   }
   if (gauges_.load().overloaded_seconds >= overloaded_seconds_min && now >= next_round_at_) {
-    next_round_at_ = now + relief_pause;
+    next_round_at_ = now + offload_pause;
     tasks_.spawn(relieve());
   }
   run_lazily(system_, load_look_interval, [this] { start(); });
@@ -67,17 +67,17 @@ Task<std::vector<control::MoveRow>> LoadBalancer::plan(bool is_ordered) {
   const NodeLoad own{claims_.cluster().self(), gauge.load, gauge.workers};
   std::vector<NodeLoad> others;
   std::vector<SlotLoad> slots;
-  Rebalancer::Surveys surveys;
+  Rebalancer::PinsBySlot pins_of;
   if (gauge.overloaded_seconds > 0 && registry::is_placeable(own.member)) {
     others = co_await ask_for_loads();
     slots = busiest_slots(is_ordered);
   }
-  if (!plan_relief(own, slots, others).empty()) {
+  if (!plan_offloads(own, slots, others).empty()) {
     auto names = std::ranges::to<std::vector>(std::views::transform(slots, &SlotLoad::slot));
-    surveys = co_await rebalancer_.survey(std::move(names), tasks_.now() + survey_time_max);
+    pins_of = co_await rebalancer_.inspect(std::move(names), tasks_.now() + inspection_time_max);
   }
-  std::erase_if(slots, [&](const SlotLoad& slot) { return !surveys.contains(slot.slot); });
-  co_return choose(own, others, slots, surveys);
+  std::erase_if(slots, [&](const SlotLoad& slot) { return !pins_of.contains(slot.slot); });
+  co_return choose(own, others, slots, pins_of);
 }
 
 /// Returns the nodes that take load.
@@ -129,7 +129,7 @@ std::vector<SlotLoad> LoadBalancer::busiest_slots(bool is_ordered) const {
     }
   }
   std::ranges::stable_sort(slots, std::greater{}, &SlotLoad::busy);
-  slots.resize(std::min(slots.size(), surveyed_slots_max));
+  slots.resize(std::min(slots.size(), inspected_slots_max));
   return slots;
 }
 
@@ -137,15 +137,15 @@ std::vector<SlotLoad> LoadBalancer::busiest_slots(bool is_ordered) const {
 std::vector<control::MoveRow> LoadBalancer::choose(const NodeLoad& own,
                                                    const std::vector<NodeLoad>& others,
                                                    const std::vector<SlotLoad>& all,
-                                                   const Rebalancer::Surveys& pins_of) {
+                                                   const Rebalancer::PinsBySlot& pins_of) {
   std::vector<SlotLoad> free = all;
   std::erase_if(free, [&](const SlotLoad& slot) { return !pins_of.at(slot.slot).may_move(); });
   std::map<std::pair<std::string, std::string>, control::MoveRow> rows;
-  const auto row_for = [&](const Relief& relief) -> control::MoveRow& {
-    const bool is_alone = is_single(relief.slot.slot);
-    const std::string& names = is_alone ? relief.slot.slot : relief.slot.kind;
+  const auto row_for = [&](const Offload& offload) -> control::MoveRow& {
+    const bool is_alone = is_single(offload.slot.slot);
+    const std::string& names = is_alone ? offload.slot.slot : offload.slot.kind;
     const std::string& from = system_.node().name;
-    const std::string& to = relief.to.member.id.name;
+    const std::string& to = offload.to.member.id.name;
     const control::MoveRow fresh{
         .names = names,
         .from = from,
@@ -153,18 +153,18 @@ std::vector<control::MoveRow> LoadBalancer::choose(const NodeLoad& own,
         .slots_all = is_alone ? 0 : static_cast<std::uint32_t>(registry::slots_of_a_pattern),
         .why = {},
         .reason = fmt::format("{} is overloaded: its load is {:.1f}, that of {} is {:.1f}", from,
-                              own.load, to, relief.to.load)};
+                              own.load, to, offload.to.load)};
     return rows.try_emplace({names, to}, fresh).first->second;
   };
-  planned_ = plan_relief(own, std::move(free), others);
-  for (const Relief& relief : planned_) {
-    control::MoveRow& row = row_for(relief);
+  planned_ = plan_offloads(own, std::move(free), others);
+  for (const Offload& offload : planned_) {
+    control::MoveRow& row = row_for(offload);
     ++row.slots;
-    row.actors += static_cast<std::uint32_t>(pins_of.at(relief.slot.slot).actors);
+    row.actors += static_cast<std::uint32_t>(pins_of.at(offload.slot.slot).actors);
   }
-  for (const Relief& relief : plan_relief(own, all, others)) {
-    if (const Pins& pins = pins_of.at(relief.slot.slot); !pins.may_move()) {
-      control::MoveRow& row = row_for(relief);
+  for (const Offload& offload : plan_offloads(own, all, others)) {
+    if (const Pins& pins = pins_of.at(offload.slot.slot); !pins.may_move()) {
+      control::MoveRow& row = row_for(offload);
       ++row.stay;
       row.why = pins.first;
     }
@@ -176,11 +176,11 @@ void LoadBalancer::move_planned() {
   if (planned_.empty() || is_stopped_) {
     return;
   }
-  next_round_at_ = system_.clock().now() + relief_pause;
+  next_round_at_ = system_.clock().now() + offload_pause;
   std::map<std::string, std::size_t> counts;
-  for (const Relief& relief : std::exchange(planned_, {})) {
-    ++counts[relief.to.member.id.name];
-    rebalancer_.move_for_load(relief.slot.slot, relief.to.member.id);
+  for (const Offload& offload : std::exchange(planned_, {})) {
+    ++counts[offload.to.member.id.name];
+    rebalancer_.move_for_load(offload.slot.slot, offload.to.member.id);
   }
   for (const auto& [node, count] : counts) {
     const std::string text = fmt::format("{} is overloaded, and gives {} busy slot{} to {}",

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "node/migration/offload_plan.hpp"
 #include "node/migration/rebalancer.hpp"
-#include "node/migration/relief_plan.hpp"
 
 namespace troupe::node {
 
@@ -19,7 +19,7 @@ struct OwnLoad {
   std::uint32_t overloaded_seconds = 0;  ///< in a row, until now
 };
 
-/// Has the Rebalancer move the busiest slots of a node that stays overloaded; see plan_relief().
+/// Has the Rebalancer move the busiest slots of a node that stays overloaded; see plan_offloads().
 ///
 /// Owned by the cluster thread. It asks the other nodes for their load only then.
 class LoadBalancer {
@@ -37,7 +37,7 @@ class LoadBalancer {
   LoadBalancer(ClusterLoop& loop, actors::ActorSystem& system, Router& router, const Claims& claims,
                const Catalog& catalog, Rebalancer& rebalancer, Gauges gauges);
 
-  /// Looks at the load each second, until stop().
+  /// Checks the load each second, until stop().
   void start();
   void stop() { is_stopped_ = true; }
   /// Tells what would move now, however short the overload is. An operator's order also moves
@@ -53,7 +53,7 @@ class LoadBalancer {
   [[nodiscard]] std::vector<SlotLoad> busiest_slots(bool is_ordered) const;
   std::vector<control::MoveRow> choose(const NodeLoad& own, const std::vector<NodeLoad>& others,
                                        const std::vector<SlotLoad>& all,
-                                       const Rebalancer::Surveys& pins_of);
+                                       const Rebalancer::PinsBySlot& pins_of);
 
   ClusterTasks tasks_;
   actors::ActorSystem& system_;
@@ -62,9 +62,9 @@ class LoadBalancer {
   const Catalog& catalog_;
   Rebalancer& rebalancer_;
   const Gauges gauges_;
-  std::vector<Relief> planned_;
+  std::vector<Offload> planned_;
   base::TimePoint next_round_at_{};
-  std::uint32_t looks_ = 0;
+  std::uint32_t checks_ = 0;
   bool is_stopped_ = false;
 };
 

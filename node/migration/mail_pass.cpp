@@ -26,8 +26,7 @@ std::optional<std::uint64_t> sender_of_mail(const actors::MessageBlock& message)
                               actors::message_type<actors::UrgentDelivery>.id,
                               actors::message_type<actors::JobOffer>.id,
                               actors::message_type<actors::RunStep>.id};
-  if (actors::Activation::is_from_timer(message) ||
-      actors::is_name_watch(message) ||
+  if (actors::Activation::is_from_timer(message) || actors::is_name_watch(message) ||
       std::ranges::find(stored, message.type_id) != stored.end()) {
     return std::nullopt;
   }

@@ -93,7 +93,7 @@ void MailRule::on_report(const std::string& name, const MailReport& report) {
   entry.was_busy = entry.is_busy;
   // Other work must not count: piped replies and the requests of jobs may come for ever.
   entry.is_busy = (entry.was_busy || !report.taken.empty() || !has_been_done_) &&
-                     (report.has_work || (entry.was_busy && report.is_unsaved));
+                  (report.has_work || (entry.was_busy && report.is_unsaved));
   if (entry.is_busy || entry.was_busy) {
     ++entry.busy_reports;
     next_generation();

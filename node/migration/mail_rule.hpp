@@ -21,12 +21,13 @@ namespace troupe::node {
 /// 3. When all actors are idle, a *late round* admits the rest: the messages of workers, children,
 ///    topics and other nodes, and once those that close a circle.
 ///
-/// For example, A has mail at the start, tells B, and B answers. The first rule admits A's mail, the
-/// second what A tells B, and the third B's answer. If B answers again, no further mail has come from
-/// outside, so that is a loop and waits for a next host. A limit of hops alone could not both follow
-/// a long chain and end a slow loop soon.
+/// For example, A has mail at the start, tells B, and B answers. The first rule admits A's mail,
+/// the second what A tells B, and the third B's answer. If B answers again, no further mail has
+/// come from outside, so that is a loop and waits for a next host. A limit of hops alone could not
+/// both follow a long chain and end a slow loop soon.
 ///
-/// In each round an actor gets a MailPass and returns a MailReport. Not thread-safe, and does no I/O.
+/// In each round an actor gets a MailPass and returns a MailReport. Not thread-safe, and does no
+/// I/O.
 class MailRule {
  public:
   /// A chain of actors may be endless, because a message can start a new name.
@@ -50,8 +51,8 @@ class MailRule {
   /// on_report() must follow, unless the actor ends.
   [[nodiscard]] MailPass take_pass(const std::string& name);
   void on_report(const std::string& name, const MailReport& report);
-  /// Ends a round of reports, and may begin a late round. `parked` are the names without an actor for
-  /// which a message of an actor waits.
+  /// Ends a round of reports, and may begin a late round. `parked` are the names without an actor
+  /// for which a message of an actor waits.
   void end_round(const std::vector<std::string>& parked);
 
   /// Whether all admitted messages are handled, and no further one is to be admitted.
@@ -76,17 +77,17 @@ class MailRule {
   /// A name. It outlasts its actors.
   struct Entry {
     base::ActorId actor{};
-    bool is_wanted = false;         ///< it has mail, and no actor
-    bool is_busy = false;           ///< with mail, by its last report
-    bool was_busy = false;          ///< by the one before, so it may have sent messages since
-    bool has_foreign_mail = false;  ///< since it has last taken its own messages
-    std::uint32_t hops = 0;         ///< the longest chain that leads to it
-    std::uint64_t busy_reports = 0;  ///< those before which it may have sent messages
-    std::uint64_t pending = 0;       ///< see MailReport
-    std::uint64_t asked_in = 0;      ///< the generation of its last pass
-    std::uint64_t idle_in = 0;       ///< that of the last pass after which it was idle
-    MailPass pass{};                 ///< the next one
-    MailPass given{};                ///< the one whose report has not come yet
+    bool is_wanted = false;             ///< it has mail, and no actor
+    bool is_busy = false;               ///< with mail, by its last report
+    bool was_busy = false;              ///< by the one before, so it may have sent messages since
+    bool has_foreign_mail = false;      ///< since it has last taken its own messages
+    std::uint32_t hops = 0;             ///< the longest chain that leads to it
+    std::uint64_t busy_reports = 0;     ///< those before which it may have sent messages
+    std::uint64_t pending = 0;          ///< see MailReport
+    std::uint64_t asked_in = 0;         ///< the generation of its last pass
+    std::uint64_t idle_in = 0;          ///< that of the last pass after which it was idle
+    MailPass pass{};                    ///< the next one
+    MailPass given{};                   ///< the one whose report has not come yet
     std::set<std::uint64_t> waiting{};  ///< see MailReport
     std::map<Entry*, Edge> edges{};     ///< by receiver
   };

@@ -13,8 +13,8 @@ namespace {
 enum class Reason : std::uint8_t { none, lasting_work, stalled_delivery, loss };
 
 Reason reason_of(const PinnedSlots::Answer& answer, bool is_lasting) {
-  if (answer.tie != actors::Tie::work) {
-    return answer.tie == actors::Tie::none ? Reason::none : Reason::loss;
+  if (answer.pin != actors::Tie::work) {
+    return answer.pin == actors::Tie::none ? Reason::none : Reason::loss;
   }
   if (answer.has_stalled_delivery) {
     return Reason::stalled_delivery;
@@ -25,19 +25,19 @@ Reason reason_of(const PinnedSlots::Answer& answer, bool is_lasting) {
 std::string pin_text(const std::string& name, const PinnedSlots::Answer& answer) {
   return fmt::format("'{}' {}", name,
                      answer.has_stalled_delivery ? "has a delivery that waits for its receiver"
-                                                 : actors::to_string(answer.tie));
+                                                 : actors::to_string(answer.pin));
 }
 
 }  // namespace
 
-Pins PinnedSlots::note_survey(const std::string& slot, const Answers& answers,
-                              base::TimePoint now) {
+Pins PinnedSlots::note_inspection(const std::string& slot, const Answers& answers,
+                                  base::TimePoint now) {
   Slot unknown;
   const auto found = slots_.find(slot);
   Slot& known = found != slots_.end() ? found->second : unknown;
   const auto has_finished = [&](const std::string& name) {
     const auto given = answers.find(name);
-    return given == answers.end() || given->second.value_or(Answer{}).tie != actors::Tie::work;
+    return given == answers.end() || given->second.value_or(Answer{}).pin != actors::Tie::work;
   };
   std::erase_if(known.lasting, has_finished);
   std::erase_if(known.unfinished, [&](const auto& each) { return has_finished(each.first); });
@@ -50,11 +50,11 @@ Pins PinnedSlots::note_survey(const std::string& slot, const Answers& answers,
     if (const Reason reason = reason_of(answer, known.lasting.contains(name)); reason > surest) {
       surest = reason;
       pins.first = pin_text(name, answer);
-      pins.tie = answer.tie;
+      pins.pin = answer.pin;
     }
   }
   pins.is_in_doubt = surest == Reason::lasting_work && now >= known.attempted_at + lasting_trusted;
-  known.surveyed_at = now;
+  known.inspected_at = now;
   if (!known.report.first.empty()) {
     known.report = pins;
   }
@@ -62,11 +62,11 @@ Pins PinnedSlots::note_survey(const std::string& slot, const Answers& answers,
 }
 
 void PinnedSlots::note_attempt(const std::string& slot, const Pins& pins, base::TimePoint now) {
-  // If `pins` is empty, note_survey() has ended the report.
+  // If `pins` is empty, note_inspection() has ended the report.
   if (!pins.first.empty()) {
     Slot& known = slots_[slot];
     known.report = pins;
-    known.surveyed_at = now;
+    known.inspected_at = now;
   }
 }
 
@@ -83,7 +83,7 @@ void PinnedSlots::note_unfinished(const std::string& slot, Actors unfinished, ba
   if (!known.lasting.empty() && known.report.first.empty()) {
     constexpr actors::Tie work = actors::Tie::work;
     known.report = {unfinished.size(), pin_text(*known.lasting.begin(), {work}), work};
-    known.surveyed_at = now;
+    known.inspected_at = now;
   }
   known.unfinished = std::move(unfinished);
   known.attempted_at = now;
@@ -109,19 +109,19 @@ const Pins* PinnedSlots::report_of(const std::string& slot) const {
 std::vector<std::string> PinnedSlots::take_outdated(std::size_t actors_max, base::TimePoint now) {
   std::multimap<base::TimePoint, std::string> outdated;
   for (const auto& [name, known] : slots_) {
-    if (!known.report.first.empty() && known.surveyed_at <= now - report_age_max) {
-      outdated.emplace(known.surveyed_at, name);
+    if (!known.report.first.empty() && known.inspected_at <= now - report_age_max) {
+      outdated.emplace(known.inspected_at, name);
     }
   }
   std::vector<std::string> taken;
   std::size_t actors = 0;
-  for (const auto& [surveyed_at, name] : outdated) {
+  for (const auto& [inspected_at, name] : outdated) {
     Slot& known = slots_.at(name);
     actors += known.report.actors;
     if (!taken.empty() && actors > actors_max) {
       break;
     }
-    known.surveyed_at = base::time_never;  // so surveys do not pile up at a handler that hangs
+    known.inspected_at = base::time_never;  // so inspections do not pile up at a handler that hangs
     taken.push_back(name);
   }
   return taken;

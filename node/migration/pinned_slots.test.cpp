@@ -16,9 +16,11 @@ class PinnedSlotsTest : public ::testing::Test {
   static constexpr Answer stalled{actors::Tie::work, true};
   static constexpr Answer with_timer{actors::Tie::timer};
 
-  Pins survey(const PinnedSlots::Answers& answers) { return pinned.note_survey("s", answers, now); }
+  Pins inspect(const PinnedSlots::Answers& answers) {
+    return pinned.note_inspection("s", answers, now);
+  }
   void attempt(const std::string& slot, const PinnedSlots::Answers& answers) {
-    pinned.note_attempt(slot, pinned.note_survey(slot, answers, now), now);
+    pinned.note_attempt(slot, pinned.note_inspection(slot, answers, now), now);
   }
   void fail_for_work_of_a() {
     attempt("s", {{"a", at_work}});
@@ -38,8 +40,8 @@ TEST_F(PinnedSlotsTest, CountsWorkThatHasOutlastedTwoAttemptsUntilItEnds) {
   EXPECT_EQ(report(), "");
   fail_for_work_of_a();
   EXPECT_EQ(report(), "'a' is at work");
-  EXPECT_FALSE(survey({{"a", at_work}}).forbids_attempt());
-  EXPECT_EQ(survey({{"a", at_rest}, {"b", at_work}}).first, "");
+  EXPECT_FALSE(inspect({{"a", at_work}}).forbids_attempt());
+  EXPECT_EQ(inspect({{"a", at_rest}, {"b", at_work}}).first, "");
   EXPECT_EQ(report(), "");
   fail_for_work_of_a();
   EXPECT_EQ(report(), "") << "this is new work";
@@ -48,22 +50,22 @@ TEST_F(PinnedSlotsTest, CountsWorkThatHasOutlastedTwoAttemptsUntilItEnds) {
 TEST_F(PinnedSlotsTest, DoubtsOnlyLastingWorkAfterAWhile) {
   fail_for_work_of_a();
   fail_for_work_of_a();
-  EXPECT_FALSE(survey({{"a", at_work}}).may_move());
+  EXPECT_FALSE(inspect({{"a", at_work}}).may_move());
   now += PinnedSlots::lasting_trusted;
-  EXPECT_TRUE(survey({{"a", at_work}}).may_move());
+  EXPECT_TRUE(inspect({{"a", at_work}}).may_move());
   EXPECT_EQ(report(), "'a' is at work");
-  EXPECT_FALSE(survey({{"a", at_work}, {"b", stalled}}).may_move());
+  EXPECT_FALSE(inspect({{"a", at_work}, {"b", stalled}}).may_move());
 }
 
 TEST_F(PinnedSlotsTest, LetsNoWorkHideALoss) {
-  const Pins pins = survey({{"a", stalled}, {"b", with_timer}, {"c", std::nullopt}});
+  const Pins pins = inspect({{"a", stalled}, {"b", with_timer}, {"c", std::nullopt}});
   EXPECT_EQ(pins.first, "'b' has a timer");
   EXPECT_TRUE(pins.forbids_attempt());
   EXPECT_EQ(pins.running, 2U);
   EXPECT_TRUE(pinned.is_empty()) << "nobody has tried to move it";
 }
 
-TEST_F(PinnedSlotsTest, AsksForTheOldestSurveysWithinABudgetAndOnlyOnce) {
+TEST_F(PinnedSlotsTest, AsksForTheOldestInspectionsWithinABudgetAndOnlyOnce) {
   for (const char* slot : {"z", "y", "x"}) {
     attempt(slot, {{"a", with_timer}, {"b", at_rest}});
     now += 1s;

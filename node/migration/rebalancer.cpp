@@ -32,20 +32,20 @@ constexpr base::Backoff move_backoff{std::chrono::seconds{10}, std::chrono::minu
 /// Slots of a batch times members, each of which hears of each slot. Messages wait meanwhile.
 constexpr std::size_t batch_notices_max = 256;
 
-/// An operator's order sends a guest home that has come for its load, and was not busy in this
+/// An operator's order sends a slot home that has come for its load, and was not busy in this
 /// time.
-constexpr base::Duration guest_ordered_idle_max = std::chrono::minutes{1};
+constexpr base::Duration offloaded_idle_max_by_command = std::chrono::minutes{1};
 
-/// A plan takes the next slot beside one whose survey takes longer.
+/// A plan takes the next slot beside one whose inspection takes longer.
 constexpr base::Duration plan_patience = std::chrono::milliseconds{10};
 /// An actor whose handler blocks does not answer. The operator's command waits for 3 s.
-constexpr base::Duration plan_survey_time_max = std::chrono::seconds{2};
+constexpr base::Duration plan_inspection_time_max = std::chrono::seconds{2};
 
 /// After a batch in which a slot has stayed.
 constexpr base::Duration after_pinned = std::chrono::milliseconds{20};
 
-std::string_view remedy_for(actors::Tie tie) {
-  switch (tie) {
+std::string_view remedy_for(actors::Tie pin) {
+  switch (pin) {
     case actors::Tie::watch:
       return "declare `static constexpr bool restores_on_start = true;` in a class whose "
              "on_start() "
@@ -86,16 +86,16 @@ void Rebalancer::start() {
 }
 
 Task<> Rebalancer::renew_report(std::string slot) {
-  co_await survey(std::vector{std::move(slot)});
+  co_await inspect(std::vector{std::move(slot)});
 }
 
 void Rebalancer::reset() {
   for (const auto& [slot, move] : std::exchange(moves_, {})) {
     move.is_settled.raise();
   }
-  reliefs_.clear();
+  targets_.clear();
   failing_.clear();
-  guests_.clear();
+  offloaded_.clear();
   backoffs_.clear();
   pinned_ = {};
   unpinned_.clear();
@@ -109,7 +109,7 @@ void Rebalancer::move_now(bool moves_pinned) {
       }
     }
   }
-  for (const registry::Misplaced& each : avoiding_guests({})) {
+  for (const registry::Misplaced& each : slots_avoiding_home({})) {
     send_home(each.name);  // the order holds also for one that cannot move at once
   }
   backoffs_.clear();
@@ -118,10 +118,10 @@ void Rebalancer::move_now(bool moves_pinned) {
 }
 
 void Rebalancer::move_for_load(const std::string& slot, const base::NodeId& to) {
-  if (reliefs_.empty()) {
+  if (targets_.empty()) {
     tasks_.post([this] { move_next(); });
   }
-  reliefs_[slot] = to;
+  targets_[slot] = to;
 }
 
 void Rebalancer::move_for_failed_starts(const std::string& slot, const base::NodeId& to) {
@@ -130,49 +130,50 @@ void Rebalancer::move_for_failed_starts(const std::string& slot, const base::Nod
 }
 
 bool Rebalancer::has_come_within(const std::string& slot, base::Duration time) const {
-  const auto guest = guests_.find(slot);
-  return guest != guests_.end() && system_.clock().now() < guest->second.since + time;
+  const auto offloaded = offloaded_.find(slot);
+  return offloaded != offloaded_.end() && system_.clock().now() < offloaded->second.since + time;
 }
 
-std::vector<registry::Misplaced> Rebalancer::avoiding_guests(base::Duration time) const {
+std::vector<registry::Misplaced> Rebalancer::slots_avoiding_home(base::Duration time) const {
   const base::TimePoint now = system_.clock().now();
   std::vector<registry::Misplaced> all = claims_.cluster().misplaced(now, true);
   std::erase_if(all, [&](const registry::Misplaced& each) {
-    const auto guest = guests_.find(each.name);
-    return guest == guests_.end() || guest->second.avoids != each.wanted ||
-           guest->second.is_sent_home || now < guest->second.since + time;
+    const auto offloaded = offloaded_.find(each.name);
+    return offloaded == offloaded_.end() || offloaded->second.avoids != each.wanted ||
+           offloaded->second.is_sent_home || now < offloaded->second.since + time;
   });
   return all;
 }
 
 void Rebalancer::send_home(const std::string& slot) {
-  if (const auto guest = guests_.find(slot); guest != guests_.end()) {
-    guest->second.is_sent_home = true;
+  if (const auto offloaded = offloaded_.find(slot); offloaded != offloaded_.end()) {
+    offloaded->second.is_sent_home = true;
   }
 }
 
 void Rebalancer::note_busy(const std::string& slot) {
-  if (const auto guest = guests_.find(slot); guest != guests_.end()) {
-    guest->second.busy_at = system_.clock().now();
+  if (const auto offloaded = offloaded_.find(slot); offloaded != offloaded_.end()) {
+    offloaded->second.busy_at = system_.clock().now();
   }
 }
 
-/// Without the guests that are still needed here, so that no move by load swings back.
+/// Without the offloaded slots that are still needed here, so that no move by load swings back.
 std::vector<registry::Misplaced> Rebalancer::misplaced(bool is_quiet) const {
   const base::TimePoint now = system_.clock().now();
   std::vector<registry::Misplaced> all = claims_.cluster().misplaced(now, is_quiet);
   std::erase_if(all, [&](const registry::Misplaced& each) {
-    const auto found = guests_.find(each.name);
-    if (found == guests_.end()) {
+    const auto found = offloaded_.find(each.name);
+    if (found == offloaded_.end()) {
       return false;
     }
-    const Guest& guest = found->second;
-    // After an outage of all nodes, most slots are guests. They must not keep a new node empty,
+    const Offloaded& offloaded = found->second;
+    // After an outage of all nodes, most slots are offloaded. They must not keep a new node empty,
     // nor one that was mended, which an operator shows by a restart or by an order.
-    const bool is_needed = guest.avoids.name.empty()
-                               ? !is_quiet || now < guest.busy_at + guest_ordered_idle_max
-                               : !is_quiet && each.wanted == guest.avoids && !guest.is_sent_home;
-    return is_needed && now < guest.busy_at + guest_idle_max;
+    const bool is_needed =
+        offloaded.avoids.name.empty()
+            ? !is_quiet || now < offloaded.busy_at + offloaded_idle_max_by_command
+            : !is_quiet && each.wanted == offloaded.avoids && !offloaded.is_sent_home;
+    return is_needed && now < offloaded.busy_at + offloaded_idle_max;
   });
   return all;
 }
@@ -202,11 +203,11 @@ Task<> Rebalancer::move_batches() {
 Task<> Rebalancer::move_slot(Move move, std::shared_ptr<void> /*batch*/) {
   // 1. Ask the actors whether they are pinned. One whose handler hangs must not hold up the batch.
   base::TimePoint deadline = tasks_.now() + takeover_time_max;
-  const Surveys surveys = co_await survey(std::vector{move.slot}, deadline);
+  const PinsBySlot pins_of = co_await inspect(std::vector{move.slot}, deadline);
   if (move.is_settled.is_raised()) {
     co_return;
   }
-  if (const auto pins = surveys.find(move.slot); pins != surveys.end()) {
+  if (const auto pins = pins_of.find(move.slot); pins != pins_of.end()) {
     pinned_.note_attempt(move.slot, pins->second, tasks_.now());
     if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
       has_slot_stayed_ = true;
@@ -214,12 +215,13 @@ Task<> Rebalancer::move_slot(Move move, std::shared_ptr<void> /*batch*/) {
     }
     // 2. Let them end. The Catalog gives the slot away after the last one.
     if (may_begin(move, pins->second)) {
-      catalog_.begin_move(move.slot, move.relief, move.is_failing);
+      catalog_.begin_move(move.slot, move.target, move.is_failing);
       if (move.is_unpinned) {
         pinned_.forget(move.slot);
         actor_drain_.empty_slot(move.slot, slot_drain_time);
         deadline = tasks_.now() + slot_drain_time + slot_drain_grace;
-      } else if (!move.is_failing) {  // then no working actor waits, and starts use up their restarts
+      } else if (!move.is_failing) {  // then no working actor waits, and starts use up their
+                                      // restarts
         deadline = std::min(deadline, tasks_.now() + move_time_max);
       }
       if (co_await move.is_settled.wait(deadline)) {
@@ -265,7 +267,7 @@ void Rebalancer::call_off(const std::string& slot) {
 bool Rebalancer::choose_batch() {
   std::size_t actors = 0;
   std::size_t slots_max = 0;
-  const auto add = [&](const std::string& slot, const base::NodeId& relief) {
+  const auto add = [&](const std::string& slot, const base::NodeId& target) {
     const Catalog::Slot* held = catalog_.find_slot(slot);
     actors += held != nullptr ? held->actors : 0;
     if (moves_.empty()) {
@@ -275,12 +277,12 @@ bool Rebalancer::choose_batch() {
     } else if (moves_.size() == slots_max || actors > batch_actors_max) {
       return false;
     }
-    moves_.try_emplace(slot, Move{slot, Signal{tasks_}, relief, failing_.erase(slot) > 0,
+    moves_.try_emplace(slot, Move{slot, Signal{tasks_}, target, failing_.erase(slot) > 0,
                                   unpinned_.erase(slot) > 0});
     return true;
   };
-  while (!reliefs_.empty() && add(reliefs_.begin()->first, reliefs_.begin()->second)) {
-    reliefs_.erase(reliefs_.begin());
+  while (!targets_.empty() && add(targets_.begin()->first, targets_.begin()->second)) {
+    targets_.erase(targets_.begin());
   }
   const base::TimePoint now = system_.clock().now();
   for (const registry::Misplaced& each : misplaced(moves_now_)) {
@@ -298,8 +300,8 @@ bool Rebalancer::choose_batch() {
   return !moves_.empty();
 }
 
-Task<Rebalancer::Surveys> Rebalancer::survey(std::vector<std::string> slots,
-                                             base::TimePoint deadline) {
+Task<Rebalancer::PinsBySlot> Rebalancer::inspect(std::vector<std::string> slots,
+                                                 base::TimePoint deadline) {
   std::map<std::string, std::pair<Signal, std::shared_ptr<PinnedSlots::Answers>>> asked;
   for (const std::string& slot : slots) {
     const auto answers = std::make_shared<PinnedSlots::Answers>();
@@ -308,18 +310,18 @@ Task<Rebalancer::Surveys> Rebalancer::survey(std::vector<std::string> slots,
       // An actor that does not run yet drops the call, and is not pinned.
       (void)system_.call(system_.ref_of(actor), [answers, token, &answer = (*answers)[name]] {
         const auto self = actors::Activation::current();
-        const actors::Tie tie = self.tie();
-        answer = PinnedSlots::Answer{tie, tie == actors::Tie::work && self.has_stalled_delivery()};
+        const actors::Tie pin = self.pin();
+        answer = PinnedSlots::Answer{pin, pin == actors::Tie::work && self.has_stalled_delivery()};
       });
     }
   }
-  Surveys surveys;
+  PinsBySlot pins_of;
   for (const auto& [slot, each] : asked) {
     if (co_await each.first.wait(deadline)) {
-      surveys[slot] = pinned_.note_survey(slot, *each.second, tasks_.now());
+      pins_of[slot] = pinned_.note_inspection(slot, *each.second, tasks_.now());
     }
   }
-  co_return surveys;
+  co_return pins_of;
 }
 
 Task<std::vector<control::MoveRow>> Rebalancer::plan(bool moves_pinned) {
@@ -349,13 +351,14 @@ Task<std::vector<control::MoveRow>> Rebalancer::plan(bool moves_pinned) {
 Task<> Rebalancer::count_in(control::MoveRow* row, std::string slot, bool moves_pinned,
                             std::array<std::shared_ptr<void>, 2> /*tokens*/) {
   // Without a deadline an order would fail, and be carried out whenever that handler returns.
-  const Surveys surveys = co_await survey(std::vector{slot}, tasks_.now() + plan_survey_time_max);
-  if (surveys.empty()) {
+  const PinsBySlot pins_of =
+      co_await inspect(std::vector{slot}, tasks_.now() + plan_inspection_time_max);
+  if (pins_of.empty()) {
     ++row->stay;
     row->why = fmt::format("an actor of the slot '{}' does not answer", slot);
     co_return;
   }
-  const Pins& pins = surveys.at(slot);
+  const Pins& pins = pins_of.at(slot);
   const bool moves = pins.first.empty() || (moves_pinned && may_be_unpinned(slot));
   row->why = pins.first.empty() ? row->why : pins.first;
   ++(moves ? row->slots : row->stay);
@@ -393,7 +396,7 @@ void Rebalancer::describe_pins() {
           "{}{} has less than half of its share of {}, because pinned actors keep {} slots here "
           "({}): {}",
           pins_.empty() ? "" : "; ", key.second.name, key.first, to.pinned, to.example.first,
-          remedy_for(to.example.tie));
+          remedy_for(to.example.pin));
     }
   }
 }
@@ -419,16 +422,16 @@ void Rebalancer::on_changed(const registry::Record& record) {
   const bool is_here = registry::is_held(record.state) && record.holder == system_.node();
   if (is_here && registry::was_moved_for_load(record)) {
     const base::TimePoint now = system_.clock().now();
-    guests_.try_emplace(record.name, Guest{now, now, record.avoids});
+    offloaded_.try_emplace(record.name, Offloaded{now, now, record.avoids});
   } else {
-    guests_.erase(record.name);
+    offloaded_.erase(record.name);
   }
   if (!is_here) {
     pinned_.forget(record.name);
   }
   if (move != moves_.end() && record.state != registry::NameState::starting &&
       (held == nullptr || held->state != Catalog::Slot::State::moving)) {
-    const bool is_by_load = !move->second.relief.name.empty() && !move->second.is_failing;
+    const bool is_by_load = !move->second.target.name.empty() && !move->second.is_failing;
     moves_by_load_ += !is_here && is_by_load ? 1 : 0;
     backoffs_.erase(record.name);
     moves_.extract(move).mapped().is_settled.raise();

@@ -20,17 +20,17 @@ namespace troupe::node {
 ///
 /// The names of a pattern such as "account/*" are divided into 256 slots, and a node holds whole
 /// slots. For example, n1 holds all of them when n2 joins. Both compute that n2 should have half,
-/// so the Rebalancer of n1 calls move_slot() for each of those slots. An actor is *pinned* if it has
-/// something that a move would lose, such as a timer, or state that is not stored.
+/// so the Rebalancer of n1 calls move_slot() for each of those slots. An actor is *pinned* if it
+/// has something that a move would lose, such as a timer, or state that is not stored.
 ///
 /// Balance is worth neither a loss nor a long wait. So a slot stays if an actor is pinned or takes
 /// too long, and is tried again after a backoff. Slots move in batches, which share their commits.
 /// PinnedSlots remembers why they stay.
 ///
-/// The LoadBalancer also sends busy slots to a node with less load, the *relief*. Such a slot is a
-/// *guest* there. It stays while it is busy, or the steps above would send it straight back. A slot
-/// that FailingSlots gives away is a guest too, but it only avoids the node at which it has failed.
-/// It follows a new deal and an operator's order, busy or not.
+/// The LoadBalancer also *offloads* busy slots to a node with less load. Such a slot stays there
+/// while it is busy, or its share would send it straight back. A slot that FailingSlots gives away
+/// is offloaded too, but it only avoids the node at which it has failed. It follows a new deal and
+/// an operator's command, busy or not.
 ///
 /// Owned by the cluster thread.
 class Rebalancer {
@@ -38,8 +38,8 @@ class Rebalancer {
   /// A batch has at least one slot, and otherwise at most so many slots and awake actors.
   static constexpr std::size_t batch_slots_max = 64;
   static constexpr std::size_t batch_actors_max = 256;
-  /// A slot that has come for its load, a guest, goes home when it has not been busy for so long.
-  static constexpr base::Duration guest_idle_max = std::chrono::hours{1};
+  /// A slot that has come for its load goes home when it has not been busy for so long.
+  static constexpr base::Duration offloaded_idle_max = std::chrono::hours{1};
 
   Rebalancer(ClusterLoop& loop, actors::ActorSystem& system, const Claims& claims, Catalog& catalog,
              Locator& locator, TreeSupervisor& trees, ActorDrain& actor_drain)
@@ -51,7 +51,7 @@ class Rebalancer {
         trees_(trees),
         actor_drain_(actor_drain) {}
 
-  /// Looks for slots to move each second, until stop().
+  /// Checks for slots to move each second, until stop().
   void start();
   void stop() { is_stopped_ = true; }
   void reset();
@@ -66,13 +66,14 @@ class Rebalancer {
   /// The same for a slot whose starts fail here. It waits for those that are under way.
   void move_for_failed_starts(const std::string& slot, const base::NodeId& to);
   /// Asks the actors of these slots. Leaves out a slot if one of them has not answered in time.
-  using Surveys = std::map<std::string, Pins>;
-  Task<Surveys> survey(std::vector<std::string> slots, base::TimePoint deadline = base::time_never);
-  [[nodiscard]] bool has_guests() const { return !guests_.empty(); }
+  using PinsBySlot = std::map<std::string, Pins>;
+  Task<PinsBySlot> inspect(std::vector<std::string> slots,
+                           base::TimePoint deadline = base::time_never);
+  [[nodiscard]] bool has_offloaded_slots() const { return !offloaded_.empty(); }
   [[nodiscard]] bool has_come_within(const std::string& slot, base::Duration time) const;
-  /// The guests that have come for failed starts at least `time` ago, and wait for their node.
-  [[nodiscard]] std::vector<registry::Misplaced> avoiding_guests(base::Duration time) const;
-  /// Such a guest moves like any other slot from now on.
+  /// The slots that have come for failed starts at least `time` ago, and wait for their node.
+  [[nodiscard]] std::vector<registry::Misplaced> slots_avoiding_home(base::Duration time) const;
+  /// Such a slot moves like any other slot from now on.
   void send_home(const std::string& slot);
   void note_busy(const std::string& slot);
   [[nodiscard]] std::uint64_t moves_by_load() const { return moves_by_load_; }
@@ -85,12 +86,12 @@ class Rebalancer {
  private:
   struct Move {
     std::string slot;
-    Signal is_settled;  ///< its record shows that the slot has another holder, or stays
-    base::NodeId relief{};  ///< empty unless it moves for its load, or is failing
+    Signal is_settled;      ///< its record shows that the slot has another holder, or stays
+    base::NodeId target{};  ///< empty unless it moves for its load, or is failing
     bool is_failing = false;
     bool is_unpinned = false;
   };
-  struct Guest {
+  struct Offloaded {
     base::TimePoint since{};
     base::TimePoint busy_at{};
     base::NodeId avoids{};  ///< empty if it has come for its load
@@ -122,9 +123,9 @@ class Rebalancer {
   TreeSupervisor& trees_;
   ActorDrain& actor_drain_;
   std::map<std::string, Move> moves_;            ///< of the present batch
-  std::map<std::string, base::NodeId> reliefs_;  ///< for the next one
+  std::map<std::string, base::NodeId> targets_;  ///< for the next one
   std::set<std::string> failing_;                ///< those of them whose starts fail
-  std::map<std::string, Guest> guests_;
+  std::map<std::string, Offloaded> offloaded_;
   std::map<std::string, Retry> backoffs_;
   PinnedSlots pinned_;
   std::string pins_;

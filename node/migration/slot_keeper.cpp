@@ -14,8 +14,8 @@ bool SlotKeeper::would_keep(const std::string& slot) const {
 Task<> SlotKeeper::close_after_handlers(registry::StopHere order) {
   const registry::Record* record = claims_.cluster().find(order.name);
   // No actor may work on in a slot that is not this node's any more (G10).
-  const bool is_ours =
-      record != nullptr && record->epoch == order.epoch && record->holder == claims_.cluster().self().id;
+  const bool is_ours = record != nullptr && record->epoch == order.epoch &&
+                       record->holder == claims_.cluster().self().id;
   if (kept_.erase(order.name) == 0 && is_ours && would_keep(order.name)) {
     // The drain waits for children too, so they would stall the slot as a handler does.
     const Kept& kept =

@@ -12,7 +12,7 @@ class SlotKeeperTest : public WithCatalog {
     ASSERT_EQ(add("job/1"), 1);
     ASSERT_EQ(find("job/1").tell(Add{ms}), base::Outcome::accepted);
     run_for(10ms);
-    slot = claims.place_of("job/1").slot;
+    slot = claims.location_of("job/1").slot;
     keeper.start({.may_keep = [](const auto& /*unused*/) { return true; },
                   .long_time = 1s,
                   .end = clock.now() + 5s});

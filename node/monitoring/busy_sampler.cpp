@@ -9,12 +9,12 @@ namespace troupe::node {
 
 namespace {
 
-constexpr std::chrono::microseconds look_interval{10'000};
-/// While the threads are nearly idle, looks would be most of a node's work.
-constexpr std::chrono::microseconds rare_look_interval{50'000};
-constexpr base::Duration rare_looks_after = std::chrono::seconds{2};
-/// A look that comes late does not blame one actor for all that time.
-constexpr base::Duration look_weight_max = 8 * look_interval;
+constexpr std::chrono::microseconds sample_interval{10'000};
+/// While the threads are nearly idle, samples would be most of a node's work.
+constexpr std::chrono::microseconds rare_sample_interval{50'000};
+constexpr base::Duration rare_samples_after = std::chrono::seconds{2};
+/// A sample that comes late does not blame one actor for all that time.
+constexpr base::Duration sample_weight_max = 8 * sample_interval;
 
 }  // namespace
 
@@ -41,28 +41,28 @@ void BusySampler::begin_second() {
                         });
   turns_before_ = std::move(turns);
   if (has_work && timer_ == 0) {
-    look_later();
+    sample_later();
   } else if (!has_work && timer_ != 0) {
     (void)system_.timers().cancel(std::exchange(timer_, 0));
   }
 }
 
-void BusySampler::look_later() {
-  looked_at_ = system_.clock().now();
+void BusySampler::sample_later() {
+  sampled_at_ = system_.clock().now();
   const auto interval =
-      looked_at_ < busy_at_ + rare_looks_after ? look_interval : rare_look_interval;
+      sampled_at_ < busy_at_ + rare_samples_after ? sample_interval : rare_sample_interval;
   const std::chrono::microseconds more{random_.below(interval.count())};
-  timer_ = system_.timers().add(looked_at_ + interval / 2 + more, [this] { look(); });
+  timer_ = system_.timers().add(sampled_at_ + interval / 2 + more, [this] { sample(); });
   system_.timers().set_slack(timer_);
 }
 
-void BusySampler::look() {
+void BusySampler::sample() {
   if (timer_ == 0) {
     return;  // it was due already when it was cancelled
   }
   actors::Observer& observer = system_.core().observer();
-  const base::Duration weight = std::min(system_.clock().now() - looked_at_, look_weight_max);
-  load_.add_look(workers_.load ? workers_.load() : 0);
+  const base::Duration weight = std::min(system_.clock().now() - sampled_at_, sample_weight_max);
+  load_.add_sample(workers_.load ? workers_.load() : 0);
   std::uint32_t thread = 0;
   for (const actors::CurrentTurn& turn : turns()) {
     const bool has_own_thread = thread++ >= workers_.count;
@@ -78,7 +78,7 @@ void BusySampler::look() {
       observer.note_busy(busy.kind, weight);
     }
   }
-  look_later();
+  sample_later();
 }
 
 std::vector<BusySampler::Busy> BusySampler::recent() const {

@@ -21,7 +21,7 @@ struct WorkerGauge {
 };
 
 /// Finds the busy actors by looking at what each thread runs, about 100 times a second. The
-/// intervals are uneven, so that it does not fall in step with a timer. It looks less often while
+/// intervals are uneven, so that it does not fall in step with a timer. It samples less often while
 /// it finds none at work, and rests while all threads do.
 ///
 /// Owned by the cluster thread, which runs its timer.
@@ -51,8 +51,8 @@ class BusySampler {
 
  private:
   [[nodiscard]] std::vector<actors::CurrentTurn> turns() const;
-  void look();
-  void look_later();
+  void sample();
+  void sample_later();
 
   actors::ActorSystem& system_;
   const WorkerGauge& workers_;
@@ -60,8 +60,8 @@ class BusySampler {
   base::Random random_;
   std::deque<std::map<base::ActorId, Busy>> seconds_{1};
   std::vector<actors::CurrentTurn> turns_before_;
-  base::TimePoint looked_at_;
-  base::TimePoint busy_at_;       ///< of the last look that found a thread at work
+  base::TimePoint sampled_at_;
+  base::TimePoint busy_at_;       ///< of the last sample that found a thread at work
   actors::Timers::Id timer_ = 0;  ///< 0 while it rests
 };
 

@@ -6,7 +6,7 @@
 
 namespace troupe::node {
 
-void CrashWatch::look(const actors::EventRing& events, base::TimePoint now) {
+void CrashWatch::poll(const actors::EventRing& events, base::TimePoint now) {
   std::erase_if(by_kind_, [now](const auto& each) { return each.second.last + pause_max <= now; });
   for (const actors::EventRing::Group& group : events.since(last_change_)) {
     last_change_ = std::max(last_change_, group.change);

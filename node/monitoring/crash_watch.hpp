@@ -26,7 +26,7 @@ class CrashWatch {
   static constexpr std::uint64_t crashes_min = 3;
 
   /// Reads the events that are new since the last call.
-  void look(const actors::EventRing& events, base::TimePoint now);
+  void poll(const actors::EventRing& events, base::TimePoint now);
   /// The kind with most crashes, and the cure. Empty if no kind keeps crashing.
   [[nodiscard]] std::string text(const std::string& node) const;
 

@@ -15,12 +15,12 @@ class CrashWatchTest : public ::testing::Test {
     for (int i = 0; i < times; ++i) {
       clock_.advance(pause);
       events_.add(incident);
-      watch_.look(events_, clock_.now());
+      watch_.poll(events_, clock_.now());
     }
   }
   std::string text_after(base::Duration time) {
     clock_.advance(time);
-    watch_.look(events_, clock_.now());
+    watch_.poll(events_, clock_.now());
     return watch_.text("n1");
   }
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <utility>
 
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/system/observer.hpp"
 #include "jobs/admin/job_views.hpp"
@@ -76,7 +76,7 @@ void note_grouped_jobs(control::WorkLoadReply& load, const std::string& pool) {
     return;
   }
   for (const control::ReceiverLoad& row : load.receivers) {
-    const bool may_cover = row.receiver == actors::WorkBook::queue_of(pool, true);
+    const bool may_cover = row.receiver == actors::WorkCounters::queue_of(pool, true);
     if (may_cover && row.receiver != pool && node::open_jobs({{row}}) + row.failed > 0) {
       load.partial.push_back({"grouped", "jobs of this pool may count under '" + row.receiver +
                                              "'; `troupe work ls --pool` tells them apart"});
@@ -129,10 +129,10 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system, const WorkerCo
     row_of_pool(reply, pool).workers = count.all;
   }
   for (const actors::RunningJob& job : system.core().runs().running()) {
-    if (const std::string pool = actors::WorkBook::group_of(job.receiver, true);
+    if (const std::string pool = actors::WorkCounters::group_of(job.receiver, true);
         workers.contains(pool)) {
       control::ReceiverLoad& row = row_of_pool(reply, pool);
-      // A handler that ignores its stop has lost its place.
+      // A handler that ignores its stop has lost its worker slot.
       row.busy_workers = std::min(row.busy_workers + 1, row.workers);
     }
   }
@@ -143,7 +143,7 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system, const WorkerCo
   }
   for (const auto& [pool, sites] :
        system.core().observer().work().quarantined(system.clock().now())) {
-    auto& all = row_of_pool(reply, actors::WorkBook::group_of(pool, true)).quarantined;
+    auto& all = row_of_pool(reply, actors::WorkCounters::group_of(pool, true)).quarantined;
     all.insert(all.end(), sites.begin(), sites.end());
   }
   if (system.core().observer().work().lacks_senders()) {

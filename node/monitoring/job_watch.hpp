@@ -17,7 +17,7 @@ struct WorkerCount {
   std::uint64_t all = 0;
   std::uint64_t busy = 0;  ///< with a job, an ask or a tell
 };
-/// By actors::WorkBook::group_of().
+/// By actors::WorkCounters::group_of().
 using WorkerCounts = std::map<std::string, WorkerCount>;
 
 /// Of the senders and the workers on this node.

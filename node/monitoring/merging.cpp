@@ -63,18 +63,18 @@ control::TopReply merge_top(const std::vector<control::TopReply>& parts,
                             const control::Top& wanted) {
   control::TopReply all;
   std::map<std::string, control::KindLoad> kinds;
-  std::map<std::pair<std::string, std::string>, std::size_t> places;
+  std::map<std::pair<std::string, std::string>, std::size_t> indexes;
   for (const control::TopReply& part : parts) {
     all.commit_ms = std::max(all.commit_ms, part.commit_ms);
     for (const control::KindLoad& row : part.kinds) {
       add_kind_load(kinds[row.kind], row);
     }
     for (const control::ActorLoad& row : part.actors) {
-      const auto [place, is_new] = places.try_emplace({row.name, row.node}, all.actors.size());
+      const auto [found_at, is_new] = indexes.try_emplace({row.name, row.node}, all.actors.size());
       if (is_new) {
         all.actors.push_back(row);
       } else {
-        add_actor_load(all.actors[place->second], row);
+        add_actor_load(all.actors[found_at->second], row);
       }
     }
   }

@@ -355,9 +355,10 @@ void add_troubles(Families& to, const MetricsSnapshot& from) {
   }
   to.gauge("troupe_schedule_trouble", "1 for a schedule of a client that needs a person.");
   for (const TroubledSchedule& schedule : from.schedules) {
-    to.value(1.0, {{"schedule", base::escaped(schedule.name)},
-                   {"receiver", base::escaped(actors::WorkBook::group_of(schedule.receiver, true))},
-                   {"trouble", schedule.trouble}});
+    to.value(1.0,
+             {{"schedule", base::escaped(schedule.name)},
+              {"receiver", base::escaped(actors::WorkCounters::group_of(schedule.receiver, true))},
+              {"trouble", schedule.trouble}});
   }
 }
 

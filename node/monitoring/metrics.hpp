@@ -9,7 +9,7 @@
 #include "actors/jobs/pool_rules.hpp"
 #include "actors/observe/kind_figures.hpp"
 #include "actors/observe/own_metrics.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/system/blocking_calls.hpp"
 #include "base/clock.hpp"
 #include "transport/transport.hpp"

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <utility>
 
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/system/observer.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
@@ -73,15 +73,15 @@ void NodeWatch::begin_second() {
   parts_.name_pools();
   observer_.work().note_time(parts_.system.clock().now());
   parts_.system.core().runs().sample_progress();
-  book_.add(read(), unix_ms(parts_.system.clock().wall_now()));
+  rates_.add(read(), unix_ms(parts_.system.clock().wall_now()));
   topic_clients_.drop_unused();
   if (base::Log::enabled(base::LogLevel::info)) {
     log_events();
   }
 }
 
-LoadBook::Reading NodeWatch::read() const {
-  LoadBook::Reading reading{parts_.system.clock().now(), observer_.figures(), parts_.commits()};
+LoadRates::Reading NodeWatch::read() const {
+  LoadRates::Reading reading{parts_.system.clock().now(), observer_.figures(), parts_.commits()};
   for (const actors::KindId kind : hidden_) {
     reading.kinds.erase(kind);
   }
@@ -116,9 +116,9 @@ actors::AnyRef NodeWatch::service() {
 
 control::TopReply NodeWatch::load(std::vector<control::ActorLoad> queues) const {
   const base::Clock& clock = parts_.system.clock();
-  control::TopReply load = book_.until(read());
+  control::TopReply load = rates_.until(read());
   load.actors = std::move(queues);
-  const double seconds = book_.seconds_until(clock.now());
+  const double seconds = rates_.seconds_until(clock.now());
   for (const BusySampler::Busy& busy : sampler_.recent()) {
     const auto running = parts_.system.activation_of(busy.actor);
     load.actors.push_back({.name = busy.name,
@@ -147,7 +147,7 @@ control::TopReply NodeWatch::load(std::vector<control::ActorLoad> queues) const 
 }
 
 control::HistoryReply NodeWatch::history() const {
-  return {{book_.history().begin(), book_.history().end()}};
+  return {{rates_.history().begin(), rates_.history().end()}};
 }
 
 control::EventsReply NodeWatch::events(const control::Events& request) const {

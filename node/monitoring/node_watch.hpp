@@ -12,7 +12,7 @@
 #include "jobs/admin/queue_counts.hpp"
 #include "node/monitoring/busy_sampler.hpp"
 #include "node/monitoring/job_watch.hpp"
-#include "node/monitoring/load_book.hpp"
+#include "node/monitoring/load_rates.hpp"
 #include "node/monitoring/topic_clients.hpp"
 
 namespace troupe::node {
@@ -74,7 +74,7 @@ class NodeWatch {
   [[nodiscard]] control::SpansReply spans(const base::TraceContext& trace) const;
 
  private:
-  [[nodiscard]] LoadBook::Reading read() const;
+  [[nodiscard]] LoadRates::Reading read() const;
   void log_events() const;
 
   const Parts parts_;
@@ -82,7 +82,7 @@ class NodeWatch {
   /// Those who look are not shown.
   const std::vector<actors::KindId> hidden_;
   BusySampler sampler_;
-  LoadBook book_;
+  LoadRates rates_;
   TopicClients topic_clients_;
   const std::shared_ptr<QueueCounts> queue_counts_;
   std::uint64_t told_mark_changes_ = 0;

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 
 namespace troupe::node {
 
@@ -157,12 +157,12 @@ void judge_without_workers(control::ReceiverLoad& load, bool has_messages) {
 void judge_health(control::WorkLoadReply& load, control::RunningJobsReply runs) {
   std::map<std::string, std::vector<control::RunningJob>> by_receiver;
   for (control::RunningJob& run : runs.jobs) {
-    by_receiver[actors::WorkBook::group_of(run.receiver, true)].push_back(std::move(run));
+    by_receiver[actors::WorkCounters::group_of(run.receiver, true)].push_back(std::move(run));
   }
   for (control::ReceiverLoad& row : load.receivers) {
     judge_health(row, by_receiver[row.receiver],
                  !load.partial.empty() || !runs.unanswered.empty() ||
-                     actors::WorkBook::group_of(row.receiver, row.is_pool) != row.receiver);
+                     actors::WorkCounters::group_of(row.receiver, row.is_pool) != row.receiver);
   }
 }
 

@@ -106,7 +106,7 @@ class SpanExporter final : public actors::Actor {
   static constexpr base::Duration stop_time_max = std::chrono::seconds{2};
   static constexpr base::Backoff backoff{std::chrono::seconds{1}, std::chrono::seconds{30}};
 
-  actors::SpanBook& book() { return system().core().observer().spans(); }
+  actors::SpanBuffer& buffer() { return system().core().observer().spans(); }
 
   void go_on_after(base::Duration pause) {
     (void)actors::Activation{*this}.call_later(pause, [this] { go_on_after(step()); });
@@ -122,8 +122,8 @@ class SpanExporter final : public actors::Actor {
 
   /// Returns false if no span waits.
   bool begin_post() {
-    const actors::SpanBook::Batch batch = book().read(next_, settings_.batch_spans_max);
-    book().count_unexported(batch.dropped);
+    const actors::SpanBuffer::Batch batch = buffer().read(next_, settings_.batch_spans_max);
+    buffer().count_unexported(batch.dropped);
     next_ += batch.dropped;
     if (batch.spans.empty()) {
       return false;
@@ -151,7 +151,7 @@ class SpanExporter final : public actors::Actor {
     }
     failures_ = 0;
     next_ += post_spans_;
-    book().count_unexported(verdict.rejected_spans);
+    buffer().count_unexported(verdict.rejected_spans);
     return post_spans_ == settings_.batch_spans_max ? base::Duration{} : settings_.interval;
   }
 

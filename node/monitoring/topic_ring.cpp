@@ -31,19 +31,19 @@ void TopicRing::skip(std::uint64_t count) {
 }
 
 control::ListenReply TopicRing::read(const std::string& after) const {
-  std::uint64_t place = last_ + 1;
+  std::uint64_t position = last_ + 1;
   if (after.starts_with(prefix_)) {
-    std::from_chars(after.data() + prefix_.size(), after.data() + after.size(), place);
+    std::from_chars(after.data() + prefix_.size(), after.data() + after.size(), position);
   }
-  if (place > last_) {
+  if (position > last_) {
     return {.missed = after.empty() ? 0 : -1, .next = end()};
   }
-  auto entry = std::ranges::upper_bound(entries_, place, {}, &Entry::number);
+  auto entry = std::ranges::upper_bound(entries_, position, {}, &Entry::number);
   const bool has_more = entry != entries_.end();
-  const bool is_counted = (has_more ? entry->uncounted_before : uncounted_) <= place;
+  const bool is_counted = (has_more ? entry->uncounted_before : uncounted_) <= position;
   std::uint64_t reached = has_more ? entry->number - 1 : last_;
   control::ListenReply reply{.missed =
-                                 is_counted ? static_cast<std::int64_t>(reached - place) : -1};
+                                 is_counted ? static_cast<std::int64_t>(reached - position) : -1};
   for (std::size_t bytes = 0;
        entry != entries_.end() && entry->number == reached + 1 && bytes < reply_bytes; ++entry) {
     reply.messages.push_back({id_of(++reached), entry->message, entry->body});

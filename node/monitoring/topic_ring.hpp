@@ -8,7 +8,7 @@
 
 namespace troupe::node {
 
-/// The last messages of a topic, for readers that each have their own place. When it is full it
+/// The last messages of a topic, for readers that each have their own position. When it is full it
 /// drops the oldest, and readers learn how many they have missed. Not thread-safe.
 class TopicRing {
  public:
@@ -16,7 +16,7 @@ class TopicRing {
   /// A reply ends with the message that exceeds this.
   static constexpr std::size_t reply_bytes = std::size_t{48} << 10U;
 
-  /// `series` tells its places from those of other rings.
+  /// `series` tells its positions from those of other rings.
   explicit TopicRing(std::uint64_t series);
 
   void add(std::string message, base::Bytes body);
@@ -24,7 +24,7 @@ class TopicRing {
   void skip(std::uint64_t count);
   /// See control::Listen.
   [[nodiscard]] control::ListenReply read(const std::string& after) const;
-  /// The place behind all that it has.
+  /// The position behind all that it has.
   [[nodiscard]] std::string end() const { return id_of(last_); }
 
  private:

@@ -6,7 +6,7 @@
 
 namespace troupe::node {
 
-void UnreadableWatch::look(const actors::EventRing& events, const actors::PeerTypes& peers,
+void UnreadableWatch::poll(const actors::EventRing& events, const actors::PeerTypes& peers,
                            base::TimePoint now) {
   if (ends_at_ <= now) {
     text_.clear();

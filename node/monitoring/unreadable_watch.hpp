@@ -19,7 +19,7 @@ class UnreadableWatch {
   static constexpr base::Duration pause_max = std::chrono::seconds{30};
 
   /// Reads the events that are new since the last call.
-  void look(const actors::EventRing& events, const actors::PeerTypes& peers, base::TimePoint now);
+  void poll(const actors::EventRing& events, const actors::PeerTypes& peers, base::TimePoint now);
   /// The last such work, and the cure. Empty if there is none.
   [[nodiscard]] const std::string& text() const { return text_; }
 

@@ -11,7 +11,7 @@ class UnreadableWork : public ::testing::Test {
     events_.add({.what = "unreadable", .actor = "lot/1", .message = "Close", .type_id = 7});
   }
   const std::string& text() {
-    watch_.look(events_, peers_, clock_.now());
+    watch_.poll(events_, peers_, clock_.now());
     return watch_.text();
   }
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "node/monitoring/load_book.hpp"
+#include "node/monitoring/load_rates.hpp"
 #include "node/monitoring/topic_ring.hpp"
 
 namespace troupe::node {
@@ -43,9 +43,9 @@ TEST(TopicRing, TellsOfAnUnknownGapAtItsPlace) {
   }
 }
 
-TEST(LoadBook, KeepsTenSecondsByKindAndTenMinutesInAll) {
-  LoadBook book;
-  LoadBook::Reading reading;
+TEST(LoadRates, KeepsTenSecondsByKindAndTenMinutesInAll) {
+  LoadRates book;
+  LoadRates::Reading reading;
   for (std::int64_t second = 0; second < 1'000; ++second) {
     book.add(reading, second * 1'000);
     reading.time += std::chrono::seconds{1};

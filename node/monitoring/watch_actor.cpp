@@ -16,7 +16,7 @@ namespace {
 
 constexpr base::Duration node_answer_time = std::chrono::milliseconds{800};
 constexpr base::Duration fresh_sum_wait_max = std::chrono::milliseconds{500};
-constexpr base::Duration fresh_sum_look_interval = std::chrono::milliseconds{1};
+constexpr base::Duration fresh_sum_poll_interval = std::chrono::milliseconds{1};
 constexpr int work_load_rounds_max = 2;
 constexpr base::Duration walk_interval = std::chrono::seconds{1};
 constexpr base::Duration events_interval = std::chrono::milliseconds{500};
@@ -162,7 +162,7 @@ actors::Task<control::WorkLoadReply> WatchActor::on(SumMarks /*unused*/) {
   QueueCounts& counts = watch_.queue_counts();
   const base::TimePoint until = now() + fresh_sum_wait_max;
   for (const std::uint64_t sum = counts.next_sum(); counts.pursue(sum) && now() < until;) {
-    co_await delay(fresh_sum_look_interval);
+    co_await delay(fresh_sum_poll_interval);
   }
   co_return counts.read().load(wall_now());
 }

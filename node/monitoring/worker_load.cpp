@@ -12,18 +12,18 @@ constexpr double counted_load_max = 8;
 
 }  // namespace
 
-void WorkerLoad::add_look(double load) {
+void WorkerLoad::add_sample(double load) {
   sum_ += std::min(load, counted_load_max);
-  ++looks_;
-  full_looks_ += load >= 1 ? 1 : 0;
+  ++samples_;
+  full_samples_ += load >= 1 ? 1 : 0;
 }
 
 void WorkerLoad::begin_second() {
-  before_last_ = std::exchange(last_, looks_ > 0 ? sum_ / looks_ : 0);
-  const bool was_overloaded = last_ >= overload && 5 * full_looks_ >= 4 * looks_;
+  before_last_ = std::exchange(last_, samples_ > 0 ? sum_ / samples_ : 0);
+  const bool was_overloaded = last_ >= overload && 5 * full_samples_ >= 4 * samples_;
   overloaded_seconds_ = was_overloaded ? overloaded_seconds_ + 1 : 0;
   sum_ = 0;
-  looks_ = full_looks_ = 0;
+  samples_ = full_samples_ = 0;
 }
 
 }  // namespace troupe::node

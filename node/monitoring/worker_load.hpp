@@ -4,7 +4,7 @@
 
 namespace troupe::node {
 
-/// The load of a node's workers over the last seconds, from looks at their queues. A load is the
+/// The load of a node's workers over the last seconds, from samples of their queues. A load is the
 /// number of actors that run or wait for a worker, for each worker.
 ///
 /// Not thread-safe.
@@ -13,7 +13,7 @@ class WorkerLoad {
   /// A second is overloaded from this mean on, if the workers were hardly ever free.
   static constexpr double overload = 1.4;
 
-  void add_look(double load);
+  void add_sample(double load);
   void begin_second();
 
   /// The mean of the last two seconds.
@@ -23,8 +23,8 @@ class WorkerLoad {
 
  private:
   double sum_ = 0;
-  std::uint32_t looks_ = 0;
-  std::uint32_t full_looks_ = 0;
+  std::uint32_t samples_ = 0;
+  std::uint32_t full_samples_ = 0;
   double last_ = 0;
   double before_last_ = 0;
   std::uint32_t overloaded_seconds_ = 0;

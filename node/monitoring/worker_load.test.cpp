@@ -7,7 +7,7 @@ namespace {
 
 void add_second(WorkerLoad& load, int busy_looks, double busy_load) {
   for (int look = 0; look < 10; ++look) {
-    load.add_look(look < busy_looks ? busy_load : 0);
+    load.add_sample(look < busy_looks ? busy_load : 0);
   }
   load.begin_second();
 }

@@ -13,7 +13,7 @@
 
 #include "base/clock.hpp"
 #include "base/errors.hpp"
-#include "registry/stranger.hpp"
+#include "registry/unjoined_node.hpp"
 #include "transport/address.hpp"
 
 namespace troupe::node {
@@ -31,7 +31,7 @@ bool is_on_loopback(const std::string& address) {
 }
 
 /// "m2 at tcp://10.0.0.2:7400 (and 2 more)"
-std::string stranger_text(const registry::Stranger& first, std::size_t count) {
+std::string unjoined_text(const registry::UnjoinedNode& first, std::size_t count) {
   return first.id.name + (first.address.empty() ? "" : " at " + first.address) +
          (count > 1 ? fmt::format(" (and {} more)", count - 1) : "");
 }
@@ -42,7 +42,7 @@ std::string old_nodes_text(const std::set<std::string>& names) {
   if (names.empty()) {
     return {};
   }
-  return stranger_text({.id = {*names.begin(), 0}}, names.size()) +
+  return unjoined_text({.id = {*names.begin(), 0}}, names.size()) +
          " runs a release before 0.6.0. Upgrade all nodes to 0.6.0 first, or stop them all";
 }
 
@@ -94,28 +94,29 @@ std::string JoinReport::failed_dial() const {
   return text;
 }
 
-std::string JoinReport::cause_and_cure(const registry::Stranger& stranger, const View& view) const {
-  if (const base::Error* refusal = failure_of(stranger.address);
+std::string JoinReport::cause_and_cure(const registry::UnjoinedNode& apart,
+                                       const View& view) const {
+  if (const base::Error* refusal = failure_of(apart.address);
       refusal != nullptr && refusal->code == base::Errc::version_mismatch) {
     return ": " + refusal->context;
   }
-  if (stranger.address.empty()) {
+  if (apart.address.empty()) {
     const std::string failed = failed_dial();
     return ": it tells the store no address, because it has the setting discovery = seeds. Name "
            "it in --seeds" +
            (failed.empty() ? "" : "; " + failed);
   }
-  const base::Error* failure = failure_of(stranger.address);
+  const base::Error* failure = failure_of(apart.address);
   std::string cause = failure == nullptr ? "" : ": " + failure->context;
   const bool is_own_loopback = is_on_loopback(view.address);
-  if (is_own_loopback != is_on_loopback(stranger.address) ||
-      (is_own_loopback && stranger.address == view.address)) {
+  if (is_own_loopback != is_on_loopback(apart.address) ||
+      (is_own_loopback && apart.address == view.address)) {
     return fmt::format(
         "{}. {} listens on loopback, which other machines cannot reach: give it "
         "--keys, and no --listen that leads to 127.x",
-        cause, is_own_loopback ? "This node" : stranger.id.name);
+        cause, is_own_loopback ? "This node" : apart.id.name);
   }
-  if (stranger.address == view.address) {
+  if (apart.address == view.address) {
     return ": both nodes tell this address. Give each its own --advertise";
   }
   if (const auto own = transport::parse_address(view.address);
@@ -128,11 +129,11 @@ std::string JoinReport::cause_and_cure(const registry::Stranger& stranger, const
 }
 
 std::string JoinReport::reason(const View& view) const {
-  std::vector<registry::Stranger> members = view.strangers;
+  std::vector<registry::UnjoinedNode> members = view.unjoined;
   std::erase_if(members,
-                [](const auto& one) { return one.kind == registry::Stranger::Kind::waiting; });
+                [](const auto& one) { return one.kind == registry::UnjoinedNode::Kind::waiting; });
   if (!members.empty()) {
-    return stranger_text(members.front(), members.size()) +
+    return unjoined_text(members.front(), members.size()) +
            " uses this store, but cannot be joined" + cause_and_cure(members.front(), view);
   }
   const std::string failed = failed_dial();
@@ -150,16 +151,16 @@ std::string JoinReport::reason(const View& view) const {
 }
 
 std::string JoinReport::split(const View& view) const {
-  using Apart = registry::Stranger::Kind;
-  std::vector<registry::Stranger> lasting = view.strangers;
+  using Apart = registry::UnjoinedNode::Kind;
+  std::vector<registry::UnjoinedNode> lasting = view.unjoined;
   std::erase_if(lasting, [&](const auto& one) {
     return !one.is_lasting || (!view.is_member && one.kind == Apart::waiting);
   });
   if (lasting.empty()) {
     return {};
   }
-  const registry::Stranger& first = lasting.front();
-  const std::string who = stranger_text(first, lasting.size());
+  const registry::UnjoinedNode& first = lasting.front();
+  const std::string who = unjoined_text(first, lasting.size());
   if (!view.is_member) {
     return who + " runs a cluster on this store, without this node";
   }

@@ -8,7 +8,7 @@
 
 #include "base/clock.hpp"
 #include "base/errors.hpp"
-#include "registry/stranger.hpp"
+#include "registry/unjoined_node.hpp"
 
 namespace troupe::node {
 
@@ -27,7 +27,7 @@ class JoinReport {
     std::string address{};  ///< of this node
     bool is_member = false;
     registry::Hindrance hindrance = registry::Hindrance::none;
-    std::vector<registry::Stranger> strangers{};
+    std::vector<registry::UnjoinedNode> unjoined{};
     std::vector<std::string> seeds{};
   };
 
@@ -54,7 +54,7 @@ class JoinReport {
 
   [[nodiscard]] const base::Error* failure_of(const std::string& address) const;
   [[nodiscard]] std::string failed_dial() const;
-  [[nodiscard]] std::string cause_and_cure(const registry::Stranger& stranger,
+  [[nodiscard]] std::string cause_and_cure(const registry::UnjoinedNode& apart,
                                            const View& view) const;
 
   const base::Clock& clock_;

@@ -7,7 +7,7 @@
 
 #include "base/clock.hpp"
 #include "base/errors.hpp"
-#include "registry/stranger.hpp"
+#include "registry/unjoined_node.hpp"
 
 namespace troupe::node {
 namespace {
@@ -40,22 +40,22 @@ TEST_F(JoinReports, NameAFailureOnlyWhileItLasts) {
 }
 
 TEST_F(JoinReports, GiveTheCureThatFitsTheAddresses) {
-  view_.strangers = {{.id = {"m2", 1}, .address = peer}};
+  view_.unjoined = {{.id = {"m2", 1}, .address = peer}};
   fail(base::Errc::refused);
   EXPECT_TRUE(says("cannot be joined: its words") && says("--cluster"));
   view_.address = peer;
   EXPECT_TRUE(says("its own --advertise"));
   view_.address = "tcp://127.0.1.1:7400";
   EXPECT_TRUE(says("This node listens on loopback"));
-  view_.strangers.front().address.clear();
+  view_.unjoined.front().address.clear();
   EXPECT_TRUE(says("Name it in --seeds"));
 }
 
-TEST_F(JoinReports, CallOnlyALastingStrangerASplit) {
+TEST_F(JoinReports, CallOnlyALastingUnjoinedNodeASplit) {
   view_.is_member = true;
-  view_.strangers = {{{"m2", 1}, peer, registry::Stranger::Kind::waiting}};
+  view_.unjoined = {{{"m2", 1}, peer, registry::UnjoinedNode::Kind::waiting}};
   EXPECT_EQ(report_.split(view_), "");
-  view_.strangers.front().is_lasting = true;
+  view_.unjoined.front().is_lasting = true;
   EXPECT_TRUE(report_.split(view_).starts_with("m2 at tcp://10.0.0.2:7400 uses this store"));
 }
 

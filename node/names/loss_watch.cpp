@@ -30,9 +30,9 @@ void LossWatch::on_other_history(std::uint64_t server, bool is_loss_unlikely) {
   server_ = server;
 }
 
-void LossWatch::on_check(const base::NodeId& life, std::uint64_t server) {
+void LossWatch::on_check(const base::NodeId& incarnation, std::uint64_t server) {
   const base::MutexLock lock{mutex_};
-  checks_[life] = server;
+  checks_[incarnation] = server;
 }
 
 std::optional<registry::LogEntry> LossWatch::on_read(const registry::StoreState& names,
@@ -76,10 +76,10 @@ std::optional<registry::LogEntry> LossWatch::on_read(const registry::StoreState&
 }
 
 void LossWatch::await_lives(const Renewals& lives, const base::NodeId& own) {
-  for (const auto& [life, count] : lives) {
-    // This process has just checked the commits of all its lives.
-    if (life.name != own.name) {
-      awaited_[life] = count;
+  for (const auto& [incarnation, count] : lives) {
+    // This process has just checked the commits of all its incarnations.
+    if (incarnation.name != own.name) {
+      awaited_[incarnation] = count;
     }
   }
 }
@@ -88,15 +88,15 @@ std::string LossWatch::note_checks(const Renewals& lives) {
   std::string silent;
   for (auto next = awaited_.begin(); next != awaited_.end();) {
     const auto [id, renewals] = *next;
-    const auto life = lives.find(id);
+    const auto incarnation = lives.find(id);
     const auto check = checks_.find(id);
     // A node that leaves may have made its last renewal before this one first saw the server.
     const bool has_checked = (check != checks_.end() && check->second == server_) ||
-                             (life != lives.end() && life->second != renewals);
-    if (!has_checked && life == lives.end() && is_loss_possible_) {
+                             (incarnation != lives.end() && incarnation->second != renewals);
+    if (!has_checked && incarnation == lives.end() && is_loss_possible_) {
       silent = id.name;
     }
-    next = has_checked || life == lives.end() ? awaited_.erase(next) : std::next(next);
+    next = has_checked || incarnation == lives.end() ? awaited_.erase(next) : std::next(next);
   }
   std::erase_if(checks_, [&](const auto& check) { return !lives.contains(check.first); });
   is_loss_possible_ = is_loss_possible_ && !awaited_.empty();
@@ -105,17 +105,17 @@ std::string LossWatch::note_checks(const Renewals& lives) {
 
 registry::LostCommits LossWatch::span_of_loss(const Renewals& lives, base::WallTime now) const {
   const auto kept = std::find_if(renewals_.rbegin(), renewals_.rend(), [&](const Renewal& renewal) {
-    const auto life = lives.find(renewal.life);
-    return life != lives.end() && life->second >= renewal.count;
+    const auto incarnation = lives.find(renewal.incarnation);
+    return incarnation != lives.end() && incarnation->second >= renewal.count;
   });
   return {.after = kept == renewals_.rend() ? base::WallTime{} : kept->sent_after, .before = now};
 }
 
 void LossWatch::note_renewal(const Renewals& lives, const base::NodeId& own, base::WallTime now) {
   const base::WallTime sent_after = std::exchange(read_at_, now).value_or(now);
-  const auto life = lives.find(own);
-  if (life == lives.end() || (!renewals_.empty() && renewals_.back().life == own &&
-                              renewals_.back().count == life->second)) {
+  const auto incarnation = lives.find(own);
+  if (incarnation == lives.end() || (!renewals_.empty() && renewals_.back().incarnation == own &&
+                                     renewals_.back().count == incarnation->second)) {
     return;
   }
   if (renewals_.size() == renewals_kept) {
@@ -125,7 +125,7 @@ void LossWatch::note_renewal(const Renewals& lives, const base::NodeId& own, bas
       return position < renewals_kept / 2 && position % 2 == 0;
     });
   }
-  renewals_.push_back({own, life->second, sent_after});
+  renewals_.push_back({own, incarnation->second, sent_after});
 }
 
 void LossWatch::on_reported() {

@@ -17,18 +17,18 @@ namespace troupe::node {
 /// Finds out for one process whether a failover of the database has lost commits, and since when.
 ///
 /// A node can check only its own commits. But its next save may follow from a message that another
-/// node has sent after a lost commit. So its states wait until every life has renewed on the new
-/// server, which a node does only after its own check. If a life ends before that, nobody can vouch
-/// for its commits. They count as lost, unless the server should have all.
+/// node has sent after a lost commit. So its states wait until every incarnation has renewed on the
+/// new server, which a node does only after its own check. If an incarnation ends before that,
+/// nobody can vouch for its commits. They count as lost, unless the server should have all.
 ///
-/// Thread-safe. It outlives the lives of its node.
+/// Thread-safe. It outlives the incarnations of its node.
 class LossWatch {
  public:
   /// These two are the calls of store::StateMachine.
   void on_commits_lost();
   void on_other_history(std::uint64_t server, bool is_loss_unlikely);
-  /// An entry of the log says that this life has checked its commits on that server.
-  void on_check(const base::NodeId& life, std::uint64_t server);
+  /// An entry of the log says that this incarnation has checked its commits on that server.
+  void on_check(const base::NodeId& incarnation, std::uint64_t server);
 
   /// Call it after each complete read of the log. A result has to be added to the log before any
   /// request is answered; then call on_reported(), and read again.
@@ -47,13 +47,13 @@ class LossWatch {
   using Renewals = std::map<base::NodeId, std::uint64_t>;
   /// A store that has this renewal has all commits before that time.
   struct Renewal {
-    base::NodeId life;
+    base::NodeId incarnation;
     std::uint64_t count = 0;
     base::WallTime sent_after{};
   };
 
   void await_lives(const Renewals& lives, const base::NodeId& own) TROUPE_REQUIRES(mutex_);
-  /// Returns the name of a life whose commits count as lost, or an empty one.
+  /// Returns the name of an incarnation whose commits count as lost, or an empty one.
   [[nodiscard]] std::string note_checks(const Renewals& lives) TROUPE_REQUIRES(mutex_);
   [[nodiscard]] registry::LostCommits span_of_loss(const Renewals& lives, base::WallTime now) const
       TROUPE_REQUIRES(mutex_);
@@ -65,7 +65,7 @@ class LossWatch {
   bool is_history_new_ TROUPE_GUARDED_BY(mutex_) = false;
   bool is_loss_possible_ TROUPE_GUARDED_BY(mutex_) = false;  ///< since the last settled read
   std::optional<std::uint64_t> server_ TROUPE_GUARDED_BY(mutex_);
-  /// The server of each life's last check.
+  /// The server of each incarnation's last check.
   std::map<base::NodeId, std::uint64_t> checks_ TROUPE_GUARDED_BY(mutex_);
   Renewals awaited_ TROUPE_GUARDED_BY(mutex_);  ///< as the new server had them at first
   std::optional<registry::LostCommits> span_ TROUPE_GUARDED_BY(mutex_);  ///< while in doubt

@@ -18,10 +18,11 @@ class LossWatchTest : public ::testing::Test {
     renew(own_);
   }
 
-  void renew(const base::NodeId& life, std::vector<registry::Ending> endings = {}) {
+  void renew(const base::NodeId& incarnation, std::vector<registry::Ending> endings = {}) {
     names_.apply(
-        life, {.number = ++requests_[life], .boot = names_.boot(), .endings = std::move(endings)});
-    now_ += life == own_ ? 1s : 0s;
+        incarnation,
+        {.number = ++requests_[incarnation], .boot = names_.boot(), .endings = std::move(endings)});
+    now_ += incarnation == own_ ? 1s : 0s;
     read();
   }
   void read() {
@@ -42,7 +43,7 @@ class LossWatchTest : public ::testing::Test {
   LossWatch watch_;
 };
 
-TEST_F(LossWatchTest, WaitsUntilEachOtherLifeHasRenewedOnTheNewServer) {
+TEST_F(LossWatchTest, WaitsUntilEachOtherIncarnationHasRenewedOnTheNewServer) {
   watch_.on_other_history(7, false);
   renew(own_);
   EXPECT_FALSE(watch_.is_settled());
@@ -51,10 +52,10 @@ TEST_F(LossWatchTest, WaitsUntilEachOtherLifeHasRenewedOnTheNewServer) {
   EXPECT_EQ(lost().losses, 0U);
 }
 
-TEST_F(LossWatchTest, CountsTheCommitsOfALifeAsLostThatEndsBeforeItsCheck) {
+TEST_F(LossWatchTest, CountsTheCommitsOfAnIncarnationAsLostThatEndsBeforeItsCheck) {
   watch_.on_other_history(7, false);
   read();
-  renew(own_, {{.life = other_}});
+  renew(own_, {{.incarnation = other_}});
   EXPECT_TRUE(watch_.is_settled());
   EXPECT_EQ(lost().losses, 1U);
 }
@@ -63,7 +64,7 @@ TEST_F(LossWatchTest, WaitsAlsoIfALossIsUnlikelyButThenADeathIsNone) {
   watch_.on_other_history(7, true);
   renew(own_);
   EXPECT_FALSE(watch_.is_settled());
-  renew(own_, {{.life = other_}});
+  renew(own_, {{.incarnation = other_}});
   EXPECT_TRUE(watch_.is_settled());
   EXPECT_EQ(lost().losses, 0U);
 }
@@ -77,7 +78,7 @@ TEST_F(LossWatchTest, BelievesACheckOfThisServerThatCameBeforeItsFirstRead) {
   read();
   EXPECT_FALSE(watch_.is_settled());
   watch_.on_check(other_, 7);
-  renew(own_, {{.life = other_}});
+  renew(own_, {{.incarnation = other_}});
   EXPECT_EQ(lost().losses, 0U);
 }
 
@@ -106,7 +107,7 @@ TEST_F(LossWatchTest, TellsASpanThatHasAllLostCommitsAlsoAfterHours) {
     EXPECT_LE(span.after, backup_at);
     EXPECT_GE(span.after, backup_at - (seconds == 3 ? 1s : 10s));
     EXPECT_EQ(span.before, now_);
-    watch_.on_reported();  // the life goes on here, for the next round
+    watch_.on_reported();  // the incarnation goes on here, for the next round
   }
 }
 

@@ -10,10 +10,10 @@
 
 namespace troupe::node {
 
-/// Tells whether this node flaps: it loses one life after the other, while most members keep
+/// Tells whether this node flaps: it loses one incarnation after the other, while most members keep
 /// theirs. Requests that enter at such a node fail in its next cut, so it should not be ready.
 ///
-/// Owned by the cluster thread. It outlives the node's lives, but not its process.
+/// Owned by the cluster thread. It outlives the node's incarnations, but not its process.
 class Steadiness {
  public:
   /// Two lives that end within this time make a node unsteady.
@@ -21,7 +21,7 @@ class Steadiness {
   /// It is steady again when it has been a member for this time.
   static constexpr base::Duration steady_after = std::chrono::seconds{30};
 
-  /// The life `self` has ended. `members` is its last view.
+  /// The incarnation `self` has ended. `members` is its last view.
   void note_lost_life(const base::NodeId& self, const std::vector<registry::Member>& members,
                       base::TimePoint now);
   void note_joined(base::TimePoint now) { joined_at_ = now; }

@@ -39,7 +39,7 @@ class SteadinessOfANode : public ::testing::Test {
   base::TimePoint now{};
 };
 
-TEST_F(SteadinessOfANode, EndsWithItsSecondLostLifeForHalfAMinute) {
+TEST_F(SteadinessOfANode, EndsWithItsSecondLostIncarnationForHalfAMinute) {
   flap_after(10);
   EXPECT_FALSE(is_unsteady_after(0));
   flap_after(120);
@@ -49,7 +49,7 @@ TEST_F(SteadinessOfANode, EndsWithItsSecondLostLifeForHalfAMinute) {
   EXPECT_FALSE(is_unsteady_after(0));
 }
 
-TEST_F(SteadinessOfANode, IgnoresLivesThatNeverJoined) {
+TEST_F(SteadinessOfANode, IgnoresIncarnationsThatNeverJoined) {
   lose_life();
   flap_after(1);
   EXPECT_FALSE(is_unsteady_after(0));

@@ -28,7 +28,7 @@ std::string this_machine() {
   return has_name ? name.data() : "localhost";
 }
 
-std::string place_text(const StoreId& store) {
+std::string location_text(const StoreId& store) {
   return store.folder + (store.machine.empty() ? "" : " on " + store.machine);
 }
 
@@ -59,7 +59,7 @@ LastStore last_store_of_format_1(const std::string& path, const std::optional<St
 std::string store_text(const StoreId& store) {
   return fmt::format("the {}store {}({})", is_temporary(store) ? "temporary " : "",
                      store.number == 0 ? "" : std::to_string(store.number) + " ",
-                     place_text(store));
+                     location_text(store));
 }
 
 std::string how_to_change_store(const std::string& data) {
@@ -168,8 +168,8 @@ base::Result<void> write_last_store(const std::string& data, const LastStore& la
   std::error_code ignored;
   const std::string folder = last.folder.empty() ? "" : fs::relative(last.folder, data, ignored);
   return store::write_file_durably(
-      data + "/last-store",
-      fmt::format("{}\n{} {} {}\n", folder, last.id.founded, last.id.number, place_text(last.id)));
+      data + "/last-store", fmt::format("{}\n{} {} {}\n", folder, last.id.founded, last.id.number,
+                                        location_text(last.id)));
 }
 
 }  // namespace troupe::node

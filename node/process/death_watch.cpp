@@ -25,11 +25,11 @@ constexpr base::Duration report_wait_max = std::chrono::seconds{2};
 constexpr const char* code_outside_of_actors = "code outside of any actor";
 
 /// One for each node of this process. Further nodes are not watched.
-struct WatchPlace {
+struct WatchSlot {
   std::atomic<const actors::SystemCore*> system{nullptr};
   std::atomic<DeathWatch*> watch{nullptr};
 };
-std::array<WatchPlace, 64> watch_places;
+std::array<WatchSlot, 64> watch_slots;
 
 /// The watch to which this thread has reported its end.
 constinit thread_local DeathWatch* reported_to = nullptr;
@@ -45,9 +45,9 @@ DeathWatch::DeathWatch(Parts parts)
   if (!parts_.catches_signals) {
     return;
   }
-  for (WatchPlace& place : watch_places) {
-    if (DeathWatch* none = nullptr; place.watch.compare_exchange_strong(none, this)) {
-      place.system = &parts_.system;
+  for (WatchSlot& slot : watch_slots) {
+    if (DeathWatch* none = nullptr; slot.watch.compare_exchange_strong(none, this)) {
+      slot.system = &parts_.system;
       break;
     }
   }
@@ -55,10 +55,10 @@ DeathWatch::DeathWatch(Parts parts)
 }
 
 DeathWatch::~DeathWatch() {
-  for (WatchPlace& place : watch_places) {
-    if (place.watch == this) {
-      place.system = nullptr;
-      place.watch = nullptr;
+  for (WatchSlot& slot : watch_slots) {
+    if (slot.watch == this) {
+      slot.system = nullptr;
+      slot.watch = nullptr;
     }
   }
   is_stopping_ = true;
@@ -84,16 +84,16 @@ void DeathWatch::on_end(const ProcessEnd& end) {
   if (reported_to != nullptr) {
     return;
   }
-  for (WatchPlace& place : watch_places) {
-    if (actor && place.system == &actor.system()) {
-      place.watch.load()->report(actor, end);
+  for (WatchSlot& slot : watch_slots) {
+    if (actor && slot.system == &actor.system()) {
+      slot.watch.load()->report(actor, end);
       return;
     }
   }
   // Elsewhere no handler's end would tell that the program has recovered, as a JVM does all the
   // time.
-  for (WatchPlace& place : watch_places) {
-    if (DeathWatch* const watch = place.watch; watch != nullptr && end.is_certain) {
+  for (WatchSlot& slot : watch_slots) {
+    if (DeathWatch* const watch = slot.watch; watch != nullptr && end.is_certain) {
       watch->report({}, end);
       return;
     }

@@ -26,7 +26,7 @@ class DeathWatch {
  public:
   struct Parts {
     const actors::SystemCore& system;
-    /// These two are called on any thread, and must not wait. See DeathBook.
+    /// These two are called on any thread, and must not wait. See DeathRegistry.
     std::function<void(base::ProcessDeath, std::function<void()> recorded)> record;
     std::function<void(const std::string& process)> pardon;
     bool catches_signals = true;  ///< false: it learns of no end

@@ -15,7 +15,7 @@ namespace troupe::node {
 class FreshStarts {
  public:
   /// A name stays so long after its start was recorded. Its holder has to read that record, and a
-  /// stored watcher sends its watch up to NameOrders::wait_max later.
+  /// stored watcher sends its watch up to StoredCommands::wait_max later.
   static constexpr base::Duration grace = std::chrono::seconds{3};
 
   /// Returns the number of this start. The name stays however long the store takes.

@@ -39,7 +39,7 @@ class PeerTable {
   /// Null if the node has no link, and no reference to it was made recently.
   [[nodiscard]] std::shared_ptr<RemoteSink> find(const base::NodeId& node) const;
   [[nodiscard]] std::vector<std::shared_ptr<RemoteSink>> all() const;
-  /// Whether references to this life are lost, although it has a new sink.
+  /// Whether references to this incarnation are lost, although it has a new sink.
   [[nodiscard]] bool has_returned(const base::NodeId& node) const;
 
  private:

@@ -36,17 +36,17 @@ class Evictor {
           MemoryMeter* meter)
       : loop_(loop), system_(system), catalog_(catalog), meter_(meter) {}
 
-  /// Looks at the memory from time to time, until stop().
+  /// Polls the memory from time to time, until stop().
   void start();
   void stop() { is_stopped_ = true; }
   /// An actor that may sleep has started.
   void add(base::ActorId actor);
   /// Reads the memory, and lets actors sleep if that is needed.
-  void look();
+  void poll();
 
   /// 0: there is none.
   [[nodiscard]] std::uint64_t bound() const;
-  /// At the last look.
+  /// At the last poll.
   [[nodiscard]] std::uint64_t used() const { return used_; }
   /// Whether so much is free that actors may wake which nobody needs yet.
   [[nodiscard]] bool has_room() const { return meter_ == nullptr || used_ < mark(7); }
@@ -65,13 +65,13 @@ class Evictor {
   [[nodiscard]] std::shared_ptr<Round> make_round(void (Evictor::*end)(Round&));
   /// Takes the answers that have come since its last call for this round.
   void end_round(Round& round);
-  void note_relief();
+  void note_freed_memory();
   void end_search_if_all_were_asked();
   void ask_for_places();
   void evict_last_senders(Round& survey);
   void end_senders_round(Round& round);
   void await_ends(std::vector<base::ActorId> ending);
-  void look_again();
+  void poll_again();
   void tidy();
   void push(Entry entry);
 
@@ -82,7 +82,7 @@ class Evictor {
   std::vector<Entry> heap_;  ///< the oldest first; some of them have ended
   QueuedSenders senders_;
   std::map<std::string, std::size_t> owed_;  ///< so many senders of each pool are to sleep
-  std::size_t tidied_size_ = 0;
+  std::size_t pruned_size_ = 0;
   std::uint64_t used_ = 0;
   std::uint64_t own_ = 0;       ///< the program's part of used_, if that raises the bound
   std::uint64_t budgeted_ = 0;  ///< the memory from which the node's TransitBudget has its limit

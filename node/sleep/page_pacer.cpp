@@ -11,7 +11,7 @@ namespace troupe::node {
 
 namespace {
 
-constexpr base::Duration page_room_look_interval = std::chrono::milliseconds{5};
+constexpr base::Duration page_room_poll_interval = std::chrono::milliseconds{5};
 constexpr std::uint64_t followers_share = 8;
 /// Growth by less than this part of the bound is taken for noise.
 constexpr std::uint64_t forced_share = 64;
@@ -54,7 +54,7 @@ void PagePacer::serve() {
     full_since_ = base::time_never;
     return;
   }
-  evictor_.look();
+  evictor_.poll();
   const std::uint64_t bound = evictor_.bound();
   const std::uint64_t room = bound == 0 ? std::numeric_limits<std::uint64_t>::max()
                                         : bound - std::min(bound, evictor_.used());
@@ -68,7 +68,7 @@ void PagePacer::serve() {
   }
   serve_followers(&*leader, bound == 0 ? room : std::min(room, bound / followers_share));
   if (has_waiting() && !std::exchange(will_serve_, true)) {
-    run_after(system_, page_room_look_interval, [this] {
+    run_after(system_, page_room_poll_interval, [this] {
       will_serve_ = false;
       serve();
     });

@@ -17,9 +17,9 @@ void QueuedSenders::add_unplaced(base::ActorId actor, base::TimePoint since, bas
                     .ask_at = now + std::clamp((now - since) / 2, pause_min, pause_max)};
 }
 
-void QueuedSenders::add(base::ActorId actor, const actors::QueuePlace& place) {
+void QueuedSenders::add(base::ActorId actor, const actors::QueuePosition& position) {
   actors_[actor] = {
-      .pool = pool_number(place.pool), .rank = place.rank(), .ask_at = base::time_never};
+      .pool = pool_number(position.pool), .rank = position.rank(), .ask_at = base::time_never};
 }
 
 std::vector<QueuedSenders::Unplaced> QueuedSenders::take_unplaced(base::TimePoint now) {
@@ -35,7 +35,7 @@ std::vector<QueuedSenders::Unplaced> QueuedSenders::take_unplaced(base::TimePoin
 
 std::vector<base::ActorId> QueuedSenders::take_last(const std::string& pool, std::size_t count,
                                                     base::TimePoint now) {
-  std::vector<std::pair<actors::QueuePlace::Rank, base::ActorId>> all;
+  std::vector<std::pair<actors::QueuePosition::Rank, base::ActorId>> all;
   const std::size_t number = pool_number(pool);
   for (const auto& [actor, known] : actors_) {
     if (known.pool == number) {

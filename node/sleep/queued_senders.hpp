@@ -14,8 +14,8 @@
 
 namespace troupe::node {
 
-/// What the Evictor knows of the places that awake senders have in the queues of their pools.
-/// Actors do not report their places, so it also has those that are still to be asked.
+/// What the Evictor knows of the positions that awake senders have in the queues of their pools.
+/// Actors do not report their positions, so it also has those that are still to be asked.
 ///
 /// Not thread-safe. Has each actor once at most.
 class QueuedSenders {
@@ -28,13 +28,13 @@ class QueuedSenders {
     base::TimePoint since{};
   };
 
-  /// The longer an actor has had no place, the less often it is asked.
+  /// The longer an actor has had no position, the less often it is asked.
   void add_unplaced(base::ActorId actor, base::TimePoint since, base::TimePoint now);
-  /// Replaces its earlier place.
-  void add(base::ActorId actor, const actors::QueuePlace& place);
+  /// Replaces its earlier position.
+  void add(base::ActorId actor, const actors::QueuePosition& position);
   /// Those that are to be asked now. None is asked again before it has answered.
   [[nodiscard]] std::vector<Unplaced> take_unplaced(base::TimePoint now);
-  /// Up to so many senders whose turns come last. They have no place afterwards.
+  /// Up to so many senders whose turns come last. They have no position afterwards.
   [[nodiscard]] std::vector<base::ActorId> take_last(const std::string& pool, std::size_t count,
                                                      base::TimePoint now);
   [[nodiscard]] bool has(base::ActorId actor) const { return actors_.contains(actor); }
@@ -42,8 +42,8 @@ class QueuedSenders {
 
  private:
   struct Known {
-    std::size_t pool = 0;  ///< the hash of its name. 0 while the actor has no place
-    actors::QueuePlace::Rank rank{};
+    std::size_t pool = 0;  ///< the hash of its name. 0 while the actor has no position
+    actors::QueuePosition::Rank rank{};
     base::TimePoint since{};
     base::TimePoint ask_at{};
   };

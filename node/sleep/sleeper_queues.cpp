@@ -25,7 +25,8 @@ constexpr std::uint32_t sleeper_turns_max = 1'024;
 constexpr std::int64_t search_rest_factor = 300;
 
 QueueMark mark_at(const MarkRow& row) {
-  return QueueMark::parse(row.key).value_or(QueueMark{.priority = actors::QueueMarks::no_place});
+  return QueueMark::parse(row.key).value_or(
+      QueueMark{.priority = actors::QueueMarks::no_queue_position});
 }
 
 }  // namespace
@@ -82,7 +83,7 @@ void SleeperQueues::on_served(const actors::QueueNews::Served& served) {
       host_.wake_from_list(served.list, served.count);
     }
   };
-  const auto known = queues_.find(served.place.pool);
+  const auto known = queues_.find(served.position.pool);
   if (known == queues_.end() || (known->second.first.empty() && !known->second.read_until)) {
     pass_to_list();
     return;
@@ -91,7 +92,7 @@ void SleeperQueues::on_served(const actors::QueueNews::Served& served) {
   const QueueMark next =
       mark_at(queue.first.empty() ? queue.read_until.value_or(MarkRow{}) : *queue.first.begin());
   std::uint32_t count = served.count;
-  if (served.place.rank() > actors::QueuePlace{{}, next.priority, next.turn_us}.rank()) {
+  if (served.position.rank() > actors::QueuePosition{{}, next.priority, next.turn_us}.rank()) {
     // The first senders may wait for a busy key, or for a worker with their handler. They must
     // neither wake for each job that passes them, nor hold up those that sleep behind them (G19).
     count = 2;
@@ -100,7 +101,7 @@ void SleeperQueues::on_served(const actors::QueueNews::Served& served) {
       return;
     }
     queue.credit -= count;
-  } else if (!has_slept && served.place.priority > next.priority) {
+  } else if (!has_slept && served.position.priority > next.priority) {
     return;  // an urgent job has not moved the queue
   } else {
     queue.credit = std::min(queue.credit + 2, credit_max);

@@ -63,7 +63,7 @@ class SleeperQueues {
  private:
   struct Queue {
     std::set<base::MarkRow> first{};
-    /// The store may have further senders behind this place. Empty: it has none.
+    /// The store may have further senders behind this position. Empty: it has none.
     std::optional<base::MarkRow> read_until{};
     std::uint32_t turns = 0;  ///< so many senders are to wake
     std::uint32_t credit = credit_max;

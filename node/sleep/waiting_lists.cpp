@@ -31,19 +31,19 @@ void WaitingLists::discover(bool has_new_slots) {
   go_on();
 }
 
-WaitingLists::List& WaitingLists::note(WaitingList place) {
-  List& list =
-      lists_.try_emplace(place.number, List{.after = before_list(place.number)}).first->second;
+WaitingLists::List& WaitingLists::note(WaitingList position) {
+  List& list = lists_.try_emplace(position.number, List{.after = before_list(position.number)})
+                   .first->second;
   list.is_found = true;
-  list.next_time = std::min(list.next_time, place.time);
+  list.next_time = std::min(list.next_time, position.time);
   if (!std::exchange(is_ticking_, true)) {
     host_.call_after(list_tick, [this] { tick(); });
   }
   return list;
 }
 
-void WaitingLists::add(WaitingList place) {
-  note(place).fills_room = false;  // memory is short
+void WaitingLists::add(WaitingList position) {
+  note(position).fills_room = false;  // memory is short
 }
 
 void WaitingLists::wake_next(std::uint32_t number, std::uint32_t count) {
@@ -150,9 +150,9 @@ void WaitingLists::search() {
                                                         bool is_last) {
     std::uint32_t number = 0;
     for (const Due& due : page) {
-      const WaitingList place = WaitingList::at(due.time);
-      number = place.number;
-      List& list = note(place);
+      const WaitingList position = WaitingList::at(due.time);
+      number = position.number;
+      List& list = note(position);
       if (fills_room && number != WaitingList::unstarted) {
         list.fills_room = true;
         list.after = before_list(number);

@@ -62,7 +62,7 @@ class WaitingLists {
   /// the node's metrics count their deliveries, which have no marks.
   void discover(bool has_new_slots);
   /// A sender has fallen asleep on this node.
-  void add(base::WaitingList place);
+  void add(base::WaitingList position);
   /// The work of a sender from this list has gone on, so that of so many others can.
   void wake_next(std::uint32_t number, std::uint32_t count);
 
@@ -85,7 +85,7 @@ class WaitingLists {
   };
   using Lists = std::map<std::uint32_t, List>;
 
-  List& note(base::WaitingList place);
+  List& note(base::WaitingList position);
   void tick();
   void go_on();
   void go_on_after(base::Duration delay);

@@ -13,11 +13,11 @@ using base::WaitingList;
 /// A sender that wakes leaves its list at once.
 class WaitingListsTest : public ::testing::Test, private WaitingLists::Host {
  protected:
-  void store(const std::string& prefix, int count, WaitingList place) {
+  void store(const std::string& prefix, int count, WaitingList position) {
     for (int i = 0; i < count; ++i) {
       const std::string name = prefix + std::to_string(i);
-      rows.insert({place.due(), name});
-      places[name] = place;
+      rows.insert({position.due(), name});
+      places[name] = position;
     }
   }
   void run_for(base::Duration time) {
@@ -57,12 +57,12 @@ class WaitingListsTest : public ::testing::Test, private WaitingLists::Host {
     if (name.starts_with("foreign")) {
       return false;
     }
-    const WaitingList place = places.at(name);
-    rows.erase({place.due(), name});
+    const WaitingList position = places.at(name);
+    rows.erase({position.due(), name});
     ++woken[name[0]];
     --room;
     if (free_receivers.find(name[0]) != std::string::npos) {
-      call_after(5ms, [this, place] { lists.wake_next(place.number, 2); });
+      call_after(5ms, [this, position] { lists.wake_next(position.number, 2); });
     }
     return true;
   }

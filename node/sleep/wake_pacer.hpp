@@ -28,15 +28,15 @@ class WakePacer final : public Catalog::Gate {
  public:
   /// So many started names begin before other work of the cluster thread has its turn.
   static constexpr std::uint32_t slice = 256;
-  /// What an actor may take with the largest fields. So many free bytes are a place for any actor.
+  /// What an actor may take with the largest fields. So many free bytes are a credit for any actor.
   static constexpr std::uint64_t actor_bytes_max = actors::LoadSizes::unknown_bytes;
   static constexpr std::uint64_t loading_min = 8;
-  /// So many actors may load without such places, if their patterns have had small states. That
+  /// So many actors may load without such credits, if their patterns have had small states. That
   /// fills a request to the store, and limits the harm if the next states are large after all.
   static constexpr std::uint64_t loading_by_size_max = 64;
   /// So many batches with one job load in the place of one actor. Near the bound, each commit would
   /// otherwise serve only `loading_min` jobs.
-  static constexpr std::uint64_t small_ones_a_place = 8;
+  static constexpr std::uint64_t small_ones_a_credit = 8;
   /// So many actors run beyond the bound.
   static constexpr std::size_t reserve_max = 8;
 
@@ -63,7 +63,7 @@ class WakePacer final : public Catalog::Gate {
     bool is_small = false;
     actors::KindId kind = actors::other_kind;
   };
-  /// What may start until the next look at the memory.
+  /// What may start until the next poll of the memory.
   struct Credit {
     std::uint64_t sure_starts = 0;  ///< of any size
     std::uint64_t starts = 0;
@@ -77,15 +77,15 @@ class WakePacer final : public Catalog::Gate {
   using Verdict = std::function<bool(const actors::MessageBlock& ask)>;
 
   [[nodiscard]] bool has_room(actors::KindId kind, bool is_small);
-  // These four go by the last look at the memory.
+  // These four go by the last poll of the memory.
   [[nodiscard]] Credit free_credit() const;
-  [[nodiscard]] std::uint64_t free_small_places() const;
+  [[nodiscard]] std::uint64_t free_small_credit() const;
   [[nodiscard]] std::uint64_t expected_bytes(actors::KindId kind) const;
   [[nodiscard]] std::uint64_t average_bytes() const;
   [[nodiscard]] bool is_worth_loading(const std::string& name, bool had_messages, bool is_stored);
   [[nodiscard]] bool may_use_reserve(const std::string& name, bool had_messages);
   [[nodiscard]] bool has_request(const std::string& name, const Verdict& fits);
-  void look_at_reserve();
+  void poll_reserve();
   void fail_asks(const std::string& name, actors::LoadShedder::Cause cause,
                  const actors::AskError& error, const Verdict& is_lost);
   void serve_after(base::Duration delay);

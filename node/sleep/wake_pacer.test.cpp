@@ -39,7 +39,7 @@ TEST_F(WakePacerTest, LetsMoreSmallActorsLoadAtOnceButNotWithoutABound) {
     }
     pacer.expect_small(nullptr);
   }
-  EXPECT_EQ(loading.exchange(0), WakePacer::loading_min * WakePacer::small_ones_a_place);
+  EXPECT_EQ(loading.exchange(0), WakePacer::loading_min * WakePacer::small_ones_a_credit);
   run_for(200ms);
   EXPECT_FALSE(pacer.is_backed_up());
 }

@@ -19,7 +19,7 @@ constexpr base::Duration query_delay = std::chrono::milliseconds{20};
 constexpr base::Duration failed_query_delay = std::chrono::milliseconds{500};
 /// Reading one again takes about 30 microseconds. So they cost less than half a percent of a core.
 constexpr base::Duration rest_for_each_sender = std::chrono::milliseconds{8};
-constexpr base::Duration inherited_look_interval = std::chrono::milliseconds{500};
+constexpr base::Duration inherited_poll_interval = std::chrono::milliseconds{500};
 constexpr std::uint64_t ticks_a_clearing = 36;
 /// The node learns at once of the lists on which its own senders sleep.
 constexpr std::uint64_t ticks_a_list_search = 6;
@@ -221,7 +221,7 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
     if (base::WaitingList::holds(due.time)) {
       continue;
     }
-    if (due.time == unsaved_due && claims_.place_of(due.name).is_single) {
+    if (due.time == unsaved_due && claims_.location_of(due.name).is_single) {
       continue;  // its object would start
     }
     // Its start may fail, or has failed.
@@ -265,7 +265,7 @@ void Waker::note_inherited(const std::string& sender) {
 void Waker::await_inherited() {
   const bool has_begun = !(is_querying_ && reads_new_slots_) &&
                          (is_running(last_inherited_) || !pacer_.is_backed_up());
-  call_after(inherited_look_interval, [this, has_begun, sender = last_inherited_] {
+  call_after(inherited_poll_interval, [this, has_begun, sender = last_inherited_] {
     if (has_begun && sender == last_inherited_) {
       last_inherited_.clear();
       system_.core().observer().work().set_lacks_senders(false);
@@ -286,12 +286,12 @@ bool Waker::wake(const std::string& name) {
       system_.clock().now() < freed->second + actors::AfterExit::pause_max) {
     return false;
   }
-  const Place place = claims_.place_of(name);
-  const registry::Record* record = claims_.cluster().find(place.slot);
+  const NameLocation location = claims_.location_of(name);
+  const registry::Record* record = claims_.cluster().find(location.slot);
   const bool is_own =
-      is_stored(place.kind) && (record == nullptr || record->holder == system_.node());
+      is_stored(location.kind) && (record == nullptr || record->holder == system_.node());
   if (is_own && record == nullptr) {
-    ever_held_.insert(place.slot);  // reach() only claims it, and the query that follows wakes
+    ever_held_.insert(location.slot);  // reach() only claims it, and the query that follows wakes
   }
   if (is_own) {
     locator_.reach(name);
@@ -372,7 +372,7 @@ std::bitset<256> Waker::batch_slots() const {
 std::uint64_t Waker::epoch_of_sleeper(const std::string& name) const {
   const bool sleeps =
       name.starts_with(control::batch_prefix) && !catalog_.activations().contains(name);
-  return sleeps ? catalog_.epoch_of(claims_.place_of(name).slot) : 0;
+  return sleeps ? catalog_.epoch_of(claims_.location_of(name).slot) : 0;
 }
 
 void Waker::on_marks_removed() {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "actors/durable/attempts.hpp"
-#include "actors/jobs/run_book.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/system/system_core.hpp"
 
 namespace troupe::harness {

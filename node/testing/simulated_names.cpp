@@ -10,7 +10,7 @@ namespace troupe::harness {
 
 using registry::Ending;
 
-/// One life's access. No answer comes after its end.
+/// One incarnation's access. No answer comes after its end.
 class SimulatedNames::Access final : public node::NamesStore {
  public:
   Access(SimulatedNames& names, std::uint64_t store, base::NodeId life)
@@ -57,7 +57,7 @@ class SimulatedNames::Access final : public node::NamesStore {
     Answered done;
   };
 
-  /// As in SharedNames, a request replaces the waiting one of its life.
+  /// As in SharedNames, a request replaces the waiting one of its incarnation.
   void enqueue(Queued next) {
     if (queue_.empty()) {
       queue_.push_back(std::move(next));

@@ -43,12 +43,13 @@ class SimulatedNames {
   std::map<std::string, base::Duration> round_trips;
   /// After a sync that has failed, a store answers nothing until this is false.
   bool fails_syncs = false;
-  /// As on one machine. Otherwise only a witness or the lease ends the life of a killed node.
+  /// As on one machine. Otherwise only a witness or the lease ends the incarnation of a killed
+  /// node.
   bool proves_deaths = true;
   std::uint64_t requests = 0;  ///< so far, of all nodes
   /// By the name of a node: the number of the store that it reaches, whichever it asks for.
   std::map<std::string, std::uint64_t> copies;
-  /// Called before and after each request of a life is applied.
+  /// Called before and after each request of an incarnation is applied.
   std::function<void(const base::NodeId&, registry::StoreState&)> on_access;
 
  private:
@@ -75,7 +76,7 @@ class SimulatedNames {
   const base::Clock& clock_;
   std::multimap<base::TimePoint, std::function<void()>> events_;
   std::map<std::uint64_t, Store> stores_;  ///< by StoreId::number
-  /// Whether the process of each life is alive.
+  /// Whether the process of each incarnation is alive.
   std::map<base::NodeId, bool> alive_;
 };
 

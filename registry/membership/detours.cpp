@@ -72,7 +72,7 @@ void Detours::count_anew() {
 
 std::vector<base::NodeId> Detours::winners(const Member& self, const std::vector<Member>& members,
                                            const std::vector<Life>& lives, std::size_t waiting) {
-  // A member without a life holds no names, and may need this node to reach the store.
+  // A member without an incarnation holds no names, and may need this node to reach the store.
   std::vector<Member> living;
   for (const Life& life : lives) {
     const auto member = std::ranges::find(members, life.id, &Member::id);

@@ -23,7 +23,7 @@ Membership::Membership(Member self, StoreId store, std::vector<std::string> seed
 void Membership::await(std::vector<std::string> nodes, bool awaits_quick_store) {
   awaited_ = std::move(nodes);
   if (awaits_quick_store) {
-    pace_.await_quick_looks();
+    pace_.await_quick_polls();
   }
 }
 
@@ -214,7 +214,7 @@ void Membership::become_ready(Outbox& out) {
   TROUPE_CHECK(!over_ && self_.state == MemberState::joining, "a life joins once, before its end");
   ready_ = true;
   awaited_.clear();
-  strangers_.on_ready();
+  unjoined_.on_ready();
   pace_.on_ready(awake_at_);
   self_.state = self_.leaving ? MemberState::leaving : MemberState::up;
   changed_ = true;
@@ -296,7 +296,7 @@ void Membership::end_life(std::string reason, std::uint64_t known,
 }
 
 void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& out) {
-  if (const auto winner = self_.leaving ? std::nullopt : strangers_.winner_over(side())) {
+  if (const auto winner = self_.leaving ? std::nullopt : unjoined_.winner_over(side())) {
     // G18: or both sides would be ready, and each would fail on the actors of the other.
     const std::string& address = winner->presence.address;
     end_life("the cluster of " + winner->id.name + " uses the same store, and is larger or older",
@@ -308,11 +308,13 @@ void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& ou
     return;
   }
   // Members that have let another node in under this name will never connect to this one.
-  const auto is_namesake = [this](const Stranger& node) { return node.id.name == self_.id.name; };
+  const auto is_namesake = [this](const UnjoinedNode& node) {
+    return node.id.name == self_.id.name;
+  };
   for (const base::NodeId& id : detours_.current(now)) {
     const Entry* entry = find(id);
     if (entry != nullptr && !entry->answered_at && registry::is_live(entry->member) &&
-        is_older(id, self_.id) && std::ranges::any_of(strangers_.all(), is_namesake)) {
+        is_older(id, self_.id) && std::ranges::any_of(unjoined_.all(), is_namesake)) {
       awaited_ = {id.name};
       end_life("another node has its name, and " + id.name + " does not let this one in",
                self_.id.incarnation, {}, out);
@@ -320,9 +322,9 @@ void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& ou
     }
   }
   // A node that has just left has a life still, and must not count twice.
-  const auto waiting = std::ranges::count_if(strangers_.all(), [&](const Stranger& node) {
+  const auto waiting = std::ranges::count_if(unjoined_.all(), [&](const UnjoinedNode& node) {
     const auto is_its_life = [&](const Life& life) { return life.id.name == node.id.name; };
-    return node.kind == Stranger::Kind::waiting && std::ranges::none_of(lives, is_its_life);
+    return node.kind == UnjoinedNode::Kind::waiting && std::ranges::none_of(lives, is_its_life);
   });
   std::string names;
   for (const base::NodeId& winner :

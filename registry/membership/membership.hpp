@@ -14,7 +14,7 @@
 #include "registry/membership/detours.hpp"
 #include "registry/membership/old_nodes.hpp"
 #include "registry/membership/store_pace.hpp"
-#include "registry/membership/strangers.hpp"
+#include "registry/membership/unjoined_nodes.hpp"
 #include "registry/messages.hpp"
 #include "registry/options.hpp"
 #include "registry/outbox.hpp"
@@ -58,7 +58,7 @@ class Membership {
   void end_life(std::string reason, std::uint64_t known, std::vector<std::string> contacts,
                 Outbox& out, SelfDown::Cause cause = SelfDown::Cause::other);
   /// Ends this life if it has to give way because of a broken link or a split; see Detours and
-  /// Strangers.
+  /// UnjoinedNodes.
   void check_links(const std::vector<Life>& lives, Now now, Outbox& out);
   /// Ends this life if it has a much slower way to the store than the others; see StorePace.
   void check_pace(Outbox& out);
@@ -117,7 +117,7 @@ class Membership {
   [[nodiscard]] std::optional<base::NodeId> user_of_other_copy() const;
   [[nodiscard]] Hindrance hindrance() const;
   [[nodiscard]] std::set<std::string> old_nodes() const;
-  [[nodiscard]] const Strangers& strangers() const { return strangers_; }
+  [[nodiscard]] const UnjoinedNodes& unjoined() const { return unjoined_; }
   /// The suspects whose time to answer is over.
   [[nodiscard]] std::set<base::NodeId> silent() const;
   [[nodiscard]] const std::vector<std::string>& awaited() const { return awaited_; }
@@ -188,7 +188,7 @@ class Membership {
   // Meeting another cluster.
   void meet_other_store(const State& message, Outbox& out);
   [[nodiscard]] bool gives_way_to(const State& other) const;
-  [[nodiscard]] bool would_give_way(const Strangers::Side& joined) const;
+  [[nodiscard]] bool would_give_way(const UnjoinedNodes::Side& joined) const;
   [[nodiscard]] bool awaits_contact(Now now) const;
   [[nodiscard]] bool may_use_copy(const base::NodeId& node) const;
   [[nodiscard]] bool is_kept_out_by_copy(const Entry& entry) const;
@@ -243,7 +243,7 @@ class Membership {
   void tick_looks(Now now, Outbox& out);
   void call_outsiders(Now now, Outbox& out);
   [[nodiscard]] std::size_t company(Now now, bool only_lasting) const;
-  [[nodiscard]] Strangers::Side side() const;
+  [[nodiscard]] UnjoinedNodes::Side side() const;
 
   Member self_;
   StoreId store_;
@@ -261,7 +261,7 @@ class Membership {
   std::map<std::uint64_t, Probe> probes_;
   std::map<std::uint64_t, Relay> relays_;
   Detours detours_{options_.detour_max};
-  Strangers strangers_{self_.id, self_.address, options_.split_after};
+  UnjoinedNodes unjoined_{self_.id, self_.address, options_.split_after};
   OldNodes old_nodes_;
   StorePace pace_{self_.id.name};
   Looks looks_;

@@ -80,7 +80,7 @@ bool Membership::is_vouched_for(const Entry& entry) const {
 /// shows that a node uses this very store. Until then it is not joined, and nothing that it says
 /// counts. So a node on a copy expels nobody, however old it is.
 bool Membership::may_use_copy(const base::NodeId& node) const {
-  return watches_store() && (ready_ || looks()) && !is_live(node) && !strangers_.is_running(node);
+  return watches_store() && (ready_ || looks()) && !is_live(node) && !unjoined_.is_running(node);
 }
 
 /// This node was told to join that one, so it forms no second cluster. A node that merely calls here
@@ -90,7 +90,7 @@ bool Membership::is_kept_out_by_copy(const Entry& entry) const {
   return entry.linked && entry.cluster && entry.cluster->store == store_ &&
          !entry.cluster->lacks_store && may_use_copy(entry.member.id) &&
          std::ranges::count(seeds_, address) + std::ranges::count(contacts_, address) != 0 &&
-         (looks_.company < Strangers::outvoting_min ||
+         (looks_.company < UnjoinedNodes::outvoting_min ||
           std::ranges::any_of(entry.cluster->members, registry::is_live));
 }
 
@@ -153,7 +153,7 @@ bool Membership::gives_way_to(const State& other) const {
 
 /// Not all nodes of a cluster meet the one with the older store. A node that does must not return to
 /// the others and give way again and again, because it would take their actors along each time.
-bool Membership::would_give_way(const Strangers::Side& joined) const {
+bool Membership::would_give_way(const UnjoinedNodes::Side& joined) const {
   return std::ranges::any_of(entries_, [&](const auto& at) {
     const Entry& entry = at.second;
     return is_kept_out_by(entry) && entry.cluster->store < store_ &&
@@ -184,7 +184,7 @@ void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
     return;
   }
   const std::size_t joiners = company(now, false);
-  Strangers::Side joined{joiners, self_.id};
+  UnjoinedNodes::Side joined{joiners, self_.id};
   joined.add(entry.member.id);
   std::set<base::NodeId> heard{entry.member.id};
   for (const Member& member : entry.cluster->members) {
@@ -199,7 +199,7 @@ void Membership::join_if_proven(Entry& entry, Now now, Outbox& out) {
   // The nodes of a losing side end their lives one after the other. If each joined the next one
   // again, that side would never end.
   if (looks() && !contacts_.empty() && !looks_.has_stalled &&
-      (!looks_.is_current || strangers_.would_lose(heard, joiners))) {
+      (!looks_.is_current || unjoined_.would_lose(heard, joiners))) {
     return;
   }
   join(*std::exchange(entry.cluster, std::nullopt), now, out);
@@ -213,7 +213,7 @@ bool Membership::is_too_old(const Member& member) const {
 
 /// A node of 0.6.0 takes old nodes as members. They would ignore options of this one in silence.
 bool Membership::puts_off(const State& offer, Now now) {
-  std::set<std::string> old = strangers_.of_old_releases();
+  std::set<std::string> old = unjoined_.of_old_releases();
   for (const Member& member : offer.members) {
     if (is_too_old(member)) {
       old.insert(member.id.name);
@@ -233,7 +233,7 @@ bool Membership::puts_off(const State& offer, Now now) {
 
 std::set<std::string> Membership::old_nodes() const {
   std::set<std::string> names = old_nodes_.names(awake_at_);
-  names.merge(strangers_.of_old_releases());
+  names.merge(unjoined_.of_old_releases());
   return names;
 }
 
@@ -245,7 +245,7 @@ void Membership::join(const State& message, Now now, Outbox& out) {
   hear(message.sender, from, now, out);
   if (!ready_ && message.store != store_) {
     // G10: what this node has seen in another store says nothing about the leases in this one.
-    strangers_ = {self_.id, self_.address, options_.split_after};
+    unjoined_ = {self_.id, self_.address, options_.split_after};
     awaited_.clear();
   }
   if (!ready_ && (store_tie_ == StoreTie::none || store_tie_ == StoreTie::joins_only)) {
@@ -508,8 +508,7 @@ void Membership::forget_the_lost(Now now, Outbox& out) {
     }
     // A node that runs on this store would be refused for good, and have to begin a new life.
     if (entry.member.state == MemberState::joining && !entry.linked &&
-        !strangers_.is_running(entry.member.id) &&
-        entry.lost_at + options_.newcomer_kept <= now) {
+        !unjoined_.is_running(entry.member.id) && entry.lost_at + options_.newcomer_kept <= now) {
       const bool is_member_elsewhere = entry.cluster && !is_temporary(entry.cluster->store);
       bury(entry, MemberState::down, "it never became a member", now, out);
       if (is_member_elsewhere) {

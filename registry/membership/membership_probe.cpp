@@ -156,7 +156,8 @@ void Membership::on(const base::NodeId& from, const Ping& message, Now now, Outb
   hear_all(message.news, from, now, out);
   if (!ready_) {
     // The sender would count on this node, form a cluster beside another, and then lose it alone.
-    const auto waiting = std::ranges::count(strangers_.all(), Stranger::Kind::waiting, &Stranger::kind);
+    const auto waiting =
+        std::ranges::count(unjoined_.all(), UnjoinedNode::Kind::waiting, &UnjoinedNode::kind);
     const auto offering = std::ranges::count_if(entries_, [this](const auto& at) {
       return at.second.cluster && at.second.cluster->store == store_;
     });
@@ -329,7 +330,7 @@ base::TimePoint Membership::form_at() const {
 /// several nodes that agree are more likely right than one, so that one does not keep them down.
 Hindrance Membership::hindrance() const {
   // No number of new nodes outvotes an old one: its operator has to end it.
-  if (old_nodes_.is_one_in_the_way(awake_at_) || !strangers_.of_old_releases().empty()) {
+  if (old_nodes_.is_one_in_the_way(awake_at_) || !unjoined_.of_old_releases().empty()) {
     return Hindrance::old_node;
   }
   if (store_tie_ == StoreTie::joins_only || store_tie_ == StoreTie::own_copy ||
@@ -345,7 +346,7 @@ Hindrance Membership::hindrance() const {
   if (looks_.company == 1 && std::ranges::any_of(seeds_, refuses)) {
     return Hindrance::refusing_seed;
   }
-  if (looks() && !strangers_.is_store_free() && !strangers_.are_outnumbered_by(looks_.company)) {
+  if (looks() && !unjoined_.is_store_free() && !unjoined_.are_outnumbered_by(looks_.company)) {
     return Hindrance::used_store;
   }
   return turn_among_seeds() == base::time_never ? Hindrance::no_seed : Hindrance::none;
@@ -357,7 +358,7 @@ bool Membership::is_kept_out_by(const Entry& entry) const {
     return false;
   }
   // Nodes with a new store may all have one typo, and would hide the state of the right one.
-  return looks_.company < Strangers::outvoting_min || !looks_.was_used ||
+  return looks_.company < UnjoinedNodes::outvoting_min || !looks_.was_used ||
          std::ranges::any_of(entry.cluster->members, registry::is_live);
 }
 
@@ -417,7 +418,7 @@ void Membership::on_look(const StoreAnswer& answer, Now now, Outbox& out) {
             .was_used = answer.was_used,
             .next_report = looks_.next_report,
             .company = company(now, true)};
-  std::erase_if(awaited_, [this](const std::string& name) { return !strangers_.may_run(name); });
+  std::erase_if(awaited_, [this](const std::string& name) { return !unjoined_.may_run(name); });
   pace_.on_look(answer.lives, now);
   // A node that joins in the usual time costs the store no commit.
   if (const Hindrance why = hindrance(); why != Hindrance::none && why != Hindrance::no_seed) {
@@ -433,19 +434,20 @@ void Membership::on_renewal(const StoreAnswer& answer, Now now) {
   }
   store_answered_at_ = now;
   const std::vector<base::NodeId> detoured = detours_.current(now);
-  const auto tie_of = [&](const base::NodeId& id) {
+  const auto reachability_of = [&](const base::NodeId& id) {
     const Entry* entry = find(id);
     if (!ready_ || entry == nullptr || !registry::is_live(entry->member)) {
-      return Strangers::Tie::none;
+      return UnjoinedNodes::Reachability::none;
     }
     if (entry->suspicion && entry->suspicion->silent) {
-      return Strangers::Tie::silent;
+      return UnjoinedNodes::Reachability::silent;
     }
     const bool is_reached = !entry->suspicion && std::ranges::count(detoured, id) == 0;
-    return is_reached ? Strangers::Tie::reached : Strangers::Tie::unreached;
+    return is_reached ? UnjoinedNodes::Reachability::reached
+                      : UnjoinedNodes::Reachability::unreached;
   };
-  strangers_.on_answer(answer, tie_of, now);
-  if (auto found = strangers_.addresses_to_dial(ready_); found != found_) {
+  unjoined_.on_answer(answer, reachability_of, now);
+  if (auto found = unjoined_.addresses_to_dial(ready_); found != found_) {
     found_ = std::move(found);
     next_dial_ = found_.empty() ? next_dial_ : now;
   }
@@ -464,8 +466,8 @@ void Membership::add_presence(StoreRequest& renewal) {
   }
 }
 
-Strangers::Side Membership::side() const {
-  Strangers::Side own{1, self_.id};
+UnjoinedNodes::Side Membership::side() const {
+  UnjoinedNodes::Side own{1, self_.id};
   for (const auto& [name, entry] : entries_) {
     if (registry::is_live(entry.member) && !(entry.suspicion && entry.suspicion->silent)) {
       own.add(entry.member.id);
@@ -477,13 +479,13 @@ Strangers::Side Membership::side() const {
 /// This node, and the waiting nodes of its store that answer it. A sick one would not join it, so
 /// this node would form a cluster, be ready, and give way, again and again (G18).
 std::size_t Membership::company(Now now, bool only_lasting) const {
-  const auto answers = [&](const Stranger& node) {
+  const auto answers = [&](const UnjoinedNode& node) {
     const Entry* entry = find(node.id);
-    return node.kind == Stranger::Kind::waiting && (node.is_lasting || !only_lasting) &&
+    return node.kind == UnjoinedNode::Kind::waiting && (node.is_lasting || !only_lasting) &&
            entry != nullptr && entry->answered_at > now - options_.suspicion_max &&
            !entry->awaits_cure;
   };
-  return 1 + static_cast<std::size_t>(std::ranges::count_if(strangers_.all(), answers));
+  return 1 + static_cast<std::size_t>(std::ranges::count_if(unjoined_.all(), answers));
 }
 
 /// Nobody probes a node that is no member. Without traffic, its end would go unnoticed.
@@ -496,13 +498,13 @@ void Membership::call_outsiders(Now now, Outbox& out) {
       send_state(id, out);
     } else if (entry.cluster || (entry.is_put_off && !ready_)) {
       out.send(id, State{.sender = self_, .store = store_, .wants_state = true});
-    } else if (!ready_ && entry.member.state == MemberState::joining && strangers_.is_running(id)) {
+    } else if (!ready_ && entry.member.state == MemberState::joining && unjoined_.is_running(id)) {
       out.send(id, Ping{++sequence_, {}});
     }
   }
   if (is_kept_out && store_ != StoreId{}) {
     kept_out_until_ = now + options_.form_alone_again;
-  } else if (looks_.company >= Strangers::outvoting_min && looks_.was_used) {
+  } else if (looks_.company >= UnjoinedNodes::outvoting_min && looks_.was_used) {
     kept_out_until_ = {};
   }
 }
@@ -551,8 +553,8 @@ void Membership::tick_dials(Now now, Outbox& out) {
     wanted.erase(self_.address);
   }
   // The store tells who has come back. The address of a dead node may be another cluster's by now.
-  const bool dials_dead =
-      !watches_store() || std::ranges::count(strangers_.all(), std::string{}, &Stranger::address) != 0;
+  const bool dials_dead = !watches_store() || std::ranges::count(unjoined_.all(), std::string{},
+                                                                 &UnjoinedNode::address) != 0;
   std::vector<std::string> dead;
   for (const auto& [name, entry] : entries_) {
     if (registry::is_live(entry.member) && !entry.linked) {

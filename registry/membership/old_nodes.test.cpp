@@ -15,7 +15,7 @@
 #include "registry/cluster.hpp"
 #include "registry/member.hpp"
 #include "registry/messages.hpp"
-#include "registry/stranger.hpp"
+#include "registry/unjoined_node.hpp"
 
 namespace troupe::registry {
 namespace {

@@ -60,9 +60,9 @@ void StorePace::on_look(const std::vector<Life>& lives, Now now) {
   }
   if (const std::optional<Gap> gap = measure(lives, now)) {
     gaps_ = {*gap};
-    // A look that is as slow as the renewals of the others counts as quick. Otherwise this node
+    // A poll that is as slow as the renewals of the others counts as quick. Otherwise this node
     // would stay outside of a cluster that it is no worse than.
-    looks_awaited_ = gap->is_outpaced ? looks_min : looks_awaited_ - 1;
+    polls_awaited_ = gap->is_outpaced ? polls_min : polls_awaited_ - 1;
   }
 }
 
@@ -70,7 +70,7 @@ void StorePace::on_ready(Now now) {
   joined_at_ = now;
   answered_at_.reset();
   gaps_.clear();
-  looks_awaited_ = 0;
+  polls_awaited_ = 0;
 }
 
 void StorePace::on_renewal(const std::vector<Life>& lives, Now lease_end, Now now) {
@@ -123,7 +123,7 @@ bool StorePace::was_slow(Now now) const {
   if (!joined_at_) {
     return holds_back();
   }
-  // On a very slow way, other members end each life before it has had two answers.
+  // On a very slow way, other members end each incarnation before it has had two answers.
   return is_slow(gaps_.empty() ? now - *joined_at_ : gaps_.back().length);
 }
 

@@ -17,8 +17,8 @@
 namespace troupe::registry {
 
 /// Compares this node's way to the store with those of the other nodes. Between two answers, it
-/// counts how often each other life has renewed. So it tells a node that is slow alone from a store
-/// that is slow for all, and needs no message.
+/// counts how often each other incarnation has renewed. So it tells a node that is slow alone from
+/// a store that is slow for all, and needs no message.
 ///
 /// Not thread-safe. A part of Membership. It remembers the answers of about three leases.
 class StorePace {
@@ -27,8 +27,8 @@ class StorePace {
 
   explicit StorePace(std::string node) : node_(std::move(node)) {}
 
-  /// The last life was slow, so this one has to prove itself first; see holds_back().
-  void await_quick_looks() { looks_awaited_ = looks_min; }
+  /// The last incarnation was slow, so this one has to prove itself first; see holds_back().
+  void await_quick_polls() { polls_awaited_ = polls_min; }
   void on_look(const std::vector<Life>& lives, Now now);
   /// This node is a member now.
   void on_ready(Now now);
@@ -36,15 +36,15 @@ class StorePace {
   void on_renewal(const std::vector<Life>& lives, Now lease_end, Now now);
 
   /// Whether this member was paused for half of the last 10 s, or of 3.3 leases if that is longer,
-  /// while most other lives renewed twice as often and kept their leases.
+  /// while most other incarnations renewed twice as often and kept their leases.
   [[nodiscard]] bool is_lagging() const;
   /// Whether this node has to stay outside, because most others are still quicker.
-  [[nodiscard]] bool holds_back() const { return looks_awaited_ > 0; }
-  /// Whether the next life should await quick looks.
+  [[nodiscard]] bool holds_back() const { return polls_awaited_ > 0; }
+  /// Whether the next incarnation should await quick polls.
   [[nodiscard]] bool was_slow(Now now) const;
   /// The time between the last two answers, if this node lags or is held back by it.
   [[nodiscard]] std::optional<base::Duration> lag() const;
-  /// Whether this life has outpaced this node between each of the last few answers.
+  /// Whether this incarnation has outpaced this node between each of the last few answers.
   [[nodiscard]] bool is_quick(const base::NodeId& life) const;
 
  private:
@@ -54,7 +54,7 @@ class StorePace {
     base::Duration paused{};
     bool is_outpaced = false;  ///< it was too long to keep a lease, and most others were quick
   };
-  static constexpr int looks_min = 3;
+  static constexpr int polls_min = 3;
 
   [[nodiscard]] std::optional<Gap> measure(const std::vector<Life>& lives, Now now);
   [[nodiscard]] base::Duration window() const;
@@ -67,7 +67,7 @@ class StorePace {
   std::deque<Gap> gaps_;
   std::optional<Now> answered_at_;
   std::optional<Now> joined_at_;
-  int looks_awaited_ = 0;
+  int polls_awaited_ = 0;
 };
 
 }  // namespace troupe::registry

@@ -95,8 +95,8 @@ TEST_F(PaceOfANode, DoesNotLagAfterAnOutageFromWhichBusyNodesReturnFirst) {
   EXPECT_FALSE(pace.is_lagging());
 }
 
-TEST_F(PaceOfANode, HoldsItBackUntilItsLooksAreNoSlowerThanTheOthers) {
-  pace.await_quick_looks();
+TEST_F(PaceOfANode, HoldsItBackUntilItsPollsAreNoSlowerThanTheOthers) {
+  pace.await_quick_polls();
   look(20, milliseconds{2400}, 2);
   look(2, milliseconds{250}, 0);
   look(1, milliseconds{2400}, 2);
@@ -107,7 +107,7 @@ TEST_F(PaceOfANode, HoldsItBackUntilItsLooksAreNoSlowerThanTheOthers) {
   EXPECT_FALSE(pace.holds_back());
 }
 
-TEST_F(PaceOfANode, WasSlowIfItsLifeEndsWithoutAnAnswer) {
+TEST_F(PaceOfANode, WasSlowIfItsIncarnationEndsWithoutAnAnswer) {
   pace.on_ready(now);
   EXPECT_TRUE(pace.was_slow(now + milliseconds{4000}));
   join();

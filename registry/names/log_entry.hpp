@@ -16,7 +16,7 @@ struct LogEntry {
   /// earlier `boot` than the store's, it only raises the epochs.
   bool reports_loss = false;
   std::optional<LostCommits> span{};  ///< of that loss; none in a log of 0.5.0
-  /// The new server of the database on which this life has checked its commits.
+  /// The new server of the database on which this incarnation has checked its commits.
   std::optional<std::uint64_t> checked{};
   TROUPE_MESSAGE(LogEntry, life, request, reports_loss, span, checked)
 };

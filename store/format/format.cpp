@@ -43,8 +43,8 @@ base::WallTime time_of_column(std::uint64_t column) {
   return base::WallTime{base::Duration{static_cast<base::Duration::rep>(column)}};
 }
 
-base::Error damaged_state(const std::string& place, const std::string& name) {
-  return {base::Errc::malformed, place + ": the state of '" + name +
+base::Error damaged_state(const std::string& location, const std::string& name) {
+  return {base::Errc::malformed, location + ": the state of '" + name +
                                      "' is damaged: it does not match its checksum. "
                                      "Restore the store from a backup"};
 }
@@ -59,29 +59,29 @@ base::Error damaged_file(const std::string& path, const std::string& what) {
                                      "'troupe store export --skip-damaged'"};
 }
 
-base::Error other_format(const std::string& place, const std::string& format) {
+base::Error other_format(const std::string& location, const std::string& format) {
   return {base::Errc::version_mismatch,
-          place + " has store format " + format + "\n  why: this program uses format " +
+          location + " has store format " + format + "\n  why: this program uses format " +
               std::to_string(store_format) + "\n  try: run the version of Troupe that wrote it"};
 }
 
-base::Error other_cluster(const std::string& place, const std::string& cluster) {
+base::Error other_cluster(const std::string& location, const std::string& cluster) {
   return {base::Errc::invalid_argument,
-          place + " is the store of the cluster '" + cluster +
+          location + " is the store of the cluster '" + cluster +
               "'\n  why: a store serves only the cluster that has founded it\n  try: --cluster " +
               cluster + "; or copy its state with `troupe store export` and `import`"};
 }
 
-base::Error not_upgraded(const std::string& place) {
+base::Error not_upgraded(const std::string& location) {
   return {base::Errc::version_mismatch,
-          place +
+          location +
               " has store format 1, or only a part of a store"
               "\n  try: stop its nodes, copy it with cp or pg_dump, and start a new node on it"};
 }
 
-base::Error used_by_old_node(const std::string& place) {
+base::Error used_by_old_node(const std::string& location) {
   return {base::Errc::version_mismatch,
-          place +
+          location +
               " cannot be upgraded from store format 1"
               "\n  why: a node of an older version of Troupe still uses it"
               "\n  try: stop all old nodes, then start the new ones"};

@@ -33,14 +33,14 @@ class Checksum {
 [[nodiscard]] std::uint64_t to_column(base::WallTime time);
 [[nodiscard]] base::WallTime time_of_column(std::uint64_t column);
 
-/// `place` is a file, a folder or a table.
-[[nodiscard]] base::Error damaged_state(const std::string& place, const std::string& name);
+/// `location` is a file, a folder or a table.
+[[nodiscard]] base::Error damaged_state(const std::string& location, const std::string& name);
 [[nodiscard]] base::Error other_holder(const std::string& name);
 /// `what` goes on after the path: "is missing".
 [[nodiscard]] base::Error damaged_file(const std::string& path, const std::string& what);
-[[nodiscard]] base::Error other_format(const std::string& place, const std::string& format);
-[[nodiscard]] base::Error other_cluster(const std::string& place, const std::string& cluster);
-[[nodiscard]] base::Error not_upgraded(const std::string& place);
-[[nodiscard]] base::Error used_by_old_node(const std::string& place);
+[[nodiscard]] base::Error other_format(const std::string& location, const std::string& format);
+[[nodiscard]] base::Error other_cluster(const std::string& location, const std::string& cluster);
+[[nodiscard]] base::Error not_upgraded(const std::string& location);
+[[nodiscard]] base::Error used_by_old_node(const std::string& location);
 
 }  // namespace troupe::store

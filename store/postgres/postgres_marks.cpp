@@ -73,7 +73,7 @@ struct MarkIndex {
   bool is_being_built = false;
 };
 
-MarkIndex look_at_mark_index(PostgresConnection& connection) {
+MarkIndex inspect_mark_index(PostgresConnection& connection) {
   const PostgresRows row = connection.run(describe_mark_index);
   return {.is_valid = row.number(0, 0) != 0,
           .exists = row.number(0, 1) != 0,
@@ -139,7 +139,7 @@ base::MarkPage PostgresMarks::list(const base::MarkQuery& query) {
 }
 
 std::string PostgresMarks::why_no_index() {
-  const MarkIndex index = look_at_mark_index(connection_);
+  const MarkIndex index = inspect_mark_index(connection_);
   wants_to_build_ = !index.is_valid && index.may_build;
   if (index.is_valid) {
     return {};
@@ -178,7 +178,7 @@ void PostgresMarks::begin_to_build() {
   // Behind a pooler, the session would pass to other clients.
   const bool is_alone =
       !builder.is_direct() || builder.run(prepare_builder_session).number(0, 0) != 0;
-  const MarkIndex index = look_at_mark_index(builder);
+  const MarkIndex index = inspect_mark_index(builder);
   if (!is_alone || index.is_valid || index.is_being_built) {
     builder_.reset();
     return;

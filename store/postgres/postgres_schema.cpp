@@ -77,7 +77,7 @@ constexpr const char* alter_old_states = R"(
 
 using Columns = std::set<std::string>;  ///< as "table.column", "view!" and "function()"
 
-std::string place_of(const PostgresConnection& connection) {
+std::string location_of(const PostgresConnection& connection) {
   const std::string& schema = connection.schema();
   return schema.empty() ? "the database" : "the schema '" + schema + "'";
 }
@@ -101,7 +101,7 @@ Columns read_columns(PostgresConnection& connection) {
     if (format.size() == 0) {
       columns.erase("troupe_store.value");
     } else if (format.text(0, 0) != std::to_string(store_format)) {
-      throw PostgresError{other_format(place_of(connection), format.text(0, 0)).context};
+      throw PostgresError{other_format(location_of(connection), format.text(0, 0)).context};
     }
   }
   return columns;
@@ -156,7 +156,7 @@ void try_to_make_append_only(PostgresConnection& connection, const Columns& colu
     } else if (make_append_only(connection, columns)) {
       base::log(base::LogLevel::info, "store",
                 "troupe_log and troupe_writer in {} are now views over new tables",
-                place_of(connection));
+                location_of(connection));
     }
   } catch (const PostgresError& error) {
     if (error.code.empty()) {
@@ -169,7 +169,7 @@ void try_to_make_append_only(PostgresConnection& connection, const Columns& colu
     base::log(base::LogLevel::info, "store",
               "troupe_log and troupe_writer in {} stay tables for now: {}. The store works, but "
               "gets slower during a long transaction",
-              place_of(connection), obstacle);
+              location_of(connection), obstacle);
   }
 }
 
@@ -218,7 +218,7 @@ void upgrade_log(PostgresConnection& connection) {
   for (const char* first : {"SELECT pg_sleep(1);", "SELECT pg_sleep(1);", "SELECT pg_sleep(1);",
                             "LOCK TABLE troupe_log;"}) {
     if (connection.run_script(first + count).text(0, 0) != before) {
-      throw PostgresError{used_by_old_node(place_of(connection)).context};
+      throw PostgresError{used_by_old_node(location_of(connection)).context};
     }
   }
   connection.run_script("ALTER TABLE troupe_log RENAME last TO last_number");
@@ -284,7 +284,7 @@ void complete(PostgresConnection& connection, const Columns& columns) {
   if (columns.contains("troupe_store.key") &&
       !(columns.contains("troupe_store.value") && columns.contains("troupe_state.name") &&
         columns.contains("troupe_entry.name"))) {
-    throw PostgresError{place_of(connection) +
+    throw PostgresError{location_of(connection) +
                         " has only a part of a store; restore all of it, or drop the schema"};
   }
   // IF NOT EXISTS would need the right to create schemas, also if this one exists.
@@ -296,7 +296,7 @@ void complete(PostgresConnection& connection, const Columns& columns) {
   }
   if (columns.contains("troupe_state.erased") && !columns.contains("troupe_state.checksum")) {
     base::log(base::LogLevel::info, "store", "upgrading {} to store format {}",
-              place_of(connection), store_format);
+              location_of(connection), store_format);
     connection.run_script(alter_old_states);
     add_state_checksums(connection);
     add_entry_checksums(connection);
@@ -321,7 +321,7 @@ PostgresIdentity read_identity(PostgresConnection& connection) {
       " (SELECT value FROM troupe_store WHERE key='founded')::bigint,"
       " (SELECT value FROM troupe_store WHERE key='cluster')");
   if (rows.text(0, 2) != connection.place().schema) {
-    throw PostgresError{other_cluster(place_of(connection), rows.text(0, 2)).context};
+    throw PostgresError{other_cluster(location_of(connection), rows.text(0, 2)).context};
   }
   if (rows.number(0, 0) == 0) {
     throw PostgresError{"the table troupe_store has lost its identity; restore it from a backup"};
@@ -371,7 +371,7 @@ PostgresIdentity prepare_schema(PostgresConnection& connection) {
   if (const std::uint64_t wanted = connection.place().identity;
       wanted != 0 && (!found || found->number != wanted)) {
     throw PostgresError{
-        place_of(connection) + " has " +
+        location_of(connection) + " has " +
             (found ? "the store " + std::to_string(found->number) : "no complete store") +
             ", but this node uses the store " + std::to_string(wanted) +
             "; restore that one, or let the address lead to it again",

@@ -8,7 +8,7 @@ std::optional<std::uint64_t> ServerChoice::choose(Chosen found) {
   const base::MutexLock lock{mutex_};
   if (chosen_.number != 0 && found.run.continues(chosen_.run)) {
     chosen_.run = found.run;
-    chosen_.needs_survey = false;
+    chosen_.needs_probe = false;
     chosen_.host = std::move(found.host);  // one server may have several addresses
     return chosen_.number;
   }
@@ -37,7 +37,7 @@ std::optional<std::uint64_t> ServerChoice::choose(Chosen found) {
 
 void ServerChoice::reconsider() {
   const base::MutexLock lock{mutex_};
-  chosen_.needs_survey = true;
+  chosen_.needs_probe = true;
 }
 
 void ServerChoice::note_read(std::uint64_t number, LogPoint last, bool is_synchronous) {

@@ -38,8 +38,8 @@ class ServerChoice {
     PostgresHost host{};
     ServerRun run{};
     Timeline timeline{};
-    bool needs_survey = false;  ///< see reconsider()
-    std::uint64_t reads = 0;    ///< how often the log was read from it
+    bool needs_probe = false;  ///< see reconsider()
+    std::uint64_t reads = 0;   ///< how often the log was read from it
   };
   enum class Doubt : std::uint8_t {
     none,

@@ -115,7 +115,7 @@ bool ServerSearch::is_usable(const PostgresServerFacts& server) const {
 ServerChoice::Chosen ServerSearch::run(std::shared_ptr<pg_conn> spare) {
   std::optional<PostgresServerFacts> server;
   bool has_failed = false;
-  if (spare || (before_.number != 0 && !before_.needs_survey)) {
+  if (spare || (before_.number != 0 && !before_.needs_probe)) {
     const bool is_spare = spare != nullptr;
     try {
       server = connection_.adopt(is_spare ? std::move(spare) : dial(before_.host));

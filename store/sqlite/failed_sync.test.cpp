@@ -176,7 +176,7 @@ TEST_F(StatesOnAFailingDisk, KeepAnOlderCopyUntilTheNewerOneIsSynced) {
     copy.connection().run("PRAGMA synchronous=OFF");
     copy.transact([&] {
       copy.replace("state 0", {.holder = 2, .epoch = 2}, {.version = 1, .fields = fields()});
-      copy.note_untidy("state 0");
+      copy.note_stale_copies("state 0");
     });
     ProgressMark{file(2) + "-commits"}.write(marked);
     report('.');

@@ -63,7 +63,7 @@ std::size_t remove_unchanged_states(StateFolder& folder, StateFile& own,
         StateHead head = own.head(each.due.name);
         head.holder = each.epoch;
         own.write_head(each.due.name, head);
-        own.note_untidy(each.due.name);
+        own.note_stale_copies(each.due.name);
         claimed.push_back(&each);
       }
     }

@@ -12,7 +12,7 @@ namespace {
 
 /// Other reads wait for one call, and so many take about 10 ms.
 constexpr std::size_t marks_seen_max = 20'000;
-constexpr std::size_t untidy_held_max = 2'000;
+constexpr std::size_t stale_names_held_max = 2'000;
 
 struct MarkCursor {
   MarkCursor(StateFile& its_file, const base::MarkRow& after)
@@ -22,13 +22,13 @@ struct MarkCursor {
     if (!rows.next()) {
       return false;
     }
-    place = {rows.view(0), rows.view(1)};
+    position = {rows.view(0), rows.view(1)};
     return true;
   }
 
   StateFile& file;
   SqliteRows rows;
-  std::pair<std::string_view, std::string_view> place;  ///< key and sender
+  std::pair<std::string_view, std::string_view> position;  ///< key and sender
 };
 
 }  // namespace
@@ -38,9 +38,9 @@ FolderMarks::FolderMarks(StateFolder& folder) : folder_(folder) {
     return;
   }
   for (StateFile* const file : folder.files()) {
-    const std::vector<std::string> names = file->untidy_names("", untidy_held_max);
-    untidy_.insert(names.begin(), names.end());
-    knows_all_untidy_ = knows_all_untidy_ && names.size() < untidy_held_max;
+    const std::vector<std::string> names = file->names_with_stale_copies("", stale_names_held_max);
+    stale_names_.insert(names.begin(), names.end());
+    knows_all_stale_ = knows_all_stale_ && names.size() < stale_names_held_max;
   }
 }
 
@@ -95,8 +95,8 @@ void FolderMarks::visit_after(const base::MarkRow& after, const Visit& visit) {
     }
   }
   while (!cursors.empty()) {
-    const auto first = std::ranges::min_element(cursors, {}, &MarkCursor::place);
-    const auto [key, sender] = first->place;
+    const auto first = std::ranges::min_element(cursors, {}, &MarkCursor::position);
+    const auto [key, sender] = first->position;
     // The copy in the file of a frozen node stays until that node wakes or ends.
     if (!is_outdated(first->file, sender) && !visit(key, sender)) {
       return;
@@ -108,11 +108,13 @@ void FolderMarks::visit_after(const base::MarkRow& after, const Visit& visit) {
 }
 
 bool FolderMarks::is_outdated(const StateFile& file, std::string_view sender) {
-  if (knows_all_untidy_ && !untidy_.contains(sender)) {
+  if (knows_all_stale_ && !stale_names_.contains(sender)) {
     return false;
   }
   const std::string name{sender};
-  const auto has_noted = [&](StateFile* other) { return other != &file && other->is_untidy(name); };
+  const auto has_noted = [&](StateFile* other) {
+    return other != &file && other->has_stale_copies(name);
+  };
   try {
     return std::ranges::any_of(folder_.files(), has_noted) && folder_.newest(name).file != &file;
   } catch (const DamagedState&) {

@@ -29,8 +29,8 @@ class FolderMarks {
 
   StateFolder& folder_;
   /// Only these names have copies in several files, unless there are too many to hold.
-  std::set<std::string, std::less<>> untidy_;
-  bool knows_all_untidy_ = true;
+  std::set<std::string, std::less<>> stale_names_;
+  bool knows_all_stale_ = true;
 };
 
 }  // namespace troupe::store

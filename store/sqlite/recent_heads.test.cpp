@@ -35,7 +35,7 @@ class RecentHeadsTest : public ::testing::Test {
 
 TEST_F(RecentHeadsTest, GiveNoNameTheHeadOfAnother) {
   RecentHeads heads;
-  constexpr std::size_t names = 3 * RecentHeads::places;
+  constexpr std::size_t names = 3 * RecentHeads::buckets;
   for (std::size_t i = 1; i <= names; ++i) {
     heads.note(std::to_string(i), {.row = i});
   }

@@ -239,7 +239,7 @@ bool write_save(StateFile& file, const StateTable::Save& save, StateHead head) {
   if (save.state.is_gone) {
     head.is_erased = true;
     file.replace(save.name, head, {});
-    file.note_untidy(save.name);
+    file.note_stale_copies(save.name);
   } else {
     file.update(save.name, head, save.state, save.ahead);
   }
@@ -384,7 +384,7 @@ void SqliteTable::take_over(StateFile& file, Open& open) {
   }
   const NewestCopy found = folder_.newest(open.name);
   if (found.rows > 1) {
-    file.note_untidy(open.name);
+    file.note_stale_copies(open.name);
   }
   open.state = {};
   open.is_refused = found.holder > open.epoch || found.file == nullptr;
@@ -460,7 +460,7 @@ Result<void> SqliteTable::erase(const std::string& name) {
 
 Result<void> SqliteTable::set_fields(const std::string& name, const base::Bytes& fields) {
   // The note keeps the values that this copy is about to refer to; see ValueSweeper.
-  const auto noted = attempt([&] { own().transact([&] { own().note_untidy(name); }); });
+  const auto noted = attempt([&] { own().transact([&] { own().note_stale_copies(name); }); });
   return noted ? overrule(name, &fields) : noted;
 }
 
@@ -491,7 +491,7 @@ Result<void> SqliteTable::overrule(const std::string& name, const base::Bytes* f
     } else {
       own().replace(name, head, state);
     }
-    own().note_untidy(name);
+    own().note_stale_copies(name);
   };
   const auto done = attempt([&] {
     own().transact([&] { folder_.view(write, &own()); });

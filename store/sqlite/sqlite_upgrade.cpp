@@ -45,7 +45,7 @@ void copy_old_rows(StateFile& file) {
     file.write(
         name, {.holder = rows.number(1), .epoch = rows.number(2), .is_erased = rows.number(3) != 0},
         rows.number(3) != 0 ? State{} : state);
-    file.note_untidy(name);
+    file.note_stale_copies(name);
   }
 }
 

@@ -97,8 +97,8 @@ class StateFile {
   void remove(const std::string& name);
   void remove_value(std::uint64_t id);
   /// See StateSweeper.
-  void note_untidy(const std::string& name);
-  void note_tidy(const std::string& name);
+  void note_stale_copies(const std::string& name);
+  void note_no_stale_copies(const std::string& name);
 
   [[nodiscard]] std::uint64_t format();
   [[nodiscard]] Progress progress();
@@ -106,8 +106,9 @@ class StateFile {
   [[nodiscard]] std::uint64_t synced_commits() const { return synced_commits_.read().position; }
   /// Whether all commits that this connection sees are on the disk for certain.
   [[nodiscard]] bool is_durable();
-  [[nodiscard]] std::vector<std::string> untidy_names(const std::string& from, std::size_t count);
-  [[nodiscard]] bool is_untidy(const std::string& name);
+  [[nodiscard]] std::vector<std::string> names_with_stale_copies(const std::string& from,
+                                                                 std::size_t count);
+  [[nodiscard]] bool has_stale_copies(const std::string& name);
   /// Empty if the entry has no row.
   [[nodiscard]] base::Bytes entry_row(const std::string& name, const std::string& key);
   [[nodiscard]] StateHead head(const std::string& name);

@@ -32,7 +32,7 @@ bool StateSweeper::step() {
   for (StateFile* const file : folder_.files()) {
     const std::size_t share = names_in_a_step / folder_.files().size() + 1;
     std::string& next = next_names_[file->path()];
-    const std::vector<std::string> page = file->untidy_names(next, share);
+    const std::vector<std::string> page = file->names_with_stale_copies(next, share);
     names.insert(page.begin(), page.end());
     has_more = has_more || !next.empty() || page.size() == share;
     next = page.size() == share ? page.back() + '\0' : "";
@@ -122,7 +122,7 @@ void StateSweeper::sweep_row(StateFile& file, const std::string& name, RowBudget
   try {
     const StateHead head = file.head(name);
     if (head.row == 0) {
-      file.note_tidy(name);  // a set_fields() has ended before its copy
+      file.note_no_stale_copies(name);  // a set_fields() has ended before its copy
       return;
     }
     if (head.is_bare_claim() && file.path() == own_file_ && copier_.is_copying(name)) {
@@ -134,7 +134,7 @@ void StateSweeper::sweep_row(StateFile& file, const std::string& name, RowBudget
         file.remove(name);
       }
     } else if (newest.rows == 1) {
-      file.note_tidy(name);
+      file.note_no_stale_copies(name);
     }
   } catch (const DamagedState&) {
     return;  // nobody knows which copy is the newest, and the start of its actor says so

@@ -15,9 +15,9 @@ namespace troupe::store {
 /// Removes older copies of states, and then the tombstones that have hidden them. It writes the
 /// file of this process, and the files that have no process. It also gives them the index of marks.
 ///
-/// A file that outdates a row of another one notes the name as untidy, in the same commit. The note
-/// stays until the other rows are gone, so a kill only delays the work. A large copy loses its
-/// entries over several steps, and its row last.
+/// A file that outdates a row of another one notes the name as one with stale copies, in the same
+/// commit. The note stays until the other rows are gone, so a kill only delays the work. A large
+/// copy loses its entries over several steps, and its row last.
 ///
 /// Not thread-safe. Throws as StateFolder does, which must outlive it, as must the other parts.
 class StateSweeper {
@@ -25,7 +25,7 @@ class StateSweeper {
   StateSweeper(StateFolder& folder, ValueSweeper& values, const StateCopier& copier,
                std::string own_file);
 
-  /// Sweeps the next few untidy names and values. Returns whether it should go on soon.
+  /// Sweeps the next few names with stale copies, and values. Returns whether it should go on soon.
   bool step();
   /// Sweeps this name at once.
   void sweep_now(const std::string& name);

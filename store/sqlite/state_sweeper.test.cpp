@@ -88,7 +88,7 @@ TEST_F(SweptFolder, HasNoByteOfManyGoneStatesAndOneCopyOfTheOthers) {
   StateFolder files{folder_.path()};
   files.view([&] {
     files.visit_names("", [&](const auto& /*name*/, const auto& found, const auto& /*damage*/) {
-      rows += found.rows + found.file->untidy_names("", 1).size();
+      rows += found.rows + found.file->names_with_stale_copies("", 1).size();
       return true;
     });
   });

@@ -99,7 +99,7 @@ std::optional<NewestCopy> ValueSweeper::settled_copy(const std::string& name) {
   // An open announces its copy with its holder, and set_fields() with a note.
   const bool is_copied = newest.holder > newest.head.epoch ||
                          std::ranges::any_of(folder_.files(), [&](StateFile* each) {
-                           return each != newest.file && each->is_untidy(name);
+                           return each != newest.file && each->has_stale_copies(name);
                          });
   // A power cut must not bring a reference back.
   const bool is_durable = newest.file != nullptr

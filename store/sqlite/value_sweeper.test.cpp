@@ -104,7 +104,7 @@ TEST_F(FolderWithValues, KeepsThemWhileAnotherProcessMayCopyAnOlderVersion) {
   EXPECT_EQ(values_in(1), 4U);
   write_second([](StateFile& file) {
     file.remove("a");
-    file.note_untidy("a");  // as set_fields() does
+    file.note_stale_copies("a");  // as set_fields() does
   });
   first_->tidy();
   EXPECT_EQ(values_in(1), 4U);

@@ -15,7 +15,7 @@ constexpr base::Duration silence_min = 8 * Spinner::spin_max;
 
 }  // namespace
 
-void Spinner::spin(const std::function<bool()>& yield_and_look) {
+void Spinner::spin(const std::function<bool()>& yield_and_poll) {
   base::TimePoint now = wait_began_ = clock_.now();
   // Timers and local work also end waits. They must not keep a silent node spinning.
   const base::TimePoint end = now + spin_max - waited_;
@@ -24,7 +24,7 @@ void Spinner::spin(const std::function<bool()>& yield_and_look) {
   }
   bool has_event = false;
   while (!has_event && now < end) {
-    has_event = yield_and_look();
+    has_event = yield_and_poll();
     const base::TimePoint before = std::exchange(now, clock_.now());
     // A thread that yields waits for the other's whole slice, while one that wakes would preempt
     // it.

@@ -29,8 +29,8 @@ class Spinner {
 
   explicit Spinner(const base::Clock& clock) : clock_(clock) {}
 
-  /// Begins a wait. Calls `yield_and_look` until it returns true, as long as spinning pays.
-  void spin(const std::function<bool()>& yield_and_look);
+  /// Begins a wait. Calls `yield_and_poll` until it returns true, as long as spinning pays.
+  void spin(const std::function<bool()>& yield_and_poll);
   /// The wait has ended at `ended`, and its events are handled. `totals` are those of the
   /// transport.
   void note_wait(base::TimePoint ended, const TransportCounters& totals);

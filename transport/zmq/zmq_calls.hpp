@@ -26,14 +26,14 @@ auto uninterrupted(Call call) {
 }
 
 /// Sends these events of `socket` to `reader`, through an inproc address.
-inline void monitor_socket(zmq::socket_t& socket, int events, const char* place,
+inline void monitor_socket(zmq::socket_t& socket, int events, const char* endpoint,
                            zmq::socket_t& reader) {
   uninterrupted([&] {
-    if (zmq_socket_monitor(socket.handle(), place, events) != 0) {
+    if (zmq_socket_monitor(socket.handle(), endpoint, events) != 0) {
       throw zmq::error_t{};
     }
   });
-  uninterrupted([&] { reader.connect(place); });
+  uninterrupted([&] { reader.connect(endpoint); });
 }
 
 }  // namespace troupe::transport

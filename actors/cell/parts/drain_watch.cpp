@@ -66,7 +66,8 @@ void DrainWatch::hold(Filter filter) {
   admit_by_filter();
 }
 
-/// Only an open handler or a child can wait for a message. A coroutine that holds the mailbox cannot.
+/// Only an open handler or a child can wait for a message. A coroutine that holds the mailbox
+/// cannot.
 void DrainWatch::admit_by_filter() {
   awaits_message_ = false;
   if (!filter_ || !cell_.is_alive()) {
@@ -147,9 +148,10 @@ DrainWatch::Handlers DrainWatch::open_handlers(const DrainTerms& terms) {
   const bool have_streams_time =
       terms.counts_streams && now < base::later(terms.began_at, cell_.type().stream_drain_time);
   for (const auto* task : cell_.parts().drain_tasks()) {
-    // Any other coroutine may be halfway through its effects, so it finishes without an asker (G12).
-    const bool is_idempotent =
-        task->message != nullptr && task->message->may_repeat != nullptr && !task->message->has_once;
+    // Any other coroutine may be halfway through its effects, so it finishes without an asker
+    // (G12).
+    const bool is_idempotent = task->message != nullptr && task->message->may_repeat != nullptr &&
+                               !task->message->has_once;
     const bool is_unwanted =
         is_idempotent && (has_gone(task->asker.to, task->asker.deadline) ||
                           unwanted.contains({task->asker.to.request, task->asker.deadline}));
@@ -248,9 +250,8 @@ void DrainWatch::plan_check() {
 
 void DrainWatch::begin_wave(base::TimePoint began_at) {
   wave_ = std::make_shared<Wave>(began_at);
-  const auto note_end = cell_.in_turn([this] {
-    quiet_waves_ = std::exchange(wave_, {})->has_found_work ? 0 : quiet_waves_ + 1;
-  });
+  const auto note_end = cell_.in_turn(
+      [this] { quiet_waves_ = std::exchange(wave_, {})->has_found_work ? 0 : quiet_waves_ + 1; });
   pass_down({wave_.get(), [wave = wave_, note_end](const Wave* /*unused*/) {
                if (wave->is_awaited) {
                  note_end();

@@ -17,9 +17,9 @@ class ActorCell;
 /// The part of a cell that serves a drain: it holds messages back, and reports when the actor is
 /// quiet. Activation describes its operations.
 ///
-/// Children are asked in *waves*. A wave passes down to all descendants, and ends when each has been
-/// without work once. Work may pass from one child to another behind a wave, so the children are
-/// quiet only after two waves in a row that have found none.
+/// Children are asked in *waves*. A wave passes down to all descendants, and ends when each has
+/// been without work once. Work may pass from one child to another behind a wave, so the children
+/// are quiet only after two waves in a row that have found none.
 ///
 /// Belongs to the actor's turn. Made on first use, and lives as long as the actor.
 class DrainWatch {

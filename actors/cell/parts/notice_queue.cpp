@@ -57,8 +57,8 @@ bool NoticeQueue::find_next() {
   const std::uint64_t now = removed();
   while (waits_ && !is_empty()) {
     Queue& queue = first_queue();
-    const auto& [place, waiting] = *queue.begin();
-    if (place.first > now) {
+    const auto& [position, waiting] = *queue.begin();
+    if (position.first > now) {
       return false;
     }
     // Messages of a higher priority may have left instead of the sender's.

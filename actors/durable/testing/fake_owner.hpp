@@ -10,7 +10,7 @@
 
 #include "actors/ask.hpp"
 #include "actors/durable/work_tables.hpp"
-#include "actors/observe/work_book.hpp"
+#include "actors/observe/work_counters.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "base/transit_budget.hpp"
@@ -225,7 +225,8 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
                                                   std::uint32_t) const override {
     return true;
   }
-  void give_order(Names::Order, const std::string& name, std::function<void()> recorded) override {
+  void give_command(Names::Order, const std::string& name,
+                    std::function<void()> recorded) override {
     orders.emplace_back(name, std::move(recorded));
   }
   [[nodiscard]] bool is_idempotent(std::uint32_t /*type_id*/) const override { return false; }
@@ -242,7 +243,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
     reasons.push_back(end.reason);
     tell("Undelivered: " + end.why);
   }
-  [[nodiscard]] WorkBook& work_book() override { return book; }
+  [[nodiscard]] WorkCounters& work_counters() override { return book; }
   void note_event(Incident incident) override { events.push_back(std::move(incident.text)); }
   void note_failed_delivery(const std::string&, const std::string&, const std::string& text,
                             const std::string& /*job*/) override {
@@ -277,7 +278,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   void lose(const base::Error& error) override { lost = error.context; }
 
   Time time;
-  WorkBook book;
+  WorkCounters book;
   base::TransitBudget node_budget;
   mutable FakeStore disk;
   std::deque<Request> requests;

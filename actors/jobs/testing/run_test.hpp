@@ -9,14 +9,14 @@
 
 namespace troupe::actors::testing {
 
-/// A book of runs without an actor system, whose senders the test plays.
+/// A tracker of runs without an actor system, whose senders the test plays.
 class RunTest : public ::testing::Test {
  protected:
   using State = RunReport::State;
 
   void TearDown() override { requests().clear(); }
 
-  /// Those that the book and its runners have sent.
+  /// Those that the tracker and its runners have sent.
   static std::deque<FakeOwner::Request>& requests() {
     static std::deque<FakeOwner::Request> sent;
     return sent;
@@ -32,10 +32,10 @@ class RunTest : public ::testing::Test {
     clock.advance(time);
     timers.run_due(clock.now());
   }
-  /// `running` if the book does not answer at once.
+  /// `running` if the tracker does not answer at once.
   RunReport report_of(std::uint64_t run, std::uint64_t reply_bytes_max = 0) {
     sender.got.clear();
-    book.await(run, {{&sender, {1}}, false, base::time_never}, reply_bytes_max);
+    tracker.await(run, {{&sender, {1}}, false, base::time_never}, reply_bytes_max);
     return sender.got.empty() ? RunReport{} : sender.got.back()->as<RunReport>();
   }
   State state_of(std::uint64_t run) { return report_of(run).state; }
@@ -44,7 +44,7 @@ class RunTest : public ::testing::Test {
   Timers timers;
   base::TransitBudget budget;
   FakeSink sender{"sender"};
-  RunBook book{
+  RunTracker tracker{
       clock,
       timers,
       {[](const std::function<void()>& function) { function(); },
@@ -52,7 +52,7 @@ class RunTest : public ::testing::Test {
          requests().push_back({to.address().name, std::move(message), std::move(on_reply)});
        },
        &budget}};
-  Runner runner{.book = &book, .host = &sender};
+  Runner runner{.tracker = &tracker, .host = &sender};
   JobOffer offer{.job = {}, .sender = {sender, {1}}, .attempt = 2, .receiver = "pool"};
 };
 

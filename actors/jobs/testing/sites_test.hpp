@@ -54,7 +54,7 @@ class SitesTest : public ::testing::Test {
   }
   void pass(base::Duration time) {
     clock.advance(time);
-    blame.look(clock.now());
+    blame.poll(clock.now());
   }
   /// The sites that may begin the job.
   [[nodiscard]] std::string takers(const JobOffer& offer, base::Duration waited = {}) const {

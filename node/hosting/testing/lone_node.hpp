@@ -209,7 +209,7 @@ class WithHosting : public LoneNode {
   }
   void on_event(const registry::Event& event) override { hosting.on_event(event); }
   void give(Order order, const std::string& name) {
-    hosting.give_order(order, name, [this] { ++recorded; });
+    hosting.give_command(order, name, [this] { ++recorded; });
   }
   [[nodiscard]] bool runs(const std::string& name) const {
     return static_cast<bool>(names.holder_here(name));

@@ -9,7 +9,7 @@ bool BriefFlows::count(std::uint64_t target, std::uint32_t places) {
   const std::size_t known = flows_.size();
   Flow& flow = flows_[target];
   if (flows_.size() != known) {
-    looks_.push_back(target);
+    poll_queue_.push_back(target);
   }
   if (flow.came + places > places_max) {
     return false;
@@ -26,17 +26,17 @@ std::uint32_t BriefFlows::take(std::uint64_t target) {
   return came;
 }
 
-void BriefFlows::look(std::size_t count, const std::function<void(const base::Credit&)>& tell) {
-  for (count = std::min(count, looks_.size()); count != 0; --count) {
-    const std::uint64_t target = looks_.front();
-    looks_.pop_front();
+void BriefFlows::poll(std::size_t count, const std::function<void(const base::Credit&)>& tell) {
+  for (count = std::min(count, poll_queue_.size()); count != 0; --count) {
+    const std::uint64_t target = poll_queue_.front();
+    poll_queue_.pop_front();
     Flow& flow = flows_[target];
     if (flow.came == 0) {
       flows_.erase(target);
       continue;
     }
-    looks_.push_back(target);
-    // No ask has come since the last look. The sender is told, so that both ends can forget the
+    poll_queue_.push_back(target);
+    // No ask has come since the last poll. The sender is told, so that both ends can forget the
     // flow: otherwise a million names would stay in memory for ever.
     const bool is_idle = flow.seen == flow.came;
     flow.seen = flow.came;

@@ -22,22 +22,22 @@ class BriefFlows {
   [[nodiscard]] bool count(std::uint64_t target, std::uint32_t places);
   /// Forgets the flow. Returns the places that have come.
   std::uint32_t take(std::uint64_t target);
-  /// Looks at the next so many flows, and tells the end of those that were idle since their last
-  /// look.
-  void look(std::size_t count, const std::function<void(const base::Credit&)>& tell);
+  /// Polls the next so many flows, and tells the end of those that were idle since their last
+  /// poll.
+  void poll(std::size_t count, const std::function<void(const base::Credit&)>& tell);
 
   [[nodiscard]] std::size_t size() const { return size_; }
-  /// How many looks it takes to see all flows.
-  [[nodiscard]] std::size_t looks() const { return looks_.size(); }
+  /// How many polls it takes to see all flows.
+  [[nodiscard]] std::size_t polls() const { return poll_queue_.size(); }
 
  private:
   struct Flow {
-    std::uint32_t came = 0;  ///< 0: it has ended, and goes at its next look
-    std::uint32_t seen = 0;  ///< had come at the last look
+    std::uint32_t came = 0;  ///< 0: it has ended, and goes at its next poll
+    std::uint32_t seen = 0;  ///< had come at the last poll
   };
 
   base::NumberMap<Flow> flows_;
-  std::deque<std::uint64_t> looks_;  ///< each key of `flows_` once
+  std::deque<std::uint64_t> poll_queue_;  ///< each key of `flows_` once
   std::size_t size_ = 0;
 };
 

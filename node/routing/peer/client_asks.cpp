@@ -5,14 +5,14 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/jobs/run_book.hpp"
-#include "protocol/control_protocol.hpp"
-#include "protocol/count_frames.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "node/routing/peer/peer_replies.hpp"
 #include "node/routing/peer/stream_check.hpp"
 #include "node/routing/peer/stream_grants.hpp"
-#include "protocol/turned_away.hpp"
+#include "protocol/control_protocol.hpp"
+#include "protocol/count_frames.hpp"
 #include "protocol/stream_protocol.hpp"
+#include "protocol/turned_away.hpp"
 
 namespace troupe::node {
 
@@ -47,7 +47,7 @@ struct WorkHead {
 /// if nobody does. A job of deliver() outlives the connection.
 std::pair<std::uint64_t, base::Duration> awaited_message_in(const actors::MessageBlock& reply) {
   const auto of_job = [](const control::Job& job) {
-    const bool is_awaited = (job.number & actors::RunBook::run_bit) == 0 && !job.ticket.empty();
+    const bool is_awaited = (job.number & actors::RunTracker::run_bit) == 0 && !job.ticket.empty();
     return is_awaited
                ? std::pair{job.number, base::from_wire<base::Duration>(job.ticket).value_or({})}
                : std::pair<std::uint64_t, base::Duration>{};
@@ -187,7 +187,8 @@ void ClientAsks::answer(base::ActorId own, const actors::MessageBlock& reply, Re
   has_lost_answer_ = has_lost_answer_ || !is_sent;
   if (const Open* const open = open_.find(own.value)) {
     --count(use);
-    if (intake_ != ClientIntake::all && (use == RequestUse::message || use == RequestUse::order)) {
+    if (intake_ != ClientIntake::all &&
+        (use == RequestUse::message || use == RequestUse::command)) {
       if (reply.kind != actors::BlockKind::failure) {
         owed_bytes_ = link_->progress().queued_bytes;
       }
@@ -200,7 +201,7 @@ void ClientAsks::answer(base::ActorId own, const actors::MessageBlock& reply, Re
 bool ClientAsks::is_late(RequestUse use) const {
   return use == RequestUse::message ? intake_ != ClientIntake::all
                                     : intake_ == ClientIntake::no_orders &&
-                                          (use == RequestUse::order || use == RequestUse::wait);
+                                          (use == RequestUse::command || use == RequestUse::wait);
 }
 
 bool ClientAsks::turn_away(base::ActorId own, base::TimePoint deadline) {
@@ -298,8 +299,9 @@ bool ClientAsks::has_work_under_way() const {
 }
 
 bool ClientAsks::needs_connection() {
-  return count(RequestUse::message) + count(RequestUse::order) + count(RequestUse::stream) +
-                 count(RequestUse::drain) > 0 ||
+  return count(RequestUse::message) + count(RequestUse::command) + count(RequestUse::stream) +
+                 count(RequestUse::drain) >
+             0 ||
          !streams_.empty() || !at_worker_.empty() || has_work_under_way() || unread_bytes() > 0;
 }
 
@@ -322,7 +324,7 @@ bool ClientAsks::is_worker() {
 ClientAsks::Debts ClientAsks::debts() {
   const base::MutexLock lock{mutex_};
   return {.messages = intake_ != ClientIntake::all ? late_.accepted() : decltype(Debts::messages){},
-          .orders = count(RequestUse::order),
+          .orders = count(RequestUse::command),
           .at_workers = static_cast<std::uint32_t>(at_worker_.size()),
           .has_early_work =
               std::ranges::any_of(at_worker_, [](const auto& one) { return one.second.is_early; }),
@@ -347,7 +349,8 @@ std::optional<base::Bytes> ClientAsks::last_records(bool can_stay) {
     base::append_record(records, base::RecordKind::failure, error, number);
   };
   open_.for_each([&](std::uint64_t, const Open& open) {
-    add(open.number, open.use == RequestUse::look || open.use == RequestUse::wait ? not_run : cut_off);
+    add(open.number,
+        open.use == RequestUse::read || open.use == RequestUse::wait ? not_run : cut_off);
   });
   add(all_unanswered_requests, not_run);
   return records;

@@ -339,12 +339,12 @@ std::size_t Inflow::size() const {
 
 /// How many calls of look() see all flows.
 std::size_t Inflow::rounds() const {
-  return std::max<std::size_t>((looks_.size() + brief_.looks()) / looks_max, 1);
+  return std::max<std::size_t>((looks_.size() + brief_.polls()) / looks_max, 1);
 }
 
 /// Looks at each flow once in idle_time.
 void Inflow::look_later() {
-  if (is_armed_ || looks_.size() + brief_.looks() == 0) {
+  if (is_armed_ || looks_.size() + brief_.polls() == 0) {
     return;
   }
   is_armed_ = true;
@@ -363,7 +363,7 @@ void Inflow::look() {
     base::MutexLock lock{mutex_};
     is_armed_ = false;
     const auto share_of = [all = rounds()](std::size_t looks) { return (looks + all - 1) / all; };
-    brief_.look(share_of(brief_.looks()), tell_);
+    brief_.poll(share_of(brief_.polls()), tell_);
     for (std::size_t i = share_of(looks_.size()); i != 0; --i) {
       const std::shared_ptr<Flow> flow = looks_.front().lock();
       looks_.pop_front();

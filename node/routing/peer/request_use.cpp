@@ -24,7 +24,7 @@ RequestUses uses_at_services() {
   RequestUses uses;
   for (const Permission& permission : control_permissions()) {
     if (permission.role == transport::Role::observe) {
-      uses[base::fnv1a(permission.message)] = RequestUse::look;
+      uses[base::fnv1a(permission.message)] = RequestUse::read;
     }
   }
   set_use<Publish>(uses, RequestUse::message);
@@ -44,7 +44,7 @@ RequestUse use_of_request(std::string_view name, std::uint32_t type) {
   // Never destroyed: a node may outlive the program's other statics.
   static const RequestUses& uses = *new RequestUses{uses_at_services()};
   const auto found = uses.find(type);
-  return found == uses.end() ? RequestUse::order : found->second;
+  return found == uses.end() ? RequestUse::command : found->second;
 }
 
 }  // namespace troupe::node

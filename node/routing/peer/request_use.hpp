@@ -8,8 +8,8 @@ namespace troupe::node {
 /// What a client's request is for. It decides what a drain does with it.
 enum class RequestUse : std::uint8_t {
   message,  ///< to a user's actor or topic
-  order,    ///< to a service, where it may change something, such as a submit
-  look,     ///< changes nothing, and an operator needs it to the end
+  command,  ///< to a service, where it may change something, such as a submit
+  read,     ///< changes nothing, and an operator needs it to the end
   wait,     ///< changes nothing, and its client always has one open
   work,     ///< see control::Work
   stream,   ///< see control::ReadStream

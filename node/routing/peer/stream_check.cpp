@@ -47,8 +47,8 @@ class StreamChecker final : public actors::Actor {
   actors::Task<> on(CheckStream /*unused*/) {
     std::optional<bool> is_stream;
     for (int check = 0; check < stream_checks_max && !is_stream; ++check) {
-      auto looking = look();
-      is_stream = co_await std::move(looking);
+      auto inspecting = inspect();
+      is_stream = co_await std::move(inspecting);
     }
     done_(is_stream.value_or(false));
     stop();
@@ -56,7 +56,7 @@ class StreamChecker final : public actors::Actor {
 
  private:
   /// Empty if a node that may know it has not answered.
-  actors::Task<std::optional<bool>> look() {
+  actors::Task<std::optional<bool>> inspect() {
     using Service = actors::Protocol<control::Describe, control::Types>;
     const auto service = system().core().names()->find<Service>(control::actor_name);
     const control::Describe question{receiver_};
