@@ -287,6 +287,56 @@ TEST_F(LastNode, HandlesItsMailAmongVeryManyActors) {
   EXPECT_EQ(ground("mill/7"), 101);
 }
 
+/// Takes its time, and goes on to the other one of two children.
+struct Bounce {
+  std::int64_t ms = 0;
+  std::uint32_t next = 1;
+  TROUPE_MESSAGE(Bounce, ms, next)
+};
+using Bouncers = std::vector<actors::ActorRef<actors::Protocol<Bounce>>>;
+
+class Bouncer final : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Bounce>;
+  explicit Bouncer(Bouncers* all) : all_(all) {}
+  void on_start() override {
+    if (all_->size() < 2) {
+      all_->emplace_back(spawn<Bouncer>({}, all_).value());
+    }
+  }
+  actors::Task<> on(Bounce m) {
+    co_await delay(m.ms * 1ms);
+    (void)all_->at(m.next).tell(Bounce{m.ms, 1 - m.next});
+  }
+
+ private:
+  Bouncers* all_;
+  TROUPE_STATE()
+};
+
+class BusyChildren : protected Bouncers,
+                     public WorldTest,
+                     public ::testing::WithParamInterface<int> {};
+
+TEST_P(BusyChildren, CountAsALossIfTheDrainCutsThemOffBetweenTwoHandlers) {
+  Bouncers* const all = this;
+  world.prepare = [all](node::Node& node) {
+    if (node.id().name == "n1") {
+      node.host<Bouncer>("bouncer", {}, all);
+    }
+  };
+  ASSERT_TRUE(world.start_all()) << world.differences();
+  world.node("n1").start<Bouncer>("bouncer");
+  ASSERT_TRUE(world.run_until([all] { return all->size() == 2; }, 5s));
+  ASSERT_EQ(all->front().tell(Bounce{GetParam()}), base::Outcome::accepted);
+  node::control::DrainReply left;
+  world.node("n1").core().leave([&](const auto& reply) { left = reply; });
+  ASSERT_TRUE(world.run_until([&] { return !left.node.empty(); }, 30s));
+  EXPECT_GT(left.lost, 0U);
+  EXPECT_EQ(left.names_left, std::vector<std::string>{"bouncer"});
+}
+INSTANTIATE_TEST_SUITE_P(MillisecondsEach, BusyChildren, ::testing::Values(6, 7, 9, 10, 12));
+
 class OnlyHost : public Mills {
  protected:
   OnlyHost() { has_own_kind = true; }

@@ -75,6 +75,7 @@ Task<> ActorDrain::end_when_quiet(base::ActorId actor, LastMail::Past past) {
       parts_.catalog.hand_over(held.name);
       break;
     }
+    // A round raises either signal if the actor needs a new Admission, or the time is over.
     held.wake = held.awaits_round ? Signal{parts_.tasks} : parts_.tasks.quiet(actor, terms());
     co_await held.wake.wait();
   }
@@ -102,13 +103,15 @@ Task<std::optional<ActorDrain::Report>> ActorDrain::inspect(base::ActorId actor,
     return admission->admits(message, system) ||
            (owes_reply && (admission->is_window_open || !message.reply()));
   };
-  return parts_.tasks.in_turn(actor, [filter, pass, past, admission = admission_,
-                                      terms = terms()](actors::Activation self) {
+  return parts_.tasks.in_turn(actor, [filter, pass, past, admission = admission_, terms = terms(),
+                                      is_last = is_overdue_](actors::Activation self) {
     Report report{.job_nodes = self.job_nodes()};
+    // The pass comes before the filter, because MailRule must learn whose mail the actor takes.
     self.hold();
     report.mail = pass ? std::optional{admit_mail(self, *pass)} : std::nullopt;
     self.hold(filter);
     if (past == LastMail::Past::started_now) {
+      // It has no open handler yet, but was started for such a message.
       self.admit([&](const actors::MessageBlock& message) { return filter(message, false); });
     }
     if (pass) {
@@ -124,6 +127,11 @@ Task<std::optional<ActorDrain::Report>> ActorDrain::inspect(base::ActorId actor,
       const bool has_mail = report.mail->has_work && !report.is_stuck;
       work.has_more = (work.has_more && !report.is_stuck) || has_mail;
       report.mail->has_work = has_mail || work.handlers > 0 || work.has_busy_children;
+    }
+    // This report may end the actor. A handler that the filter let in after it would be cut off
+    // without being counted (G12).
+    if (report.work.is_quiet() || is_last) {
+      self.hold();
     }
     return report;
   });

@@ -55,7 +55,7 @@ TEST_F(LossWatchTest, WaitsUntilEachOtherIncarnationHasRenewedOnTheNewServer) {
 TEST_F(LossWatchTest, CountsTheCommitsOfAnIncarnationAsLostThatEndsBeforeItsCheck) {
   watch_.on_other_history(7, false);
   read();
-  renew(own_, {{.incarnation = other_}});
+  renew(own_, {{.life = other_}});
   EXPECT_TRUE(watch_.is_settled());
   EXPECT_EQ(lost().losses, 1U);
 }
@@ -64,7 +64,7 @@ TEST_F(LossWatchTest, WaitsAlsoIfALossIsUnlikelyButThenADeathIsNone) {
   watch_.on_other_history(7, true);
   renew(own_);
   EXPECT_FALSE(watch_.is_settled());
-  renew(own_, {{.incarnation = other_}});
+  renew(own_, {{.life = other_}});
   EXPECT_TRUE(watch_.is_settled());
   EXPECT_EQ(lost().losses, 0U);
 }
@@ -78,7 +78,7 @@ TEST_F(LossWatchTest, BelievesACheckOfThisServerThatCameBeforeItsFirstRead) {
   read();
   EXPECT_FALSE(watch_.is_settled());
   watch_.on_check(other_, 7);
-  renew(own_, {{.incarnation = other_}});
+  renew(own_, {{.life = other_}});
   EXPECT_EQ(lost().losses, 0U);
 }
 

@@ -26,8 +26,9 @@ struct DrainWatch::Handlers {
 
 /// Shared with the descendants, which run on other threads.
 struct DrainWatch::Wave {
-  base::TimePoint began_at;  ///< see DrainTerms
-  std::atomic<std::uint32_t> work{0};
+  base::TimePoint began_at;                 ///< see DrainTerms
+  std::atomic<std::uint32_t> work{0};       ///< of the descendants that it still waits for
+  std::atomic<std::uint32_t> past_work{0};  ///< what the others had last, before they became idle
   std::atomic<bool> has_found_work{false};
   std::atomic<bool> is_awaited{true};
 };
@@ -36,7 +37,10 @@ struct DrainWatch::Wave {
 struct DrainWatch::WaveShare {
   /// A child that never gets a turn has at least the handler that blocks it.
   explicit WaveShare(std::shared_ptr<Wave> whole) : wave(std::move(whole)) { set(1); }
-  ~WaveShare() { set(0); }
+  ~WaveShare() {
+    wave->past_work += last_work;
+    set(0);
+  }
   WaveShare(const WaveShare&) = delete;
   WaveShare& operator=(const WaveShare&) = delete;
 
@@ -44,6 +48,7 @@ struct DrainWatch::WaveShare {
 
   const std::shared_ptr<Wave> wave;
   std::uint32_t work = 0;
+  std::uint32_t last_work = 0;
 };
 
 DrainWatch::~DrainWatch() {
@@ -106,6 +111,7 @@ void DrainWatch::admit(const std::function<bool(const MessageBlock&)>& is_admitt
     if (last != last_admitted.end() && i <= last->second) {
       cell_.parts().use_stash().put_next(std::move(held_[i]));
       has_admitted_ = true;
+      forget_quiet_waves();
     }
   }
   std::erase_if(held_, [](const Envelope& message) { return !message; });
@@ -179,21 +185,24 @@ OpenWork DrainWatch::own_work(const DrainTerms& terms) {
   return work;
 }
 
+/// Tells what the waves have found so far, and begins the next one unless one is under way.
 OpenWork DrainWatch::open_work(const DrainTerms& terms) {
   OpenWork work = own_work(terms);
   if (!terms.counts_children || !cell_.has_children()) {
     return work;
   }
-  if (wave_) {
-    work.of_children = wave_->work;
-  } else {
+  const bool is_wave_new = !wave_;
+  if (is_wave_new) {
     begin_wave(terms.began_at);
-    // Children that were never asked may all be at work. A drain must not take that for no loss.
-    work.of_children = std::exchange(has_asked_children_, true) ? 0 : wave_->work.load();
   }
-  // Its last handler may give work to children that were idle until then.
+  // Work may be passing from one child to another just now, and a drain must not take that for no
+  // loss (G12). Children that were never asked may all be at work.
+  const std::uint32_t present = wave_->work;
+  work.of_children = is_wave_new && last_wave_work_ ? *last_wave_work_
+                     : present > 0                  ? present
+                                                    : wave_->past_work.load();
   if (work.handlers > 0 || (work.has_more && cell_.parts().tasks.empty())) {
-    wave_->has_found_work = true;
+    forget_quiet_waves();
   }
   work.has_busy_children = quiet_waves_ < quiet_waves_min || wave_->has_found_work;
   return work;
@@ -248,10 +257,20 @@ void DrainWatch::plan_check() {
 
 // Children.
 
+/// A handler of this actor may give work to children that were idle until then.
+void DrainWatch::forget_quiet_waves() {
+  quiet_waves_ = 0;
+  if (wave_) {
+    wave_->has_found_work = true;
+  }
+}
+
 void DrainWatch::begin_wave(base::TimePoint began_at) {
   wave_ = std::make_shared<Wave>(began_at);
-  const auto note_end = cell_.in_turn(
-      [this] { quiet_waves_ = std::exchange(wave_, {})->has_found_work ? 0 : quiet_waves_ + 1; });
+  const auto note_end = cell_.in_turn([this] {
+    last_wave_work_ = wave_->past_work;
+    quiet_waves_ = std::exchange(wave_, {})->has_found_work ? 0 : quiet_waves_ + 1;
+  });
   pass_down({wave_.get(), [wave = wave_, note_end](const Wave* /*unused*/) {
                if (wave->is_awaited) {
                  note_end();
@@ -278,6 +297,7 @@ void DrainWatch::pass_down(const std::shared_ptr<Wave>& wave) {
 bool DrainWatch::is_done_with(WaveShare& share) {
   share.set(cell_.queued() + open_handlers({.began_at = share.wave->began_at}).count());
   if (share.work > 0) {
+    share.last_work = share.work;
     share.wave->has_found_work = true;
   }
   return share.work == 0;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -59,6 +60,7 @@ class DrainWatch {
   void admit_by_filter();
   void check();
   void plan_check();
+  void forget_quiet_waves();
   void begin_wave(base::TimePoint began_at);
   void pass_down(const std::shared_ptr<Wave>& wave);
   [[nodiscard]] bool is_done_with(WaveShare& share);
@@ -70,10 +72,10 @@ class DrainWatch {
   std::shared_ptr<Wave> wave_;      ///< among the own descendants, until it has ended
   std::vector<std::shared_ptr<WaveShare>> shares_;  ///< in the waves of ancestors
   base::TimePoint next_check_at_{};
+  std::optional<std::uint32_t> last_wave_work_;
   int quiet_waves_ = 0;
   bool is_holding_ = false;
   bool has_admitted_ = false;
-  bool has_asked_children_ = false;
   bool awaits_message_ = false;
   bool may_end_unnoticed_ = false;  ///< some work that a waiter counts may end without a turn
   bool is_check_planned_ = false;

@@ -77,6 +77,18 @@ TEST_F(DrainWatchTest, WaitsForTheWorkOfAllDescendantsAndCountsIt) {
   EXPECT_EQ(done, 2);
 }
 
+TEST_F(DrainWatchTest, AsksItsChildrenAgainAfterAnAdmittedMessage) {
+  tell({0, 1});
+  in_turn([](Activation self) { self.hold([](const MessageBlock&, bool) { return true; }); });
+  const auto before = watch();
+  advance(100ms);
+  ASSERT_TRUE(before.expired());
+  tell({500, 1});
+  const auto busy = watch();
+  advance(490ms);
+  EXPECT_FALSE(busy.expired());
+}
+
 TEST_F(DrainWatchTest, AdmitsAMessageThatArrivesOnlyWhileAHandlerMayNeedIt) {
   tell({1'000});
   in_turn([](Activation self) { self.hold([](const MessageBlock&, bool) { return true; }); });
