@@ -1,6 +1,6 @@
 troupe_module(base
   HEADERS
-    backoff.hpp bytes.hpp check.hpp clock.hpp driver.hpp either.hpp errors.hpp ids.hpp
+    alarm.hpp backoff.hpp bytes.hpp check.hpp clock.hpp driver.hpp either.hpp errors.hpp ids.hpp
     blocked_signals.hpp line_writer.hpp log.hpp log_hook.hpp log_tap.hpp log_to_spdlog.hpp
     log_level.hpp mutex.hpp name_hash.hpp outcome.hpp process_death.hpp random.hpp state_store.hpp
     json/base64.hpp json/json.hpp json/json_payload.hpp json/type_text.hpp json/value.hpp
@@ -31,7 +31,7 @@ troupe_module(base
     queue_mark.test.cpp thread_name.test.cpp transit_budget.test.cpp wake_signal.test.cpp
     cgroup.test.cpp text/characters.test.cpp wire/whole_floats.test.cpp wire/struct_codec.test.cpp
     wire/enum_names.test.cpp wire/enum_record.test.cpp wire/enumerators.test.cpp
-    wire/same_value.test.cpp text/classic_locale.test.cpp
+    wire/same_value.test.cpp text/classic_locale.test.cpp alarm.test.cpp
   LINKS fmt::fmt Threads::Threads
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog $<BUILD_INTERFACE:troupe_json>
   TEST_LINKS spdlog::spdlog troupe_msgpack)

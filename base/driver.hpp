@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "base/clock.hpp"
 
@@ -26,6 +27,13 @@ class Driver {
   virtual void wake() = 0;
   /// Handles events without waiting for them. Does little if another thread waits for them.
   virtual void poll() = 0;
+
+  /// The driver's own thread is the watchdog of the workers. It calls `on_alarm` when an alarm has
+  /// been set for `delay`, and perhaps at other times. Call this before that thread starts.
+  virtual void set_watchdog(Duration delay, std::function<void()> on_alarm) = 0;
+  /// False if the watchdog has other work, or does not run. Then no call of `on_alarm` is promised.
+  [[nodiscard]] virtual bool set_alarm() = 0;
+  virtual void cancel_alarm() = 0;
 
   /// Set by a thread that calls poll() soon if this is true. A driver sets it instead of
   /// waking a thread. Null for other threads.

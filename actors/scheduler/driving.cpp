@@ -7,7 +7,7 @@
 #include "actors/scheduler/worker_pool.hpp"
 
 // How workers look after the driver: one of those without work waits for it, and busy ones poll it
-// between their turns.
+// between their turns. In return, the driver's thread wakes them for patrols.
 
 namespace troupe::actors {
 
@@ -22,6 +22,11 @@ constexpr base::Duration without_end = std::chrono::hours{1};
 
 }  // namespace
 
+void WorkerPool::set_driver(base::Driver& driver) {
+  driver_ = &driver;
+  driver.set_watchdog(options_.patrol_interval, [this] { on_alarm(); });
+}
+
 // Waits for the driver, or until the worker is woken. Returns a runnable that an event or a patrol
 // has brought.
 Runnable* WorkerPool::drive(Worker& me) {
@@ -34,7 +39,7 @@ Runnable* WorkerPool::drive(Worker& me) {
   update_hints();
   while (runnable == nullptr && waited != base::Driver::Waited::refused && !me.is_woken &&
          !has_common_work() && !is_stopping_.load(std::memory_order_relaxed)) {
-    const bool is_patrolled = is_patrolled_.load(std::memory_order_relaxed);
+    const bool is_patrolled = patrols_.load(std::memory_order_relaxed) == Patrols::on;
     mutex_.unlock();
     waited = driver_->wait(is_patrolled ? options_.patrol_interval : without_end);
     note_look(me);
@@ -67,6 +72,32 @@ void WorkerPool::wake(Worker& worker) {
   } else {
     worker.wake.notify_one();
   }
+}
+
+// Most turns end long before a patrol could find them. Returns false if patrols must begin now.
+bool WorkerPool::defer_patrols() {
+  const bool is_deferred = driver_->set_alarm();
+  if (is_deferred) {
+    patrols_.store(Patrols::after_alarm, std::memory_order_relaxed);
+  }
+  return is_deferred;
+}
+
+void WorkerPool::on_alarm() {
+  {
+    const base::MutexLock lock(mutex_);
+    if (patrols_.load(std::memory_order_relaxed) != Patrols::after_alarm) {
+      return;
+    }
+    // The alarm counts as the first patrol, so that the next one already finds a long turn.
+    (void)is_driver_neglected();
+    if (patroller_ == nullptr) {
+      for (const auto& worker : all_) {
+        worker->patrolled = worker->sight();
+      }
+    }
+  }
+  resume_patrols();
 }
 
 // What many short turns have sent leaves in one batch. During a long turn, a patrol sends it.

@@ -1,11 +1,15 @@
 #include <gtest/gtest.h>
 
+#include <atomic>
+#include <cstdint>
 #include <latch>
 #include <utility>
 
 #include "actors/scheduler/worker_pool.hpp"
+#include "actors/testing/blocking_call.hpp"
 #include "actors/testing/calls.hpp"
 #include "actors/testing/fake_driver.hpp"
+#include "base/random.hpp"
 
 // How workers look after a driver.
 
@@ -118,6 +122,65 @@ TEST(Driving, SendsWhatAnEarlierTurnHasLeftWhileALongOneRuns) {
   sent.wait();
   pool.stop();
   EXPECT_LT(sender, 2U);
+}
+
+TEST(Driving, BeginsNoPatrolsForQuickTurns) {
+  for (const std::uint32_t workers : {1U, 2U, 8U}) {
+    FakeDriver driver;
+    WorkerPool pool{{.workers = workers, .patrol_interval = 10min}};
+    pool.set_driver(driver);
+    const auto watchdog = driver.start_watchdog();
+    pool.start();
+    for (int i = 0; i < 100; ++i) {
+      std::latch done{1};
+      Calls runnable{[&] { return done.count_down(), After::idle; }};
+      driver.happen([&] { pool.schedule(runnable); });
+      done.wait();
+      ASSERT_GT(driver.last_wait.load(), 10min);
+      driver.is_alarm_set.wait(true);
+      driver.clock.advance(10min);
+    }
+    pool.stop();
+  }
+}
+
+// A lost wake-up makes it hang.
+TEST(Driving, FindsWhatWaitsBehindALongTurnWhereverThreadsPause) {
+  for (const std::uint32_t workers : {2U, 3U, 8U}) {
+    std::atomic<std::uint64_t> seed{0};
+    FakeDriver driver;
+    driver.pause = [&] {
+      if (base::Random random{++seed}; random.chance(0.2)) {
+        testing::blocking_call(1us * random.below(200));
+      }
+    };
+    WorkerPool pool{{.workers = workers, .patrol_interval = 50us}};
+    pool.set_driver(driver);
+    const auto watchdog = driver.start_watchdog();
+    pool.start();
+    base::Random random{workers};
+    for (int i = 0; i < 100; ++i) {
+      std::latch freed{1};
+      std::latch done{3};
+      const bool waits_for_event = random.chance(0.5);
+      Calls quick{[&] { return done.count_down(), After::idle; }};
+      Calls next{[&] { return freed.count_down(), done.count_down(), After::idle; }};
+      Calls blocked{[&] {
+        waits_for_event ? driver.happen([&] { pool.schedule(next); }) : pool.schedule(next);
+        return freed.wait(), done.count_down(), After::idle;
+      }};
+      // The end of a quick turn must not cancel the alarm of the long one.
+      for (Calls* const each : {&quick, &blocked}) {
+        random.chance(0.5) ? driver.happen([&, each] { pool.schedule(*each); })
+                           : pool.schedule(*each);
+        driver.pause();
+      }
+      done.wait();
+      testing::blocking_call(1us * random.below(1'500));  // patrols end sooner or later
+      driver.clock.advance(10us);
+    }
+    pool.stop();
+  }
 }
 
 }  // namespace

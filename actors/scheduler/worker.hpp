@@ -33,6 +33,16 @@ struct WorkerPool::Worker {
     return turns.load(std::memory_order_relaxed) < until;
   }
 
+  /// What a patrol sees of a worker.
+  struct Sight {
+    std::uint64_t turns = 0;
+    std::uint32_t backlog = 0;
+    bool has_next = false;
+  };
+  [[nodiscard]] Sight sight() const {
+    return {turns.load(std::memory_order_relaxed), queue.size(), run_next.has_any()};
+  }
+
   const std::uint32_t index;
   RunQueue queue;
   alignas(64) RunSlot run_next;
@@ -93,9 +103,7 @@ struct WorkerPool::Worker {
 
   /// What the last patrol saw. Belongs to the patrolling worker, and is handed over under the
   /// mutex.
-  std::uint64_t patrolled_turns = 0;
-  std::uint32_t patrolled_backlog = 0;
-  bool patrolled_waiting = false;
+  Sight patrolled{};
 };
 
 }  // namespace troupe::actors

@@ -22,17 +22,19 @@
 //      worker wakes.
 //   3. A worker's own queue and run_next are never forgotten. The worker parks only while both are
 //      empty, and no other thread adds to them. Waking others for this work is an optimisation: the
-//      hints that decide on it (can_wake_, is_patrolled_) may be out of date.
+//      hints that decide on it (can_wake_, patrols_) may be out of date.
 //   4. At most one worker is searching or being woken (searcher_). Workers that are called beside
 //      it only look at the offers, once.
 //   5. parked_ has the workers that wait in park(), without the one that is patrolling
-//      (patroller_). The first one patrols next, at intervals while the pool is busy; is_patrolled_
-//      says whether it does. A thread that changes the first worker, sets is_patrolled_, or ends a
+//      (patroller_). The first one patrols next, at intervals while the pool is busy; patrols_
+//      says whether it does. A thread that changes the first worker, turns patrols on, or ends a
 //      patrol, notifies that worker.
 //      The worker that waits for the driver (driving_) patrols while parked_ is empty.
 //   6. After run() has returned idle, the runnable is neither read nor written.
 //   7. A call for help is treated like work in the shared queue (invariant 2); see help_call.hpp.
 //      So is work in Triage.
+//   8. With a driver, a worker that stops being idle is watched: patrols are on, or the driver's
+//      alarm is set and will turn them on. Both end only under mutex_, while all others are idle.
 
 namespace troupe::actors {
 
@@ -153,9 +155,7 @@ void WorkerPool::schedule(Runnable& runnable) {
       sharing_->offer_at_once(me, runnable);
     } else if (me.run_next.is_empty()) {
       me.run_next.put(runnable);
-      if (!is_patrolled_.load(std::memory_order_relaxed)) [[unlikely]] {
-        resume_patrols();
-      }
+      need_patrols(me);
     } else {
       runnable.prefetch();
       push_local(me, runnable);
@@ -311,9 +311,7 @@ void WorkerPool::offer_backlog(Worker& me) {
       me.queue.size() >= me.backlog_needed.load(std::memory_order_relaxed)) {
     wake_for_backlog();
   }
-  if (!is_patrolled_.load(std::memory_order_relaxed)) [[unlikely]] {
-    resume_patrols();
-  }
+  need_patrols(me);
 }
 
 // Precondition: the worker's queue and run_next are empty. Returns null when the pool is stopping.
@@ -325,6 +323,7 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
   }
   Worker* to_wake = nullptr;
   Runnable* runnable = nullptr;
+  bool resumes_patrols = false;
   {
     base::MutexLock lock(mutex_);
     while (!is_stopping_.load(std::memory_order_relaxed)) {
@@ -358,6 +357,10 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
         continue;
       }
       end_search(me);
+      if (patrols_.load(std::memory_order_relaxed) == Patrols::after_alarm && are_others_idle(me)) {
+        driver_->cancel_alarm();
+        patrols_.store(Patrols::off, std::memory_order_relaxed);
+      }
       runnable = driver_ != nullptr && driving_ == nullptr ? drive(me) : park(me);
       if (runnable != nullptr) {
         break;
@@ -370,6 +373,11 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
           me.queue.size() >= me.backlog_needed.load(std::memory_order_relaxed)))) {
       to_wake = choose_to_wake();
     }
+    // With a driver, this worker leaves things to do after its turn. If that is long, a patrol does
+    // them.
+    if (runnable != nullptr && patrols_.load(std::memory_order_relaxed) == Patrols::off) {
+      resumes_patrols = driver_ != nullptr ? !defer_patrols() : me.queue.size() != 0;
+    }
   }
   if (to_wake != nullptr) {
     wake(*to_wake);
@@ -377,10 +385,7 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
   if (std::exchange(me.has_taken_offer, false)) {
     sharing_->pass_on();
   }
-  // With a driver, this worker leaves things to do after its turn. If that is long, a patrol does
-  // them.
-  if (runnable != nullptr && (me.queue.size() != 0 || driver_ != nullptr) &&
-      !is_patrolled_.load(std::memory_order_relaxed)) {
+  if (resumes_patrols) {
     resume_patrols();
   }
   return runnable;
@@ -455,7 +460,7 @@ Runnable* WorkerPool::park(Worker& me) {
   update_hints();
   while (!me.is_woken && !is_stopping_.load(std::memory_order_relaxed)) {
     if (parked_.front() != &me || patroller_ != nullptr ||
-        !is_patrolled_.load(std::memory_order_relaxed)) {
+        patrols_.load(std::memory_order_relaxed) != Patrols::on) {
       me.wake.wait(mutex_);
       continue;
     }
@@ -482,11 +487,16 @@ Runnable* WorkerPool::park(Worker& me) {
 }
 
 // Precondition: the worker is not in parked_.
+bool WorkerPool::are_others_idle(const Worker& me) const {
+  return parked_.size() + (driving_ != nullptr && driving_ != &me ? 1 : 0) + 1 == all_.size();
+}
+
+// Precondition: the worker is not in parked_.
 Runnable* WorkerPool::patrol_if_busy(Worker& me) {
-  const std::size_t others = parked_.size() + (driving_ != nullptr && driving_ != &me ? 1 : 0);
-  if (others + 1 == all_.size()) {
-    if (++quiet_patrols_ >= quiet_patrols_max) {
-      is_patrolled_.store(false, std::memory_order_relaxed);
+  if (are_others_idle(me)) {
+    if (patrols_.load(std::memory_order_relaxed) == Patrols::on &&
+        ++quiet_patrols_ >= quiet_patrols_max) {
+      patrols_.store(Patrols::off, std::memory_order_relaxed);
     }
     return nullptr;
   }
@@ -505,30 +515,24 @@ Runnable* WorkerPool::patrol(Worker& me) {
   Runnable* found = nullptr;
   for (std::uint32_t i = 1; i < workers(); ++i) {
     Worker& victim = *all_[(me.index + i) % workers()];
-    const std::uint64_t turns = victim.turns.load(std::memory_order_relaxed);
-    const std::uint64_t turns_since = turns - victim.patrolled_turns;
-    const std::uint32_t backlog = victim.queue.size();
-    const std::uint32_t backlog_before = victim.patrolled_backlog;
-    const bool has_next = victim.run_next.has_any();
-    const bool waited = victim.patrolled_waiting;
-    victim.patrolled_turns = turns;
-    victim.patrolled_waiting = backlog != 0 || has_next;
-    victim.patrolled_backlog = backlog;
-    if (found != nullptr || !waited) {
+    const Worker::Sight now = victim.sight();
+    const Worker::Sight before = std::exchange(victim.patrolled, now);
+    const std::uint64_t turns_since = now.turns - before.turns;
+    if (found != nullptr || (before.backlog == 0 && !before.has_next)) {
       continue;
     }
     if (turns_since > long_turns_max) {
       const std::uint32_t needed = victim.backlog_needed.load(std::memory_order_relaxed);
-      if (backlog_before >= needed) {
+      if (before.backlog >= needed) {
         found = steal(me, victim, needed);
       }
       continue;
     }
     if (turns_since == 0) {
-      victim.long_turn.store(turns, std::memory_order_relaxed);
+      victim.long_turn.store(now.turns, std::memory_order_relaxed);
     }
     found = steal(me, victim, 1);
-    if (found == nullptr && has_next && turns_since == 0) {
+    if (found == nullptr && now.has_next && turns_since == 0) {
       found = victim.run_next.rob();
     }
   }
@@ -546,11 +550,20 @@ void WorkerPool::wake_for_backlog() {
   }
 }
 
+// The worker that waits for the driver is watched as soon as it leaves (invariant 8).
+void WorkerPool::need_patrols(const Worker& me) {
+  if (patrols_.load(std::memory_order_relaxed) == Patrols::off) [[unlikely]] {
+    if (!me.is_driving.load(std::memory_order_relaxed)) {
+      resume_patrols();
+    }
+  }
+}
+
 void WorkerPool::resume_patrols() {
   std::array<Worker*, 2> to_wake{};
   {
     base::MutexLock lock(mutex_);
-    is_patrolled_.store(true, std::memory_order_relaxed);
+    patrols_.store(Patrols::on, std::memory_order_relaxed);
     quiet_patrols_ = 0;
     to_wake = {parked_.empty() ? nullptr : parked_.front(), driving_};
   }

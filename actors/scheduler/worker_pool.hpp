@@ -34,7 +34,8 @@ struct WorkerPoolOptions {
   /// wake-ups but use more CPU time. Not used on a machine with one core.
   std::uint32_t spins_max = 100;
   /// How often a sleeping worker looks for work that waits behind a long turn of another worker. So
-  /// two runnables get two cores. Off while the pool is idle.
+  /// two runnables get two cores. Off while the pool is idle, and with a driver also until it has
+  /// been busy for this long.
   base::Duration patrol_interval = std::chrono::milliseconds{1};
 };
 
@@ -58,9 +59,9 @@ class WorkerPool final : public Scheduler {
   WorkerPool(const WorkerPool&) = delete;
   WorkerPool& operator=(const WorkerPool&) = delete;
 
-  /// Workers without work will wait for this driver, one at a time. Call it before start(). The
-  /// driver outlives stop().
-  void set_driver(base::Driver& driver) { driver_ = &driver; }
+  /// Workers without work will wait for this driver, one at a time. Call it before either starts.
+  /// The driver outlives stop(), and the pool outlives the driver's thread.
+  void set_driver(base::Driver& driver);
 
   /// Starts the threads, once. Runnables that were scheduled before run now.
   void start();
@@ -91,6 +92,7 @@ class WorkerPool final : public Scheduler {
   struct Worker;
   class Sharing;
   class Triage;
+  enum class Patrols : std::uint8_t { off, after_alarm, on };
 
   void work(Worker& me);
   Runnable* next_local(Worker& me);
@@ -105,14 +107,18 @@ class WorkerPool final : public Scheduler {
   void judge_theft(Worker& me);
   Runnable* search(Worker& me);
   Runnable* park(Worker& me) TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] bool are_others_idle(const Worker& me) const TROUPE_REQUIRES(mutex_);
   Runnable* patrol_if_busy(Worker& me) TROUPE_REQUIRES(mutex_);
   Runnable* patrol(Worker& me);
   void wake_for_backlog();
+  void need_patrols(const Worker& me);
   void resume_patrols();
 
   // driving.cpp
   Runnable* drive(Worker& me) TROUPE_REQUIRES(mutex_);
   void wake(Worker& worker);
+  [[nodiscard]] bool defer_patrols() TROUPE_REQUIRES(mutex_);
+  void on_alarm();
   [[nodiscard]] bool must_send(const Worker& me) const;
   void poll_driver(Worker& me);
   static void note_look(Worker& me);
@@ -152,7 +158,7 @@ class WorkerPool final : public Scheduler {
   alignas(64) std::atomic<std::uint32_t> shared_size_{0};
   std::atomic<bool> is_stopping_{false};
   std::atomic<bool> can_wake_{false};
-  std::atomic<bool> is_patrolled_{true};
+  std::atomic<Patrols> patrols_{Patrols::off};
   /// Whether the last theft was worth its cost. If not, only patrols steal, and other workers only
   /// from turns that a patrol found long.
   std::atomic<bool> is_stealing_worth_it_{true};

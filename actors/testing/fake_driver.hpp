@@ -1,10 +1,14 @@
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <functional>
+#include <stop_token>
+#include <thread>
 #include <utility>
 #include <vector>
 
+#include "base/alarm.hpp"
 #include "base/driver.hpp"
 #include "base/mutex.hpp"
 
@@ -13,6 +17,25 @@ namespace troupe::testing {
 /// A driver whose events are functions. They run on the thread that handles them.
 class FakeDriver final : public base::Driver {
  public:
+  /// Is called wherever a real driver could lose its core.
+  std::function<void()> pause = [] {};
+  base::ManualClock clock;
+  std::atomic<bool> is_alarm_set{false};
+  std::atomic<base::Duration> last_wait{};
+
+  /// Without this thread, set_alarm() returns false.
+  [[nodiscard]] std::jthread start_watchdog() {
+    has_watchdog_ = true;
+    return std::jthread{[this](const std::stop_token& stop) {
+      const std::stop_callback on_stop{stop, [this] { alarm_.ring(); }};
+      while (!stop.stop_requested()) {
+        if (alarm_.wait_for(base::Duration::max())) {
+          pause();
+          on_alarm_();
+        }
+      }
+    }};
+  }
   void happen(std::function<void()> event) {
     const base::MutexLock lock{mutex_};
     events_.push_back(std::move(event));
@@ -29,6 +52,8 @@ class FakeDriver final : public base::Driver {
     }
   }
   Waited wait(base::Duration longest) override {
+    last_wait = longest;
+    pause();
     bool in_time = false;
     {
       base::MutexLock lock{mutex_};
@@ -40,9 +65,11 @@ class FakeDriver final : public base::Driver {
       is_attended_ = is_woken_ = false;
     }
     poll();
+    pause();
     return in_time ? Waited::handled : Waited::timed_out;
   }
   void wake() override {
+    pause();
     const base::MutexLock lock{mutex_};
     is_woken_ = true;
     changed_.notify_one();
@@ -57,8 +84,29 @@ class FakeDriver final : public base::Driver {
       event();
     }
   }
+  void set_watchdog(base::Duration delay, std::function<void()> on_alarm) override {
+    alarm_.shorten_delay(delay);
+    on_alarm_ = std::move(on_alarm);
+  }
+  bool set_alarm() override {
+    if (has_watchdog_) {
+      alarm_.set(base::Alarm::Reason::busy_workers);
+      is_alarm_set = true;
+      pause();
+    }
+    return has_watchdog_;
+  }
+  void cancel_alarm() override {
+    pause();
+    alarm_.cancel(base::Alarm::Reason::busy_workers);
+    is_alarm_set = false;
+    is_alarm_set.notify_all();
+  }
 
  private:
+  base::Alarm alarm_{clock, base::Duration::max()};
+  std::function<void()> on_alarm_;
+  bool has_watchdog_ = false;
   base::Mutex mutex_;
   std::condition_variable_any changed_;
   std::vector<std::function<void()>> events_;

@@ -48,6 +48,9 @@ void ZmqDuty::silence() {
 bool ZmqDuty::begin() {
   Holder before = Holder::nobody;
   if (holder_.compare_exchange_strong(before, Holder::worker, std::memory_order_seq_cst)) {
+    if (is_asleep_.load(std::memory_order_relaxed)) {
+      alarm_.cancel(base::Alarm::Reason::unattended_sockets);
+    }
     return true;
   }
   is_wanted_.store(before == Holder::transport, std::memory_order_relaxed);
@@ -56,10 +59,23 @@ bool ZmqDuty::begin() {
 
 void ZmqDuty::end() {
   holder_.store(Holder::nobody, std::memory_order_seq_cst);
-  if (is_asleep_.load(std::memory_order_seq_cst)) [[unlikely]] {
-    const base::MutexLock lock{mutex_};
-    changed_.notify_one();
+  if (is_asleep_.load(std::memory_order_seq_cst)) {
+    alarm_.set(base::Alarm::Reason::unattended_sockets);
   }
+}
+
+void ZmqDuty::set_watchdog(base::Duration delay, std::function<void()> on_alarm) {
+  alarm_.shorten_delay(delay);
+  on_alarm_ = std::move(on_alarm);
+}
+
+bool ZmqDuty::set_alarm() {
+  // Pairs with the takeover in patrol(), which calls on_alarm_ afterwards.
+  if (holder_.load(std::memory_order_seq_cst) == Holder::transport) {
+    return false;
+  }
+  alarm_.set(base::Alarm::Reason::busy_workers);
+  return true;
 }
 
 bool ZmqDuty::give_up() {
@@ -75,43 +91,38 @@ bool ZmqDuty::give_up() {
 }
 
 void ZmqDuty::take_for_good() {
-  const base::MutexLock lock{mutex_};
   is_for_good_.store(true, std::memory_order_relaxed);
-  changed_.notify_one();
+  alarm_.ring();
 }
 
 void ZmqDuty::patrol() {
-  const base::MutexLock lock{mutex_};
-  std::uint64_t seen = rounds_.load(std::memory_order_relaxed);
-  for (int quiet = 0;;) {
-    if (quiet < quiet_patrols_max) {
-      changed_.wait_for(mutex_, neglect_max);
-    } else {
-      // A worker waits for the sockets, and nothing happens. An idle node should not wake for
-      // patrols, so that worker wakes this thread when it leaves.
-      is_asleep_.store(true, std::memory_order_seq_cst);
-      // pairs with end()
-      if (holder_.load(std::memory_order_seq_cst) == Holder::worker &&
-          !is_for_good_.load(std::memory_order_relaxed)) {
-        changed_.wait(mutex_);
-      }
-      is_asleep_.store(false, std::memory_order_relaxed);
-      quiet = 0;
-    }
-    if (is_for_good_.load(std::memory_order_relaxed)) {
+  // After a ring, workers are busy or come often. For one round they need not set the alarm.
+  for (bool has_rung = false;;) {
+    const std::uint64_t seen = rounds_.load(std::memory_order_relaxed);
+    is_asleep_.store(!has_rung, std::memory_order_seq_cst);
+    // Pairs with end(): the worker that waits for the sockets sets the alarm when it leaves.
+    const bool sleeps = !has_rung && holder_.load(std::memory_order_seq_cst) == Holder::worker &&
+                        !is_for_good_.load(std::memory_order_relaxed);
+    has_rung = alarm_.wait_for(sleeps ? std::chrono::hours{1} : neglect_max);
+    is_asleep_.store(false, std::memory_order_relaxed);
+    const bool is_for_good = is_for_good_.load(std::memory_order_relaxed);
+    if (is_for_good) {
       wake();  // a worker may have begun to wait after the first time
     }
-    const std::uint64_t rounds = rounds_.load(std::memory_order_relaxed);
-    // If no thread has looked after the sockets since the last patrol, all workers may be stuck in
+    // If no thread has looked after the sockets for a whole round, all workers may be stuck in
     // handlers. Then this thread takes over, so that heartbeats go on.
-    const bool is_quiet = rounds == seen;
-    seen = rounds;
+    const bool is_neglected = !has_rung && rounds_.load(std::memory_order_relaxed) == seen;
     Holder before = Holder::nobody;
-    if ((is_quiet || is_for_good_.load(std::memory_order_relaxed)) &&
-        holder_.compare_exchange_strong(before, Holder::transport, std::memory_order_seq_cst)) {
+    const bool takes_over =
+        (is_neglected || is_for_good) &&
+        holder_.compare_exchange_strong(before, Holder::transport, std::memory_order_seq_cst);
+    // At the sockets this thread cannot hear an alarm that a worker has just set.
+    if (has_rung || takes_over) {
+      on_alarm_();
+    }
+    if (takes_over) {
       return;
     }
-    quiet = is_quiet ? quiet + 1 : 0;
   }
 }
 

@@ -1,11 +1,11 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <utility>
 
+#include "base/alarm.hpp"
 #include "base/clock.hpp"
 #include "base/mutex.hpp"
 #include "transport/peer_link.hpp"
@@ -14,7 +14,8 @@ namespace troupe::transport {
 
 /// Decides which thread waits for the sockets of a transport: a worker that has nothing else to do,
 /// or the transport's own thread if no worker has looked after them for `neglect_max`. So a handler
-/// that does not return delays neither heartbeats nor messages.
+/// that does not return delays neither heartbeats nor messages. Otherwise that thread is the
+/// watchdog of the sockets and of the workers, and sleeps behind one alarm for both.
 ///
 /// Thread-safe. Shared, because other threads may still ring after the transport has ended.
 class ZmqDuty {
@@ -51,6 +52,10 @@ class ZmqDuty {
   }
   /// A thread has looked after the sockets.
   void note_round() { rounds_.fetch_add(1, std::memory_order_relaxed); }
+  /// See base::Driver.
+  void set_watchdog(base::Duration delay, std::function<void()> on_alarm);
+  [[nodiscard]] bool set_alarm();
+  void cancel_alarm() { alarm_.cancel(base::Alarm::Reason::busy_workers); }
 
   // For the transport's own thread.
   /// Returns when this thread has to wait for the sockets.
@@ -63,8 +68,6 @@ class ZmqDuty {
 
  private:
   enum class Holder : std::uint8_t { nobody, worker, transport };
-  /// After so many quiet patrols the thread sleeps until a worker ends its wait.
-  static constexpr int quiet_patrols_max = 1;
 
   std::function<void(const FlushCommand&)> writer_;
   const int bell_;
@@ -73,8 +76,9 @@ class ZmqDuty {
   std::atomic<bool> is_for_good_{false};
   std::atomic<bool> is_asleep_{false};
   std::atomic<std::uint64_t> rounds_{0};
-  base::Mutex mutex_;
-  std::condition_variable_any changed_;
+  const base::SteadyClock clock_;
+  base::Alarm alarm_{clock_, neglect_max};
+  std::function<void()> on_alarm_ = [] {};
 };
 
 }  // namespace troupe::transport

@@ -81,6 +81,11 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   Waited wait(base::Duration longest) override;
   void wake() override { duty_->wake(); }
   void poll() override;
+  void set_watchdog(base::Duration delay, std::function<void()> on_alarm) override {
+    duty_->set_watchdog(delay, std::move(on_alarm));
+  }
+  bool set_alarm() override { return duty_->set_alarm(); }
+  void cancel_alarm() override { duty_->cancel_alarm(); }
 
  private:
   void open(Channel channel, const std::string& address) override {

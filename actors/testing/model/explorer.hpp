@@ -133,6 +133,14 @@ class ModelAtomic {
     Explorer::before(this, true, "fetch_sub");
     return std::exchange(value_, static_cast<T>(value_ - value));
   }
+  T fetch_or(T value) {
+    Explorer::before(this, true, "fetch_or");
+    return std::exchange(value_, value_ | value);
+  }
+  T fetch_and(T value) {
+    Explorer::before(this, true, "fetch_and");
+    return std::exchange(value_, value_ & value);
+  }
   bool compare_exchange_strong(T& expected, T desired,
                                std::memory_order = std::memory_order_seq_cst,
                                std::memory_order = std::memory_order_seq_cst) {
