@@ -23,6 +23,7 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
     {"backlog", "app/backlog.py", "[--help]", "waiting work, large pools and values, slow links"},
     {"peers", "peers/durable/main.py", "[--help]", "beside durable runtimes and job queues"},
     {"records", "app/records.py", "[--help]", "YCSB's A, B and C, against PostgreSQL and Redis"},
+    {"quiet", "app/quiet.py", "[--help]", "a trickle of requests, against plain PostgreSQL"},
     {"cores", "app/cores.py", "[--help]", "handlers that take time, and one remote ask"},
     {"door", "app/door.py", "[ASKS [WINDOW]] [--skip-later]",
      "stored asks by HTTP, asyncio and --each-line"},
