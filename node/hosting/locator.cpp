@@ -234,7 +234,8 @@ std::vector<std::string> Locator::names_of(const std::string& slot) const {
   if (is_single(slot)) {
     return {slot};
   }
-  std::vector<std::string> names = names_.names_in(registry::slot_number(slot));
+  std::vector<std::string> names = names_.names_in(
+      registry::slot_number(slot), std::string_view{slot}.substr(0, slot.rfind('*')));
   std::erase_if(names,
                 [&](const std::string& name) { return claims_.location_of(name).slot != slot; });
   return names;

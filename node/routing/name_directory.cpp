@@ -179,11 +179,15 @@ void NameDirectory::tidy() {
   }
 }
 
-std::vector<std::string> NameDirectory::names_in(std::size_t slot) const {
+std::vector<std::string> NameDirectory::names_in(std::size_t slot, std::string_view prefix) const {
   std::vector<std::string> names;
   Part& part = parts_[slot];
   base::MutexLock lock{part.mutex};
-  part.sinks.for_each([&](const NameSink& sink) { names.emplace_back(sink.name()); });
+  part.sinks.for_each([&](const NameSink& sink) {
+    if (sink.name().starts_with(prefix)) {
+      names.emplace_back(sink.name());
+    }
+  });
   return names;
 }
 

@@ -80,8 +80,9 @@ class NameDirectory {
     return static_cast<std::size_t>(relays_.use_count() - 1);
   }
 
-  /// The known names whose slots have this number; see registry/slots.hpp.
-  [[nodiscard]] std::vector<std::string> names_in(std::size_t slot) const;
+  /// The known names with this prefix whose slots have this number; see registry/slots.hpp.
+  [[nodiscard]] std::vector<std::string> names_in(std::size_t slot,
+                                                  std::string_view prefix = {}) const;
 
   /// Before the node has joined a cluster, every name may have a holder. The first call releases
   /// the names that the registry does not know.
