@@ -53,6 +53,8 @@ Hosting::Hosting(Parts parts)
   catalog_.set_on_failed_start([this](Catalog::FailedStart failed) {
     parts_.loop.post([this, own = std::move(failed)] { failing_.on_failed_start(own); });
   });
+  // The rounds of a drain would end only one name of a group each.
+  trees_.set_on_turn_to_end([this](const std::string& name) { drainer_.actors().end_actor(name); });
   waker_.listen_to_senders();
 }
 
@@ -362,15 +364,21 @@ void Hosting::on_ready() {
 void Hosting::on_event(const registry::Event& event) {
   if (const auto* start = std::get_if<registry::StartHere>(&event)) {
     on_start_here(*start);
+    trees_.reconcile_slot(start->record.name);
+    return;
   } else if (const auto* stop = std::get_if<registry::StopHere>(&event)) {
     if (drain_course().has_reached(DrainPhase::turn)) {
       handover_.owe(stop->name);
     }
     drainer_.close(*stop);
+    trees_.reconcile_slot(stop->name);
+    return;
   } else if (const auto* bound = std::get_if<registry::NameBound>(&event)) {
     on_record(bound->record);
+    return;
   } else if (const auto* released = std::get_if<registry::NameReleased>(&event)) {
     on_record(released->record);
+    return;
   } else if (const auto* changed = std::get_if<registry::TreeChanged>(&event)) {
     trees_.on_changed(*changed);
     return;
@@ -416,7 +424,7 @@ void Hosting::on_start_here(const registry::StartHere& command) {
     catalog_.receive(command.record);
     handover_.take(command.record, [this, record = command.record] {
       catalog_.open(record);
-      trees_.reconcile_soon();
+      trees_.reconcile_slot(record.name);
     });
   }
 }
@@ -439,6 +447,7 @@ void Hosting::on_record(const registry::Record& record) {
   rebalancer_.on_changed(record);
   failing_.on_changed(record);
   kind_changes_.on_record(record);
+  trees_.reconcile_slot(record.name);
 }
 
 // The end of the node, or of its time in the cluster.

@@ -5,13 +5,13 @@ endif()
 troupe_module(registry
   HEADERS
     cluster.hpp effects.hpp member.hpp messages.hpp options.hpp outbox.hpp placement.hpp
-    record.hpp slots.hpp store.hpp tree.hpp tree_order.hpp names/tree_bytes.hpp names/settings.hpp
+    record.hpp slots.hpp store.hpp tree.hpp tree_order.hpp names/stored_tree.hpp names/settings.hpp
     unjoined_node.hpp membership/detours.hpp membership/membership.hpp membership/unjoined_nodes.hpp
     membership/leavers.hpp membership/old_nodes.hpp membership/store_pace.hpp
     names/lives.hpp names/name_table.hpp names/names.hpp names/quiet_time.hpp names/store_state.hpp
     names/version_guard.hpp
   SOURCES
-    record.cpp cluster.cpp member.cpp messages.cpp placement.cpp slots.cpp tree.cpp names/tree_bytes.cpp names/settings.cpp
+    record.cpp cluster.cpp member.cpp messages.cpp placement.cpp slots.cpp tree.cpp names/stored_tree.cpp names/settings.cpp
     tree_order.cpp
     membership/detours.cpp membership/membership.cpp membership/membership_news.cpp
     membership/membership_probe.cpp membership/unjoined_nodes.cpp store.cpp
@@ -25,7 +25,7 @@ troupe_module(registry
     membership/membership.test.cpp membership/unjoined_nodes.test.cpp
     membership/detours.test.cpp membership/leavers.test.cpp membership/store_pace.test.cpp
     names/names.test.cpp names/quiet_time.test.cpp names/store_state.test.cpp names/settings.test.cpp
-    membership/old_nodes.test.cpp names/version_guard.test.cpp
+    membership/old_nodes.test.cpp names/version_guard.test.cpp names/stored_tree.test.cpp
     testing/simulation.cpp testing/simulation_actors.cpp testing/simulation_links.cpp
     testing/simulation_random.cpp
   LINKS troupe::base)

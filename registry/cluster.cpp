@@ -453,6 +453,10 @@ bool Cluster::awaits_long_lease() const {
 std::optional<NodeId> Cluster::leader() const {
   return leader_of(parts_->membership.members());
 }
+std::uint64_t Cluster::last_holder_epoch() const {
+  return parts_->names.table().last_holder_epoch();
+}
+
 std::uint64_t Cluster::names_digest() const {
   return parts_->names.table().digest();
 }

@@ -200,6 +200,8 @@ class Cluster {
   [[nodiscard]] std::uint64_t unmarked_at() const;
   /// A hash of the table. Equal tables have equal hashes.
   [[nodiscard]] std::uint64_t names_digest() const;
+  /// Grows whenever any name gets a new holder.
+  [[nodiscard]] std::uint64_t last_holder_epoch() const;
 
   [[nodiscard]] Stats stats() const;
 

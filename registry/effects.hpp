@@ -95,11 +95,12 @@ struct NameBound {
 struct NameReleased {
   Record record;
 };
-/// What a tree is like now.
+/// How a tree has changed; see Tree::update().
 struct TreeChanged {
   std::string record;  ///< "plant/**"
-  Tree tree;
-  bool has_grown = false;  ///< nothing else has changed, and `tree` has only the further names
+  Tree tree;           ///< the names that are new or differ
+  std::vector<std::string> removed{};  ///< one that has moved is also new
+  bool is_whole = false;               ///< `tree` replaces all that was reported before
 };
 /// The record `settings_record` is new or has changed.
 struct SettingsChanged {};

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <functional>
 #include <optional>
+#include <ranges>
 #include <unordered_map>
 #include <utility>
 
@@ -24,9 +25,10 @@ void visit_above(std::string_view name, const Visit& visit) {
   }
 }
 
-void forget(Tree& tree, const std::string& name) {
-  std::erase_if(tree.names, [&](const TreeName& each) { return each.name == name; });
-  tree.places.clear();
+void index_names(const Tree& tree) {
+  for (std::size_t i = tree.places.size(); i < tree.names.size(); ++i) {
+    tree.places.emplace(tree.names[i].name, i);
+  }
 }
 
 /// Gives the orders that follow from what has happened.
@@ -52,24 +54,21 @@ class Settlement {
 
  private:
   void read() {
-    names_.clear();
-    children_.clear();
+    children_.assign(tree_.names.size() + 1, {});
+    std::string_view prefix;
+    std::size_t parent = 0;
     for (TreeName& each : tree_.names) {
-      names_.emplace(each.name, &each);
-    }
-    for (TreeName& each : tree_.names) {
-      children_[parent_of(each.name)].push_back(&each);
+      // Siblings mostly stand together, and then share one search.
+      const auto own = std::string_view{each.name}.substr(0, each.name.rfind('/') + 1);
+      if (std::exchange(prefix, own) != own) {
+        parent = number_of(tree_.parent_of(each.name));
+      }
+      children_[parent].push_back(&each);
     }
   }
 
-  [[nodiscard]] const TreeName* parent_of(std::string_view name) const {
-    const TreeName* parent = nullptr;
-    visit_above(name, [&](std::string_view above) {
-      const auto found = names_.find(above);
-      parent = found == names_.end() ? nullptr : found->second;
-      return parent == nullptr;
-    });
-    return parent;
+  [[nodiscard]] std::size_t number_of(const TreeName* name) const {
+    return name == nullptr ? 0 : static_cast<std::size_t>(name - tree_.names.data()) + 1;
   }
 
   void order(TreeName& name, Want want) const {
@@ -85,14 +84,13 @@ class Settlement {
         continue;
       }
       TreeName* last = &each;
-      for (auto below = children_.find(last); below != children_.end();
-           below = children_.find(last)) {
-        last = below->second.back();
+      while (!children_[number_of(last)].empty()) {
+        last = children_[number_of(last)].back();
       }
       if (last->want != Want::gone) {
         order(*last, Want::gone);
       } else if (last != &each && last->has_ended()) {  // it was stopped before
-        forget(tree_, std::string{last->name});
+        tree_.erase(last->name);
         return true;
       }
     }
@@ -101,8 +99,7 @@ class Settlement {
 
   /// Without those that were stopped or passed over. Null has the topmost names.
   [[nodiscard]] std::vector<TreeName*> children_of(const TreeName* parent) const {
-    const auto found = children_.find(parent);
-    auto children = found == children_.end() ? std::vector<TreeName*>{} : found->second;
+    std::vector<TreeName*> children = children_[number_of(parent)];
     std::erase_if(children,
                   [](const TreeName* each) { return each->is_stopped || each->is_passed_over; });
     return children;
@@ -183,7 +180,8 @@ class Settlement {
     for (std::size_t i = 0; i < children.size(); ++i) {
       TreeName& each = *children[i];
       const bool has_subtree = is_subtree || each.restarts_subtree;
-      if (!has_subtree) {
+      const bool is_leaf = children_[number_of(&each)].empty();
+      if (!has_subtree && !is_leaf) {
         (void)restart_below(&each, false);  // those run whatever happens to this one
       }
       if (!has_subtree && !is_group) {
@@ -191,7 +189,7 @@ class Settlement {
       }
       bool is_up = false;
       if (!is_down(i)) {
-        is_up = has_obeyed(each) && (!has_subtree || restart_below(&each, true));
+        is_up = has_obeyed(each) && (!has_subtree || is_leaf || restart_below(&each, true));
       } else if (is_group ? is_turn
                           // With one_for_one, only the start of a subtree has an order.
                           : bring_down(each) && (is_turn || !is_subtree || has_failed(each))) {
@@ -215,8 +213,7 @@ class Settlement {
 
   Tree& tree_;
   const TreeRules& rules_;
-  std::unordered_map<std::string_view, TreeName*> names_;
-  std::unordered_map<const TreeName*, std::vector<TreeName*>> children_;
+  std::vector<std::vector<TreeName*>> children_;  ///< by number_of() their parent
 };
 
 TreeName* find(Tree& tree, std::string_view name) {
@@ -351,7 +348,7 @@ bool has_ended(Tree& tree, TreeName& name, const TreeEvent& event) {
   } else if (name.want == Want::gone && name.starts_again) {
     begin(tree, name);
   } else if (name.want == Want::gone && !name.is_stopped) {
-    forget(tree, std::string{name.name});
+    tree.erase(name.name);
   }
   return true;
 }
@@ -452,7 +449,7 @@ bool forget_unhosted(Tree& tree, const TreeName& top, const TreeEvent& event) {
   for (const std::string& name : names) {
     if (std::ranges::none_of(tree.names,
                              [&](const TreeName& each) { return is_below(each.name, name); })) {
-      forget(tree, name);
+      tree.erase(name);
     }
   }
   return tree.names.size() != size;
@@ -501,9 +498,32 @@ bool note(Tree& tree, const TreeEvent& event, const TreeRules& rules) {
 
 }  // namespace
 
-void Tree::add(const Tree& growth) {
-  orders = growth.orders;
-  names.insert(names.end(), growth.names.begin(), growth.names.end());
+void Tree::update(const Tree& changed, const std::vector<std::string>& removed) {
+  orders = changed.orders;
+  for (const std::string& name : std::views::reverse(removed)) {
+    erase(name);
+  }
+  for (const TreeName& each : changed.names) {
+    if (TreeName* const known = registry::find(*this, each.name)) {
+      *known = each;
+    } else {
+      names.push_back(each);
+    }
+  }
+}
+
+void Tree::erase(std::string_view name) {
+  const TreeName* const found = find(name);
+  if (found == nullptr) {
+    return;
+  }
+  const std::ptrdiff_t index = found - names.data();
+  if (places.erase(found->name) > 0 && found != &names.back()) {
+    for (std::size_t& place : std::views::values(places)) {
+      place -= std::cmp_greater(place, index) ? 1 : 0;
+    }
+  }
+  names.erase(names.begin() + index);
 }
 
 void Tree::truncate(std::size_t size) {
@@ -521,15 +541,24 @@ bool Tree::is_plain() const {
 
 const TreeName* Tree::find(std::string_view name) const {
   if (names.size() > 32) {
-    for (std::size_t i = places.size(); i < names.size(); ++i) {
-      places.emplace(names[i].name, i);
-    }
-    const auto place = places.find(std::string{name});
+    index_names(*this);
+    const auto place = places.find(name);
     return place == places.end() ? nullptr : &names[place->second];
   }
   const auto found = std::find_if(names.begin(), names.end(),
                                   [&](const TreeName& each) { return each.name == name; });
   return found == names.end() ? nullptr : &*found;
+}
+
+std::vector<const TreeName*> Tree::below(std::string_view name) const {
+  index_names(*this);
+  std::vector<const TreeName*> all;
+  for (auto at = places.lower_bound(std::string{name} + '/');
+       at != places.end() && is_below(at->first, name); ++at) {
+    all.push_back(&names[at->second]);
+  }
+  std::ranges::sort(all);
+  return all;
 }
 
 const TreeName* Tree::parent_of(std::string_view name) const {

@@ -1,9 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "base/wire/message.hpp"
@@ -63,6 +64,7 @@ struct TreeName {
                  runs, epoch, restarts_subtree, is_left_out, halts_with_parent, origin,
                  is_passed_over, declared_epoch)
 
+  bool operator==(const TreeName&) const = default;
   [[nodiscard]] bool has_ended() const { return obeyed == order && !runs; }
   /// For a name that is_ordered(): whether it runs as it should, or moves.
   [[nodiscard]] bool is_up() const { return want == Want::run && obeyed == order && runs; }
@@ -72,16 +74,19 @@ struct Tree {
   std::uint64_t orders = 0;       ///< the number of the last order
   std::vector<TreeName> names{};  ///< siblings stand in the order in which they start
   TROUPE_MESSAGE(Tree, orders, names)
-  /// For find(): the places of the first names. Clear it after removing a name.
-  mutable std::unordered_map<std::string, std::size_t> places{};
+  /// For find(): the places of the first names. Clear it after moving a name.
+  mutable std::map<std::string, std::size_t, std::less<>> places{};
   using TroupeHasLocalFields = void;
 
-  /// Then no further name starts: each change but a new name writes the whole tree.
+  /// Then no further name starts: the tree is one record.
   static constexpr std::size_t names_max = 10'000;
 
   [[nodiscard]] const TreeName* find(std::string_view name) const;
-  /// Appends the names of TreeChanged::has_grown.
-  void add(const Tree& growth);
+  /// All names below one, in the order of `names`.
+  [[nodiscard]] std::vector<const TreeName*> below(std::string_view name) const;
+  /// Erases `removed`. Then each name of `changed` replaces its namesake, or is appended.
+  void update(const Tree& changed, const std::vector<std::string>& removed);
+  void erase(std::string_view name);
   void truncate(std::size_t size);
   /// Whether no name waits for another one.
   [[nodiscard]] bool is_plain() const;

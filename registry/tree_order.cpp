@@ -18,7 +18,9 @@ bool is_set_aside(const TreeName& name) {
 const TreeName* branch_of(const Tree& tree, const TreeName& name, const TreeName& parent) {
   const TreeName* branch = is_below(name.name, parent.name) ? &name : nullptr;
   while (branch != nullptr && !is_set_aside(*branch)) {
-    const TreeName* above = tree.parent_of(branch->name);
+    // This runs for all siblings of each name that begins, so it avoids the search where it can.
+    const bool is_child = branch->name.find('/', parent.name.size() + 1) == std::string::npos;
+    const TreeName* above = is_child ? &parent : tree.parent_of(branch->name);
     if (above == &parent) {
       return branch;
     }

@@ -97,7 +97,7 @@ void ChildLists::take(const std::string& parent, List list) {
     list.warned_of = std::move(kept->second.warned_of);
     list.to_warn_of = std::move(kept->second.to_warn_of);
     kept->second = std::move(list);
-    recheck_();
+    recheck_(parent);
   }
 }
 
@@ -162,7 +162,7 @@ void ChildLists::follow_undeclared(const Tree& tree, const TreeName& name,
   const base::TimePoint now = system_.clock().now();
   const auto [since, is_new] = unhosted_since_.try_emplace(name.name, now);
   if (is_new) {
-    run_after(system_, host_wait_max, recheck_);
+    run_after(system_, host_wait_max, std::bind_front(recheck_, name.name));
   }
   // Its only host may just be restarting.
   const bool has_waited = now >= since->second + host_wait_max;
@@ -236,7 +236,10 @@ bool ChildLists::has_host(const std::string& name) const {
 }
 
 void ChildLists::on_changed(const Tree& before, const Tree& now) {
-  told_.clear();
+  // The store may have taken the event before the change that it needs.
+  for (const auto& [name, kind] : std::exchange(told_, {})) {
+    recheck_(name);
+  }
   for (const TreeName& each : before.names) {
     const TreeName* const present = now.find(each.name);
     if (present == nullptr || (present->is_stopped && !each.is_stopped)) {

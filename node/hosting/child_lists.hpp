@@ -24,9 +24,10 @@ class ChildLists {
   /// by then.
   static constexpr base::Duration host_wait_max = std::chrono::seconds{10};
 
-  /// After `recheck`, follow() has to be called for each name.
+  /// After `recheck`, follow() has to be called for that name and all below it.
   ChildLists(ClusterLoop& loop, actors::ActorSystem& system, const HostedKinds& hosted,
-             Claims& claims, const Catalog& catalog, std::function<void()> recheck)
+             Claims& claims, const Catalog& catalog,
+             std::function<void(const std::string&)> recheck)
       : loop_(loop),
         system_(system),
         hosted_(hosted),
@@ -41,7 +42,7 @@ class ChildLists {
   void await_start(const std::string& name, std::function<void()> then);
   /// Does what is due for a name whose parent runs on this node, or that was passed over.
   void follow(const registry::Tree& tree, const registry::TreeName& name);
-  /// `before` is empty if the tree has only grown.
+  /// `before` has the former entries of the names that have changed.
   void on_changed(const registry::Tree& before, const registry::Tree& now);
   void on_exit(const std::string& name) { lists_.erase(name); }
   void reset();
@@ -81,7 +82,7 @@ class ChildLists {
   const HostedKinds& hosted_;
   Claims& claims_;
   const Catalog& catalog_;
-  const std::function<void()> recheck_;
+  const std::function<void(const std::string&)> recheck_;
   std::map<std::string, List> lists_;   ///< by parent
   std::set<std::string> started_here_;  ///< until they are stopped or forgotten
   std::map<std::string, base::TimePoint> unhosted_since_;

@@ -1,5 +1,7 @@
 #include "node/hosting/start_order.hpp"
 
+#include <utility>
+
 #include "node/hosting/run_after.hpp"
 #include "registry/tree_order.hpp"
 
@@ -32,6 +34,7 @@ void StartOrder::reset() {
   is_ready_ = false;
   found_.clear();
   awaited_until_.clear();
+  reported_.clear();
 }
 
 bool StartOrder::resumes(const TreeName& name) const {
@@ -45,11 +48,25 @@ const TreeName* StartOrder::awaited_by(const Tree& tree, const TreeName& name) {
   }
   // In a group, a child may have been put before this one after it had its order.
   const bool needs_all_up = is_resumed || tree.is_in_group(name);
+  if (const std::uint64_t last = claims_.cluster().last_holder_epoch();
+      std::exchange(last_holder_epoch_, last) != last) {
+    reported_.clear();
+  }
+  std::vector<std::uint64_t>& reported = reported_[registry::tree_of(name.name)];
+  reported.resize(tree.names.size());
   // A name that restarts does not wait for one that has no holder to resume it. None may come.
   const TreeName* const predecessor =
       registry::find_predecessor(tree, name, [&](const TreeName& each) {
-        return is_about_to_report(each) || (is_resumed && resumes(each)) ||
-               (needs_all_up && !each.is_up());
+        if (!each.is_up()) {
+          return needs_all_up;
+        }
+        std::uint64_t& epoch = reported[static_cast<std::size_t>(&each - tree.names.data())];
+        if (epoch != 0 && epoch == each.epoch) {
+          return false;
+        }
+        const bool holds_up = is_about_to_report(each) || (is_resumed && resumes(each));
+        epoch = holds_up ? 0 : each.epoch;
+        return holds_up;
       });
   if (predecessor != nullptr) {
     return predecessor;

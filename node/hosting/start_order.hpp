@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "node/hosting/claims.hpp"
 #include "registry/tree.hpp"
@@ -27,7 +28,10 @@ class StartOrder {
 
   /// The node knows the names of its cluster. Until then, each tree is one that it has found.
   void on_ready() { is_ready_ = true; }
+  /// `before` has the former entries of the names that have changed.
   void on_replaced(const registry::Tree& before, const registry::Tree& now);
+  /// Names may have other places in their trees, or other slots.
+  void on_moved() { reported_.clear(); }
   void reset();
 
   [[nodiscard]] bool resumes(const registry::TreeName& name) const;
@@ -46,6 +50,10 @@ class StartOrder {
   /// The names that this node has found, with their epochs, until they have begun anywhere.
   std::map<std::string, std::uint64_t> found_;
   std::map<std::string, base::TimePoint> awaited_until_;  ///< by parent
+  /// By record and place: the epoch of a name that is known not to be about to report. Otherwise
+  /// each child of a group would look up the holders of all earlier ones.
+  std::map<std::string, std::vector<std::uint64_t>> reported_;
+  std::uint64_t last_holder_epoch_ = 0;  ///< for which `reported_` holds
 };
 
 }  // namespace troupe::node

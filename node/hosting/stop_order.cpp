@@ -14,28 +14,47 @@ void StopOrder::begin_drain(base::Duration time) {
   holds_until_ = base::later(clock_.now(), time - std::min(time / 8, last_saves_time));
 }
 
-bool StopOrder::may_end(const Tree& tree, const TreeName& name) {
+void StopOrder::on_changed(const std::string& name) {
+  const auto found = sequences_.find(registry::tree_of(name));
+  if (found == sequences_.end()) {
+    return;
+  }
+  Sequence& sequence = found->second;
+  if (const auto index = sequence.indexes.find(name); index != sequence.indexes.end()) {
+    sequence.ended_from = std::max(sequence.ended_from, index->second + 1);
+  } else {
+    sequences_.erase(found);
+  }
+}
+
+const TreeName* StopOrder::awaited_by(const Tree& tree, const TreeName& name) {
   // In an open slot it is the tree that ends the actor, in an order of its own.
   if (clock_.now() >= holds_until_ || catalog_.epoch_of(claims_.location_of(name.name).slot) != 0 ||
       !may_stop_for_good(name.name)) {
-    return true;
+    return nullptr;
   }
-  const Sequence& sequence = sequence_of(tree, name.name);
+  Sequence& sequence = sequence_of(tree, name.name);
+  for (; sequence.ended_from > 0; --sequence.ended_from) {
+    const TreeName& last = *tree.find(sequence.names[sequence.ended_from - 1]);
+    if (catalog_.actor_of(last.name) || (last.runs && last.epoch != 0)) {
+      break;
+    }
+  }
   const bool is_ordered = tree.is_ordered(name);
   // Each waits only for later names, so no two wait for each other.
-  for (std::size_t i = sequence.indexes.at(name.name) + 1; i < sequence.names.size(); ++i) {
+  for (std::size_t i = sequence.indexes.at(name.name) + 1; i < sequence.ended_from; ++i) {
     const TreeName& later = *tree.find(sequence.names[i]);
     if (!is_ordered && !registry::is_below(later.name, name.name)) {
       break;
     }
     if (tree.is_ordered(later) && is_about_to_end(later)) {
-      return false;
+      return &later;
     }
   }
-  return true;
+  return nullptr;
 }
 
-const StopOrder::Sequence& StopOrder::sequence_of(const Tree& tree, const std::string& name) {
+StopOrder::Sequence& StopOrder::sequence_of(const Tree& tree, const std::string& name) {
   const auto [entry, is_new] = sequences_.try_emplace(registry::tree_of(name));
   Sequence& sequence = entry->second;
   if (is_new) {
@@ -43,6 +62,7 @@ const StopOrder::Sequence& StopOrder::sequence_of(const Tree& tree, const std::s
       sequence.indexes.emplace(each->name, sequence.names.size());
       sequence.names.push_back(each->name);
     }
+    sequence.ended_from = sequence.names.size();
   }
   return sequence;
 }

@@ -27,16 +27,21 @@ class StopOrder {
   /// The order holds until the time is nearly over, so that one long handler cannot cost the others
   /// their last saves. It outlasts the mail of a last node, for which the actors stay too.
   void begin_drain(base::Duration time);
-  void on_changed(const std::string& record) { sequences_.erase(record); }
-  [[nodiscard]] bool may_end(const registry::Tree& tree, const registry::TreeName& name);
+  /// The name has another entry in its tree, or a new actor.
+  void on_changed(const std::string& name);
+  void on_moved(const std::string& record) { sequences_.erase(record); }
+  /// A name that has to end before this one, or null.
+  [[nodiscard]] const registry::TreeName* awaited_by(const registry::Tree& tree,
+                                                     const registry::TreeName& name);
 
  private:
   struct Sequence {
     std::vector<std::string> names;  ///< see registry::start_sequence()
     std::unordered_map<std::string, std::size_t> indexes;
+    std::size_t ended_from = 0;  ///< the names from this index on run nowhere
   };
 
-  [[nodiscard]] const Sequence& sequence_of(const registry::Tree& tree, const std::string& name);
+  [[nodiscard]] Sequence& sequence_of(const registry::Tree& tree, const std::string& name);
   [[nodiscard]] bool may_stop_for_good(const std::string& name) const;
   [[nodiscard]] bool is_about_to_end(const registry::TreeName& name) const;
 

@@ -16,7 +16,9 @@ class StopOrderTest : public WithCatalog {
     catalog.begin_drain([](const std::string& /*kind*/) { return false; });
     run_for(StopOrder::news_time);
   }
-  bool may_end(const std::string& name) { return order.may_end(family, *family.find(name)); }
+  bool may_end(const std::string& name) {
+    return order.awaited_by(family, *family.find(name)) == nullptr;
+  }
 
   registry::Tree family;
   StopOrder order{clock, hosted, claims, catalog};

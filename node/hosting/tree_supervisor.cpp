@@ -67,7 +67,8 @@ TreeSupervisor::TreeSupervisor(ClusterLoop& loop, actors::ActorSystem& system, c
       names_(names),
       claims_(claims),
       catalog_(catalog),
-      child_lists_(loop, system, hosted, claims, catalog, [this] { reconcile_soon(); }),
+      child_lists_(loop, system, hosted, claims, catalog,
+                   [this](const std::string& name) { reconcile_with_dependents(name); }),
       start_order_(system, claims, [this] { reconcile_soon(); }),
       stop_order_(system.clock(), hosted, claims, catalog),
       root_retries_(system, [this](TreeEvent event) { claims_.note(std::move(event)); }) {}
@@ -109,45 +110,34 @@ bool TreeSupervisor::contains(const std::string& name) const {
     return true;
   }
   const Tree* tree = tree_of(name);
-  return tree != nullptr &&
-         std::any_of(tree->names.begin(), tree->names.end(), [&](const TreeName& each) {
-           return each.name == name || registry::is_below(each.name, name);
-         });
+  return tree != nullptr && (tree->find(name) != nullptr || !tree->below(name).empty());
 }
 
+/// A group changes its tree for each child, so only the names that have changed may cost time here.
 void TreeSupervisor::on_changed(const registry::TreeChanged& change) {
-  stop_order_.on_changed(change.record);
-  if (!change.has_grown) {
-    on_replaced(change);
-    return;
-  }
   Tree& tree = trees_[change.record];
-  const auto is_barred = [](const TreeName& each) { return each.is_stopped || !each.failure.empty(); };
-  if (!tree.is_plain() || !change.tree.is_plain() || std::ranges::any_of(change.tree.names, is_barred) ||
-      tree.names.size() + change.tree.names.size() >= Tree::names_max) {
-    registry::TreeChanged whole{change.record, tree};
-    whole.tree.add(change.tree);
-    on_replaced(whole);
-    return;
-  }
-  tree.add(change.tree);
-  child_lists_.on_changed({}, tree);
+  Tree before = change.is_whole ? std::exchange(tree, {}) : Tree{};
+  std::set<std::string> changed{change.removed.begin(), change.removed.end()};
   for (const TreeName& each : change.tree.names) {
-    reconcile_soon(each.name);
+    changed.insert(each.name);
   }
-}
-
-void TreeSupervisor::on_replaced(const registry::TreeChanged& change) {
-  const Tree before = std::exchange(trees_[change.record], change.tree);
-  child_lists_.on_changed(before, change.tree);
-  start_order_.on_replaced(before, change.tree);
-  supervisors_.erase(change.record);
-  const bool has_subtrees = std::ranges::any_of(change.tree.names, &TreeName::restarts_subtree);
-  for (const TreeName& each : change.tree.names) {
-    if (const TreeName* parent = has_subtrees ? change.tree.parent_of(each.name) : nullptr;
-        parent != nullptr && change.tree.restarts_subtree(*parent)) {
-      supervisors_[change.record].insert(parent->name);
+  for (const std::string& name : changed) {
+    if (const TreeName* const earlier = tree.find(name)) {
+      before.names.push_back(*earlier);
     }
+  }
+  tree.update(change.tree, change.removed);
+  if (change.is_whole || !change.removed.empty()) {
+    start_order_.on_moved();
+    stop_order_.on_moved(change.record);
+  }
+  if (change.is_whole) {
+    reconcile_soon();
+  }
+  child_lists_.on_changed(before, tree);
+  start_order_.on_replaced(before, tree);
+  for (const TreeName& each : change.tree.names) {
+    stop_order_.on_changed(each.name);
     const TreeName* earlier = before.find(each.name);
     // The tree has forgotten what this node has told.
     if (earlier != nullptr && own_.contains(each.name) &&
@@ -156,17 +146,36 @@ void TreeSupervisor::on_replaced(const registry::TreeChanged& change) {
       own_[each.name].awaited = {};
     }
     if (!each.failure.empty() && earlier != nullptr && earlier->failure.empty()) {
-      tell_parent(change.tree, each);
+      tell_parent(tree, each);
     }
+    if (const TreeName* parent = earlier == nullptr ? tree.parent_of(each.name) : nullptr) {
+      reconcile_soon(parent->name);  // with its first child, it leaves its restarts to the tree
+    }
+    reconcile_with_dependents(each.name);
   }
+  for (const std::string& name : change.removed) {
+    reconcile_with_dependents(name);
+  }
+  update_barred(change);
+}
+
+void TreeSupervisor::update_barred(const registry::TreeChanged& change) {
   std::vector<std::string> barred;
   {
     base::MutexLock lock{mutex_};
-    const auto is_of_tree = [&](const std::string& name) {
-      return registry::tree_of(name) == change.record;
-    };
-    std::erase_if(given_up_, is_of_tree);
-    std::erase_if(stopped_, is_of_tree);
+    for (auto* const names : {&given_up_, &stopped_}) {
+      if (change.is_whole) {
+        std::erase_if(*names, [&](const std::string& name) {
+          return registry::tree_of(name) == change.record;
+        });
+      }
+      for (const std::string& name : change.removed) {
+        names->erase(name);
+      }
+      for (const TreeName& each : change.tree.names) {
+        names->erase(each.name);
+      }
+    }
     for (const TreeName& each : change.tree.names) {
       if (each.is_stopped || !each.failure.empty()) {
         (each.is_stopped ? stopped_ : given_up_).insert(each.name);
@@ -180,7 +189,6 @@ void TreeSupervisor::on_replaced(const registry::TreeChanged& change) {
       names_.release(name);  // ends the messages that wait for it
     }
   }
-  reconcile_soon();
 }
 
 base::TimePoint TreeSupervisor::runs_since(const std::string& name) const {
@@ -246,7 +254,7 @@ void TreeSupervisor::stop(const std::string& name, const Claims::Done& recorded,
 
 void TreeSupervisor::await_end(const std::string& name, const Claims::Done& done) {
   stopping_[name].push_back(done);
-  reconcile_soon();
+  reconcile_soon(name);
 }
 
 /// The same duty is seen again until the tree has changed.
@@ -296,7 +304,7 @@ Supervision::Permit TreeSupervisor::permit(const std::string& name, std::uint64_
   Own& own = own_[name];
   const registry::TreeDuty next = duty(*tree, *found, {claims_.epoch_of(name, epoch), {}});
   if (next.step != TreeStep::begin || !may_begin_now(*found)) {
-    reconcile_soon();
+    reconcile_soon(name);
     return found->want == Want::gone ? Permit::never : Permit::later;
   }
   own.begun = found->order;
@@ -306,9 +314,15 @@ Supervision::Permit TreeSupervisor::permit(const std::string& name, std::uint64_
 
 bool TreeSupervisor::may_begin_now(const TreeName& name) {
   const Own& own = own_[name.name];
-  return own.given_up != name.order && own.backs_off_until <= system_.clock().now() &&
-         !has_lost_supervisor(name) &&
-         start_order_.awaited_by(*tree_of(name.name), name) == nullptr;
+  if (own.given_up == name.order || own.backs_off_until > system_.clock().now() ||
+      has_lost_supervisor(name)) {
+    return false;
+  }
+  const TreeName* const awaited = start_order_.awaited_by(*tree_of(name.name), name);
+  if (awaited != nullptr) {
+    waiters_[awaited->name].insert(name.name);
+  }
+  return awaited == nullptr;
 }
 
 /// The tree does not show yet that a supervisor above has failed with its node. The name would
@@ -328,6 +342,9 @@ bool TreeSupervisor::has_lost_supervisor(const TreeName& name) const {
 
 void TreeSupervisor::set_restart(const std::string& name, actors::SpawnOptions& options) {
   const TreeName* found = find(name);
+  if (found != nullptr) {
+    stop_order_.on_changed(name);  // a drain may start an actor again, and asks for no permit
+  }
   if (found != nullptr && take_over_restarts(*found, options)) {
     options.restart = restart_by_tree;
   }
@@ -336,11 +353,11 @@ void TreeSupervisor::set_restart(const std::string& name, actors::SpawnOptions& 
 /// Others may have to end before the actor begins again. So it ends at each failure, and the tree
 /// restarts it. Returns false if no other one depends on it.
 bool TreeSupervisor::take_over_restarts(const TreeName& name, const actors::SpawnOptions& options) {
-  const auto supervisors = supervisors_.find(registry::tree_of(name.name));
-  const bool has_subtree = supervisors != supervisors_.end() &&
-                           supervisors->second.contains(name.name) && options.workers == 0 &&
-                           options.restart.restart != actors::Restart::temporary;
-  if (!has_subtree && !tree_of(name.name)->is_in_group(name)) {
+  const Tree& tree = *tree_of(name.name);
+  const bool has_subtree = tree.restarts_subtree(name) && options.workers == 0 &&
+                           options.restart.restart != actors::Restart::temporary &&
+                           !tree.below(name.name).empty();
+  if (!has_subtree && !tree.is_in_group(name)) {
     return false;
   }
   Own& own = own_[name.name];
@@ -357,7 +374,13 @@ bool TreeSupervisor::take_over_restarts(const TreeName& name, const actors::Spaw
 
 bool TreeSupervisor::may_end(const std::string& name) {
   const TreeName* found = find(name);
-  return found == nullptr || stop_order_.may_end(*tree_of(name), *found);
+  const TreeName* const awaited =
+      found == nullptr ? nullptr : stop_order_.awaited_by(*tree_of(name), *found);
+  if (awaited != nullptr) {
+    waiters_[awaited->name].insert(name);
+    own_[name].awaits_turn_to_end = true;
+  }
+  return awaited == nullptr;
 }
 
 Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const actors::ExitReport& exit, Hold hold) {
@@ -368,7 +391,7 @@ Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const acto
   }
   hold.epoch = claims_.epoch_of(name, hold.epoch);
   hold.moves = hold.moves || here(name).epoch != hold.epoch;  // to a narrower kind
-  reconcile_soon();
+  reconcile_with_dependents(name);
   Own& own = own_[name];
   const bool is_ordered = tree_of(name)->is_ordered(*found);
   const bool ends_at_failure = std::exchange(own.ends_at_failure, false);
@@ -405,7 +428,7 @@ Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const acto
     own.given_up = found->order;
   } else {
     own.backs_off_until = now + back_off;
-    reconcile_later(back_off);
+    reconcile_later(name, back_off);
   }
   if (is_given_up || is_ordered) {
     claims_.note(std::move(event));
@@ -416,6 +439,7 @@ Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const acto
 // Reconciling.
 
 void TreeSupervisor::reconcile_soon() {
+  start_order_.on_moved();
   if (!trees_.empty() && !std::exchange(will_reconcile_, true)) {
     loop_.post([this] {
       will_reconcile_ = false;
@@ -425,6 +449,9 @@ void TreeSupervisor::reconcile_soon() {
 }
 
 void TreeSupervisor::reconcile_soon(const std::string& name) {
+  if (will_reconcile_) {
+    return;
+  }
   unreconciled_.push_back(name);
   if (unreconciled_.size() == 1) {
     loop_.post([this] {
@@ -433,12 +460,51 @@ void TreeSupervisor::reconcile_soon(const std::string& name) {
           reconcile_name(*tree_of(each), TreeName{*found});
         }
       }
+      answer_stops();
     });
   }
 }
 
-void TreeSupervisor::reconcile_later(base::Duration delay) {
-  run_after(system_, delay, [this] { reconcile_soon(); });
+/// A name depends only on the names above it, and on the one for which it waits.
+void TreeSupervisor::reconcile_with_dependents(const std::string& name) {
+  const auto add = [this](const std::string& each) {
+    reconcile_soon(each);
+    if (const auto waiters = waiters_.extract(each)) {
+      for (const std::string& waiter : waiters.mapped()) {
+        reconcile_soon(waiter);
+      }
+    }
+  };
+  add(name);
+  if (const Tree* const tree = tree_of(name)) {
+    for (const TreeName* const each : tree->below(name)) {
+      add(each->name);
+    }
+  }
+}
+
+void TreeSupervisor::reconcile_slot(const std::string& slot) {
+  const Tree* const tree = tree_of(slot);
+  if (tree == nullptr) {
+    return;
+  }
+  if (is_single(slot)) {
+    start_order_.on_moved();  // without this record, the name belongs to the slot of a pattern
+    reconcile_with_dependents(slot);
+    return;
+  }
+  const std::size_t number = registry::slot_number(slot);
+  const auto prefix = std::string_view{slot}.substr(0, slot.rfind('*'));
+  for (const TreeName& each : tree->names) {
+    if (each.name.starts_with(prefix) &&
+        registry::slot_hash(each.name) % registry::slots_of_a_pattern == number) {
+      reconcile_with_dependents(each.name);
+    }
+  }
+}
+
+void TreeSupervisor::reconcile_later(const std::string& name, base::Duration delay) {
+  run_after(system_, delay, [this, name] { reconcile_soon(name); });
 }
 
 void TreeSupervisor::reconcile() {
@@ -446,9 +512,6 @@ void TreeSupervisor::reconcile() {
     const Tree tree = current;  // what follows may change it
     for (const TreeName& name : tree.names) {
       reconcile_name(tree, name);
-      if (name.is_stopped) {
-        end_below(tree, name.name);
-      }
     }
   }
   answer_stops();
@@ -488,7 +551,13 @@ void TreeSupervisor::answer_stops() {
 void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
   reconcile_anywhere(tree, name);
   child_lists_.follow(tree, name);
+  if (name.is_stopped) {
+    end_below(tree, name.name);
+  }
   const Here now = here(name.name);
+  if (now.actor && std::exchange(own_[name.name].awaits_turn_to_end, false) && now.epoch == 0) {
+    on_turn_to_end_(name.name);
+  }
   if (now.epoch == 0) {
     reconcile_unheld(tree, name);
     return;
@@ -506,7 +575,7 @@ void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
       if (may_begin_now(name)) {
         catalog_.activate(name.name);
         if (here(name.name).actor) {
-          reconcile_soon(name.name);
+          reconcile_with_dependents(name.name);
         }
       }
       break;
@@ -605,10 +674,9 @@ bool TreeSupervisor::has_heard_of_children(const Tree& tree, const std::string& 
   Own& own = own_[name];
   if (std::exchange(own.listener, actor) != actor) {
     std::vector<actors::AnyRef> children;
-    for (const TreeName& each : tree.names) {
-      if (each.want == Want::halt && each.halts_with_parent &&
-          registry::is_below(each.name, name)) {
-        children.push_back(names_.ref(each.name));
+    for (const TreeName* const each : tree.below(name)) {
+      if (each->want == Want::halt && each->halts_with_parent) {
+        children.push_back(names_.ref(each->name));
       }
     }
     own.listens_until = {};
@@ -709,7 +777,7 @@ void TreeSupervisor::claim(const std::string& name) {
     if (result.ok()) {
       reconcile_soon(name);
     } else {
-      reconcile_later(begin_again_after);
+      reconcile_later(name, begin_again_after);
     }
   };
   claims_.claim_slot(location, "spread", done);
@@ -745,7 +813,7 @@ void TreeSupervisor::tell_strategy(const TreeName& name) {
 
 void TreeSupervisor::reset() {
   trees_.clear();
-  supervisors_.clear();
+  waiters_.clear();
   own_.clear();
   child_lists_.reset();
   start_order_.reset();

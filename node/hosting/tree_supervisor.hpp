@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/actor_system.hpp"
@@ -70,6 +71,12 @@ class TreeSupervisor final : public Supervision {
   void on_lost(const registry::TreeEventLost& lost);
   /// Something has changed: finds out what this node has to do for each name.
   void reconcile_soon();
+  /// The same for the names of one slot.
+  void reconcile_slot(const std::string& slot);
+  /// `function` gets a name for which may_end() was false, when the name before it may have ended.
+  void set_on_turn_to_end(std::function<void(const std::string&)> function) {
+    on_turn_to_end_ = std::move(function);
+  }
   void reset();
 
  private:
@@ -94,6 +101,7 @@ class TreeSupervisor final : public Supervision {
     base::TimePoint halts_until{};
     base::ActorId listener{};  ///< see has_heard_of_children()
     base::TimePoint listens_until{};
+    bool awaits_turn_to_end = false;
   };
   /// The actor of a name on this node.
   struct Here {
@@ -106,8 +114,9 @@ class TreeSupervisor final : public Supervision {
                                         const Here& here);
   [[nodiscard]] bool may_begin_now(const registry::TreeName& name);
   void reconcile_soon(const std::string& name);
+  void reconcile_with_dependents(const std::string& name);
   void reconcile();
-  void on_replaced(const registry::TreeChanged& change);
+  void update_barred(const registry::TreeChanged& change);
   void reconcile_name(const registry::Tree& tree, const registry::TreeName& name);
   void reconcile_unheld(const registry::Tree& tree, const registry::TreeName& name);
   void reconcile_running(const registry::Tree& tree, const registry::TreeName& name,
@@ -129,7 +138,7 @@ class TreeSupervisor final : public Supervision {
   void tell_parent(const registry::Tree& tree, const registry::TreeName& name);
   void tell_strategy(const registry::TreeName& name);
   void note_once(registry::TreeEvent event);
-  void reconcile_later(base::Duration delay);
+  void reconcile_later(const std::string& name, base::Duration delay);
   [[nodiscard]] std::vector<std::string> started_above(const std::string& name,
                                                        const IsStarting& is_starting) const;
   [[nodiscard]] registry::TreeStrategy strategy_of(const std::string& name) const;
@@ -153,8 +162,9 @@ class TreeSupervisor final : public Supervision {
   std::multiset<std::string> starting_;  ///< their trees do not show them yet
   std::vector<std::string> unreconciled_;
   bool will_reconcile_ = false;
-  /// By record: the names that have a subtree, and restart it.
-  std::map<std::string, std::set<std::string>> supervisors_;
+  /// The names that wait for each name, to begin or to end.
+  std::map<std::string, std::set<std::string>> waiters_;
+  std::function<void(const std::string&)> on_turn_to_end_;
 
   std::atomic<bool> has_barred_{false};
   mutable base::Mutex mutex_;

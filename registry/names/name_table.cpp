@@ -1,9 +1,9 @@
 #include "registry/names/name_table.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/wire/message.hpp"
-#include "registry/names/tree_bytes.hpp"
 
 namespace troupe::registry {
 
@@ -34,6 +34,7 @@ void NameTable::count(const Record& record, bool added) {
     std::uint64_t& load = loads_[record.holder];
     if (added) {
       ++load;
+      last_holder_epoch_ = std::max(last_holder_epoch_, record.epoch);
     } else {
       --load;
     }
@@ -43,23 +44,12 @@ void NameTable::count(const Record& record, bool added) {
   }
 }
 
-void NameTable::put_tree(const Record& record, Outbox& out) {
-  const Record* const before = find(record.name);
-  Tree& tree = trees_[record.name];
-  if (auto growth = before != nullptr ? decode_growth(before->args, record.args) : std::nullopt) {
-    tree.add(*growth);
-    out.event(TreeChanged{record.name, std::move(*growth), true});
-  } else {
-    tree = base::from_wire<Tree>(record.args).value_or(Tree{});
-    out.event(TreeChanged{record.name, tree});
-  }
-}
-
 void NameTable::put(Record record, Outbox& out) {
   if (record.name == settings_record) {
     out.event(SettingsChanged{});
   } else if (record.state == NameState::noted) {
-    put_tree(record, out);
+    const Record* const before = find(record.name);
+    out.event(trees_[record.name].read(before != nullptr ? before->args : base::ByteView{}, record));
   }
   const auto at = records_.lower_bound(record.name);
   const bool is_free = record.state == NameState::released;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "registry/names/stored_tree.hpp"
 #include "registry/outbox.hpp"
 #include "registry/placement.hpp"
 #include "registry/record.hpp"
@@ -24,23 +25,23 @@ class NameTable {
 
   /// Null if the name is free.
   [[nodiscard]] const Record* find(std::string_view name) const;
-  /// The decoded record of a tree. A caller that adds names takes them back.
-  [[nodiscard]] Tree& tree(const std::string& record) const { return trees_[record]; }
+  [[nodiscard]] StoredTree& tree(const std::string& record) const { return trees_[record]; }
   [[nodiscard]] const Records& records() const { return records_; }
   [[nodiscard]] std::vector<Record> copy() const;
   /// The number of names that each node holds.
   [[nodiscard]] const Loads& loads() const { return loads_; }
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
+  [[nodiscard]] std::uint64_t last_holder_epoch() const { return last_holder_epoch_; }
   [[nodiscard]] std::size_t size() const { return records_.size(); }
 
  private:
-  void put_tree(const Record& record, Outbox& out);
   void count(const Record& record, bool added);
 
   Records records_;
-  mutable std::map<std::string, Tree> trees_;
+  mutable std::map<std::string, StoredTree> trees_;
   Loads loads_;
   std::uint64_t digest_ = 0;
+  std::uint64_t last_holder_epoch_ = 0;
 };
 
 }  // namespace troupe::registry

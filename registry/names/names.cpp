@@ -1,7 +1,7 @@
 #include "registry/names/names.hpp"
 
 #include <algorithm>
-#include "registry/names/tree_bytes.hpp"
+#include "registry/names/stored_tree.hpp"
 #include "registry/slots.hpp"
 
 namespace troupe::registry {

@@ -467,8 +467,8 @@ TEST_F(OneNode, AppliesItsEventsToTheLatestTree) {
   const std::vector<TreeChanged> changes = take<TreeChanged>();
   ASSERT_EQ(changes.size(), 2U);
   std::string names;
-  EXPECT_TRUE(changes.back().has_grown);
-  tree.add(changes.back().tree);
+  EXPECT_EQ(changes.back().tree.names.size(), 1U);
+  tree.update(changes.back().tree, changes.back().removed);
   EXPECT_EQ(base::to_wire(tree), cluster_.find("p/**")->args);
   for (const TreeName& name : tree.names) {
     names += name.name + " ";

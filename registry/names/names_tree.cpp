@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "registry/names/names.hpp"
-#include "registry/names/tree_bytes.hpp"
+#include "registry/names/stored_tree.hpp"
 
 // The trees of started names. Each event is applied to this node's copy of the tree, and the result
 // is written. The store refuses it if the tree has changed meanwhile; then the event is applied
@@ -45,7 +45,8 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
     return std::nullopt;
   }
   const Record* row = table_.find(name);
-  Tree& present = table_.tree(name);
+  StoredTree& stored = table_.tree(name);
+  Tree& present = stored.tree();
   const std::size_t known = present.names.size();
   const std::uint64_t orders = present.orders;
   const bool only_grows =
@@ -56,8 +57,7 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
   // The table's tree must stay as it is until the store has taken the new record. But a copy for
   // each start would make a large tree slow. So names that are only appended go into the table's
   // own tree, and are cut off again below.
-  Tree copy = only_grows ? Tree{} : present;
-  Tree& tree = only_grows ? present : copy;
+  Tree& tree = only_grows ? present : stored.draft();
   bool is_changed = false;
   for (const NewEvent& each : events->second) {
     is_changed |= apply(tree, each.event, {.settles = !only_grows});
@@ -68,7 +68,7 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
   Record next;
   next.name = name;
   next.state = NameState::noted;
-  next.args = only_grows ? encode_grown(tree, row->args, known) : base::to_wire(tree);
+  next.args = stored.encode(row != nullptr ? row->args : base::ByteView{}, tree);
   // They come back with the store's answer.
   present.truncate(known);
   present.orders = orders;
@@ -87,7 +87,7 @@ void Names::forget_noted(const StoreRequest& request, const StoreAnswer& answer,
     if (is_done || (!answer.more && !write_tree(name))) {
       for (const NewEvent& each : events) {
         if (each.request <= request.number && each.event.token != 0) {
-          out.event(ClaimDone{each.event.token, outcome_of(each.event, table_.tree(name))});
+          out.event(ClaimDone{each.event.token, outcome_of(each.event, table_.tree(name).tree())});
         }
       }
       std::erase_if(at->second,
