@@ -42,7 +42,7 @@ if(TARGET troupe_node)
   set_target_properties(bench-peers PROPERTIES EXCLUDE_FROM_ALL $<CONFIG:Debug>)
   add_executable(bench-nodes nodes/main.cpp nodes/forked_cluster.cpp nodes/running_command.cpp
     nodes/batches.cpp nodes/client.cpp nodes/durable.cpp nodes/names.cpp nodes/saves.cpp
-    nodes/stalls.cpp nodes/steering.cpp nodes/later_work.cpp)
+    nodes/stalls.cpp nodes/steering.cpp nodes/later_work.cpp nodes/growth.cpp)
   target_link_libraries(bench-nodes PRIVATE troupe::troupe troupe::client)
   add_dependencies(bench-nodes troupe)
   troupe_warnings(bench-nodes)

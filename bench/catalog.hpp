@@ -49,6 +49,8 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
     {"client", "", "STORE ASKS", "a client's asks against those of a member"},
     {"durable", "", "renew|map|sleeping|late|ids|jobs|python-jobs STORE COUNT [--skip-later]",
      "reminders, a StoredMap, ids of once, and jobs on one node"},
+    {"growth", "", "[SUBJECT]",
+     "one operation beside 1, 10 and 100 times as many actors, children, clients and more"},
     {"names", "", "look-up|by-name|by-reference|ask-by-name|ask-by-reference|wake COUNT",
      "what a name costs beside a reference"},
     {"saves", "", "URL [--skip-later]",

@@ -26,6 +26,11 @@ std::optional<Arguments> read_arguments(const CatalogEntry& work, char** words) 
       words += arguments.skips_later ? 1 : 0;
       break;
     }
+    if (part == "[SUBJECT]") {  // likewise
+      arguments.choice = word;
+      words += word.empty() ? 0 : 1;
+      break;
+    }
     bool fits = !word.empty() && !word.starts_with('-');
     if (part.find('|') != std::string::npos) {
       arguments.choice = word;
@@ -48,9 +53,9 @@ std::optional<Arguments> read_arguments(const CatalogEntry& work, char** words) 
 
 int main(int argc, char** argv) {
   const std::map<std::string_view, void (*)(const Arguments&)> works{
-      {"batches", &measure_batches},  {"client", &measure_client}, {"durable", &measure_durable},
-      {"names", &measure_names},      {"saves", &measure_saves},   {"stalls", &measure_stalls},
-      {"steering", &measure_steering}};
+      {"batches", &measure_batches},   {"client", &measure_client}, {"durable", &measure_durable},
+      {"names", &measure_names},       {"saves", &measure_saves},   {"stalls", &measure_stalls},
+      {"steering", &measure_steering}, {"growth", &measure_growth}};
   for (const CatalogEntry& work : catalog) {
     if (argc < 2 || work.name != argv[1] || !work.script.empty()) {
       continue;

@@ -16,6 +16,7 @@ struct Arguments {
 void measure_batches(const Arguments& arguments);
 void measure_client(const Arguments& arguments);
 void measure_durable(const Arguments& arguments);
+void measure_growth(const Arguments& arguments);
 void measure_names(const Arguments& arguments);
 void measure_saves(const Arguments& arguments);
 void measure_stalls(const Arguments& arguments);
