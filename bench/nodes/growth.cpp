@@ -70,12 +70,24 @@ class Unit : public Actor {
   const int children_;
 };
 
+class Trial;
+struct Subject {
+  std::string name;
+  int size;
+  std::vector<std::string> operations;
+  std::function<void(Trial&)> work;
+  SpawnOptions group{};
+};
+
 /// One size of one subject. Each of its works notes its costs in the order of Subject::operations.
 class Trial {
  public:
-  Trial(const std::string& store, int size, const SpawnOptions& group, std::span<double> costs)
+  Trial(const std::string& store, int size, const Subject& subject, std::span<double> costs)
       : size_(size), costs_(costs), cluster_({.store = store, .nodes = 1}, [&](Node& node, int) {
-          node.host<Unit>("group", group, &counts_, size);
+          node.host<Unit>("group", subject.group, &counts_, size);
+          for (int i = 0; subject.name == "patterns" && i < size; ++i) {
+            node.host<Unit>(fmt::format("kind{}/*", i), {}, &counts_, 0);
+          }
           node.host<Unit>("pool", {.workers = 4}, &counts_, 0);
           for (const char* const pattern : {"group/*", "old/*", "new/*"}) {
             node.host<Unit>(pattern, {}, &counts_, 0);
@@ -88,9 +100,6 @@ class Trial {
   }
 
   void patterns() {
-    for (int i = 0; i < size_; ++i) {
-      node().host<Unit>(fmt::format("kind{}/*", i), {}, &counts_, 0);
-    }
     for (int i = 0; i < size_; ++i) {
       ask_all<Ping>(fmt::format("kind{}", i), 64);
     }
@@ -212,14 +221,6 @@ class Trial {
   const ForkedCluster cluster_;
 };
 
-struct Subject {
-  std::string name;
-  int size;
-  std::vector<std::string> operations;
-  std::function<void(Trial&)> work;
-  SpawnOptions group{};
-};
-
 Subject children(const std::string& name, const SpawnOptions& group, const char* crashing) {
   return {"children, " + name,
           10,
@@ -239,7 +240,7 @@ std::vector<double> costs_of(const Subject& subject, int size) {
   (void)std::fflush(stdout);
   const pid_t child = fork();
   if (child == 0) {
-    Trial trial{store, size, subject.group, costs};
+    Trial trial{store, size, subject, costs};
     subject.work(trial);
     trial.end();
   }
