@@ -157,6 +157,61 @@ TEST_P(PostgresRequests, WriteNothingToOpenRowsThatHaveTheirEpoch) {
   EXPECT_EQ(sql(row), row_before);
 }
 
+/// Its state has no rows of entries, and has been woken before.
+class PlainWaking : public PostgresRequests {
+ protected:
+  void SetUp() override {
+    PostgresRequests::SetUp();
+    if (!IsSkipped()) {
+      ASSERT_TRUE(testing::put(*table_, "p", 1, {.version = 1, .fields = {std::byte{'p'}}}));
+      ASSERT_EQ(testing::opened(*table_, "p", 1), "1:p");
+    }
+  }
+  bool was_plain() {
+    return sql("SELECT query FROM pg_stat_activity WHERE application_name='table'"
+               " ORDER BY query_start DESC")
+        .contains("WHERE name=ANY");
+  }
+};
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(PlainWaking);
+INSTANTIATE_TEST_SUITE_P(Engines, PlainWaking,
+                         ::testing::ValuesIn(secure_getenv("TROUPE_POSTGRES") != nullptr
+                                                 ? std::vector<bool>{true}
+                                                 : std::vector<bool>{}));
+
+TEST_P(PlainWaking, TakesOneSmallStatementAndLeavesOtherNamesToTheLargeOnes) {
+  EXPECT_EQ(testing::opened(*table_, "p", 1), "1:p");
+  EXPECT_TRUE(was_plain());
+  std::vector<StateTable::Open> mixed{{"p", 1, {}}, {"a", 1, {}}, {"new", 1, {}}, {"p", 1, {}}};
+  ASSERT_TRUE(table_->open(mixed).ok());
+  EXPECT_TRUE(std::ranges::none_of(mixed, &StateTable::Open::is_refused));
+  EXPECT_EQ(mixed[0].state.version + mixed[3].state.version, 2U);
+  EXPECT_EQ(mixed[1].state.entries, testing::state_with_entry().entries);
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "1:6 key=1");
+  EXPECT_FALSE(was_plain());
+}
+
+TEST_P(PlainWaking, FencesOlderHolders) {
+  const auto other = make_postgres_table(place_);
+  EXPECT_EQ(testing::opened(*table_, "p", 2), "1:p");
+  EXPECT_EQ(testing::opened(*other, "p", 1), "refused");
+  EXPECT_EQ(testing::opened(*table_, "p", 2), "1:p");
+  EXPECT_EQ(testing::opened(*other, "p", 3), "1:p");
+  EXPECT_EQ(testing::opened(*table_, "p", 2), "refused");
+}
+
+TEST_P(PlainWaking, NoticesALostCommit) {
+  sql("UPDATE troupe_writer SET request=request-1");
+  EXPECT_EQ(testing::opened(*table_, "p", 1), "PostgreSQL: the database has lost commits");
+}
+
+TEST_P(PlainWaking, ShutsALateSaveOut) {
+  EXPECT_NE(save_late({.version = 2, .fields = {std::byte{'L'}}}), "saved");
+  EXPECT_EQ(testing::opened(*table_, "p", 1), "1:p");
+  thaw();
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "1:6 key=1");
+}
+
 TEST_P(PostgresRequests, NoticeALostCommitAlsoIfTheyOnlyRead) {
   sql("UPDATE troupe_writer SET request=request-1");
   EXPECT_EQ(testing::opened(*table_, "a", 1), "PostgreSQL: the database has lost commits");
