@@ -319,6 +319,29 @@ TEST_F(StoredActor, TooLargeAStateIsUndone) {
   EXPECT_EQ(ask(process, notes, Get{}).value(), 1'000'000);
 }
 
+class HugeNotes : public Actor {
+ public:
+  using Protocol = actors::Protocol<Write, Add, Get>;
+  void on(const Write& m) { text_.assign(m.bytes, 'x'); }
+  void on(const Add& m) { texts_[1].assign(static_cast<std::size_t>(m.by), 'x'); }
+  std::int64_t on(const Get&) const { return std::ssize(text_) + std::ssize(texts_.at(1)); }
+
+ private:
+  std::string text_;
+  StoredMap<int, std::string> texts_;
+  TROUPE_STATE(text_, texts_)
+};
+
+TEST_F(StoredActor, AHugeValueIsRefusedBeforeItIsSerialised) {
+  const auto process = processes_.start();
+  const ActorRef<HugeNotes> notes = process->spawn<HugeNotes>("notes", 1);
+  EXPECT_TRUE(ask(process, notes, Write{3}).ok() && ask(process, notes, Add{4}).ok());
+  const std::string reason = std::string{"the actor crashed: "} + detail::written_limit.text;
+  EXPECT_EQ(ask(process, notes, Write{20'000'000}).error().reason, reason);
+  EXPECT_EQ(ask(process, notes, Add{20'000'000}).error().reason, reason);
+  EXPECT_EQ(ask(process, notes, Get{}).value(), 7);
+}
+
 TEST_F(StoredActor, WithoutAStoreTheFieldsOutliveRestarts) {
   const auto process = processes_.start();
   const ActorRef<Counter> hits = process->system.spawn<Counter>({}).value();

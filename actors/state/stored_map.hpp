@@ -182,7 +182,10 @@ class StoredMap final : public AnyStoredMap {
  private:
   template <class T>
   static base::Bytes encoded(const T& value) {
-    return detail::stored_bytes([&](base::WireWriter& out) { base::wire_encode(out, value); });
+    return detail::stored_bytes([&](base::WireWriter& out) {
+      out.limit = &detail::written_limit;
+      base::wire_encode(out, value);
+    });
   }
   static constexpr bool has_float_keys =
       requires { requires std::is_floating_point_v<typename K::rep>; };

@@ -29,6 +29,12 @@ inline constexpr base::WireLimits stored_limits{
     .depth_max = 4'096, .elements_max = std::numeric_limits<std::uint32_t>::max()};
 /// For all plain fields of an actor together, and for one value of a StoredMap.
 inline constexpr std::size_t stored_bytes_max = std::size_t{1} << 20U;
+/// Serialising stops here, so that a huge value is refused before the node has grown. A value that
+/// fits can take nine times its size at first; see stored_bytes().
+inline constexpr base::WireWriter::Limit written_limit{
+    16 * stored_bytes_max,
+    "its state would take more than 16 MiB. The fields may take 1 MiB together, and so may each "
+    "value of a troupe::StoredMap"};
 
 template <class T>
 struct IsTime : std::false_type {};

@@ -4,6 +4,7 @@
 #include <bit>
 #include <cmath>
 #include <cstddef>
+#include <stdexcept>
 
 #include <msgpack/pack.hpp>
 
@@ -229,6 +230,9 @@ void WireWriter::raw(ByteView encoded) {
 
 [[gnu::noinline]] void WireWriter::grow(std::size_t bytes) {
   const ByteView before = written();
+  if (limit != nullptr && before.size() + bytes > limit->bytes) {
+    throw std::length_error{limit->text};
+  }
   const bool is_first = own_.empty();
   if (is_first && !is_thread_ending) {
     own_ = std::exchange(spare.bytes, {});
