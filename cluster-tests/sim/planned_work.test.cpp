@@ -426,6 +426,23 @@ TEST_F(Planned, AFailureHoldsADiamondAndARetryLetsItGo) {
   EXPECT_EQ(status("e").replied, 1U);
 }
 
+TEST_F(Planned, TheNextStageStartsIfANodeWhoseCalendarIsAheadDiesBeforeItHasToldIt) {
+  for (int step = 0; step < 12; ++step) {
+    const std::string first = "first" + std::to_string(step);
+    shop.starts.clear();
+    shop.running = 0;
+    set_calendars(72h);
+    submit(first, seams(1, {.time = 1s}));
+    submit("next" + std::to_string(step), seams(1), {.after = {first}});
+    ASSERT_TRUE(world.run_until([&] { return !shop.starts.empty() && shop.running == 0; }, 5s));
+    world.run_for(step * 1ms);
+    set_calendars({});
+    restart_all();
+    EXPECT_TRUE(world.run_until([&] { return shop.starts.back().job.starts_with("next"); }, 30s))
+        << step;
+  }
+}
+
 TEST_F(Planned, ACancelReachesTheBatchesBehindAndEachMayBeRetriedFirst) {
   submit("a", seams(1, {.time = 5s}));
   submit("b", seams(1), {.after = {"a"}});

@@ -577,6 +577,10 @@ void BatchActor::tell_cell() {
   if (gate_) {
     outbox().set_running_max(gate_->plan.running_max);
   }
+  // The outbox may be empty when the node dies (G19). And views find only batches with work. Nor
+  // may the next stage wait for a reminder, which a wrong calendar can put years ahead (G23).
+  values().set_has_work(fields_.paged_jobs() + backoff_.size() > 0 || fields_.awaits_start() ||
+                        behind_.has_news());
   values().set_unstarted(fields_.awaits_start());
   // A cancel by a filter has to find an open batch, also while its workers have caught up.
   values().set_only_expires(!takes_jobs(phase_of(fields_)) && status_.expires &&

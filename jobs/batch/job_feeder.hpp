@@ -55,7 +55,6 @@ class JobFeeder {
   [[nodiscard]] bool ends_next_inputs() const;
   [[nodiscard]] bool ends_next_retries() const;
   void give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause = nullptr);
-  void count_stored_jobs();
   [[nodiscard]] actors::StoredJobs stored_jobs() const;
   void feed_unpaged_inputs();
   void read_pages(std::size_t jobs, bool is_retry);
