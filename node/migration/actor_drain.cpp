@@ -6,6 +6,7 @@
 
 #include "actors/pool/any_pool.hpp"
 #include "base/log.hpp"
+#include "node/hosting/stop_order.hpp"
 
 namespace troupe::node {
 
@@ -17,6 +18,9 @@ constexpr base::Duration first_window = std::chrono::milliseconds{500};
 constexpr base::Duration window_length = std::chrono::milliseconds{100};
 /// So long before the deadline, each round inspects all actors. That has their children counted.
 constexpr base::Duration last_rounds_time = 4 * ActorDrain::round_interval;
+
+/// Several times what it takes to inspect an actor.
+constexpr base::Duration pause_an_actor = std::chrono::microseconds{200};
 
 /// Stands in the ledger for the message of a handler that was cut off.
 struct OpenHandler {
@@ -73,6 +77,7 @@ Task<> ActorDrain::end_when_quiet(base::ActorId actor, LastMail::Past past) {
         note_cut_off(held.name, report->work, actor);
       }
       parts_.catalog.hand_over(held.name);
+      awaiting_turn_ += is_running(held.name, actor) ? 1 : 0;
       break;
     }
     // A round raises either signal if the actor needs a new Admission, or the time is over.
@@ -219,6 +224,14 @@ void ActorDrain::set_deadline(base::TimePoint deadline) {
   cut_off_.clear();  // the log has them
   // The rounds of a node that leaves take over from those of a forced move.
   batches_ += parts_.course.has_reached(DrainPhase::turn) ? 1 : 0;
+}
+
+/// Each round inspects all children of a group that await their turn, and they end one after the
+/// other. With a fixed pause, a group would cost its square. The bound leaves them half of the time
+/// that StopOrder keeps for their last saves.
+base::Duration ActorDrain::take_pause_for_groups() {
+  return std::min(std::exchange(awaiting_turn_, 0) * pause_an_actor,
+                  std::min((deadline_ - began_at_) / 8, StopOrder::last_saves_time) / 2);
 }
 
 bool ActorDrain::is_in_window() const {

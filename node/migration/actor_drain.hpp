@@ -63,6 +63,8 @@ class ActorDrain {
   /// Decides which messages are admitted. The requests of `also_open` are, as of actors that it
   /// holds.
   void begin_round(const OpenHandlers::Actors& also_open, bool keeps_window_open);
+  /// How long the next round should wait, for the actors that could not end since the last call.
+  [[nodiscard]] base::Duration take_pause_for_groups();
   /// These two do nothing for an actor that it already holds.
   void end_actors_of(const Catalog::Slot& slot);
   void end_actor(const std::string& name) { hold(name, LastMail::Past::running); }
@@ -133,6 +135,7 @@ class ActorDrain {
   std::map<base::ActorId, Held> held_;  ///< each is erased by its coroutine
   std::set<std::string> moving_;        ///< the slots of empty_slot()
   std::uint64_t batches_ = 0;           ///< of such slots; only the rounds of the last one go on
+  std::int64_t awaiting_turn_ = 0;      ///< quiet actors that their tree has kept from ending
   CutOff cut_off_;
 };
 

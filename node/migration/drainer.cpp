@@ -223,7 +223,8 @@ Task<> Drainer::run_rounds_until(std::function<bool()> is_done) {
     actors_.start_awaited_actors();
     // A round takes longer with many actors, and must leave time for their ends.
     const auto thousands = static_cast<base::Duration::rep>(ending_names_ / 1000);
-    co_await tasks_.delay(ActorDrain::round_interval * (1 + thousands));
+    co_await tasks_.delay(
+        std::max(ActorDrain::round_interval * (1 + thousands), actors_.take_pause_for_groups()));
     run_round();
   }
 }
