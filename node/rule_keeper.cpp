@@ -27,8 +27,10 @@ actors::PoolRules::All rules_in(const registry::Settings& settings) {
   for (const auto& setting : settings) {
     const auto read = [&]<class T>(std::string_view prefix,
                                    std::optional<T> actors::PoolRule::* field) {
-      if (const auto value = base::from_wire<T>(setting.second);
-          setting.first.starts_with(prefix) && value.ok()) {
+      if (!setting.first.starts_with(prefix)) {
+        return;
+      }
+      if (const auto value = base::from_wire<T>(setting.second); value.ok()) {
         rules[setting.first.substr(prefix.size())].*field = value.value();
       }
     };
@@ -117,12 +119,13 @@ void RuleKeeper::follow() {
   const registry::Record* const record = claims_.cluster().find(registry::settings_record);
   revision_ = record != nullptr ? record->revision : 0;
   actors::PoolRules& rules = system_.core().runs().rules();
-  actors::PoolRules before;
-  before.set(rules.all());
+  actors::PoolRules::All earlier = rules.all();
   actors::PoolRules::All present = rules_in(registry::settings_in(record));
-  if (present == before.all()) {
+  if (present == earlier) {
     return;
   }
+  actors::PoolRules before;
+  before.set(std::move(earlier));
   rules.set(std::move(present));
   for (const auto& [slot_name, slot] : catalog_.slots()) {
     for (const auto& [name, actor] : catalog_.actors_in(slot_name)) {

@@ -137,8 +137,8 @@ actors::Task<control::PoolSteered> ControlActor::on(control::SteerPool message) 
   }
   const std::vector<std::string> nodes = node_names();
   auto asking = ask_all(AwaitRules{stored->value()}, rules_wait_max + figures_timeout);
-  const control::WorkLoad all_pools;
-  auto asking_load = self_as<ControlActor>().ask(all_pools, 2 * figures_timeout);
+  const control::WorkLoad own_jobs{.receiver = pool};
+  auto asking_load = self_as<ControlActor>().ask(own_jobs, 2 * figures_timeout);
   const auto answers = co_await std::move(asking);
   for (std::size_t at = 0; at < nodes.size(); ++at) {
     if (!answers[at].value_or(false)) {

@@ -86,7 +86,8 @@ void note_grouped_jobs(control::WorkLoadReply& load, const std::string& pool) {
 
 }  // namespace
 
-control::WorkLoadReply own_work_load(actors::ActorSystem& system, const WorkerCounts& workers) {
+control::WorkLoadReply own_work_load(actors::ActorSystem& system, const WorkerCounts& workers,
+                                     const std::string& receiver) {
   using base::JobState;
   const auto now_ms = system.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1};
   control::WorkLoadReply reply;
@@ -153,7 +154,9 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system, const WorkerCo
   // A pool with a rule has a row also without jobs, so that nobody forgets the rule.
   const actors::PoolRules& rules = system.core().runs().rules();
   for (const auto& [pool, rule] : rules.all()) {
-    (void)row_of_pool(reply, pool);
+    if (is_wanted_receiver(receiver, pool, true)) {
+      (void)row_of_pool(reply, pool);
+    }
   }
   for (control::ReceiverLoad& row : reply.receivers) {
     row.rule = rule_of(rules, row.receiver);

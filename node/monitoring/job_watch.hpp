@@ -20,9 +20,10 @@ struct WorkerCount {
 /// By actors::WorkCounters::group_of().
 using WorkerCounts = std::map<std::string, WorkerCount>;
 
-/// Of the senders and the workers on this node.
+/// Of the senders and the workers on this node. A pool that has only a rule must match `receiver`.
 [[nodiscard]] control::WorkLoadReply own_work_load(actors::ActorSystem& system,
-                                                   const WorkerCounts& workers);
+                                                   const WorkerCounts& workers,
+                                                   const std::string& receiver);
 /// Both shares together, for the receivers that match.
 [[nodiscard]] control::WorkLoadReply whole_work_load(actors::ActorSystem& system,
                                                      const control::WorkLoadReply& awake,

@@ -167,9 +167,9 @@ actors::Task<control::WorkLoadReply> WatchActor::on(SumMarks /*unused*/) {
   co_return counts.read().load(wall_now());
 }
 
-actors::Task<control::WorkLoadReply> WatchActor::count_awake_work() {
+actors::Task<control::WorkLoadReply> WatchActor::count_awake_work(std::string receiver) {
   std::vector<std::string> unanswered;
-  auto asking = ask_nodes(control::WorkLoad{}, unanswered);
+  auto asking = ask_nodes(control::WorkLoad{.receiver = std::move(receiver)}, unanswered);
   const auto parts = co_await std::move(asking);
   control::WorkLoadReply reply = merge_work_loads(parts);
   for (const control::WorkLoadReply& part : parts) {
@@ -202,7 +202,7 @@ actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
   if (request.here) {
     auto counting_workers = watch_.count_workers();
     const auto workers = co_await std::move(counting_workers);
-    control::WorkLoadReply own = own_work_load(system(), workers);
+    control::WorkLoadReply own = own_work_load(system(), workers, request.receiver);
     // A sender that another node has handed over is in no count until it starts here.
     if (watch_.is_paused()) {
       own.partial.push_back(
@@ -210,7 +210,7 @@ actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
     }
     co_return own;
   }
-  auto counting = count_awake_work();
+  auto counting = count_awake_work(request.receiver);
   control::WorkLoadReply awake = co_await std::move(counting);
   control::WorkLoadReply marked;
   const base::TimePoint until = now() + fresh_sum_wait_max / 2;
@@ -221,7 +221,7 @@ actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
     if (!awake.unanswered.empty() || now() >= until) {
       break;
     }
-    auto checking = count_awake_work();
+    auto checking = count_awake_work(request.receiver);
     control::WorkLoadReply again = co_await std::move(checking);
     std::swap(awake, again);
     if (open_jobs(awake) == open_jobs(again)) {

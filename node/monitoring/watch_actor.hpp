@@ -35,7 +35,7 @@ class WatchActor final : public actors::Actor {
   actors::Task<std::vector<typename Request::Reply>> ask_nodes(
       Request request, std::vector<std::string>& unanswered);
   actors::Task<control::EventsReply> collect_events(control::Events request);
-  actors::Task<control::WorkLoadReply> count_awake_work();
+  actors::Task<control::WorkLoadReply> count_awake_work(std::string receiver);
   actors::Task<control::WorkLoadReply> count_marked_jobs(std::vector<std::string> unanswered);
 
   NodeWatch& watch_;
