@@ -255,7 +255,10 @@ Envelope Dispatcher::next(const Room& room, base::TimePoint now) {
 
 /// Empty if its first offer has to wait elsewhere.
 Envelope Dispatcher::take_from(OfferQueue& queue, const Room& room, base::TimePoint now) {
-  Envelope offer = queue.take_first();
+  // Under a limit, a round of long turns could take minutes. The pool has ordered the prefetched
+  // jobs already, and they are brief.
+  Envelope offer =
+      queue.take_first((room.has_tiny_jobs && !limits_.is_limited()) || &queue == &early_);
   const auto& content = offer->as<JobOffer>();
   TROUPE_CHECK(&queue != &offers_ || (!content.early_run && !goes_first(content)),
                "prefetched jobs and those that go first have queues of their own");

@@ -48,6 +48,7 @@ class Dispatcher {
     std::function<void(const JobOffer&)> on_lack{};
     /// Where the worker is; see Site. Empty: the job may go to any worker.
     std::string_view site{};
+    bool has_tiny_jobs = false;  ///< see Prefetch
   };
   /// What a pool with Routing::by_key knows.
   struct Keys {

@@ -24,6 +24,9 @@ constexpr std::size_t booked_offers_step = std::size_t{16} << 10U;
 /// So much a queue may have although other queues have filled the budget.
 constexpr std::size_t own_offers_bytes = std::size_t{512} << 10U;
 
+/// A new sender waits for one round of turns, which takes about a second with so many tiny jobs.
+constexpr std::size_t tiny_jobs_a_round_max = 16'384;
+
 constexpr const char* full_queue_text = "too many jobs wait at the receiver";
 
 void give_early_run_up(const Envelope& offer) {
@@ -47,6 +50,12 @@ bool has_come_back(const JobOffer& offer) {
 /// Whether the sender has started anew between these offers, or has renewed the first one.
 bool is_superseded(const JobOffer& offer, const JobOffer& later) {
   return offer.sender.id() != later.sender.id() || offer.job.key.serial() == later.job.key.serial();
+}
+
+/// Tiny jobs of one sender that begin together share its saves. Among a few senders they do so
+/// anyway.
+std::size_t tiny_jobs_a_turn(std::size_t senders) {
+  return std::min(senders / 2, tiny_jobs_a_round_max / senders);
 }
 
 }  // namespace
@@ -225,7 +234,7 @@ base::TimePoint OfferQueue::first_since() const {
   return front().since;
 }
 
-Envelope OfferQueue::take_first() {
+Envelope OfferQueue::take_first(bool are_jobs_tiny) {
   Level& level = levels_.begin()->second;
   Lane& lane = level.turns.begin()->second;
   Offer first = std::move(lane.offers.front());
@@ -233,7 +242,9 @@ Envelope OfferQueue::take_first() {
   if (!lane.offers.empty()) {
     // Each offer that a sender has left behind in a move would cost it a round of the whole
     // backlog.
-    if (!is_superseded(first.message->as<JobOffer>(), lane.offers.back().message->as<JobOffer>())) {
+    if (!is_superseded(first.message->as<JobOffer>(), lane.offers.back().message->as<JobOffer>()) &&
+        (!are_jobs_tiny || ++lane.taken >= tiny_jobs_a_turn(level.turns.size()))) {
+      lane.taken = 0;
       move_lane(level, level.turns.begin(), {level.turns.rbegin()->first.first, ++last_turn_});
     }
   } else if (level.turns.size() > 1) {

@@ -56,8 +56,8 @@ class OfferQueue {
   void push(Envelope offer, base::TimePoint now, bool is_first = false);
   /// Requires one. Returns whether the sender of the next offer had stopped waiting for its answer.
   bool drop_first_if_expired(base::TimePoint now);
-  /// Requires one.
-  [[nodiscard]] Envelope take_first();
+  /// Requires one. With `are_jobs_tiny`, each of many senders has several jobs in its turn.
+  [[nodiscard]] Envelope take_first(bool are_jobs_tiny = false);
   /// In their order. Gives their early runs up.
   [[nodiscard]] std::vector<Envelope> take_all();
   void refuse_all(const std::string& why);
@@ -89,6 +89,7 @@ class OfferQueue {
     std::string sender;
     BlockList<Offer> offers{};
     std::uint64_t epoch = 0;  ///< the lowest JobOffer::sender_epoch that its offers may have
+    std::size_t taken = 0;    ///< offers, in its present turn
   };
   /// A time, and a number that orders equal ones.
   using Turn = std::pair<std::int64_t, std::int64_t>;

@@ -57,6 +57,22 @@ TEST_F(OfferQueueTest, GivesHigherPrioritiesFirstAndLetsSendersTakeTurns) {
   EXPECT_TRUE(queue.is_empty());
 }
 
+TEST_F(OfferQueueTest, GivesEachOfManySendersSeveralTinyJobsInItsTurn) {
+  OfferQueue queue;
+  for (const std::string sender : {"a", "b", "c", "d"}) {
+    for (const char* number : {"1", "2", "3"}) {
+      push(queue, sender + number);
+    }
+  }
+  std::string keys;
+  for (int i = 0; i < 9; ++i) {
+    push(queue, "u1", 1);  // an urgent job neither ends a turn nor extends it
+    EXPECT_EQ(queue.take_first(true)->as<JobOffer>().terms.key, "u1");
+    keys += queue.take_first(true)->as<JobOffer>().terms.key + " ";
+  }
+  EXPECT_EQ(keys, "a1 a2 b1 b2 c1 c2 d1 d2 a3 ");
+}
+
 TEST_F(OfferQueueTest, PlacesOnlySendersThatHaveWaitedByTheirTurns) {
   OfferQueue queue;
   turn_us = 50;

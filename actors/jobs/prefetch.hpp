@@ -33,10 +33,9 @@ class Prefetch {
   }
   /// So many of them are sent together. 0: each is sent as soon as it has a place.
   [[nodiscard]] std::uint32_t burst_a_worker() const;
-
- private:
   [[nodiscard]] bool has_tiny_jobs() const;
 
+ private:
   std::atomic<std::uint32_t> offers_{1};
   /// Tiny jobs add to it, and the others take their time from it. So a few long jobs outweigh many
   /// tiny ones, but one thread that the kernel has put aside for a moment does not.

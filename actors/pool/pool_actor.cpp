@@ -517,6 +517,7 @@ bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_e
                         .has_messages = waiting() > 0};
   if (crew != nullptr) {
     room.site = crew->site;
+    room.has_tiny_jobs = crew->prefetch.has_tiny_jobs();
   }
   Envelope offer = dispatcher().next(room, time);
   if (!offer) {
