@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/cell_owner.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/durable/deferred_values.hpp"
 #include "actors/durable/failed_attempts.hpp"
@@ -102,6 +103,12 @@ DeferredValues& TaggedOutbox::values() const {
 
 void TaggedOutbox::call_at(std::optional<std::size_t> fresh_jobs) {
   outbox().call_at(fresh_jobs);
+}
+
+std::function<void()> TaggedOutbox::room_call() const {
+  return [port = CellOwner{cell_}.port(), &cell = cell_] {
+    port.post(InTurn::while_running, [&cell] { CellOwner{cell}.tell_room(); });
+  };
 }
 
 void TaggedOutbox::set_backoff_jobs_max(std::size_t count) {

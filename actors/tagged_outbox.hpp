@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -86,6 +87,8 @@ class TaggedOutbox {
 
   /// Calls TaggingSender::on_room() once, when so many fresh jobs or fewer are left. Empty: never.
   void call_at(std::optional<std::size_t> fresh_jobs);
+  /// A function that has TaggingSender::on_room() called. Thread-safe, and may outlive the actor.
+  [[nodiscard]] std::function<void()> room_call() const;
   /// While more jobs have paused, each further one goes to TaggingSender::on_paused().
   void set_backoff_jobs_max(std::size_t count);
 

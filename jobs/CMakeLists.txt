@@ -16,7 +16,7 @@ troupe_module(jobs PART_OF node
     batch/job_phase.hpp batch/job_status.hpp batch/job_story.hpp batch/mark_repair.hpp
     batch/ordered_results.hpp batch/paged_log.hpp batch/part_labels.hpp batch/pause_tally.hpp
     batch/result_readers.hpp batch/spare_memory.hpp batch/steer_paused_jobs.hpp
-    batch/stranded_batches.hpp batch/submission.hpp batch/submitter.hpp
+    batch/stranded_batches.hpp batch/submission.hpp batch/submitter.hpp batch/batch_turns.hpp
     external/job_queue.hpp external/worker_slot_index.hpp external/unheard_runs.hpp
     external/worker_roster.hpp external/worker_runs.hpp external/worker_sites.hpp
     history/history_actor.hpp
@@ -36,7 +36,7 @@ troupe_module(jobs PART_OF node
     batch/followers.cpp batch/job_ends.cpp batch/job_feeder.cpp batch/job_listing.cpp
     batch/job_lookup.cpp batch/job_commands.cpp batch/job_status.cpp batch/mark_repair.cpp
     batch/ordered_results.cpp batch/paged_log.cpp batch/pause_tally.cpp batch/result_readers.cpp
-    batch/stranded_batches.cpp batch/submission.cpp batch/submitter.cpp
+    batch/stranded_batches.cpp batch/submission.cpp batch/submitter.cpp batch/batch_turns.cpp
     external/job_queue.cpp external/unheard_runs.cpp external/worker_roster.cpp
     external/worker_runs.cpp external/worker_sites.cpp
     history/history_actor.cpp
@@ -46,6 +46,7 @@ troupe_module(jobs PART_OF node
     admin/output_cursor.test.cpp admin/work_scan.test.cpp admin/work_selection.test.cpp
     batch/arrival_times.test.cpp batch/backoff_jobs.test.cpp batch/batch_fences.test.cpp
     batch/batch_gate.test.cpp batch/batch_phase.test.cpp batch/batch_reading.test.cpp
+    batch/batch_turns.test.cpp
     batch/batch_window.test.cpp batch/failure_tally.test.cpp batch/followers.test.cpp
     batch/job_phase.test.cpp batch/paged_log.test.cpp batch/pause_tally.test.cpp
     batch/spare_memory.test.cpp batch/sparse_codec.test.cpp batch/submission.test.cpp

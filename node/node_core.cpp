@@ -301,7 +301,8 @@ base::Result<void> NodeCore::start() {
   if (!started.ok()) {
     return started;
   }
-  (void)kinds_.host<BatchActor>(control::batch_pattern, {}, batch_fences_);
+  (void)kinds_.host<BatchActor>(control::batch_pattern, {}, batch_fences_,
+                                std::make_shared<BatchTurns>());
   (void)kinds_.host<HistoryActor>(actors::history_pattern, {});
   (void)kinds_.host<ScheduleActor>(control::schedule_pattern, {});
   schedule_sweep_ = make_schedule_sweep();

@@ -68,6 +68,8 @@ class DeferredValues final : public WorkTable {
   void remove(std::string_view key, std::size_t bytes) { remove(changes_, key, bytes); }
   /// Reads when the handler's changes are stored, and the node's budget has room.
   void read(Query query, Take take);
+  /// The actor does not sleep on a waiting list while the result lives, as during a read.
+  [[nodiscard]] std::shared_ptr<void> pin() const { return reading_; }
   /// While values are work that waits, the state is due at once. So the cluster starts the actor
   /// after a death, whatever its calendars say. on_start() has to tell this again.
   void set_has_work(bool has_work) { has_work_ = has_work; }

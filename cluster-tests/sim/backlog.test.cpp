@@ -157,7 +157,7 @@ class Backlog : public WorldTest {
     }
   }
   void submit(const std::string& id, int count, Chore each = {}, control::SubmitBatch all = {}) {
-    all.to = "hands";
+    all.to = all.to.empty() ? "hands" : all.to;
     all.message = "Chore";
     for (const int end = each.number + count; each.number < end; ++each.number) {
       all.messages.push_back(base::to_wire_by_name(each));
@@ -286,6 +286,141 @@ TEST_F(Backlog, BatchesThatAreOverTakeNothingOfTheBudget) {
   world.run_for(1s);
   EXPECT_EQ(status("short").replied, 3U);
   EXPECT_EQ(budget("n1").used(Use::windows) + budget("hands").used(Use::windows), 0U);
+}
+
+/// So many batches share the budget that each has room for about ten jobs.
+class ManyBatches : public Backlog {
+ protected:
+  static constexpr int batches = 80;
+  static constexpr int jobs = 150;  ///< of each
+  static constexpr std::size_t all_jobs = std::size_t{batches} * jobs;
+
+  /// One node has the batches and two pools, of which "hands" is paused.
+  void SetUp() override {
+    world.prepare = [this](node::Node& node) {
+      node.host<Hand>("hands", {.workers = 32}, std::ref(yard_));
+      node.host<Hand>("feet", {.workers = 32}, std::ref(yard_));
+    };
+    start("n1");
+    world.run_for(1s);
+    budget("n1").set_limit(2'400'000);
+    world.states().time_a_save = 50us;
+    steer({.pauses = true});
+  }
+  void steer(control::SteerPool order) {
+    order.pool = "hands";
+    ASSERT_TRUE(ask(control::actor_name, order).ok());
+  }
+  /// The batch "b7" has the numbers from 7 * `jobs` on.
+  void submit_many(Chore each = {}, const control::SubmitBatch& terms = {}, int first = 0) {
+    for (int batch = first; batch < first + batches; ++batch) {
+      each.number = batch * jobs;
+      submit("b" + std::to_string(batch), jobs, each, terms);
+    }
+  }
+  /// Then most batches wait for their turns.
+  void begin_a_quarter() {
+    submit_many();
+    steer({.pauses = false});
+    ASSERT_TRUE(run_until_begun(all_jobs / 4));
+  }
+  void expect_each_job_once(std::size_t count, base::Duration limit) {
+    EXPECT_TRUE(run_until_begun(count, limit)) << yard_.begun.size();
+    world.run_for(1s);
+    EXPECT_EQ(yard_.attempts.size(), count);
+    EXPECT_EQ(yard_.begun.size(), count);
+  }
+  /// How many jobs of each batch have begun.
+  std::vector<int> shares() const {
+    std::vector<int> all(batches);
+    for (const int number : yard_.begun) {
+      ++all.at(number / jobs);
+    }
+    return all;
+  }
+};
+
+TEST_F(ManyBatches, ReadAndWriteLittleMoreThanOne) {
+  const auto& store = world.states();
+  const auto cost = [&](std::size_t count) {
+    const std::pair before{store.entry_reads, store.saved_bytes};
+    steer({.pauses = false});
+    expect_each_job_once(count, 1min);
+    steer({.pauses = true});
+    return std::pair{store.entry_reads - before.first, store.saved_bytes - before.second};
+  };
+  submit("one", all_jobs, {.number = all_jobs});
+  const auto [reads_of_one, bytes_of_one] = cost(all_jobs);
+  submit_many();
+  const auto [reads, bytes] = cost(2 * all_jobs);
+  EXPECT_LE(reads, all_jobs / 20);
+  EXPECT_LE(bytes, 2 * bytes_of_one);
+}
+
+TEST_F(ManyBatches, ShareTheWorkersEvenlyWhileJobsAreSlow) {
+  submit_many({.time = 100ms});
+  steer({.pauses = false});
+  ASSERT_TRUE(run_until_begun(std::size_t{20} * batches));
+  EXPECT_GE(std::ranges::min(shares()), 17);
+}
+
+TEST_F(ManyBatches, FinishWithLargeJobs) {
+  for (int batch = 0; batch < batches; ++batch) {
+    submit(std::to_string(batch), 6,
+           {.number = 6 * batch, .data = base::Bytes(batch % 8 == 0 ? 300'000 : 20'000)});
+  }
+  steer({.pauses = false});
+  expect_each_job_once(std::size_t{6} * batches, 5s);
+}
+
+TEST_F(ManyBatches, GoOnBesideThoseThatHaveTheTurnsAndNoWorkers) {
+  begin_a_quarter();
+  steer({.pauses = true});
+  world.run_for(3s);
+  EXPECT_LT(budget("n1").used(Use::windows), 2 * budget("n1").capacity(Use::windows));
+  const std::size_t before = yard_.begun.size();
+  submit_many({}, {.to = "feet"}, batches);
+  expect_each_job_once(before + all_jobs, 10s);
+  steer({.pauses = false});
+  expect_each_job_once(2 * all_jobs, 10s);
+}
+
+TEST_F(ManyBatches, AllGoOnWhileARateHoldsUpTheTurns) {
+  begin_a_quarter();
+  steer({.jobs_per_second = 100});
+  const std::vector<int> before = shares();
+  world.run_for(5s);
+  const std::vector<int> after = shares();
+  for (int batch = 0; batch < batches; ++batch) {
+    EXPECT_TRUE(after[batch] > before[batch] || after[batch] == jobs) << batch;
+  }
+}
+
+TEST_F(ManyBatches, LetAHigherPriorityPass) {
+  begin_a_quarter();
+  submit("urgent", 300, {.number = all_jobs}, {.priority = 1});
+  ASSERT_TRUE(world.run_until([&] { return yard_.attempts.contains(all_jobs + 299); }, 10s));
+  EXPECT_LT(yard_.begun.size(), all_jobs * 3 / 4);
+}
+
+TEST_F(ManyBatches, EndAtOnceAfterACancelWhileTheyWait) {
+  begin_a_quarter();
+  steer({.pauses = true});
+  for (int batch = 0; batch < batches; ++batch) {
+    ASSERT_TRUE(
+        ask(control::batch_prefix + ("b" + std::to_string(batch)), control::CancelBatch{}).ok());
+  }
+  world.run_for(500ms);
+  EXPECT_EQ(stored_jobs_ended(), all_jobs);
+  EXPECT_EQ(budget("n1").used(Use::windows), 0U);
+}
+
+TEST_F(ManyBatches, FinishAfterAKillWithMemoryForOnlySomeOfThem) {
+  begin_a_quarter();
+  restart();
+  budget("n1").set_limit(2'400'000);
+  EXPECT_TRUE(world.run_until([&] { return yard_.attempts.size() == all_jobs; }, 1min))
+      << yard_.attempts.size();
 }
 
 /// Each second job of 200 has failed once, and pauses for about ten minutes.

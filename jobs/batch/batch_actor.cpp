@@ -58,9 +58,10 @@ void BatchActor::operator delete(void* memory) {
   spare_batches().give(memory);
 }
 
-BatchActor::BatchActor(std::shared_ptr<const BatchFences> fences)
+BatchActor::BatchActor(std::shared_ptr<const BatchFences> fences, std::shared_ptr<BatchTurns> turns)
     : fences_(std::move(fences)),
-      feeder_(fields_, system().core(), outbox(),
+      turns_(std::move(turns)),
+      feeder_(fields_, system().core(), *turns_, outbox(),
               {[this] { return actors::AnyRef{find<actors::Protocol<>>(status_.to)}; },
                [this] { go_on(); }}),
       commands_(fields_, feeder_, system().core(), outbox(), [this] { go_on(); }),
@@ -483,6 +484,7 @@ void BatchActor::on_ended(std::uint64_t tag, base::ByteView message,
     record_end(fields_, values(), tag - 1, message, end, wall_now());
   }
   if (!outbox().has_further_end()) {
+    feeder_.note_end(end);
     go_on();
   }
 }
@@ -496,6 +498,9 @@ void BatchActor::go_on() {
     }
   }
   feeder_.feed();
+  if (feeder_.awaits_turn()) {
+    set_timer();
+  }
   if (status_.is_over() && trouble_) {
     trouble_->is_paused = false;  // nobody would expect it after a retry
   }
@@ -631,7 +636,13 @@ void BatchActor::on(const control::ReadBatchInOrder& m,
 
 void BatchActor::add_reader(ResultReaders::Reader reader) {
   check_for_obstacle();
-  if (readers_.add(values(), std::move(reader)) && !std::exchange(wakes_readers_, true)) {
+  if (readers_.add(values(), std::move(reader))) {
+    set_timer();
+  }
+}
+
+void BatchActor::set_timer() {
+  if (!std::exchange(wakes_readers_, true)) {
     begun_at_last_wake_ = outbox().load().begun;
     (void)after(reader_wait, WakeBatchReaders{});
   }
@@ -648,6 +659,9 @@ void BatchActor::on(const WakeBatchReaders& /*unused*/) {
     }
   }
   readers_.answer_all(values(), true);
+  if (feeder_.awaits_turn()) {
+    go_on();
+  }
 }
 
 }  // namespace troupe::node

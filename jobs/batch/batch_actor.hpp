@@ -31,6 +31,7 @@ namespace troupe::node {
 struct LookAtBatch {
   TROUPE_MESSAGE(LookAtBatch)
 };
+/// A timer, while readers wait or the batch waits for its turn.
 struct WakeBatchReaders {
   TROUPE_MESSAGE(WakeBatchReaders)
 };
@@ -51,7 +52,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
                        GiveUpFailingJobs>;
   static constexpr bool restores_on_start = true;
 
-  explicit BatchActor(std::shared_ptr<const BatchFences> fences);
+  BatchActor(std::shared_ptr<const BatchFences> fences, std::shared_ptr<BatchTurns> turns);
   /// See SpareMemory.
   static void* operator new(std::size_t bytes);
   static void operator delete(void* memory);
@@ -99,6 +100,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
                                  const std::vector<BatchNews>& before = {});
   void create(const control::SubmitBatch& part, const control::BatchPlan& plan);
   void add_reader(ResultReaders::Reader reader);
+  void set_timer();
   void tell_follower(const std::string& follower, const BatchStanding& standing,
                      Followers::OnAnswer take);
   void on_followers_answered();
@@ -130,6 +132,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
                retried_results_, retried_tags_, pauses_, ends_, trouble_, gate_, followers_)
 
   const std::shared_ptr<const BatchFences> fences_;
+  const std::shared_ptr<BatchTurns> turns_;  ///< shared by the batches of the node
   PartLabels labels_;
   ResultReaders readers_{fields_, [this] { return status(); }};
   JobFeeder feeder_;

@@ -14,7 +14,8 @@ namespace troupe::node {
 /// the node's budget, but take no place in the window.
 ///
 /// The batches of a node share the budget evenly. Those whose jobs begin go first, and then those
-/// with a higher priority. A batch always has one job in its window, and so learns of free workers.
+/// with a higher priority. An empty window always has room for one job, by which the batch learns
+/// of free workers.
 ///
 /// Not thread-safe.
 class BatchWindow {
@@ -25,6 +26,8 @@ class BatchWindow {
   static constexpr std::size_t bytes_max = std::size_t{16} << 20U;
   /// What a job in an outbox takes besides its message.
   static constexpr std::size_t job_bytes = 1'536;
+  /// The window of a batch that has its turn; see BatchTurns. It holds more than half of a page.
+  static constexpr std::size_t turn_bytes = std::size_t{256} << 10U;
   /// So long after one of its jobs has begun, a batch goes before those that only wait.
   static constexpr base::Duration active_time = std::chrono::seconds{10};
 
@@ -33,6 +36,9 @@ class BatchWindow {
 
   /// Books the jobs. The other functions answer by the share that the batch has at this moment.
   void note(const actors::JobLoad& load, int priority, base::TimePoint now);
+
+  /// Until the next note(), the share is `turn_bytes`, as far as the budget allows.
+  void widen_for_turn();
 
   /// The batch has no further jobs for now, so the others need not share with it.
   void rest() { booking_.set_rank(std::nullopt); }
@@ -48,6 +54,8 @@ class BatchWindow {
   [[nodiscard]] std::size_t backoff_jobs_max(const actors::JobLoad& load) const;
   /// Whether the batches of this node fill half of their budget.
   [[nodiscard]] bool is_short() const { return is_short_; }
+  /// Whether so many batches share the budget that a turn would give each a larger window.
+  [[nodiscard]] bool is_crowded() const { return is_crowded_; }
 
  private:
   [[nodiscard]] std::size_t size(const actors::JobLoad& load) const;
@@ -59,6 +67,7 @@ class BatchWindow {
   std::uint64_t begun_ = 0;
   base::TimePoint active_until_{};
   bool is_short_ = false;
+  bool is_crowded_ = false;
 };
 
 }  // namespace troupe::node

@@ -88,5 +88,23 @@ TEST_F(BatchWindowTest, SharesEvenlyAndPrefersAHigherPriority) {
   EXPECT_GE(serve(add(1)).load.fresh, 1'000U);
 }
 
+TEST_F(BatchWindowTest, GivesTurnsAnEighthBeyondTheBudgetAndNoMore) {
+  for (int i = 0; i < 4; ++i) {
+    EXPECT_FALSE(serve(add()).window.is_crowded());
+  }
+  const auto size_of_turn = [&] {
+    Batch& batch = add();
+    batch.window.widen_for_turn();
+    batch.load.all = batch.load.fresh += batch.window.room(batch.load);
+    return fill(batch).load.fresh;
+  };
+  EXPECT_EQ(size_of_turn(), BatchWindow::turn_bytes / BatchWindow::job_bytes);
+  for (int i = 0; i < 100; ++i) {
+    size_of_turn();
+  }
+  EXPECT_TRUE(batches.back().window.is_crowded());
+  EXPECT_LE(budget.used(base::TransitBudget::Use::windows), 9'100 * BatchWindow::job_bytes);
+}
+
 }  // namespace
 }  // namespace troupe::node

@@ -4,11 +4,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "actors/tagged_outbox.hpp"
 #include "jobs/batch/batch_fields.hpp"
+#include "jobs/batch/batch_turns.hpp"
 #include "jobs/batch/batch_window.hpp"
 
 namespace troupe::actors {
@@ -29,9 +31,9 @@ class JobFeeder {
     std::function<void()> on_change;  ///< after a read. It has to call feed()
   };
 
-  /// The first two outlive it.
-  JobFeeder(BatchFields& batch, actors::SystemCore& system, actors::TaggedOutbox outbox,
-            Links links);
+  /// The first three outlive it.
+  JobFeeder(BatchFields& batch, actors::SystemCore& system, BatchTurns& turns,
+            actors::TaggedOutbox outbox, Links links);
 
   /// Takes the messages of a part, from `first` on.
   void add(const std::vector<base::Bytes>& messages, std::size_t first);
@@ -40,6 +42,10 @@ class JobFeeder {
   void give_anew(const FailedJob& job, base::ByteView body, base::WallTime retried = {});
   /// Reads the next jobs from the store, if they can go on.
   void feed();
+  /// Tells it whether the jobs are tiny.
+  void note_end(const actors::DeliveryEnd& end);
+  /// Then feed() has to be called again within about BatchTurns::stall_time.
+  [[nodiscard]] bool awaits_turn() const { return waiting_.has_value(); }
 
   [[nodiscard]] BackoffJobs& backoff() { return backoff_; }
   /// When feed() has to be called although nothing else has happened. A job whose time has come
@@ -47,6 +53,11 @@ class JobFeeder {
   [[nodiscard]] base::WallTime next_time() const;
 
  private:
+  struct Waiting {
+    std::unique_ptr<BatchTurns::Ticket> ticket;
+    std::shared_ptr<void> pin;
+  };
+
   [[nodiscard]] actors::DeferredValues& values() const { return outbox_.values(); }
   [[nodiscard]] base::WallTime wall_now() const;
   void note_load(const actors::JobLoad& load);
@@ -56,6 +67,8 @@ class JobFeeder {
   [[nodiscard]] bool ends_next_retries() const;
   void give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause = nullptr);
   [[nodiscard]] actors::StoredJobs stored_jobs() const;
+  [[nodiscard]] bool needs_turn(const actors::JobLoad& load) const;
+  void feed_in_turn(const actors::JobLoad& load);
   void feed_unpaged_inputs();
   void read_pages(std::size_t jobs, bool is_retry);
   void feed_from(PagedLog& log, std::uint64_t until, const std::vector<PagedLog::Page>& pages);
@@ -65,6 +78,7 @@ class JobFeeder {
 
   BatchFields& batch_;
   actors::SystemCore& system_;
+  BatchTurns& turns_;
   actors::TaggedOutbox outbox_;
   const Links links_;
   BatchWindow window_;
@@ -72,6 +86,9 @@ class JobFeeder {
   std::size_t jobs_a_page_ = PagedLog::page_records_max;  ///< at the last read
   /// The store may answer after a restart has replaced this object.
   const std::shared_ptr<void> lifetime_ = std::make_shared<int>();
+  std::optional<Waiting> waiting_;
+  std::unique_ptr<BatchTurns::Ticket> turn_;  ///< from its grant until its jobs have begun
+  bool has_tiny_jobs_ = false;
   bool is_feeding_ = false;
   bool were_backoff_jobs_last_ = false;
 };

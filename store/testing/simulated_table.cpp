@@ -60,7 +60,9 @@ class SimulatedTable final : public StateTable {
           check_same_fields(each.state, row.state);
           row.state.apply(each.state);
           take_values(each, row.state);
+          database_.saved_bytes += each.state.fields.size();
           for (const auto& [key, value] : each.state.entries) {
+            database_.saved_bytes += key.size() + value.size();
             if (value.empty()) {
               row.state.entries.erase(key);
             }
@@ -165,6 +167,7 @@ class SimulatedTable final : public StateTable {
       }
       const State& state = row->second.state;
       StateStore::EntryQuery cut = query;
+      ++database_.entry_reads;
       if (query.epoch != 0) {
         if (query.epoch != row->second.epoch || row->second.is_erased) {
           return other_holder(query.name);

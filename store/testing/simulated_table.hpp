@@ -34,6 +34,8 @@ class SimulatedDatabase {
   /// Unless it is 0, a holder gets so many items of its maps at a time, so that small tests page.
   std::size_t items_a_page = 0;
   std::uint64_t item_pages = 0;  ///< that holders have read behind their opens
+  std::uint64_t entry_reads = 0;
+  std::uint64_t saved_bytes = 0;  ///< of fields and entries
   std::uint64_t saves_of_same_fields = 0;
   std::uint64_t overlapped = 0;  ///< batches that were sent while another was under way
 
