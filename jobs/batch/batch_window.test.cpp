@@ -88,7 +88,7 @@ TEST_F(BatchWindowTest, SharesEvenlyAndPrefersAHigherPriority) {
   EXPECT_GE(serve(add(1)).load.fresh, 1'000U);
 }
 
-TEST_F(BatchWindowTest, GivesTurnsAnEighthBeyondTheBudgetAndNoMore) {
+TEST_F(BatchWindowTest, GivesTurnsAnEighthBeyondTheBudgetAndThenOneJobForEachBatch) {
   for (int i = 0; i < 4; ++i) {
     EXPECT_FALSE(serve(add()).window.is_crowded());
   }
@@ -99,11 +99,15 @@ TEST_F(BatchWindowTest, GivesTurnsAnEighthBeyondTheBudgetAndNoMore) {
     return fill(batch).load.fresh;
   };
   EXPECT_EQ(size_of_turn(), BatchWindow::turn_bytes / BatchWindow::job_bytes);
-  for (int i = 0; i < 100; ++i) {
+  for (int i = 0; i < 30; ++i) {
     size_of_turn();
   }
-  EXPECT_TRUE(batches.back().window.is_crowded());
   EXPECT_LE(budget.used(base::TransitBudget::Use::windows), 9'100 * BatchWindow::job_bytes);
+  while (batches.size() < 160) {
+    add();
+  }
+  EXPECT_TRUE(batches.back().window.is_crowded());
+  EXPECT_EQ(size_of_turn(), 10U);  // with 16 turns
 }
 
 }  // namespace
