@@ -325,9 +325,16 @@ void MapEntries::erase_all(Entries& unsaved) {
 
 void MapEntries::roll_back(AnyStoredMap& map, ValueReader& reader) {
   collect_touched(map);
+  const auto has_changed = [&](const std::string& key) {
+    try {
+      return !is_unchanged(map, key, map.encode_item(key), reader.context());
+    } catch (const std::length_error&) {
+      return true;  // it is beyond detail::written_limit, and a refusal must not become a crash
+    }
+  };
   for (const std::string& key : map.touched_) {
     // Another coroutine may hold a reference to an item that this handler has left alone.
-    if (!is_unchanged(map, key, map.encode_item(key), reader.context())) {
+    if (has_changed(key)) {
       (void)read_item(map, key, good_.find(key), reader);
     }
   }

@@ -322,11 +322,18 @@ TEST_F(StoredActor, TooLargeAStateIsUndone) {
 class HugeNotes : public Actor {
  public:
   using Protocol = actors::Protocol<Write, Add, Get>;
-  void on(const Write& m) { text_.assign(m.bytes, 'x'); }
-  void on(const Add& m) { texts_[1].assign(static_cast<std::size_t>(m.by), 'x'); }
+  void on(const Write& m) { fill(text_, m.bytes); }
+  void on(const Add& m) { fill(texts_[1], static_cast<std::size_t>(m.by)); }
   std::int64_t on(const Get&) const { return std::ssize(text_) + std::ssize(texts_.at(1)); }
 
  private:
+  static void fill(std::string& text, std::size_t bytes) {
+    text.assign(bytes, 'x');
+    if (bytes > 20'000'000) {
+      throw Refusal{"too long"};
+    }
+  }
+
   std::string text_;
   StoredMap<int, std::string> texts_;
   TROUPE_STATE(text_, texts_)
@@ -339,6 +346,8 @@ TEST_F(StoredActor, AHugeValueIsRefusedBeforeItIsSerialised) {
   const std::string reason = std::string{"the actor crashed: "} + detail::written_limit.text;
   EXPECT_EQ(ask(process, notes, Write{20'000'000}).error().reason, reason);
   EXPECT_EQ(ask(process, notes, Add{20'000'000}).error().reason, reason);
+  EXPECT_EQ(ask(process, notes, Write{20'000'001}).error().kind, AskError::Kind::refusal);
+  EXPECT_EQ(ask(process, notes, Add{20'000'001}).error().kind, AskError::Kind::refusal);
   EXPECT_EQ(ask(process, notes, Get{}).value(), 7);
 }
 
