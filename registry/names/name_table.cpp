@@ -55,12 +55,14 @@ void NameTable::put(Record record, Outbox& out) {
   const bool is_free = record.state == NameState::released;
   const bool was_free = at == records_.end() || at->first != record.name;
   bool was_bound = false;
+  bool becomes_unplaced = false;
   bool same_holder = false;
   bool same_actor = false;
   bool same_args = false;
   if (!was_free) {
     const Record& old = at->second;
     was_bound = old.state == NameState::bound || old.state == NameState::moving;
+    becomes_unplaced = is_held(old.state) && record.state == NameState::unplaced;
     same_holder = old.epoch == record.epoch && old.holder == record.holder;
     same_actor = old.actor == record.actor;
     same_args = old.args == record.args;
@@ -77,7 +79,8 @@ void NameTable::put(Record record, Outbox& out) {
   }
   if (record.state == NameState::bound && !(was_bound && same_holder && same_actor && same_args)) {
     out.event(NameBound{std::move(record)});
-  } else if (was_bound ? !(same_holder && is_held(record.state)) : was_free != is_free) {
+  } else if (becomes_unplaced ||
+             (was_bound ? !(same_holder && is_held(record.state)) : was_free != is_free)) {
     out.event(NameReleased{std::move(record)});
   }
 }
