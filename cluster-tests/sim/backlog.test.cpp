@@ -27,6 +27,7 @@ struct Chore {
   base::Duration time{};
   std::size_t reply_bytes = 0;
   base::Bytes data{};
+  static constexpr auto key = &Chore::number;
   TROUPE_MESSAGE(Chore, number, time, reply_bytes, data)
 };
 struct Fee {
@@ -295,11 +296,12 @@ class ManyBatches : public Backlog {
   static constexpr int jobs = 150;  ///< of each
   static constexpr std::size_t all_jobs = std::size_t{batches} * jobs;
 
-  /// One node has the batches and two pools, of which "hands" is paused.
+  /// One node has the batches and the pools, of which "hands" is paused.
   void SetUp() override {
     world.prepare = [this](node::Node& node) {
       node.host<Hand>("hands", {.workers = 32}, std::ref(yard_));
       node.host<Hand>("feet", {.workers = 32}, std::ref(yard_));
+      node.host<Hand>("keys", {.workers = 32, .routing = actors::Routing::by_key}, std::ref(yard_));
     };
     start("n1");
     world.run_for(1s);
@@ -378,11 +380,25 @@ TEST_F(ManyBatches, GoOnBesideThoseThatHaveTheTurnsAndNoWorkers) {
   steer({.pauses = true});
   world.run_for(3s);
   EXPECT_LT(budget("n1").used(Use::windows), 2 * budget("n1").capacity(Use::windows));
+  const auto reads = world.states().entry_reads;
+  world.run_for(3s);
+  EXPECT_EQ(world.states().entry_reads, reads);
   const std::size_t before = yard_.begun.size();
   submit_many({}, {.to = "feet"}, batches);
   expect_each_job_once(before + all_jobs, 10s);
   steer({.pauses = false});
   expect_each_job_once(2 * all_jobs, 10s);
+}
+
+TEST_F(ManyBatches, GoOnWhileOneJobOfEachWaitsForItsKey) {
+  submit("long", 1, {.number = 20, .time = 1h}, {.to = "keys"});
+  ASSERT_TRUE(run_until_begun(1));
+  ASSERT_TRUE(ask(control::actor_name, control::SteerPool{.pool = "keys", .pauses = true}).ok());
+  for (int batch = 0; batch < batches; ++batch) {
+    submit("b" + std::to_string(batch), jobs, {}, {.to = "keys"});
+  }
+  ASSERT_TRUE(ask(control::actor_name, control::SteerPool{.pool = "keys", .pauses = false}).ok());
+  EXPECT_TRUE(run_until_begun(1 + all_jobs - batches, 30s)) << yard_.begun.size();
 }
 
 TEST_F(ManyBatches, AllGoOnWhileARateHoldsUpTheTurns) {

@@ -38,7 +38,7 @@ class BatchWindow {
   void note(const actors::JobLoad& load, int priority, base::TimePoint now);
 
   /// Until the next note(), the share is `turn_bytes`, as far as the budget allows.
-  void widen_for_turn();
+  void widen_for_turn() { share_ = share_in_turn(); }
 
   /// The batch has no further jobs for now, so the others need not share with it.
   void rest() { booking_.set_rank(std::nullopt); }
@@ -50,6 +50,8 @@ class BatchWindow {
   [[nodiscard]] std::size_t room(const actors::JobLoad& load) const;
   /// With so many fresh jobs or fewer, it is worth reading more.
   [[nodiscard]] std::size_t low_mark(const actors::JobLoad& load) const;
+  /// The same for a batch that takes turns. Requires a note() since the last rest().
+  [[nodiscard]] std::size_t turn_mark(const actors::JobLoad& load) const;
   /// So many jobs may pause in memory, where operators see each of them.
   [[nodiscard]] std::size_t backoff_jobs_max(const actors::JobLoad& load) const;
   /// Whether the batches of this node fill half of their budget.
@@ -58,6 +60,7 @@ class BatchWindow {
   [[nodiscard]] bool is_crowded() const { return is_crowded_; }
 
  private:
+  [[nodiscard]] std::size_t share_in_turn() const;
   [[nodiscard]] std::size_t size(const actors::JobLoad& load) const;
 
   base::TransitBudget& budget_;
