@@ -323,7 +323,10 @@ class HugeNotes : public Actor {
  public:
   using Protocol = actors::Protocol<Write, Add, Get>;
   void on(const Write& m) { fill(text_, m.bytes); }
-  void on(const Add& m) { fill(texts_[1], static_cast<std::size_t>(m.by)); }
+  std::int64_t on(const Add& m) {
+    fill(texts_[1], static_cast<std::size_t>(m.by));
+    return m.by;
+  }
   std::int64_t on(const Get&) const { return std::ssize(text_) + std::ssize(texts_.at(1)); }
 
  private:
