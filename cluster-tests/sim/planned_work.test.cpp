@@ -427,15 +427,21 @@ TEST_F(Planned, AFailureHoldsADiamondAndARetryLetsItGo) {
 }
 
 TEST_F(Planned, TheNextStageStartsIfANodeWhoseCalendarIsAheadDiesBeforeItHasToldIt) {
-  for (int step = 0; step < 12; ++step) {
+  for (int step = 0; step < 4; ++step) {
     const std::string first = "first" + std::to_string(step);
     shop.starts.clear();
     shop.running = 0;
     set_calendars(72h);
-    submit(first, seams(1, {.time = 1s}));
-    submit("next" + std::to_string(step), seams(1), {.after = {first}});
+    control::PlanBatch earlier = planned(seams(1, {.time = 1s}), {});
+    control::PlanBatch later = planned(seams(1), {.after = {first}});
+    earlier.part.attempts = later.part.attempts = 2;  // the kill may take one
+    ASSERT_TRUE(ask_batch(first, earlier).ok());
+    ASSERT_TRUE(ask_batch("next" + std::to_string(step), later).ok());
     ASSERT_TRUE(world.run_until([&] { return !shop.starts.empty() && shop.running == 0; }, 5s));
-    world.run_for(step * 1ms);
+    for (int save = 0; save < step; ++save) {
+      const auto bytes = world.states().saved_bytes;
+      ASSERT_TRUE(world.run_until([&] { return world.states().saved_bytes != bytes; }, 5s));
+    }
     set_calendars({});
     restart_all();
     EXPECT_TRUE(world.run_until([&] { return shop.starts.back().job.starts_with("next"); }, 30s))

@@ -68,7 +68,7 @@ class JobFeeder {
   void give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause = nullptr);
   [[nodiscard]] actors::StoredJobs stored_jobs() const;
   [[nodiscard]] bool needs_turn(const actors::JobLoad& load) const;
-  void feed_in_turn(const actors::JobLoad& load);
+  [[nodiscard]] bool feed_in_turn(const actors::JobLoad& load);
   void feed_unpaged_inputs();
   void read_pages(std::size_t jobs, bool is_retry);
   void feed_from(PagedLog& log, std::uint64_t until, const std::vector<PagedLog::Page>& pages);
