@@ -57,7 +57,9 @@ class Followers {
   /// Whether all know how it stands, and none needs it beyond its retention.
   [[nodiscard]] bool are_told() const { return !stored_ || stored_->told == stored_->names.end; }
   /// Whether one has not heard how it stands. The question whether it may expire does not count.
-  [[nodiscard]] bool has_news() const { return !are_told() && !stored_->standing.is_expiring; }
+  [[nodiscard]] bool has_news() const {
+    return stored_ && !are_told() && !stored_->standing.is_expiring;
+  }
   /// When go_on() has to be called again, also after the death of this node.
   [[nodiscard]] base::WallTime next_time() const;
 
