@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cmath>
+#include <ranges>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,16 +23,18 @@ constexpr std::string_view pause_setting = "pause/";
 constexpr std::string_view running_setting = "running/";
 constexpr std::string_view rate_setting = "rate/";
 
-actors::PoolRules::All rules_in(const registry::Settings& settings) {
+/// The new rules of the names that `change` concerns.
+actors::PoolRules::All changed_rules(const actors::PoolRules& present,
+                                     const registry::Settings& change) {
   actors::PoolRules::All rules;
-  for (const auto& setting : settings) {
+  for (const auto& [key, value] : change) {
     const auto read = [&]<class T>(std::string_view prefix,
                                    std::optional<T> actors::PoolRule::* field) {
-      if (!setting.first.starts_with(prefix)) {
-        return;
-      }
-      if (const auto value = base::from_wire<T>(setting.second); value.ok()) {
-        rules[setting.first.substr(prefix.size())].*field = value.value();
+      if (key.starts_with(prefix)) {
+        const std::string pool = key.substr(prefix.size());
+        const auto decoded = base::from_wire<T>(value);
+        rules.try_emplace(pool, present.own(pool)).first->second.*field =
+            decoded.ok() ? std::optional{decoded.value()} : std::nullopt;
       }
     };
     read(pause_setting, &actors::PoolRule::paused_since);
@@ -67,8 +70,8 @@ base::Result<void> RuleKeeper::check(const control::SteerPool& command) const {
   }
   const bool adds =
       command.pauses.value_or(false) || command.running_jobs_max || command.jobs_per_second;
-  if (adds && registry::settings_in(claims_.cluster().find(registry::settings_record)).size() >=
-                  settings_max) {
+  if (adds &&
+      registry::count_settings(claims_.cluster().find(registry::settings_record)) >= settings_max) {
     return base::Error{base::Errc::limit_exceeded,
                        fmt::format("the cluster has {} pauses and limits: reset some, or use a "
                                    "pattern such as render/*",
@@ -93,8 +96,8 @@ void RuleKeeper::steer(const control::SteerPool& command, const Done& done) {
     setting(pause_setting) = base::Bytes{};
   } else if (command.pauses) {
     // A second pause keeps the time of the first.
-    setting(pause_setting) =
-        base::to_wire(all()[command.pool].paused_since.value_or(system_.clock().wall_now()));
+    const actors::PoolRule rule = system_.core().runs().rules().own(command.pool);
+    setting(pause_setting) = base::to_wire(rule.paused_since.value_or(system_.clock().wall_now()));
   }
   if (command.running_jobs_max) {
     setting(running_setting) = base::to_wire(*command.running_jobs_max);
@@ -119,24 +122,33 @@ void RuleKeeper::follow() {
   const registry::Record* const record = claims_.cluster().find(registry::settings_record);
   revision_ = record != nullptr ? record->revision : 0;
   actors::PoolRules& rules = system_.core().runs().rules();
-  actors::PoolRules::All earlier = rules.all();
-  actors::PoolRules::All present = rules_in(registry::settings_in(record));
-  if (present == earlier) {
+  const base::Bytes before = std::exchange(followed_, record != nullptr ? record->args : base::Bytes{});
+  const actors::PoolRules::All changed =
+      changed_rules(rules, registry::settings_change(before, followed_));
+  if (changed.empty()) {
     return;
   }
-  actors::PoolRules before;
-  before.set(std::move(earlier));
-  rules.set(std::move(present));
-  for (const auto& [slot_name, slot] : catalog_.slots()) {
-    for (const auto& [name, actor] : catalog_.actors_in(slot_name)) {
-      const auto running = system_.activation_of(actor);
-      if (running && running.identity().has_state) {
-        break;  // it gets no jobs, nor do the others of its slot
-      }
-      if (rules.of(name) != before.of(name)) {
-        (void)system_.call(system_.ref_of(actor), recheck_offers);
-      }
+  rules.set(changed);
+  for (const std::string& pool : std::views::keys(changed)) {
+    if (!pool.ends_with('*')) {
+      remind(catalog_.actor_of(pool));
+      continue;
     }
+    const std::string prefix = pool.substr(0, pool.size() - 1);
+    const auto& all = catalog_.activations();
+    for (auto at = all.lower_bound(prefix); at != all.end() && at->first.starts_with(prefix); ++at) {
+      remind(at->second.actor);
+    }
+  }
+}
+
+void RuleKeeper::remind(base::ActorId actor) {
+  if (!actor) {
+    return;
+  }
+  // An actor with a state gets no jobs.
+  if (const auto running = system_.activation_of(actor); !running || !running.identity().has_state) {
+    (void)system_.call(system_.ref_of(actor), recheck_offers);
   }
 }
 

@@ -38,11 +38,13 @@ class RuleKeeper {
 
  private:
   [[nodiscard]] base::Result<void> check(const control::SteerPool& command) const;
+  void remind(base::ActorId actor);
 
   actors::ActorSystem& system_;
   Claims& claims_;
   const Catalog& catalog_;
   std::uint64_t revision_ = 0;
+  base::Bytes followed_;  ///< the settings of that revision
 };
 
 }  // namespace troupe::node

@@ -77,8 +77,12 @@ struct Record {
 using Settings = std::map<std::string, base::Bytes>;
 /// The record that has them in its `args`. As a tree it has no names.
 inline constexpr const char* settings_record = "system/**";
-/// `record` is that one, or null.
-[[nodiscard]] Settings settings_in(const Record* record);
+/// Those whose keys begin with `prefix`. `record` is that one, or null.
+[[nodiscard]] Settings settings_in(const Record* record, std::string_view prefix = {});
+[[nodiscard]] std::size_t count_settings(const Record* record);
+/// What differs between two `args` of that record. In such a change, an empty value removes a key.
+[[nodiscard]] Settings settings_change(base::ByteView before, base::ByteView after);
+[[nodiscard]] base::Bytes changed_settings(base::ByteView before, const Settings& change);
 
 /// Record::text of a name that was moved for its load, or for failed starts. It names the life, so
 /// it no longer counts once any node has placed the name anew.

@@ -1,14 +1,24 @@
 #include "actors/jobs/pool_rules.hpp"
 
-#include <utility>
-
 namespace troupe::actors {
 
-void PoolRules::set(All rules) {
+void PoolRules::set(const All& rules) {
   const base::MutexLock lock{mutex_};
-  rules_ = std::move(rules);
+  for (const auto& [pool, rule] : rules) {
+    if (rule == PoolRule{}) {
+      rules_.erase(pool);
+    } else {
+      rules_[pool] = rule;
+    }
+  }
   has_rules_ = !rules_.empty();
   ++version_;
+}
+
+PoolRule PoolRules::own(std::string_view pool) const {
+  const base::MutexLock lock{mutex_};
+  const auto found = rules_.find(pool);
+  return found != rules_.end() ? found->second : PoolRule{};
 }
 
 PoolRule PoolRules::of(std::string_view pool) const {

@@ -28,8 +28,11 @@ class PoolRules {
   /// By the name of a pool, or by a pattern such as "render/*".
   using All = std::map<std::string, PoolRule, std::less<>>;
 
-  void set(All rules);
+  /// Replaces the rules of these names, all at once. An empty rule removes one.
+  void set(const All& rules);
 
+  /// The rule of just this name or pattern.
+  [[nodiscard]] PoolRule own(std::string_view pool) const;
   /// The pool's own rule. What that leaves open comes from the patterns, the longest first.
   [[nodiscard]] PoolRule of(std::string_view pool) const;
   [[nodiscard]] bool is_paused(std::string_view pool) const {

@@ -19,5 +19,12 @@ TEST(PoolRules, TakeWhatAPoolLeavesOpenFromItsPatterns) {
   }
 }
 
+TEST(PoolRules, ReplaceOnlyTheGivenRules) {
+  PoolRules rules;
+  rules.set({{"a", {.running_max = 1}}, {"b", {.running_max = 2}}, {"c", {.running_max = 3}}});
+  rules.set({{"a", {}}, {"b", {.per_second = 2.0}}});
+  EXPECT_EQ(rules.all(), (PoolRules::All{{"b", {.per_second = 2.0}}, {"c", {.running_max = 3}}}));
+}
+
 }  // namespace
 }  // namespace troupe::actors

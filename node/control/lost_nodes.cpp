@@ -38,11 +38,9 @@ void LostNodes::follow(const registry::Record* record) {
   const std::uint64_t revision = record != nullptr ? record->revision : 0;
   if (std::exchange(revision_, revision) != revision) {
     stored_.clear();
-    for (const auto& [key, value] : registry::settings_in(record)) {
-      if (key.starts_with(lost_node_setting)) {
-        stored_[key.substr(lost_node_setting.size())] =
-            base::from_wire<control::LostNode>(value).value_or({});
-      }
+    for (const auto& [key, value] : registry::settings_in(record, lost_node_setting)) {
+      stored_[key.substr(lost_node_setting.size())] =
+          base::from_wire<control::LostNode>(value).value_or({});
     }
   }
   std::erase_if(unstored_, [this](const auto& own) {

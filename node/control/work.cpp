@@ -137,23 +137,30 @@ actors::Task<control::PoolSteered> ControlActor::on(control::SteerPool message) 
   }
   const std::vector<std::string> nodes = node_names();
   auto asking = ask_all(AwaitRules{stored->value()}, rules_wait_max + figures_timeout);
-  const control::WorkLoad own_jobs{.receiver = pool};
-  auto asking_load = self_as<ControlActor>().ask(own_jobs, 2 * figures_timeout);
+  result.is_known = kind != nullptr || !core_->hosting().host_of(pool).empty() ||
+                    core_->cluster().find(pool) != nullptr;
+  // This counts the workers of all pools, so it is asked only if nothing else tells.
+  std::optional<actors::Ask<control::WorkLoadReply>> asking_load;
+  if (!result.is_known) {
+    asking_load.emplace(
+        self_as<ControlActor>().ask(control::WorkLoad{.receiver = pool}, 2 * figures_timeout));
+  }
   const auto answers = co_await std::move(asking);
   for (std::size_t at = 0; at < nodes.size(); ++at) {
     if (!answers[at].value_or(false)) {
       result.unanswered.push_back(nodes[at]);
     }
   }
-  const auto load = co_await std::move(asking_load);
+  if (!asking_load) {
+    co_return result;
+  }
+  const auto load = co_await std::move(*asking_load);
   const auto has_jobs = [&pool](const control::ReceiverLoad& row) {
     return is_wanted_receiver(pool, row.receiver, true) &&
            row.waiting + row.running + row.failing + row.paused + row.scheduled + row.blocked +
                    row.failed + row.outcomes.size() > 0;
   };
-  result.is_known = kind != nullptr || !core_->hosting().host_of(pool).empty() ||
-                    core_->cluster().find(pool) != nullptr || !load.ok() ||
-                    std::ranges::any_of(load->receivers, has_jobs);
+  result.is_known = !load.ok() || std::ranges::any_of(load->receivers, has_jobs);
   co_return result;
 }
 

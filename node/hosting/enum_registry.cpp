@@ -214,10 +214,7 @@ base::Result<bool> EnumRegistry::keep(const Wanted& wanted) {
 
 EnumRegistry::Stored EnumRegistry::stored_in(const registry::Record* settings) {
   Stored stored{.revision = settings != nullptr ? settings->revision : 0};
-  for (const auto& [key, value] : registry::settings_in(settings)) {
-    if (!key.starts_with(enums_setting)) {
-      continue;
-    }
+  for (const auto& [key, value] : registry::settings_in(settings, enums_setting)) {
     if (const auto all = base::from_wire<std::vector<StoredEnum>>(value); all.ok()) {
       stored.keys.push_back(key);
       for (const StoredEnum& one : *all) {

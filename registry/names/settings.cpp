@@ -10,24 +10,22 @@ void SettingChanges::add(std::uint64_t token, Settings change, std::uint64_t req
 }
 
 std::optional<Record> SettingChanges::write(const Record* row) const {
-  const Settings before = settings_in(row);
-  Settings after = before;
+  Settings all;
   for (const Change& change : changes_) {
     for (const auto& [key, value] : change.values) {
-      if (value.empty()) {
-        after.erase(key);
-      } else {
-        after[key] = value;
-      }
+      all[key] = value;
     }
   }
+  const base::Bytes none = base::to_wire(Settings{});
+  const base::Bytes& before = row != nullptr ? row->args : none;
+  base::Bytes after = changed_settings(before, all);
   if (after == before) {
     return std::nullopt;
   }
   Record next;
   next.name = settings_record;
   next.state = NameState::noted;
-  next.args = base::to_wire(after);
+  next.args = std::move(after);
   return next;
 }
 

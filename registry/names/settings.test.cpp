@@ -38,5 +38,29 @@ TEST(SettingChanges, WriteWhatAnEarlierReleaseTakesForAnEmptyTree) {
   EXPECT_TRUE(base::from_wire<Tree>(record.args).value_or(Tree{}).names.empty());
 }
 
+TEST(Settings, ChangeInTheirBytesAsAMapDoes) {
+  Settings model;
+  Record record{.args = base::to_wire(model)};
+  for (unsigned step = 0; step < 500; ++step) {
+    Settings change;
+    for (unsigned i = step * 3; i < step * 3 + step % 4; ++i) {
+      const std::string key = std::string(i % 3, "aä"[i % 2]) + std::to_string(i * 7 % 11);
+      change[key] = i % 5 < 2 ? base::Bytes{} : base::to_wire(i % 4);
+    }
+    Settings effect;
+    for (const auto& [key, value] : change) {
+      if (std::exchange(model[key], value) != value) {
+        effect[key] = value;
+      }
+    }
+    std::erase_if(model, [](const auto& each) { return each.second.empty(); });
+    const base::Bytes before = std::exchange(record.args, changed_settings(record.args, change));
+    ASSERT_EQ(record.args, base::to_wire(model)) << step;
+    ASSERT_EQ(settings_change(before, record.args), effect) << step;
+    ASSERT_EQ(count_settings(&record), model.size());
+    ASSERT_EQ(settings_in(&record, "aa"), Settings(model.lower_bound("aa"), model.lower_bound("ab")));
+  }
+}
+
 }  // namespace
 }  // namespace troupe::registry
