@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <limits>
 #include <optional>
 #include <ranges>
 #include <unordered_map>
@@ -44,31 +45,44 @@ class Settlement {
       read();
     } while (end_stopped());
     restart_below(nullptr, false);
-    for (const TreeName& each : tree_.names) {
+    for (const TreeName* const each : set_aside_) {
       // Its siblings do not wait for the names below it either.
-      if (each.is_passed_over && !tree_.is_stopped(each.name)) {
-        (void)(tree_.restarts_subtree(each) ? halt_below(each) : restart_below(&each, false));
+      if (each->is_passed_over && !tree_.is_stopped(each->name)) {
+        (void)(tree_.restarts_subtree(*each) ? halt_below(*each) : restart_below(each, false));
       }
     }
   }
 
  private:
   void read() {
-    children_.assign(tree_.names.size() + 1, {});
+    children_.clear();
+    set_aside_.clear();
     std::string_view prefix;
-    std::size_t parent = 0;
+    std::vector<TreeName*>* siblings = &children_[nullptr];
     for (TreeName& each : tree_.names) {
       // Siblings mostly stand together, and then share one search.
       const auto own = std::string_view{each.name}.substr(0, each.name.rfind('/') + 1);
       if (std::exchange(prefix, own) != own) {
-        parent = number_of(tree_.parent_of(each.name));
+        siblings = &children_[tree_.parent_of(each.name)];
       }
-      children_[parent].push_back(&each);
+      siblings->push_back(&each);
+      if (each.is_stopped || each.is_passed_over) {
+        set_aside_.push_back(&each);
+      }
+    }
+    has_children_.assign(tree_.names.size(), 0);
+    for (const TreeName* const parent : std::views::keys(children_)) {
+      if (parent != nullptr) {
+        has_children_[index_of(*parent)] = 1;
+      }
     }
   }
 
-  [[nodiscard]] std::size_t number_of(const TreeName* name) const {
-    return name == nullptr ? 0 : static_cast<std::size_t>(name - tree_.names.data()) + 1;
+  [[nodiscard]] std::size_t index_of(const TreeName& name) const {
+    return static_cast<std::size_t>(&name - tree_.names.data());
+  }
+  [[nodiscard]] bool is_leaf(const TreeName& name) const {
+    return has_children_[index_of(name)] == 0;
   }
 
   void order(TreeName& name, Want want) const {
@@ -79,17 +93,17 @@ class Settlement {
   /// Ends what lies below stopped names, the last one started first. Returns true if names were
   /// removed.
   bool end_stopped() {
-    for (TreeName& each : tree_.names) {
-      if (!each.is_stopped || (each.want == Want::gone && each.has_ended())) {
+    for (TreeName* const each : set_aside_) {
+      if (!each->is_stopped || (each->want == Want::gone && each->has_ended())) {
         continue;
       }
-      TreeName* last = &each;
-      while (!children_[number_of(last)].empty()) {
-        last = children_[number_of(last)].back();
+      TreeName* last = each;
+      while (!is_leaf(*last)) {
+        last = children_.at(last).back();
       }
       if (last->want != Want::gone) {
         order(*last, Want::gone);
-      } else if (last != &each && last->has_ended()) {  // it was stopped before
+      } else if (last != each && last->has_ended()) {  // it was stopped before
         tree_.erase(last->name);
         return true;
       }
@@ -99,9 +113,14 @@ class Settlement {
 
   /// Without those that were stopped or passed over. Null has the topmost names.
   [[nodiscard]] std::vector<TreeName*> children_of(const TreeName* parent) const {
-    std::vector<TreeName*> children = children_[number_of(parent)];
-    std::erase_if(children,
-                  [](const TreeName* each) { return each->is_stopped || each->is_passed_over; });
+    if (parent != nullptr && is_leaf(*parent)) {
+      return {};
+    }
+    std::vector<TreeName*> children = children_.at(parent);
+    if (!set_aside_.empty()) {
+      std::erase_if(children,
+                    [](const TreeName* each) { return each->is_stopped || each->is_passed_over; });
+    }
     return children;
   }
 
@@ -112,29 +131,23 @@ class Settlement {
     return name.want == Want::run && has_obeyed(name) && !name.runs;
   }
 
-  /// For each child, whether it has to end because another one has failed.
-  [[nodiscard]] std::vector<bool> build_on_failed(const std::vector<TreeName*>& children,
-                                                  TreeStrategy strategy) const {
-    std::vector<bool> builds(children.size());
-    if (strategy == TreeStrategy::one_for_one) {
-      return builds;
-    }
-    const TreeName* last_failed = nullptr;  // the one whose order is the latest
-    std::size_t first_failed = children.size();
-    for (std::size_t i = 0; i < children.size(); ++i) {
+  /// Which children have to end because another one has failed.
+  struct Failures {
+    std::size_t first = std::numeric_limits<std::size_t>::max();  ///< all behind this child
+    std::uint64_t order = 0;  ///< and all whose order is older
+  };
+  [[nodiscard]] Failures failures_of(const std::vector<TreeName*>& children,
+                                     TreeStrategy strategy) const {
+    Failures failures;
+    for (std::size_t i = 0; strategy != TreeStrategy::one_for_one && i < children.size(); ++i) {
       if (has_failed(*children[i])) {
-        first_failed = std::min(first_failed, i);
-        last_failed = last_failed == nullptr || children[i]->order > last_failed->order
-                          ? children[i]
-                          : last_failed;
+        failures.first = std::min(failures.first, i);
+        if (strategy == TreeStrategy::one_for_all) {
+          failures.order = std::max(failures.order, children[i]->order);
+        }
       }
     }
-    for (std::size_t i = 0; i < children.size(); ++i) {
-      builds[i] =
-          i > first_failed || (strategy == TreeStrategy::one_for_all && last_failed != nullptr &&
-                               children[i]->order < last_failed->order);
-    }
-    return builds;
+    return failures;
   }
 
   /// Returns whether it has ended.
@@ -165,9 +178,11 @@ class Settlement {
     const std::vector<TreeName*> children = children_of(parent);
     const TreeStrategy strategy = parent != nullptr ? parent->strategy : TreeStrategy::one_for_one;
     const bool is_group = strategy != TreeStrategy::one_for_one;
-    const std::vector<bool> must_end = build_on_failed(children, strategy);
+    const Failures failures = failures_of(children, strategy);
     const auto is_down = [&](std::size_t i) {
-      return must_end[i] || children[i]->want != Want::run || has_failed(*children[i]);
+      const TreeName& each = *children[i];
+      return i > failures.first || each.order < failures.order || each.want != Want::run ||
+             has_failed(each);
     };
     const auto bring_down = [&](TreeName& each) {
       return (!(is_subtree || each.restarts_subtree) || halt_below(each)) &&
@@ -180,8 +195,7 @@ class Settlement {
     for (std::size_t i = 0; i < children.size(); ++i) {
       TreeName& each = *children[i];
       const bool has_subtree = is_subtree || each.restarts_subtree;
-      const bool is_leaf = children_[number_of(&each)].empty();
-      if (!has_subtree && !is_leaf) {
+      if (!has_subtree && !is_leaf(each)) {
         (void)restart_below(&each, false);  // those run whatever happens to this one
       }
       if (!has_subtree && !is_group) {
@@ -189,7 +203,7 @@ class Settlement {
       }
       bool is_up = false;
       if (!is_down(i)) {
-        is_up = has_obeyed(each) && (!has_subtree || is_leaf || restart_below(&each, true));
+        is_up = has_obeyed(each) && (!has_subtree || is_leaf(each) || restart_below(&each, true));
       } else if (is_group ? is_turn
                           // With one_for_one, only the start of a subtree has an order.
                           : bring_down(each) && (is_turn || !is_subtree || has_failed(each))) {
@@ -213,7 +227,9 @@ class Settlement {
 
   Tree& tree_;
   const TreeRules& rules_;
-  std::vector<std::vector<TreeName*>> children_;  ///< by number_of() their parent
+  std::unordered_map<const TreeName*, std::vector<TreeName*>> children_;  ///< by their parent
+  std::vector<char> has_children_;    ///< by index_of(), which is quicker than a search
+  std::vector<TreeName*> set_aside_;  ///< those that are stopped or passed over
 };
 
 TreeName* find(Tree& tree, std::string_view name) {

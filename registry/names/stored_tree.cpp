@@ -48,12 +48,25 @@ EncodedTree split_tree(base::ByteView bytes) {
   return tree;
 }
 
+/// How many bytes at the front are equal.
+std::size_t equal_front(base::ByteView one, base::ByteView other) {
+  constexpr std::size_t step = 256;  // memcmp() is quick only for many bytes
+  std::size_t equal = 0;
+  while (equal + step <= std::min(one.size(), other.size()) &&
+         std::memcmp(&one[equal], &other[equal], step) == 0) {
+    equal += step;
+  }
+  return static_cast<std::size_t>(
+      std::ranges::mismatch(one.subspan(equal), other.subspan(equal)).in1 - one.begin());
+}
+
 }  // namespace
 
 TreeChanged StoredTree::read(base::ByteView stored, const Record& next) {
   const bool is_whole = sizes_.empty();
   if (is_whole) {
     tree_ = {};
+    differing_.add(0, Span::end);
   }
   if (std::optional<TreeChanged> change = compare(stored, next)) {
     change->is_whole = is_whole;
@@ -61,6 +74,7 @@ TreeChanged StoredTree::read(base::ByteView stored, const Record& next) {
     return std::move(*change);
   }
   sizes_.clear();
+  differing_.add(0, Span::end);
   tree_ = base::from_wire<Tree>(next.args).value_or(Tree{});
   return {.record = next.name, .tree = tree_, .is_whole = true};
 }
@@ -79,11 +93,15 @@ std::optional<TreeChanged> StoredTree::compare(base::ByteView stored, const Reco
     }
   };
   std::vector<std::size_t> sizes(now.count);
-  for (std::size_t& size : sizes) {
+  std::size_t equal = 0;  // at the front of both
+  for (std::size_t index = 0; index < sizes.size(); ++index) {
     // An encoded value says where it ends, so equal first bytes are an equal name.
-    size = old < sizes_.size() ? sizes_[old] : 0;
-    if (size == 0 || size > bytes.size() ||
-        std::memcmp(bytes.data(), old_bytes.data(), size) != 0) {
+    std::size_t& size = sizes[index] = old < sizes_.size() ? sizes_[old] : 0;
+    equal = equal < size ? equal_front(bytes, old_bytes) : equal;
+    if (size != 0 && size <= equal) {
+      equal -= size;
+    } else {
+      equal = 0;
       base::WireReader in{bytes};
       size = in.skip() ? bytes.size() - in.remaining_bytes() : 0;
       auto name = base::from_wire<TreeName>(bytes.first(size));
@@ -92,18 +110,22 @@ std::optional<TreeChanged> StoredTree::compare(base::ByteView stored, const Reco
       }
       remove_until(&name->name);
       change.tree.names.push_back(std::move(name).value());
+      differing_.add(index, old == index && old < sizes_.size() ? index + 1 : Span::end);
     }
     bytes = bytes.subspan(size);
     if (old < sizes_.size()) {
       pass_old();
     }
   }
+  if (old < sizes_.size()) {
+    differing_.add(sizes.size(), Span::end);
+  }
   remove_until(nullptr);
   sizes_ = std::move(sizes);
   return sizes_.empty() ? std::nullopt : std::optional{std::move(change)};
 }
 
-base::Bytes StoredTree::encode(base::ByteView stored, const Tree& next) const {
+base::Bytes StoredTree::encode(base::ByteView stored, const Tree& next) {
   base::Bytes all = EncodedTree{next.orders, static_cast<std::uint32_t>(next.names.size())}.bytes();
   all.reserve(stored.size() + stored.size() / 8);
   base::ByteView old_bytes = split_tree(stored).names;
@@ -113,6 +135,7 @@ base::Bytes StoredTree::encode(base::ByteView stored, const Tree& next) const {
     all.append_range(old_bytes.first(equal_bytes));
     old_bytes = old_bytes.subspan(std::exchange(equal_bytes, 0));
   };
+  Span differing;
   for (const TreeName& name : next.names) {
     if (old < sizes_.size() && (&next == &tree_ || name == tree_.names[old])) {
       equal_bytes += sizes_[old++];
@@ -124,21 +147,26 @@ base::Bytes StoredTree::encode(base::ByteView stored, const Tree& next) const {
       is_passed = tree_.names[old].name == name.name;
       old_bytes = old_bytes.subspan(sizes_[old]);
     }
+    const auto index = static_cast<std::size_t>(&name - next.names.data());
+    differing.add(index, old == index + 1 ? old : Span::end);
   }
   copy_equal();
+  if (next.names.size() != tree_.names.size()) {
+    differing.add(std::min(next.names.size(), tree_.names.size()), Span::end);
+  }
+  differing_ = &next == &draft_ ? differing : differing_;
   return all;
 }
 
 Tree& StoredTree::draft() {
   // A plain assignment would also copy the index of the names.
-  std::size_t same = 0;
-  for (const std::size_t size = std::min(draft_.names.size(), tree_.names.size()); same < size;
-       ++same) {
-    if (draft_.names[same] != tree_.names[same]) {
-      if (draft_.names[same].name != tree_.names[same].name) {
-        break;
-      }
-      draft_.names[same] = tree_.names[same];
+  const auto [from, to] = std::exchange(differing_, {0, Span::end});
+  std::size_t same = std::min(draft_.names.size(), tree_.names.size());
+  for (std::size_t i = from; i < std::min(to, same); ++i) {
+    if (draft_.names[i].name != tree_.names[i].name) {
+      same = i;
+    } else if (draft_.names[i] != tree_.names[i]) {
+      draft_.names[i] = tree_.names[i];
     }
   }
   draft_.truncate(same);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -19,8 +20,8 @@ class StoredTree {
  public:
   /// Takes the record's next bytes. Bytes that are no tree count as an empty one.
   [[nodiscard]] TreeChanged read(base::ByteView stored, const Record& next);
-  /// Encodes any tree.
-  [[nodiscard]] base::Bytes encode(base::ByteView stored, const Tree& next) const;
+  /// Encodes any tree. If that is the draft, it must not change again before the next draft().
+  [[nodiscard]] base::Bytes encode(base::ByteView stored, const Tree& next);
 
   /// A caller that appends names takes them back.
   [[nodiscard]] Tree& tree() { return tree_; }
@@ -28,10 +29,22 @@ class StoredTree {
   [[nodiscard]] Tree& draft();
 
  private:
+  /// The indexes from `from` until before `to`.
+  struct Span {
+    static constexpr std::size_t end = SIZE_MAX;
+    std::size_t from = end;
+    std::size_t to = 0;
+    void add(std::size_t begin, std::size_t until) {
+      from = std::min(from, begin);
+      to = std::max(to, until);
+    }
+  };
+
   [[nodiscard]] std::optional<TreeChanged> compare(base::ByteView stored, const Record& next);
 
   Tree tree_;
   Tree draft_;
+  Span differing_;  ///< elsewhere, the draft has the same names as the tree
   /// The bytes of each name. Empty if the record is not laid out as to_wire() does it.
   std::vector<std::size_t> sizes_;
 };

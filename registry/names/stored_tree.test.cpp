@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <string>
 
+#include "base/random.hpp"
+
 namespace troupe::registry {
 namespace {
 
@@ -72,6 +74,40 @@ TEST_F(StoredTreeTest, ForgetsADraftThatTheStoreHasNotTaken) {
   ASSERT_TRUE(apply(stored_.draft(), {.kind = TreeEvent::Kind::stop, .name = "p/7"}));
   stored_.draft().erase("p/8");
   EXPECT_TRUE(write().tree.names.empty());
+}
+
+TEST_F(StoredTreeTest, ResetsEachDraftWhateverTheStoreHasTaken) {
+  base::Random random{1};
+  const auto change = [&](Tree& tree) {
+    for (std::uint64_t count = random.below(3); count > 0; --count) {
+      TreeName& one = tree.names[random.below(tree.names.size())];
+      switch (random.below(5)) {
+        case 0: tree.erase(std::string{one.name}); break;
+        case 1: tree.names.push_back({.name = "p/" + std::to_string(random.next())}); break;
+        case 2:
+          std::swap(one, tree.names[random.below(tree.names.size())]);
+          tree.places.clear();
+          break;
+        default: one.order = random.below(100'000);
+      }
+    }
+  };
+  for (int step = 0; step < 3'000; ++step) {
+    Tree& draft = stored_.draft();
+    ASSERT_EQ(draft.names, wanted_.names) << step;
+    change(draft);
+    ASSERT_EQ(stored_.encode(bytes_, draft), base::to_wire(draft)) << step;
+    if (random.below(2) == 0) {
+      wanted_ = draft;
+    }
+    for (std::uint64_t reads = random.below(3) + 1; reads > 0; --reads) {
+      change(wanted_);
+      Record next;
+      next.args = base::to_wire(wanted_);
+      (void)stored_.read(bytes_, next);
+      bytes_ = next.args;
+    }
+  }
 }
 
 TEST_F(StoredTreeTest, ReadsAnotherLayoutWhole) {
