@@ -89,6 +89,7 @@ class Trial {
             node.host<Unit>(fmt::format("kind{}/*", i), {}, &counts_, 0);
           }
           node.host<Unit>("pool", {.workers = 4}, &counts_, 0);
+          node.host<Unit>("pools/*", {.workers = 1}, &counts_, 0);
           for (const char* const pattern : {"group/*", "old/*", "new/*"}) {
             node.host<Unit>(pattern, {}, &counts_, 0);
           }
@@ -127,6 +128,22 @@ class Trial {
     measure(size_ + 1, counts_.stopped, [&] { node().stop("group"); });
     await(size_ + 1, counts_.started, start);
     measure(size_ + 1, counts_.stopped, [&] { (void)node().leave(); });
+  }
+
+  void pauses() {
+    constexpr int further = 100;
+    const Client client{cluster_.address(0)};
+    const auto pause = [&](int i) { (void)client.pause_pool(fmt::format("pools/{}", i)); };
+    ask_all<Ping>("pools", size_);
+    for (int i = 0; i < size_; ++i) {
+      pause(i + 1);
+    }
+    measure(further, [&] {
+      for (int i = 0; i < further; ++i) {
+        pause(0);
+        (void)client.resume_pool("pools/0");
+      }
+    });
   }
 
   void schedules() {
@@ -291,6 +308,7 @@ void measure_growth(const Arguments& arguments) {
       children("rest_for_one", {.strategy = Strategy::rest_for_one}, "group/0"),
       children("one_for_all", {.strategy = Strategy::one_for_all}, "group/0"),
       children("restarts_subtree", {.restarts_subtree = true}, "group"),
+      {"paused pools", 20, {"pause and resume another"}, &Trial::pauses},
       {"schedules", 10, {"set, run and remove one"}, &Trial::schedules},
       {"subscribers", 100, {"publish, for each subscriber", "subscribe"}, &Trial::subscribers},
       {"clients", 3, {"ask", "connect, ask and leave"}, &Trial::clients}};
