@@ -426,8 +426,9 @@ class Actor {
   }
 
   /// When the handler has ended, the fields and reminders leave the store, and the actor ends. The
-  /// next message finds it new. Its replies and deliveries still arrive. If the handler throws,
-  /// nothing is erased. Throws std::logic_error unless the class has TROUPE_STATE.
+  /// next message finds it new. Its replies and deliveries still arrive, and its answers to requests
+  /// with `once` stay for their retention. If the handler throws, nothing is erased. Throws
+  /// std::logic_error unless the class has TROUPE_STATE.
   void erase_state();
 
   /// `co_await saved()` continues when all changes so far are stored. What the actor sends waits by

@@ -54,6 +54,10 @@ std::size_t AnswerArchive::size() const {
   return runs_.empty() ? 0 : (runs_.size() - 1) * run_size + runs_.back().size;
 }
 
+std::int64_t AnswerArchive::expires_ms() const {
+  return runs_.empty() ? 0 : std::ranges::max(runs_, {}, &Run::expires_ms).expires_ms;
+}
+
 std::int64_t AnswerArchive::now_ms() const {
   return StoredAnswer::ms_of(context_.owner.clock().wall_now());
 }

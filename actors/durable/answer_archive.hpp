@@ -45,6 +45,8 @@ class AnswerArchive {
   [[nodiscard]] Found find(const std::string& id);
   [[nodiscard]] bool is_reading() const { return is_reading_; }
   [[nodiscard]] std::size_t size() const;
+  /// When the last answer expires. 0 if there is none.
+  [[nodiscard]] std::int64_t expires_ms() const;
 
   // For a commit. The first two must wait while it reads.
   /// Takes batch_size answers.

@@ -79,7 +79,7 @@ OnceAnswers::Found OnceAnswers::find(const std::string& id) {
   if (const auto number = numbers_.find(id); number != numbers_.end()) {
     return {.answer = answers_.at(number->second)};
   }
-  return archive_ && !context_.committer.is_erased() ? archive_->find(id) : Found{};
+  return archive_ ? archive_->find(id) : Found{};
 }
 
 std::vector<std::string> OnceAnswers::under_other_names(std::string_view id) const {
@@ -145,7 +145,7 @@ std::int64_t OnceAnswers::leave_time_of(const StoredAnswer& answer) const {
 
 void OnceAnswers::write(base::StateStore::State& save) {
   retire_older();
-  if (context_.committer.is_erased()) {
+  if (context_.committer.is_erased() && answers_.empty()) {
     if (archive_) {
       archive_->clear(save);
     }
@@ -234,18 +234,17 @@ void OnceAnswers::stop() {
 // An erased actor.
 
 base::WallTime OnceAnswers::kept_until() const {
-  std::int64_t until_ms = 0;
+  std::int64_t until_ms = archive_ ? archive_->expires_ms() : 0;
   for (const auto& [number, answer] : answers_) {
-    until_ms = std::max(until_ms, answer.kept_until_ms);
+    until_ms = std::max(until_ms, answer.expires_ms());
   }
   return answers_.empty() ? base::StateStore::never_due : StoredAnswer::time_of(until_ms);
 }
 
-void OnceAnswers::forget_unrepeatable() {
-  const std::int64_t now = now_ms();
-  for (auto next = answers_.begin(); next != answers_.end();) {
-    if (const StoredAnswer& answer = next++->second; answer.kept_until_ms <= now) {
-      take(answer.number);
+void OnceAnswers::forget_if_expired() {
+  if (kept_until() <= context_.owner.clock().wall_now()) {
+    while (!answers_.empty()) {
+      take(answers_.begin()->first);
     }
   }
 }

@@ -55,10 +55,10 @@ class OnceAnswers {
   [[nodiscard]] base::WallTime archive_time() const;
   [[nodiscard]] bool is_empty() const { return answers_.empty(); }
 
-  // For an erased actor, which keeps an answer only as long as Troupe may repeat the request.
-  /// When that is over for all. never_due if there is none.
+  // For an erased actor, which keeps its answers until the last one has expired (G15).
+  /// never_due if there is none.
   [[nodiscard]] base::WallTime kept_until() const;
-  void forget_unrepeatable();
+  void forget_if_expired();
 
  private:
   [[nodiscard]] static std::string entry_of(const StoredAnswer& answer);

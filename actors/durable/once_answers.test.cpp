@@ -83,14 +83,22 @@ TEST_P(OnceAnswersTest, AreBoundedAndSaySo) {
   EXPECT_NE(owner_.events.at(0).find("more than 2000 answers"), std::string::npos);
 }
 
-TEST_P(OnceAnswersTest, OfAnErasedActorStayOnlyUntilTheirDeadline) {
-  add(1'500);
-  add(1, 1min);
+TEST_P(OnceAnswersTest, OfAnErasedActorStayUntilTheLastOneHasExpired) {
+  add(300, 0s, 2h);
+  add(1'200, 1min, 1h);
   owner_.erased = true;
-  answers_.forget_unrepeatable();
-  commit();
-  EXPECT_TRUE(!has(0) && has(1'500));
-  EXPECT_EQ(owner_.disk.state.entries.size(), 1U);
+  const auto sweep_after = [this](base::Duration time) {
+    owner_.run_for(time);
+    answers_.forget_if_expired();
+    commit();
+  };
+  sweep_after(30min);
+  EXPECT_TRUE(has(0) && has(1'499));
+  sweep_after(89min);
+  EXPECT_TRUE(has(0));
+  sweep_after(2min);
+  EXPECT_TRUE(!has(0) && !has(1'499));
+  EXPECT_TRUE(owner_.disk.state.entries.empty());
 }
 
 INSTANTIATE_TEST_SUITE_P(Stores, OnceAnswersTest, ::testing::Bool());

@@ -145,7 +145,7 @@ void Sweeper::end() {
     not_before_ = context_.owner.clock().wall_now() + sweep_interval;
   }
   if (context_.committer.is_erased()) {
-    answers_.forget_unrepeatable();
+    answers_.forget_if_expired();
   }
   context_.committer.save_entries();
 }

@@ -179,6 +179,17 @@ TEST_F(StoredReplyToTest, ADeliveryWhoseAnswerIsErasedIsNotTakenForRefused) {
   EXPECT_THAT(steps_.reasons, ElementsAre(Undelivered::Reason::reply_dropped));
 }
 
+TEST_F(StoredReplyToTest, ARepeatGetsItsAnswerLongAfterTheStateWasErased) {
+  int runs = 0;
+  steps_.enter_later = [&](Booker& self, const std::string&, const StoredReplyTo<int>& asker) {
+    asker.send(++runs);
+    self.erase_state();
+  };
+  EXPECT_EQ(system_.ask(booker(), EnterLater{"1"}).value_or(-1), 1);
+  system_.advance(23h);
+  EXPECT_EQ(system_.ask(booker(), EnterLater{"1"}).value_or(-1), 1);
+}
+
 TEST_F(StoredReplyToTest, ACancelComesTooLate) {
   deliver();
   EXPECT_TRUE(act([](Booker& self) { self.cancel<EnterLater>("k"); }, "bob").ok());

@@ -20,6 +20,7 @@ struct Place {
   Id time_ms = 0;     ///< of the job, and of the reminder
   JobEnd end = JobEnd::replies;
   static constexpr auto once = &Place::id;
+  static constexpr auto once_retention = std::chrono::seconds{1};  // so an erased order leaves soon
   TROUPE_MESSAGE(Place, id, maker, time_ms, end)
 };
 /// Has "archive/1" write what is filed into the history.
