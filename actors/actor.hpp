@@ -133,6 +133,8 @@ struct ActorType {
   bool passes_jobs_on = false;
   /// on_start() sets its timers and subscriptions again, so they do not keep it on its node.
   bool restores_on_start = false;
+  /// It gets Undelivered::Reason::reply_dropped from a receiver with state too.
+  bool handles_reply_dropped = false;
   bool takes_job_context = false;  ///< one of its handlers does
   /// How long a drain waits for a coroutine that writes a Stream, which may have no end.
   base::Duration stream_drain_time = stream_drain_time_default;

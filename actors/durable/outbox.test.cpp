@@ -111,6 +111,7 @@ TEST_P(AnyOutboxEntry, WhoseNoticeThrowsPausesAndIsNamed) {
 
 TEST_P(AnyOutboxEntry, WhoseNoticesAlwaysThrowCanBeRecalled) {
   owner.wants_replies = true;
+  owner.knows_reply_dropped = !GetParam();
   owner.throwing = "Replied";
   send();
   end_attempt(RunReport::State::replied);

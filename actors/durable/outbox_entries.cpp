@@ -25,6 +25,10 @@ base::TraceContext trace_of_notice(base::TraceContext trace) {
   return ++trace.depth < notice_depth_max ? trace : base::TraceContext{};
 }
 
+bool is_recalled_by_operator(const OutboxEntry& entry) {
+  return entry.content.is_recalled && !entry.is_cancelled_by_sender;
+}
+
 constexpr WorkOutcome outcome_of(Undelivered::Reason reason) {
   switch (reason) {
     case Undelivered::Reason::refused: return WorkOutcome::refused;
@@ -268,15 +272,7 @@ OutboxEntries::Told OutboxEntries::tell(OutboxItem& item, const OutboxEntry& ent
                                         DeliveryEnd ending) {
   outcome_ = ending.is_reply ? WorkOutcome::reply_dropped : outcome_of(ending.reason);
   if (entry.notice.recalled == Notice::undelivered) {
-    const std::string why = "an operator has recalled its notice, because " + entry.notice.reason;
-    base::log(base::LogLevel::warn, "actors", "'{}' drops a message to '{}': {}", owner_.label(),
-              receiver_key(entry.to), why);
-    owner_.dead_letter(
-        entry.to, stored_message(entry.content.type_id, entry.content.shape, entry.content.body),
-        {AskError::Kind::may_have_run, base::Outcome::cancelled, why});
-    ended_ = &item;
-    notice_ = Notice::none;
-    return Told::yes;
+    return drop(item, entry, "an operator has recalled its notice, because " + entry.notice.reason);
   }
   if (!owner_.has_object()) {
     owner_.wake_up();
@@ -305,21 +301,43 @@ OutboxEntries::Told OutboxEntries::tell(OutboxItem& item, const OutboxEntry& ent
     }
   }
   notice_ = Notice::undelivered;
+  ending.reason = ending.is_reply ? Undelivered::Reason::reply_dropped : ending.reason;
+  // A sender that does not know this reason would refund money that has arrived (G15).
+  if (ending.reason == Undelivered::Reason::reply_dropped && !entry.is_job &&
+      entry.terms.tag == 0 && !owner_.handles_reply_dropped()) {
+    return is_recalled_by_operator(entry) || entry.notice.recalled != Notice::none
+               ? drop(item, entry, why)
+               : await_program(why +
+                               ". Recall it, or let the handler of Undelivered check for the "
+                               "reason reply_dropped, and declare `static constexpr bool "
+                               "handles_reply_dropped = true;` in its class");
+  }
   if (is_of_unknown_type(entry)) {
     return await_program("it has come back, but this program has no such message any more. " +
                          advice_for_missing_message(entry.type));
   }
   why = cut_reason(why);
-  ending.reason = ending.is_reply ? Undelivered::Reason::reply_dropped : ending.reason;
   owner_.tell_undelivered(entry, ending);
+  return Told::yes;
+}
+
+/// Ends the entry without a notice.
+OutboxEntries::Told OutboxEntries::drop(OutboxItem& item, const OutboxEntry& entry,
+                                        const std::string& why) {
+  base::log(base::LogLevel::warn, "actors", "'{}' drops a message to '{}': {}", owner_.label(),
+            receiver_key(entry.to), why);
+  owner_.dead_letter(entry.to,
+                     stored_message(entry.content.type_id, entry.content.shape, entry.content.body),
+                     {AskError::Kind::may_have_run, base::Outcome::cancelled, why});
+  ended_ = &item;
+  notice_ = Notice::none;
   return Told::yes;
 }
 
 /// The handler of Undelivered would not recognise it, and so not undo what its sender has done
 /// (G19). An operator recalls such a message to get rid of it.
 bool OutboxEntries::is_of_unknown_type(const OutboxEntry& entry) const {
-  const bool is_recalled_by_operator = entry.content.is_recalled && !entry.is_cancelled_by_sender;
-  return entry.content.is_expected && entry.terms.tag == 0 && !is_recalled_by_operator &&
+  return entry.content.is_expected && entry.terms.tag == 0 && !is_recalled_by_operator(entry) &&
          owner_.hosts_message(entry.to.address().name, entry.content.type_id) == false;
 }
 

@@ -48,5 +48,32 @@ TEST(OutboxEntries, ARecallBeforeAnyNoticeHasFailedLeavesTheReply) {
   EXPECT_EQ(owner.notices, (std::vector<std::string>{"Replied", "Replied"}));
 }
 
+TEST(OutboxEntries, AHandledDeliveryWhoseReplyIsDroppedWaitsAndNeverComesBack) {
+  testing::FakeOwner owner;
+  OutboxEntries entries{owner.context()};
+  ASSERT_TRUE(entries.load(OutboxEntry{.to = owner.find("b")}.bytes()).ok());
+  OutboxItem& item = entries.items().begin()->second;
+  const DeliveryEnd dropped{.why = "erased", .reason = Undelivered::Reason::reply_dropped};
+  EXPECT_EQ(entries.end(item, dropped), OutboxEntries::Told::needs_program);
+  EXPECT_NE(owner.events.at(0).find("handles_reply_dropped"), std::string::npos);
+  entries.recall(item, Recaller::operator_recall);
+  EXPECT_EQ(entries.end(item, dropped), OutboxEntries::Told::yes);
+  EXPECT_TRUE(owner.notices.empty());
+  EXPECT_EQ(owner.dead_letters.size(), 1U);
+}
+
+TEST(OutboxEntries, ARecalledReplyIsNotToldAsUndelivered) {
+  testing::FakeOwner owner;
+  OutboxEntries entries{owner.context()};
+  ASSERT_TRUE(entries.load(OutboxEntry{.to = owner.find("b")}.bytes()).ok());
+  OutboxItem& item = entries.items().begin()->second;
+  EXPECT_EQ(entries.end(item, {.is_reply = true}), OutboxEntries::Told::yes);
+  EXPECT_EQ(entries.roll_back("a bug"), &item);
+  entries.recall(item, Recaller::operator_recall);
+  EXPECT_EQ(entries.end(item, {.is_reply = true}), OutboxEntries::Told::yes);
+  EXPECT_EQ(owner.notices, std::vector<std::string>{"Replied"});
+  EXPECT_EQ(owner.dead_letters.size(), 1U);
+}
+
 }  // namespace
 }  // namespace troupe::actors

@@ -137,8 +137,11 @@ struct UrgentDelivery {
 };
 
 /// The notice that a message of Actor::deliver() was refused or given up:
-/// `void on(const Undelivered&)`. A receiver with state is as it was before, unless the reason is
-/// reply_dropped. A job may have run, in part or whole.
+/// `void on(const Undelivered&)`. A receiver with state is as it was before. A job may have run, in
+/// part or whole.
+///
+/// A delivery whose reply is dropped waits for an operator. Only a class with `static constexpr bool
+/// handles_reply_dropped = true` gets this notice for it, although the receiver has changed.
 class Undelivered {
  public:
   enum class Reason : std::uint8_t {

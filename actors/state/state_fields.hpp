@@ -327,6 +327,11 @@ struct StateOf {
     return requires { requires std::bool_constant<A::restores_on_start>::value; };
   }
 
+  template <class A>
+  static constexpr bool handles_reply_dropped() {
+    return requires { requires std::bool_constant<A::handles_reply_dropped>::value; };
+  }
+
   /// Null if the class has no TROUPE_STATE.
   template <class A>
   static const StateFields* fields() {

@@ -43,12 +43,8 @@ class Account : public troupe::Actor {
   }
   void on(const troupe::Undelivered& u) {
     const Deposit deposit = u.message<Deposit>().value();
-    if (u.reason == troupe::Undelivered::Reason::reply_dropped) {
-      askers_[deposit.transfer].send(cents_);  // the money has arrived
-    } else {
-      cents_ += deposit.cents;
-      askers_[deposit.transfer].refuse(u.why);
-    }
+    cents_ += deposit.cents;
+    askers_[deposit.transfer].refuse(u.why);
     askers_.erase(deposit.transfer);
   }
   void on(const Close&) { is_closed_ = true; }

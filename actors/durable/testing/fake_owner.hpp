@@ -239,6 +239,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
     tell("Replied");
     return {};
   }
+  [[nodiscard]] bool handles_reply_dropped() const override { return knows_reply_dropped; }
   void tell_undelivered(const OutboxEntry&, const DeliveryEnd& end) override {
     reasons.push_back(end.reason);
     tell("Undelivered: " + end.why);
@@ -298,6 +299,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   int turns_awaited = 0;
   int finds = 0;
   bool wants_replies = false;
+  bool knows_reply_dropped = false;
   bool erased = false;
   bool is_store_slow = false;  ///< call_when_stored() waits for the first step after that
 

@@ -58,6 +58,7 @@ struct Steps {
 
 struct Booker : Actor {
   using Protocol = actors::Protocol<Act, Enter, EnterByReply, EnterLater, Credit>;
+  static constexpr bool handles_reply_dropped = true;
   using Actor::cancel, Actor::delay, Actor::deliver, Actor::erase_state, Actor::remind,
       Actor::saved, Actor::stash, Actor::stop, Actor::unstash_all, Actor::watch, Actor::pipe,
       Actor::cell;
