@@ -87,8 +87,7 @@ class CircuitBreaker {
       co_return AskError{AskError::Kind::not_run, base::Outcome::refused,
                          "the circuit breaker is open"};
     }
-    auto asked = ref.ask(std::move(message), timeout);
-    AskResult<ReplyOf<M>> result = co_await asked;
+    AskResult<ReplyOf<M>> result = co_await ref.ask(std::move(message), timeout);
     if (result.ok() || result.error().kind == AskError::Kind::refusal) {
       succeeded(*permit);
     } else {

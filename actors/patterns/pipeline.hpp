@@ -269,39 +269,32 @@ class StageActor final : public Actor {
 
  private:
   Task<bool> plain_step(F& function) {
-    auto receiving = stage_->in.receive();
-    std::optional<In> value = co_await receiving;
+    std::optional<In> value = co_await stage_->in.receive();
     if (!value) {
       co_return false;
     }
-    auto calling = call_stage(function, std::move(*value));
-    std::optional<Out> result = co_await std::move(calling);
-    Task<bool> sending = send(std::move(result));
-    co_return co_await std::move(sending);
+    std::optional<Out> result = co_await call_stage(function, std::move(*value));
+    co_return co_await send(std::move(result));
   }
 
   Task<bool> ordered_step(F& function) {
-    auto numbering = stage_->next_number.receive();
-    const std::optional<std::uint64_t> number = co_await numbering;
+    const std::optional<std::uint64_t> number = co_await stage_->next_number.receive();
     if (!number) {
       co_return false;
     }
-    auto receiving = stage_->in.receive();
-    std::optional<In> value = co_await receiving;
+    std::optional<In> value = co_await stage_->in.receive();
     if (!value) {
       stage_->next_number.close();
       co_return false;
     }
     (void)stage_->next_number.try_send(*number + 1);
-    auto calling = call_stage(function, std::move(*value));
-    std::optional<Out> result = co_await std::move(calling);
+    std::optional<Out> result = co_await call_stage(function, std::move(*value));
     auto waiting = stage_->turns[*number % stage_->options.workers].receive();
     const std::optional<bool> turn = co_await waiting;
     if (!turn) {
       co_return false;
     }
-    Task<bool> sending = send(std::move(result));
-    const bool is_sent = co_await std::move(sending);
+    const bool is_sent = co_await send(std::move(result));
     (void)stage_->turns[(*number + 1) % stage_->options.workers].try_send(true);
     co_return is_sent;
   }
@@ -310,8 +303,7 @@ class StageActor final : public Actor {
     if (!result) {
       co_return true;
     }
-    auto sending = stage_->out.send(std::move(*result));
-    co_return co_await sending;
+    co_return co_await stage_->out.send(std::move(*result));
   }
 
   std::shared_ptr<Presence> presence_;
@@ -333,13 +325,11 @@ class SourceActor final : public Actor {
     try {
       bool goes_on = true;
       while (goes_on && !stage_->state->is_failed()) {
-        auto calling = call_stage(stage_->function);
-        std::optional<T> value = co_await std::move(calling);
+        std::optional<T> value = co_await call_stage(stage_->function);
         if (!value) {
           break;
         }
-        auto sending = stage_->out.send(std::move(*value));
-        goes_on = co_await sending;
+        goes_on = co_await stage_->out.send(std::move(*value));
       }
     } catch (...) {
       stage_->state->fail_by_exception(stage_->options.name);
@@ -384,13 +374,11 @@ class SinkActor final : public Actor {
     PipelineState& state = *worker_->report->state;
     try {
       while (!state.is_failed()) {
-        auto receiving = in_.receive();
-        std::optional<T> value = co_await receiving;
+        std::optional<T> value = co_await in_.receive();
         if (!value) {
           break;
         }
-        Task<> calling = call_sink(worker_->function, std::move(*value));
-        co_await std::move(calling);
+        co_await call_sink(worker_->function, std::move(*value));
         worker_->report->count.fetch_add(1, std::memory_order_relaxed);
       }
     } catch (...) {

@@ -162,8 +162,7 @@ Task<> Member::ask_one() {
   if (world_.places[place_].spawn.own_thread && world_.has_threads()) {
     question.end(world_.at(to).ask(query, timeout).get());
   } else {
-    auto asked = world_.at(to).ask(query, timeout);
-    question.end(co_await asked);
+    question.end(co_await world_.at(to).ask(query, timeout));
   }
 }
 
@@ -176,12 +175,10 @@ Task<> Member::ask_several() {
     asks.push_back(world_.at(to).ask(Query{stamp_for(to), questions.back()->number()}, 20ms));
   }
   if (random().chance(0.5)) {
-    auto first = first_of(std::move(asks));
-    const auto reply = co_await std::move(first);
+    const auto reply = co_await first_of(std::move(asks));
     questions[reply.index]->end(reply.result);
   } else {
-    auto all = gather(std::move(asks));
-    const auto replies = co_await std::move(all);
+    const auto replies = co_await gather(std::move(asks));
     for (std::size_t i = 0; i < replies.size(); ++i) {
       questions[i]->end(replies[i]);
     }
@@ -194,8 +191,7 @@ Task<> Member::send_one() {
   if (world_.places[place_].is_reentrant) {
     work.stamp.number = 0;  // messages that it sends while this one waits arrive first
   }
-  auto sending = world_.at(to).send(work, draw_timeout(random()));
-  (void)co_await sending;
+  (void)co_await world_.at(to).send(work, draw_timeout(random()));
 }
 
 }  // namespace troupe::actors::stress

@@ -28,16 +28,13 @@ actors::Task<control::WorkChanged> BatchChanges::change(ScanWork& request) const
   const base::TimePoint start = now();
   const base::Duration time_max = 3 * quarter_of_wait(request);
   // These first, because the search for idle batches may pass over very many finished ones.
-  auto changing = change_busy(request, result);
-  co_await std::move(changing);
+  co_await change_busy(request, result);
   const WorkDesk::View view = desk_.view();
   if (view.has_store && request.ends_batches) {
     const WorkSelection others{request, system_.clock().wall_now()};
     const StoredBatches batches{StoredValues{system_, view.store, start + time_max}};
-    auto selecting = batches.select_by_name(others);
-    const StoredBatches::Selection selected = co_await std::move(selecting);
-    auto ordering = order(selected, request, result);
-    co_await std::move(ordering);
+    const StoredBatches::Selection selected = co_await batches.select_by_name(others);
+    co_await order(selected, request, result);
   }
   request.wait_ms -=
       static_cast<std::uint32_t>(std::min(now() - start, time_max) / milliseconds{1});
@@ -45,10 +42,8 @@ actors::Task<control::WorkChanged> BatchChanges::change(ScanWork& request) const
 }
 
 actors::Task<> BatchChanges::change_busy(ScanWork& request, control::WorkChanged& result) const {
-  auto selecting = select(request);
-  const StoredBatches::Selection selected = co_await std::move(selecting);
-  auto ordering = order(selected, request, result);
-  co_await std::move(ordering);
+  const StoredBatches::Selection selected = co_await select(request);
+  co_await order(selected, request, result);
 }
 
 actors::Task<StoredBatches::Selection> BatchChanges::select(const ScanWork& request) const {
@@ -58,8 +53,7 @@ actors::Task<StoredBatches::Selection> BatchChanges::select(const ScanWork& requ
   if (view.has_store && selection.wants_backoff_jobs()) {
     const base::TimePoint deadline = now() + quarter_of_wait(request);
     const StoredBatches batches{StoredValues{system_, view.store, deadline}};
-    auto selecting = batches.select_due(selection.busy_batches_due(), selection);
-    selected = co_await std::move(selecting);
+    selected = co_await batches.select_due(selection.busy_batches_due(), selection);
   }
   co_return selected;
 }
@@ -143,8 +137,7 @@ actors::Task<> BatchChanges::set_fence(FenceBatches fence) const {
 /// Of the batches that the request skips.
 actors::Task<std::size_t> BatchChanges::count_stopping_jobs(const ScanWork& request) const {
   const control::RunningJobs question{{}, control::work_rows_max};
-  auto asking = ask_node(desk_.view().own_control, question);
-  const auto told = co_await std::move(asking);
+  const auto told = co_await ask_node(desk_.view().own_control, question);
   const control::RunningJobsReply running = told.value_or({});
   std::set<std::string> stopping;
   for (const control::RunningJob& run : running.jobs) {
@@ -171,8 +164,7 @@ actors::Task<> BatchChanges::cancel_late_batches(ScanWork request, base::TimePoi
     ScanWork again = request;
     again.wait_ms = static_cast<std::uint32_t>((deadline - now()) / milliseconds{1});
     control::WorkChanged more;
-    auto cancelling = change_busy(again, more);
-    co_await std::move(cancelling);
+    co_await change_busy(again, more);
     changed.matched += more.changed;
     changed.changed += more.changed;
     changed.jobs += more.changed;
@@ -185,8 +177,7 @@ actors::Task<> BatchChanges::cancel_late_batches(ScanWork request, base::TimePoi
     if (!has_heard && now() >= patient_until && more.batches.empty() &&
         more.matched <= control::work_rows_max) {
       // A command may have minutes of grace, in which its submits are refused.
-      auto counting = count_stopping_jobs(again);
-      const std::size_t stopping = co_await std::move(counting);
+      const std::size_t stopping = co_await count_stopping_jobs(again);
       has_heard = stopping >= more.matched;
     }
     // Twice, because a submit of the last job may have been on its way.

@@ -59,8 +59,7 @@ actors::Task<base::Result<BlockingCause>> find_blocking_cause(
     const StoredValues& store, std::string id, std::map<std::string, BlockingCause>& known) {
   std::vector<std::string> chain;
   while (!known.contains(id)) {
-    auto reading = store.batch(id);
-    const auto batch = co_await std::move(reading);
+    const auto batch = co_await store.batch(id);
     if (is_store_fault(batch)) {
       co_return batch.error();
     }
@@ -84,8 +83,7 @@ actors::Task<base::Result<void>> fill_blocked_page(const StoredValues& store,
   const MarkWalk walk{store, request.receiver, base::JobState::behind_failure};
   std::map<std::string, BlockingCause> causes;
   for (;;) {
-    auto walking = walk.read(position, request.limit + 1);
-    const auto marks = co_await std::move(walking);
+    const auto marks = co_await walk.read(position, request.limit + 1);
     if (!marks.ok() || marks->empty()) {
       co_return marks.ok() ? base::Result<void>{} : marks.error();
     }
@@ -94,8 +92,7 @@ actors::Task<base::Result<void>> fill_blocked_page(const StoredValues& store,
         page.next = cursor_text(base::to_wire(position));
         co_return base::Result<void>{};
       }
-      auto reading = store.batch(found.batch());
-      const auto batch = co_await std::move(reading);
+      const auto batch = co_await store.batch(found.batch());
       if (is_store_fault(batch)) {
         co_return batch.error();
       }
@@ -103,8 +100,7 @@ actors::Task<base::Result<void>> fill_blocked_page(const StoredValues& store,
         page.unknown.push_back("the batch '" + found.batch() + "': " + fault_of_stage(batch));
       } else if (batch.ok() && batch->is_behind_failure() &&
                  is_wanted_receiver(request.receiver, batch->status.to, true)) {
-        auto finding = find_blocking_cause(store, stage_in_the_way(*batch), causes);
-        const auto cause = co_await std::move(finding);
+        const auto cause = co_await find_blocking_cause(store, stage_in_the_way(*batch), causes);
         if (!cause.ok()) {
           co_return cause.error();
         }

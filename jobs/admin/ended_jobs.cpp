@@ -132,8 +132,7 @@ std::vector<actors::FailureNote::Shelf> EndedJobsPage::shelves(bool for_totals) 
 actors::Task<control::EndedJobs> EndedJobsPage::read() {
   base::Result<void> counted;
   if (request_.with_totals) {
-    auto counting = count_failures();
-    counted = co_await std::move(counting);
+    counted = co_await count_failures();
     page_.failures = std::move(tally_.groups);
     page_.failures.resize(std::min(page_.failures.size(), ended_groups_shown));
   }
@@ -166,13 +165,11 @@ actors::Task<control::EndedJobs> EndedJobsPage::read() {
 
 EndedJobsPage::Step EndedJobsPage::read_open_batches() {
   if (!filter_.batch.empty()) {
-    auto reading = store_.batch(filter_.batch);
-    auto batch = co_await std::move(reading);
+    auto batch = co_await store_.batch(filter_.batch);
     if (!batch.ok()) {
       co_return batch.error();
     }
-    auto listing = list_batch(filter_.batch, std::move(batch).value());
-    auto listed = co_await std::move(listing);
+    auto listed = co_await list_batch(filter_.batch, std::move(batch).value());
     if (listed.ok() && !cursor_.within) {
       cursor_ = {};
     }
@@ -190,8 +187,7 @@ EndedJobsPage::Step EndedJobsPage::read_open_batches() {
     if (skips_open_ || id < cursor_.key || (id == cursor_.key && !cursor_.within)) {
       continue;
     }
-    auto reading = read_batch(id, id, false);
-    auto listed = co_await std::move(reading);
+    auto listed = co_await read_batch(id, id, false);
     if (!listed.ok() || is_full()) {
       co_return listed;
     }
@@ -206,8 +202,7 @@ EndedJobsPage::Step EndedJobsPage::read_histories() {
       cursor_.within ? cursor_.key.substr(0, cursor_.key.size() - 1) + '!' : cursor_.key;
   const StoredHistories::Query query{filter_.receiver, shelves(false), after,
                                      std::max(limit_, notes_a_read_min)};
-  auto reading = histories_.read(query);
-  const auto page = co_await std::move(reading);
+  const auto page = co_await histories_.read(query);
   if (!page.ok()) {
     co_return page.error();
   }
@@ -229,8 +224,7 @@ EndedJobsPage::Step EndedJobsPage::read_histories() {
       continue;
     }
     if (note.content.is_of_batch()) {
-      auto listing = read_batch(note.order, note.content.id, true);
-      if (auto listed = co_await std::move(listing); !listed.ok()) {
+      if (auto listed = co_await read_batch(note.order, note.content.id, true); !listed.ok()) {
         co_return listed;
       }
     } else {
@@ -253,8 +247,7 @@ EndedJobsPage::Step EndedJobsPage::read_histories() {
 EndedJobsPage::Step EndedJobsPage::read_noted_ids(std::string pool) {
   const StoredHistories::Query query{
       pool, {actors::FailureNote::Shelf::failed_batches}, {}, actors::FailureNote::shelf_notes_max};
-  auto reading = histories_.read(query);
-  const auto page = co_await std::move(reading);
+  const auto page = co_await histories_.read(query);
   if (!page.ok()) {
     co_return page.error();
   }
@@ -271,12 +264,10 @@ EndedJobsPage::Step EndedJobsPage::read_marks() {
   auto position = cursor_in<MarkWalk::Position>(cursor_.key);
   if (cursor_.within) {
     const MarkWalk::Found begun{{position.key, position.sender}, {}};
-    auto reading = read_batch(cursor_.key, begun.batch(), false);
-    co_return co_await std::move(reading);
+    co_return co_await read_batch(cursor_.key, begun.batch(), false);
   }
   const MarkWalk walk{store_, filter_.receiver, base::JobState::failed};
-  auto walking = walk.read(position, failed_marks_a_read);
-  const auto marks = co_await std::move(walking);
+  const auto marks = co_await walk.read(position, failed_marks_a_read);
   if (!marks.ok()) {
     co_return marks.error();
   }
@@ -285,8 +276,7 @@ EndedJobsPage::Step EndedJobsPage::read_marks() {
     co_return base::Result<void>{};
   }
   if (const std::string& pool = marks->front().mark.pool; pool != noted_pool_) {
-    auto noting = read_noted_ids(pool);
-    if (auto noted = co_await std::move(noting); !noted.ok()) {
+    if (auto noted = co_await read_noted_ids(pool); !noted.ok()) {
       co_return noted;
     }
   }
@@ -297,8 +287,7 @@ EndedJobsPage::Step EndedJobsPage::read_marks() {
       ids.push_back(found.batch());
     }
   }
-  auto reading = batches_.fields(std::move(ids));
-  auto batches = co_await std::move(reading);
+  auto batches = co_await batches_.fields(std::move(ids));
   if (!batches.ok()) {
     co_return batches.error();
   }
@@ -340,16 +329,14 @@ void EndedJobsPage::take_job(const actors::FailureNote& note) {
 
 EndedJobsPage::Step EndedJobsPage::read_all_batches() {
   if (cursor_.within) {
-    auto reading = read_batch(cursor_.key, cursor_.key, false);
-    co_return co_await std::move(reading);
+    co_return co_await read_batch(cursor_.key, cursor_.key, false);
   }
   const std::string prefix = control::batch_prefix;
   const base::StateStore::PageQuery query{
       .prefix = is_batch_name(filter_.sender_prefix()) ? filter_.sender_prefix() : prefix,
       .after = cursor_.key.empty() ? "" : prefix + cursor_.key,
       .with_fields = true};
-  auto listing = store_.page(query);
-  const auto page = co_await std::move(listing);
+  const auto page = co_await store_.page(query);
   if (!page.ok()) {
     co_return page.error();
   }
@@ -368,8 +355,7 @@ EndedJobsPage::Step EndedJobsPage::read_all_batches() {
 }
 
 EndedJobsPage::Step EndedJobsPage::read_batch(std::string key, std::string id, bool is_noted) {
-  auto reading = store_.batch(id);
-  auto batch = co_await std::move(reading);
+  auto batch = co_await store_.batch(id);
   if (!batch.ok() && batch.error().code == base::Errc::malformed) {
     page_.unknown.push_back("the batch '" + id + "' cannot be read: " + batch.error().context);
   } else if (!batch.ok() && batch.error().code != base::Errc::not_found) {
@@ -380,8 +366,7 @@ EndedJobsPage::Step EndedJobsPage::read_batch(std::string key, std::string id, b
     cursor_ = {cursor_.source, std::move(key)};
     co_return base::Result<void>{};
   }
-  auto listing = list_batch(std::move(key), std::move(batch).value());
-  co_return co_await std::move(listing);
+  co_return co_await list_batch(std::move(key), std::move(batch).value());
 }
 
 EndedJobsPage::Step EndedJobsPage::list_batch(std::string key, BatchFields batch) {
@@ -392,8 +377,7 @@ EndedJobsPage::Step EndedJobsPage::list_batch(std::string key, BatchFields batch
     co_return base::Result<void>{};
   }
   JobListing listing{std::move(batch), filter_, from, limit_ - page_.jobs.size()};
-  auto serving = store_.serve(id, listing);
-  auto served = co_await std::move(serving);
+  auto served = co_await store_.serve(id, listing);
   std::ranges::move(listing.take_jobs(), std::back_inserter(page_.jobs));
   cursor_ = {cursor_.source, std::move(key), listing.next()};
   if (!served.ok() &&
@@ -415,8 +399,7 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
   auto listing = batches_.busy_ids({}, false, sampled_batches_max + 1);
   auto ids = co_await std::move(listing);
   const StoredHistories::Query query{filter_.receiver, shelves(true), {}, counted_notes_max};
-  auto reading = histories_.read(query);
-  const auto page = co_await std::move(reading);
+  const auto page = co_await histories_.read(query);
   if (!ids.ok() || !page.ok()) {
     co_return ids.ok() ? page.error() : ids.error();
   }
@@ -462,15 +445,13 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
     page_.omitted.emplace_back(
         "the failures are grouped for a sample of the batches and jobs only");
   }
-  auto counting = count_batches(std::move(ids).value());
-  co_return co_await std::move(counting);
+  co_return co_await count_batches(std::move(ids).value());
 }
 
 EndedJobsPage::Step EndedJobsPage::count_batches(std::vector<std::string> ids) {
   std::set<std::string> known;
   std::erase_if(ids, [&known](const std::string& id) { return !known.insert(id).second; });
-  auto reading = batches_.fields(ids);
-  const auto batches = co_await std::move(reading);
+  const auto batches = co_await batches_.fields(ids);
   if (!batches.ok()) {
     co_return batches.error();
   }

@@ -114,8 +114,7 @@ void FailedJobsStep::note_seen(std::uint64_t jobs, bool ends_batch) {
 
 actors::Task<control::FailedJobsSteered> FailedJobsStep::run() {
   if (request_.after.empty() && !is_done_) {
-    auto counting = count_total();
-    co_await std::move(counting);
+    co_await count_total();
   }
   const base::Bytes start = base::to_wire(cursor_);
   base::Result<void> taken;
@@ -123,8 +122,7 @@ actors::Task<control::FailedJobsSteered> FailedJobsStep::run() {
        is_first = false) {
     auto taking = cursor_.batch.id.empty() ? take_marks() : go_on_with_batch();
     taken = co_await std::move(taking);
-    auto awaiting = await_commands();
-    co_await std::move(awaiting);
+    co_await await_commands();
   }
   const base::Bytes end = base::to_wire(cursor_);
   if (!taken.ok() && end == start) {
@@ -150,8 +148,7 @@ actors::Task<> FailedJobsStep::count_total() {
   const std::string& pool = request_.receiver;
   const control::WorkLoad question{
       .receiver = pool.ends_with('*') ? pool : actors::WorkCounters::group_of(pool, true)};
-  auto asking = ask_node(control_, question);
-  const auto told = co_await std::move(asking);
+  const auto told = co_await ask_node(control_, question);
   const control::WorkLoadReply load = told.value_or({});
   for (const control::ReceiverLoad& row : load.receivers) {
     cursor_.counts.total += row.failed;
@@ -159,8 +156,7 @@ actors::Task<> FailedJobsStep::count_total() {
   const StoredHistories histories{values_};
   const StoredHistories::Query query{
       pool, {actors::FailureNote::Shelf::failed_jobs}, {}, actors::FailureNote::shelf_notes_max};
-  auto reading = histories.read(query);
-  const auto page = co_await std::move(reading);
+  const auto page = co_await histories.read(query);
   const auto is_listed = [&](const StoredHistories::Note& note) {
     return is_wanted_receiver(pool, note.content.receiver, true) &&
            is_selected_end(filter_, status_of(note.content));
@@ -173,8 +169,7 @@ actors::Task<> FailedJobsStep::count_total() {
 
 FailedJobsStep::Step FailedJobsStep::take_marks() {
   const MarkWalk walk{values_, request_.receiver, base::JobState::failed};
-  auto walking = walk.read(cursor_.position, failed_batches_at_once);
-  const auto marks = co_await std::move(walking);
+  const auto marks = co_await walk.read(cursor_.position, failed_batches_at_once);
   if (!marks.ok()) {
     co_return marks.error();
   }
@@ -185,8 +180,7 @@ FailedJobsStep::Step FailedJobsStep::take_marks() {
       ids.push_back(found.batch());
     }
   }
-  auto reading = batches_.fields(std::move(ids));
-  const auto batches = co_await std::move(reading);
+  const auto batches = co_await batches_.fields(std::move(ids));
   if (!batches.ok()) {
     co_return batches.error();
   }
@@ -207,8 +201,7 @@ FailedJobsStep::Step FailedJobsStep::take_marks() {
         batch != batches->end() && batch->second.ok() && batch->second->status.open() > 0;
     cursor_.position.pass(found, is_open || (is_begun && found.mark.count > 1));
     if (is_begun) {
-      auto going_on = go_on_with_batch();
-      auto gone_on = co_await std::move(going_on);
+      auto gone_on = co_await go_on_with_batch();
       if (!gone_on.ok() || !cursor_.batch.id.empty() || !has_time()) {
         co_return gone_on;
       }
@@ -264,12 +257,10 @@ FailedJobsStep::Step FailedJobsStep::go_on_with_batch() {
     refuse_cursor();  // it is that of a retry
   }
   if (cursor_.batch.sifts_until > 0) {
-    auto sifting = sift();
-    co_await std::move(sifting);
+    co_await sift();
     co_return base::Result<void>{};
   }
-  auto retrying = retry_listed_jobs();
-  auto retried = co_await std::move(retrying);
+  auto retried = co_await retry_listed_jobs();
   if (retried.ok() || (retried.error().code != base::Errc::malformed &&
                        retried.error().code != base::Errc::not_found)) {
     co_return retried;
@@ -284,15 +275,13 @@ FailedJobsStep::Step FailedJobsStep::go_on_with_batch() {
 
 FailedJobsStep::Step FailedJobsStep::retry_listed_jobs() {
   BegunBatch& begun = cursor_.batch;
-  auto reading = values_.batch(begun.id);
-  const auto batch = co_await std::move(reading);
+  const auto batch = co_await values_.batch(begun.id);
   if (!batch.ok()) {
     co_return batch.error();
   }
   JobListing listing{*batch, filter_, begun.from,
                      request_.is_dry_run ? failed_step_jobs : single_retries_max + 1};
-  auto serving = values_.serve(begun.id, listing);
-  auto served = co_await std::move(serving);
+  auto served = co_await values_.serve(begun.id, listing);
   const std::vector<control::JobStatus> jobs = listing.take_jobs();
   const std::size_t steered = batch->trouble ? batch->trouble->retried.size() : 0;
   if (!request_.is_dry_run &&

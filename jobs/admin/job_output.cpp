@@ -89,8 +89,7 @@ actors::Task<control::JobOutput> gather_output(std::vector<WorkDesk::Peer> peers
         at != cursor.nodes.end() ? at->second.place : actors::OutputPlace{}};
     asked.push_back(ask_node(peer.control, question));
   }
-  auto gathering = actors::gather(std::move(asked));
-  auto answers = co_await std::move(gathering);
+  auto answers = co_await actors::gather(std::move(asked));
 
   control::JobOutput output{.state = job.id.empty() ? "ended" : job.state};
   OutputCursor::RunsByNode runs;

@@ -78,8 +78,7 @@ actors::Task<> add_later_stages(const StoredValues& store, control::WorkChanged&
         plan.later_stages.push_back({id, batch->status.to, batch->status.open(), std::move(cause)});
       }
       FollowerSearch search{std::move(batch).value(), followers};
-      auto serving = store.serve(id, search);
-      if (const auto served = co_await std::move(serving); !served.ok()) {
+      if (const auto served = co_await store.serve(id, search); !served.ok()) {
         note_gap(served.error());
         co_return;
       }

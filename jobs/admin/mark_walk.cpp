@@ -77,8 +77,7 @@ actors::Task<base::Result<std::vector<MarkWalk::Found>>> MarkWalk::read(
     const bool seeks_pool = position.key <= stem || position.key.ends_with(behind_mark_states);
     const base::MarkQuery query{.after = {std::max(position.key, stem), position.sender},
                                 .count_max = seeks_pool ? 1 : count_max};
-    auto listing = store_.marks(query);
-    auto page = co_await std::move(listing);
+    auto page = co_await store_.marks(query);
     if (!page.ok()) {
       co_return page.error();
     }
@@ -116,8 +115,7 @@ actors::Task<base::Result<std::vector<MarkWalk::Found>>> MarkWalk::read(
 actors::Task<base::Result<std::vector<MarkWalk::Found>>> MarkWalk::sample(Sample bounds) const {
   std::vector<Found> all;
   for (Position position; all.size() < bounds.count_max;) {
-    auto reading = read(position, bounds.of_each_pool);
-    auto found = co_await std::move(reading);
+    auto found = co_await read(position, bounds.of_each_pool);
     if (!found.ok()) {
       co_return found.error();
     }

@@ -41,8 +41,7 @@ actors::Ask<typename M::Reply> NamedJobs::ask(const std::string& batch, M messag
 }
 
 actors::Task<base::Result<NamedJobs::Job>> NamedJobs::find(actors::BatchJobId id) const {
-  auto reading = store_.batch(id.batch);
-  const auto batch = co_await std::move(reading);
+  const auto batch = co_await store_.batch(id.batch);
   if (!batch.ok()) {
     co_return batch.error();
   }
@@ -55,8 +54,7 @@ actors::Task<base::Result<NamedJobs::Job>> NamedJobs::find(actors::BatchJobId id
   // Then the store knows all, and the batch need not wake.
   if (batch->status.open() == 0) {
     JobLookup lookup{*batch, id.index};
-    auto serving = store_.serve(id.batch, lookup);
-    if (const auto served = co_await std::move(serving); !served.ok()) {
+    if (const auto served = co_await store_.serve(id.batch, lookup); !served.ok()) {
       co_return served.error();
     }
     if (JobLookup::Found found = lookup.take_found();
@@ -93,8 +91,7 @@ actors::Task<base::Result<bool>> NamedJobs::matches(const WorkSelection& selecti
   } else if (phase_of(row) == JobState::paused && selection.request().filter.waiting) {
     // A dry run returns the job's own state, which "paused" hides.
     const control::SteerJob question{.index = id.index, .cancels = true, .is_dry_run = true};
-    auto asking = ask(id.batch, question);
-    const auto told = co_await std::move(asking);
+    const auto told = co_await ask(id.batch, question);
     if (!told.ok()) {
       co_return error_of_batch(told.error());
     }
@@ -115,8 +112,7 @@ actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const
     const std::optional<actors::BatchJobId> id = actors::BatchJobId::parse(text);
     base::Result<Job> found = base::Error{base::Errc::not_found, {}};
     if (id && seen.insert(id->text()).second) {
-      auto finding = find(*id);
-      found = co_await std::move(finding);
+      found = co_await find(*id);
     }
     // The id of a reminder may look the same.
     if (!found.ok() && WorkId::parse(text)) {
@@ -132,8 +128,7 @@ actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const
     if (limits_ != nullptr && !may_use_batches(*limits_, found->status.to, found->status.message)) {
       continue;
     }
-    auto testing = matches(selection, *id, found->row);
-    const base::Result<bool> is_match = co_await std::move(testing);
+    const base::Result<bool> is_match = co_await matches(selection, *id, found->row);
     if (!is_match.ok()) {
       note_gap(result, text, is_match.error());
     }
@@ -144,8 +139,7 @@ actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const
     if (request.verb == WorkVerb::list) {
       result.page.rows.push_back(std::move(found->row));
     } else {
-      auto changing = change(request, std::move(found).value(), result);
-      co_await std::move(changing);
+      co_await change(request, std::move(found).value(), result);
     }
   }
   request.filter.ids = std::move(others);
@@ -160,8 +154,7 @@ actors::Task<> NamedJobs::change(const ScanWork& request, Job job, ScanResult& r
                                   .index = id.index,
                                   .cancels = request.verb == WorkVerb::cancel,
                                   .is_dry_run = request.is_dry_run};
-  auto asking = ask(id.batch, command);
-  const auto told = co_await std::move(asking);
+  const auto told = co_await ask(id.batch, command);
   if (!told.ok()) {
     note_gap(result, job.status.id, error_of_batch(told.error()));
   } else if (told->is_changed) {

@@ -46,8 +46,7 @@ actors::Task<base::Result<bool>> narrow_to_own_jobs(control::WorkFilter& filter,
   for (const auto& entry : must_exist) {
     base::Result<BatchFields> batch = base::Error{base::Errc::not_found, {}};
     if (store != nullptr) {
-      auto reading = store->batch(entry.first);
-      batch = co_await std::move(reading);
+      batch = co_await store->batch(entry.first);
     }
     if (!batch.ok() && batch.error().code != base::Errc::not_found) {
       co_return batch.error();

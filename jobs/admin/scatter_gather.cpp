@@ -79,8 +79,7 @@ actors::Task<ScanResult> ScatterGather::run(actors::ActorSystem& system, WorkDes
 
   ScatterGather whole{system, std::move(view), listed, std::move(request)};
   whole.unanswered_ = std::move(running.unanswered);
-  auto visiting = whole.visit_all();
-  ScanResult result = co_await std::move(visiting);
+  ScanResult result = co_await whole.visit_all();
   if (counting) {
     const auto load = co_await std::move(*counting);
     if (load.ok()) {
@@ -103,17 +102,13 @@ actors::Task<ScanResult> ScatterGather::visit_all() {
     const auto nodes = static_cast<std::uint32_t>(std::max<std::size_t>(view_.peers.size(), 1));
     request.limit = std::min(request.limit, request.limit / nodes + 200);
   }
-  auto scanning = ask_nodes(std::move(request));
-  co_await std::move(scanning);
+  co_await ask_nodes(std::move(request));
   if (is_list()) {
     deadline_ = now() + wait;
   }
-  auto reading = read_other_senders();
-  co_await std::move(reading);
-  auto counting = count_paged_jobs();
-  co_await std::move(counting);
-  auto changing = change_other_senders();
-  co_await std::move(changing);
+  co_await read_other_senders();
+  co_await count_paged_jobs();
+  co_await change_other_senders();
 
   ScanResult result = findings_.take_result();
   if (result.untimed > 0) {
@@ -182,8 +177,7 @@ actors::Task<ScatterGather::Senders> ScatterGather::list_other_senders(const Sto
   }
   is_partial_ = is_partial_ || (request.sleeping_max != 0 && all->size() >= request.sleeping_max);
   if (is_partial_ && has_counted_totals(request)) {
-    auto sampling = sample_batches(*all);
-    Senders sample = co_await std::move(sampling);
+    Senders sample = co_await sample_batches(*all);
     all = std::make_shared<const Senders>(std::move(sample));
   }
   stored_ = all;
@@ -232,8 +226,7 @@ actors::Task<> ScatterGather::read_other_senders() {
     co_return;
   }
   const StoredSenders store{StoredValues{system_, view_.store, deadline_}};
-  auto listing = list_other_senders(store);
-  const Senders others = co_await std::move(listing);
+  const Senders others = co_await list_other_senders(store);
   const auto take = [this](const StoredSenders::Sender& sender, WorkFindings&& found) {
     // Only the actor may change its state. It counts its work then.
     if (selection_.changes() && found.changed() > 0) {
@@ -242,8 +235,7 @@ actors::Task<> ScatterGather::read_other_senders() {
       findings_.add(std::move(found));
     }
   };
-  auto reading = store.read(others, selection_, findings_, take);
-  const StoredSenders::Outcome outcome = co_await std::move(reading);
+  const StoredSenders::Outcome outcome = co_await store.read(others, selection_, findings_, take);
   if (outcome.failed > 0) {
     unknown_.push_back(
         fmt::format("states that cannot be read: {}, such as {}", outcome.failed, outcome.failure));
@@ -291,8 +283,7 @@ actors::Task<> ScatterGather::change_other_senders() {
     request.senders.assign(left.begin(), batch_end);
     std::ranges::sort(request.senders);
     request.wait_ms = static_cast<std::uint32_t>((deadline_ - now()) / milliseconds{1});
-    auto scanning = ask_nodes(request);
-    co_await std::move(scanning);
+    co_await ask_nodes(request);
     const std::size_t done =
         std::erase_if(left, [&](const std::string& name) { return has_visited(name); });
     if (done == 0) {

@@ -51,8 +51,7 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::list(
   const base::StateStore::PageQuery query{
       control::batch_prefix + request.prefix, request.after,
       request.limit == 0 ? batches_a_page : std::min(request.limit, batches_a_page), true};
-  auto listing = store_.page(query);
-  const auto page = co_await std::move(listing);
+  const auto page = co_await store_.page(query);
   if (!page.ok()) {
     co_return page.error();
   }
@@ -98,18 +97,15 @@ actors::Task<base::Result<std::vector<std::string>>> StoredBatches::busy_ids(
 
 actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::string prefix) const {
   const control::ListBatches first_page{.prefix = prefix, .limit = overview_batches_max};
-  auto listing = list(first_page);
-  auto first = co_await std::move(listing);
+  auto first = co_await list(first_page);
   if (!first.ok() || first->next.empty()) {
     co_return first;
   }
   const StoredHistories histories{store_};
   const StoredHistories::Query latest{.shelves = {actors::FailureNote::Shelf::failed_batches},
                                       .count = overview_failed_max};
-  auto reading = histories.read(latest);
-  const auto failed = co_await std::move(reading);
-  auto finding = busy_ids(prefix, true, overview_open_max + 1);
-  auto ids = co_await std::move(finding);
+  const auto failed = co_await histories.read(latest);
+  auto ids = co_await busy_ids(prefix, true, overview_open_max + 1);
   if (!failed.ok() || !ids.ok()) {
     co_return failed.ok() ? ids.error() : failed.error();
   }
@@ -148,8 +144,7 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::stri
       shown.batches.push_back(batch.ok() ? listed_status(*batch) : batch_status_in(row));
     }
   };
-  auto adding = read_each(std::move(ids).value(), add);
-  if (const auto added = co_await std::move(adding); !added.ok()) {
+  if (const auto added = co_await read_each(std::move(ids).value(), add); !added.ok()) {
     co_return added.error();
   }
   std::ranges::sort(shown.batches, {}, &control::BatchStatus::id);
@@ -164,8 +159,7 @@ actors::Task<base::Result<StoredBatches::FieldsById>> StoredBatches::fields(
       all.emplace(batch_id_of(row.name), std::move(batch));
     }
   };
-  auto reading = read_each(std::move(ids), add);
-  if (const auto read = co_await std::move(reading); !read.ok()) {
+  if (const auto read = co_await read_each(std::move(ids), add); !read.ok()) {
     co_return read.error();
   }
   co_return all;
@@ -253,13 +247,11 @@ actors::Task<> StoredBatches::search_backoff_jobs(Selection& found,
       continue;
     }
     const std::string id = batch_id_of(match.shared.sender);
-    auto reading = store_.batch(id);
-    auto batch = co_await std::move(reading);
+    auto batch = co_await store_.batch(id);
     base::Result<void> read;
     if (batch.ok()) {
       BackoffSearch search{std::move(batch).value(), selection, match};
-      auto serving = store_.serve(id, search);
-      read = co_await std::move(serving);
+      read = co_await store_.serve(id, search);
     } else if (batch.error().code != base::Errc::not_found) {
       read = batch.error();
     }
@@ -283,27 +275,23 @@ actors::Task<StoredBatches::Selection> StoredBatches::select(
   }
   Selection found;
   const TakeRow add = [&](const base::StateStore::Row& row) { found.add(row, selection); };
-  auto reading = read_each(std::move(ids), add);
-  if (const auto read = co_await std::move(reading); !read.ok()) {
+  if (const auto read = co_await read_each(std::move(ids), add); !read.ok()) {
     found.failure = read.error();
   }
   std::ranges::sort(found.batches, {},
                     [](const BatchMatch& of) -> auto& { return of.shared.sender; });
-  auto searching = search_backoff_jobs(found, selection);
-  co_await std::move(searching);
+  co_await search_backoff_jobs(found, selection);
   co_return found;
 }
 
 actors::Task<StoredBatches::Selection> StoredBatches::select_due(
     base::WallTime until, const WorkSelection& selection) const {
-  auto listing = senders_.list(until, control::batch_prefix);
-  const auto listed = co_await std::move(listing);
+  const auto listed = co_await senders_.list(until, control::batch_prefix);
   if (!listed.ok()) {
     Selection none{.failure = listed.error()};
     co_return none;
   }
-  auto selecting = select(*listed, until, selection);
-  co_return co_await std::move(selecting);
+  co_return co_await select(*listed, until, selection);
 }
 
 actors::Task<StoredBatches::Selection> StoredBatches::select_by_name(
@@ -314,8 +302,7 @@ actors::Task<StoredBatches::Selection> StoredBatches::select_by_name(
   Selection found;
   // An id comes before all that begin with it.
   for (bool has_more = true; has_more; has_more = !query.after.empty() && filter.batch.empty()) {
-    auto listing = store_.page(query);
-    const auto page = co_await std::move(listing);
+    const auto page = co_await store_.page(query);
     if (!page.ok()) {
       found.failure = page.error();
       break;

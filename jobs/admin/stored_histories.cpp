@@ -35,8 +35,7 @@ actors::Task<base::Result<std::vector<base::StateStore::Row>>> StoredHistories::
   base::StateStore::PageQuery query{.prefix = std::string{actors::history_prefix},
                                     .with_fields = true};
   do {
-    auto listing = store_.page(query);
-    auto page = co_await std::move(listing);
+    auto page = co_await store_.page(query);
     if (!page.ok()) {
       co_return page.error();
     }
@@ -47,8 +46,7 @@ actors::Task<base::Result<std::vector<base::StateStore::Row>>> StoredHistories::
 }
 
 actors::Task<base::Result<StoredHistories::Page>> StoredHistories::read(Query query) const {
-  auto listing = list();
-  const auto histories = co_await std::move(listing);
+  const auto histories = co_await list();
   if (!histories.ok()) {
     co_return histories.error();
   }
@@ -70,8 +68,7 @@ actors::Task<base::Result<StoredHistories::Page>> StoredHistories::read(Query qu
       // The parts of a value follow its key with a slash, which sorts before "0".
       const BatchReading::Query wanted{
           folder, query.after.empty() ? "" : folder + '/' + query.after + '0', query.count};
-      auto reading = store_.values(history.name, wanted);
-      const auto found = co_await std::move(reading);
+      const auto found = co_await store_.values(history.name, wanted);
       if (!found.ok()) {
         co_return found.error();
       }
@@ -92,16 +89,14 @@ actors::Task<base::Result<StoredHistories::Page>> StoredHistories::read(Query qu
 actors::Task<base::Result<std::optional<actors::FailureNote>>> StoredHistories::find(
     std::string id) const {
   using Found = std::optional<actors::FailureNote>;
-  auto listing = list();
-  const auto histories = co_await std::move(listing);
+  const auto histories = co_await list();
   if (!histories.ok()) {
     co_return histories.error();
   }
   const std::string key = HistoryActor::entry_of_job(id);
   for (const base::StateStore::Row& history : *histories) {
     const base::StateStore::EntryQuery of_place{history.name, key, {}, 1};
-    auto placing = store_.entries(of_place);
-    const auto entries = co_await std::move(placing);
+    const auto entries = co_await store_.entries(of_place);
     if (!entries.ok() && entries.error().code != base::Errc::not_found) {
       co_return entries.error();
     }
@@ -110,8 +105,7 @@ actors::Task<base::Result<std::optional<actors::FailureNote>>> StoredHistories::
     }
     const auto place = base::from_wire<HistoryActor::Place>(entries->state.entries.at(key));
     const BatchReading::Query of_note{place.value_or({}).key(), {}, 1};
-    auto reading = store_.values(history.name, of_note);
-    const auto found = co_await std::move(reading);
+    const auto found = co_await store_.values(history.name, of_note);
     if (!found.ok()) {
       co_return found.error();
     }

@@ -18,8 +18,7 @@ constexpr std::size_t listed_runs = 5;
 /// Returns false if the store has failed or is late.
 actors::Task<bool> serve_checker(const StoredValues& values, ScheduleChecker& checker) {
   for (auto query = checker.wanted(); query; query = checker.wanted()) {
-    auto reading = values.page(*query);
-    const auto page = co_await std::move(reading);
+    const auto page = co_await values.page(*query);
     if (!page.ok()) {
       co_return false;
     }
@@ -35,8 +34,7 @@ actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
   const base::StateStore::PageQuery query{
       control::schedule_prefix + request.prefix, request.after,
       request.limit == 0 ? schedules_a_page : std::min(request.limit, schedules_a_page), true};
-  auto listing = store.page(query);
-  const auto page = co_await std::move(listing);
+  const auto page = co_await store.page(query);
   if (!page.ok()) {
     co_return page.error();
   }
@@ -53,8 +51,7 @@ actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
     } else if (!fields->course.name.empty()) {
       if (request.checked_runs > 0) {
         ScheduleChecker checker{*fields, request.checked_runs};
-        auto serving = serve_checker(store, checker);
-        const bool is_read = co_await std::move(serving);
+        const bool is_read = co_await serve_checker(store, checker);
         // The page ends early, so that this schedule gets the whole time of the next request.
         if (!is_read && !list.schedules.empty()) {
           list.next = control::schedule_prefix + list.schedules.back().name;

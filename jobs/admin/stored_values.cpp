@@ -51,8 +51,7 @@ actors::Task<base::Result<StoredValues::Values>> StoredValues::values(
   Store::EntryQuery next = actors::DeferredValues::entry_query(std::move(name), query);
   actors::DeferredValues::Assembly parts;
   do {
-    auto reading = entries(next);
-    const auto found = co_await std::move(reading);
+    const auto found = co_await entries(next);
     if (!found.ok() && found.error().code == base::Errc::not_found) {
       co_return Values{};
     }
@@ -69,8 +68,7 @@ actors::Task<base::Result<StoredValues::Values>> StoredValues::values(
 }
 
 actors::Task<base::Result<BatchFields>> StoredValues::batch(std::string id) const {
-  auto reading = ask<Store::State>(&Store::read, control::batch_prefix + id);
-  const auto state = co_await std::move(reading);
+  const auto state = co_await ask<Store::State>(&Store::read, control::batch_prefix + id);
   const base::Error absent{base::Errc::not_found, "there is no batch '" + id +
                                                       "': it was never submitted, or has expired"};
   if (!state.ok()) {
@@ -88,8 +86,7 @@ actors::Task<base::Result<BatchFields>> StoredValues::batch(std::string id) cons
 
 actors::Task<base::Result<void>> StoredValues::serve(std::string id, BatchReading& search) const {
   for (auto query = search.wanted(); query; query = search.wanted()) {
-    auto reading = values(control::batch_prefix + id, *query);
-    auto found = co_await std::move(reading);
+    auto found = co_await values(control::batch_prefix + id, *query);
     if (!found.ok()) {
       co_return found.error();
     }

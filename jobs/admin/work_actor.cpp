@@ -114,20 +114,17 @@ actors::Task<control::WorkPage> WorkActor::on(control::ListWork request) {
                 .with_totals = request.with_totals,
                 .wait_ms = bounded_wait_ms(request.wait_ms, store_wait_default_ms),
                 .sleeping_max = request.sleeping_max};
-  auto surveying = gather_with_named_jobs(std::move(scan));
-  ScanResult result = co_await std::move(surveying);
+  ScanResult result = co_await gather_with_named_jobs(std::move(scan));
   result.page.failures.resize(std::min(result.page.failures.size(), failure_groups_shown));
   co_return std::move(result.page);
 }
 
 actors::Task<control::WorkDetails> WorkActor::on(control::ShowWork request) {
-  auto showing = show(std::move(request.id));
-  co_return co_await std::move(showing);
+  co_return co_await show(std::move(request.id));
 }
 
 actors::Task<control::WorkDetails> WorkActor::on(control::OutlineWork request) {
-  auto showing = show(std::move(request.id));
-  control::WorkDetails details = co_await std::move(showing);
+  control::WorkDetails details = co_await show(std::move(request.id));
   details.body.clear();
   details.reply.clear();
   if (details.job) {
@@ -140,8 +137,7 @@ actors::Task<control::JobOutput> WorkActor::on(control::ReadOutput request) {
   control::JobStatus job;
   std::optional<actors::Refusal> absence;
   try {
-    auto showing = show(request.id);
-    control::WorkDetails details = co_await std::move(showing);
+    control::WorkDetails details = co_await show(request.id);
     if (!details.job) {
       refuse_work(base::Errc::invalid_argument,
                   "only a job has output, and this is a " + details.row.kind);
@@ -175,11 +171,9 @@ actors::Task<control::EndedJobs> WorkActor::on(control::ListEndedJobs request) {
   if (!view.has_store) {
     co_return control::EndedJobs{};
   }
-  auto reading = page.read();
-  control::EndedJobs ended = co_await std::move(reading);
+  control::EndedJobs ended = co_await page.read();
   if (page.has_unread_jobs()) {
-    auto asking = ask_node(view.own_control, question);
-    const auto load = co_await std::move(asking);
+    const auto load = co_await ask_node(view.own_control, question);
     page.add_unread_jobs(ended.failures, load.value_or({}));
   }
   co_return ended;
@@ -187,8 +181,7 @@ actors::Task<control::EndedJobs> WorkActor::on(control::ListEndedJobs request) {
 
 actors::Task<control::FailedJobsSteered> WorkActor::on(control::SteerFailedJobs request) {
   FailedJobsStep step{system(), view_with_store(), std::move(request)};
-  auto running = step.run();
-  co_return co_await std::move(running);
+  co_return co_await step.run();
 }
 
 actors::Task<control::BlockedBatches> WorkActor::on(control::ListBlockedBatches request) {
@@ -196,8 +189,7 @@ actors::Task<control::BlockedBatches> WorkActor::on(control::ListBlockedBatches 
     co_return control::BlockedBatches{};
   }
   const StoredValues values = stored_values(store_wait_default_ms);
-  auto listing = list_blocked_batches(values, std::move(request));
-  auto page = co_await std::move(listing);
+  auto page = co_await list_blocked_batches(values, std::move(request));
   if (!page.ok()) {
     refuse_work(base::Errc::unavailable, untold_batches(page.error()));
   }
@@ -266,16 +258,13 @@ actors::Task<> WorkActor::on(LimitedRequest request, actors::ReplyTo<void> reply
   bool is_allowed = false;
   try {
     if (const auto shown = request.as<control::ShowWork>()) {
-      auto showing = show_own(shown->id, request);
-      auto details = co_await std::move(showing);
+      auto details = co_await show_own(shown->id, request);
       is_allowed = send_if_any(reply, std::move(details));
     } else if (const auto read = request.as<control::ReadOutput>()) {
-      auto reading = read_own(*read, request);
-      auto output = co_await std::move(reading);
+      auto output = co_await read_own(*read, request);
       is_allowed = send_if_any(reply, std::move(output));
     } else {
-      auto changing = change_own(request);
-      auto changed = co_await std::move(changing);
+      auto changed = co_await change_own(request);
       is_allowed = send_if_any(reply, std::move(changed));
     }
   } catch (const actors::Refusal& refusal) {
@@ -292,8 +281,7 @@ actors::Task<std::optional<control::WorkDetails>> WorkActor::show_own(
   if (!batch_of_job(id)) {
     co_return std::nullopt;
   }
-  auto showing = show(std::move(id));
-  control::WorkDetails details = co_await std::move(showing);
+  control::WorkDetails details = co_await show(std::move(id));
   if (!is_own_job(details.row, limits)) {
     co_return std::nullopt;
   }
@@ -302,8 +290,7 @@ actors::Task<std::optional<control::WorkDetails>> WorkActor::show_own(
 
 actors::Task<std::optional<control::JobOutput>> WorkActor::read_own(control::ReadOutput request,
                                                                     const LimitedRequest& limits) {
-  auto showing = show_own(request.id, limits);
-  std::optional<control::WorkDetails> details = co_await std::move(showing);
+  std::optional<control::WorkDetails> details = co_await show_own(request.id, limits);
   if (!details || !details->job) {
     co_return std::nullopt;
   }
@@ -331,8 +318,7 @@ actors::Task<std::optional<control::WorkChanged>> WorkActor::change_own(
   }
   AuditLog::note_admitted({limits.key, limits.client}, control::actor_name, limits.type,
                           limits.body);
-  auto changing = change(std::move(scan), false, &limits);
-  co_return co_await std::move(changing);
+  co_return co_await change(std::move(scan), false, &limits);
 }
 
 actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allows_all,
@@ -358,18 +344,14 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
   ScanWork of_outboxes = request;
   if (request.verb == WorkVerb::cancel) {
     // Batches come first, or they would fill the places of cancelled jobs with further ones.
-    auto cancelling = batches.change(of_outboxes);
-    changed = co_await std::move(cancelling);
+    changed = co_await batches.change(of_outboxes);
   } else {
     // Here they come last, or a job that returns to its outbox would count a second time.
-    auto selecting = batches.select(request);
-    resumed = co_await std::move(selecting);
+    resumed = co_await batches.select(request);
     of_outboxes.wait_ms -= resumed.batches.empty() && !resumed.failure ? 0 : request.wait_ms / 4;
   }
-  auto surveying = gather_with_named_jobs(std::move(of_outboxes), limits);
-  ScanResult result = co_await std::move(surveying);
-  auto ordering = batches.order(resumed, request, changed);
-  co_await std::move(ordering);
+  ScanResult result = co_await gather_with_named_jobs(std::move(of_outboxes), limits);
+  co_await batches.order(resumed, request, changed);
   changed.jobs = changed.changed + result.kinds.jobs;
   changed.deliveries = result.kinds.deliveries;
   changed.reminders = result.kinds.reminders;
@@ -397,23 +379,18 @@ actors::Task<control::WorkChanged> WorkActor::cancel_batches(ScanWork request) {
   if (has_fence) {
     fence.prefix = batch_id_of(prefix);
     fence.time = milliseconds{request.wait_ms};
-    auto fencing = batches.set_fence(fence);
-    co_await std::move(fencing);
+    co_await batches.set_fence(fence);
   }
   ScanWork rest = request;
-  auto changing = batches.change(rest);
-  control::WorkChanged changed = co_await std::move(changing);
+  control::WorkChanged changed = co_await batches.change(rest);
   changed.jobs = changed.changed;
   if (has_fence) {
-    auto cancelling = batches.cancel_late_batches(request, deadline, changed);
-    co_await std::move(cancelling);
+    co_await batches.cancel_late_batches(request, deadline, changed);
     fence.time = {};
-    auto lifting = batches.set_fence(fence);
-    co_await std::move(lifting);
+    co_await batches.set_fence(fence);
   } else if (request.is_dry_run && !changed.batches.empty()) {
     const StoredValues values{system(), desk_->view().store, deadline};
-    auto finding = add_later_stages(values, changed);
-    co_await std::move(finding);
+    co_await add_later_stages(values, changed);
   }
   co_return changed;
 }
@@ -440,8 +417,7 @@ actors::Task<control::WorkDetails> WorkActor::show(std::string id) {
   std::vector<std::string> unknown;
   if (const auto of_batch = actors::BatchJobId::parse(id); of_batch && has_store) {
     const NamedJobs jobs{stored_values(store_wait_default_ms)};
-    auto finding = jobs.find(*of_batch);
-    auto found = co_await std::move(finding);
+    auto found = co_await jobs.find(*of_batch);
     if (found.ok()) {
       co_return details_of_job(std::move(found->row), std::move(found->status));
     }
@@ -452,15 +428,13 @@ actors::Task<control::WorkDetails> WorkActor::show(std::string id) {
     }
   }
   if (const std::optional<WorkId> of_sender = WorkId::parse(id)) {
-    auto showing = show_open(id, unknown);
-    if (auto open = co_await std::move(showing)) {
+    if (auto open = co_await show_open(id, unknown)) {
       co_return std::move(*open);
     }
     if (has_store && of_sender->part == WorkId::Part::outbox) {
       const StoredValues values = stored_values(store_wait_default_ms);
       const StoredHistories histories{values};
-      auto finding = histories.find(of_sender->text());
-      const auto found = co_await std::move(finding);
+      const auto found = co_await histories.find(of_sender->text());
       if (const std::optional<actors::FailureNote> note = found.value_or(std::nullopt)) {
         const control::JobStatus job = status_of(*note);
         co_return details_of_job(row_of(job, note->sender, wall_now()), job);
@@ -509,8 +483,7 @@ actors::Task<ScanResult> WorkActor::gather_with_named_jobs(ScanWork request,
   const NamedJobs jobs{stored_values(request.wait_ms), limits};
   bool selects_more = true;
   if (desk_->view().has_store) {
-    auto serving = jobs.serve(request, named);
-    selects_more = co_await std::move(serving);
+    selects_more = co_await jobs.serve(request, named);
   } else if (std::erase_if(request.filter.ids, [](const auto& id) { return !WorkId::parse(id); }) >
              0) {
     selects_more = !request.filter.ids.empty();  // without ids, it would select all
@@ -518,8 +491,7 @@ actors::Task<ScanResult> WorkActor::gather_with_named_jobs(ScanWork request,
   ScanResult result;
   result.page.total = request.with_totals ? 0 : -1;
   if (selects_more) {
-    auto surveying = ScatterGather::run(system(), desk_->view(), listed_, std::move(request));
-    result = co_await std::move(surveying);
+    result = co_await ScatterGather::run(system(), desk_->view(), listed_, std::move(request));
   }
   result.matched += named.matched;
   result.changed += named.changed;

@@ -256,14 +256,12 @@ actors::Task<> BatchActor::on(control::PlanBatch m,
   const control::BatchPlan plan = checked_plan(std::move(m.plan), key(), wall_now());
   std::vector<BatchNews> before;
   if (!m.job.empty() && takes_jobs(phase_of(fields_))) {
-    auto checking = check_submitter(system(), m.job, key());
-    co_await std::move(checking);
+    co_await check_submitter(system(), m.job, key());
   }
   if (status_.id.empty() && !plan.after.empty()) {
     (void)check(m.part, plan);
     // The mailbox waits meanwhile. So the news that follow these replies find the batch created.
-    auto following = follow_all(plan.after);
-    before = co_await std::move(following);
+    before = co_await follow_all(plan.after);
   }
   reply.send(submit(m.part, plan, before));
 }

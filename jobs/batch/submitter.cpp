@@ -59,8 +59,7 @@ actors::Task<bool> is_submitter_cancelled(actors::ActorSystem& system, std::stri
 }  // namespace
 
 actors::Task<> check_submitter(actors::ActorSystem& system, std::string job, std::string id) {
-  auto asking = is_submitter_cancelled(system, job, std::move(id));
-  const bool is_refused = co_await std::move(asking);
+  const bool is_refused = co_await is_submitter_cancelled(system, job, std::move(id));
   if (is_refused) {
     throw actors::Refusal{
         fmt::format("the job '{}' was cancelled, so it can submit no more. To submit "

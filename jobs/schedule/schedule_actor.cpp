@@ -164,8 +164,7 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
 actors::Task<control::ScheduleStatus> ScheduleActor::on(control::ShowSchedule /*unused*/) {
   require({}, {});
   follow_clock();
-  auto checking = check_open_run(shown_run_answer_time);
-  co_await std::move(checking);
+  co_await check_open_run(shown_run_answer_time);
   co_return fields_.status();
 }
 
@@ -257,8 +256,7 @@ void ScheduleActor::follow_clock() {
 
 actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
   const std::string told = fields_.open_run() != nullptr ? fields_.open_run()->shown.batch : "";
-  auto giving_up = give_up_failing_run();
-  const bool is_run_ending = co_await std::move(giving_up);
+  const bool is_run_ending = co_await give_up_failing_run();
   auto checking =
       check_open_run(terms_.options.overlaps ? shown_run_answer_time : open_run_answer_time);
   co_await std::move(checking);
@@ -314,8 +312,7 @@ actors::Task<bool> ScheduleActor::give_up_failing_run() {
   const auto batch =
       find<actors::Protocol<GiveUpFailingJobs>>(control::batch_prefix + open->shown.batch);
   const GiveUpFailingJobs command{};
-  auto asking = batch.ask(command, open_run_answer_time);
-  const auto is_ending = co_await std::move(asking);
+  const auto is_ending = co_await batch.ask(command, open_run_answer_time);
   co_return is_ending.value_or(false);  // a node of 0.6.0 does not know the message
 }
 
@@ -329,8 +326,7 @@ actors::Task<> ScheduleActor::check_open_run(base::Duration timeout) {
   const std::string id = open->shown.batch;
   const auto batch = find<actors::Protocol<control::ShowBatch>>(control::batch_prefix + id);
   const control::ShowBatch question{};
-  auto asking = batch.ask(question, timeout);
-  const auto told = co_await std::move(asking);
+  const auto told = co_await batch.ask(question, timeout);
   ScheduleFields::Run* const run = fields_.run_of(id);
   if (run == nullptr || !run->is_open()) {
     co_return;
