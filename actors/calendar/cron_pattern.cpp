@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+#include "base/text/classic_locale.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -172,13 +174,8 @@ class CronReader {
   /// Letters and digits, in lower case.
   std::string token() {
     std::string word;
-    for (; at_ < text_.size(); ++at_) {
-      const char c = text_[at_];
-      const char lower = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-      if ((lower < 'a' || lower > 'z') && (c < '0' || c > '9')) {
-        break;
-      }
-      word += lower;
+    for (; at_ < text_.size() && base::is_ascii_letter_or_digit(text_[at_]); ++at_) {
+      word += base::ascii_lower(text_[at_]);
     }
     return word;
   }

@@ -105,8 +105,12 @@ class Channel {
     return receive_blocking(base::Duration::max()).value;
   }
   /// These timeouts are of real time. The thread of a test runs its simulation for so long.
-  [[nodiscard]] Attempt send_blocking(T value, base::WaitTime timeout) const;
-  [[nodiscard]] Attempt receive_blocking(base::WaitTime timeout) const;
+  [[nodiscard]] Attempt send_blocking(T value, base::WaitTime timeout) const {
+    return pass_blocking(std::addressof(value), timeout);
+  }
+  [[nodiscard]] Attempt receive_blocking(base::WaitTime timeout) const {
+    return pass_blocking(nullptr, timeout);
+  }
 
   /// Only the first call has an effect.
   void close() const;
@@ -132,6 +136,9 @@ class Channel {
       Wake::check_may_block(what);
     }
   }
+
+  /// Sends `*sent`, or receives if that is null.
+  [[nodiscard]] Attempt pass_blocking(T* sent, base::Duration timeout) const;
 
   /// For a waiter that is queued. If it throws, the waiter has left its queue.
   static void block(State& state, Waiter& waiter, bool is_sender, base::Duration timeout) {
@@ -480,56 +487,33 @@ std::optional<T> Channel<T, Wake>::try_receive() const {
 }
 
 template <class T, class Wake>
-auto Channel<T, Wake>::send_blocking(T value, base::WaitTime timeout) const -> Attempt {
+auto Channel<T, Wake>::pass_blocking(T* sent, base::Duration timeout) const -> Attempt {
   const std::shared_ptr<State> state = state_;
+  const bool is_sender = sent != nullptr;
   std::condition_variable_any done;
   Waiter waiter;
-  waiter.value.emplace(std::move(value));
+  if (is_sender) {
+    waiter.value.emplace(std::move(*sent));
+  }
   waiter.thread = &done;
   Wake wake;
   bool waits = false;
   {
     base::MutexLock lock(state->mutex);
-    waits = !state->send_now(waiter, wake);
+    waits = !(is_sender ? state->send_now(waiter, wake) : state->receive_now(waiter.value, wake));
     if (waits) {
-      check_may_block("send_blocking()");
-      state->senders.push(waiter);
+      check_may_block(is_sender ? "send_blocking()" : "receive_blocking()");
+      (is_sender ? state->senders : state->receivers).push(waiter);
     }
   }
   if (waits) {
-    block(*state, waiter, true, timeout);
+    block(*state, waiter, is_sender, timeout);
   }
   if (wake) {
     wake.resume();
   }
   base::MutexLock lock(state->mutex);
-  return state->end_send(waiter);
-}
-
-template <class T, class Wake>
-auto Channel<T, Wake>::receive_blocking(base::WaitTime timeout) const -> Attempt {
-  const std::shared_ptr<State> state = state_;
-  std::condition_variable_any done;
-  Waiter waiter;
-  waiter.thread = &done;
-  Wake wake;
-  bool waits = false;
-  {
-    base::MutexLock lock(state->mutex);
-    waits = !state->receive_now(waiter.value, wake);
-    if (waits) {
-      check_may_block("receive_blocking()");
-      state->receivers.push(waiter);
-    }
-  }
-  if (waits) {
-    block(*state, waiter, false, timeout);
-  }
-  if (wake) {
-    wake.resume();
-  }
-  base::MutexLock lock(state->mutex);
-  return state->end_receive(waiter);
+  return is_sender ? state->end_send(waiter) : state->end_receive(waiter);
 }
 
 template <class T, class Wake>

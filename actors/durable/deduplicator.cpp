@@ -51,10 +51,6 @@ void send_to_all(Askers& askers, const MessageBlock& answer) {
   }
 }
 
-Envelope done_reply() {
-  return Envelope::of(BlockKind::reply, message_type<Done>, Done{});
-}
-
 }  // namespace
 
 Attempts& Deduplicator::attempts() {

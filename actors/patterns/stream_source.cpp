@@ -478,7 +478,7 @@ void StreamDoor::answer_when_handled(ReplyRight pool) {
     pools_.push_back(std::move(pool));
     return;
   }
-  pool.send(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+  pool.send(done_reply());
 }
 
 void StreamDoor::close() {

@@ -273,8 +273,7 @@ void TopicActor::on_unhandled(Envelope&& message) {
   if (forget_at_ != base::TimePoint{}) {
     keep_if_first(std::move(copy));
   }
-  ReplyRight{message->take_reply(), message->by_name, message->deadline}.send(
-      Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+  ReplyRight{message->take_reply(), message->by_name, message->deadline}.send(done_reply());
 }
 
 Topics::Topics(ActorSystem& system, Find find)

@@ -588,7 +588,7 @@ Task<Envelope> PoolActor::hold_mailbox() {
     co_await room;
   }
   is_holding_ = false;
-  co_return Envelope::of(BlockKind::reply, message_type<Done>, Done{});
+  co_return done_reply();
 }
 
 // Routing.

@@ -139,7 +139,7 @@ void end_job_behind_stream(const std::shared_ptr<PoolDesk>& desk, const std::sha
   // A failure ends the job too. The reader hears of it, so nothing is repeated.
   system.requests().call_when_ready(request, [desk, job](Envelope&& /*answer*/) {
     const std::shared_ptr<PoolWorker> worker = job->worker;
-    end_job(desk, job, Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+    end_job(desk, job, done_reply());
     --worker->streams;
   });
 }

@@ -28,8 +28,7 @@ namespace {
 constexpr base::Duration loading_interval = std::chrono::milliseconds{100};
 
 void answer_done(ReplyRight& asker) {
-  ActorCell::call_outside(
-      [&] { asker.send(Envelope::of(BlockKind::reply, message_type<Done>, Done{})); });
+  ActorCell::call_outside([&] { asker.send(done_reply()); });
 }
 
 RunReport report_of(const Envelope& reply, const StoredDelivery& job) {
@@ -337,7 +336,7 @@ Envelope not_begun_answer() {
 
 Envelope answer_after_run(RunReport::State state) {
   return state == RunReport::State::replied
-             ? Envelope::of(BlockKind::reply, message_type<Done>, Done{})
+             ? done_reply()
              : Envelope::of(BlockKind::reply, message_type<RunReport>, RunReport{state});
 }
 

@@ -44,7 +44,7 @@ enum class RecordKind : std::uint8_t {
 /// with a failure.
 inline constexpr std::uint8_t first_answerable_kind = 128;
 inline constexpr std::size_t record_head_bytes = 4;
-inline constexpr std::size_t record_content_bytes_max = (std::size_t{1} << 24U) - 1;
+
 inline constexpr std::size_t record_name_bytes_max = 255;
 
 // The fixed parts are copied as they lie.
@@ -174,8 +174,7 @@ template <FixedPart... Parts>
   return start;
 }
 
-/// Writes the record's size. A record above record_content_bytes_max is invalid; the transport
-/// refuses it.
+/// Writes the record's size. A record of 16 MiB or more is invalid; the transport refuses it.
 inline void close_record(Bytes& out, std::size_t start) {
   write_record_head(&out[start], static_cast<RecordKind>(out[start]),
                     out.size() - start - record_head_bytes);

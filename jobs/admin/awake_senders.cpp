@@ -125,9 +125,7 @@ class SenderScan {
     const base::MutexLock lock{mutex_};
     if (!is_over_) {
       findings_.add(std::move(part));
-      for (unsigned shift = 0; shift < 64; shift += 8) {
-        visited_.push_back(static_cast<std::byte>(hash >> shift));
-      }
+      base::put_fixed(visited_, hash);
       step(at, Step::done);
     }
   }

@@ -49,11 +49,7 @@ ScatterGather::ScatterGather(actors::ActorSystem& system, WorkDesk::View view, L
 
 void ScatterGather::add(ScanResult part) {
   for (std::size_t at = 0; at + 8 <= part.visited.size(); at += 8) {
-    std::uint64_t hash = 0;
-    for (unsigned i = 0; i < 8; ++i) {
-      hash |= static_cast<std::uint64_t>(part.visited[at + i]) << (8 * i);
-    }
-    visited_.insert(hash);
+    visited_.insert(base::get_fixed<std::uint64_t>(&part.visited[at]));
   }
   std::ranges::move(part.page.unknown, std::back_inserter(unknown_));
   is_partial_ = is_partial_ || part.page.is_partial;

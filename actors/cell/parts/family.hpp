@@ -39,8 +39,6 @@ struct ChildLinks {
 class Family {
  public:
   static constexpr std::uint32_t stop_timeout_never = 0xFFFF'FFFFU;
-  /// A stop_timeout of this length or more never passes.
-  static constexpr base::Duration stop_timeout_max = std::chrono::milliseconds{stop_timeout_never};
 
   explicit Family(ActorCell& parent) : parent_(parent) {}
   ~Family();
