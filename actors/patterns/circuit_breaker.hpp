@@ -66,22 +66,8 @@ class CircuitBreaker {
   /// may_have_run count as failures; a reply or a refusal shows that the receiver works. The
   /// breaker must outlive the call.
   template <class T, class M>
-  [[nodiscard]] auto call(ActorRef<T> ref, M&& message,
-                          base::WaitTime timeout = ask_timeout_default)
-      -> Task<AskResult<ReplyOf<std::remove_cvref_t<M>>>> {
-    return ask<T, std::remove_cvref_t<M>>(ref, std::forward<M>(message), timeout);
-  }
-
- private:
-  /// The results in a tenth of the window.
-  struct Tally {
-    base::TimePoint since;
-    std::uint64_t calls = 0;
-    std::uint64_t failures = 0;
-  };
-
-  template <class T, class M>
-  Task<AskResult<ReplyOf<M>>> ask(ActorRef<T> ref, M message, base::Duration timeout) {
+  [[nodiscard]] Task<AskResult<ReplyOf<M>>> call(ActorRef<T> ref, M message,
+                                                 base::WaitTime timeout = ask_timeout_default) {
     const std::optional<Permit> permit = admit(detail::current_time());
     if (!permit) {
       co_return AskError{AskError::Kind::not_run, base::Outcome::refused,
@@ -95,6 +81,15 @@ class CircuitBreaker {
     }
     co_return result;
   }
+
+ private:
+  /// The results in a tenth of the window.
+  struct Tally {
+    base::TimePoint since;
+    std::uint64_t calls = 0;
+    std::uint64_t failures = 0;
+  };
+
   void open(base::TimePoint now);
   void count(bool has_failed);
   [[nodiscard]] bool has_failure_ratio() const;

@@ -125,11 +125,11 @@ struct AskAllOptions {
   std::size_t at_once_max = 256;
 };
 
-namespace detail {
-
+/// Sends the same request to many actors, and returns the results in the order of the actors.
 template <class A, class M>
-Task<std::vector<AskResult<ReplyOf<M>>>> ask_all(std::vector<ActorRef<A>> actors, M message,
-                                                 AskAllOptions options) {
+[[nodiscard]] Task<std::vector<AskResult<ReplyOf<M>>>> ask_all(std::vector<ActorRef<A>> actors,
+                                                               M message,
+                                                               AskAllOptions options = {}) {
   std::vector<AskResult<ReplyOf<M>>> results;
   std::vector<Ask<ReplyOf<M>>> open;
   const std::size_t window = std::max<std::size_t>(options.at_once_max, 1);
@@ -146,16 +146,6 @@ Task<std::vector<AskResult<ReplyOf<M>>>> ask_all(std::vector<ActorRef<A>> actors
     results.push_back(co_await oldest);
   }
   co_return results;
-}
-
-}  // namespace detail
-
-/// Sends the same request to many actors, and returns the results in the order of the actors.
-template <class A, class M>
-[[nodiscard]] auto ask_all(std::vector<ActorRef<A>> actors, M&& message, AskAllOptions options = {})
-    -> Task<std::vector<AskResult<ReplyOf<std::remove_cvref_t<M>>>>> {
-  return detail::ask_all<A, std::remove_cvref_t<M>>(std::move(actors), std::forward<M>(message),
-                                                    options);
 }
 
 }  // namespace troupe::actors
