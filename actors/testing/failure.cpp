@@ -30,17 +30,10 @@ std::optional<std::uint64_t> from_environment(const char* variable) {
 }
 
 std::uint64_t seed_count_or(std::uint64_t otherwise) {
-  const char* variable = "TROUPE_TEST_SEEDS";
-  std::optional<std::uint64_t> count = from_environment(variable);
-  // Earlier releases taught TROUPE_SEEDS, in which a node finds the addresses of its seeds.
-  if (const char* old = std::getenv("TROUPE_SEEDS");
-      !count && old != nullptr && std::string_view{old}.find(':') == std::string_view::npos) {
-    variable = "TROUPE_SEEDS";
-    count = from_environment(variable);
-  }
+  const std::optional<std::uint64_t> count = from_environment("TROUPE_TEST_SEEDS");
   if (count == 0U) {
-    throw std::invalid_argument{std::string{variable} +
-                                " is 0, so the test would check nothing; unset it"};
+    throw std::invalid_argument{
+        "TROUPE_TEST_SEEDS is 0, so the test would check nothing; unset it"};
   }
   return count.value_or(otherwise);
 }

@@ -279,7 +279,7 @@ TEST(ForEachSeed, StopsAtTheFirstFailureAndPrintsItsReplay) {
 }
 
 /// In a process of its own. Exits with the number of runs, or with 100 if the value is refused.
-[[noreturn]] void count_runs_with(const char* seeds, const char* variable = "TROUPE_SEEDS") {
+[[noreturn]] void count_runs_with(const char* seeds, const char* variable = "TROUPE_TEST_SEEDS") {
   unsetenv("TROUPE_SEED");
   unsetenv("TROUPE_TEST_SEEDS");
   setenv(variable, seeds, 1);
@@ -294,8 +294,9 @@ TEST(ForEachSeed, StopsAtTheFirstFailureAndPrintsItsReplay) {
 
 TEST(ForEachSeedDeathTest, NeverPassesWithoutARun) {
   EXPECT_EXIT(count_runs_with("5"), ::testing::ExitedWithCode(5), "");
-  EXPECT_EXIT(count_runs_with("6", "TROUPE_TEST_SEEDS"), ::testing::ExitedWithCode(6), "");
-  EXPECT_EXIT(count_runs_with("tcp://127.0.0.1:7401"), ::testing::ExitedWithCode(3), "");
+  EXPECT_EXIT(count_runs_with("6", "TROUPE_SEEDS"), ::testing::ExitedWithCode(3), "");
+  EXPECT_EXIT(count_runs_with("tcp://127.0.0.1:7401", "TROUPE_SEEDS"), ::testing::ExitedWithCode(3),
+              "");
   for (const char* wrong : {"0", "many", "2x", "-1"}) {
     EXPECT_EXIT(count_runs_with(wrong), ::testing::ExitedWithCode(100), "") << wrong;
   }
