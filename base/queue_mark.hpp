@@ -16,7 +16,7 @@ namespace troupe::base {
 
 /// The jobs that a sender has for one pool in one state, as an entry of the sender's state. The
 /// key says it all, so one index over the keys counts and orders the jobs of senders that sleep.
-/// The value is any byte, and the entry is never packed. docs/store-format.md describes the key.
+/// The value is any byte, and the entry is never packed. store/format/entries.md describes the key.
 struct QueueMark {
   static constexpr std::string_view key_prefix = "queue/";
   static constexpr std::string_view behind_keys = "queue0";

@@ -224,7 +224,7 @@ struct DeliveryEnd {
 };
 
 /// When the jobs of a TaggingSender fail for good, if they have no number of attempts. See
-/// durable/setbacks.hpp.
+/// durable/failed_attempts.hpp.
 enum class GiveUp : std::uint8_t { never, if_hopeless, if_failing };
 
 struct JobPause;

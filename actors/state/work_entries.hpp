@@ -13,7 +13,7 @@
 #include "base/state_store.hpp"
 #include "base/trace_context.hpp"
 
-// The entries of a state that say what its actor still has to do; see docs/store-format.md.
+// The entries of a state that say what its actor still has to do; see store/format/entries.md.
 
 namespace troupe::actors {
 
@@ -27,7 +27,7 @@ struct RetryState {
   base::Duration pause{};  ///< that ends at not_before, which a calendar may put far away
 };
 
-/// What the failed attempts of a job mean for its next one. See durable/setbacks.hpp.
+/// What the failed attempts of a job mean for its next one. See durable/failed_attempts.hpp.
 struct JobSetbacks {
   struct StoppedRun {
     base::Bytes runner{};  ///< an encoded reference
