@@ -304,6 +304,9 @@ base::Result<void> KeyFolder::write_allowed(const AllowList& allowed) const {
   for (const AllowedKey& key : allowed.keys()) {
     text += key.role == Role::work ? mark + " " : "";
     text += key.key + " " + std::string{to_string(key.role)} + " " + key.name;
+    if (key.role != Role::work && !key.patterns.empty()) {
+      text += " " + std::string{patterns_mark};
+    }
     for (const std::string& pattern : key.patterns) {
       text += " " + pattern;
     }

@@ -101,6 +101,18 @@ TEST_F(KeyFolderTest, NamesAPublicKeyThatIsNone) {
   }
 }
 
+TEST_F(KeyFolderTest, LetsAKeyOnlyObserveOnceItsLastPatternIsDeleted) {
+  const std::string key = make_key_pair().public_key;
+  const AllowList limited{{{key, Role::operate, "shop", {"cart/*:Get"}}}};
+  ASSERT_TRUE(folder.write_allowed(limited).ok());
+  EXPECT_EQ(folder.read_allowed().value(), limited);
+
+  std::string text;
+  std::getline(std::ifstream{folder.path() + "/allow"}, text, '\0');
+  std::ofstream{folder.path() + "/allow"} << text.substr(0, text.rfind(" cart/*:Get"));
+  EXPECT_EQ(folder.read_allowed().value(), (AllowList{{{key, Role::observe, "shop"}}}));
+}
+
 TEST_F(KeyFolderTest, GivesNoNodeTheKeyOfAClient) {
   const KeyPair client = make_key_pair();
   ASSERT_TRUE(folder.write_key("n2", client).ok());

@@ -143,7 +143,10 @@ base::Result<AllowList> AllowList::parse(std::string_view text) {
     if (!fault.empty()) {
       return Error{Errc::malformed, "line " + std::to_string(number) + ": " + std::string{fault}};
     }
-    keys.push_back({std::string{key}, *role, std::string{name}, std::move(patterns)});
+    const bool has_lost_patterns =
+        role != Role::work && std::erase(patterns, patterns_mark) > 0 && patterns.empty();
+    keys.push_back({std::string{key}, has_lost_patterns ? Role::observe : *role, std::string{name},
+                    std::move(patterns)});
   }
   return AllowList{std::move(keys)};
 }

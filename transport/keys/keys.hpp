@@ -47,6 +47,10 @@ struct KeyPair {
 /// list, and take such a line for a comment instead.
 inline constexpr std::string_view work_line_mark = "#+";
 
+/// Stands before the patterns of a client, so that a line whose last one was deleted does not give
+/// all rights of its role. Nodes of 0.6.0 take it for a pattern, which allows nothing of use.
+inline constexpr std::string_view patterns_mark = "limited:to";
+
 /// A public key that may connect.
 struct AllowedKey {
   std::string key;
