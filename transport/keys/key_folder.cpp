@@ -297,12 +297,7 @@ base::Result<void> KeyFolder::write_key(std::string_view name, const KeyPair& ke
 
 base::Result<void> KeyFolder::write_allowed(const AllowList& allowed) const {
   std::string text = "# PUBLIC-KEY ROLE NAME. Nodes read this file again when it changes.\n";
-  const std::string mark{work_line_mark};
-  if (std::ranges::count(allowed.keys(), Role::work, &AllowedKey::role) > 0) {
-    text += "# A line that begins with " + mark + " counts. It is hidden from older nodes.\n";
-  }
   for (const AllowedKey& key : allowed.keys()) {
-    text += key.role == Role::work ? mark + " " : "";
     text += key.key + " " + std::string{to_string(key.role)} + " " + key.name;
     if (key.role != Role::work && !key.patterns.empty()) {
       text += " " + std::string{patterns_mark};

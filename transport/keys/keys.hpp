@@ -43,8 +43,7 @@ struct KeyPair {
 /// Whether the text is a name, or the beginning of names followed by `*`.
 [[nodiscard]] bool is_work_pattern(std::string_view text);
 
-/// Stands before each line with the role work. Nodes that lack the role would refuse the whole
-/// list, and take such a line for a comment instead.
+/// Releases up to 0.6.0 have written it before each line with the role work.
 inline constexpr std::string_view work_line_mark = "#+";
 
 /// Stands before the patterns of a client, so that a line whose last one was deleted does not give

@@ -684,7 +684,7 @@ class RoleTest(unittest.TestCase):
         address, key = own_address().replace("17400", "17431"), f"{self.folder}/keys/gpu.key"
         self.keys("init")
         self.keys("add", "gpu", "work", "resize/*")
-        self.assertRegex((self.folder / "keys/allow").read_text(), r"\n#\+ \S{40} work gpu ")
+        self.assertRegex((self.folder / "keys/allow").read_text(), r"\n\S{40} work gpu ")
         self.addCleanup(Node(self.folder, address, f"{self.folder}/keys").kill)
         admin = self.enterContext(troupe.Client(address, keys=f"{self.folder}/keys"))
         worker = self.enterContext(troupe.Client(address, keys=key))
