@@ -10,16 +10,7 @@ namespace troupe::store {
 LogSync::LogSync(std::string mark, OnFileSynced on_file_synced)
     : on_file_synced_(std::move(on_file_synced)),
       mark_(std::move(mark)),
-      thread_([this] { run(); }) {}
-
-LogSync::~LogSync() {
-  {
-    base::MutexLock lock(mutex_);
-    is_stopping_ = true;
-  }
-  changed_.notify_one();
-  thread_.join();
-}
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 void LogSync::note(const std::shared_ptr<LogFile>& file, ProgressMark::Point last,
                    Log::Synced done) {
@@ -57,7 +48,7 @@ base::Result<void> LogSync::sync_and_mark(LogFile& file, ProgressMark::Point las
   return synced;
 }
 
-void LogSync::run() {
+void LogSync::run(const std::stop_token& stop) {
   base::name_this_thread("log-sync");
   for (bool is_last = false; !is_last;) {
     ProgressMark::Point last;
@@ -65,10 +56,9 @@ void LogSync::run() {
     std::vector<Log::Synced> waiting;
     {
       base::MutexLock lock(mutex_);
-      if (!is_stopping_ && waiting_.empty()) {
-        changed_.wait_for(lock, std::chrono::seconds{1});
-      }
-      is_last = is_stopping_;
+      changed_.wait_for(lock, stop, std::chrono::seconds{1},
+                        [this]() TROUPE_REQUIRES(mutex_) { return !waiting_.empty(); });
+      is_last = stop.stop_requested();
       last = last_;
       file = std::exchange(file_, nullptr);
       waiting.swap(waiting_);

@@ -26,8 +26,6 @@ class LogSync {
 
   /// `mark` is the path of a ProgressMark, which tells how far it has got.
   LogSync(std::string mark, OnFileSynced on_file_synced);
-  /// Writes what is left.
-  ~LogSync();
 
   /// Something was appended to this file. A whole entry begins at `last`. With `done`, the sync
   /// begins at once. Those that come during a sync share the next one.
@@ -37,7 +35,7 @@ class LogSync {
   base::Result<void> sync_now(LogFile& file, ProgressMark::Point last);
 
  private:
-  void run();
+  void run(const std::stop_token& stop);
   base::Result<void> sync_and_mark(LogFile& file, ProgressMark::Point last);
 
   const OnFileSynced on_file_synced_;
@@ -49,8 +47,7 @@ class LogSync {
   std::shared_ptr<LogFile> file_ TROUPE_GUARDED_BY(mutex_);
   ProgressMark::Point last_ TROUPE_GUARDED_BY(mutex_);
   std::vector<Log::Synced> waiting_ TROUPE_GUARDED_BY(mutex_);
-  bool is_stopping_ TROUPE_GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  std::jthread thread_;  ///< writes what is left before it ends
 };
 
 }  // namespace troupe::store

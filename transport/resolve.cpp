@@ -115,24 +115,11 @@ std::string source_towards(const std::string& host) {
   return is_routed ? to_text(source, bytes) : "";
 }
 
-Resolver::~Resolver() {
-  std::thread thread;
-  {
-    const base::MutexLock lock{mutex_};
-    stopping_ = true;
-    changed_.notify_all();
-    thread = std::move(thread_);
-  }
-  if (thread.joinable()) {
-    thread.join();
-  }
-}
-
 void Resolver::ask(std::uint64_t request, std::string host) {
   const base::MutexLock lock{mutex_};
   requests_.emplace_back(request, std::move(host));
   if (!thread_.joinable()) {
-    thread_ = std::thread{[this] { run(); }};
+    thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
   }
   changed_.notify_all();
 }
@@ -142,16 +129,14 @@ std::vector<Resolver::Answer> Resolver::take_answers() {
   return std::exchange(answers_, {});
 }
 
-void Resolver::run() {
+void Resolver::run(const std::stop_token& stop) {
   base::name_this_thread("resolver");
   for (;;) {
     std::pair<std::uint64_t, std::string> next;
     {
       base::MutexLock lock{mutex_};
-      while (!stopping_ && requests_.empty()) {
-        changed_.wait(lock);
-      }
-      if (stopping_) {
+      changed_.wait(lock, stop, [this]() TROUPE_REQUIRES(mutex_) { return !requests_.empty(); });
+      if (stop.stop_requested()) {
         return;
       }
       next = std::move(requests_.front());

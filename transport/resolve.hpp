@@ -47,23 +47,19 @@ class Resolver {
 
   /// Calls `ring` on the resolver's thread when there are answers.
   explicit Resolver(std::function<void()> ring) : ring_(std::move(ring)) {}
-  ~Resolver();
-  Resolver(const Resolver&) = delete;
-  Resolver& operator=(const Resolver&) = delete;
 
   void ask(std::uint64_t request, std::string host) TROUPE_EXCLUDES(mutex_);
   [[nodiscard]] std::vector<Answer> take_answers() TROUPE_EXCLUDES(mutex_);
 
  private:
-  void run();
+  void run(const std::stop_token& stop);
 
   const std::function<void()> ring_;
   base::Mutex mutex_;
   std::condition_variable_any changed_;
   std::deque<std::pair<std::uint64_t, std::string>> requests_ TROUPE_GUARDED_BY(mutex_);
   std::vector<Answer> answers_ TROUPE_GUARDED_BY(mutex_);
-  bool stopping_ TROUPE_GUARDED_BY(mutex_) = false;
-  std::thread thread_ TROUPE_GUARDED_BY(mutex_);
+  std::jthread thread_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::transport

@@ -6,21 +6,10 @@
 
 namespace troupe::node::gateway {
 
-JsonThread::~JsonThread() {
-  {
-    const base::MutexLock lock{mutex_};
-    is_stopping_ = true;
-  }
-  changed_.notify_one();
-  if (thread_.joinable()) {
-    thread_.join();
-  }
-}
-
 void JsonThread::add(std::function<void()> work, Turn turn) {
   const base::MutexLock lock{mutex_};
   if (!thread_.joinable()) {
-    thread_ = std::thread{[this] { serve(); }};
+    thread_ = std::jthread{[this](const std::stop_token& stop) { serve(stop); }};
   }
   waiting_.insert(turn == Turn::next ? waiting_.begin() : waiting_.end(), std::move(work));
   changed_.notify_one();
@@ -32,16 +21,15 @@ void JsonThread::resume() {
   changed_.notify_one();
 }
 
-void JsonThread::serve() {
+void JsonThread::serve(const std::stop_token& stop) {
   base::name_this_thread("json");
   for (;;) {
     std::function<void()> work;
     {
       const base::MutexLock lock{mutex_};
-      changed_.wait(mutex_, [this]() TROUPE_REQUIRES(mutex_) {
-        return is_stopping_ || (!is_paused_ && !waiting_.empty());
-      });
-      if (is_stopping_) {
+      changed_.wait(mutex_, stop,
+                    [this]() TROUPE_REQUIRES(mutex_) { return !is_paused_ && !waiting_.empty(); });
+      if (stop.stop_requested()) {
         return;
       }
       work = std::move(waiting_.front());

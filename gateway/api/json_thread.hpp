@@ -18,25 +18,19 @@ class JsonThread {
  public:
   enum class Turn { next, last };
 
-  JsonThread() = default;
-  ~JsonThread();
-  JsonThread(const JsonThread&) = delete;
-  JsonThread& operator=(const JsonThread&) = delete;
-
   /// `work` must not throw. Throws std::system_error if the thread cannot start.
   void add(std::function<void()> work, Turn turn);
   /// The result of the last piece has been used.
   void resume();
 
  private:
-  void serve();
+  void serve(const std::stop_token& stop);
 
   base::Mutex mutex_;
   std::condition_variable_any changed_;
   std::deque<std::function<void()>> waiting_ TROUPE_GUARDED_BY(mutex_);
   bool is_paused_ TROUPE_GUARDED_BY(mutex_) = false;
-  bool is_stopping_ TROUPE_GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 }  // namespace troupe::node::gateway

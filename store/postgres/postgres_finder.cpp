@@ -13,19 +13,14 @@ PostgresFinder::PostgresFinder(PostgresPlace place, std::shared_ptr<SpareConnect
       found_(std::move(found)),
       connection_(std::make_unique<PostgresConnection>(
           std::move(place), [this] { identity_ = prepare_schema(*connection_); })),
-      thread_([this] { run(); }) {}
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 PostgresFinder::~PostgresFinder() {
-  {
-    const base::MutexLock lock{mutex_};
-    is_stopping_ = true;
-  }
-  changed_.notify_one();
+  thread_.request_stop();
   connection_->abandon();
-  thread_.join();
 }
 
-void PostgresFinder::run() {
+void PostgresFinder::run(const std::stop_token& stop) {
   base::name_this_thread("store-finder");
   for (;;) {
     const auto identity = connection_->guarded([this]() -> base::Result<PostgresIdentity> {
@@ -42,8 +37,8 @@ void PostgresFinder::run() {
     connection_->close();
     found_(identity);
     const base::MutexLock lock{mutex_};
-    if (identity || changed_.wait_for(mutex_, std::chrono::seconds{1},
-                                      [this]() TROUPE_REQUIRES(mutex_) { return is_stopping_; })) {
+    if (identity || changed_.wait_for(mutex_, stop, std::chrono::seconds{1},
+                                      [&stop] { return stop.stop_requested(); })) {
       return;
     }
   }

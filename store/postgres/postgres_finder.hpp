@@ -26,7 +26,7 @@ class PostgresFinder {
   PostgresFinder& operator=(const PostgresFinder&) = delete;
 
  private:
-  void run();
+  void run(const std::stop_token& stop);
 
   const std::shared_ptr<SpareConnection> heir_;
   const Found found_;
@@ -34,8 +34,7 @@ class PostgresFinder {
   const std::unique_ptr<PostgresConnection> connection_;
   base::Mutex mutex_;
   std::condition_variable_any changed_;
-  bool is_stopping_ TROUPE_GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 }  // namespace troupe::store
