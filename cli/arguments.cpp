@@ -1,6 +1,7 @@
 #include "cli/arguments.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -13,7 +14,7 @@
 #include "cli/argument_values.hpp"
 #include "cli/help.hpp"
 #include "cli/payload/duration.hpp"
-#include "cli/servers.hpp"
+#include "clients/cpp/dialer.hpp"
 
 namespace troupe::cli {
 
@@ -72,7 +73,7 @@ Checked<Settings> understand(Given given, const Environment& environment) {
   };
   bool from_flag = take(given.server, "TROUPE_SERVER");
   if (!given.server.empty()) {
-    auto servers = parse_servers(given.server);
+    auto servers = clients::parse_servers(given.server);
     if (!servers.ok()) {
       return wrong_value("--server", "TROUPE_SERVER", from_flag, servers.error().context,
                          "write it as 127.0.0.1:7400, or several with commas");
@@ -997,9 +998,7 @@ class Parser {
       const std::string path = "troupe " + chosen.front()->get_name();
       std::string inner;  // subcommands, if one of them is missing
       if (chosen.front()->get_subcommands().empty()) {
-        for (const auto* sub : chosen.front()->get_subcommands(nullptr)) {
-          inner += (inner.empty() ? "" : " or ") + sub->get_name();
-        }
+        inner = fmt::to_string(fmt::join(command_names(*chosen.front()), " or "));
       }
       const std::string& cron = schedule_.cron;
       if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError) && !cron.empty() &&

@@ -2,17 +2,11 @@
 
 #include <algorithm>
 
+#include "base/text/classic_locale.hpp"
+
 namespace troupe::cli {
 
 namespace {
-
-bool is_upper_letter(char c) {
-  return c >= 'A' && c <= 'Z';
-}
-
-bool is_lower_letter(char c) {
-  return c >= 'a' && c <= 'z';
-}
 
 bool is_secret_flag(std::string_view word) {
   return word == "--password" || word == "--token" || word == "--secret";
@@ -21,14 +15,12 @@ bool is_secret_flag(std::string_view word) {
 /// A token has 43 letters of base64url, and a key 40 of Z85.
 bool has_form_of_key(std::string_view text) {
   const auto has_only = [&](std::string_view signs) {
-    return std::ranges::all_of(text, [&](char c) {
-      return is_upper_letter(c) || is_lower_letter(c) || (c >= '0' && c <= '9') ||
-             signs.find(c) != std::string_view::npos;
-    });
+    return std::ranges::all_of(
+        text, [&](char c) { return base::is_ascii_letter_or_digit(c) || signs.contains(c); });
   };
   // Of 40 random letters, about 14 are capitals. A path or a name has few.
   constexpr std::ptrdiff_t capitals_min = 5;
-  return std::ranges::count_if(text, is_upper_letter) >= capitals_min &&
+  return std::ranges::count_if(text, base::is_ascii_upper) >= capitals_min &&
          ((text.size() == 43 && has_only("-_")) ||
           (text.size() == 40 && has_only(".-:+=^!/*?&<>()[]{}@%$#")));
 }
@@ -58,9 +50,7 @@ std::vector<Secret> passwords_in(const std::vector<std::string>& words) {
   for (std::size_t at = 0; at < words.size(); ++at) {
     const std::string& word = words[at];
     std::string lower = word;
-    std::ranges::transform(lower, lower.begin(), [](char c) {
-      return is_upper_letter(c) ? static_cast<char>(c - 'A' + 'a') : c;
-    });
+    std::ranges::transform(lower, lower.begin(), base::ascii_lower);
     for (const std::string_view key : {"password=", "passwd=", "pwd=", "token=", "secret="}) {
       if (const std::size_t begin = lower.find(key); begin != std::string::npos) {
         secrets.push_back({word.substr(begin), word.substr(begin, key.size()) + "***"});

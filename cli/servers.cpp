@@ -1,6 +1,6 @@
 #include "cli/servers.hpp"
 
-#include "clients/cpp/dialer.hpp"
+#include <string_view>
 
 namespace troupe::cli {
 
@@ -9,10 +9,6 @@ namespace {
 constexpr std::string_view scheme = "tcp://";
 
 }  // namespace
-
-base::Result<std::vector<std::string>> parse_servers(std::string_view list) {
-  return clients::parse_servers(list);
-}
 
 std::string servers_text(const std::vector<std::string>& servers) {
   std::string text;

@@ -116,17 +116,12 @@ Report why_report(const control::WhyReply& why) {
 }
 
 const control::KindRow* find_kind(const control::TypesReply& types, const std::string& kind) {
-  const auto found = std::find_if(types.kinds.begin(), types.kinds.end(),
-                                  [&](const auto& one) { return one.kind == kind; });
+  const auto found = std::ranges::find(types.kinds, kind, &control::KindRow::kind);
   return found == types.kinds.end() ? nullptr : &*found;
 }
 
 std::string kind_hint(const control::TypesReply& types, const std::string& kind) {
-  std::vector<std::string> names;
-  for (const auto& one : types.kinds) {
-    names.push_back(one.kind);
-  }
-  const std::string hint = base::did_you_mean(kind, names);
+  const std::string hint = base::did_you_mean(kind, names_in(types.kinds, &control::KindRow::kind));
   return hint.empty() ? "'troupe types' lists the kinds" : hint;
 }
 
@@ -169,8 +164,7 @@ Checked<base::Bytes> encode_args(const SpawnCommand& command, const control::Kin
 /// Whether a state is stored under this name. Also false if the node has no store.
 bool has_state(const std::string& name, Context& context) {
   const auto list = ask_control(context.asking(), control::States{.prefix = name, .count_max = 1});
-  return list.ok() && std::any_of(list->states.begin(), list->states.end(),
-                                  [&](const auto& row) { return row.name == name; });
+  return list.ok() && std::ranges::contains(list->states, name, &control::StateRow::name);
 }
 
 }  // namespace

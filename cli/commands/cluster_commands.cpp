@@ -6,6 +6,7 @@
 #include <chrono>
 #include <iterator>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "base/text/time_text.hpp"
@@ -53,11 +54,7 @@ std::vector<control::MoveRow> sum_of(const std::vector<control::MoveRow>& moves)
       at->second.why = at->second.why.empty() ? move.why : at->second.why;
     }
   }
-  std::vector<control::MoveRow> sorted;
-  for (auto& [key, move] : sums) {
-    sorted.push_back(std::move(move));
-  }
-  return sorted;
+  return sums | std::views::values | std::ranges::to<std::vector>();
 }
 
 /// "account/*: 64 of 256 slots (2113 awake actors) to n4; 3 stay: 'account/9' has a timer".

@@ -61,6 +61,13 @@ template <class Message>
   return reply_in<typename Message::Reply>(ask_control_body(asking, message));
 }
 
+/// The names that a mistyped one may stand for.
+template <class Row>
+[[nodiscard]] std::vector<std::string> names_in(const std::vector<Row>& rows,
+                                                std::string Row::* name) {
+  return rows | std::views::transform(name) | std::ranges::to<std::vector>();
+}
+
 /// A control message as it is printed: its fields by name.
 template <class Message>
 [[nodiscard]] Value to_value(const Message& message) {

@@ -1,5 +1,7 @@
 #include "cli/commands/receiver.hpp"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -18,12 +20,8 @@ bool is_pool(const control::KindRow& kind) {
 
 Problem unknown_message(const control::KindRow& kind, const std::string& actor,
                         const std::string& wanted) {
-  std::vector<std::string> names;
-  std::string list;
-  for (const auto& message : kind.messages) {
-    names.push_back(message.name);
-    list += (list.empty() ? "" : ", ") + message.name;
-  }
+  const auto names = names_in(kind.messages, &control::MessageRow::name);
+  const std::string list = fmt::to_string(fmt::join(names, ", "));
   const std::string hint = base::did_you_mean(wanted, names);
   return {ExitCode::unknown, "'" + actor + "' does not understand '" + wanted + "'",
           "its kind, " + kind.kind + ", takes " + (list.empty() ? "nothing" : list),
@@ -37,10 +35,7 @@ Problem unknown_actor(Problem problem, const std::string& actor, const Asking& a
   }
   const auto list = ask_control(asking, control::List{});
   if (list.ok()) {
-    std::vector<std::string> names;
-    for (const auto& row : list->names) {
-      names.push_back(row.name);
-    }
+    const auto names = names_in(list->names, &control::NameRow::name);
     const std::string hint = base::did_you_mean(actor, names);
     problem.todo = hint.empty() ? problem.todo : hint;
   }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <ranges>
 #include <string>
 #include <vector>
 
@@ -10,13 +9,6 @@
 // advice if it does not answer.
 
 namespace troupe::cli {
-
-/// The names that a mistyped one may stand for.
-template <class Row>
-[[nodiscard]] std::vector<std::string> names_in(const std::vector<Row>& rows,
-                                                std::string Row::* name) {
-  return rows | std::views::transform(name) | std::ranges::to<std::vector>();
-}
 
 /// For the id of a batch in place of a job's, and for a job of a mistyped batch.
 [[nodiscard]] Problem with_advice_for_id(Problem problem, const std::string& id,

@@ -1,6 +1,7 @@
 #include "cli/dev/dev_plan.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/arguments.hpp"
 
@@ -16,10 +17,7 @@ std::vector<std::string> dev_addresses(const std::vector<std::uint16_t>& ports) 
 
 std::vector<ChildCommand> plan_nodes(const DevSetup& setup) {
   const auto addresses = dev_addresses(setup.ports);
-  std::string seeds;
-  for (const auto& address : addresses) {
-    seeds += (seeds.empty() ? "" : ",") + address;
-  }
+  const std::string seeds = fmt::to_string(fmt::join(addresses, ","));
   std::vector<ChildCommand> commands;
   for (std::size_t i = 0; i < addresses.size(); ++i) {
     const std::string name = fmt::format("n{}", i + 1);

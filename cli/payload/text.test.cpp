@@ -7,9 +7,12 @@
 #include "cli/payload/json.hpp"
 #include "cli/payload/line_reader.hpp"
 #include "cli/servers.hpp"
+#include "clients/cpp/dialer.hpp"
 
 namespace troupe::cli {
 namespace {
+
+using clients::parse_servers;
 
 using namespace std::chrono_literals;
 
