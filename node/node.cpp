@@ -129,12 +129,6 @@ std::uint64_t seed_of_life(const std::string& name, std::uint64_t incarnation) {
          (base::fnv1a(name) + static_cast<std::uint64_t>(::getpid()) * 0xD1B54A32D192ED03U);
 }
 
-registry::ClusterOptions cluster_options(std::vector<std::string> seeds) {
-  registry::ClusterOptions options;
-  options.seeds = std::move(seeds);
-  return options;
-}
-
 std::unique_ptr<DeathWatch> watch_deaths(NodeCore& core) {
   const auto record = [&core](base::ProcessDeath death, std::function<void()> recorded) {
     core.loop().post([=, &core] { core.deaths().record(death, recorded); });
@@ -357,7 +351,7 @@ Node::Node(Config config) {
                         return next.value_or(least);
                       },
                   .seed = real_->seed};
-  parts.cluster = cluster_options(config.seeds);
+  parts.cluster.seeds = config.seeds;
   if (const base::Result<void> usable = real_->keys.usable(); !usable.ok() && !incomplete_) {
     incomplete_ = usable.error();
   }

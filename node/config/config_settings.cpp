@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <limits>
+#include <ranges>
 
 #include "base/text/classic_locale.hpp"
 #include "base/text/time_text.hpp"
@@ -309,17 +310,13 @@ const std::vector<Setting>& settings() {
 
 const Setting* find_setting(std::string_view key) {
   const auto& all = settings();
-  const auto found =
-      std::find_if(all.begin(), all.end(), [&](const Setting& s) { return s.key == key; });
+  const auto found = std::ranges::find(all, key, &Setting::key);
   return found == all.end() ? nullptr : &*found;
 }
 
 std::vector<std::string> setting_keys() {
-  std::vector<std::string> keys;
-  for (const auto& setting : settings()) {
-    keys.emplace_back(setting.key);
-  }
-  return keys;
+  return settings() | std::views::transform(&Setting::key) |
+         std::ranges::to<std::vector<std::string>>();
 }
 
 std::string variable_of(std::string_view key) {

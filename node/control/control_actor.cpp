@@ -128,19 +128,6 @@ void answer(actors::ReplyTo<Reply>& reply, base::Result<Reply> result) {
   }
 }
 
-/// Refuses the request. The handler holds the right to reply, so its exceptions do not reach the
-/// asker.
-template <class Reply>
-bool is_refused(actors::ReplyTo<Reply>& reply, const std::function<void()>& check) {
-  try {
-    check();
-    return false;
-  } catch (const Refusal& refusal) {
-    reply.fail(refusal.error());
-    return true;
-  }
-}
-
 std::function<void()> confirmation(actors::ReplyTo<bool> reply) {
   return [shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply))] { shared->send(true); };
 }
@@ -351,14 +338,13 @@ void ControlActor::on(const control::Spawn& message, actors::ReplyTo<control::Na
       is_refused(reply, [this] { check_joined(); })) {
     return;
   }
-  auto shared = std::make_shared<actors::ReplyTo<control::NameRow>>(std::move(reply));
   core_->hosting().start_kind(
       message.kind,
       {.name = message.name,
        .placement = message.node,
        .respawn = message.respawn,
        .args = message.args},
-      [shared](base::Result<control::NameRow> result) { answer(*shared, std::move(result)); });
+      answering(std::move(reply)));
 }
 
 void ControlActor::on(const control::Stop& message, actors::ReplyTo<control::NameRow> reply) {
@@ -717,12 +703,10 @@ void ControlActor::on(const control::ReadStream& message,
 actors::Task<> ControlActor::on(LimitedRequest request, actors::ReplyTo<void> reply) {
   const auto read = request.as<control::ReadStream>();
   if (!read) {
-    try {
+    (void)is_refused(reply, [&] {
       check_joined();
       actors::detail::relay(reply, work_service(), std::move(request));
-    } catch (const actors::Refusal& refusal) {
-      reply.fail(refusal.error());
-    }
+    });
     co_return;
   }
   bool is_own = core_->router().clients().stream_grants().allows(request.key, *read);

@@ -106,10 +106,7 @@ actors::Task<control::TreeReply> ControlActor::on(control::Tree message) {
 
 actors::Task<> ControlActor::on(control::Start message,
                                 actors::ReplyTo<control::StartReply> reply) {
-  try {
-    check_joined();
-  } catch (const actors::Refusal& refusal) {
-    reply.fail(refusal.error());
+  if (is_refused(reply, [this] { check_joined(); })) {
     co_return;
   }
   if (core_->hosting().host_of(message.name).empty()) {

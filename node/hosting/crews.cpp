@@ -1,6 +1,7 @@
 #include "node/hosting/crews.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "actors/activation.hpp"
@@ -77,12 +78,7 @@ base::Result<Crew> Crews::find(const FindCrew& wanted) {
 }
 
 std::vector<std::string> Crews::pools() const {
-  std::vector<std::string> all;
-  all.reserve(crews_.size());
-  for (const auto& [pool, entry] : crews_) {
-    all.push_back(pool);
-  }
-  return all;
+  return crews_ | std::views::keys | std::ranges::to<std::vector>();
 }
 
 std::map<std::string, std::uint64_t> Crews::workers() const {

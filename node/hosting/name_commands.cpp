@@ -1,6 +1,7 @@
 #include "node/hosting/name_commands.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "actors/activation.hpp"
@@ -114,11 +115,7 @@ void NameCommands::resume() {
 }
 
 std::set<std::string> NameCommands::unhosted() const {
-  std::set<std::string> names;
-  for (const auto& [name, command] : unhosted_) {
-    names.insert(name);
-  }
-  return names;
+  return unhosted_ | std::views::keys | std::ranges::to<std::set<std::string>>();
 }
 
 void NameCommands::note_unstarted(const std::string& name, const std::string& why) {

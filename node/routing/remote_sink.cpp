@@ -107,20 +107,20 @@ RemoteSink::~RemoteSink() {
   inflow_->lose();
 }
 
-void RemoteSink::tell_credit(const base::Credit& credit) {
-  if (transport::Link* const to = link()) {
+void RemoteSink::tell_record(base::RecordKind kind, const auto& value, transport::Link* to) {
+  if (to != nullptr) {
     base::Bytes record;
-    base::append_record(record, RecordKind::credit, {}, credit);
+    base::append_record(record, kind, {}, value);
     (void)replies_.send_record(std::move(record), *to);
   }
 }
 
+void RemoteSink::tell_credit(const base::Credit& credit) {
+  tell_record(RecordKind::credit, credit, link());
+}
+
 void RemoteSink::tell_stop(base::ActorId actor) {
-  if (transport::Link* const to = link()) {
-    base::Bytes record;
-    base::append_record(record, RecordKind::stopped, {}, actor.value);
-    (void)replies_.send_record(std::move(record), *to);
-  }
+  tell_record(RecordKind::stopped, actor.value, link());
 }
 
 actors::ActorAddress RemoteSink::address_of(base::ActorId actor) const {
@@ -342,11 +342,7 @@ void RemoteSink::watch_askers() {
 void RemoteSink::tell_given_up() {
   watches_askers_.store(false);
   for (const base::ActorId request : asks_.take_given_up()) {
-    if (transport::Link* const to = link()) {
-      base::Bytes record;
-      base::append_record(record, RecordKind::given_up, {}, request.value);
-      (void)replies_.send_record(std::move(record), *to);
-    }
+    tell_record(RecordKind::given_up, request.value, link());
   }
   if (asks_.size() > 0) {
     watch_askers();
@@ -367,12 +363,9 @@ Outcome RemoteSink::send_control(Envelope&& envelope, transport::Link& link) {
                         ending.restarting_parent);
       return Outcome::accepted;
     }
-    case Control::stop: {
-      base::Bytes record;
-      base::append_record(record, RecordKind::stop, {}, target.value);
-      (void)replies_.send_record(std::move(record), link);
+    case Control::stop:
+      tell_record(RecordKind::stop, target.value, &link);
       return Outcome::accepted;
-    }
     default: return Outcome::refused;  // other orders go to the control service of that node
   }
 }

@@ -133,6 +133,7 @@ class RemoteSink final : public actors::MessageSink,
   void fail(const OpenAsks::Ask& ask, const std::string& reason);
   void watch_askers();
   void tell_given_up();
+  void tell_record(base::RecordKind kind, const auto& value, transport::Link* to);
   void return_unsent();
   bool send_to_successor(Undelivered& undelivered);
   void tell_credit(const base::Credit& credit);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <numeric>
+#include <ranges>
 #include <utility>
 
 #include "actors/message/readable_types.hpp"
@@ -101,11 +102,7 @@ node::Node& World::node(const std::string& name) {
 }
 
 std::vector<std::string> World::running() const {
-  std::vector<std::string> names;
-  for (const auto& [name, life] : lives_) {
-    names.push_back(name);
-  }
-  return names;
+  return lives_ | std::views::keys | std::ranges::to<std::vector>();
 }
 
 bool World::is_staying(const std::string& name) const {

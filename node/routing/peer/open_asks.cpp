@@ -1,6 +1,7 @@
 #include "node/routing/peer/open_asks.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "actors/reply_right.hpp"
@@ -99,14 +100,8 @@ std::vector<OpenAsks::Ask> OpenAsks::end_all() {
     sent.emplace_back(open.number,
                       Ask{{request}, std::move(open.name), std::move(open.message), open.was_sent});
   });
-  std::sort(sent.begin(), sent.end(),
-            [](const auto& a, const auto& b) { return a.first < b.first; });
-  std::vector<Ask> in_order;
-  in_order.reserve(sent.size());
-  for (auto& [number, ask] : sent) {
-    in_order.push_back(std::move(ask));
-  }
-  return in_order;
+  std::ranges::sort(sent, {}, &std::pair<std::uint64_t, Ask>::first);
+  return sent | std::views::values | std::views::as_rvalue | std::ranges::to<std::vector>();
 }
 
 std::size_t OpenAsks::size() const {
