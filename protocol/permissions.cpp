@@ -1,5 +1,7 @@
 #include "protocol/permissions.hpp"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "actors/state/failure_note.hpp"
@@ -143,11 +145,8 @@ std::optional<std::string> refusal_for_worker(const transport::PeerInfo& client,
       return std::nullopt;
     }
   }
-  std::string why = "your key has the role work, and may only work for";
-  for (const std::string& pattern : client.patterns) {
-    why += " " + pattern;
-  }
-  return why;
+  return fmt::format("your key has the role work, and may only work for {}",
+                     fmt::join(client.patterns, " "));
 }
 
 }  // namespace
@@ -226,11 +225,7 @@ bool may_use_batches(const LimitedRequest& request, std::string_view pool,
 }
 
 std::string refusal_of_patterns(const std::vector<std::string>& patterns) {
-  std::string why = "your key is limited to";
-  for (const std::string& pattern : patterns) {
-    why += " " + pattern;
-  }
-  return why;
+  return fmt::format("your key is limited to {}", fmt::join(patterns, " "));
 }
 
 }  // namespace troupe::node
