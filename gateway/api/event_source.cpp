@@ -25,56 +25,43 @@ void add_event(EventBatch& batch, std::string_view type, base::ByteView body) {
   ++batch.count;
 }
 
-class TopicSource final : public EventSource {
+EventBatch events_in(const control::ListenReply& reply) {
+  EventBatch batch{.missed = reply.missed};
+  for (const control::HeardMessage& heard : reply.messages) {
+    batch.text += "id: " + heard.id + "\n";
+    add_event(batch, heard.message, heard.body);
+  }
+  return batch;
+}
+
+EventBatch events_in(const control::EventsReply& reply) {
+  // In a crash loop, a group has always grown.
+  EventBatch batch{.pause = std::chrono::milliseconds{250}};
+  for (const control::EventRow& row : reply.events) {
+    add_event(batch, "message", base::to_wire_by_name(row));
+  }
+  return batch;
+}
+
+/// Repeats a request to the control service, each time from where the last reply has ended.
+template <class Poll>
+class PolledSource final : public EventSource {
  public:
-  TopicSource(Calls& calls, std::string topic) : calls_(calls), request_{std::move(topic)} {}
+  PolledSource(Calls& calls, Poll request) : calls_(calls), request_(std::move(request)) {}
 
   void next(Got got) override {
     calls_.ask_control(request_, poll_timeout, [this, got = std::move(got)](const auto& reply) {
-      got(reply.ok() ? Checked<EventBatch>{take(*reply)} : reply.error());
+      if (reply.ok()) {
+        request_.after = reply->next;
+        request_.wait_ms = poll_wait_ms;
+      }
+      got(reply.ok() ? Checked<EventBatch>{events_in(*reply)} : reply.error());
     });
   }
 
  private:
-  EventBatch take(const control::ListenReply& reply) {
-    request_.after = reply.next;
-    request_.wait_ms = poll_wait_ms;
-    EventBatch batch{.missed = reply.missed};
-    for (const control::HeardMessage& heard : reply.messages) {
-      batch.text += "id: " + heard.id + "\n";
-      add_event(batch, heard.message, heard.body);
-    }
-    return batch;
-  }
-
   Calls& calls_;
-  control::Listen request_;
-};
-
-class ProblemSource final : public EventSource {
- public:
-  explicit ProblemSource(Calls& calls) : calls_(calls) {}
-
-  void next(Got got) override {
-    calls_.ask_control(request_, poll_timeout, [this, got = std::move(got)](const auto& reply) {
-      got(reply.ok() ? Checked<EventBatch>{take(*reply)} : reply.error());
-    });
-  }
-
- private:
-  EventBatch take(const control::EventsReply& reply) {
-    request_.after = reply.next;
-    request_.wait_ms = poll_wait_ms;
-    // In a crash loop, a group has always grown.
-    EventBatch batch{.pause = std::chrono::milliseconds{250}};
-    for (const control::EventRow& row : reply.events) {
-      add_event(batch, "message", base::to_wire_by_name(row));
-    }
-    return batch;
-  }
-
-  Calls& calls_;
-  control::Events request_;
+  Poll request_;
 };
 
 class StreamSource final : public EventSource {
@@ -219,11 +206,11 @@ class BatchSource final : public EventSource {
 }  // namespace
 
 std::unique_ptr<EventSource> topic_source(Calls& calls, std::string topic) {
-  return std::make_unique<TopicSource>(calls, std::move(topic));
+  return std::make_unique<PolledSource<control::Listen>>(calls, control::Listen{std::move(topic)});
 }
 
 std::unique_ptr<EventSource> problem_source(Calls& calls) {
-  return std::make_unique<ProblemSource>(calls);
+  return std::make_unique<PolledSource<control::Events>>(calls, control::Events{});
 }
 
 std::unique_ptr<EventSource> stream_source(Calls& calls, Converter& converter, base::Bytes stream) {
