@@ -30,7 +30,6 @@ target_link_libraries(example-asio PRIVATE troupe::asio)
 example(chat)
 example_test(chat ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/chat.test.py
   $<TARGET_FILE:example-chat> $<TARGET_FILE:troupe>)
-example(auction)
 example(rooms)  # cluster-tests/browser runs it
 target_link_libraries(example-rooms PRIVATE troupe_beast)
 example(bank)
@@ -38,7 +37,6 @@ example(bank_v2)  # docs/new-versions.md runs it
 example(fleet)
 example(jobs)
 example(log_pipeline)
-example(orders)
 example(worker)
 foreach(name compute kmeans media senders sql_table tiles)
   example(${name})
@@ -57,16 +55,23 @@ endif()
 
 find_package(CURL QUIET)  # the example is left out where libcurl is missing
 if(TARGET CURL::libcurl)
-  example(payment)
-  target_link_libraries(example-payment PRIVATE CURL::libcurl)
-  example_test(payment ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/payment.test.py
-    $<TARGET_FILE:example-payment>)
+  add_subdirectory(auction)
+  foreach(program auction auction-test)
+    set_target_properties(${program} PROPERTIES
+      RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/examples)
+    troupe_warnings(${program})
+  endforeach()
+  example_test(auction.test $<TARGET_FILE:auction-test>)
+  set_tests_properties(${TROUPE_TEST_PREFIX}examples.auction.test PROPERTIES TIMEOUT 600)
+  example_test(auction ${CMAKE_COMMAND} -E env TROUPE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
+    PYTHONPATH=${PROJECT_SOURCE_DIR}/cluster-tests/stores
+    ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/auction/auction.test.py)
 endif()
 
 add_subdirectory(twins)
 
 # Tests as a user writes them.
-foreach(name counter.test account.test faults.test manual.test encoder.test payment.test)
+foreach(name counter.test faults.test manual.test encoder.test)
   example(${name})
   target_link_libraries(example-${name} PRIVATE troupe::testing GTest::gtest_main)
   example_test(${name} $<TARGET_FILE:example-${name}>)

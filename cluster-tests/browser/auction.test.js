@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ask, given, inBrowser, review, shows } from "./browser.js";
+import { ask, given, inBrowser, review, shows, until } from "./browser.js";
 
 async function keyOfLotOn(node) {
   for (let key = 0; key < 200; ++key) {
@@ -20,18 +20,28 @@ inBrowser("The auction's page", {
   async "follows bids through the kill of the lot's node"(page) {
     const key = await keyOfLotOn(given.doomed.name);
     const leader = page.locator("#leader");
-    const bidElsewhere = (who, cents) => ask(`lot/${key}`, "Bid", { id: who, who, cents });
+    const wallet = page.locator("#wallet");
+    const bidElsewhere = async (who, cents) => {
+      await ask(`wallet/${who}`, "TopUp", { id: "1", card: "visa", cents });
+      await ask(`lot/${key}`, "Bid", { id: who, who, cents });
+    };
     await page.goto(`/pages/?lot=${key}`);
     await page.getByRole("button", { name: "Open" }).click();
     await shows(leader, "No bids yet");
     await bidElsewhere("<b>Bob</b>", 1100);
     await shows(leader, "<b>Bob</b> leads with bid 1.");
+    await bid(page, "Ada L", "30");
+    await shows(page.getByRole("alert"), "does not cover");
+    await page.getByRole("button", { name: "Top up" }).click();
+    await shows(wallet, "$30.00 free, $0.00 held");
 
     process.kill(given.doomed.pid, "SIGKILL");
     await bid(page, "Ada L", "12.50");
     await shows(leader, "Ada L leads with bid 2.");
+    await shows(wallet, "$17.50 free, $12.50 held");
     await bidElsewhere("Cy", 2000);
     await shows(leader, "Cy leads with bid 3.");
+    await shows(wallet, "$30.00 free, $0.00 held");
     assert.deepEqual(await page.locator("li").allTextContents(),
       ["3. Cy$20.00", "2. Ada L$12.50", "1. <b>Bob</b>$11.00"]);
 
@@ -43,6 +53,7 @@ inBrowser("The auction's page", {
     const { rows } = await ask("system/control", "ListWork", { filter });
     await ask("system/control", "RetryWork", { filter: { ids: [rows[0].id] }, runs_now: true });
     await shows(leader, "Sold to Cy.");
+    await until(async () => (await ask("wallet/Sam", "GetBalance")).free === 2000);
   },
 
   async "leaves the killed node on the dashboard"(page) {

@@ -167,9 +167,10 @@ class Browser(StoreTest):
         self.drop_keys()  # the example's page has no sign-in
 
         def start(name, *flags):
-            return Node(self, name, "--store", "store", *flags, program="examples/auction").ready()
+            words = ["--store", "store", *flags, "play-money"]
+            return Node(self, name, *words, program="examples/auction").ready()
 
-        front = start("n1", *HTTP, "--http-pages", str(HERE.parents[1] / "examples/auction-page"))
+        front = start("n1", *HTTP, "--http-pages", str(HERE.parents[1] / "examples/auction/page"))
         doomed = start("n2", "--seeds", front.address())
         front.command("wait", "--for", "nodes=2").check_returncode()
         browse("auction.test.js", front, doomed={"name": "n2", "pid": doomed.process.pid})

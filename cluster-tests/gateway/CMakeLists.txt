@@ -11,8 +11,9 @@ set(environment PYTHONPATH=${PROJECT_SOURCE_DIR}/cluster-tests/stores
   TROUPE_BIN=$<TARGET_FILE_DIR:trouped>)
 if(TROUPE_SANITIZE)
   # The other examples are not built with sanitizers.
-  add_executable(auction ${PROJECT_SOURCE_DIR}/examples/auction.cpp)
-  target_link_libraries(auction PRIVATE troupe::troupe)
+  find_package(CURL REQUIRED)
+  add_executable(auction ${PROJECT_SOURCE_DIR}/examples/auction/main.cpp)
+  target_link_libraries(auction PRIVATE troupe::troupe CURL::libcurl)
   set_target_properties(auction PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/examples)
   foreach(program desk auction)

@@ -16,22 +16,27 @@ resource.setrlimit(resource.RLIMIT_NOFILE, (FILES_MAX, FILES_MAX))
 
 class EventStreamsTest(StoreTest):
     def test_bids_are_followed_through_a_kill(self):
-        first = Door(self, "n1", program="examples/auction")
-        second = Door(self, "n2", "--seeds", first.address(), program="examples/auction")
-        self.assertEqual(first.ask("lot/vase/Open").status, 204)
+        first = Door(self, "n1", "play-money", program="examples/auction")
+        seeds = ("--seeds", first.address())
+        second = Door(self, "n2", *seeds, "play-money", program="examples/auction")
+        self.assertEqual(first.ask("lot/vase/Open", {"id": "1", "seller": "sam"}).status, 204)
+        for who in ("ada", "bob"):
+            self.assertEqual(first.ask(f"wallet/{who}/TopUp", {"id": "1", "cents": 5}).status, 200)
         is_on_first = first.why("lot/vase")["where"]["node"] == "n1"
         holder, other = (first, second) if is_on_first else (second, first)
         stream = other.open("/v1/topics/lot/vase/bids")
-        view = other.ask("lot/vase/Bid", {"who": "ada", "cents": 1}).value
-        self.assertIn(("LotView", view), iter(lambda: next_event(stream), None))
+        events = iter(lambda: next_event(stream), None)
+        before = other.ask("lot/vase/Bid", {"id": "a", "who": "ada", "cents": 1}).value
+        self.assertIn(("LotView", before), events)
         holder.kill()
         view = other.ask("lot/vase/Bid", {"who": "bob", "cents": 2}, Idempotency_Key="b").value
         self.assertEqual(view.get("bids"), 2, view)
-        event = next_event(stream)
+        event = next(each for each in events if each != ("LotView", before))  # a start repeats it
         self.assertTrue(event == ("LotView", view) or event[0] == "missed", event)
-        view = other.ask("lot/vase/Bid", {"who": "bob", "cents": 3}).value
-        self.assertIn(("LotView", view), iter(lambda: next_event(stream), None))
-        becomes(lambda: other.reply("bidder/ada/Count"), 1, earlier=[None, 0])
+        view = other.ask("lot/vase/Bid", {"id": "c", "who": "bob", "cents": 3}).value
+        self.assertIn(("LotView", view), events)
+        released, held = {"free": 5, "held": 0}, {"free": 4, "held": 1}
+        becomes(lambda: other.reply("wallet/ada/GetBalance"), released, earlier=[None, held])
 
     def test_unread_streams_slow_nobody_and_learn_what_they_missed(self):
         door = Door(self, "n1")

@@ -1,11 +1,7 @@
-// Pays an order through an HTTP service, with libcurl. The handler is in payment.hpp.
-//   ./payment http://127.0.0.1:8080/charges order-7
-#include "payment.hpp"
-
+// A node of the auction, which calls the payment provider with libcurl. README.md shows its use.
 #include <curl/curl.h>
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <iostream>
 #include <memory>
@@ -13,6 +9,8 @@
 #include <stop_token>
 #include <string>
 #include <troupe/troupe.hpp>
+
+#include "auction.hpp"
 
 namespace {
 
@@ -27,18 +25,17 @@ int is_stopped(void* stop, curl_off_t /*unused*/, curl_off_t /*unused*/, curl_of
   return static_cast<const std::stop_token*>(stop)->stop_requested() ? 1 : 0;
 }
 
-std::string post_charge(const std::string& url, const std::string& key, std::int64_t cents,
-                        const std::stop_token& stop) {
-  if (key.find_first_of("\r\n") != std::string::npos) {
-    throw troupe::Refusal{"an id has no line end"};
-  }
-  const std::string body = "cents=" + std::to_string(cents);
+void post_charge(const std::string& url, const std::string& key, const std::string& card,
+                 Cents cents, const std::stop_token& stop) {
+  const std::unique_ptr<char, void (*)(void*)> escaped{curl_easy_escape(nullptr, card.c_str(), 0),
+                                                       &curl_free};
   const std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers{
       curl_slist_append(nullptr, ("Idempotency-Key: " + key).c_str()), &curl_slist_free_all};
   const std::unique_ptr<CURL, void (*)(CURL*)> curl{curl_easy_init(), &curl_easy_cleanup};
-  if (!curl || !headers) {
+  if (!escaped || !headers || !curl) {
     throw std::runtime_error{"libcurl cannot start"};
   }
+  const std::string body = "cents=" + std::to_string(cents) + "&card=" + escaped.get();
   std::string answer;
   curl_easy_setopt(curl.get(), CURLOPT_URL, url.c_str());
   curl_easy_setopt(curl.get(), CURLOPT_HTTPHEADER, headers.get());
@@ -60,37 +57,21 @@ std::string post_charge(const std::string& url, const std::string& key, std::int
   if (status != 200) {
     throw std::runtime_error{"status " + std::to_string(status)};
   }
-  return answer;
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
   const auto config = troupe::Config::from_command_line(argc, argv, troupe::Config::with_arguments);
-  if (config.arguments.size() != 2) {
-    std::cerr << "usage: payment URL ORDER\n";
-    return 2;
+  if (config.arguments.size() != 1) {
+    std::cerr << "usage: auction [FLAG]... PROVIDER, which is a URL or the word play-money\n";
+    return 64;
   }
+  const std::string& url = config.arguments[0];
+  const Provider accept_all = [](const auto&...) {};
   curl_global_init(CURL_GLOBAL_DEFAULT);
-  troupe::Node node{config};
-  node.host<Customer>("customer/*", {}, Charge{std::bind_front(&post_charge, config.arguments[0])});
-  if (const auto started = node.start(); !started.ok()) {
-    std::cerr << started.error().text() << '\n';
-    return 1;
-  }
 
-  // An error leaves open whether the service has charged. A repeat with the same id finds out.
-  const auto ada = node.find<Customer>("customer", "ada");
-  for (int attempt = 1; attempt <= 3; ++attempt) {
-    const auto receipt = ada.ask(Pay{config.arguments[1], 500}, std::chrono::seconds{30}).get();
-    if (receipt.ok()) {
-      std::cout << receipt.value() << '\n';
-      return 0;
-    }
-    std::cout << receipt.error().text() << '\n';
-    if (receipt.error().kind == troupe::AskError::Kind::refusal) {
-      break;
-    }
-  }
-  return 1;
+  troupe::Node node{config};
+  host_auction(node, url == "play-money" ? accept_all : std::bind_front(&post_charge, url));
+  return node.run();
 }

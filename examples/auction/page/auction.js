@@ -1,8 +1,8 @@
-// Follows one lot of examples/auction.cpp, and bids for it. `?lot=KEY` chooses the lot.
+// Follows one lot of the auction, and bids for it. `?lot=KEY` chooses the lot.
 
 /**
- * @typedef {{title: string, reserve: number, who: string, cents: number, bids: number,
- *            is_open: boolean, ends: string}} LotView
+ * @typedef {{title: string, seller: string, reserve: number, who: string, cents: number,
+ *            bids: number, is_open: boolean, ends: string}} LotView
  */
 
 const ATTEMPTS = 5;
@@ -17,22 +17,23 @@ const part = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const money = (cents) => (cents / 100).toLocaleString("en", { style: "currency", currency: "USD" });
 
 /**
- * Asks the lot, and again if its node was lost. That is safe for a bid, because the lot handles
- * each `id` once.
- * @param {string} message @param {object} fields @returns {Promise<Response>}
+ * Asks an actor, and again if its node was lost. That is safe, because all attempts have the same
+ * idempotency key.
+ * @param {string} name @param {string} message @param {object} fields @returns {Promise<Response>}
  */
-async function ask(message, fields = {}) {
+async function ask(name, message, fields = {}) {
+  const id = crypto.getRandomValues(new Uint32Array(4)).join("-");
   for (let attempt = 1; attempt <= ATTEMPTS; ++attempt) {
-    const response = await fetch(`../v1/ask/${lot}/${message}`, {
+    const response = await fetch(`../v1/ask/${name}/${message}`, {
       method: "POST",
-      headers: { "Content-Type": "application/json" },
+      headers: { "Content-Type": "application/json", "Idempotency-Key": id },
       body: JSON.stringify(fields),
     }).catch(() => null);
     if (response?.ok) return response;
     if (response && response.status < 429) throw new Error((await response.json()).detail);
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
-  throw new Error("The lot does not answer. It may have got your request.");
+  throw new Error("The auction does not answer. It may have got your request.");
 }
 
 /** @type {LotView | undefined} */
@@ -40,7 +41,7 @@ let shown;
 
 /** Negative if `a` is the older view. @param {LotView} a @param {LotView} b */
 function compare(a, b) {
-  const byOpening = Date.parse(a.ends) - Date.parse(b.ends);
+  const byOpening = Number(Boolean(a.seller)) - Number(Boolean(b.seller));
   return byOpening || a.bids - b.bids || Number(b.is_open) - Number(a.is_open);
 }
 
@@ -53,12 +54,24 @@ function show(view) {
   const [whileOpen, afterwards] = view.bids
     ? [`${view.who} leads with bid ${view.bids}. ${ends}`, `Sold to ${view.who}.`]
     : [`No bids yet. ${ends}`, "This lot is not open."];
-  const isFree = !view.is_open && view.bids === 0;
+  const isFree = !view.seller;
   part("title").textContent = view.title || "Auction";
   part("price").textContent = isFree ? "" : money(view.bids ? view.cents : view.reserve);
   part("leader").textContent = view.is_open ? whileOpen : afterwards;
   part("open").hidden = !isFree;
   part("bid").hidden = !view.is_open;
+}
+
+/** @param {FormData} form */
+const walletOf = (form) => `wallet/${encodeURIComponent(String(form.get("who")))}`;
+
+/** Wallets publish nothing, so the page asks. */
+async function followWallet() {
+  const form = new FormData(/** @type {HTMLFormElement} */ (part("bid")));
+  const reply = form.get("who") && (await ask(walletOf(form), "GetBalance").catch(() => null));
+  const balance = reply && (await reply.json().catch(() => null));
+  part("wallet").textContent = balance ? `${money(balance.free)} free, ${money(balance.held)} held` : "";
+  setTimeout(followWallet, RETRY_MS);
 }
 
 /** @param {LotView} view */
@@ -82,7 +95,7 @@ function follow() {
     part("connection").textContent = "Reconnecting …";
     setTimeout(follow, RETRY_MS);
   };
-  const catchUp = () => ask("Show").then((reply) => reply.json()).then(show, startOver);
+  const catchUp = () => ask(lot, "Show").then((reply) => reply.json()).then(show, startOver);
   events.addEventListener("LotView", (event) => show(JSON.parse(event.data)));
   events.addEventListener("missed", catchUp);
   events.addEventListener("error", startOver);
@@ -96,7 +109,7 @@ function follow() {
 function onSubmit(id, send) {
   part(id).addEventListener("submit", (event) => {
     event.preventDefault();
-    const form = new FormData(/** @type {HTMLFormElement} */ (event.target));
+    const form = new FormData(/** @type {HTMLFormElement} */ (event.target), event.submitter);
     part("problem").textContent = "";
     send(form, Math.round(Number(form.get("amount")) * 100)).catch((error) => {
       part("problem").textContent = error.message;
@@ -104,10 +117,12 @@ function onSubmit(id, send) {
   });
 }
 
-onSubmit("open", (form, reserve) => ask("Open", { title: form.get("title"), reserve, lasts: "600s" }));
+onSubmit("open", (form, reserve) =>
+  ask(lot, "Open", { title: form.get("title"), seller: form.get("seller"), reserve, lasts: "600s" }));
 onSubmit("bid", async (form, cents) => {
-  const id = crypto.getRandomValues(new Uint32Array(4)).join("-");
-  show(await (await ask("Bid", { id, who: form.get("who"), cents })).json());
+  if (form.has("top-up")) await ask(walletOf(form), "TopUp", { card: "visa", cents });
+  else show(await (await ask(lot, "Bid", { who: form.get("who"), cents })).json());
 });
 part("name").textContent = `lot/${key}`;
 follow();
+followWallet();
