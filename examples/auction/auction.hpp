@@ -81,8 +81,6 @@ class Lot : public troupe::Actor {
     const auto hold = u.message<Hold>();
     if (!hold.ok()) {
       troupe::log_error("money stays held in a wallet: " + u.why);  // an operator has recalled it
-    } else if (u.reason == troupe::Undelivered::Reason::reply_dropped) {
-      decide(hold.value());  // the money is held
     } else {
       askers_[hold.value().bid].refuse(u.why);
       askers_.erase(hold.value().bid);
