@@ -92,7 +92,11 @@ TOPICS = [
         [("begin", "listen", "news"), ("publish_until_heard", "news", "Stock", STOCK), ("finish",)],
         STOCK,
     ),
-    differs("publish a value that does not fit its field", [("publish", "x", "Stock", {"x": "a"})]),
+    Case(
+        "publish a value that does not fit",
+        [("publish", "x", "Stock", {"x": "a"})],
+        row="a value does not fit its field",
+    ),
 ]
 
 WORKERS = [

@@ -61,7 +61,7 @@ FITTING = read(
 )
 # The old program has no declaration. It knows only what the new one has written for it.
 TOLD = (*STATES, *NODES, "client-ask")
-# Scripts take a field that the message lacks for a typing error. Python knows no topic's fields.
+# Scripts take a field that the message lacks for a typing error. Python's publish does not.
 WITH_SURPLUS = (*STATES, *WORK, *NODES, *CLIENTS, "python-topic")
 # A script asks only for the messages that `troupe types` lists.
 BUT_ASKS_OF_SCRIPTS = tuple(one for one in EVERYWHERE if one not in SCRIPTS or "topic" in one)

@@ -143,8 +143,9 @@ class Calls(CallsBase):
     def publish(
         self, topic: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
     ) -> None:
-        """Sends a message to the subscribers of a topic. Its fields are not checked."""
-        self._control("Publish", protocol.publication(topic, message, fields), timeout)
+        """Sends a message to a topic's subscribers. Raises Mistyped if a value does not fit."""
+        publication = protocol.publication(topic, message, fields)
+        self._ask(protocol.REQUEST, protocol.CONTROL, "Publish", publication, timeout)
 
     @taking(BatchOrder)
     def submit(self, order: BatchOrder) -> Batch:

@@ -12,7 +12,7 @@ from troupe.blocking_exchange import Answer, BlockingExchange
 from troupe.caller import Caller
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
 from troupe.node_link import Request, checked_request
-from troupe.schemas import AS_IS, Schemas
+from troupe.schemas import AS_IS, Schemas, question_for
 from troupe.servers import Servers
 from troupe.steps import T
 from troupe.streams import Stream, StreamReader
@@ -48,7 +48,7 @@ class ExchangePool:
         """Checks a message, and sends it again as far as that is safe. Returns the reply."""
         convert = schemas.known_fit(*ask) if schemas else AS_IS
         if convert is None:
-            description = self._describe(ask[0], deadline, keeps_dialing, caller)
+            description = self._describe(ask, deadline, keeps_dialing, caller)
             convert = schemas.check(description, *ask) if schemas and description else AS_IS
         request = checked_request(
             kind, ask, deadline, keeps_dialing, convert, Answer(), caller.trace, caller.gives_up()
@@ -85,8 +85,10 @@ class ExchangePool:
         while exchange := self._take_idle():
             exchange.close()
 
-    def _describe(self, actor: str, deadline: float, keeps_dialing: bool, caller: Caller) -> Any:
-        ask, gives_up = (protocol.CONTROL, "Describe", {"name": actor}), caller.gives_up()
+    def _describe(
+        self, checked: tuple[str, str, Any], deadline: float, keeps_dialing: bool, caller: Caller
+    ) -> Any:
+        ask, gives_up = question_for(checked), caller.gives_up()
         while time.monotonic() < deadline and not gives_up():
             try:
                 return self.ask(protocol.REQUEST, ask, deadline, keeps_dialing, None, caller)
@@ -96,7 +98,7 @@ class ExchangePool:
                 raise
             except (NotRun, Refused):
                 return None  # the answer to the message itself says what is wrong
-        raise NotRun(f"the cluster did not describe '{actor}' in time")
+        raise NotRun(f"the cluster did not describe '{checked[0]}' in time")
 
     def _take_back(self, exchange: BlockingExchange, life: object) -> None:
         if life is self._life and len(self._idle) < IDLE_MAX:

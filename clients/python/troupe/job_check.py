@@ -1,6 +1,6 @@
-"""Reads a packed job as a worker in C++ will.
+"""Reads a job or a published message as an actor in C++ will.
 
-A node rejects an unreadable ask at once. It would store such a job, which then fails.
+A node rejects an unreadable ask at once. It would pass these on, and they would fail later.
 """
 
 from __future__ import annotations
@@ -8,13 +8,31 @@ from __future__ import annotations
 import math
 import re
 import reprlib
-from datetime import date
+from datetime import date, datetime, timedelta
 from typing import Any
 
 from troupe import protocol
 from troupe.arguments import seconds_in
 from troupe.conversions import contains, parts_of
-from troupe.schemas import FORMS, PLAIN, RANGES
+
+RANGES = {"int": (-(2**63), 2**63)}
+RANGES.update({f"int{bits}": (-(2 ** (bits - 1)), 2 ** (bits - 1)) for bits in (8, 16, 32)})
+RANGES.update({f"uint{bits}": (0, 2**bits) for bits in (8, 16, 32, 64)})
+CLASSES: dict[str, tuple[type, ...]] = {
+    "bool": (bool,),
+    "float": (float, int),
+    "float32": (float, int),
+    "string": (str,),
+    "bytes": (bytes, bytearray, memoryview),
+    "duration": (str, int, timedelta),
+    "time": (str, int, datetime),
+}
+FORMS = {
+    "duration": "; give a timedelta, or a text such as '10m' or '1500ms'",
+    "time": "; give an aware datetime, or '2026-12-03T12:25:35Z'",
+}
+# A value of exactly such a class needs no closer look.
+PLAIN = {name: classes for name, classes in CLASSES.items() if name not in FORMS}
 
 # The grammar of base/text/time_text.cpp.
 TIME = re.compile(
@@ -48,7 +66,7 @@ def scalar_fits(wanted: str, value: Any, is_far: bool) -> bool:
     if wanted in FORMS:
         if isinstance(value, str):
             return (is_time if wanted == "time" else is_duration)(value, is_far)
-        return isinstance(value, list) or scalar_fits("int", value, is_far)
+        return isinstance(value, list) or (type(value) is int and value == 0)
     if wanted in RANGES:
         is_whole = type(value) is int or (type(value) is float and value.is_integer())
         return is_whole and RANGES[wanted][0] <= value < RANGES[wanted][1]
@@ -71,7 +89,10 @@ class JobCheck:
 
     def mistake(self, body: bytes) -> str:
         """Empty if the job fits."""
-        misfit = self._misfit(self._message, protocol.read(body), False)
+        return self.mistake_in(protocol.read(body))
+
+    def mistake_in(self, unpacked: Any) -> str:
+        misfit = self._misfit(self._message, unpacked, False)
         return misfit and self._message + misfit
 
     def _misfit(self, wanted: str, value: Any, is_far: bool) -> str:

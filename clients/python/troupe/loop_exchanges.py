@@ -16,7 +16,7 @@ from troupe.caller import Caller
 from troupe.errors import IntegerTooLarge, MayHaveRun, Mistyped, NotConnected, NotRun, TroupeError
 from troupe.node_link import Request, checked_request
 from troupe.open_exchanges import OpenExchanges
-from troupe.schemas import AS_IS, Conversion, Schemas
+from troupe.schemas import AS_IS, Conversion, Schemas, question_for
 from troupe.servers import Servers
 
 
@@ -142,9 +142,8 @@ class LoopExchanges:
             try:
                 if not request.answer.done():
                     if (convert := schemas.known_fit(*ask)) is None:
-                        question = (protocol.CONTROL, "Describe", {"name": ask[0]})
                         terms = (request.deadline, request.keeps_dialing, None, caller)
-                        description = await self.ask(protocol.REQUEST, question, *terms)
+                        description = await self.ask(protocol.REQUEST, question_for(ask), *terms)
                         convert = schemas.check(description, *ask)
                     if convert.is_stream:
                         convert = self._with_stream(convert, kind)

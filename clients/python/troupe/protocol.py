@@ -8,6 +8,7 @@ import struct
 import threading
 from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import Any
 
 import msgpack
 
@@ -125,11 +126,14 @@ def request(number, actor, message, fields, deadline, kind=REQUEST, trace=b""):
             REQUEST_START.pack(16 + len(body) << 8 | kind, number, deadline) + body)
 
 
-def publication(topic, message, fields):
+class Publication(dict[str, Any]):
     """The fields of `Publish`."""
+
+
+def publication(topic, message, fields):
     check_message(topic, message, fields)
     packed = packer_for_any_reader(wire_form_with_zone)({} if fields is None else fields)
-    return {"topic": topic, "message": message, "body": packed}
+    return Publication(topic=topic, message=message, body=packed)
 
 
 def fill_frames(requests):

@@ -4,38 +4,22 @@ from __future__ import annotations
 
 import difflib
 import reprlib
+import time
 from collections.abc import Callable, Collection, Set
-from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
+from troupe import protocol
 from troupe.conversions import Convert, unchanged, with_floats, with_text_keys
 from troupe.enumerators import Enumerators
 from troupe.errors import Mistyped
+from troupe.job_check import CLASSES, FORMS, PLAIN, RANGES, JobCheck
 from troupe.loose_forms import by_name, in_wanted_form, is_day
 from troupe.repeats import is_never_safe, safety_of
 from troupe.wire_forms import check_zone, unwrapped
 
 KINDS_MAX = 4096
-
-RANGES = {"int": (-(2**63), 2**63)}
-RANGES.update({f"int{bits}": (-(2 ** (bits - 1)), 2 ** (bits - 1)) for bits in (8, 16, 32)})
-RANGES.update({f"uint{bits}": (0, 2**bits) for bits in (8, 16, 32, 64)})
-CLASSES: dict[str, tuple[type, ...]] = {
-    "bool": (bool,),
-    "float": (float, int),
-    "float32": (float, int),
-    "string": (str,),
-    "bytes": (bytes, bytearray, memoryview),
-    "duration": (str, int, timedelta),
-    "time": (str, int, datetime),
-}
-FORMS = {
-    "duration": "; give a timedelta, or a text such as '10m' or '1500ms'",
-    "time": "; give an aware datetime, or '2026-12-03T12:25:35Z'",
-}
+TYPES_S = 60  # for which a published message is taken to have no reader in C++
 NO_UNIT = " needs a unit"
-# A value of exactly such a class needs no closer look.
-PLAIN = {name: classes for name, classes in CLASSES.items() if name not in FORMS}
 
 
 def lacks_unit(value: object) -> bool:
@@ -191,6 +175,40 @@ class Kind:
         return ""
 
 
+class Subscribers:
+    """The kinds that may hear a published message. Several may have a message of its name."""
+
+    def __init__(self, rows: list[dict[str, Any]]) -> None:
+        self._expires = time.monotonic() + TYPES_S
+        self._readers: dict[str, list[tuple[Kind, JobCheck]]] = {}
+        for row in rows:
+            kind = Kind(row)
+            for name in (one["name"] for one in row["messages"]):
+                self._readers.setdefault(name, []).append((kind, JobCheck(row, name)))
+
+    def knows(self, message: str) -> bool:
+        return message in self._readers or time.monotonic() < self._expires
+
+    def mistake(self, publication: protocol.Publication) -> str:
+        """Empty if one of them can read it, or none has it. Readers pass over unknown fields."""
+        message, mistake = publication["message"], ""
+        for kind, check in self._readers.get(message, ()):
+            try:
+                fields = kind.conversion(message).fields(protocol.read(publication["body"]))
+                if not (mistake := check.mistake_in(fields)):
+                    break
+            except Mistyped as mistyped:
+                mistake = str(mistyped)
+        return mistake
+
+
+def question_for(ask: tuple[str, str, Any]) -> tuple[str, str, Any]:
+    """The ask whose reply `Schemas.check` needs for this one."""
+    if type(ask[2]) is protocol.Publication:
+        return protocol.CONTROL, "Types", None
+    return protocol.CONTROL, "Describe", {"name": ask[0]}
+
+
 class Schemas:
     """The kinds that a client has met, by name or pattern. Holds at most KINDS_MAX.
 
@@ -199,9 +217,14 @@ class Schemas:
 
     def __init__(self) -> None:
         self._kinds: dict[str, Kind] = {}
+        self._subscribers: Subscribers | None = None
 
     def known_fit(self, actor: str, message: str, fields: object) -> Conversion | None:
         """The conversion of a message that is known to fit. After None, call `check`."""
+        if type(fields) is protocol.Publication:
+            known = self._subscribers
+            fits = known and known.knows(fields["message"]) and not known.mistake(fields)
+            return AS_IS if fits else None
         kind, parent = self._kinds.get(actor), actor
         while kind is None and (parent := parent.rpartition("/")[0]):
             kind = self._kinds.get(parent + "/*")
@@ -213,7 +236,12 @@ class Schemas:
     def check(
         self, description: dict[str, Any], actor: str, message: str, fields: object
     ) -> Conversion:
-        """Remembers the reply to `Describe`. Raises Mistyped if the message does not fit it."""
+        """Remembers the reply to `question_for`. Raises Mistyped if the message does not fit."""
+        if type(fields) is protocol.Publication:
+            self._subscribers = subscribers = Subscribers(description["kinds"])
+            if mistake := subscribers.mistake(fields):
+                raise Mistyped(mistake)
+            return AS_IS
         if len(self._kinds) >= KINDS_MAX:
             self._kinds.clear()
         pattern, row = description["where"]["kind"], description["kind"]
