@@ -53,6 +53,7 @@ struct Yard {
   int replies = 0;
   int rings = 0;
   bool odd_chores_fail = false;
+  bool names_files = false;  ///< in the errors of chores
   bool is_bank_away = false;
 };
 
@@ -64,7 +65,8 @@ class Hand : public actors::Actor {
     yard_.attempts[m.number].push_back(job.attempt());
     yard_.begun.push_back(m.number);
     if (yard_.odd_chores_fail && m.number % 2 != 0) {
-      throw std::runtime_error{m.number % 4 == 1 ? "no font" : "a bug"};
+      const std::string file = yard_.names_files ? " in f" + std::to_string(m.number % 8) : "";
+      throw std::runtime_error{(m.number % 4 == 1 ? "no font" : "a bug") + file};
     }
     if (m.time > 0s) {
       yard_.running_max = std::max(yard_.running_max, ++yard_.running);
@@ -483,6 +485,18 @@ TEST_F(PausingBacklog, ARetryAndACancelReachTheJobsInTheStore) {
   EXPECT_EQ(change<control::RetryWork>({.failing = true}).changed, 50U);
   world.run_for(3s);
   EXPECT_EQ(status("film").replied, 150U);
+}
+
+TEST_F(PausingBacklog, ARetryAndACancelCountByATextThatTheTallyLacks) {
+  yard_.names_files = true;  // the tally has only "no font in #" and "a bug in #"
+  submit_and_fail();
+  EXPECT_EQ(change<control::CancelWork>({.failure = "in f1"}).changed, 25U);
+  world.run_for(3s);
+  EXPECT_EQ(status("film").failed, 25U);
+  yard_.odd_chores_fail = false;
+  EXPECT_EQ(change<control::RetryWork>({.failure = "in f3"}).changed, 25U);
+  world.run_for(3s);
+  EXPECT_EQ(status("film").replied, 125U);
 }
 
 TEST_F(PausingBacklog, ARetryRightAfterACancelRunsThemAll) {
