@@ -52,6 +52,13 @@ class WrongResult : public std::logic_error {
   using std::logic_error::logic_error;
 };
 
+/// Data is beyond what Troupe stores, as a key that is too long. If a handler lets it pass, its
+/// asker gets a refusal. A caller's data must not get an actor given up.
+class LimitExceeded : public std::length_error {
+ public:
+  using std::length_error::length_error;
+};
+
 namespace detail {
 /// Throws WrongResult. `text` is the error's, or empty.
 [[noreturn]] void throw_no_value(const std::string& text);

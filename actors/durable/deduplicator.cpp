@@ -429,7 +429,7 @@ void Deduplicator::validate() const {
   for (const StoredAnswer& answer : noted_) {
     if (const std::size_t bytes = answer.key.text.size() + answer.body.size();
         bytes > answer_bytes_max) {
-      throw std::length_error{
+      throw base::LimitExceeded{
           (answer.key.number != 0 ? "its answer to a delivery would take "
                                   : "its answer to a request with `once` would take ") +
           std::to_string(bytes) + " bytes, and may take " + std::to_string(answer_bytes_max)};

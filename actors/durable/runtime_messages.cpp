@@ -18,14 +18,14 @@ base::Bytes body_to_store(const MessageBlock& message, const char* function) {
 
 void check_body(base::ByteView body, std::size_t bytes_max, const char* function) {
   if (body.size() > bytes_max) {
-    throw std::length_error{
+    throw base::LimitExceeded{
         std::string{"a message of "} + function + " may take " + std::to_string(bytes_max) +
         " bytes, and this one takes " + std::to_string(body.size()) +
         ": keep the data in a file or an object store, and pass its path or URL"};
   }
   if (base::WireReader in{body}; !in.skip()) {
-    throw std::length_error{std::string{"a message of "} + function +
-                            " could not be read back: " + in.error().context};
+    throw base::LimitExceeded{std::string{"a message of "} + function +
+                              " could not be read back: " + in.error().context};
   }
 }
 

@@ -20,6 +20,13 @@ std::size_t item_bytes(std::string_view key, base::ByteView value) {
 
 }  // namespace
 
+void AnyStoredMap::check_key(std::size_t encoded_bytes) {
+  if (encoded_bytes > key_bytes_max + text_header_bytes) {
+    throw base::LimitExceeded{"a key of a StoredMap may take " + std::to_string(key_bytes_max) +
+                              " bytes"};
+  }
+}
+
 void AnyStoredMap::check_time_key(long double count, long double read) {
   if (count != read) {
     throw std::invalid_argument{
@@ -268,26 +275,22 @@ void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context
     }
   }
   if (map.item_count() > AnyStoredMap::items_max || bytes > std::max(bytes_max, good_.bytes())) {
-    throw std::length_error{"the StoredMap '" + field_ + "' may hold " +
-                            std::to_string(AnyStoredMap::items_max) + " items with " +
-                            std::to_string(bytes_max >> 20U) +
-                            " MiB in all: erase some, or spread them over several actors"};
+    throw base::LimitExceeded{"the StoredMap '" + field_ + "' may hold " +
+                              std::to_string(AnyStoredMap::items_max) + " items with " +
+                              std::to_string(bytes_max >> 20U) +
+                              " MiB in all: erase some, or spread them over several actors"};
   }
 }
 
 void MapEntries::check(const AnyStoredMap& map, const Change& change, const void* context) const {
-  constexpr std::size_t text_header_bytes = 3;
   if (change.value.empty()) {
     return;
   }
-  if (change.key.size() > AnyStoredMap::key_bytes_max + text_header_bytes) {
-    throw std::length_error{"a key of the StoredMap '" + field_ + "' may take " +
-                            std::to_string(AnyStoredMap::key_bytes_max) + " bytes"};
-  }
+  AnyStoredMap::check_key(change.key.size());  // the whole map may have been assigned
   if (change.value.size() > detail::stored_bytes_max) {
-    throw std::length_error{"a value of the StoredMap '" + field_ + "' would take " +
-                            std::to_string(change.value.size()) + " bytes, and may take " +
-                            std::to_string(detail::stored_bytes_max)};
+    throw base::LimitExceeded{"a value of the StoredMap '" + field_ + "' would take " +
+                              std::to_string(change.value.size()) + " bytes, and may take " +
+                              std::to_string(detail::stored_bytes_max)};
   }
   if (base::WireReader in{change.value, context, detail::stored_limits};
       context != nullptr && !map.read_on_trial(in)) {

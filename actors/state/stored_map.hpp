@@ -24,6 +24,8 @@ class AnyStoredMap {
  protected:
   void touch_encoded(const base::Bytes& key) { touched_.emplace(base::as_text(key)); }
   void note_replaced() { is_replaced_ = true; }
+  static constexpr std::size_t text_header_bytes = 3;
+  static void check_key(std::size_t encoded_bytes);
   /// Throws unless the count of a time has come back from its bytes as `read`.
   static void check_time_key(long double count, long double read);
 
@@ -206,9 +208,12 @@ class StoredMap final : public AnyStoredMap {
     touch_encoded(bytes);
   }
   void admit(const K& key) {
+    if constexpr (requires { key.size(); }) {
+      check_key(key.size() + text_header_bytes);  // at the save it is too late for a refusal
+    }
     if (size() >= items_max && !contains(key)) {
-      throw std::length_error{"a StoredMap holds at most " + std::to_string(items_max) +
-                              " items: erase some, or spread them over several actors"};
+      throw base::LimitExceeded{"a StoredMap holds at most " + std::to_string(items_max) +
+                                " items: erase some, or spread them over several actors"};
     }
     touch(key);
   }

@@ -190,6 +190,41 @@ TEST_F(StoredReplyToTest, ARepeatGetsItsAnswerLongAfterTheStateWasErased) {
   EXPECT_EQ(system_.ask(booker(), EnterLater{"1"}).value_or(-1), 1);
 }
 
+TEST_F(StoredReplyToTest, AnIdThatIsTooLongForAKeyIsRefusedAndUndone) {
+  for (std::size_t bytes = 1'025; bytes < 1'037; ++bytes) {
+    const AskError error = system_.ask(booker(), EnterLater{std::string(bytes, 'x')}).error();
+    EXPECT_EQ(error.kind, AskError::Kind::refusal);
+    EXPECT_EQ(error.reason, "a key of a StoredMap may take 1024 bytes");
+  }
+  EXPECT_EQ(stored_cents(), 0);
+  EXPECT_TRUE(act([](Booker& self) { self.askers[std::string(1'024, 'x')] = {}; }).ok());
+}
+
+TEST_F(StoredReplyToTest, ADeliveryWhoseIdIsTooLongForAKeyComesBack) {
+  const auto send = [](Booker& self) {
+    self.deliver(self.other("a"), EnterLater{std::string(1'100, 'x')});
+  };
+  EXPECT_TRUE(act(send, "bob").ok());
+  EXPECT_EQ(stored_cents(), 0);
+  EXPECT_THAT(steps_.reasons, ElementsAre(Undelivered::Reason::refused));
+}
+
+TEST_F(StoredReplyToTest, WorkBeyondALimitIsRefusedAndUndone) {
+  const std::string text(70'000, 'x');
+  for (const auto& add_work : std::vector<std::function<void(Booker&)>>{
+           [&](Booker& self) { self.remind(1s, Credit{1}, text); },
+           [&](Booker& self) { self.remind(1s, EnterLater{text}); },
+           [&](Booker& self) { self.deliver(self.other("b"), Credit{1}, {.key = text}); }}) {
+    const auto result = act([&](Booker& self) {
+      ++self.cents;
+      add_work(self);
+    });
+    EXPECT_EQ(result.error().kind, AskError::Kind::refusal);
+    EXPECT_THAT(result.error().reason, HasSubstr("may take"));
+  }
+  EXPECT_EQ(stored_cents(), 0);
+}
+
 TEST_F(StoredReplyToTest, ACancelComesTooLate) {
   deliver();
   EXPECT_TRUE(act([](Booker& self) { self.cancel<EnterLater>("k"); }, "bob").ok());

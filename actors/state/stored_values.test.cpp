@@ -402,6 +402,20 @@ TEST_F(StoredValues, TheLimitOfAStoredMapIsForOneValue) {
   EXPECT_EQ(read<Texts>().at(1), large);
 }
 
+TEST(StoredLimits, CallersThatPassThemNeverGetAnActorGivenUp) {
+  troupe::testing::TestSystem system;
+  system.allow_exception("its state would take");
+  std::size_t bytes = 2'000'000;
+  const Holder<std::string>::Function fill = [&](std::string& text) { text.assign(bytes, 'x'); };
+  const auto holder = system.spawn<Holder<std::string>>({}, fill);
+  for (int i = 0; i < 6; ++i) {
+    EXPECT_EQ(holder.tell(Use{}), base::Outcome::accepted);
+    EXPECT_FALSE(system.ask(holder, Use{}).ok());
+  }
+  bytes = 1;
+  EXPECT_TRUE(system.ask(holder, Use{}).ok());
+}
+
 TEST(StoredMap, RefusesAnItemBeyondItsBound) {
   std::map<int, bool> full;
   while (full.size() < AnyStoredMap::items_max) {

@@ -231,7 +231,7 @@ void WireWriter::raw(ByteView encoded) {
 [[gnu::noinline]] void WireWriter::grow(std::size_t bytes) {
   const ByteView before = written();
   if (limit != nullptr && before.size() + bytes > limit->bytes) {
-    throw std::length_error{limit->text};
+    throw LimitExceeded{limit->text};
   }
   const bool is_first = own_.empty();
   if (is_first && !is_thread_ending) {

@@ -13,8 +13,9 @@ void Restarts::set_policy(const RestartPolicy& policy) {
 void Restarts::note_crash(Blame blame) {
   // Stored work has a backoff of its own, and one bad job says nothing about the next. The messages
   // of a pool all have an asker. Those of a worker's timers, which would fail in a loop, have none.
-  is_pardoned_ = (blame.is_stored_work && policy_.restart != Restart::temporary) ||
-                 (blame.is_request && is_worker_);
+  is_pardoned_ =
+      ((blame.is_stored_work || blame.has_bad_data) && policy_.restart != Restart::temporary) ||
+      (blame.is_request && is_worker_);
   if (blame.is_from_other) {
     cause_ = FailureCause::caller;
   }

@@ -21,6 +21,7 @@ class Restarts {
     bool is_stored_work = false;  ///< a delivery, a reminder, a notice or a job
     bool is_request = false;
     bool is_from_other = false;  ///< the actor has not sent the message itself
+    bool has_bad_data = false;   ///< another sender's message has led to base::LimitExceeded
   };
   struct Failure {
     ExitReason reason = ExitReason::crashed;
