@@ -7,6 +7,7 @@
 #include <map>
 #include <stdexcept>
 #include <string>
+#include <utility>
 
 #include "actors/cell/cell_parts.hpp"
 #include "actors/durable/outbox.hpp"
@@ -207,6 +208,17 @@ TEST_F(StoredReplyToTest, ADeliveryWhoseIdIsTooLongForAKeyComesBack) {
   EXPECT_TRUE(act(send, "bob").ok());
   EXPECT_EQ(stored_cents(), 0);
   EXPECT_THAT(steps_.reasons, ElementsAre(Undelivered::Reason::refused));
+}
+
+TEST_F(StoredReplyToTest, MessagesForAnEmptyOrOverlongKeyEndWithTheRuleAsOnANode) {
+  for (const std::string& key : {std::string{}, std::string(300, 'k')}) {
+    const auto has_rule = HasSubstr(key.empty() ? "at least one byte" : "at most 255 bytes");
+    EXPECT_TRUE(act([&](Booker& self) { self.deliver(self.other(key), Credit{1}); }).ok());
+    system_.advance(1min);
+    EXPECT_THAT(std::exchange(steps_.notices, {}), ElementsAre(has_rule));
+    EXPECT_THAT(system_.ask(booker(key), Act{}).error().reason, has_rule);
+    EXPECT_EQ(booker(key).tell(Credit{1}), base::Outcome::no_such_actor);
+  }
 }
 
 TEST_F(StoredReplyToTest, WorkBeyondALimitIsRefusedAndUndone) {

@@ -5,6 +5,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/rules/after_exit.hpp"
+#include "actors/rules/name_rule.hpp"
 #include "actors/system/name_watch.hpp"
 
 namespace troupe::testing {
@@ -85,6 +86,15 @@ Outcome HostedName::deliver(Envelope&& message) {
   const bool is_message = message->kind == actors::BlockKind::message;
   if (actors::is_name_watch(*message) && waiting_.empty()) {
     actors::answer_name_watch(std::move(message), actor_);
+    return Outcome::accepted;
+  }
+  if (host_.type == nullptr && !host_.options.name.empty()) {
+    if (!is_message || !message->reply()) {
+      return Outcome::no_such_actor;
+    }
+    system().count_sent();
+    system().dead_letter(std::move(message), {AskError::Kind::not_run, Outcome::no_such_actor,
+                                              actors::broken_key_rule(host_.options.name)});
     return Outcome::accepted;
   }
   if (is_message) {

@@ -20,7 +20,7 @@ class HostedName final : public actors::MessageSink {
     actors::ActorFactory factory;
   };
 
-  /// The options have the name.
+  /// The options have the name. Without a type, messages end with the rule that its key breaks.
   HostedName(actors::ActorSystem& actors, Host host);
 
   /// Starts an actor, unless one runs or the name backs off.

@@ -98,6 +98,12 @@ actors::AnyRef TestNames::with_name(const std::string& name, const actors::AnyRe
   return named;
 }
 
+/// No host() can mend such a name, which may come from a client's text.
+bool TestNames::has_broken_key(const std::string& name) const {
+  return name.size() > base::record_name_bytes_max ||
+         (name.ends_with('/') && host_of(name).empty());
+}
+
 void TestNames::check_known(const std::string& name) const {
   if (actors_.contains(name) || !host_of(name).empty()) {
     return;
@@ -113,7 +119,7 @@ void TestNames::check_known(const std::string& name) const {
 }
 
 void TestNames::check_find(const std::string& name, const Expected& as) {
-  if (actors_.contains(name)) {
+  if (actors_.contains(name) || has_broken_key(name)) {
     return;
   }
   check_known(name);
@@ -174,11 +180,17 @@ actors::AnyRef TestNames::find_any(const std::string& name) {
 
 HostedName* TestNames::hosted(const std::string& name) {
   const auto found = hosts_.find(host_of(name));
-  if (found == hosts_.end() || name.size() > base::record_name_bytes_max) {
+  const bool is_broken = has_broken_key(name);
+  if (found == hosts_.end() && !is_broken) {
     return nullptr;
   }
   std::unique_ptr<HostedName>& sink = hosted_[name];
-  if (!sink) {
+  if (!sink && is_broken) {
+    Host none{};
+    none.options.name = name;
+    sink = std::make_unique<HostedName>(system_, std::move(none));
+    sink->close();
+  } else if (!sink) {
     Host host = found->second;
     const bool is_stored = host.type->state != nullptr && host.options.workers == 0;
     host.options.name = name;

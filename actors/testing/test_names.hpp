@@ -68,9 +68,10 @@ class TestNames final : public actors::Names, public actors::RefResolver {
   void close();
 
  private:
-  /// Null if nothing hosts the name.
+  /// Null if nothing hosts the name, although something could.
   [[nodiscard]] HostedName* hosted(const std::string& name);
   [[nodiscard]] actors::AnyRef with_name(const std::string& name, const actors::AnyRef& actor);
+  [[nodiscard]] bool has_broken_key(const std::string& name) const;
   void check_known(const std::string& name) const;
   void check_find(const std::string& name, const Expected& as);
   [[nodiscard]] std::string host_of(const std::string& name) const;

@@ -330,6 +330,12 @@ TEST_F(DurableWork, AJobForNobodyComesBack) {
   EXPECT_EQ(results_after(1s, "desk/1").why, "no actor has this name");
 }
 
+TEST_F(DurableWork, WorkForAnEmptyKeyComesBackWithTheRule) {
+  ask("desk/1", Submit{"nobody/", {}});
+  EXPECT_EQ(results_after(1s, "desk/1").why,
+            "the key of 'nobody/' is empty; a key has at least one byte");
+}
+
 TEST_F(DurableWork, ADeliveryOfANewTypeWaitsForTheUpgradeOfItsReceiver) {
   older_ = "n4";
   world.start("n4");
