@@ -58,7 +58,8 @@ class Lot : public troupe::Actor {
 
   void on(const Open& m) {
     require(view_.seller.empty(), "the lot has been opened before");
-    require_key(m.seller);
+    // Or the seller would have no wallet, and only the sale would show that.
+    require(!m.seller.empty() && m.seller.size() <= 100, "a seller's name has 1 to 100 bytes");
     require(m.title.size() <= 1000, "a title has up to 1,000 bytes");
     require(m.lasts.count() > 0 && m.lasts <= std::chrono::days{30}, "a lot lasts up to 30 days");
     view_ = {.title = m.title, .seller = m.seller, .reserve = m.reserve, .is_open = true};
@@ -68,8 +69,6 @@ class Lot : public troupe::Actor {
   }
 
   void on(const Bid& m, const troupe::StoredReplyTo<LotView>& asker) {
-    require_key(m.id);
-    require_key(m.who);
     if (const char* why = objection_to(m.cents)) {
       throw troupe::Refusal{why};
     }

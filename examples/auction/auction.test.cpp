@@ -102,12 +102,14 @@ TEST_F(Auction, RefusesBidsThatAreLowUncoveredOrLate) {
 }
 
 TEST_F(Auction, RefusesNamesAndIdsThatCannotBeKeys) {
-  const std::string why = "a name or an id has 1 to 100 bytes";
+  const std::string why = "a key of a StoredMap may take 1024 bytes";
   const std::string too_long(2000, 'x');
-  EXPECT_EQ(refusal(system.ask(vase, Bid{"1", "", 300})), why);
+  EXPECT_EQ(refusal(system.ask(vase, Bid{"1", "", 300})),
+            "the key of 'wallet/' is empty; a key has at least one byte");
   EXPECT_EQ(refusal(system.ask(vase, Bid{too_long, "ada", 300})), why);
   EXPECT_EQ(refusal(system.ask(wallet("ada"), TopUp{too_long, "visa", 300})), why);
-  EXPECT_EQ(refusal(system.ask(system.find<Lot>("lot", 2), Open{"1", "A clock", too_long})), why);
+  EXPECT_EQ(refusal(system.ask(system.find<Lot>("lot", 2), Open{"1", "A clock", too_long})),
+            "a seller's name has 1 to 100 bytes");
 }
 
 TEST_F(Auction, ARepeatedBidHoldsItsMoneyOnce) {

@@ -52,10 +52,6 @@ inline void require(bool holds, const char* otherwise) {
     throw troupe::Refusal{otherwise};
   }
 }
-/// A client's text must fit before it becomes the key of an actor or of a StoredMap.
-inline void require_key(const std::string& text) {
-  require(!text.empty() && text.size() <= 100, "a name or an id has 1 to 100 bytes");
-}
 
 class Wallet : public troupe::Actor {
  public:
@@ -67,7 +63,6 @@ class Wallet : public troupe::Actor {
   // A job outlives the request, so each charge is booked, also if the asker has given up.
   // And the wallet serves bids while the provider is slow.
   void on(const TopUp& m, const troupe::StoredReplyTo<Balance>& asker) {
-    require_key(m.id);
     require(m.cents > 0 && m.cents <= 1'000'000, "a top-up has 1 to 1,000,000 cents");
     askers_[m.id] = asker;
     deliver(find<Cashier>("cashier"), Charge{m.id, m.card, m.cents});
