@@ -437,6 +437,30 @@ TEST_F(StoredValues, AStoredMapKeepsUnknownFieldsOfItsValues) {
   EXPECT_EQ(read<NewPeople>().at(key), (NewPerson{"a", "a@"}));
 }
 
+struct FlatSpot {
+  std::pair<int, int> place;
+  bool operator==(const FlatSpot&) const = default;
+  TROUPE_MESSAGE(FlatSpot, place)
+};
+struct HighSpot {
+  std::pair<int, int> place;
+  int height = 0;
+  bool operator==(const HighSpot&) const = default;
+  TROUPE_MESSAGE(HighSpot, place, height)
+};
+struct SpotHash {
+  std::size_t operator()(const auto& /*spot*/) const { return 0; }
+};
+
+TEST_F(StoredValues, MirroredPairsInAnUnorderedSetKeepTheirUnknownFields) {
+  using HighSpots = std::unordered_set<HighSpot, SpotHash>;
+  using FlatSpots = std::unordered_set<FlatSpot, SpotHash>;
+  const HighSpots spots{{{1, 2}, 7}, {{2, 1}, 8}};
+  write(spots);
+  EXPECT_EQ(read<FlatSpots>().size(), 2U);  // reverses their order, and saves them
+  EXPECT_TRUE(read<HighSpots>() == spots);
+}
+
 template <class T>
 struct Metered {
   T amount{};

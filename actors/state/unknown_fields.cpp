@@ -186,13 +186,13 @@ bool agree_in_shared_parts(base::ByteView stored, base::ByteView read) {
 
 /// A set may list its elements in another order than the one in which it has read them.
 std::vector<base::ByteView> in_order_of(const std::vector<base::ByteView>& read,
-                                        const std::vector<base::ByteView>& stored) {
+                                        const std::vector<base::ByteView>& stored, bool is_set) {
   if (stored.size() != read.size()) {
     return stored;
   }
   const auto rough = indexes_in_store(stored, read, InnerOrder::is_ignored);
   const bool may_be_list = std::ranges::is_sorted(rough);
-  if (may_be_list && std::ranges::equal(stored, read, agree_in_shared_parts)) {
+  if (!is_set && may_be_list && std::ranges::equal(stored, read, agree_in_shared_parts)) {
     return stored;  // a list keeps its order, whatever the sets inside its elements do
   }
   const auto exact = indexes_in_store(stored, read, InnerOrder::counts);
@@ -236,7 +236,7 @@ class FieldMerger {
     } else {
       const PartialLists::Path list = std::exchange(path_, PartialLists::element_of(path_));
       if (lists_ == nullptr || !lists_->is_keyed(list) || !write_entries(change, out)) {
-        write_list(change, out);
+        write_list(change, lists_ != nullptr && lists_->is_set(list), out);
       }
       path_ = list;
     }
@@ -315,7 +315,7 @@ class FieldMerger {
     return true;
   }
 
-  void write_list(const ValueChange& change, base::WireWriter& out) {
+  void write_list(const ValueChange& change, bool is_set, base::WireWriter& out) {
     auto stored = members_of(change.stored, ValueKind::array);
     const auto before = members_of(change.before, ValueKind::array);
     const auto after = members_of(change.after, ValueKind::array);
@@ -323,7 +323,7 @@ class FieldMerger {
       out.raw(change.after);
       return;
     }
-    stored = in_order_of(before, stored);
+    stored = in_order_of(before, stored, is_set);
     if (stored.size() > before.size() ||
         !std::equal(stored.begin(), stored.end(), before.begin(), may_be_same_element)) {
       // A set that has dropped duplicates, or whose elements this version writes in another way.
@@ -404,9 +404,11 @@ PartialLists::Path PartialLists::element_of(Path list) {
   return hash_with(list, 0);
 }
 
-void PartialLists::add(Path list, bool has_keys) {
-  // The elements of a tuple share a path, and only some of them may be maps.
-  is_keyed_.try_emplace(list, true).first->second &= has_keys;
+void PartialLists::add(Path list, bool has_keys, bool is_set) {
+  // The elements of a tuple share a path, and only some of them may be maps or sets.
+  Kind& kind = kinds_[list];
+  kind.is_keyed &= has_keys;
+  kind.is_set &= is_set;
 }
 
 std::vector<base::ByteView> split_members(base::ByteView value) {

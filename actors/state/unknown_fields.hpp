@@ -29,7 +29,7 @@ struct EncodedField {
 [[nodiscard]] base::Bytes with_field(base::ByteView map, const EncodedField& field);
 
 /// The lists inside a value that have unknown fields. The bytes alone do not tell that, nor that a
-/// list holds the entries of a map, nor which of these fields `former_fields` has dropped.
+/// list holds a set or the entries of a map, nor which of these fields `former_fields` has dropped.
 class PartialLists {
  public:
   /// A hash of the way to a part. That of the whole value is 0. All elements of a list share one.
@@ -37,18 +37,26 @@ class PartialLists {
   [[nodiscard]] static Path member_of(Path map, std::string_view key);
   [[nodiscard]] static Path element_of(Path list);
 
-  void add(Path list, bool has_keys);
+  void add(Path list, bool has_keys, bool is_set);
   void add_dropped(Path field) { dropped_.insert(field); }
   void add(PartialLists others) {
-    is_keyed_.merge(others.is_keyed_);
+    kinds_.merge(others.kinds_);
     dropped_.merge(others.dropped_);
   }
   [[nodiscard]] bool is_dropped(Path field) const { return dropped_.contains(field); }
-  [[nodiscard]] bool contains(Path list) const { return is_keyed_.contains(list); }
-  [[nodiscard]] bool is_keyed(Path list) const { return contains(list) && is_keyed_.at(list); }
+  [[nodiscard]] bool contains(Path list) const { return kinds_.contains(list); }
+  [[nodiscard]] bool is_keyed(Path list) const {
+    return contains(list) && kinds_.at(list).is_keyed;
+  }
+  [[nodiscard]] bool is_set(Path list) const { return contains(list) && kinds_.at(list).is_set; }
 
  private:
-  std::map<Path, bool> is_keyed_;
+  struct Kind {
+    bool is_keyed = true;
+    bool is_set = true;
+  };
+
+  std::map<Path, Kind> kinds_;
   std::set<Path> dropped_;
 };
 

@@ -88,7 +88,7 @@ class NoteWalk {
     }
     path_.resize(outer);
     if (has_unknown) {
-      lists.add(path, is_keyed);
+      lists.add(path, is_keyed, has(own, Noted::set));
     }
     return has_unknown;
   }
@@ -276,7 +276,7 @@ bool only_lacks_fields(const base::ReadNotes& notes) {
   using Noted = base::WireReader::Note;
   return std::ranges::all_of(notes.all, [](const base::ReadNotes::Note& note) {
     return note.kind == Noted::missing_field || note.kind == Noted::map ||
-           note.kind == Noted::keyed_list;
+           note.kind == Noted::keyed_list || note.kind == Noted::set;
   });
 }
 
