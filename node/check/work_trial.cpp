@@ -27,14 +27,13 @@ void WorkTrial::add_state(const std::string& name, const base::Bytes& fields) {
   if (!has_stored_actors(kind_.get())) {
     kind_.reset();
   }
-  is_erased_ = fields.empty();
   large_.clear();
   values_ = {};
   batch_ = BatchJobs::of(name, fields);
   if (batch_) {
     batch_->visit_fields(std::bind_front(&WorkTrial::try_batch_job, this));
   }
-  if (kind_ && !is_erased_) {
+  if (kind_ && !fields.empty()) {
     base::Bytes rest = fields;
     if (const base::Bytes entry = actors::take_field(rest, actors::ReminderEntry::field);
         !entry.empty()) {
@@ -213,7 +212,7 @@ std::optional<std::string> WorkTrial::why_unreadable(const Decoder* decoder, bas
 void WorkTrial::try_answer(const StoredAnswer& answer) {
   // An earlier release has not noted when it was given, so it may be new.
   const bool has_time = answer.kept_until_ms > 1 || answer.retained_until_ms != 0;
-  if (is_erased_ || answer.key.text.empty() || (has_time && answer.expires_ms() <= now_ms_)) {
+  if (answer.key.text.empty() || (has_time && answer.expires_ms() <= now_ms_)) {
     return;
   }
   const std::string type = answer.key.text.substr(0, answer.key.text.find('/'));

@@ -89,7 +89,6 @@ class WorkTrial {
   // Of the last state.
   std::string name_;
   std::shared_ptr<const Kind> kind_;  ///< null unless the program hosts it with a state
-  bool is_erased_ = false;
   std::optional<BatchJobs> batch_;
   std::map<std::string, Work> large_;  ///< by the keys of their bodies
   actors::DeferredValues::Assembly values_;

@@ -176,6 +176,12 @@ TEST_F(WorkTrials, FindTheAnswersThatARepeatWouldMissUntilTheyExpire) {
   EXPECT_TRUE(ends_with(2, "the answer to Debit: /amount"));
 }
 
+TEST_F(WorkTrials, FindTheAnswersOfAnErasedState) {
+  trial_.add_state("till/3", {});
+  add("once/1", answer("Refund/1", {}));
+  EXPECT_TRUE(ends_with(2, "the answer to Refund"));
+}
+
 TEST_F(WorkTrials, FindARequestThatStaysOpen) {
   StoredAnswer open = answer("Refund/1", {});
   open.kept_until_ms = StoredAnswer::open_ms;
