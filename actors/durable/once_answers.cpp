@@ -48,6 +48,7 @@ base::Result<void> OnceAnswers::load(std::string_view key, const base::Bytes& en
   if (!answer.ok()) {
     return answer.error();
   }
+  const std::int64_t stored_until_ms = answer->retained_until_ms;
   if (answer->kept_until_ms <= 1 && answer->retained_until_ms == 0) {
     // An earlier release has not noted when it was given. It may be new.
     answer->retained_until_ms = now_ms() + once_retention_default / std::chrono::milliseconds{1};
@@ -56,6 +57,10 @@ base::Result<void> OnceAnswers::load(std::string_view key, const base::Bytes& en
   if (answer->is_open() &&
       CodedReason::of(detail::error_of(answer->envelope())).code != ReasonCode::answer_to_come) {
     answer->close(now_ms());
+  }
+  // Or each load would begin its retention anew, and an erased actor would never leave the store.
+  if (answer->retained_until_ms != stored_until_ms) {
+    unsaved_[std::string{key}] = answer->bytes();
   }
   keep(std::move(answer).value());
   return {};

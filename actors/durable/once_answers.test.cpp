@@ -75,6 +75,16 @@ TEST_P(OnceAnswersTest, OfAnOpenRequestStayUntilItIsClosed) {
   EXPECT_FALSE(has(0));
 }
 
+TEST_P(OnceAnswersTest, ThatHaveNoStoredEndGetOneThatALaterLoadDoesNotMove) {
+  const StoredAnswer old{.number = 1, .key = {"old"}, .kept_until_ms = 1};
+  ASSERT_TRUE(answers_.load("once/1", old.bytes()).ok());
+  commit();
+  owner_.run_for(1h);
+  OnceAnswers later{owner_.context(), 2'000};
+  ASSERT_TRUE(later.load("once/1", owner_.disk.state.entries.at("once/1")).ok());
+  EXPECT_TRUE(later.kept_until() == answers_.kept_until());
+}
+
 TEST_P(OnceAnswersTest, AreBoundedAndSaySo) {
   add(2'000);
   EXPECT_TRUE(has(0) && owner_.events.empty());
