@@ -356,6 +356,12 @@ bool has_ended(Tree& tree, TreeName& name, const TreeEvent& event) {
       (name.has_ended() && event.epoch == name.epoch)) {
     return false;
   }
+  // All siblings that have begun before this failure must end, also those that began after the name.
+  if (const TreeName* const parent = tree.parent_of(name.name);
+      parent != nullptr && parent->strategy == TreeStrategy::one_for_all &&
+      name.want == Want::run && !name.has_ended()) {
+    name.order = ++tree.orders;
+  }
   name.obeyed = name.order;
   name.runs = false;
   name.epoch = event.epoch;

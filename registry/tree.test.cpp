@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -115,6 +116,39 @@ TEST_F(TreeTest, LaterOnesBeginAnewWithTheOneThatTheyBuildOn) {
   EXPECT_EQ(text(), "p+ p/a+ p/b+ p/c- ");
   obey("p/b");
   EXPECT_EQ(text(), "p+ p/a+ p/b+ p/c+ ");
+}
+
+TEST_F(TreeTest, AllBeginAnewAlsoAnEarlierOneThatHasBegunLater) {
+  const std::vector<std::function<void()>> changes{
+      [this] {
+        stop("p/a");
+        settle();
+        start("p/a");
+      },
+      [this] {
+        apply(tree_, {.kind = Kind::declare, .name = "p", .names = {"p/c", "p/a", "p/b"}});
+      },
+      [this] {
+        start("p/new");
+        apply(tree_, {.kind = Kind::declare, .name = "p", .names = {"p/new", "p/a", "p/b", "p/c"}});
+      }};
+  for (const auto& change : changes) {
+    tree_ = {};
+    start("p");
+    apply(tree_, {.kind = Kind::strategy, .name = "p", .strategy = TreeStrategy::one_for_all});
+    for (const char* name : {"p/a", "p/b", "p/c"}) {
+      start(name);
+    }
+    settle();
+    change();
+    settle();
+    const std::uint64_t before = tree_.orders;
+    fail("p/b");
+    settle();
+    for (const TreeName* const child : tree_.below("p")) {
+      EXPECT_TRUE(child->is_up() && child->order > before) << child->name << " of " << text();
+    }
+  }
 }
 
 TEST_F(TreeTest, OneThatIsGivenUpRestsUntilTheNextStart) {
