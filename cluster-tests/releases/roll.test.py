@@ -498,6 +498,21 @@ class BesideAnOldNode(StoreTest):
                 with urlopen(request) as answer:
                     self.assertIn(f"web-{name}", answer.read().decode())
 
+    def test_each_node_lists_and_cancels_the_work_of_both(self):
+        old = start_node(self, "n1", OLD, "--store", "s")
+        new = start_node(self, "n2", NEW, "--store", "s", "--seeds", old.address())
+        new.command("work", "pause", "performers").check_returncode()
+        for number, node in enumerate((old, new)):
+            names = [f"batch-{number}{letter}" for letter in "abcdefgh"]
+            for name in names:
+                submit = ["work", "submit", "performers", "Perform", "{}", "--id", name]
+                node.command(*submit).check_returncode()
+            listed = node.command("work", "ls", "--pool", "performers")
+            self.assertEqual(listed.returncode, 0, listed.stderr)
+            self.assertEqual([name for name in names if name in listed.stdout], names)
+            done = node.command("work", "cancel", *(f"{name}/0" for name in names))
+            self.assertEqual(done.returncode, 0, done.stderr)
+
 
 class WithoutAStore(StoreTest):
     """The last release has made a temporary store, for which nobody has asked."""
