@@ -1,6 +1,6 @@
 """The examples finish their work with nobody asking their actors.
 
-Each meets a kill, a rolling restart and a restart of all nodes. TROUPE_FULL=1 takes 280 orders,
+Each meets a kill, a rolling restart and a restart of all nodes. TROUPE_FULL=1 takes 280 lots,
 100,000 devices and 600 jobs, and each on both stores.
 """
 
@@ -100,15 +100,19 @@ class Application(StoreTest):
         return sum(node.log().count("rendering ") for node in [*self.ended, *self.nodes.values()])
 
 
-class Orders(Application):
-    def test_all_expire_once(self):
+class Auction(Application):
+    def test_all_lots_close_and_are_paid_once(self):
         count = 280 if IS_FULL else 40
-        self.start_all("orders")
-        self.command("ask", "stock/tea", "Give", json.dumps({"amount": count}))
-        self.ask_all("order/", count, "Place", lambda key: {"item": "tea", "keep": f"{key % 12}s"})
+        self.start_all("auction", "play-money")
+        self.ask_all("wallet/", count, "TopUp", lambda _: {"id": "1", "card": "visa", "cents": 30})
+        lot = {"id": "1", "seller": "sam"}
+        self.ask_all("lot/", count, "Open", lambda key: lot | {"lasts": f"{8 + key % 12}s"})
+        self.ask_all("lot/", count, "Bid", lambda key: {"id": "1", "who": str(key), "cents": 10})
         self.suffer_all()
-        self.await_states("order/", "step=expired", count)
-        self.await_states("stock/", f"left={count}", 1)
+        self.await_states("lot/", "view.is_open=false", count)
+        self.await_states("wallet/", f"balance.free={10 * count}", 1)
+        self.await_states("wallet/", "balance.free=20", count)
+        self.await_states("wallet/", "balance.held=0", count + 1)
 
 
 class Fleet(Application):
@@ -271,7 +275,7 @@ class OnPostgres:
         return Server(self).url()
 
 
-class OrdersOnPostgres(OnPostgres, Orders):
+class AuctionOnPostgres(OnPostgres, Auction):
     pass
 
 
