@@ -122,7 +122,8 @@ void RuleKeeper::follow() {
   const registry::Record* const record = claims_.cluster().find(registry::settings_record);
   revision_ = record != nullptr ? record->revision : 0;
   actors::PoolRules& rules = system_.core().runs().rules();
-  const base::Bytes before = std::exchange(followed_, record != nullptr ? record->args : base::Bytes{});
+  const base::Bytes before =
+      std::exchange(followed_, record != nullptr ? record->args : base::Bytes{});
   const actors::PoolRules::All changed =
       changed_rules(rules, registry::settings_change(before, followed_));
   if (changed.empty()) {
@@ -136,7 +137,8 @@ void RuleKeeper::follow() {
     }
     const std::string prefix = pool.substr(0, pool.size() - 1);
     const auto& all = catalog_.activations();
-    for (auto at = all.lower_bound(prefix); at != all.end() && at->first.starts_with(prefix); ++at) {
+    for (auto at = all.lower_bound(prefix); at != all.end() && at->first.starts_with(prefix);
+         ++at) {
       remind(at->second.actor);
     }
   }
@@ -147,7 +149,8 @@ void RuleKeeper::remind(base::ActorId actor) {
     return;
   }
   // An actor with a state gets no jobs.
-  if (const auto running = system_.activation_of(actor); !running || !running.identity().has_state) {
+  if (const auto running = system_.activation_of(actor);
+      !running || !running.identity().has_state) {
     (void)system_.call(system_.ref_of(actor), recheck_offers);
   }
 }

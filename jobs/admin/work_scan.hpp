@@ -71,7 +71,8 @@ struct ScanWork {
   std::vector<std::string> senders{};
   std::vector<std::string> skipped{};  ///< senders, sorted
   std::uint32_t sleeping_max = 0;
-  bool only_matching = true;  ///< for 0.6.0, which sends it too; without it, that ends whole batches
+  /// Only 0.6.0 reads it, and would otherwise cancel whole batches. It also sends it.
+  bool only_matching = true;
   bool ends_batches = false;  ///< the cancel is for whole batches, and so reaches no other node
   TROUPE_MESSAGE(ScanWork, filter, verb, is_dry_run, after, limit, with_totals, wait_ms, runs,
                  senders, skipped, sleeping_max, only_matching, ends_batches)

@@ -58,7 +58,8 @@ TEST(Settings, ChangeInTheirBytesAsAMapDoes) {
     ASSERT_EQ(record.args, base::to_wire(model)) << step;
     ASSERT_EQ(settings_change(before, record.args), effect) << step;
     ASSERT_EQ(count_settings(&record), model.size());
-    ASSERT_EQ(settings_in(&record, "aa"), Settings(model.lower_bound("aa"), model.lower_bound("ab")));
+    ASSERT_EQ(settings_in(&record, "aa"),
+              Settings(model.lower_bound("aa"), model.lower_bound("ab")));
   }
 }
 
