@@ -41,10 +41,13 @@ void note_simulated(ActorCell& child, bool lacks_thread, ActorCell* parent) {
 }
 
 /// Apart, so that a right spawn pays nothing for these texts.
-[[gnu::cold, gnu::noinline]] base::Result<AnyRef> wrong_child(ActorCell& parent, const SpawnOptions& options) {
-  if (parent.has_group()) {
+[[gnu::cold, gnu::noinline]] base::Result<AnyRef> wrong_spawn(ActorCell* parent, const SpawnOptions& options) {
+  if (auto checked = check_spawn(options); !checked.ok()) {
+    return checked.error();
+  }
+  if (parent->has_group()) {
     return base::Error{base::Errc::invalid_argument,
-                       "the strategy of '" + std::string{parent.label()} +
+                       "the strategy of '" + std::string{parent->label()} +
                            "' would not cover a spawned child: host() it below that name, and start() it"};
   }
   return base::Error{base::Errc::invalid_argument,
@@ -94,12 +97,10 @@ ActorSystem::~ActorSystem() {
 
 base::Result<AnyRef> ActorSystem::spawn_checked(const ActorType& type, MakerPtr maker,
                                                 SpawnOptions&& options, ActorCell* parent) {
-  if (auto checked = check_spawn(options); !checked.ok()) [[unlikely]] {
-    return checked.error();
-  }
-  if (parent != nullptr && (parent->has_group() || (type.state != nullptr && !options.name.empty())))
+  if (why_no_spawn(options) != nullptr ||
+      (parent != nullptr && (parent->has_group() || (type.state != nullptr && !options.name.empty()))))
       [[unlikely]] {
-    return wrong_child(*parent, options);
+    return wrong_spawn(parent, options);
   }
   return spawn_any(type, std::move(maker), std::move(options), parent);
 }
@@ -110,7 +111,7 @@ base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, ActorFactory 
                    std::move(options), parent);
 }
 
-base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr maker,
+base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr&& maker,
                                             SpawnOptions&& options, ActorCell* parent) {
   if (is_stopping_.load(std::memory_order_acquire)) {
     return base::Error{base::Errc::closed, "the actor system is stopping"};

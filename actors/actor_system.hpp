@@ -76,7 +76,7 @@ class ActorSystem {
   base::Result<AnyRef> spawn_checked(const ActorType& type, MakerPtr maker, SpawnOptions&& options,
                                      ActorCell* parent);
   /// The same for the runtime, which also starts hosted actors this way.
-  base::Result<AnyRef> spawn_any(const ActorType& type, MakerPtr maker, SpawnOptions&& options,
+  base::Result<AnyRef> spawn_any(const ActorType& type, MakerPtr&& maker, SpawnOptions&& options,
                                  ActorCell* parent);
   base::Result<AnyRef> spawn_any(const ActorType& type, ActorFactory factory, SpawnOptions options,
                                  ActorCell* parent);

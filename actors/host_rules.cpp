@@ -77,15 +77,19 @@ base::Result<void> check_host(const std::string& names, const ActorType& type,
   return {};
 }
 
+const char* why_no_spawn(const SpawnOptions& options) {
+  if (options.strategy != Strategy::one_for_one || options.restarts_subtree) {
+    return ".strategy and .restarts_subtree have no effect with spawn(): host() the name, and "
+           "start() it";
+  }
+  if (options.fails_over) {
+    return ".fails_over has no effect with spawn(): host() a pattern instead";
+  }
+  return has_temporary_workers(options) ? temporary_workers : nullptr;
+}
+
 base::Result<void> check_spawn(const SpawnOptions& options) {
-  const char* const why = options.strategy != Strategy::one_for_one || options.restarts_subtree
-                              ? ".strategy and .restarts_subtree have no effect with spawn(): "
-                                "host() the name, and start() it"
-                          : options.fails_over
-                              ? ".fails_over has no effect with spawn(): host() a pattern instead"
-                          : has_temporary_workers(options) ? temporary_workers
-                                                           : nullptr;
-  if (why != nullptr) {
+  if (const char* const why = why_no_spawn(options)) {
     return base::Error{base::Errc::invalid_argument, why};
   }
   return {};

@@ -25,6 +25,8 @@ inline constexpr std::string_view actor_name_rule =
                                             const SpawnOptions& options);
 /// Fails with invalid_argument if an option would have no effect in spawn().
 [[nodiscard]] base::Result<void> check_spawn(const SpawnOptions& options);
+/// The text of that error, or null.
+[[nodiscard]] const char* why_no_spawn(const SpawnOptions& options);
 [[nodiscard]] base::Error already_hosted(const std::string& names);
 [[nodiscard]] base::Error hosted_too_late(const std::string& names);
 

@@ -65,14 +65,14 @@ base::ActorId Inbox::open(const ActorType& type, const SpawnOptions& options,
   const std::uint64_t id = (generation << 32U) | index();
   type_ = &type;
   mailbox_.set_messages_max(std::clamp(options.mailbox_messages_max, 1U, Mailbox::messages_limit));
-  if (!options.has_plain_mailbox() || intake_.load(std::memory_order_acquire) != nullptr) {
+  const bool is_plain = options.has_plain_mailbox();
+  if (!is_plain || intake_.load(std::memory_order_acquire) != nullptr) {
     intake().lane().configure(options.mailbox_policy(), type.priority_of);
   }
   scheduler_.store(&scheduler, std::memory_order_release);
   counts_senders_.store(options.epoch != 0, std::memory_order_release);
   id_.store(id, std::memory_order_release);
-  takes_.store(options.has_plain_mailbox() ? plain_takes() : Takes::by_policy,
-               std::memory_order_release);
+  takes_.store(is_plain ? plain_takes() : Takes::by_policy, std::memory_order_release);
   return {id};
 }
 

@@ -85,7 +85,9 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
     return type != nullptr ? type->kind : other_kind;
   }
   /// Whether that class has TROUPE_STATE.
-  [[nodiscard]] bool remembers() const { return type_ != nullptr && type_->state != nullptr; }
+  [[nodiscard, gnu::always_inline]] bool remembers() const {
+    return type_ != nullptr && type_->state != nullptr;
+  }
   /// Why the last actor ended.
   [[nodiscard]] ExitReason exit_reason() const { return exit_reason_; }
 
