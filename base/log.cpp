@@ -1,5 +1,6 @@
 #include "base/log.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +14,9 @@
 // from the headers.
 #undef SPDLOG_COMPILED_LIB
 #undef SPDLOG_SHARED_LIB
+// Clang 22 rejects this macro of fmt 10, which that code uses. A plain literal is checked as well.
+#undef FMT_STRING
+#define FMT_STRING(literal) literal  // NOLINT(cppcoreguidelines-macro-usage)
 #include <spdlog/details/os.h>
 #include <spdlog/pattern_formatter.h>
 

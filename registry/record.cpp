@@ -49,7 +49,7 @@ Settings settings_in(const Record* record, std::string_view prefix) {
   Settings settings;
   SettingsReader in{record != nullptr ? record->args : base::ByteView{}};
   for (in.seek(prefix); !in.at_end() && in.key().starts_with(prefix); in.next()) {
-    settings.emplace(in.key(), base::Bytes{std::from_range, in.value()});
+    settings.emplace(in.key(), std::ranges::to<base::Bytes>(in.value()));
   }
   return settings;
 }
@@ -70,7 +70,7 @@ Settings settings_change(base::ByteView before, base::ByteView after) {
     }
     const bool is_known = !old.at_end() && old.key() == now.key();
     if (!is_known || base::as_text(old.value()) != base::as_text(now.value())) {
-      change.emplace(now.key(), base::Bytes{std::from_range, now.value()});
+      change.emplace(now.key(), std::ranges::to<base::Bytes>(now.value()));
     }
     if (is_known) {
       old.next();

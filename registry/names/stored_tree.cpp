@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -132,7 +133,7 @@ base::Bytes StoredTree::encode(base::ByteView stored, const Tree& next) {
   std::size_t old = 0;
   std::size_t equal_bytes = 0;  // at the front of old_bytes
   const auto copy_equal = [&] {
-    all.append_range(old_bytes.first(equal_bytes));
+    base::append(all, old_bytes.first(equal_bytes));
     old_bytes = old_bytes.subspan(std::exchange(equal_bytes, 0));
   };
   Span differing;
@@ -142,7 +143,7 @@ base::Bytes StoredTree::encode(base::ByteView stored, const Tree& next) {
       continue;
     }
     copy_equal();
-    all.append_range(base::to_wire(name));
+    base::append(all, base::to_wire(name));
     for (bool is_passed = false; !is_passed && old < sizes_.size(); ++old) {
       is_passed = tree_.names[old].name == name.name;
       old_bytes = old_bytes.subspan(sizes_[old]);
@@ -170,7 +171,7 @@ Tree& StoredTree::draft() {
     }
   }
   draft_.truncate(same);
-  draft_.names.append_range(std::span{tree_.names}.subspan(same));
+  std::ranges::copy(std::span{tree_.names}.subspan(same), std::back_inserter(draft_.names));
   draft_.orders = tree_.orders;
   return draft_;
 }
