@@ -64,6 +64,7 @@ class Bootstrap(unittest.TestCase):
 
     def bootstrap(self, *arguments, code=0, **variables):
         env = {**os.environ, "PATH": f"{self.root}/tools:{os.environ['PATH']}"}
+        env.pop("CXX", None)  # the ./bootstrap that runs this test may have set it
         env.update(DPKG_ROOT=str(self.root), XDG_CACHE_HOME=f"{self.root}/cache", **variables)
         command = [self.root / "bootstrap", *arguments]
         result = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
