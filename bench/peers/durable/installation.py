@@ -13,8 +13,7 @@ from processes import output, require
 HERE = Path(__file__).resolve().parent
 CACHE = Path(os.environ.get("PEERS_CACHE") or HERE.parents[2] / "build/peers").resolve()
 MODULES = CACHE / "npm/node_modules"
-NODE_VERSION = "24.16.0"
-NODE_MAJOR_MIN = 24
+NODE_MAJOR_MIN = 26
 PACKAGES: dict[str, str] = json.loads((HERE / "package.json").read_text())["dependencies"]
 
 
@@ -35,17 +34,7 @@ def is_installed(package: str) -> bool:
 
 
 def install_peers() -> None:
-    """Also puts their Node.js on the PATH."""
-    os.environ["PATH"] = f"{CACHE}/node/bin:{os.environ['PATH']}"
-    if not has_node():
-        require(
-            bool(shutil.which("micromamba")),
-            f"the peers need Node.js {NODE_MAJOR_MIN} or later: put it on the PATH with npm, "
-            "or micromamba, with which this command installs it from conda-forge",
-        )
-        create = ["micromamba", "create", "-q", "-y", "-p", str(CACHE / "node")]
-        source = ["--override-channels", "-c", "conda-forge", f"nodejs={NODE_VERSION}"]
-        subprocess.check_call([*create, *source], stdout=sys.stderr)
+    require(has_node(), f"the peers need Node.js {NODE_MAJOR_MIN} or later, with npm, on the PATH")
     if not all(map(is_installed, PACKAGES)):
         MODULES.parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(HERE / "package.json", MODULES.parent)
