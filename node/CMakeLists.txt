@@ -13,7 +13,7 @@ troupe_module(node
     control/named_values.hpp
     control/handler_why.hpp control/pool_why.hpp control/pool_workers.hpp control/stash_why.hpp control/why.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/crews.hpp
-    hosting/enum_registry.hpp
+    hosting/enum_registry.hpp hosting/hosting_parts.hpp
     hosting/hosted_kinds.hpp hosting/kinds.hpp hosting/locator.hpp hosting/name_options.hpp
     hosting/name_commands.hpp hosting/past_ends.hpp hosting/pools.hpp hosting/run_after.hpp
     hosting/supervision.hpp hosting/tree_supervisor.hpp

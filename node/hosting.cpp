@@ -26,27 +26,7 @@ using base::Errc;
 using base::Error;
 using registry::NameState;
 
-Hosting::Hosting(Parts parts)
-    : parts_(std::move(parts)),
-      claims_(parts_.registry, parts_.system, hosted_),
-      activator_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.router, parts_.states),
-      trees_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_),
-      catalog_(parts_.system, parts_.names, parts_.router, claims_, activator_, trees_,
-               parts_.on_slot_closed),
-      locator_(parts_.loop, parts_.system, parts_.names, parts_.router, hosted_, claims_, catalog_,
-               trees_),
-      handover_(parts_.loop, parts_.system, parts_.names, parts_.router, claims_, locator_),
-      commands_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, trees_),
-      evictor_(parts_.loop, parts_.system, catalog_, parts_.memory),
-      pacer_(parts_.loop, parts_.system, parts_.names, catalog_, evictor_, parts_.states),
-      waker_(parts_.loop, parts_.system, parts_.kinds, claims_, catalog_, locator_, pacer_,
-             parts_.states, parts_.may_delete),
-      drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_,
-               parts_.crews, parts_.router.clients()),
-      rebalancer_(parts_.loop, parts_.system, claims_, catalog_, locator_, trees_,
-                  drainer_.actors()),
-      balancer_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_,
-                parts_.gauges) {
+Hosting::Hosting(Parts parts) : parts_(std::move(parts)) {
   parts_.names.set_starter(locator_);
   locator_.set_defer_behind_stop(std::bind_front(&NameCommands::defer_behind_stop, &commands_));
   catalog_.set_on_listed([this](base::WallTime due) { waker_.on_listed(due); });
@@ -154,16 +134,14 @@ void Hosting::give(NameCommands::Verb verb, const std::string& name, Claims::Ori
     parts_.names.fresh_starts().note_recorded(name, start, parts_.system.clock().now());
     then(result);
   };
-  const auto time =
-      verb == NameCommands::Verb::stop ? commands_.time_of_stop(name, parts_.names) : nullptr;
+  const auto time = verb == NameCommands::Verb::stop ? commands_.time_of_stop(name) : nullptr;
   parts_.loop.post([=, this] { commands_.give(verb, name, done, time, origin); });
 }
 
 void Hosting::stop(const std::string& name, Done done) {
-  parts_.loop.post(
-      [this, name, done = std::move(done), time = commands_.time_of_stop(name, parts_.names)] {
-        commands_.give(NameCommands::Verb::stop_and_wait, name, done, time);
-      });
+  parts_.loop.post([this, name, done = std::move(done), time = commands_.time_of_stop(name)] {
+    commands_.give(NameCommands::Verb::stop_and_wait, name, done, time);
+  });
 }
 
 void Hosting::check_class(const std::string& name, const actors::Names::Expected& as) const {

@@ -211,24 +211,25 @@ class Hosting {
   const Parts parts_;
   ClusterTasks tasks_{parts_.loop, parts_.system};
   HostedKinds hosted_;
-  Claims claims_;
-  Activator activator_;
-  TreeSupervisor trees_;  ///< before the Catalog, which needs it as Supervision
-  Catalog catalog_;
-  Locator locator_;
-  Handover handover_;
-  NameCommands commands_;
-  KindChanges kind_changes_{parts_.loop, parts_.system, parts_.names, hosted_,
-                            claims_,     catalog_,      trees_};
-  DownNames down_names_{parts_.loop, parts_.system, hosted_, claims_, catalog_, trees_, commands_};
-  Evictor evictor_;
-  WakePacer pacer_;
-  Waker waker_;
-  Drainer drainer_;
-  Rebalancer rebalancer_;
-  FailingSlots failing_{parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_};
-  LoadBalancer balancer_;
-  RuleKeeper rules_{parts_.system, claims_, catalog_};
+  Claims claims_{parts_.registry, parts_.system, hosted_};
+  const HostingParts shared_{parts_.loop,   parts_.system, parts_.kinds, hosted_,      parts_.names,
+                             parts_.router, claims_,       catalog_,     parts_.states};
+  Activator activator_{shared_};
+  TreeSupervisor trees_{shared_};  ///< before the Catalog, which needs it as Supervision
+  Catalog catalog_{shared_, activator_, trees_, parts_.on_slot_closed};
+  Locator locator_{shared_, trees_};
+  Handover handover_{shared_, locator_};
+  NameCommands commands_{shared_, trees_};
+  KindChanges kind_changes_{shared_, trees_};
+  DownNames down_names_{shared_, trees_, commands_};
+  Evictor evictor_{shared_, parts_.memory};
+  WakePacer pacer_{shared_, evictor_};
+  Waker waker_{shared_, locator_, pacer_, parts_.may_delete};
+  Drainer drainer_{shared_, parts_.crews};
+  Rebalancer rebalancer_{shared_, locator_, trees_, drainer_.actors()};
+  FailingSlots failing_{shared_, rebalancer_};
+  LoadBalancer balancer_{shared_, rebalancer_, parts_.gauges};
+  RuleKeeper rules_{shared_};
   bool was_ready_ = false;
 };
 

@@ -4,10 +4,8 @@
 #include <cstdint>
 #include <functional>
 
-#include "actors/actor_system.hpp"
 #include "actors/jobs/pool_rules.hpp"
 #include "node/hosting/catalog.hpp"
-#include "node/hosting/claims.hpp"
 #include "protocol/work_protocol.hpp"
 
 namespace troupe::node {
@@ -17,7 +15,7 @@ namespace troupe::node {
 ///
 /// The settings lie in the log of names. So a node that gets the name of a pool has read each rule
 /// that was stored before, and a paused pool stays so whatever dies. Owned by the cluster thread.
-class RuleKeeper {
+class RuleKeeper : private HostingParts {
  public:
   /// All of them share one record.
   static constexpr std::size_t settings_max = 3'000;
@@ -25,8 +23,7 @@ class RuleKeeper {
   /// Gets the revision that a node needs to know the change.
   using Done = std::function<void(const base::Result<std::uint64_t>&)>;
 
-  RuleKeeper(actors::ActorSystem& system, Claims& claims, const Catalog& catalog)
-      : system_(system), claims_(claims), catalog_(catalog) {}
+  explicit RuleKeeper(const HostingParts& parts) : HostingParts(parts) {}
 
   /// Ends when the change is stored. Fails with invalid_argument, limit_exceeded or unavailable.
   void steer(const control::SteerPool& command, const Done& done);
@@ -40,9 +37,6 @@ class RuleKeeper {
   [[nodiscard]] base::Result<void> check(const control::SteerPool& command) const;
   void remind(base::ActorId actor);
 
-  actors::ActorSystem& system_;
-  Claims& claims_;
-  const Catalog& catalog_;
   std::uint64_t revision_ = 0;
   base::Bytes followed_;  ///< the settings of that revision
 };

@@ -4,12 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "actors/actor_system.hpp"
 #include "actors/rules/exit_report.hpp"
-#include "node/hosting/hosted_kinds.hpp"
-#include "node/hosting/kinds.hpp"
-#include "node/loop/cluster_loop.hpp"
-#include "node/routing/router.hpp"
+#include "node/hosting/hosting_parts.hpp"
 #include "registry/record.hpp"
 
 namespace troupe::node {
@@ -21,12 +17,9 @@ struct OwnActor {
   actors::SpawnOptions options;  ///< with its name
 };
 
-/// Opens the store of actors with TROUPE_STATE. Null: this node has none.
-using OpenStates = std::function<base::Result<base::StateStore*>()>;
-
 /// Makes the actor of a name, with its options, epoch, store and hooks. Owned by the cluster
 /// thread.
-class Activator {
+class Activator : private HostingParts {
  public:
   /// Runs on the cluster thread, after the user's hook. `proceed` tells the watchers.
   using OnExit = std::function<void(const std::string& name, const actors::ExitReport&,
@@ -47,14 +40,7 @@ class Activator {
     const OnExit* on_exit = nullptr;  ///< outlives the actor
   };
 
-  Activator(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
-            const HostedKinds& hosted, Router& router, OpenStates states)
-      : loop_(loop),
-        system_(system),
-        kinds_(kinds),
-        hosted_(hosted),
-        router_(router),
-        states_(std::move(states)) {}
+  explicit Activator(const HostingParts& parts) : HostingParts(parts) {}
 
   /// Fails if this node lacks the kind, the arguments do not fit, or the store cannot be opened.
   [[nodiscard]] base::Result<actors::AnyRef> activate(const Request& request);
@@ -71,13 +57,6 @@ class Activator {
  private:
   [[nodiscard]] base::Result<OwnActor> actor_of_kind(const Request& request) const;
   [[nodiscard]] actors::ExitHook exit_hook(const Request& request, actors::ExitHook users);
-
-  ClusterLoop& loop_;
-  actors::ActorSystem& system_;
-  const Kinds& kinds_;
-  const HostedKinds& hosted_;
-  Router& router_;
-  const OpenStates states_;
 };
 
 }  // namespace troupe::node

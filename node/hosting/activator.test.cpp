@@ -9,10 +9,10 @@ using ActivatorTest = WithCatalog;
 
 TEST_F(ActivatorTest, FailsWithoutTheKindOrTheStore) {
   EXPECT_EQ(activator.activate({.name = "x", .kind = "x"}).error().code, base::Errc::not_found);
-  Activator without{
-      loop, system, kinds, hosted, router, [] {
-        return base::Result<base::StateStore*>{base::Error{base::Errc::unavailable, "it is away"}};
-      }};
+  const OpenStates away = [] {
+    return base::Result<base::StateStore*>{base::Error{base::Errc::unavailable, "it is away"}};
+  };
+  Activator without{{loop, system, kinds, hosted, names, router, claims, catalog, away}};
   EXPECT_EQ(without.activate({.name = "solo", .kind = "solo"}).error().context,
             "its state cannot be read: it is away");
 }

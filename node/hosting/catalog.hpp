@@ -27,7 +27,7 @@ namespace troupe::node {
 /// actors::after_exit() says what follows. A slot with one name differs in this: its record has the
 /// actor's number, arguments and options; the actor starts as soon as the slot is granted; and the
 /// slot is released when nothing is to follow, before the watchers are told.
-class Catalog {
+class Catalog : private HostingParts {
  public:
   struct Activation {
     enum class State : std::uint8_t {
@@ -93,12 +93,9 @@ class Catalog {
   };
 
   /// `on_closed` is called after the end of each slot.
-  Catalog(actors::ActorSystem& system, NameDirectory& names, Router& router, Claims& claims,
-          Activator& activator, Supervision& supervision, std::function<void()> on_closed)
-      : system_(system),
-        names_(names),
-        router_(router),
-        claims_(claims),
+  Catalog(const HostingParts& parts, Activator& activator, Supervision& supervision,
+          std::function<void()> on_closed)
+      : HostingParts(parts),
         activator_(activator),
         supervision_(supervision),
         on_closed_(std::move(on_closed)) {}
@@ -247,10 +244,6 @@ class Catalog {
   [[nodiscard]] End::Origin origin_of(const Slot& slot, const std::string& name) const;
   [[nodiscard]] std::uint32_t count_failed_starts(const std::string& name, bool has_failed);
 
-  actors::ActorSystem& system_;
-  NameDirectory& names_;
-  Router& router_;
-  Claims& claims_;
   Activator& activator_;
   Supervision& supervision_;
   const std::function<void()> on_closed_;

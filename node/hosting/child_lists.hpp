@@ -18,22 +18,15 @@ namespace troupe::node {
 /// A child that its parent does not start, and that no node hosts, holds up nobody. It is forgotten
 /// if an earlier on_start() has started it. Any other is only passed over, because nothing would
 /// start it again. No state is deleted. Owned by the cluster thread.
-class ChildLists {
+class ChildLists : private HostingParts {
  public:
   /// So long a child may lack a host before it is passed over. Nodes that start together have met
   /// by then.
   static constexpr base::Duration host_wait_max = std::chrono::seconds{10};
 
   /// After `recheck`, follow() has to be called for that name and all below it.
-  ChildLists(ClusterLoop& loop, actors::ActorSystem& system, const HostedKinds& hosted,
-             Claims& claims, const Catalog& catalog,
-             std::function<void(const std::string&)> recheck)
-      : loop_(loop),
-        system_(system),
-        hosted_(hosted),
-        claims_(claims),
-        catalog_(catalog),
-        recheck_(std::move(recheck)) {}
+  ChildLists(const HostingParts& parts, std::function<void(const std::string&)> recheck)
+      : HostingParts(parts), recheck_(std::move(recheck)) {}
 
   /// The program on this node has called start() for the name.
   void note_start(const std::string& name) { started_here_.insert(name); }
@@ -77,11 +70,6 @@ class ChildLists {
   void note_once(registry::TreeEvent event);
   [[nodiscard]] bool has_host(const std::string& name) const;
 
-  ClusterLoop& loop_;
-  actors::ActorSystem& system_;
-  const HostedKinds& hosted_;
-  Claims& claims_;
-  const Catalog& catalog_;
   const std::function<void(const std::string&)> recheck_;
   std::map<std::string, List> lists_;   ///< by parent
   std::set<std::string> started_here_;  ///< until they are stopped or forgotten

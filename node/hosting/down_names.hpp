@@ -12,22 +12,14 @@ namespace troupe::node {
 ///
 /// A node reports the names that it holds. The leader also reports those of which the registry
 /// shows that they cannot run. Owned by the cluster thread.
-class DownNames {
+class DownNames : private HostingParts {
  public:
   static constexpr base::Duration down_after = std::chrono::minutes{1};
   /// So many names have their causes in the text. It counts the others.
   static constexpr std::size_t named_max = 20;
 
-  DownNames(ClusterLoop& loop, actors::ActorSystem& system, const HostedKinds& hosted,
-            const Claims& claims, const Catalog& catalog, TreeSupervisor& trees,
-            NameCommands& commands)
-      : loop_(loop),
-        system_(system),
-        hosted_(hosted),
-        claims_(claims),
-        catalog_(catalog),
-        trees_(trees),
-        commands_(commands) {}
+  DownNames(const HostingParts& parts, TreeSupervisor& trees, NameCommands& commands)
+      : HostingParts(parts), trees_(trees), commands_(commands) {}
 
   /// Empty if all is well. Call it each second: from time to time it polls all started names.
   [[nodiscard]] std::string report();
@@ -54,11 +46,6 @@ class DownNames {
   [[nodiscard]] std::string obstacle_of_started(const std::string& name);
   [[nodiscard]] std::string own_obstacle_of(const std::string& name) const;
 
-  ClusterLoop& loop_;
-  actors::ActorSystem& system_;
-  const HostedKinds& hosted_;
-  const Claims& claims_;
-  const Catalog& catalog_;
   TreeSupervisor& trees_;
   NameCommands& commands_;
   Downs down_;

@@ -16,19 +16,12 @@ namespace troupe::node {
 /// any more may only be restarting, and the pattern may have another class. So it keeps its names
 /// for `absence_max`, unless one of its nodes has come back without it. Owned by the cluster
 /// thread.
-class KindChanges {
+class KindChanges : private HostingParts {
  public:
   static constexpr base::Duration absence_max = std::chrono::seconds{30};
 
-  KindChanges(ClusterLoop& loop, actors::ActorSystem& system, NameDirectory& names,
-              HostedKinds& hosted, Claims& claims, Catalog& catalog, TreeSupervisor& trees)
-      : loop_(loop),
-        system_(system),
-        names_(names),
-        hosted_(hosted),
-        claims_(claims),
-        catalog_(catalog),
-        trees_(trees) {}
+  KindChanges(const HostingParts& parts, TreeSupervisor& trees)
+      : HostingParts(parts), trees_(trees) {}
 
   /// The members have changed, or the node knows the names of its cluster now.
   void poll_soon();
@@ -44,12 +37,6 @@ class KindChanges {
   void move_starts_out_of(const registry::Record& slot);
   void move_start(const std::string& name, const NameLocation& from, const NameLocation& to);
 
-  ClusterLoop& loop_;
-  actors::ActorSystem& system_;
-  NameDirectory& names_;
-  HostedKinds& hosted_;
-  Claims& claims_;
-  Catalog& catalog_;
   TreeSupervisor& trees_;
   std::set<std::string> nested_;  ///< the kinds with a host that lie within a pattern
   std::map<std::string, std::set<std::string>> former_hosts_;  ///< of each kind, by their names

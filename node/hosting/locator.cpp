@@ -33,28 +33,6 @@ bool waits_for_store(const control::Condition& condition) {
          condition.code == "paused";
 }
 
-/// Messages for a kind that only the store knows wait for its host, which may never come.
-void warn_if_no_host_comes(actors::ActorSystem& system, const HostedKinds& hosted,
-                           NameDirectory& names, const std::string& name) {
-  const std::string kind = hosted.host_of(name);
-  if (kind.empty() || kind.starts_with("system/") || hosted.contains(kind)) {
-    return;
-  }
-  run_after(system, host_timeout, [&system, &hosted, &names, name, kind] {
-    if (hosted.contains(kind) || names.parked_for(name) == 0) {
-      return;
-    }
-    // The observer keeps the view, so it gets the table's text, which lives forever.
-    const std::string_view lasting = actors::kind_name(actors::kind_id(kind));
-    if (system.core().observer().is_new_mistake(lasting, "no host")) {
-      base::log(base::LogLevel::warn, "node",
-                "messages for '{}' wait: the store knows '{}' from an earlier run, but no node "
-                "hosts it now. Start a node that calls host() for it",
-                name, kind);
-    }
-  });
-}
-
 }  // namespace
 
 base::Outcome Locator::check_start(const std::string& name) const {
@@ -100,7 +78,7 @@ void Locator::reach(const std::string& name) {
   }
   const registry::Record* record = claims_.cluster().find(location.slot);
   if (record == nullptr || record->state != NameState::bound) {
-    warn_if_no_host_comes(system_, hosted_, names_, name);
+    warn_if_no_host_comes(name);
   }
   if (record == nullptr) {
     // An earlier stop of a name without "*" would withdraw this claim, and end the new actor.
@@ -114,6 +92,27 @@ void Locator::reach(const std::string& name) {
   } else if (record->state == NameState::bound) {
     names_.bind(name, router_.ref(record->holder, record->actor));
   }
+}
+
+/// Messages for a kind that only the store knows wait for its host, which may never come.
+void Locator::warn_if_no_host_comes(const std::string& name) {
+  const std::string kind = hosted_.host_of(name);
+  if (kind.empty() || kind.starts_with("system/") || hosted_.contains(kind)) {
+    return;
+  }
+  run_after(system_, host_timeout, [this, name, kind] {
+    if (hosted_.contains(kind) || names_.parked_for(name) == 0) {
+      return;
+    }
+    // The observer keeps the view, so it gets the table's text, which lives forever.
+    const std::string_view lasting = actors::kind_name(actors::kind_id(kind));
+    if (system_.core().observer().is_new_mistake(lasting, "no host")) {
+      base::log(base::LogLevel::warn, "node",
+                "messages for '{}' wait: the store knows '{}' from an earlier run, but no node "
+                "hosts it now. Start a node that calls host() for it",
+                name, kind);
+    }
+  });
 }
 
 /// A node that saves nothing does not notice an outage, and a disk or a connection may fail on one
@@ -225,7 +224,7 @@ void Locator::follow(const registry::Record& slot, bool is_news) {
       names_.release(name);  // starts the actor if messages wait
     } else {
       names_.expect(name);
-      warn_if_no_host_comes(system_, hosted_, names_, name);
+      warn_if_no_host_comes(name);
     }
   }
 }

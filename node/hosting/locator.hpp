@@ -11,19 +11,10 @@ namespace troupe::node {
 /// Points each NameSink at the node that holds its slot, and claims a slot that has no holder.
 ///
 /// The functions of NameStarter are thread-safe. The others belong to the cluster thread.
-class Locator final : public NameStarter {
+class Locator final : public NameStarter, private HostingParts {
  public:
-  Locator(ClusterLoop& loop, actors::ActorSystem& system, NameDirectory& names, Router& router,
-          const HostedKinds& hosted, Claims& claims, Catalog& catalog,
-          const Supervision& supervision)
-      : loop_(loop),
-        system_(system),
-        names_(names),
-        router_(router),
-        hosted_(hosted),
-        claims_(claims),
-        catalog_(catalog),
-        supervision_(supervision) {}
+  Locator(const HostingParts& parts, const Supervision& supervision)
+      : HostingParts(parts), supervision_(supervision) {}
 
   [[nodiscard]] base::Outcome check_start(const std::string& name) const override;
   [[nodiscard]] std::string slot_of(const std::string& name) const override;
@@ -47,16 +38,10 @@ class Locator final : public NameStarter {
   [[nodiscard]] std::vector<std::string> names_of(const std::string& slot) const;
 
  private:
+  void warn_if_no_host_comes(const std::string& name);
   void claim(const NameLocation& location);
   void claim_again(const std::string& slot);
 
-  ClusterLoop& loop_;
-  actors::ActorSystem& system_;
-  NameDirectory& names_;
-  Router& router_;
-  const HostedKinds& hosted_;
-  Claims& claims_;
-  Catalog& catalog_;
   const Supervision& supervision_;
   base::TimePoint asks_holders_at_{};
   std::set<std::string> claiming_;

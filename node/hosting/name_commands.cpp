@@ -37,15 +37,14 @@ void NameCommands::Command::operator()(const base::Result<control::NameRow>& res
   }
 }
 
-NameCommands::StopTime NameCommands::time_of_stop(const std::string& name,
-                                                  NameDirectory& names) const {
+NameCommands::StopTime NameCommands::time_of_stop(const std::string& name) const {
   // The actor that an earlier message is about to start counts as older.
-  if (names.parked_for(name) > 0) {
+  if (names_.parked_for(name) > 0) {
     return {};
   }
   const base::TimePoint now = system_.clock().now();
   auto time = std::make_shared<std::atomic<base::TimePoint>>(now);
-  const actors::ActorRef<actors::Protocol<actors::TroupeNameWatch>> to{names.known_ref(name)};
+  const actors::ActorRef<actors::Protocol<actors::TroupeNameWatch>> to{names_.known_ref(name)};
   const auto holder = to ? to.sink()->reached({}) : actors::MessageSink::Reached{};
   if (holder.sink != nullptr && !holder.actor) {
     // Such a message may be on its way to another node. This question travels behind it.

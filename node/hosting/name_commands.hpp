@@ -30,7 +30,7 @@ struct EndActivation {
 ///
 /// Owned by the cluster thread. A command is repeated until the store has it on its disk. It fails
 /// with `closed` if the node ends first.
-class NameCommands {
+class NameCommands : private HostingParts {
  public:
   static constexpr base::Duration record_wait_max = std::chrono::seconds{2};
   enum class Verb : std::uint8_t {
@@ -41,20 +41,14 @@ class NameCommands {
     stop_and_wait,  ///< ends when the name is free, or all of its tree have ended
   };
 
-  NameCommands(ClusterLoop& loop, actors::ActorSystem& system, Router& router, Claims& claims,
-               Catalog& catalog, TreeSupervisor& trees)
-      : loop_(loop),
-        system_(system),
-        router_(router),
-        claims_(claims),
-        catalog_(catalog),
-        trees_(trees) {}
+  NameCommands(const HostingParts& parts, TreeSupervisor& trees)
+      : HostingParts(parts), trees_(trees) {}
 
   /// A stop spares an actor that a message has started at this time or later. It is
   /// TimePoint::min() until it is known.
   using StopTime = std::shared_ptr<std::atomic<base::TimePoint>>;
   /// For the thread that issues the stop, before it sends anything else.
-  [[nodiscard]] StopTime time_of_stop(const std::string& name, NameDirectory& names) const;
+  [[nodiscard]] StopTime time_of_stop(const std::string& name) const;
   /// `done` may be empty, and so may `ordered`, which then spares none. See Claims::Origin.
   void give(Verb verb, const std::string& name, Claims::Done done, StopTime ordered = {},
             Claims::Origin origin = {});
@@ -94,11 +88,6 @@ class NameCommands {
   void end_activation(const std::string& name, bool was_kept);
   void finish(const std::string& name, const base::Result<control::NameRow>& result);
 
-  ClusterLoop& loop_;
-  actors::ActorSystem& system_;
-  Router& router_;
-  Claims& claims_;
-  Catalog& catalog_;
   TreeSupervisor& trees_;
   std::vector<Command> early_;                       ///< before this node knows the names
   std::map<std::string, std::list<Command>> lines_;  ///< the first of each is under way

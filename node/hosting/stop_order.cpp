@@ -10,8 +10,8 @@ using registry::Tree;
 using registry::TreeName;
 
 void StopOrder::begin_drain(base::Duration time) {
-  knows_leavers_at_ = clock_.now() + news_time;
-  holds_until_ = base::later(clock_.now(), time - std::min(time / 8, last_saves_time));
+  knows_leavers_at_ = system_.clock().now() + news_time;
+  holds_until_ = base::later(system_.clock().now(), time - std::min(time / 8, last_saves_time));
 }
 
 void StopOrder::on_changed(const std::string& name) {
@@ -29,7 +29,8 @@ void StopOrder::on_changed(const std::string& name) {
 
 const TreeName* StopOrder::awaited_by(const Tree& tree, const TreeName& name) {
   // In an open slot it is the tree that ends the actor, in an order of its own.
-  if (clock_.now() >= holds_until_ || catalog_.epoch_of(claims_.location_of(name.name).slot) != 0 ||
+  if (system_.clock().now() >= holds_until_ ||
+      catalog_.epoch_of(claims_.location_of(name.name).slot) != 0 ||
       !may_stop_for_good(name.name)) {
     return nullptr;
   }
@@ -69,7 +70,7 @@ StopOrder::Sequence& StopOrder::sequence_of(const Tree& tree, const std::string&
 
 bool StopOrder::may_stop_for_good(const std::string& name) const {
   const base::NodeId self = claims_.cluster().self().id;
-  return clock_.now() < knows_leavers_at_ ||
+  return system_.clock().now() < knows_leavers_at_ ||
          std::ranges::all_of(
              hosted_.hosts_of(claims_.location_of(name).kind),
              [&self](const base::NodeId& host) { return host == self; });
@@ -87,7 +88,7 @@ bool StopOrder::is_about_to_end(const TreeName& name) const {
       name.epoch < record->epoch || record->holder == claims_.cluster().self().id) {
     return false;
   }
-  return clock_.now() < knows_leavers_at_ ||
+  return system_.clock().now() < knows_leavers_at_ ||
          (may_stop_for_good(name.name) && std::ranges::any_of(
                                               claims_.cluster().members(),
                                               [record](const auto& member) {

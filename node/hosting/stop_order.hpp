@@ -13,16 +13,14 @@ namespace troupe::node {
 
 /// Lets the names of a tree end in reverse order in a drain, if no node stays that could go on with
 /// them. A name that moves waits for nobody. Owned by the cluster thread.
-class StopOrder {
+class StopOrder : private HostingParts {
  public:
   /// Nodes that are stopped together know of each other after this time.
   static constexpr base::Duration news_time = std::chrono::milliseconds{100};
   /// At the end of a drain; at most an eighth of it.
   static constexpr base::Duration last_saves_time = std::chrono::milliseconds{2500};
 
-  StopOrder(const base::Clock& clock, const HostedKinds& hosted, const Claims& claims,
-            const Catalog& catalog)
-      : clock_(clock), hosted_(hosted), claims_(claims), catalog_(catalog) {}
+  explicit StopOrder(const HostingParts& parts) : HostingParts(parts) {}
 
   /// The order holds until the time is nearly over, so that one long handler cannot cost the others
   /// their last saves. It outlasts the mail of a last node, for which the actors stay too.
@@ -45,10 +43,6 @@ class StopOrder {
   [[nodiscard]] bool may_stop_for_good(const std::string& name) const;
   [[nodiscard]] bool is_about_to_end(const registry::TreeName& name) const;
 
-  const base::Clock& clock_;
-  const HostedKinds& hosted_;
-  const Claims& claims_;
-  const Catalog& catalog_;
   base::TimePoint knows_leavers_at_{};
   base::TimePoint holds_until_ = base::TimePoint::min();
   std::map<std::string, Sequence> sequences_;  ///< by the record of the tree

@@ -21,7 +21,7 @@ class StopOrderTest : public WithCatalog {
   }
 
   registry::Tree family;
-  StopOrder order{clock, hosted, claims, catalog};
+  StopOrder order{parts};
 };
 
 TEST_F(StopOrderTest, EndsTheLastOneOfAGroupFirst) {

@@ -57,22 +57,6 @@ void when_blocked(actors::ActorSystem& system, base::ActorId actor,
 
 }  // namespace
 
-TreeSupervisor::TreeSupervisor(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
-                               const HostedKinds& hosted, NameDirectory& names, Claims& claims,
-                               Catalog& catalog)
-    : loop_(loop),
-      system_(system),
-      kinds_(kinds),
-      hosted_(hosted),
-      names_(names),
-      claims_(claims),
-      catalog_(catalog),
-      child_lists_(loop, system, hosted, claims, catalog,
-                   [this](const std::string& name) { reconcile_with_dependents(name); }),
-      start_order_(system, claims, [this] { reconcile_soon(); }),
-      stop_order_(system.clock(), hosted, claims, catalog),
-      root_retries_(system, [this](TreeEvent event) { claims_.note(std::move(event)); }) {}
-
 // What the trees say.
 
 bool TreeSupervisor::is_stopped(const std::string& name) const {

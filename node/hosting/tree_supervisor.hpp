@@ -10,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "actors/actor_system.hpp"
 #include "base/mutex.hpp"
 #include "node/hosting/catalog.hpp"
 #include "node/hosting/child_lists.hpp"
@@ -28,10 +27,9 @@ namespace troupe::node {
 ///
 /// Compares what the trees want with what runs on this node, again and again. Owned by the cluster
 /// thread; is_stopped() is thread-safe.
-class TreeSupervisor final : public Supervision {
+class TreeSupervisor final : public Supervision, private HostingParts {
  public:
-  TreeSupervisor(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
-                 const HostedKinds& hosted, NameDirectory& names, Claims& claims, Catalog& catalog);
+  explicit TreeSupervisor(const HostingParts& parts) : HostingParts(parts) {}
 
   [[nodiscard]] bool is_stopped(const std::string& name) const override;
   [[nodiscard]] bool supervises(const std::string& name) const override {
@@ -144,17 +142,10 @@ class TreeSupervisor final : public Supervision {
   [[nodiscard]] registry::TreeStrategy strategy_of(const std::string& name) const;
   [[nodiscard]] bool restarts_subtree(const std::string& name);
 
-  ClusterLoop& loop_;
-  actors::ActorSystem& system_;
-  const Kinds& kinds_;
-  const HostedKinds& hosted_;
-  NameDirectory& names_;
-  Claims& claims_;
-  Catalog& catalog_;
-  ChildLists child_lists_;
-  StartOrder start_order_;
-  StopOrder stop_order_;
-  RootRetries root_retries_;
+  ChildLists child_lists_{*this, [this](const auto& name) { reconcile_with_dependents(name); }};
+  StartOrder start_order_{system_, claims_, [this] { reconcile_soon(); }};
+  StopOrder stop_order_{*this};
+  RootRetries root_retries_{system_, [this](auto event) { claims_.note(std::move(event)); }};
   std::map<std::string, registry::Tree> trees_;  ///< by record
   std::map<std::string, Own> own_;
   std::set<std::string> claiming_;

@@ -15,15 +15,14 @@ namespace troupe::node {
 /// The slots of patterns stay open, and take turns. First the actors of a slot that lose nothing
 /// by it go to sleep, in slices; a message wakes them as always. Then SlotKeeper closes the slot,
 /// and ActorDrain ends the rest. Owned by the cluster thread.
-class DrainPacer {
+class DrainPacer : private HostingParts {
  public:
   /// So many actors are drained in one go.
   static constexpr std::size_t at_once_max = 1'000;
   static constexpr std::size_t slice_size = 128;
 
-  DrainPacer(ClusterTasks& tasks, actors::ActorSystem& system, const Claims& claims,
-             Catalog& catalog, SlotKeeper& keeper)
-      : tasks_(tasks), system_(system), claims_(claims), catalog_(catalog), keeper_(keeper) {}
+  DrainPacer(const HostingParts& parts, ClusterTasks& tasks, SlotKeeper& keeper)
+      : HostingParts(parts), tasks_(tasks), keeper_(keeper) {}
 
   /// Chooses the slots that wait for their turn: none, if the node has few actors.
   void choose(const std::function<bool(const std::string& kind)>& is_exempt);
@@ -43,9 +42,6 @@ class DrainPacer {
   [[nodiscard]] bool has_moved(const std::string& slot) const;
 
   ClusterTasks& tasks_;
-  actors::ActorSystem& system_;
-  const Claims& claims_;
-  Catalog& catalog_;
   SlotKeeper& keeper_;
   /// By slot. It is the turn of the first one.
   std::map<std::string, std::optional<registry::StopHere>> waiting_;

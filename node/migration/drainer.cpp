@@ -6,6 +6,7 @@
 
 #include "actors/jobs/run_tracker.hpp"
 #include "node/hosting/run_after.hpp"
+#include "node/routing/client_gate.hpp"
 
 namespace troupe::node {
 
@@ -369,11 +370,11 @@ LastMail::Scope Drainer::plan_mail() {
       open.has_external && !(awaits_only_workers() && successors_.is_last_node());
   if (has_unseen_client_mail_ && !is_endless) {
     scope.is_all_accepted = true;
-    has_unseen_client_mail_ = clients_.intake() == ClientIntake::all;
+    has_unseen_client_mail_ = router_.clients().intake() == ClientIntake::all;
   }
   scope.is_all_accepted = scope.is_all_accepted || awaits_slots_of_leavers();
   // A request that the node has accepted may not have reached its mailbox yet.
-  for (const auto& [name, count] : clients_.debts().messages) {
+  for (const auto& [name, count] : router_.clients().debts().messages) {
     scope.accepted.insert(name);
   }
   return scope;

@@ -6,7 +6,6 @@
 #include "node/hosting/crews.hpp"
 #include "node/migration/actor_drain.hpp"
 #include "node/migration/drain_pacer.hpp"
-#include "node/routing/client_gate.hpp"
 
 namespace troupe::node {
 
@@ -19,21 +18,9 @@ namespace troupe::node {
 /// leave, because they may submit and read.
 ///
 /// Owned by the cluster thread.
-class Drainer {
+class Drainer : private HostingParts {
  public:
-  Drainer(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
-          const HostedKinds& hosted, const NameDirectory& names, const Claims& claims,
-          Catalog& catalog, Crews& crews, const ClientGate& clients)
-      : system_(system),
-        kinds_(kinds),
-        claims_(claims),
-        catalog_(catalog),
-        crews_(crews),
-        clients_(clients),
-        tasks_(loop, system),
-        successors_(kinds, hosted, claims, system.node()),
-        mail_(tasks_, system, names, claims, catalog),
-        actors_({tasks_, system, names, claims, catalog, successors_, keeper_, mail_, course_}) {}
+  Drainer(const HostingParts& parts, Crews& crews) : HostingParts(parts), crews_(crews) {}
 
   /// Handlers and jobs that are still open after `time` are cut off.
   void begin(base::Duration time);
@@ -80,19 +67,15 @@ class Drainer {
   [[nodiscard]] actors::RunTracker& runs() const { return system_.core().runs(); }
   [[nodiscard]] base::TimePoint now() const { return tasks_.now(); }
 
-  actors::ActorSystem& system_;
-  const Kinds& kinds_;
-  const Claims& claims_;
-  Catalog& catalog_;
   Crews& crews_;
-  const ClientGate& clients_;
-  ClusterTasks tasks_;
+  ClusterTasks tasks_{loop_, system_};
   DrainCourse course_;
-  Successors successors_;
+  Successors successors_{*this};
   SlotKeeper keeper_{tasks_, claims_, catalog_};
-  DrainPacer pacer_{tasks_, system_, claims_, catalog_, keeper_};
-  LastMail mail_;
-  ActorDrain actors_;
+  DrainPacer pacer_{*this, tasks_, keeper_};
+  LastMail mail_{*this, tasks_};
+  ActorDrain actors_{
+      {tasks_, system_, names_, claims_, catalog_, successors_, keeper_, mail_, course_}};
   /// The kinds with another host, while they work on here.
   std::set<std::string> working_on_;
   /// Those that their actors had at the start. They may need the kinds that only this node hosts.

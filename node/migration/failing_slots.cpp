@@ -45,7 +45,7 @@ void FailingSlots::on_failed_start(const Catalog::FailedStart& failed) {
   if (is_key && (failed.is_refused || (started && now < *started + without_start_min))) {
     return;
   }
-  kinds_[record->kind].failed_at = now;
+  failed_kinds_[record->kind].failed_at = now;
   // A singleton is released after each failure, so the count has to outlast the slot.
   Slot& slot = slots_[failed.slot];
   slot.kind = record->kind;
@@ -100,8 +100,8 @@ std::optional<base::TimePoint> FailingSlots::last_start(const std::string& kind)
 }
 
 bool FailingSlots::is_failing(const std::string& kind) const {
-  const auto found = kinds_.find(kind);
-  return found != kinds_.end() &&
+  const auto found = failed_kinds_.find(kind);
+  return found != failed_kinds_.end() &&
          last_start(kind).value_or(base::TimePoint::min()) <= found->second.failed_at;
 }
 
@@ -201,8 +201,9 @@ void FailingSlots::check_for_starts_elsewhere() {
   }
   for (std::size_t left = std::min(moved.size(), names_a_look_max); left > 0; --left) {
     const auto& [slot, holder] = moved[names_asked_++ % moved.size()];
-    ask(holder, HasNameStarted{slot->name},
-        [this, kind = slot->kind] { kinds_[kind].started_elsewhere_at = system_.clock().now(); });
+    ask(holder, HasNameStarted{slot->name}, [this, kind = slot->kind] {
+      failed_kinds_[kind].started_elsewhere_at = system_.clock().now();
+    });
   }
 }
 
@@ -247,7 +248,7 @@ void FailingSlots::try_home(Trials& trials, std::vector<std::string> slots) {
 std::string FailingSlots::text() const {
   const base::TimePoint now = system_.clock().now();
   const auto starts_elsewhere = [&](const Slot& slot) {
-    return now < kinds_.at(slot.kind).started_elsewhere_at + rest_time;
+    return now < failed_kinds_.at(slot.kind).started_elsewhere_at + rest_time;
   };
   std::map<Fate, std::size_t> counts;
   const Slot* worst = nullptr;

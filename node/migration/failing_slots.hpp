@@ -41,7 +41,7 @@ struct HasNameStarted {
 /// trial.
 ///
 /// Owned by the cluster thread.
-class FailingSlots {
+class FailingSlots : private HostingParts {
  public:
   static constexpr std::uint32_t failures_to_move = 2;
   /// How long a slot that has come stays, and how long text() tells of a slot.
@@ -52,14 +52,8 @@ class FailingSlots {
   /// Until the first trial. Then each pause is as long as all before, up to an hour.
   static constexpr base::Duration trial_pause_min = std::chrono::minutes{3};
 
-  FailingSlots(ClusterLoop& loop, actors::ActorSystem& system, Router& router, const Claims& claims,
-               const Catalog& catalog, Rebalancer& rebalancer)
-      : tasks_(loop, system),
-        system_(system),
-        router_(router),
-        claims_(claims),
-        catalog_(catalog),
-        rebalancer_(rebalancer) {}
+  FailingSlots(const HostingParts& parts, Rebalancer& rebalancer)
+      : HostingParts(parts), rebalancer_(rebalancer) {}
 
   void on_failed_start(const Catalog::FailedStart& failed);
   /// A slot has another holder, or none.
@@ -112,14 +106,10 @@ class FailingSlots {
   template <class Question>
   void ask(const base::NodeId& node, Question question, std::function<void()> if_so);
 
-  ClusterTasks tasks_;
-  actors::ActorSystem& system_;
-  Router& router_;
-  const Claims& claims_;
-  const Catalog& catalog_;
+  ClusterTasks tasks_{loop_, system_};
   Rebalancer& rebalancer_;
   std::map<std::string, Slot> slots_;
-  std::map<std::string, Kind> kinds_;  ///< that have ever failed here
+  std::map<std::string, Kind> failed_kinds_;  ///< that have ever failed here
   std::map<Home, Trials> trials_;
   std::size_t names_asked_ = 0;
   bool is_check_planned_ = false;

@@ -46,18 +46,11 @@ struct HoldMessages {
 ///
 /// Owned by the cluster thread. Each step takes as long as its links need. If a node is down or
 /// silent, the slot opens without it.
-class Handover {
+class Handover : private HostingParts {
  public:
   using Then = std::function<void()>;
 
-  Handover(ClusterLoop& loop, actors::ActorSystem& system, NameDirectory& names, Router& router,
-           const Claims& claims, Locator& locator)
-      : tasks_(loop, system),
-        system_(system),
-        names_(names),
-        router_(router),
-        claims_(claims),
-        locator_(locator) {}
+  Handover(const HostingParts& parts, Locator& locator) : HostingParts(parts), locator_(locator) {}
 
   /// Calls `open` when the former holder has no more messages for a slot that this node has got.
   void take(const registry::Record& slot, const Then& open);
@@ -112,11 +105,7 @@ class Handover {
   [[nodiscard]] const registry::Record* find_starting(const MovedSlot& slot) const;
   [[nodiscard]] base::TimePoint now() const { return system_.clock().now(); }
 
-  ClusterTasks tasks_;
-  actors::ActorSystem& system_;
-  NameDirectory& names_;
-  Router& router_;
-  const Claims& claims_;
+  ClusterTasks tasks_{loop_, system_};
   Locator& locator_;
   std::map<base::NodeId, Batch> batches_;  ///< by former holder
   std::set<std::string> owed_;

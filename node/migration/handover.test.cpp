@@ -7,7 +7,7 @@ namespace {
 
 class HandoverTest : public WithCatalog {
  protected:
-  Handover handover{loop, system, names, router, claims, locator};
+  Handover handover{parts, locator};
   bool is_done = false;
 };
 

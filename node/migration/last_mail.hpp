@@ -17,13 +17,11 @@ namespace troupe::node {
 ///
 /// It tells MailRule of actors, pools and parked messages. ActorDrain gives the actors their
 /// passes, and starts the wanted names. Owned by the cluster thread.
-class LastMail {
+class LastMail : private HostingParts {
  public:
   using Start = std::function<void(const std::string& name)>;
 
-  LastMail(ClusterTasks& tasks, actors::ActorSystem& system, const NameDirectory& names,
-           const Claims& claims, const Catalog& catalog)
-      : tasks_(tasks), system_(system), names_(names), claims_(claims), catalog_(catalog) {}
+  LastMail(const HostingParts& parts, ClusterTasks& tasks) : HostingParts(parts), tasks_(tasks) {}
 
   struct Scope {
     std::set<std::string> kinds{};
@@ -78,10 +76,6 @@ class LastMail {
   [[nodiscard]] bool may_start_later(const std::string& name) const;
 
   ClusterTasks& tasks_;
-  actors::ActorSystem& system_;
-  const NameDirectory& names_;
-  const Claims& claims_;
-  const Catalog& catalog_;
   Scope scope_;
   bool has_awaited_external_worker_ = false;  ///< in the last round
   MailRule rule_;

@@ -29,17 +29,6 @@ constexpr double busy_slot_min = 0.002;
 
 }  // namespace
 
-LoadBalancer::LoadBalancer(ClusterLoop& loop, actors::ActorSystem& system, Router& router,
-                           const Claims& claims, const Catalog& catalog, Rebalancer& rebalancer,
-                           Gauges gauges)
-    : tasks_(loop, system),
-      system_(system),
-      router_(router),
-      claims_(claims),
-      catalog_(catalog),
-      rebalancer_(rebalancer),
-      gauges_(std::move(gauges)) {}
-
 void LoadBalancer::start() {
   if (is_stopped_ || !gauges_.load) {
     return;

@@ -22,7 +22,7 @@ struct OwnLoad {
 /// Has the Rebalancer move the busiest slots of a node that stays overloaded; see plan_offloads().
 ///
 /// Owned by the cluster thread. It asks the other nodes for their load only then.
-class LoadBalancer {
+class LoadBalancer : private HostingParts {
  public:
   /// Both are empty if this node moves nothing by load.
   struct Gauges {
@@ -34,8 +34,8 @@ class LoadBalancer {
   /// A slot that has moved for its load stays so long, unless an operator asks.
   static constexpr base::Duration rest_time = std::chrono::minutes{5};
 
-  LoadBalancer(ClusterLoop& loop, actors::ActorSystem& system, Router& router, const Claims& claims,
-               const Catalog& catalog, Rebalancer& rebalancer, Gauges gauges);
+  LoadBalancer(const HostingParts& parts, Rebalancer& rebalancer, Gauges gauges)
+      : HostingParts(parts), rebalancer_(rebalancer), gauges_(std::move(gauges)) {}
 
   /// Checks the load each second, until stop().
   void start();
@@ -55,11 +55,7 @@ class LoadBalancer {
                                        const std::vector<SlotLoad>& all,
                                        const Rebalancer::PinsBySlot& pins_of);
 
-  ClusterTasks tasks_;
-  actors::ActorSystem& system_;
-  Router& router_;
-  const Claims& claims_;
-  const Catalog& catalog_;
+  ClusterTasks tasks_{loop_, system_};
   Rebalancer& rebalancer_;
   const Gauges gauges_;
   std::vector<Offload> planned_;

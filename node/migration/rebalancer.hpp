@@ -33,7 +33,7 @@ namespace troupe::node {
 /// an operator's command, busy or not.
 ///
 /// Owned by the cluster thread.
-class Rebalancer {
+class Rebalancer : private HostingParts {
  public:
   /// A batch has at least one slot, and otherwise at most so many slots and awake actors.
   static constexpr std::size_t batch_slots_max = 64;
@@ -41,15 +41,9 @@ class Rebalancer {
   /// A slot that has come for its load goes home when it has not been busy for so long.
   static constexpr base::Duration offloaded_idle_max = std::chrono::hours{1};
 
-  Rebalancer(ClusterLoop& loop, actors::ActorSystem& system, const Claims& claims, Catalog& catalog,
-             Locator& locator, TreeSupervisor& trees, ActorDrain& actor_drain)
-      : tasks_(loop, system),
-        system_(system),
-        claims_(claims),
-        catalog_(catalog),
-        locator_(locator),
-        trees_(trees),
-        actor_drain_(actor_drain) {}
+  Rebalancer(const HostingParts& parts, Locator& locator, TreeSupervisor& trees,
+             ActorDrain& actor_drain)
+      : HostingParts(parts), locator_(locator), trees_(trees), actor_drain_(actor_drain) {}
 
   /// Checks for slots to move each second, until stop().
   void start();
@@ -115,10 +109,7 @@ class Rebalancer {
   void describe_pins();
   [[nodiscard]] bool has_half_its_share(const base::NodeId& node, const std::string& kind) const;
 
-  ClusterTasks tasks_;
-  actors::ActorSystem& system_;
-  const Claims& claims_;
-  Catalog& catalog_;
+  ClusterTasks tasks_{loop_, system_};
   Locator& locator_;
   TreeSupervisor& trees_;
   ActorDrain& actor_drain_;

@@ -5,18 +5,16 @@
 #include <string>
 
 #include "node/hosting/claims.hpp"
-#include "node/hosting/hosted_kinds.hpp"
-#include "node/hosting/kinds.hpp"
+#include "node/hosting/hosting_parts.hpp"
 #include "protocol/batch_protocol.hpp"
 
 namespace troupe::node {
 
 /// Tells a node that leaves which of its kinds the other nodes can take over. The answers change
 /// when those leave too. Owned by the cluster thread.
-class Successors {
+class Successors : private HostingParts {
  public:
-  Successors(const Kinds& kinds, const HostedKinds& hosted, const Claims& claims, base::NodeId self)
-      : kinds_(kinds), hosted_(hosted), claims_(claims), self_(std::move(self)) {}
+  explicit Successors(const HostingParts& parts) : HostingParts(parts) {}
 
   [[nodiscard]] bool exist_for(const std::string& kind) const {
     return std::ranges::any_of(hosted_.hosts_of(kind),
@@ -46,10 +44,7 @@ class Successors {
   }
 
  private:
-  const Kinds& kinds_;
-  const HostedKinds& hosted_;
-  const Claims& claims_;
-  const base::NodeId self_;
+  const base::NodeId self_ = system_.node();
 };
 
 }  // namespace troupe::node

@@ -8,7 +8,7 @@ namespace {
 using SuccessorsTest = WithCatalog;
 
 TEST_F(SuccessorsTest, CountsOnlyOtherNodesThatStay) {
-  const Successors successors{kinds, hosted, claims, self};
+  const Successors successors{parts};
   EXPECT_FALSE(successors.exist_for("job/*"));
   registry::Member other = cluster.self();
   other.id = {"n2", 2};

@@ -9,9 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/actor_system.hpp"
 #include "node/hosting/catalog.hpp"
-#include "node/loop/cluster_loop.hpp"
 #include "node/sleep/memory_meter.hpp"
 #include "node/sleep/queued_senders.hpp"
 
@@ -29,12 +27,10 @@ namespace troupe::node {
 ///
 /// Owned by the cluster thread. Actors do not report their work. Each one has a time before which
 /// it was last known to be needed, and tells a later one when it is asked to sleep.
-class Evictor {
+class Evictor : private HostingParts {
  public:
   /// Without a meter there is no bound.
-  Evictor(ClusterLoop& loop, actors::ActorSystem& system, const Catalog& catalog,
-          MemoryMeter* meter)
-      : loop_(loop), system_(system), catalog_(catalog), meter_(meter) {}
+  Evictor(const HostingParts& parts, MemoryMeter* meter) : HostingParts(parts), meter_(meter) {}
 
   /// Polls the memory from time to time, until stop().
   void start();
@@ -75,9 +71,6 @@ class Evictor {
   void tidy();
   void push(Entry entry);
 
-  ClusterLoop& loop_;
-  actors::ActorSystem& system_;
-  const Catalog& catalog_;
   MemoryMeter* const meter_;
   std::vector<Entry> heap_;  ///< the oldest first; some of them have ended
   QueuedSenders senders_;

@@ -24,7 +24,7 @@ namespace troupe::node {
 /// turns out to have large maps, PagePacer holds their pages back.
 ///
 /// Owned by the cluster thread. It is the Catalog's gate.
-class WakePacer final : public Catalog::Gate {
+class WakePacer final : public Catalog::Gate, private HostingParts {
  public:
   /// So many started names begin before other work of the cluster thread has its turn.
   static constexpr std::uint32_t slice = 256;
@@ -40,8 +40,7 @@ class WakePacer final : public Catalog::Gate {
   /// So many actors run beyond the bound.
   static constexpr std::size_t reserve_max = 8;
 
-  WakePacer(ClusterLoop& loop, actors::ActorSystem& system, NameDirectory& names, Catalog& catalog,
-            Evictor& evictor, OpenStates states);
+  WakePacer(const HostingParts& parts, Evictor& evictor);
 
   [[nodiscard]] bool admit(const std::string& name, Wanted wanted) override;
   void on_awake(base::ActorId actor) override;
@@ -93,12 +92,7 @@ class WakePacer final : public Catalog::Gate {
   [[nodiscard]] std::deque<Waiting>& next_queue();
   void retry(std::deque<Waiting>& queue);
 
-  ClusterLoop& loop_;
-  actors::ActorSystem& system_;
-  NameDirectory& names_;
-  Catalog& catalog_;
   Evictor& evictor_;
-  const OpenStates states_;
   PagePacer pages_{loop_, system_, evictor_};
   std::deque<Waiting> asked_;
   std::deque<Waiting> demanded_;          ///< by other messages, or because their states are due

@@ -33,27 +33,22 @@ namespace troupe::node {
 ///
 /// Now and then it also wakes the names whose actors have ended without any save. They get no
 /// object, and remove their rows.
-class Waker final : private WaitingLists::Host, private SleeperQueues::Host, private Expirer::Host {
+class Waker final : private WaitingLists::Host,
+                    private SleeperQueues::Host,
+                    private Expirer::Host,
+                    private HostingParts {
  public:
   static constexpr base::Duration interval = std::chrono::seconds{5};
   /// So many actors start at once. The query for the next ones queues behind their loads.
   static constexpr std::size_t page_size = 500;
 
-  Waker(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds, const Claims& claims,
-        const Catalog& catalog, Locator& locator, WakePacer& pacer, OpenStates states,
+  Waker(const HostingParts& parts, Locator& locator, WakePacer& pacer,
         Expirer::MayDelete may_delete)
-      : loop_(loop),
-        system_(system),
-        kinds_(kinds),
-        claims_(claims),
-        catalog_(catalog),
+      : HostingParts(parts),
         locator_(locator),
         pacer_(pacer),
-        states_(std::move(states)),
-        lists_(*this, system.clock()),
-        queues_(*this, system.clock()),
         expirer_(
-            *this, system.clock(), [&loop](auto work) { loop.post(std::move(work)); },
+            *this, system_.clock(), [&loop = loop_](auto work) { loop.post(std::move(work)); },
             std::move(may_delete)) {}
 
   /// Before the first actor starts.
@@ -107,16 +102,10 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host, pri
   [[nodiscard]] bool is_active() const;
   [[nodiscard]] bool has_old_snapshot() const;
 
-  ClusterLoop& loop_;
-  actors::ActorSystem& system_;
-  const Kinds& kinds_;
-  const Claims& claims_;
-  const Catalog& catalog_;
   Locator& locator_;
   WakePacer& pacer_;
-  const OpenStates states_;
-  WaitingLists lists_;
-  SleeperQueues queues_;
+  WaitingLists lists_{*this, system_.clock()};
+  SleeperQueues queues_{*this, system_.clock()};
   Expirer expirer_;
   /// Shared with the actor system, which ends later.
   const std::shared_ptr<actors::QueueNews> news_ = std::make_shared<actors::QueueNews>();

@@ -22,8 +22,8 @@ class BoundedNode : public WithCatalog, private MemoryMeter {
   std::uint64_t other_megabytes = 0;
   std::uint64_t actor_bytes = std::uint64_t{1} << 20U;
   bool is_bound_default = false;  ///< it is then 80 % of a limit
-  Evictor evictor{loop, system, catalog, this};
-  WakePacer pacer{loop, system, names, catalog, evictor, open_states()};
+  Evictor evictor{parts, this};
+  WakePacer pacer{parts, evictor};
 
  private:
   [[nodiscard]] std::uint64_t bound() const override { return std::uint64_t{100} << 20U; }

@@ -192,9 +192,11 @@ class WithCatalog : public LoneNode {
   HostedKinds hosted;
   FakeSupervision tree;
   Claims claims{way_to_registry(), system, hosted};
-  Activator activator{loop, system, kinds, hosted, router, open_states()};
-  Catalog catalog{system, names, router, claims, activator, tree, [] {}};
-  Locator locator{loop, system, names, router, hosted, claims, catalog, tree};
+  const OpenStates own_states = open_states();
+  const HostingParts parts{loop, system, kinds, hosted, names, router, claims, catalog, own_states};
+  Activator activator{parts};
+  Catalog catalog{parts, activator, tree, [] {}};
+  Locator locator{parts, tree};
 };
 
 /// All classes, as a node joins them.
