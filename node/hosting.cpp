@@ -30,9 +30,8 @@ Hosting::Hosting(Parts parts) : parts_(std::move(parts)) {
   parts_.names.set_starter(locator_);
   locator_.set_defer_behind_stop(std::bind_front(&NameCommands::defer_behind_stop, &commands_));
   catalog_.set_on_listed([this](base::WallTime due) { waker_.on_listed(due); });
-  catalog_.set_on_failed_start([this](Catalog::FailedStart failed) {
-    parts_.loop.post([this, own = std::move(failed)] { failing_.on_failed_start(own); });
-  });
+  catalog_.set_on_failed_start(
+      parts_.loop.posting([this](const auto& failed) { failing_.on_failed_start(failed); }));
   // The rounds of a drain would end only one name of a group each.
   trees_.set_on_turn_to_end([this](const std::string& name) { drainer_.actors().end_actor(name); });
   waker_.listen_to_senders();
@@ -216,9 +215,9 @@ void Hosting::replace_now(const std::string& name, const base::Bytes& fields, co
     return;
   }
   if (!fields.empty()) {
-    store.value()->read(name, [this, &loop = parts_.loop, name, fields, done](const auto& old) {
-      loop.post([=, this] { set_fields(name, fields, old, done); });
-    });
+    store.value()->read(name, parts_.loop.posting([=, this](const auto& old) {
+      set_fields(name, fields, old, done);
+    }));
     return;
   }
   const auto erase = [this, name, done](bool had_work) {
@@ -258,9 +257,8 @@ void Hosting::set_fields(const std::string& name, base::Bytes fields,
   }
   store->set_fields(
       name, actors::with_stored_work(std::move(fields), old.ok() ? old->fields : base::Bytes{}),
-      [&loop = parts_.loop, done](const auto& set) {
-        loop.post([=] { done(set.ok() ? base::Result<bool>{false} : set.error()); });
-      });
+      parts_.loop.posting(
+          [done](const auto& set) { done(set.ok() ? base::Result<bool>{false} : set.error()); }));
 }
 
 void Hosting::wake_listed(const std::string& name, const std::function<void()>& then) {

@@ -130,13 +130,11 @@ std::uint64_t seed_of_life(const std::string& name, std::uint64_t incarnation) {
 }
 
 std::unique_ptr<DeathWatch> watch_deaths(NodeCore& core) {
-  const auto record = [&core](base::ProcessDeath death, std::function<void()> recorded) {
-    core.loop().post([=, &core] { core.deaths().record(death, recorded); });
-  };
-  const auto pardon = [&core](const std::string& process) {
-    core.loop().post([=, &core] { core.deaths().pardon(process); });
-  };
-  return std::make_unique<DeathWatch>(DeathWatch::Parts{core.system().core(), record, pardon, core.config().record_crashes});
+  return std::make_unique<DeathWatch>(DeathWatch::Parts{
+      core.system().core(),
+      core.loop().posting(std::bind_front(&DeathRegistry::record, &core.deaths())),
+      core.loop().posting(std::bind_front(&DeathRegistry::pardon, &core.deaths())),
+      core.config().record_crashes});
 }
 
 void link_to_witness(NodeCore& core, const NodeKeys& keys, const DeathWatch& deaths) {

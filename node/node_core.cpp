@@ -204,9 +204,7 @@ std::unique_ptr<NodeWatch> NodeCore::make_watch() {
 void NodeCore::list_states(base::StateStore::PageQuery query,
                            base::StateStore::Callback<base::StateStore::Page> take) {
   if (const auto store = open_states().lock()) {
-    store->list_page(std::move(query), [this, then = std::move(take)](auto page) {
-      loop_.post([then, read = std::move(page)]() mutable { then(std::move(read)); });
-    });
+    store->list_page(std::move(query), loop_.posting(std::move(take)));
   } else {
     take(base::Error{base::Errc::unavailable, "the store is not open"});
   }

@@ -282,15 +282,13 @@ void NameCommands::end_activation(const std::string& name, bool was_kept) {
   const base::TimePoint deadline = system_.clock().coarse_now() + actors::ask_timeout_default;
   const base::Duration before = ordered == base::time_never ? base::Duration{} : deadline - ordered;
   holder.ask(EndActivation{name, slot->revision, before.count()})
-      .then([=, this](const actors::AskResult<bool>& told) {
-        loop_.post([=, this] {
-          if (told.ok()) {
-            answer(told.value());
-          } else {
-            finish(name, Error{Errc::unavailable, told.error().text()});
-          }
-        });
-      });
+      .then(loop_.posting([=, this](const actors::AskResult<bool>& told) {
+        if (told.ok()) {
+          answer(told.value());
+        } else {
+          finish(name, Error{Errc::unavailable, told.error().text()});
+        }
+      }));
 }
 
 void NameCommands::on(const EndActivation& request, base::TimePoint deadline, base::TimePoint end,

@@ -2,6 +2,7 @@
 
 #include <deque>
 #include <functional>
+#include <utility>
 
 #include "actors/message/block_function.hpp"
 #include "actors/scheduler/scheduler.hpp"
@@ -21,6 +22,13 @@ class ClusterLoop final : public actors::Scheduler {
   /// For what keeps the node a member: events of links, pings, and answers of the store of names.
   /// It runs before all that post() has queued.
   void post_first(Function work);
+  /// A callback for other threads, which posts `take` with copies of its arguments.
+  template <class Take>
+  [[nodiscard]] auto posting(Take take) {
+    return [this, take = std::move(take)](auto... given) {
+      post([take, ... kept = std::move(given)]() mutable { take(std::move(kept)...); });
+    };
+  }
   void schedule(actors::Runnable& runnable) override;
   /// Calls `waker` when work arrives and the queue was empty. Holds no lock then.
   void set_waker(std::function<void()> waker);

@@ -95,9 +95,8 @@ void NamesAccess::begin_sync() {
   if (sync_waits_.empty() || is_syncing_) {
     return;
   }
-  const NamesStore::Synced done = [this, last = last_wait_](const auto& boot) {
-    parts_.loop.post([this, last, boot] { on_synced(last, boot); });
-  };
+  const NamesStore::Synced done =
+      parts_.loop.posting(std::bind_front(&NamesAccess::on_synced, this, last_wait_));
   if (own_ != nullptr) {
     is_syncing_ = true;
     own_->sync(done);

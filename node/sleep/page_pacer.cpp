@@ -20,9 +20,7 @@ constexpr std::uint64_t forced_share = 64;
 
 PagePacer::PagePacer(ClusterLoop& loop, actors::ActorSystem& system, Evictor& evictor)
     : system_(system), evictor_(evictor) {
-  system.core().set_page_gate([this, &loop](actors::PageRequest given) {
-    loop.post([this, request = std::move(given)] { on_request(request); });
-  });
+  system.core().set_page_gate(loop.posting(std::bind_front(&PagePacer::on_request, this)));
 }
 
 void PagePacer::on_request(actors::PageRequest request) {

@@ -31,19 +31,10 @@ constexpr base::WallTime unsaved_due = base::StateStore::unsaved_due;
 
 void Waker::listen_to_senders() {
   system_.core().set_wake_from_list(
-      [this, &loop = loop_](std::uint32_t number, std::uint32_t count) {
-        loop.post([this, number, count] { wake_from_list(number, count); });
-      });
-  const auto posted = [this](auto take) {
-    return [this, &loop = loop_, take](auto news) {
-      loop.post([this, take, kept = std::move(news)]() mutable {
-        std::invoke(take, queues_, std::move(kept));
-      });
-    };
-  };
-  news_->on_asleep = posted(&SleeperQueues::on_asleep);
-  news_->on_awake = posted(&SleeperQueues::on_awake);
-  news_->on_served = posted(&SleeperQueues::on_served);
+      loop_.posting(std::bind_front(&WaitingLists::wake_next, &lists_)));
+  news_->on_asleep = loop_.posting(std::bind_front(&SleeperQueues::on_asleep, &queues_));
+  news_->on_awake = loop_.posting(std::bind_front(&SleeperQueues::on_awake, &queues_));
+  news_->on_served = loop_.posting(std::bind_front(&SleeperQueues::on_served, &queues_));
   system_.core().set_queue_news(news_);
 }
 
@@ -175,20 +166,16 @@ void Waker::ask(const Query& query) {
     return;
   }
   using Page = WaitingLists::Page;
-  const auto post = [&loop = loop_](std::function<void(const Page&)> take) {
-    return [&loop, take = std::move(take)](const Page& page) {
-      loop.post([take, page] { take(page); });
-    };
-  };
   if (lists_.size() == 0 || query.after.time >= base::WaitingList::first_due ||
       query.until <= base::WaitingList::last_due) {
-    store->list_due(query, post([this, query](const Page& page) { on_page(query, page); }));
+    store->list_due(query,
+                    loop_.posting([this, query](const Page& page) { on_page(query, page); }));
     return;
   }
   // A query for a few slots would pass over the whole backlog before its page is full.
   Query early = query;
   early.until = base::WaitingList::first_due - base::Duration{1};
-  const auto read_the_rest = [this, query, post](const Page& first) {
+  const auto read_the_rest = [this, query](const Page& first) {
     base::StateStore* const same = open_store();
     if (!first.ok() || first->size() == page_size) {
       on_page(query, first);
@@ -198,15 +185,15 @@ void Waker::ask(const Query& query) {
       Query late = query;
       late.after = {base::WaitingList::last_due + base::Duration{1}};
       late.count_max = page_size - first->size();
-      same->list_due(late, post([this, query, first](Page all) {
-                       if (all.ok()) {
-                         all->insert(all->begin(), first->begin(), first->end());
-                       }
-                       on_page(query, all);
-                     }));
+      same->list_due(late, loop_.posting([this, query, first](Page all) {
+        if (all.ok()) {
+          all->insert(all->begin(), first->begin(), first->end());
+        }
+        on_page(query, all);
+      }));
     }
   };
-  store->list_due(early, post(read_the_rest));
+  store->list_due(early, loop_.posting(read_the_rest));
 }
 
 void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
@@ -315,10 +302,7 @@ void Waker::list(Query query, std::function<void(const WaitingLists::Page&)> don
     return;
   }
   query.slots = own_;
-  store->list_due(std::move(query),
-                  [&loop = loop_, done = std::move(done)](const WaitingLists::Page& page) {
-                    loop.post([done, page] { done(page); });
-                  });
+  store->list_due(std::move(query), loop_.posting(std::move(done)));
 }
 
 void Waker::list_marks(base::MarkQuery query,
@@ -329,9 +313,7 @@ void Waker::list_marks(base::MarkQuery query,
     return;
   }
   query.slots = own_;
-  store->list_marks(query, [&loop = loop_, done = std::move(done)](SleeperQueues::Page page) {
-    loop.post([done, kept = std::move(page)] { done(kept); });
-  });
+  store->list_marks(query, loop_.posting(std::move(done)));
 }
 
 bool Waker::adopts(const std::string& name) {
