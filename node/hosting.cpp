@@ -488,10 +488,6 @@ NameStatus Hosting::status(const std::string& name) const {
            actor.value, actor ? "running" : "asleep"}};
 }
 
-std::vector<control::NameRow> Hosting::single_rows() const {
-  return list_singles({}).names;
-}
-
 std::vector<control::NameRow> Hosting::rows() const {
   return list_actors({}).names;
 }

@@ -137,8 +137,6 @@ class Hosting {
   [[nodiscard]] const registry::Record* record_of(const std::string& name) const {
     return claims_.record_of(name);
   }
-  /// The names without "*" of the whole cluster.
-  [[nodiscard]] std::vector<control::NameRow> single_rows() const;
   /// The actors of patterns that run here.
   [[nodiscard]] std::vector<control::NameRow> rows() const;
   /// The names without "*" that this node holds.
@@ -155,7 +153,7 @@ class Hosting {
   };
   /// Names at most `names_max` actors of each slot.
   [[nodiscard]] std::vector<Movable> movable_actors(std::size_t names_max) const;
-  /// Pages of single_rows() and of rows().
+  /// Pages of the names without "*" of the whole cluster, and of rows().
   [[nodiscard]] control::ListReply list_singles(const control::List& request) const;
   [[nodiscard]] control::ListReply list_actors(const control::List& request) const;
   /// See Rebalancer::pins().

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <condition_variable>
 #include <cstdio>
 #include <cstdlib>
+#include <future>
 #include <iostream>
 #include <optional>
 #include <stop_token>
@@ -68,36 +68,6 @@ constexpr base::Duration stop_timeout = std::chrono::seconds{10};
 /// The log names handlers that take longer.
 constexpr base::Duration turn_max = std::chrono::seconds{1};
 
-/// A value from another thread.
-template <class T>
-class Arrival {
- public:
-  void set(T value) {
-    base::MutexLock lock{mutex_};
-    value_ = std::move(value);
-    arrived_.notify_all();
-  }
-  void wait() {
-    base::MutexLock lock{mutex_};
-    arrived_.wait(mutex_, [this]() TROUPE_REQUIRES(mutex_) { return value_.has_value(); });
-  }
-  [[nodiscard]] bool is_set() {
-    const base::MutexLock lock{mutex_};
-    return value_.has_value();
-  }
-  std::optional<T> wait_for(base::Duration timeout) {
-    base::MutexLock lock{mutex_};
-    arrived_.wait_for(mutex_, timeout,
-                      [this]() TROUPE_REQUIRES(mutex_) { return value_.has_value(); });
-    return std::move(value_);
-  }
-
- private:
-  base::Mutex mutex_;
-  std::condition_variable_any arrived_;
-  std::optional<T> value_ TROUPE_GUARDED_BY(mutex_);
-};
-
 void log_bound_of_memory(const MemoryMeter* memory, const Config& config) {
   if (memory == nullptr) {
     base::log(LogLevel::info, "node", "no bound of memory; TROUPE_MEMORY=2G would give one");
@@ -113,14 +83,6 @@ int report_failed_start(const Error& error) {
   const StartFailure failure = failure_of_start(error);
   std::cerr << failure.report(program_invocation_short_name);
   return failure.exit_code;
-}
-
-/// Calls the user's function on a worker, not on the cluster thread.
-template <class T>
-std::function<void(T)> on_worker(actors::ActorSystem& system, std::function<void(T)> function) {
-  return [&errands = system.core().errands(), function = std::move(function)](T value) {
-    errands.run([function, value = std::move(value)] { function(value); });
-  };
 }
 
 /// Differs between nodes that start in the same millisecond.
@@ -219,7 +181,7 @@ struct Node::Real {
   base::Mutex signals_mutex;
   /// Created by run().
   std::unique_ptr<SignalWait> signals TROUPE_GUARDED_BY(signals_mutex);
-  bool is_end_wanted TROUPE_GUARDED_BY(signals_mutex) = false;
+  std::optional<std::string> end_reason TROUPE_GUARDED_BY(signals_mutex);
   std::unique_ptr<SeedWatcher> seeds;
   std::unique_ptr<store::PostgresFinder> finder;
   std::unique_ptr<ClusterThread> thread;
@@ -233,7 +195,6 @@ struct Node::Real {
   bool has_left_actors = false;
   /// run() was called, so the program ends with the node.
   bool is_program = false;
-  Arrival<std::string> end_reason;
   /// Stops the child processes that still work, also for asks, which have no stop token.
   std::stop_source child_stop;
   /// Filled in before the cluster thread starts, and so before any job.
@@ -252,19 +213,24 @@ struct Node::Real {
     base::MutexLock lock{signals_mutex};
     if (!signals) {
       signals = std::make_unique<SignalWait>();
-      if (is_end_wanted) {
+      if (end_reason) {
         signals->wake();
       }
     }
     return *signals;
   }
   /// Ends the wait of run(), also if run() is called later.
-  void wake_run() {
+  void request_end(const std::string& reason) {
     base::MutexLock lock{signals_mutex};
-    is_end_wanted = true;
+    end_reason = reason;
     if (signals) {
       signals->wake();
     }
+  }
+
+  [[nodiscard]] std::optional<std::string> requested_end() {
+    const base::MutexLock lock{signals_mutex};
+    return end_reason;
   }
 
   /// 1. Accept no more HTTP requests. 2. Stop the actors, which may still send. 3. Send the queued
@@ -274,9 +240,9 @@ struct Node::Real {
     http.reset();
     child_stop.request_stop();
     close_connection_of_jobs();
-    auto stopped = std::make_shared<Arrival<bool>>();
-    core.stop_actors([stopped] { stopped->set(true); });
-    has_left_actors = !stopped->wait_for(stop_timeout);
+    const auto stopped = std::make_shared<std::promise<void>>();
+    core.stop_actors([stopped] { stopped->set_value(); });
+    has_left_actors = stopped->get_future().wait_for(stop_timeout) != std::future_status::ready;
     if (has_left_actors) {
       base::log(LogLevel::error, "node",
                 "some actors did not stop within {} s; ending without them",
@@ -287,8 +253,7 @@ struct Node::Real {
     thread->stop();
     seeds.reset();
     finder.reset();
-    const std::vector<actors::BusyActor> busy = watchdog->busy();
-    if (is_program && std::any_of(busy.begin(), busy.end(), [](const actors::BusyActor& actor) {
+    if (is_program && std::ranges::any_of(watchdog->busy(), [](const actors::BusyActor& actor) {
           return actor.kind != actors::BusyActor::Kind::endless;
         })) {
       base::log(LogLevel::error, "node", "ending although some handlers have not returned");
@@ -309,10 +274,7 @@ struct Node::Idle {
   std::unique_ptr<transport::Transport> transport = transport::make_zmq_transport({}, clock);
 };
 
-Node::Node(Config config) {
-  if (auto completed = config.complete(); !completed.ok()) {
-    incomplete_ = completed.error();
-  }
+Node::Node(Config config) : usable_(config.complete()) {
   if (OwnProgram::get().order() != nullptr) {
     become_worker_later(std::move(config));
     return;
@@ -325,14 +287,12 @@ Node::Node(Config config) {
     // A running node may have this address and these folders.
     base::Log::wait_for_reader();
     make_idle_core(std::move(config));
-    if (core_->config().demo) {
-      bring_demo();
-    }
+    add_demo_if_wanted();
     return;
   }
   const auto incarnation = next_incarnation(config.data, base::wall_clock_ms());
-  if (!incarnation.ok() && !incomplete_) {
-    incomplete_ = incarnation.error();
+  if (!incarnation.ok() && usable_.ok()) {
+    usable_ = incarnation.error();
   }
   const base::BlockedSignals for_new_threads{!config.handle_signals};
   real_ = std::make_unique<Real>(config, incarnation.value_or(1));
@@ -350,8 +310,8 @@ Node::Node(Config config) {
                       },
                   .seed = real_->seed};
   parts.cluster.seeds = config.seeds;
-  if (const base::Result<void> usable = real_->keys.usable(); !usable.ok() && !incomplete_) {
-    incomplete_ = usable.error();
+  if (usable_.ok()) {
+    usable_ = real_->keys.usable();
   }
   std::optional<ClusterStore>& store = real_->store;
   parts.keeps_store = true;
@@ -363,8 +323,7 @@ Node::Node(Config config) {
   };
   parts.remember_store = [&store](const auto& of) { store->remember(of); };
   parts.open_states = [&store](const auto& of) { return store->open_states(of); };
-  core_ = std::make_unique<NodeCore>(std::move(config), std::move(parts));
-  system().set_names(this);
+  make_core(std::move(config), std::move(parts));
   if (!core_->config().handle_signals) {
     system().own_threads().block_signals();
   }
@@ -372,9 +331,7 @@ Node::Node(Config config) {
     ProcessWorker::take_over(kind, {.pool = kind.name, .node = id().name, .log_format = log_format},
                              real_->child_stop.get_token());
   });
-  if (core_->config().demo) {
-    bring_demo();
-  }
+  add_demo_if_wanted();
   if (lacks_store(core_->config()) && core_->config().default_store.empty()) {
     kinds().note_no_store();
   }
@@ -385,7 +342,7 @@ void Node::become_worker_later(Config config) {
   const WorkerOrder& order = *OwnProgram::get().order();
   base::Log::configure(config.log_level, order.log_format, order.node);
   base::Log::wait_for_reader();
-  incomplete_.reset();  // a folder that only the node needs may have gone since
+  usable_ = {};  // a folder that only the node needs may have gone since
   const bool records_crashes = config.record_crashes;
   make_idle_core(std::move(config));
   kinds().set_isolation([&order, records_crashes](Kind& kind) {
@@ -400,34 +357,27 @@ void Node::become_worker_later(Config config) {
 
 void Node::make_idle_core(Config config) {
   idle_ = std::make_unique<Idle>();
-  core_ = std::make_unique<NodeCore>(
-      std::move(config),
-      NodeParts{.clock = idle_->clock, .transport = *idle_->transport, .scheduler = idle_->scheduler});
-  system().set_names(this);
+  make_core(std::move(config), {idle_->clock, *idle_->transport, idle_->scheduler});
 }
 
 /// The rest of main() expects a running node, so this must not return.
 void Node::check_states_and_exit() {
-  int exit_code = 0;
-  if (const auto loaded = incomplete_ ? *incomplete_ : load_plugins(); loaded.ok()) {
-    exit_code = check_stored_states(core_->config(), kinds());
-  } else {
-    exit_code = report_failed_start(loaded.error());
-  }
+  const base::Result<void> loaded = usable_.ok() ? load_plugins() : usable_;
+  const int exit_code = loaded.ok() ? check_stored_states(core_->config(), kinds())
+                                    : report_failed_start(loaded.error());
   base::LogHook::flush_all();
   (void)std::fflush(nullptr);
   std::_Exit(exit_code);  // other threads of the program may still use its static objects
 }
 
-Node::Node(Config config, NodeParts parts) {
-  if (auto completed = config.complete(); !completed.ok()) {
-    incomplete_ = completed.error();
-  }
+Node::Node(Config config, NodeParts parts) : usable_(config.complete()) {
+  make_core(std::move(config), std::move(parts));
+  add_demo_if_wanted();
+}
+
+void Node::make_core(Config config, NodeParts parts) {
   core_ = std::make_unique<NodeCore>(std::move(config), std::move(parts));
   system().set_names(this);
-  if (core_->config().demo) {
-    bring_demo();
-  }
 }
 
 Node::~Node() {
@@ -436,10 +386,12 @@ Node::~Node() {
   }
 }
 
-void Node::bring_demo() {
-  register_demo_actors(kinds());
-  kinds().let_all_give_way();
-  core_->keep("squares", "squares");
+void Node::add_demo_if_wanted() {
+  if (core_->config().demo) {
+    register_demo_actors(kinds());
+    kinds().let_all_give_way();
+    core_->keep("squares");
+  }
 }
 
 Kinds& Node::kinds() {
@@ -474,8 +426,8 @@ base::Result<void> Node::start_now() {
   if (idle_ && core_->config().check_states > 0) {
     check_states_and_exit();
   }
-  if (incomplete_) {
-    return *incomplete_;
+  if (!usable_.ok()) {
+    return usable_;
   }
   if (auto loaded = load_plugins(); !loaded.ok()) {
     return loaded;
@@ -528,10 +480,7 @@ base::Result<void> Node::start_real() {
   const base::BlockedSignals for_new_threads{!core_->config().handle_signals};
   real.thread = std::make_unique<ClusterThread>([this] { return core_->step(); }, real.clock);
   set_waker([thread = real.thread.get()] { thread->wake(); });
-  core_->set_end_request([this](const std::string& reason) {
-    real_->end_reason.set(reason);
-    real_->wake_run();
-  });
+  core_->set_end_request(std::bind_front(&Real::request_end, &real));
   real.death_watch = watch_deaths(*core_);
   real.workers.start();
   real.keys.watch(*real.transport, system().timers(), real.clock);
@@ -604,16 +553,16 @@ int Node::run() {
   if (handles_signals) {
     real_->catch_signals().wait();
   } else {
-    const auto drain = std::make_shared<Arrival<bool>>();
-    when_left([drain] { drain->set(true); });
-    drain->wait();
-    real_->end_reason.set("drained");
+    const auto drain = std::make_shared<std::promise<void>>();
+    when_left([drain] { drain->set_value(); });
+    drain->get_future().wait();
+    real_->request_end("drained");
   }
   if (const std::optional<Error> refusal = core_->refusal()) {
     end(false);
     return report_failed_start(*refusal);
   }
-  if (const auto reason = real_->end_reason.wait_for(base::Duration{0})) {
+  if (const auto reason = real_->requested_end()) {
     base::log(LogLevel::info, "node", "ending: {}", *reason);
     end(false);
   } else {
@@ -631,10 +580,10 @@ void Node::end(bool leaves) {
   }
   std::call_once(real_->ending, [&] {
     if (leaves) {
-      auto left = std::make_shared<Arrival<bool>>();
-      core_->leave([left](const control::DrainReply&) { left->set(true); });
+      const auto left = std::make_shared<std::promise<void>>();
+      core_->leave([left](const control::DrainReply&) { left->set_value(); });
       // The core gives up by itself after the drain timeout.
-      (void)left->wait_for(core_->config().drain_timeout + std::chrono::seconds{5});
+      (void)left->get_future().wait_for(core_->config().drain_timeout + std::chrono::seconds{5});
     }
     has_ended_.store(true, std::memory_order_release);
     real_->stop(*core_);
@@ -756,14 +705,19 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
     return checked.error();
   }
   const std::string name = options.name;
-  auto done = std::make_shared<Arrival<base::Result<control::NameRow>>>();
+  const auto done = std::make_shared<std::promise<base::Result<control::NameRow>>>();
+  auto answer = done->get_future();
+  const auto has_answer = [&answer](base::Duration timeout) {
+    return answer.wait_for(timeout) == std::future_status::ready;
+  };
   const EnumRegistry::Done claim = [core = core_.get(), may_respawn, done,
                                     own = OwnActor{&type, std::move(factory), std::move(options)}](
                                        const base::Result<void>& recorded) {
     if (recorded.ok()) {
-      core->hosting().spawn(own, may_respawn, [done](auto result) { done->set(std::move(result)); });
+      core->hosting().spawn(own, may_respawn,
+                            [done](auto result) { done->set_value(std::move(result)); });
     } else {
-      done->set(recorded.error());
+      done->set_value(recorded.error());
     }
   };
   core_->loop().post([core = core_.get(), name, &type, claim] {
@@ -771,21 +725,20 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
   });
   const base::Duration limit = Claims::grant_wait_max + std::chrono::seconds{5};
   if (simulation != nullptr) {
-    const auto is_over = [&done] { return done->is_set(); };
+    const auto is_over = [&has_answer] { return has_answer({}); };
     if (auto waited = simulation->wait(system().core(), what, is_over, limit); !waited.ok()) {
       return waited.error();  // this node may be gone
     }
   }
-  const auto result = done->wait_for(limit);
-  if (!result) {
+  if (!has_answer(limit)) {
     return Error{Errc::timed_out, "the node did not start '" + name + "' in time"};
   }
-  if (!result->ok()) {
-    return result->error();
+  const base::Result<control::NameRow> result = answer.get();
+  if (!result.ok()) {
+    return result.error();
   }
-  const base::ActorId actor{result->value().actor};
-  return result->value().node == id().name ? self_of(system(), actor, name)
-                                           : find_any(name);  // this node leaves
+  return result->node == id().name ? self_of(system(), {result->actor}, name)
+                                   : find_any(name);  // this node leaves
 }
 
 void Node::start_or_log() {
@@ -834,14 +787,12 @@ void Node::unsubscribe_any(const std::string& topic, const actors::Subscription&
 }
 
 actors::AnyRef Node::find_as(const std::string& name, const Expected& as) {
-  actors::AnyRef found = core_->names().known_ref(name);
-  if (!found) {
-    core_->hosting().check_class(name, as);  // once a name, because it takes a while
-    found = find_any(name);
-  } else {
+  if (actors::AnyRef found = core_->names().known_ref(name)) {
     start_or_log();
+    return found;
   }
-  return found;
+  core_->hosting().check_class(name, as);  // once a name, because it takes a while
+  return find_any(name);
 }
 
 void Node::start_any(const std::string& name) {
@@ -912,7 +863,9 @@ void Node::set_waker(std::function<void()> waker) {
 }
 
 void Node::leave(std::function<void(control::DrainReply)> done) {
-  core_->leave(on_worker(system(), std::move(done)));
+  core_->leave([&errands = system().core().errands(), done = std::move(done)](const auto& reply) {
+    errands.run([done, reply] { done(reply); });
+  });
 }
 
 }  // namespace troupe::node

@@ -198,6 +198,7 @@ class Node : public actors::Names {
   struct Real;
   struct Idle;
   void become_worker_later(Config config);
+  void make_core(Config config, NodeParts parts);
   void make_idle_core(Config config);
   [[noreturn]] void check_states_and_exit();
   base::Result<void> load_plugins();
@@ -206,12 +207,12 @@ class Node : public actors::Names {
   base::Result<void> start_real();
   void end(bool leaves);
   void start_or_log();
-  void bring_demo();
+  void add_demo_if_wanted();
   base::Result<actors::AnyRef> spawn_named(const actors::ActorType& type,
                                            actors::ActorFactory factory,
                                            actors::SpawnOptions options, bool may_respawn);
 
-  std::optional<base::Error> incomplete_;
+  base::Result<void> usable_;  ///< the first error of the constructor, for start()
   std::once_flag starting_;
   base::Result<void> started_;
   std::atomic<bool> is_started_{false};

@@ -90,26 +90,18 @@ actors::Member public_member(const registry::Member& member) {
 
 NodeCore::NodeCore(Config config, NodeParts parts)
     : config_(std::move(config)),
-      clock_(parts.clock),
-      transport_(parts.transport),
-      system_({{config_.name, parts.incarnation}, parts.seed, parts.own_threads}, parts.clock,
-              parts.scheduler),
+      parts_(std::move(parts)),
+      system_({{config_.name, parts_.incarnation}, parts_.seed, parts_.own_threads}, clock_,
+              parts_.scheduler),
       names_(system_.core()),
       router_(system_.core(), names_, *this),
       crews_(system_, kinds_),
-      hosting_(parts_of_hosting(parts.memory)),
+      hosting_(parts_of_hosting()),
       topics_(system_,
               [this](const std::string& topic) { return names_.ref(topic_prefix + topic); }),
-      open_states_(std::move(parts.open_states)),
-      cluster_options_(std::move(parts.cluster)),
-      own_store_(std::move(parts.own_store)),
-      keeps_store_(parts.keeps_store),
-      given_types_(std::move(parts.types)),
-      remember_store_(std::move(parts.remember_store)),
-      names_access_({loop_, std::move(parts.open_names), [this] { return other_controls(); },
+      names_access_({loop_, parts_.open_names, [this] { return other_controls(); },
                      [this](const registry::StoreAnswer& answer) { on_store(answer); }}),
-      next_incarnation_(std::move(parts.next_incarnation)),
-      started_at_(parts.clock.now()),
+      started_at_(clock_.now()),
       watch_(make_watch()) {
   cluster_options_.discovers_by_store = config_.discovers_by_store;
   if (config_.lease != registry::lease_default) {
@@ -143,7 +135,7 @@ NodeCore::~NodeCore() {
   }
 }
 
-Hosting::Parts NodeCore::parts_of_hosting(MemoryMeter* memory) {
+Hosting::Parts NodeCore::parts_of_hosting() {
   const LoadBalancer::Gauges gauges{
       [this] { return own_load(); },
       [this] {
@@ -161,7 +153,7 @@ Hosting::Parts NodeCore::parts_of_hosting(MemoryMeter* memory) {
            [this](auto done) { names_access_.when_synced(std::move(done)); }},
           [this] { return states(); },
           [this] { loop_.post([this] { join_again_when_stopped(); }); },
-          memory,
+          parts_.memory,
           config_.rebalance_by_load ? gauges : LoadBalancer::Gauges{},
           may_delete_batch};
 }
@@ -258,10 +250,8 @@ void NodeCore::follow_marks() {
   }
   view.progress = settings[MarkRepair::setting];
   system_.core().observer().work().set_marks_partial(MarkRepair::is_needed(view));
-  if (mark_repair_) {
-    mark_repair_->tick(view);
-    stranded_batches_->tick(view.unmarked_at, settings[StrandedBatches::setting]);
-  }
+  mark_repair_->tick(view);
+  stranded_batches_->tick(view.unmarked_at, settings[StrandedBatches::setting]);
 }
 
 std::unique_ptr<StrandedBatches> NodeCore::make_stranded_batches() {
@@ -290,7 +280,7 @@ base::Result<void> NodeCore::start() {
       sample_rate();
     }
   });
-  std::vector<std::uint64_t> types = types_for_hello(given_types_);
+  std::vector<std::uint64_t> types = types_for_hello(parts_.types);
   system_.core().peer_types().set_own(types);
   std::map<std::string, std::string> labels = config_.labels;
   labels[transport::hello_release_label] = base::version;
@@ -317,7 +307,7 @@ registry::Self NodeCore::self() const {
   std::vector<std::string> hosts{topic_pattern, client_pool_kind};
   // A client waits for a service that a node has ever offered. So a node that takes the store of its
   // cluster offers batches and schedules only once it has opened that store.
-  if (!keeps_store_ || !config_.store.empty() ||
+  if (!parts_.keeps_store || !config_.store.empty() ||
       cluster_options_.store_tie == registry::StoreTie::bound) {
     for (const auto& kind : kinds_.stored_of_system()) {
       hosts.push_back(kind->name);
@@ -354,11 +344,11 @@ base::TimePoint NodeCore::step() {
 base::Result<base::StateStore*> NodeCore::states() {
   {
     base::MutexLock lock{mutex_};
-    if (states_ || !open_states_) {
+    if (states_ || !parts_.open_states) {
       return states_.get();
     }
   }
-  auto opened = open_states_(names_access_.store());
+  auto opened = parts_.open_states(names_access_.store());
   if (!opened.ok()) {
     return opened.error();
   }
@@ -466,29 +456,9 @@ void NodeCore::stop_transport() {
   transport_.stop(linger_ms);
 }
 
-void NodeCore::set_end_request(std::function<void(const std::string&)> end) {
-  base::MutexLock lock{mutex_};
-  end_request_ = std::move(end);
-}
-
-void NodeCore::request_end(const std::string& reason) {
-  std::function<void(const std::string&)> end;
-  {
-    base::MutexLock lock{mutex_};
-    end = end_request_;
-  }
-  if (end) {
-    end(reason);
-  }
-}
-
-void NodeCore::keep(const std::string& kind, const std::string& name) {
+void NodeCore::keep(const std::string& name) {
   drain_.spare(name);
-  ready_hook_ = [this, kind, name] {
-    if (cluster_->leader() == id()) {
-      hosting_.start_kind(kind, {.name = name, .placement = "any"}, [](const auto&) {});
-    }
-  };
+  kept_ = name;
 }
 
 // Events of the transport. They go first, so that no work of actors delays a ping.
@@ -682,8 +652,9 @@ void NodeCore::become_ready() {
   tell_witness();
   hosting_.on_ready();
   follow_marks();
-  if (const auto hook = std::exchange(ready_hook_, nullptr)) {
-    hook();
+  if (const std::string name = std::exchange(kept_, {});
+      !name.empty() && cluster_->leader() == id()) {
+    hosting_.start_kind(name, {.name = name, .placement = "any"}, [](const auto&) {});
   }
 }
 
@@ -744,9 +715,9 @@ void NodeCore::on_ready(const registry::Ready& ready) {
     states_.reset();
   }
   store_refusal_.clear();
-  remember_store_(ready.store);
+  parts_.remember_store(ready.store);
   const bool is_reached = names_access_.enter(ready.store, id());
-  const bool is_kept = keeps_store_ && !is_temporary(ready.store);
+  const bool is_kept = parts_.keeps_store && !is_temporary(ready.store);
   if (is_reached || is_kept) {
     own_store_ = ready.store;
   }
@@ -767,8 +738,7 @@ void NodeCore::host_only_what_can_start() {
   }
   std::string why;
   std::erase_if(hosts, [&](const std::string& name) {
-    const auto kind = kinds_.find(name);
-    if (kind == nullptr || kind->type->state == nullptr) {
+    if (!kinds_.is_stored(name)) {
       return false;
     }
     const auto store = states();
@@ -956,19 +926,15 @@ void NodeCore::sample_rate() {
   watch_->follow_marks(knows_names_ && !drain_.has_left() && cluster_->acts_until() > clock_.now(),
                        view_version_);
   names_.tidy();
-  if (schedule_sweep_ && knows_names_ && !drain_.is_running()) {
+  if (knows_names_ && !drain_.is_running()) {
     schedule_watch_->tick(cluster_->members().size());
     schedule_sweep_->tick(view_version_);
-  }
-  if (knows_names_ && !drain_.is_running()) {
     follow_marks();
   }
-  if (!drain_.is_running()) {
-    // The registry forgets a dead member without an event.
-    if (std::ranges::count_if(cluster_->members(), registry::is_dead) <
-        std::ranges::count_if(members(), registry::is_dead)) {
-      publish_view();
-    }
+  // The registry forgets a dead member without an event.
+  if (!drain_.is_running() && std::ranges::count_if(cluster_->members(), registry::is_dead) <
+                                  std::ranges::count_if(members(), registry::is_dead)) {
+    publish_view();
   }
   const bool is_store_away =
       (has_joined_ ? !knows_names_ || cluster_->acts_until() <= clock_.now()
@@ -985,10 +951,9 @@ void NodeCore::sample_rate() {
               "the cluster's lease is now {}, the longest of its nodes; this node was given {}",
               base::exact_text(told_lease_), base::exact_text(config_.lease));
   }
-  if (knows_names_ && !ending_ && !drain_.has_left()) {
-    if (cluster_->self().hosts.size() < self().hosts.size()) {
-      host_only_what_can_start();  // the store may be there now
-    }
+  if (knows_names_ && !ending_ && !drain_.has_left() &&
+      cluster_->self().hosts.size() < self().hosts.size()) {
+    host_only_what_can_start();  // the store may be there now
   }
   if (!ending_) {
     run_lazily(system_, rate_interval, [this] { sample_rate(); });

@@ -107,12 +107,14 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] control::MemberRow own_row() const;
   /// The last published view, sorted by name.
   [[nodiscard]] std::vector<registry::Member> members() const;
-  /// Called if the node has to end, after a drain from outside.
-  void set_end_request(std::function<void(const std::string& reason)> end);
-  void request_end(const std::string& reason);
-  /// Names an actor that the leader of every cluster starts. So it need not be handed over. Call it
-  /// once, before start().
-  void keep(const std::string& kind, const std::string& name);
+  /// Called if the node has to end, after a drain from outside. Set it before the first step().
+  void set_end_request(std::function<void(const std::string& reason)> end) {
+    end_request_ = std::move(end);
+  }
+  void request_end(const std::string& reason) { end_request_(reason); }
+  /// Names an actor that the leader of every cluster starts, and its kind. So it need not be handed
+  /// over. Call it once, before start().
+  void keep(const std::string& name);
   /// The watchdog that finds handlers which keep workers. Set it before the first step(). It
   /// outlives the last one.
   void set_watchdog(const actors::Watchdog* watchdog) { watchdog_ = watchdog; }
@@ -163,7 +165,9 @@ class NodeCore final : public RouterListener {
   /// Brings conditions() up to date with what only this thread sees, and logs their changes.
   void note_conditions();
   [[nodiscard]] std::uint64_t view_version() const { return view_version_; }
-  [[nodiscard]] std::vector<control::NameRow> name_rows() const { return hosting_.single_rows(); }
+  [[nodiscard]] std::vector<control::NameRow> name_rows() const {
+    return hosting_.list_singles({}).names;
+  }
   [[nodiscard]] actors::AnyRef control_of(const base::NodeId& node);
 
  private:
@@ -190,7 +194,7 @@ class NodeCore final : public RouterListener {
   void host_only_what_can_start();
   [[nodiscard]] std::vector<actors::AnyRef> other_controls();
   [[nodiscard]] registry::Self self() const;
-  [[nodiscard]] Hosting::Parts parts_of_hosting(MemoryMeter* memory);
+  [[nodiscard]] Hosting::Parts parts_of_hosting();
   [[nodiscard]] NodeDrain::Parts parts_of_drain();
   [[nodiscard]] std::unique_ptr<NodeWatch> make_watch();
   [[nodiscard]] std::unique_ptr<ScheduleSweep> make_schedule_sweep();
@@ -240,8 +244,9 @@ class NodeCore final : public RouterListener {
   void join_again();
 
   Config config_;
-  const base::Clock& clock_;
-  transport::Transport& transport_;
+  const NodeParts parts_;
+  const base::Clock& clock_ = parts_.clock;
+  transport::Transport& transport_ = parts_.transport;
   ClusterLoop loop_;
   Kinds kinds_;
   actors::ActorSystem system_;
@@ -252,28 +257,22 @@ class NodeCore final : public RouterListener {
   Hosting hosting_;
   NodeDrain drain_{parts_of_drain()};
   actors::Topics topics_;
-  const std::function<base::Result<std::shared_ptr<base::StateStore>>(const registry::StoreId&)>
-      open_states_;
-  registry::ClusterOptions cluster_options_;
+  registry::ClusterOptions cluster_options_ = parts_.cluster;
   std::set<std::string> own_addresses_;  ///< seeds that turned out to be this node
   /// For a cluster that this node forms.
-  registry::StoreId own_store_;
+  registry::StoreId own_store_ = parts_.own_store;
   std::string store_memory_ = config_.data;  ///< the folder that remembers the store
-  const bool keeps_store_;
-  const std::vector<std::uint64_t> given_types_;
   std::string store_refusal_;  ///< not empty: why its store keeps this node from joining
   bool has_met_other_store_ = false;  ///< that is the cause of store_refusal_
   std::string last_end_;              ///< why the last life has ended
   JoinReport joins_{clock_};
   Steadiness steadiness_;
   LostNodes lost_nodes_;
-  const std::function<void(const registry::StoreId&)> remember_store_;
   NamesAccess names_access_;
   DeathRegistry deaths_{system_.core().suspects(),
                         [this] { apply(cluster_->refresh_all(clock_.now())); }};
   EnumRegistry enums_{config_.forget_enums,
                       [this](registry::Settings change) { hosting_.set(std::move(change)); }};
-  const std::function<std::uint64_t(std::uint64_t)> next_incarnation_;
   /// Created in start(), when the address is known.
   std::optional<registry::Cluster> cluster_;
   base::TimePoint started_at_;
@@ -284,7 +283,7 @@ class NodeCore final : public RouterListener {
   UnreadableWatch unreadable_;
   registry::LostCommits lost_commits_;
   std::unique_ptr<NodeWatch> watch_;
-  std::unique_ptr<ScheduleSweep> schedule_sweep_;  ///< null unless this node hosts schedules
+  std::unique_ptr<ScheduleSweep> schedule_sweep_;  ///< null before start()
   /// The HTTP thread reads it too.
   const std::shared_ptr<ScheduleWatch> schedule_watch_ = make_schedule_watch();
   std::unique_ptr<StrandedBatches> stranded_batches_;  ///< the same
@@ -305,7 +304,8 @@ class NodeCore final : public RouterListener {
   std::uint64_t view_version_ = 0;
   bool ending_ = false;
   bool is_refused_ = false;
-  std::function<void()> ready_hook_;
+  std::function<void(const std::string&)> end_request_ = [](const std::string& /*reason*/) {};
+  std::string kept_;  ///< see keep(); empty once the node has been ready
   std::string build_;
   const actors::Watchdog* watchdog_ = nullptr;
 
@@ -321,7 +321,6 @@ class NodeCore final : public RouterListener {
   Conditions logged_ TROUPE_GUARDED_BY(mutex_);
   const std::shared_ptr<BatchFences> batch_fences_ = std::make_shared<BatchFences>();
   std::shared_ptr<base::StateStore> states_ TROUPE_GUARDED_BY(mutex_);
-  std::function<void(const std::string&)> end_request_ TROUPE_GUARDED_BY(mutex_);
   std::atomic<std::int64_t> messages_per_second_{0};
   std::atomic<std::uint64_t> store_losses_{0};
 };

@@ -106,7 +106,7 @@ void NodeCore::join_again() {
   names_access_.leave();
   departed_.clear();
   router_.add_own(id());
-  system_.set_node({config_.name, next_incarnation_(down.incarnation)});
+  system_.set_node({config_.name, parts_.next_incarnation(down.incarnation)});
   const std::string address_before = transport_.address();
   transport_.rejoin(id().incarnation);
   // A seed that named this node still does, so that it may form a cluster as before.

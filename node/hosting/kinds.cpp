@@ -136,6 +136,11 @@ std::shared_ptr<const Kind> Kinds::find(const std::string& kind) const {
   return found == kinds_.end() ? nullptr : found->second;
 }
 
+bool Kinds::is_stored(const std::string& kind) const {
+  const auto found = find(kind);
+  return found != nullptr && found->type->state != nullptr;
+}
+
 std::shared_ptr<const Kind> Kinds::host_of(const std::string& name) const {
   base::MutexLock lock{mutex_};
   const auto found = kinds_.find(registry::host_of(name, names_));
