@@ -46,25 +46,6 @@ base::Result<actors::AnyRef> Activator::activate(const Request& request) {
   return system_.spawn_any(*actor->type, std::move(actor->factory), std::move(options), nullptr);
 }
 
-bool Activator::is_stored(const std::string& kind) const {
-  const auto found = kinds_.find(kind);
-  return found != nullptr && found->type->state != nullptr;
-}
-
-bool Activator::lacks_store(const std::string& kind) const {
-  return is_stored(kind) && !states_().ok();
-}
-
-const actors::ActorType* Activator::type_of(const std::string& kind) const {
-  const auto found = kinds_.find(kind);
-  return found != nullptr ? found->counted_type : nullptr;
-}
-
-bool Activator::fails_over(const std::string& kind) const {
-  const auto found = kinds_.find(kind);
-  return found != nullptr && found->options.fails_over;
-}
-
 base::Result<OwnActor> Activator::actor_of_kind(const Request& request) const {
   const auto kind = kinds_.find(request.kind);
   if (kind == nullptr) {

@@ -45,15 +45,6 @@ class Activator : private HostingParts {
   /// Fails if this node lacks the kind, the arguments do not fit, or the store cannot be opened.
   [[nodiscard]] base::Result<actors::AnyRef> activate(const Request& request);
 
-  /// Whether the actors of this kind have TROUPE_STATE.
-  [[nodiscard]] bool is_stored(const std::string& kind) const;
-  /// Whether actors of the kind need a store that cannot be opened now.
-  [[nodiscard]] bool lacks_store(const std::string& kind) const;
-  /// Null unless this node hosts the kind. The type lives forever.
-  [[nodiscard]] const actors::ActorType* type_of(const std::string& kind) const;
-  /// Whether this node hosts the kind with SpawnOptions::fails_over.
-  [[nodiscard]] bool fails_over(const std::string& kind) const;
-
  private:
   [[nodiscard]] base::Result<OwnActor> actor_of_kind(const Request& request) const;
   [[nodiscard]] actors::ExitHook exit_hook(const Request& request, actors::ExitHook users);

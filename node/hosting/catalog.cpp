@@ -100,8 +100,7 @@ void Catalog::open(const registry::Record& record, const OwnActor* own) {
   Slot& slot = found->second;
   // The record forgets its stops once the slot is bound, and only an actor with a store can save
   // them.
-  if (!record.stopped.empty() && slot.state != Slot::State::closing &&
-      activator_.lacks_store(slot.kind)) {
+  if (!record.stopped.empty() && slot.state != Slot::State::closing && lacks_store(slot.kind)) {
     run_after(system_, store_retry_interval, [this, record] { open(record); });
     return;
   }
@@ -314,10 +313,11 @@ bool Catalog::passes_gate(const std::string& slot, const std::string& name, bool
   if (!is_started && !(origin == End::Origin::message && is_on_demand)) {
     return true;
   }
-  const actors::ActorType* const type = activator_.type_of(held.kind);
-  return gate_->admit(name, type == nullptr
+  const auto kind = kinds_.find(held.kind);
+  return gate_->admit(name, kind == nullptr
                                 ? Gate::Wanted{is_started}
-                                : Gate::Wanted{is_started, type->state != nullptr, type->kind});
+                                : Gate::Wanted{is_started, kind->counted_type->state != nullptr,
+                                               kind->counted_type->kind});
 }
 
 void Catalog::activate_in(const std::string& slot, const std::string& name, const OwnActor* own,
@@ -396,7 +396,7 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
   }
   set(slot, name,
       {.stamp = is_for_message ? stamp_of(system_.clock().now()) : 0, .actor = actor->id()});
-  if (gate_ != nullptr && command.may_sleep && activator_.is_stored(held.kind)) {
+  if (gate_ != nullptr && command.may_sleep && kinds_.is_stored(held.kind)) {
     gate_->on_awake(actor->id());
   }
   if (start.prepare) {
@@ -474,15 +474,14 @@ bool Catalog::can_stop_in(const std::string& slot) const {
   const Slot* held = find_slot(slot);
   // Only an activation can clear the mark that would start the name again.
   return held != nullptr &&
-         !(fails_over(held->kind) && (held->is_arriving || activator_.lacks_store(held->kind)));
+         !(fails_over(held->kind) && (held->is_arriving || lacks_store(held->kind)));
 }
 
 void Catalog::stop_actor(const std::string& name) {
   note_stop_by_name(system_, actor_of(name));
-  const auto found = activations_.find(name);
-  if (found != activations_.end() && found->second.state == Activation::State::running) {
-    found->second.state = Activation::State::stopping;
-    system_.stop(system_.ref_of(found->second.actor));
+  if (const base::ActorId actor = running_actor_of(name)) {
+    activations_.at(name).state = Activation::State::stopping;
+    system_.stop(system_.ref_of(actor));
   }
 }
 
@@ -813,6 +812,18 @@ std::uint64_t Catalog::epoch_of(const std::string& slot) const {
 base::ActorId Catalog::actor_of(const std::string& name) const {
   const auto found = activations_.find(name);
   return found == activations_.end() ? base::ActorId{} : found->second.actor;
+}
+
+base::ActorId Catalog::running_actor_of(const std::string& name) const {
+  const auto found = activations_.find(name);
+  const bool runs =
+      found != activations_.end() && found->second.state == Activation::State::running;
+  return runs ? found->second.actor : base::ActorId{};
+}
+
+bool Catalog::fails_over(const std::string& kind) const {
+  const auto found = kinds_.find(kind);
+  return found != nullptr && found->options.fails_over;
 }
 
 base::ActorId Catalog::actor_that_may_sleep(const std::string& name) const {

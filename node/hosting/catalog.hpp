@@ -162,9 +162,8 @@ class Catalog : private HostingParts {
   [[nodiscard]] bool is_woken_since(const std::string& name, base::TimePoint time) const;
   /// Whether the slot is here, so that stop() also keeps its names from starting by themselves.
   [[nodiscard]] bool can_stop_in(const std::string& slot) const;
-  [[nodiscard]] bool fails_over(const std::string& kind) const {
-    return activator_.fails_over(kind);
-  }
+  /// Whether this node hosts the kind with SpawnOptions::fails_over.
+  [[nodiscard]] bool fails_over(const std::string& kind) const;
   /// Ends the actor. Its messages wait for the next one. In a drain it does nothing while later
   /// names of its tree have to end first; see Supervision::may_end().
   void hand_over(const std::string& name);
@@ -184,6 +183,8 @@ class Catalog : private HostingParts {
   /// 0 unless this node holds the slot and may start actors in it.
   [[nodiscard]] std::uint64_t epoch_of(const std::string& slot) const;
   [[nodiscard]] base::ActorId actor_of(const std::string& name) const;
+  /// The same, but 0 for an actor that is stopping.
+  [[nodiscard]] base::ActorId running_actor_of(const std::string& name) const;
   [[nodiscard]] std::map<std::string, base::ActorId> actors_in(const std::string& slot) const;
   /// The running actor of a name, unless it has to run also without messages.
   [[nodiscard]] base::ActorId actor_that_may_sleep(const std::string& name) const;
@@ -215,6 +216,10 @@ class Catalog : private HostingParts {
   void activate_in(const std::string& slot, const std::string& name, const OwnActor* own = nullptr,
                    bool is_on_demand = false);
   [[nodiscard]] static bool is_gated(const Slot& slot);
+  /// Whether actors of the kind need a store that cannot be opened now.
+  [[nodiscard]] bool lacks_store(const std::string& kind) const {
+    return kinds_.is_stored(kind) && !states_().ok();
+  }
   [[nodiscard]] bool passes_gate(const std::string& slot, const std::string& name,
                                  bool is_on_demand);
   void begin(const std::string& slot, const std::string& name, const Start& start);

@@ -50,8 +50,8 @@ bool ActorDrain::Admission::admits(const actors::MessageBlock& message,
 // The end of one actor.
 
 void ActorDrain::hold(const std::string& name, LastMail::Past past) {
-  const base::ActorId actor = parts_.catalog.actor_of(name);
-  if (is_running(name, actor) && !held_.contains(actor)) {
+  const base::ActorId actor = parts_.catalog.running_actor_of(name);
+  if (actor && !held_.contains(actor)) {
     const std::string& slot = *parts_.catalog.activations().at(name).slot;
     held_.emplace(actor,
                   Held{name, slot, parts_.catalog.find_slot(slot)->kind, Signal{parts_.tasks}});
@@ -63,7 +63,7 @@ void ActorDrain::hold(const std::string& name, LastMail::Past past) {
 /// the Catalog then starts it again here.
 Task<> ActorDrain::end_when_quiet(base::ActorId actor, LastMail::Past past) {
   Held& held = held_.at(actor);
-  for (; is_running(held.name, actor); past = LastMail::Past::held) {
+  for (; parts_.catalog.running_actor_of(held.name) == actor; past = LastMail::Past::held) {
     const std::optional<Report> report = co_await inspect(actor, past);
     if (!report || parts_.catalog.actor_of(held.name) != actor) {
       break;
@@ -77,7 +77,7 @@ Task<> ActorDrain::end_when_quiet(base::ActorId actor, LastMail::Past past) {
         note_cut_off(held.name, report->work, actor);
       }
       parts_.catalog.hand_over(held.name);
-      awaiting_turn_ += is_running(held.name, actor) ? 1 : 0;
+      awaiting_turn_ += parts_.catalog.running_actor_of(held.name) == actor ? 1 : 0;
       break;
     }
     // A round raises either signal if the actor needs a new Admission, or the time is over.
@@ -176,12 +176,6 @@ bool ActorDrain::must_await_jobs(const Held& held, const std::set<base::NodeId>&
          std::ranges::any_of(parts_.claims.cluster().members(), runs_job_and_leaves);
 }
 
-bool ActorDrain::is_running(const std::string& name, base::ActorId actor) const {
-  const auto found = parts_.catalog.activations().find(name);
-  return found != parts_.catalog.activations().end() && found->second.actor == actor &&
-         found->second.state == Catalog::Activation::State::running;
-}
-
 actors::DrainTerms ActorDrain::terms() const {
   return {.began_at = began_at_,
           .counts_streams = !is_overdue_,  // a stream may be endless, so its end is no loss
@@ -277,7 +271,7 @@ void ActorDrain::end_actors_of(const Catalog::Slot& slot) {
   for (const std::string& name : slot.names) {
     if (!ends_at_once) {
       end_actor(name);
-    } else if (is_running(name, parts_.catalog.actor_of(name))) {
+    } else if (parts_.catalog.running_actor_of(name)) {
       parts_.catalog.hand_over(name);
     }
   }

@@ -122,7 +122,6 @@ class ActorDrain {
   Task<std::optional<Report>> inspect(base::ActorId actor, LastMail::Past past);
   [[nodiscard]] bool must_stay(Held& held, const Report& report) const;
   [[nodiscard]] bool must_await_jobs(const Held& held, const std::set<base::NodeId>& nodes) const;
-  [[nodiscard]] bool is_running(const std::string& name, base::ActorId actor) const;
   [[nodiscard]] bool is_in_window() const;
   [[nodiscard]] actors::DrainTerms terms() const;
   Task<> run_rounds_of_move(std::uint64_t batch);

@@ -61,8 +61,7 @@ void LastMail::begin_round(Scope scope) {
   for (const auto& [slot_name, slot] : catalog_.slots()) {
     if (scope_.pools.contains(slot.kind)) {
       for (const auto& [name, actor] : catalog_.actors_in(slot_name)) {
-        if (catalog_.activations().at(name).state == Catalog::Activation::State::running &&
-            !std::exchange(pools_[name].is_asked, true)) {
+        if (catalog_.running_actor_of(name) && !std::exchange(pools_[name].is_asked, true)) {
           tasks_.spawn(inspect_pool(name, actor));
         }
       }
@@ -93,11 +92,9 @@ bool LastMail::awaits_external_worker() const {
 
 void LastMail::forget_ended() {
   for (const std::string& name : rule_.watched()) {
-    const auto found = catalog_.activations().find(name);
     // The mail of a kind moves as always, if a further host has joined.
-    if (found == catalog_.activations().end() || found->second.actor != rule_.actor_of(name) ||
-        found->second.state != Catalog::Activation::State::running ||
-        !covers(catalog_.find_slot(*found->second.slot)->kind)) {
+    if (catalog_.running_actor_of(name) != rule_.actor_of(name) ||
+        !covers(catalog_.find_slot(*catalog_.activations().at(name).slot)->kind)) {
       rule_.note_end(name);
       pools_.erase(name);
     }

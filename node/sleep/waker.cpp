@@ -96,14 +96,14 @@ void Waker::on_settled(const registry::Record& record) {
   const bool is_free = record.state == registry::NameState::released;
   // The queries since the start have covered a slot that nobody held, and nothing has been saved
   // there since. A further query would pass over all senders of the other slots.
-  const bool is_covered = !is_single(record.name) && is_stored(record.kind) &&
+  const bool is_covered = !is_single(record.name) && kinds_.is_stored(record.kind) &&
                           ever_held_.insert(record.name).second && ticks_ > ticks_at_start_ + 2;
-  if (is_free && is_stored(record.name)) {
+  if (is_free && kinds_.is_stored(record.name)) {
     freed_[record.name] = system_.clock().now();
     // No Catalog starts it again after its pause, so the next query has to find it.
     run_after(system_, actors::AfterExit::pause_max, [this] { reads_senders_next_ = true; });
   } else if (!is_free && record.holder == system_.node() && !is_single(record.name) &&
-             is_stored(record.kind) &&
+             kinds_.is_stored(record.kind) &&
              std::exchange(epochs_[record.name], record.epoch) != record.epoch && !is_covered) {
     wanted_.set(registry::slot_number(record.name));
     own_ |= wanted_;
@@ -212,7 +212,7 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
       continue;  // its object would start
     }
     // Its start may fail, or has failed.
-    if (due.time <= now && !is_running(due.name)) {
+    if (due.time <= now && !catalog_.running_actor_of(due.name)) {
       mark_ = std::min(mark_, due.time);
     }
     if (due.time == base::StateStore::due_at_once && catalog_.activations().contains(due.name)) {
@@ -251,7 +251,7 @@ void Waker::note_inherited(const std::string& sender) {
 /// Senders start in their order. An actor that runs may still load, so a whole period follows.
 void Waker::await_inherited() {
   const bool has_begun = !(is_querying_ && reads_new_slots_) &&
-                         (is_running(last_inherited_) || !pacer_.is_backed_up());
+                         (catalog_.running_actor_of(last_inherited_) || !pacer_.is_backed_up());
   call_after(inherited_poll_interval, [this, has_begun, sender = last_inherited_] {
     if (has_begun && sender == last_inherited_) {
       last_inherited_.clear();
@@ -276,7 +276,7 @@ bool Waker::wake(const std::string& name) {
   const NameLocation location = claims_.location_of(name);
   const registry::Record* record = claims_.cluster().find(location.slot);
   const bool is_own =
-      is_stored(location.kind) && (record == nullptr || record->holder == system_.node());
+      kinds_.is_stored(location.kind) && (record == nullptr || record->holder == system_.node());
   if (is_own && record == nullptr) {
     ever_held_.insert(location.slot);  // reach() only claims it, and the query that follows wakes
   }
@@ -342,7 +342,7 @@ base::StateStore* Waker::open_store() const {
 std::bitset<256> Waker::batch_slots() const {
   std::bitset<256> slots;
   const std::string pattern = control::batch_pattern;
-  if (is_active() && is_stored(pattern)) {
+  if (is_active() && kinds_.is_stored(pattern)) {
     for (std::size_t number = 0; number < slots.size(); ++number) {
       const registry::Record* record = claims_.cluster().find(registry::slot_name(pattern, number));
       slots[number] = record == nullptr || record->holder == system_.node();
@@ -371,17 +371,6 @@ void Waker::call_lazily(base::Duration delay, std::function<void()> function) {
   if (!is_stopped_) {
     run_lazily(system_, delay, std::move(function));
   }
-}
-
-bool Waker::is_stored(const std::string& kind) const {
-  const auto found = kinds_.find(kind);
-  return found != nullptr && found->type->state != nullptr;
-}
-
-bool Waker::is_running(const std::string& name) const {
-  const auto found = catalog_.activations().find(name);
-  return found != catalog_.activations().end() &&
-         found->second.state == Catalog::Activation::State::running;
 }
 
 bool Waker::is_active() const {

@@ -97,8 +97,6 @@ class Waker final : private WaitingLists::Host,
   void on_page(Query query, const base::Result<std::vector<Due>>& page);
   void note_inherited(const std::string& sender);
   void await_inherited();
-  [[nodiscard]] bool is_stored(const std::string& kind) const;
-  [[nodiscard]] bool is_running(const std::string& name) const;
   [[nodiscard]] bool is_active() const;
   [[nodiscard]] bool has_old_snapshot() const;
 
