@@ -214,9 +214,8 @@ Task<> NodeDrain::await_answers() {
 /// Answers to forwarded requests come back through this node. It waits for them, and for the
 /// workers of pools.
 bool NodeDrain::has_all_answers() {
-  const auto members = parts_.cluster().members();
-  const bool is_last = std::none_of(
-      members.begin(), members.end(),
+  const bool is_last = std::ranges::none_of(
+      parts_.cluster().members(),
       [](const registry::Member& member) { return registry::is_live(member) && !member.leaving; });
   if (is_last) {
     close_names();  // no node is left to hold these names

@@ -61,7 +61,7 @@ base::Result<Crew> Crews::find(const FindCrew& wanted) {
       crews_.erase(wanted.name);
       return started.error();
     }
-    entry = std::move(started).value();
+    entry.crew = std::move(started).value();
   } else if (wanted.revision > entry.crew.revision) {
     entry.crew.workers = wanted.workers;
     entry.crew.revision = wanted.revision;
@@ -94,7 +94,7 @@ std::map<std::string, std::uint64_t> Crews::workers() const {
   return all;
 }
 
-base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
+base::Result<Crew> Crews::start(const FindCrew& wanted) {
   const auto kind = kinds_.find(wanted.kind);
   if (kind == nullptr || kind->options.workers == 0) {
     return Error{Errc::not_found, "this node hosts no pool '" + wanted.kind + "'"};
@@ -108,15 +108,11 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
   if (wanted.revision > 0) {
     options.workers = wanted.workers;
   }
-  Entry entry{.crew = {.ref = {},
-                       .workers = options.workers,
-                       .revision = wanted.revision,
-                       .takes_early_offers = true},
-              .asked = {}};
+  const std::uint32_t workers = options.workers;
   auto setup = std::make_shared<actors::detail::PoolSetup>(actors::detail::pool_setup(
       *kind->counted_type,
       actors::MakerPtr{new actors::detail::FunctionMaker{std::move(factory).value()}}, options));
-  setup->workers = entry.crew.workers;
+  setup->workers = workers;
   setup->is_crew = true;
   setup->limits = {};  // the pool's actor keeps them, for all nodes
   const auto crew = system_.spawn_any(
@@ -126,8 +122,8 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
   if (!crew.ok()) {
     return crew.error();
   }
-  entry.crew.ref = crew.value();
-  return entry;
+  return Crew{
+      .ref = *crew, .workers = workers, .revision = wanted.revision, .takes_early_offers = true};
 }
 
 /// Comes again while there are crews.

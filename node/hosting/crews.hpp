@@ -84,7 +84,7 @@ class Crews {
     base::TimePoint asked;
   };
   [[nodiscard]] static bool is_alive(const actors::AnyRef& crew);
-  [[nodiscard]] base::Result<Entry> start(const FindCrew& wanted);
+  [[nodiscard]] base::Result<Crew> start(const FindCrew& wanted);
   void end_unasked();
 
   actors::ActorSystem& system_;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -39,12 +40,7 @@ base::Bytes encode_enums(const base::EnumRecord& record) {
           .first->second.owners.push_back(owner);
     }
   }
-  std::vector<StoredEnum> all;
-  all.reserve(by_bytes.size());
-  for (auto& entry : by_bytes) {
-    all.push_back(std::move(entry.second));
-  }
-  return base::to_wire(all);
+  return base::to_wire(std::ranges::to<std::vector>(std::views::values(by_bytes)));
 }
 
 base::EnumUses enums_of_class(const actors::ActorType& type) {

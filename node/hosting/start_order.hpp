@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/hosting/claims.hpp"
+#include "node/hosting/hosting_parts.hpp"
 #include "registry/tree.hpp"
 
 namespace troupe::node {
@@ -16,15 +17,15 @@ namespace troupe::node {
 ///
 /// A name *resumes* if it was handed over, and had no next holder yet when this node joined. It has
 /// not failed, so nothing restarts with it. But it begins in its turn. Owned by the cluster thread.
-class StartOrder {
+class StartOrder : private HostingParts {
  public:
   /// So long a group waits for the start of its parent, which may insert a child. It is less than
   /// the timeout of an ask, because an on_start() on its own thread may wait for a child.
   static constexpr base::Duration parent_wait_max = std::chrono::seconds{3};
 
   /// `recheck` is called when such a wait is over.
-  StartOrder(actors::ActorSystem& system, const Claims& claims, std::function<void()> recheck)
-      : system_(system), claims_(claims), recheck_(std::move(recheck)) {}
+  StartOrder(const HostingParts& parts, std::function<void()> recheck)
+      : HostingParts(parts), recheck_(std::move(recheck)) {}
 
   /// The node knows the names of its cluster. Until then, each tree is one that it has found.
   void on_ready() { is_ready_ = true; }
@@ -43,8 +44,6 @@ class StartOrder {
   [[nodiscard]] bool is_about_to_report(const registry::TreeName& name) const;
   [[nodiscard]] bool awaits_list_of(const registry::TreeName& parent);
 
-  actors::ActorSystem& system_;
-  const Claims& claims_;
   const std::function<void()> recheck_;
   bool is_ready_ = false;
   /// The names that this node has found, with their epochs, until they have begun anywhere.

@@ -16,7 +16,7 @@ class StartOrderTest : public WithCatalog {
 
   registry::Tree handed_over;
   int looks = 0;
-  StartOrder order{system, claims, [this] { ++looks; }};
+  StartOrder order{parts, [this] { ++looks; }};
 };
 
 TEST_F(StartOrderTest, LetsAnOrdinaryMoveWaitForNobody) {

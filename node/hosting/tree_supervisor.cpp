@@ -521,10 +521,8 @@ void TreeSupervisor::answer_stops() {
       ++at;
       continue;
     }
-    control::NameRow row;
-    row.name = at->first;
-    row.kind = claims_.location_of(row.name).kind;
-    row.state = "stopped";
+    const control::NameRow row{
+        .name = at->first, .kind = claims_.location_of(at->first).kind, .state = "stopped"};
     for (const Claims::Done& done : at->second) {
       done(row);
     }
@@ -666,7 +664,7 @@ bool TreeSupervisor::has_heard_of_children(const Tree& tree, const std::string& 
     own.listens_until = {};
     if (!children.empty()) {
       own.listens_until = system_.clock().now() + notice_wait_max;
-      run_after(system_, notice_wait_max, [this, name] { reconcile_soon(name); });
+      reconcile_later(name, notice_wait_max);
       listen(name, actor, children);
     }
   }

@@ -143,7 +143,7 @@ class TreeSupervisor final : public Supervision, private HostingParts {
   [[nodiscard]] bool restarts_subtree(const std::string& name);
 
   ChildLists child_lists_{*this, [this](const auto& name) { reconcile_with_dependents(name); }};
-  StartOrder start_order_{system_, claims_, [this] { reconcile_soon(); }};
+  StartOrder start_order_{*this, [this] { reconcile_soon(); }};
   StopOrder stop_order_{*this};
   RootRetries root_retries_{system_, [this](auto event) { claims_.note(std::move(event)); }};
   std::map<std::string, registry::Tree> trees_;  ///< by record

@@ -96,9 +96,9 @@ std::string JoinReport::failed_dial() const {
 
 std::string JoinReport::cause_and_cure(const registry::UnjoinedNode& apart,
                                        const View& view) const {
-  if (const base::Error* refusal = failure_of(apart.address);
-      refusal != nullptr && refusal->code == base::Errc::version_mismatch) {
-    return ": " + refusal->context;
+  const base::Error* failure = failure_of(apart.address);
+  if (failure != nullptr && failure->code == base::Errc::version_mismatch) {
+    return ": " + failure->context;
   }
   if (apart.address.empty()) {
     const std::string failed = failed_dial();
@@ -106,7 +106,6 @@ std::string JoinReport::cause_and_cure(const registry::UnjoinedNode& apart,
            "it in --seeds" +
            (failed.empty() ? "" : "; " + failed);
   }
-  const base::Error* failure = failure_of(apart.address);
   std::string cause = failure == nullptr ? "" : ": " + failure->context;
   const bool is_own_loopback = is_on_loopback(view.address);
   if (is_own_loopback != is_on_loopback(apart.address) ||

@@ -1,5 +1,6 @@
 #include "node/routing/client_gate.hpp"
 
+#include <ranges>
 #include <utility>
 
 #include "node/routing/peer/stream_grants.hpp"
@@ -45,13 +46,8 @@ void ClientGate::remove(const base::NodeId& client) {
 }
 
 std::vector<std::shared_ptr<ClientAsks>> ClientGate::all() const {
-  std::vector<std::shared_ptr<ClientAsks>> clients;
   const base::MutexLock lock{mutex_};
-  clients.reserve(clients_.size());
-  for (const auto& [id, asks] : clients_) {
-    clients.push_back(asks);
-  }
-  return clients;
+  return std::ranges::to<std::vector>(std::views::values(clients_));
 }
 
 void ClientGate::set_intake(ClientIntake intake) {

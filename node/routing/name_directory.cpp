@@ -1,15 +1,17 @@
+#include "node/routing/name_directory.hpp"
+
 #include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "actors/rules/name_rule.hpp"
 #include "actors/system/name_watch.hpp"
 #include "actors/system/system_core.hpp"
 #include "base/log.hpp"
 #include "base/name_hash.hpp"
 #include "protocol/control_protocol.hpp"
-#include "node/routing/name_directory.hpp"
 
 namespace troupe::node {
 
@@ -322,7 +324,7 @@ std::string NameDirectory::report_unknown(const std::string& name, bool is_asked
     return {};
   }
   const bool warns = unknown_.should_warn(name, system_.clock().now());
-  std::string why = warns || is_asked ? UnknownNames::explain(name, starter_->hosted()) : "";
+  std::string why = warns || is_asked ? actors::explain_unknown_name(name, starter_->hosted()) : "";
   if (warns) {
     base::log(base::LogLevel::warn, "node", "{}", why);
   }

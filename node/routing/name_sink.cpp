@@ -47,8 +47,6 @@ NameSink::NameSink(actors::SystemCore& system, NameDirectory& directory, std::st
   std::memcpy(reinterpret_cast<char*>(this) + sizeof(NameSink), name.data(), name.size());
 }
 
-NameSink::~NameSink() = default;
-
 NameSink* NameSink::make(actors::SystemCore& system, NameDirectory& directory,
                          std::string_view name) {
   void* const memory = ::operator new(sizeof(NameSink) + name.size());
@@ -83,12 +81,7 @@ actors::AnyRef NameSink::direct() const {
   if ((direct & is_remote) != 0) {
     return {*reinterpret_cast<PeerSink*>(direct & ~is_remote), {}};
   }
-  return here(direct);
-}
-
-/// An actor of this node.
-actors::AnyRef NameSink::here(std::uint64_t actor) const {
-  return system().ref_here({actor});
+  return system().ref_here({direct});
 }
 
 /// 0 if the holder does not fit.
@@ -194,14 +187,10 @@ Outcome NameSink::prospect(base::ActorId) {
 }
 
 bool NameSink::call_when_room(base::ActorId, std::function<bool()> retry) {
-  actors::AnyRef to;
-  {
-    base::MutexLock lock{mutex()};
-    to = holder();
-  }
-  auto* const remote = to ? dynamic_cast<PeerSink*>(to.sink()) : nullptr;
+  const Reached to = reached({});
+  auto* const remote = dynamic_cast<PeerSink*>(to.sink);
   return remote != nullptr &&
-         remote->call_when_room({to.id() ? to.id().value : base::flow_of_name(name())},
+         remote->call_when_room({to.actor ? to.actor.value : base::flow_of_name(name())},
                                 std::move(retry));
 }
 
@@ -218,7 +207,7 @@ Outcome NameSink::deliver(Envelope&& envelope) {
 }
 
 Outcome NameSink::after_refusal_here(Outcome outcome, std::uint64_t actor, Envelope&& envelope) {
-  return after_refusal(outcome, here(actor), std::move(envelope), Origin::sender);
+  return after_refusal(outcome, system().ref_here({actor}), std::move(envelope), Origin::sender);
 }
 
 Outcome NameSink::deliver_elsewhere(Envelope&& envelope) {

@@ -60,7 +60,6 @@ class NameSink final : public actors::CountedSink {
 
   [[nodiscard]] static NameSink* make(actors::SystemCore& system, NameDirectory& directory,
                                       std::string_view name);
-  ~NameSink() override;
   static void operator delete(NameSink* sink, std::destroying_delete_t);
 
   base::Outcome deliver(actors::Envelope&& envelope) override;
@@ -155,7 +154,6 @@ class NameSink final : public actors::CountedSink {
   [[gnu::noinline]] base::Outcome after_refusal_here(base::Outcome outcome, std::uint64_t actor,
                                                      actors::Envelope&& envelope);
   [[nodiscard]] actors::AnyRef direct() const;
-  [[nodiscard]] actors::AnyRef here(std::uint64_t actor) const;
   [[nodiscard]] static std::uint64_t as_direct(const actors::AnyRef& holder);
   base::Outcome deliver_or_park(actors::Envelope&& envelope, Origin origin, bool may_start = false);
   void watch_unknown(actors::Envelope&& watch, Origin origin);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "actors/system/system_core.hpp"
@@ -132,13 +133,9 @@ std::shared_ptr<RemoteSink> PeerTable::find(const base::NodeId& node) const {
 }
 
 std::vector<std::shared_ptr<RemoteSink>> PeerTable::all() const {
-  std::vector<std::shared_ptr<RemoteSink>> remotes;
   const base::MutexLock lock{mutex_};
-  remotes.reserve(entries_.size());
-  for (const auto& [node, entry] : entries_) {
-    remotes.push_back(entry.remote);
-  }
-  return remotes;
+  return std::ranges::to<std::vector>(
+      std::views::transform(std::views::values(entries_), &Entry::remote));
 }
 
 bool PeerTable::has_returned(const base::NodeId& node) const {

@@ -100,8 +100,9 @@ RemoteSink::RemoteSink(actors::SystemCore& system, NameDirectory& names, base::N
       front_(front != nullptr ? *front : *this),
       peer_(std::move(peer)),
       senders_(peer_),
-      inflow_(std::make_shared<Inflow>(
-          system, names, [this](const base::Credit& credit) { tell_credit(credit); })) {}
+      inflow_(std::make_shared<Inflow>(system, names, [this](const base::Credit& credit) {
+        tell_record(RecordKind::credit, credit, link());
+      })) {}
 
 RemoteSink::~RemoteSink() {
   inflow_->lose();
@@ -113,10 +114,6 @@ void RemoteSink::tell_record(base::RecordKind kind, const auto& value, transport
     base::append_record(record, kind, {}, value);
     (void)replies_.send_record(std::move(record), *to);
   }
-}
-
-void RemoteSink::tell_credit(const base::Credit& credit) {
-  tell_record(RecordKind::credit, credit, link());
 }
 
 void RemoteSink::tell_stop(base::ActorId actor) {

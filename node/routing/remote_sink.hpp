@@ -136,7 +136,6 @@ class RemoteSink final : public actors::MessageSink,
   void tell_record(base::RecordKind kind, const auto& value, transport::Link* to);
   void return_unsent();
   bool send_to_successor(Undelivered& undelivered);
-  void tell_credit(const base::Credit& credit);
   /// Null before the first connection, and after the peer was lost.
   [[nodiscard]] transport::Link* link() const {
     return is_lost() ? nullptr : link_.load(std::memory_order_acquire);

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/rules/name_rule.hpp"
+
 namespace troupe::node {
 namespace {
 
@@ -12,11 +14,11 @@ TEST(UnknownNames, NameTheLikelyCure) {
                                    {"account", "give find() a key"},
                                    {"zebra/1", "The cluster hosts account/*, mailer"}}) {
     EXPECT_PRED_FORMAT2(::testing::IsSubstring, cure,
-                        UnknownNames::explain(name, {"account/*", "mailer"}));
+                        actors::explain_unknown_name(name, {"account/*", "mailer"}));
   }
-  EXPECT_TRUE(UnknownNames::explain("a", {}).ends_with("hosts nothing"));
+  EXPECT_TRUE(actors::explain_unknown_name("a", {}).ends_with("hosts nothing"));
   EXPECT_TRUE(
-      UnknownNames::explain("a", std::vector<std::string>(11, "x/*")).ends_with("and more"));
+      actors::explain_unknown_name("a", std::vector<std::string>(11, "x/*")).ends_with("and more"));
 }
 
 TEST(UnknownNames, BoundTheWarningsOfAPeriod) {

@@ -30,18 +30,16 @@ class KnownTypes {
     std::atomic<std::uintptr_t>& remembered = remembered_[address / 16 % remembered_.size()];
     std::uintptr_t answer = remembered.load(std::memory_order_relaxed);
     if ((answer & ~std::uintptr_t{1}) != address) {
-      answer = address | (find(type) ? 1 : 0);
+      answer = address | (find(type.id, type.shape()) ? 1 : 0);
       remembered.store(answer, std::memory_order_relaxed);
     }
     return (answer & 1) != 0;
   }
   /// The same for an encoded value. `id` is 0 for a reply, which does not tell its type.
   [[nodiscard]] bool contains(std::uint32_t id, std::uint32_t shape) const {
-    return id != 0
-               ? std::binary_search(types_.begin(), types_.end(), std::uint64_t{id} << 32U | shape)
-               : std::any_of(types_.begin(), types_.end(), [shape](std::uint64_t type) {
-                   return static_cast<std::uint32_t>(type) == shape;
-                 });
+    return id != 0 ? find(id, shape) : std::ranges::any_of(types_, [shape](std::uint64_t type) {
+      return static_cast<std::uint32_t>(type) == shape;
+    });
   }
   /// Which limit keeps the peer from decoding a body of this type. Empty if there is none.
   [[nodiscard]] std::string exceeded_limit(std::uint32_t id, base::ByteView body) const {
@@ -53,9 +51,8 @@ class KnownTypes {
   }
 
  private:
-  [[nodiscard]] bool find(const actors::MessageType& type) const {
-    return std::binary_search(types_.begin(), types_.end(),
-                              std::uint64_t{type.id} << 32U | type.shape());
+  [[nodiscard]] bool find(std::uint32_t id, std::uint32_t shape) const {
+    return std::ranges::binary_search(types_, std::uint64_t{id} << 32U | shape);
   }
 
   std::vector<std::uint64_t> types_;
