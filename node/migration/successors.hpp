@@ -18,7 +18,7 @@ class Successors : private HostingParts {
 
   [[nodiscard]] bool exist_for(const std::string& kind) const {
     return std::ranges::any_of(hosted_.hosts_of(kind),
-                               [this](const base::NodeId& host) { return host != self_; });
+                               [this](const base::NodeId& host) { return host != system_.node(); });
   }
   [[nodiscard]] bool is_last_node() const {
     // Every node hosts topics, but only one that has opened the store hosts batches.
@@ -42,9 +42,6 @@ class Successors : private HostingParts {
     return (kind.starts_with("system/") && (hosted == nullptr || hosted->type->state == nullptr)) ||
            (hosted != nullptr && hosted->options.workers > 0);
   }
-
- private:
-  const base::NodeId self_ = system_.node();
 };
 
 }  // namespace troupe::node

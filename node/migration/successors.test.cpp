@@ -21,5 +21,14 @@ TEST_F(SuccessorsTest, CountsOnlyOtherNodesThatStay) {
   EXPECT_FALSE(successors.exist_for("job/*"));
 }
 
+TEST_F(SuccessorsTest, DoesNotCountTheNodeItselfAfterItHasJoinedAgain) {
+  const Successors successors{parts};
+  registry::Member again = cluster.self();
+  again.id = {self.name, self.incarnation + 1};
+  system.set_node(again.id);
+  hosted.add({again});
+  EXPECT_FALSE(successors.exist_for("job/*"));
+}
+
 }  // namespace
 }  // namespace troupe::node::lone
