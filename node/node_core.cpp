@@ -659,51 +659,43 @@ void NodeCore::become_ready() {
 }
 
 void NodeCore::carry_out(const registry::Event& event) {
-  struct Visitor {
-    NodeCore& core;
-    void operator()(const registry::MemberUp& e) const {
-      base::log(LogLevel::info, "node", "{} is up at {}", e.member.id.text(), e.member.address);
-      for (const std::string& kind : e.member.hosts) {
-        actors::kind_id(kind);  // for the dead letters to its names
-      }
-      core.publish_view();
-      // It may bring a pool's first workers, which the oldest jobs of all nodes are to get.
-      for (const std::string& kind : e.member.hosts) {
-        core.system_.core().absent_receivers().note_found(kind, true);
-      }
-      core.publish(actors::NodeUp{public_member(e.member)});
+  if (const auto* up = std::get_if<registry::MemberUp>(&event)) {
+    base::log(LogLevel::info, "node", "{} is up at {}", up->member.id.text(), up->member.address);
+    for (const std::string& kind : up->member.hosts) {
+      actors::kind_id(kind);  // for the dead letters to its names
     }
-    void operator()(const registry::MemberSuspect& e) const {
-      base::log(LogLevel::warn, "node", "{} does not answer", e.member.id.text());
-      core.note_member(e.member, "does not answer");
-      core.publish_view();
+    publish_view();
+    // It may bring a pool's first workers, which the oldest jobs of all nodes are to get.
+    for (const std::string& kind : up->member.hosts) {
+      system_.core().absent_receivers().note_found(kind, true);
     }
-    void operator()(const registry::MemberAlive& e) const {
-      base::log(LogLevel::info, "node", "{} answers again", e.member.id.text());
-      core.publish_view();
-    }
-    void operator()(const registry::MemberLeaving& e) const {
-      base::log(LogLevel::info, "node", "{} is leaving", e.member.id.text());
-      core.publish_view();
-    }
-    void operator()(const registry::MemberChanged&) const { core.publish_view(); }
-    void operator()(const registry::MemberLeft& e) const { core.on_member_left(e); }
-    void operator()(const registry::MemberDown& e) const { core.on_member_down(e); }
-    void operator()(const registry::Ready& e) const { core.on_ready(e); }
-    void operator()(const registry::SelfDown& e) const { core.on_self_down(e); }
-    void operator()(const registry::SelfPaused& e) const {
-      base::log(LogLevel::warn, "node", "this node stood still for {} ms",
-                std::chrono::duration_cast<std::chrono::milliseconds>(e.gap).count());
-    }
-    void operator()(const registry::Drained& e) const { core.drain_.on_drained(e.moved); }
-  };
-  std::visit(
-      [this](const auto& e) {
-        if constexpr (std::is_invocable_v<Visitor, decltype(e)>) {
-          Visitor{*this}(e);
-        }
-      },
-      event);
+    publish(actors::NodeUp{public_member(up->member)});
+  } else if (const auto* suspect = std::get_if<registry::MemberSuspect>(&event)) {
+    base::log(LogLevel::warn, "node", "{} does not answer", suspect->member.id.text());
+    note_member(suspect->member, "does not answer");
+    publish_view();
+  } else if (const auto* alive = std::get_if<registry::MemberAlive>(&event)) {
+    base::log(LogLevel::info, "node", "{} answers again", alive->member.id.text());
+    publish_view();
+  } else if (const auto* leaving = std::get_if<registry::MemberLeaving>(&event)) {
+    base::log(LogLevel::info, "node", "{} is leaving", leaving->member.id.text());
+    publish_view();
+  } else if (std::holds_alternative<registry::MemberChanged>(event)) {
+    publish_view();
+  } else if (const auto* left = std::get_if<registry::MemberLeft>(&event)) {
+    on_member_left(*left);
+  } else if (const auto* down = std::get_if<registry::MemberDown>(&event)) {
+    on_member_down(*down);
+  } else if (const auto* ready = std::get_if<registry::Ready>(&event)) {
+    on_ready(*ready);
+  } else if (const auto* self_down = std::get_if<registry::SelfDown>(&event)) {
+    on_self_down(*self_down);
+  } else if (const auto* paused = std::get_if<registry::SelfPaused>(&event)) {
+    base::log(LogLevel::warn, "node", "this node stood still for {} ms",
+              std::chrono::duration_cast<std::chrono::milliseconds>(paused->gap).count());
+  } else if (const auto* drained = std::get_if<registry::Drained>(&event)) {
+    drain_.on_drained(drained->moved);
+  }
   hosting_.on_event(event);
 }
 

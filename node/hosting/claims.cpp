@@ -16,13 +16,12 @@ namespace {
 
 constexpr base::Duration table_poll = std::chrono::milliseconds{100};
 
-registry::Claim claim_for(std::uint64_t token, const NameLocation& location,
-                          const std::string& placement) {
+registry::Claim claim_for(std::uint64_t token, const NameLocation& location) {
   return {.token = token,
           .name = location.slot,
           .kind = location.kind,
           .respawn = true,
-          .placement = location.is_single ? placement : ""};
+          .placement = location.is_single ? "spread" : ""};
 }
 
 }  // namespace
@@ -101,16 +100,15 @@ void Claims::claim(registry::Claim claim, Done done, Grant grant) {
   registry_.carry_out(registry_.cluster().claim(std::move(claim), now()));
 }
 
-void Claims::claim_slot(const NameLocation& location, const std::string& placement, Done done) {
+void Claims::claim_slot(const NameLocation& location, Done done) {
   if (const std::uint64_t token = open(std::move(done), Lasts::process)) {
-    registry_.carry_out(registry_.cluster().claim(claim_for(token, location, placement), now()));
+    registry_.carry_out(registry_.cluster().claim(claim_for(token, location), now()));
   }
 }
 
 void Claims::keep(const NameLocation& location, const registry::Keep& keep, Done done) {
   if (const std::uint64_t token = open(std::move(done), Lasts::power_cut)) {
-    registry_.carry_out(
-        registry_.cluster().keep(claim_for(token, location, "spread"), keep, now()));
+    registry_.carry_out(registry_.cluster().keep(claim_for(token, location), keep, now()));
   }
 }
 

@@ -57,8 +57,8 @@ class Claims {
 
   /// Claims a name without "*". With `grant`, it fails with timed_out after grant_wait_max.
   void claim(registry::Claim claim, Done done, Grant grant = nullptr);
-  /// Claims the slot of a hosted name. `placement` counts for a slot with one name.
-  void claim_slot(const NameLocation& location, const std::string& placement, Done done);
+  /// Claims the slot of a hosted name.
+  void claim_slot(const NameLocation& location, Done done);
   /// See registry::Cluster::keep().
   void keep(const NameLocation& location, const registry::Keep& keep, Done done);
   /// Ends when the name is free.

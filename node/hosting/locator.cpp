@@ -155,7 +155,7 @@ void Locator::ask_awaited_holders() {
 
 void Locator::claim(const NameLocation& location) {
   if (claiming_.insert(location.slot).second) {
-    claims_.claim_slot(location, "spread", [this, slot = location.slot](const auto& result) {
+    claims_.claim_slot(location, [this, slot = location.slot](const auto& result) {
       claiming_.erase(slot);
       // One timer serves all names of the slot. With one for each, their number would multiply.
       if (!result.ok() && result.error().code != base::Errc::refused &&

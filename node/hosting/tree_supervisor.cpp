@@ -762,7 +762,7 @@ void TreeSupervisor::claim(const std::string& name) {
       reconcile_later(name, begin_again_after);
     }
   };
-  claims_.claim_slot(location, "spread", done);
+  claims_.claim_slot(location, done);
 }
 
 TreeStrategy TreeSupervisor::strategy_of(const std::string& name) const {
