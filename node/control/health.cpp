@@ -13,6 +13,7 @@
 #include "base/version.hpp"
 #include "jobs/admin/queue_counts.hpp"
 #include "jobs/schedule/schedule_watch.hpp"
+#include "node/monitoring/job_watch.hpp"
 #include "node/monitoring/node_watch.hpp"
 #include "node/node_core.hpp"
 #include "protocol/audit_log.hpp"
@@ -56,16 +57,7 @@ void add_work_figures(MetricsSnapshot& snapshot, const QueueCounts& counts,
     if (!std::ranges::binary_search(snapshot.work, receiver, {}, &actors::WorkFigures::receiver)) {
       receiver = actors::kind_name(actors::other_kind);
     }
-    MarkedJobs& sum = snapshot.marks.by_receiver[receiver];
-    sum = {sum.waiting + row.waiting,
-           sum.failing + row.failing,
-           sum.paused + row.paused,
-           sum.scheduled + row.scheduled,
-           sum.blocked + row.blocked,
-           sum.behind_failure + row.behind_failure,
-           sum.failed + row.failed,
-           std::max(sum.oldest_ms, row.oldest_ms),
-           std::max(sum.oldest_waiting_ms, row.oldest_waiting_ms)};
+    add_receiver_load(snapshot.marks.by_receiver[receiver], row);
   }
 }
 

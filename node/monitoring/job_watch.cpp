@@ -31,6 +31,23 @@ control::ReceiverLoad& row_of_pool(control::WorkLoadReply& reply, const std::str
              : *reply.receivers.insert(at, {.receiver = pool, .is_pool = true});
 }
 
+/// A pool may have a row for its rule or its workers, while jobs of it count under a pattern: a
+/// node hosts that, or their senders fell asleep before the pool was known.
+void note_grouped_jobs(control::WorkLoadReply& load, const std::string& pool) {
+  if (std::ranges::count(load.receivers, pool, &control::ReceiverLoad::receiver) == 0) {
+    return;
+  }
+  for (const control::ReceiverLoad& row : load.receivers) {
+    const bool may_cover = row.receiver == actors::WorkCounters::queue_of(pool, true);
+    if (may_cover && row.receiver != pool && node::open_jobs({{row}}) + row.failed > 0) {
+      load.partial.push_back({"grouped", "jobs of this pool may count under '" + row.receiver +
+                                             "'; `troupe work ls --pool` tells them apart"});
+    }
+  }
+}
+
+}  // namespace
+
 void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& row) {
   sum.receiver = row.receiver;
   sum.is_pool |= row.is_pool;
@@ -68,23 +85,6 @@ void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& 
     }
   }
 }
-
-/// A pool may have a row for its rule or its workers, while jobs of it count under a pattern: a
-/// node hosts that, or their senders fell asleep before the pool was known.
-void note_grouped_jobs(control::WorkLoadReply& load, const std::string& pool) {
-  if (std::ranges::count(load.receivers, pool, &control::ReceiverLoad::receiver) == 0) {
-    return;
-  }
-  for (const control::ReceiverLoad& row : load.receivers) {
-    const bool may_cover = row.receiver == actors::WorkCounters::queue_of(pool, true);
-    if (may_cover && row.receiver != pool && node::open_jobs({{row}}) + row.failed > 0) {
-      load.partial.push_back({"grouped", "jobs of this pool may count under '" + row.receiver +
-                                             "'; `troupe work ls --pool` tells them apart"});
-    }
-  }
-}
-
-}  // namespace
 
 control::WorkLoadReply own_work_load(actors::ActorSystem& system, const WorkerCounts& workers,
                                      const std::string& receiver) {

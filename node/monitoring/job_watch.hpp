@@ -35,6 +35,7 @@ using WorkerCounts = std::map<std::string, WorkerCount>;
 [[nodiscard]] control::RunningJobsReply own_running_jobs(actors::ActorSystem& system,
                                                          const std::string& receiver);
 
+void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& row);
 [[nodiscard]] control::WorkLoadReply merge_work_loads(
     const std::vector<control::WorkLoadReply>& parts);
 [[nodiscard]] control::RunningJobsReply merge_running_jobs(

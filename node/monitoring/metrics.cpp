@@ -7,8 +7,8 @@
 #include <cmath>
 #include <ctime>
 #include <fstream>
-#include <numeric>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -30,21 +30,38 @@ struct Label {
 /// Writes families of metrics in the text format 0.0.4 of Prometheus.
 class Families {
  public:
-  void gauge(std::string name, std::string_view help) { begin(std::move(name), help, "gauge"); }
-  void counter(std::string name, std::string_view help) { begin(std::move(name), help, "counter"); }
+  // Each begins a family. One without labels may get its value at once.
+  void gauge(std::string name, std::string_view help, const auto&... only) {
+    begin(std::move(name), help, "gauge");
+    (value(only), ...);
+  }
+  void counter(std::string name, std::string_view help, const auto&... only) {
+    begin(std::move(name), help, "counter");
+    (value(only), ...);
+  }
   void histogram(std::string name, std::string_view help) {
     begin(std::move(name), help, "histogram");
   }
-  /// Adds a value to the last family.
-  void value(double number, const std::vector<Label>& labels = {}) {
-    sample("", labels, text_of(number));
+
+  /// Adds a value to the last family. A bool is 0 or 1, and a time counts seconds.
+  template <class Number>
+    requires std::is_arithmetic_v<Number>
+  void value(Number number, const std::vector<Label>& labels = {}) {
+    sample("", labels, text_of(static_cast<double>(number)));
   }
-  void value(std::uint64_t number, const std::vector<Label>& labels = {}) {
-    value(static_cast<double>(number), labels);
+  void value(std::chrono::duration<double> time, const std::vector<Label>& labels = {}) {
+    value(time.count(), labels);
+  }
+  /// Adds each value of a map, with its key as a further label.
+  void values_by(const std::string& label, const auto& map, std::vector<Label> labels = {}) {
+    labels.push_back({label, ""});
+    for (const auto& [key, number] : map) {
+      labels.back().value = fmt::to_string(key);
+      value(number, labels);
+    }
   }
   void value(const base::Histogram& times, std::vector<Label> labels = {}) {
-    const auto count = std::accumulate(times.counts.begin(), times.counts.end(), std::uint64_t{0});
-    sample("_count", labels, std::to_string(count));
+    sample("_count", labels, std::to_string(times.count()));
     sample("_sum", labels, text_of(times.sum_seconds));
     const auto& bounds = base::Histogram::bounds_seconds;
     labels.push_back({"le", ""});
@@ -90,39 +107,30 @@ class Families {
 void add_node(Families& to, const MetricsSnapshot& from) {
   to.gauge("troupe_info", "Always 1; the labels say what runs.");
   to.value(1.0, {{"cluster", from.cluster}, {"node", from.node}, {"version", from.version}});
-  to.gauge("troupe_uptime_seconds", "Time since the node started.");
-  to.value(std::chrono::duration<double>(from.uptime).count());
-  to.gauge("troupe_ready", "1 if the node is part of a cluster and takes work.");
-  to.value(from.is_ready ? 1.0 : 0.0);
+  to.gauge("troupe_uptime_seconds", "Time since the node started.", from.uptime);
+  to.gauge("troupe_ready", "1 if the node is part of a cluster and takes work.", from.is_ready);
   to.gauge("troupe_condition", "1 while the node has this condition.");
-  for (const auto& [code, is_present] : from.conditions) {
-    to.value(is_present ? 1.0 : 0.0, {{"code", code}});
-  }
+  to.values_by("code", from.conditions);
   to.gauge("troupe_members", "Members of the cluster as this node sees them.");
-  for (const auto& [state, count] : from.members) {
-    to.value(count, {{"state", state}});
-  }
-  to.gauge("troupe_names_held", "Names whose actor runs on this node.");
-  to.value(from.names_held);
+  to.values_by("state", from.members);
+  to.gauge("troupe_names_held", "Names whose actor runs on this node.", from.names_held);
 }
 
 void add_actors(Families& to, const MetricsSnapshot& from) {
-  to.gauge("troupe_actors", "Actors alive on this node.");
-  to.value(from.actors);
-  to.gauge("troupe_asks_open", "Requests from this node that wait for their reply.");
-  to.value(from.open_asks);
+  to.gauge("troupe_actors", "Actors alive on this node.", from.actors);
+  to.gauge("troupe_asks_open", "Requests from this node that wait for their reply.",
+           from.open_asks);
   to.gauge("troupe_blocking_calls",
            "Calls of blocking(). An abandoned one keeps its thread, although nobody waits for it.");
   to.value(from.blocking.running, {{"state", "running"}});
   to.value(from.blocking.queued, {{"state", "queued"}});
   to.value(from.blocking.abandoned, {{"state", "abandoned"}});
-  to.counter("troupe_messages_sent_total", "Messages that were sent on this node.");
-  to.value(from.ledger.sent);
+  to.counter("troupe_messages_sent_total", "Messages that were sent on this node.",
+             from.ledger.sent);
   to.counter("troupe_messages_delivered_total",
              "Messages handed to a handler, or to the link towards another node.");
   to.value(from.ledger.delivered);
-  to.gauge("troupe_messages_in_flight", "Messages that wait in mailboxes.");
-  to.value(from.ledger.in_flight);
+  to.gauge("troupe_messages_in_flight", "Messages that wait in mailboxes.", from.ledger.in_flight);
   to.counter("troupe_dead_letters_total", "Messages that nobody handled, by reason.");
   for (std::uint8_t i = 0; i < base::outcome_count; ++i) {
     const auto reason = static_cast<base::Outcome>(i);
@@ -134,36 +142,32 @@ void add_actors(Families& to, const MetricsSnapshot& from) {
 
 void add_capacity(Families& to, const CapacityFigures& from) {
   to.gauge("troupe_overloaded", "1 while the node is overloaded by this cause.");
-  for (const auto& [cause, is_present] : from.overloads) {
-    to.value(is_present ? 1.0 : 0.0, {{"cause", cause}});
-  }
+  to.values_by("cause", from.overloads);
   to.counter("troupe_asks_shed_total", "Asks that were not run because of an overload, by cause.");
-  for (const auto& [cause, count] : from.shed) {
-    to.value(count, {{"cause", cause}});
-  }
-  to.gauge("troupe_load", "Actors that run or wait for a worker, for each worker; at most 8.");
-  to.value(from.load);
-  to.gauge("troupe_memory_bound_bytes", "The bound of the node's memory; 0 without one.");
-  to.value(from.memory_bound);
-  to.gauge("troupe_memory_used_bytes", "The memory that counts for the bound; 0 without one.");
-  to.value(from.memory_used);
-  to.counter("troupe_evictions_total", "Actors that slept early, because memory was short.");
-  to.value(from.evictions);
-  to.gauge("troupe_waiting_lists", "Groups of senders that sleep while their work waits.");
-  to.value(from.waiting_lists);
-  to.counter("troupe_moves_by_load_total", "Slots that this node gave away for their load.");
-  to.value(from.moves_by_load);
-  to.counter("troupe_expiry_deletions_total", "Expired batches that were deleted in their sleep.");
-  to.value(from.expiry_deletions);
-  to.counter("troupe_expiry_wakes_total", "Batches that had to be woken for their expiry.");
-  to.value(from.expiry_wakes);
-  to.gauge("troupe_expiry_lag_seconds", "How far the deleting of expired batches is behind.");
-  to.value(from.expiry_lag_seconds);
+  to.values_by("cause", from.shed);
+  to.gauge("troupe_load", "Actors that run or wait for a worker, for each worker; at most 8.",
+           from.load);
+  to.gauge("troupe_memory_bound_bytes", "The bound of the node's memory; 0 without one.",
+           from.memory_bound);
+  to.gauge("troupe_memory_used_bytes", "The memory that counts for the bound; 0 without one.",
+           from.memory_used);
+  to.counter("troupe_evictions_total", "Actors that slept early, because memory was short.",
+             from.evictions);
+  to.gauge("troupe_waiting_lists", "Groups of senders that sleep while their work waits.",
+           from.waiting_lists);
+  to.counter("troupe_moves_by_load_total", "Slots that this node gave away for their load.",
+             from.moves_by_load);
+  to.counter("troupe_expiry_deletions_total", "Expired batches that were deleted in their sleep.",
+             from.expiry_deletions);
+  to.counter("troupe_expiry_wakes_total", "Batches that had to be woken for their expiry.",
+             from.expiry_wakes);
+  to.gauge("troupe_expiry_lag_seconds", "How far the deleting of expired batches is behind.",
+           from.expiry_lag_seconds);
 }
 
 void add_transit(Families& to, const MetricsSnapshot& from) {
-  to.gauge("troupe_transit_limit_bytes", "The node's budget for work in transit.");
-  to.value(from.transit_limit);
+  to.gauge("troupe_transit_limit_bytes", "The node's budget for work in transit.",
+           from.transit_limit);
   to.gauge("troupe_transit_used_bytes", "The bytes of that budget that are booked, by use.");
   for (const auto& [use, figures] : from.transit) {
     to.value(figures.used_bytes, {{"use", use}});
@@ -175,18 +179,17 @@ void add_transit(Families& to, const MetricsSnapshot& from) {
 }
 
 void add_store(Families& to, const MetricsSnapshot& from) {
-  to.gauge("troupe_store_waiting", "States of actors that are not stored yet.");
-  to.value(from.store_waiting);
-  to.gauge("troupe_store_failing_seconds", "For how long states could not be stored; 0 if they can.");
-  to.value(std::chrono::duration<double>(from.store_failing).count());
-  to.gauge("troupe_store_oldest_seconds", "Age of the oldest request that waits for the store.");
-  to.value(std::chrono::duration<double>(from.store_oldest).count());
+  to.gauge("troupe_store_waiting", "States of actors that are not stored yet.", from.store_waiting);
+  to.gauge("troupe_store_failing_seconds",
+           "For how long states could not be stored; 0 if they can.", from.store_failing);
+  to.gauge("troupe_store_oldest_seconds", "Age of the oldest request that waits for the store.",
+           from.store_oldest);
   to.histogram("troupe_store_commit_seconds", "Time of each commit of states.");
   to.value(from.commits);
-  to.counter("troupe_store_losses_total", "How often the database has lost confirmed commits.");
-  to.value(from.store_losses);
-  to.gauge("troupe_deliveries_waiting", "Messages of deliver() in the outboxes of this node.");
-  to.value(from.deliveries_waiting);
+  to.counter("troupe_store_losses_total", "How often the database has lost confirmed commits.",
+             from.store_losses);
+  to.gauge("troupe_deliveries_waiting", "Messages of deliver() in the outboxes of this node.",
+           from.deliveries_waiting);
 }
 
 void add_kinds(Families& to, const actors::FiguresByKind& kinds) {
@@ -210,16 +213,14 @@ void add_kinds(Families& to, const actors::FiguresByKind& kinds) {
   to.counter("troupe_messages_total", "Messages that the actors of a kind have handled.");
   by_kind(&Figures::messages);
   to.counter("troupe_busy_seconds_total", "Time on a worker or an own thread, from samples.");
-  by_kind([](const Figures& of) { return std::chrono::duration<double>(of.busy).count(); });
+  by_kind(&Figures::busy);
   to.counter("troupe_starts_total", "Actors that were started or woken, without restarts.");
   by_kind(&Figures::starts);
   to.counter("troupe_failures_total", "Crashes of actors.");
   by_kind(&Figures::failures);
   to.counter("troupe_workers_replaced_total", "Processes of workers that were replaced, by cause.");
   for (const auto& [kind, figures] : kinds) {
-    for (const auto& [cause, count] : figures.replaced) {
-      to.value(count, {label(kind), {"cause", cause}});
-    }
+    to.values_by("cause", figures.replaced, {label(kind)});
   }
   to.counter("troupe_schedule_runs_total", "Attempts of cron schedules, by their outcome.");
   for (const auto& [kind, figures] : kinds) {
@@ -234,9 +235,7 @@ void add_kinds(Families& to, const actors::FiguresByKind& kinds) {
   by_reason(&Figures::failed_asks);
   to.counter("troupe_http_requests_total", "Requests to the gateway, by the receiver's kind.");
   for (const auto& [kind, figures] : kinds) {
-    for (const auto& [status, count] : figures.http_requests) {
-      to.value(count, {label(kind), {"status", std::to_string(status)}});
-    }
+    to.values_by("status", figures.http_requests, {label(kind)});
   }
   to.histogram("troupe_handler_seconds", "Time of handlers until their end, from samples.");
   for (const auto& [kind, figures] : kinds) {
@@ -247,14 +246,14 @@ void add_kinds(Families& to, const actors::FiguresByKind& kinds) {
 }
 
 void add_counts_quality(Families& to, const MarkFigures& from) {
-  to.gauge("troupe_work_counts_node", "1 on the node that counts sleeping and failed jobs.");
-  to.value(std::uint64_t{from.is_in_charge ? 1U : 0U});
-  to.gauge("troupe_work_counts_age_seconds", "Those counts may lack the changes of this time.");
-  to.value(static_cast<double>(from.age_ms) / 1e3);
-  to.gauge("troupe_work_counts_partial", "1 while an upgrade or the store keeps them incomplete.");
-  to.value(std::uint64_t{from.is_partial ? 1U : 0U});
-  to.gauge("troupe_work_counts_index_missing", "1 if the store lacks the index for them.");
-  to.value(std::uint64_t{from.lacks_index ? 1U : 0U});
+  to.gauge("troupe_work_counts_node", "1 on the node that counts sleeping and failed jobs.",
+           from.is_in_charge);
+  to.gauge("troupe_work_counts_age_seconds", "Those counts may lack the changes of this time.",
+           static_cast<double>(from.age_ms) / 1e3);
+  to.gauge("troupe_work_counts_partial", "1 while an upgrade or the store keeps them incomplete.",
+           from.is_partial);
+  to.gauge("troupe_work_counts_index_missing", "1 if the store lacks the index for them.",
+           from.lacks_index);
 }
 
 void add_work(Families& to, const MetricsSnapshot& from) {
@@ -267,7 +266,7 @@ void add_work(Families& to, const MetricsSnapshot& from) {
   };
   const auto marked = [&](const WorkFigures& of) {
     const auto at = from.marks.by_receiver.find(of.receiver);
-    return at == from.marks.by_receiver.end() ? MarkedJobs{} : at->second;
+    return at == from.marks.by_receiver.end() ? control::ReceiverLoad{} : at->second;
   };
   const auto by_pool = [&](auto figure_of) {
     for (const WorkFigures& figures : from.work) {
@@ -307,7 +306,7 @@ void add_work(Families& to, const MetricsSnapshot& from) {
     }
   }
   for (const auto& [pool, is_paused] : pauses) {
-    to.value(std::uint64_t{is_paused ? 1U : 0U}, {{"receiver", base::escaped(pool)}});
+    to.value(is_paused, {{"receiver", base::escaped(pool)}});
   }
   to.gauge("troupe_work_oldest_seconds", "Age of the oldest job or delivery; 0 without one.");
   const std::int64_t now_ms = from.time.time_since_epoch() / std::chrono::milliseconds{1};
@@ -337,8 +336,7 @@ void add_work(Families& to, const MetricsSnapshot& from) {
 void add_troubles(Families& to, const MetricsSnapshot& from) {
   const auto by_receiver = [&](base::Duration SilenceFigures::*time) {
     for (const auto& [pool, figures] : from.silences) {
-      to.value(std::chrono::duration<double>(figures.*time).count(),
-               {{"receiver", base::escaped(pool)}});
+      to.value(figures.*time, {{"receiver", base::escaped(pool)}});
     }
   };
   to.gauge("troupe_work_quiet_seconds", "Longest time without progress or output of a job here.");
@@ -363,12 +361,12 @@ void add_troubles(Families& to, const MetricsSnapshot& from) {
 }
 
 void add_process(Families& to, const MetricsSnapshot& from) {
-  to.gauge("troupe_process_resident_memory_bytes", "Memory of the process that is in RAM.");
-  to.value(from.process.resident_bytes);
-  to.counter("troupe_process_cpu_seconds_total", "Processor time of the process.");
-  to.value(from.process.cpu_seconds);
-  to.counter("troupe_spans_dropped_total", "Spans that did not reach the collector.");
-  to.value(from.spans_dropped);
+  to.gauge("troupe_process_resident_memory_bytes", "Memory of the process that is in RAM.",
+           from.process.resident_bytes);
+  to.counter("troupe_process_cpu_seconds_total", "Processor time of the process.",
+             from.process.cpu_seconds);
+  to.counter("troupe_spans_dropped_total", "Spans that did not reach the collector.",
+             from.spans_dropped);
   for (const auto& [name, series] : from.own) {
     to.counter(name, "Counted by the program.");
     for (const auto& [labels, count] : series) {
@@ -382,43 +380,30 @@ void add_process(Families& to, const MetricsSnapshot& from) {
 }
 
 void add_transport(Families& to, const transport::TransportCounters& from) {
-  using Counters = transport::TransportCounters;
-  struct Row {
-    std::string_view name;
-    std::string_view help;
-    std::uint64_t Counters::*figure;
+  const auto add = [&to](const std::string& name, std::string_view help, auto figure) {
+    to.counter("troupe_transport_" + name + "_total", help, figure);
   };
-  static constexpr Row rows[] = {
-      {"frames_sent", "Frames written to other nodes, without repetitions.",
-       &Counters::frames_sent},
-      {"frames_received", "Frames that arrived.", &Counters::frames_received},
-      {"sent_bytes", "Bytes of the frames written.", &Counters::bytes_sent},
-      {"received_bytes", "Bytes of the frames that arrived.", &Counters::bytes_received},
-      {"records_sent", "Records (messages, replies, notices) inside sent frames.",
-       &Counters::records_sent},
-      {"records_received", "Records inside received frames.", &Counters::records_received},
-      {"records_undelivered", "Records whose peer was lost before it acknowledged them.",
-       &Counters::records_undelivered},
-      {"frames_resent", "Frames written again after a broken connection.",
-       &Counters::frames_resent},
-      {"frames_duplicate", "Frames that arrived again and were dropped.",
-       &Counters::frames_duplicate},
-      {"frames_after_gap", "Frames dropped because an earlier one was missing.",
-       &Counters::frames_after_gap},
-      {"frames_stale", "Frames of another session, dropped.", &Counters::frames_stale},
-      {"frames_malformed", "Frames that do not follow the protocol, dropped.",
-       &Counters::frames_malformed},
-      {"connections_refused", "Connections refused: another cluster, version or secret.",
-       &Counters::connections_refused},
-      {"spins", "Waits for the sockets that began with a spin.", &Counters::spins},
-      {"spins_missed", "Spins after which the worker had to sleep.", &Counters::spins_missed},
-  };
-  for (const Row& row : rows) {
-    to.counter("troupe_transport_" + std::string{row.name} + "_total", std::string{row.help});
-    to.value(from.*row.figure);
-  }
-  to.counter("troupe_transport_spin_seconds_total", "Time that idle workers have spun.");
-  to.value(std::chrono::duration<double>{from.spin_time}.count());
+  add("frames_sent", "Frames written to other nodes, without repetitions.", from.frames_sent);
+  add("frames_received", "Frames that arrived.", from.frames_received);
+  add("sent_bytes", "Bytes of the frames written.", from.bytes_sent);
+  add("received_bytes", "Bytes of the frames that arrived.", from.bytes_received);
+  add("records_sent", "Records (messages, replies, notices) inside sent frames.",
+      from.records_sent);
+  add("records_received", "Records inside received frames.", from.records_received);
+  add("records_undelivered", "Records whose peer was lost before it acknowledged them.",
+      from.records_undelivered);
+  add("frames_resent", "Frames written again after a broken connection.", from.frames_resent);
+  add("frames_duplicate", "Frames that arrived again and were dropped.", from.frames_duplicate);
+  add("frames_after_gap", "Frames dropped because an earlier one was missing.",
+      from.frames_after_gap);
+  add("frames_stale", "Frames of another session, dropped.", from.frames_stale);
+  add("frames_malformed", "Frames that do not follow the protocol, dropped.",
+      from.frames_malformed);
+  add("connections_refused", "Connections refused: another cluster, version or secret.",
+      from.connections_refused);
+  add("spins", "Waits for the sockets that began with a spin.", from.spins);
+  add("spins_missed", "Spins after which the worker had to sleep.", from.spins_missed);
+  add("spin_seconds", "Time that idle workers have spun.", from.spin_time);
 }
 
 }  // namespace

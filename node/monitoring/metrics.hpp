@@ -12,6 +12,7 @@
 #include "actors/observe/work_counters.hpp"
 #include "actors/system/blocking_calls.hpp"
 #include "base/clock.hpp"
+#include "protocol/control_protocol.hpp"
 #include "transport/transport.hpp"
 
 namespace troupe::node {
@@ -38,25 +39,14 @@ struct CapacityFigures {
   double expiry_lag_seconds = 0;
 };
 
-/// The jobs of one pool that count in base::QueueMark; see control::ReceiverLoad.
-struct MarkedJobs {
-  std::uint64_t waiting = 0;
-  std::uint64_t failing = 0;
-  std::uint64_t paused = 0;
-  std::uint64_t scheduled = 0;
-  std::uint64_t blocked = 0;
-  std::uint64_t behind_failure = 0;
-  std::uint64_t failed = 0;
-  std::int64_t oldest_ms = 0;
-  std::int64_t oldest_waiting_ms = 0;
-};
 /// Empty on all nodes but one; see QueueCounts.
 struct MarkFigures {
   bool is_in_charge = false;
   bool is_partial = false;
   bool lacks_index = false;
   std::int64_t age_ms = 0;
-  std::map<std::string, MarkedJobs> by_receiver{};  ///< each is in MetricsSnapshot::work too
+  /// The jobs that count in base::QueueMark. Each receiver is in MetricsSnapshot::work too.
+  std::map<std::string, control::ReceiverLoad> by_receiver{};
 };
 
 /// Of one use of the base::TransitBudget.
