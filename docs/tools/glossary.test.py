@@ -17,7 +17,6 @@ PASSAGES = {
     "actors/state/delivery.hpp": (r'\{"refused".*?\}', "workers.md"),
     "base/outcome.hpp": (r"case Outcome::.*?;", "guarantees.md"),
     "cli/commands/work_text.cpp": (r"std::string batch_state\(.*?\n\}", "glossary.md"),
-    "node/control/conditions.cpp": (r'\{\s*"hanging".*?\}', "metrics.md"),
     "node/control/why.cpp": (r'\bis\(".*?"', "metrics.md"),
     "node/monitoring/pool_health.cpp": (r"health_worst_first\{.*?\}", "metrics.md"),
 }
@@ -47,6 +46,13 @@ class Glossary(unittest.TestCase):
         known = OBVIOUS | explained_in("glossary.md") | explained_in("watching.md")
         missing = {title for title in titles if not {title, title.lower()} & known}
         self.assertEqual(missing, set())
+
+    def test_has_each_condition(self) -> None:
+        header = (ROOT / "node/control/conditions.hpp").read_text("utf-8")
+        listing = header.split("enum class ConditionCode")[1].split("};")[0]
+        codes = set(re.findall(r"(?m)^  (\w+),", listing))
+        self.assertIn("hanging", codes)
+        self.assertEqual(codes - explained_in("metrics.md") - explained_in("glossary.md"), set())
 
     def test_has_each_state_and_cause(self) -> None:
         for source, (passage, page) in PASSAGES.items():

@@ -4,29 +4,20 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <span>
 #include <utility>
 
 #include "actors/jobs/run_tracker.hpp"
 #include "base/log.hpp"
 #include "base/text/time_text.hpp"
+#include "base/wire/enumerators.hpp"
 
 namespace troupe::node {
 
 namespace {
 
-/// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 26> condition_codes{
-    "hanging",        "leaving",          "joining",      "paused",       "store_failing",
-    "workers_stuck",  "store_damaged",    "names_down",   "store_slow",   "pinned",
-    "jobs_stuck",     "overloaded",       "old_snapshot", "quarantine",   "starts_failing",
-    "crashing",       "process_shortage", "old_member",   "split",        "foreign_seed",
-    "store_distant",  "unsteady",         "commits_lost", "keys_ignored", "link_breaking",
-    "work_unreadable"};
-
 std::string_view code_text(Conditions::Code code) {
-  return condition_codes.at(static_cast<std::size_t>(code));
+  return base::enumerators_of<ConditionCode>().at(static_cast<std::size_t>(code)).name;
 }
 
 std::int64_t whole_seconds(base::Duration time) {
@@ -37,23 +28,15 @@ base::LogLevel level_of(Conditions::Code code) {
   switch (code) {
     case Conditions::Code::joining:
     case Conditions::Code::leaving: return base::LogLevel::info;
-    case Conditions::Code::workers_stuck:
-    case Conditions::Code::store_slow:
-    case Conditions::Code::jobs_stuck:
-    case Conditions::Code::overloaded:
-    case Conditions::Code::old_snapshot:
-    case Conditions::Code::quarantine:
-    case Conditions::Code::starts_failing:
-    case Conditions::Code::crashing:
-    case Conditions::Code::process_shortage:
-    case Conditions::Code::old_member:
-    case Conditions::Code::split:
-    case Conditions::Code::foreign_seed:
-    case Conditions::Code::store_distant:
-    case Conditions::Code::unsteady:
-    case Conditions::Code::link_breaking:
-    case Conditions::Code::pinned: return base::LogLevel::warn;
-    default: return base::LogLevel::error;
+    case Conditions::Code::hanging:
+    case Conditions::Code::paused:
+    case Conditions::Code::store_failing:
+    case Conditions::Code::store_damaged:
+    case Conditions::Code::names_down:
+    case Conditions::Code::commits_lost:
+    case Conditions::Code::keys_ignored:
+    case Conditions::Code::work_unreadable: return base::LogLevel::error;
+    default: return base::LogLevel::warn;
   }
 }
 
@@ -81,38 +64,19 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   if (symptoms.is_leaving) {
     add(Code::leaving, {now, "it is leaving the cluster", true});
   }
-  add(Code::joining, {now, symptoms.joining, true});
+  for (const auto& [code, text] : symptoms.texts) {
+    add(code, {now, text, code == Code::joining || code == Code::unsteady});
+  }
   add(Code::paused, {std::min(now, symptoms.paused_since), symptoms.pause, true});
   add_store(symptoms.store);
-  // It stays ready: the fault is the name's, and the node's other actors work.
-  add(Code::names_down, {now, symptoms.down_names});
   add_workers(symptoms);
   add_left_threads(symptoms.left_threads);
   add_quarantine(symptoms.quarantined);
-  // It stays ready, because all nodes have this when the fault is in a name or in a service.
-  add(Code::starts_failing, {now, symptoms.failing_starts});
-  add(Code::crashing, {now, symptoms.crashes});
   if (!symptoms.shortage.empty()) {
     add(Code::process_shortage,
         {now, symptoms.shortage + ". Such jobs wait, and use no attempt; raise the node's limits "
                                   "(ulimit -n, ulimit -u, TasksMax), or give it fewer workers"});
   }
-  // A member stays ready, because the old node has no link to it.
-  add(Code::old_member, {now, symptoms.old_member});
-  // The registry ends the incarnations of the side that has to give way. The other side goes on
-  // serving.
-  add(Code::split, {now, symptoms.split});
-  add(Code::foreign_seed, {now, symptoms.foreign_seed});
-  add(Code::store_distant, {now, symptoms.store_distant});
-  add(Code::unsteady, {now, symptoms.unsteady, true});
-  add(Code::commits_lost, {now, symptoms.lost_commits});
-  // It stays ready, because all nodes may read the same folder.
-  add(Code::keys_ignored, {now, symptoms.ignored_keys});
-  // It stays ready, because a bad network gives this to all nodes at once.
-  add(Code::link_breaking, {now, symptoms.link_breaks});
-  // It stays ready, because all nodes run that program, and its other work goes on.
-  add(Code::work_unreadable, {now, symptoms.unreadable_work});
-  add(Code::pinned, {now, symptoms.pins});
   // It stays ready: a balancer would only send the same requests by way of another node. But a
   // node that stays stuck at its bound should take on no clients. It stays live, because a restart
   // would end the very actors that cannot sleep, and perhaps on all nodes at once.
@@ -261,8 +225,8 @@ base::Duration Conditions::duration_of(Code code) const {
 
 std::map<std::string, bool> Conditions::by_code() const {
   std::map<std::string, bool> all;
-  for (std::size_t i = 0; i < condition_codes.size(); ++i) {
-    all.emplace(condition_codes.at(i), find(static_cast<Code>(i)) != nullptr);
+  for (const auto& [name, number] : base::enumerators_of<Code>()) {
+    all.emplace(name, present_.contains(static_cast<Code>(number)));
   }
   return all;
 }

@@ -15,16 +15,46 @@
 
 namespace troupe::node {
 
+/// The names are those that users see. The first one that a node has is its reason.
+enum class ConditionCode : std::uint8_t {
+  hanging,
+  leaving,
+  joining,
+  paused,
+  store_failing,
+  workers_stuck,
+  store_damaged,
+  names_down,  ///< it stays ready: the fault is the name's, and the node's other actors work
+  store_slow,
+  pinned,
+  jobs_stuck,
+  overloaded,
+  old_snapshot,
+  quarantine,
+  starts_failing,  ///< it stays ready: all nodes have this if a name or a service is at fault
+  crashing,
+  process_shortage,
+  old_member,  ///< a member stays ready, because the old node has no link to it
+  split,       ///< the registry ends the side that has to give way, and the other goes on serving
+  foreign_seed,
+  store_distant,
+  unsteady,
+  commits_lost,
+  keys_ignored,     ///< it stays ready, because all nodes may read the same folder
+  link_breaking,    ///< it stays ready, because a bad network gives this to all nodes at once
+  work_unreadable,  ///< it stays ready: all nodes run that program, and its other work goes on
+};
+
 /// What the parts of a node report. An empty text means that all is well.
 struct Symptoms {
-  std::string joining{};
+  /// The conditions that a part has judged and worded itself.
+  std::map<ConditionCode, std::string> texts{};
   bool is_leaving = false;
   std::string pause{};
   base::TimePoint paused_since = base::time_never;
   base::StateStore::Health store{};
   std::vector<actors::BusyActor> busy{};
   std::uint32_t workers = 0;
-  std::string pins{};
   /// The cluster thread sets it each second. time_never: that thread is not meant to run.
   base::TimePoint heartbeat = base::time_never;
   std::size_t left_threads = 0;  ///< see RunTracker::leave_thread()
@@ -33,19 +63,7 @@ struct Symptoms {
   base::TimePoint stuck_since = base::time_never;
   /// See WorkCounters::quarantined().
   std::map<std::string, std::vector<std::string>> quarantined{};
-  std::string failing_starts{};  ///< see FailingSlots::text()
-  std::string down_names{};      ///< see DownNames
-  std::string shortage{};        ///< see RunTracker::shortage()
-  std::string old_member{};      ///< see old_nodes_text()
-  std::string split{};           ///< see JoinReport
-  std::string foreign_seed{};
-  std::string store_distant{};    ///< see Cluster::store_lag()
-  std::string unsteady{};         ///< see Steadiness
-  std::string crashes{};          ///< see CrashWatch
-  std::string lost_commits{};     ///< see lost_commits_text()
-  std::string ignored_keys{};     ///< see NodeKeys::ignored()
-  std::string link_breaks{};      ///< see LinkBreaks
-  std::string unreadable_work{};  ///< see UnreadableWatch
+  std::string shortage{};  ///< see RunTracker::shortage()
 };
 
 /// Empty once the loss is a day old, which is long enough for every shift to see it.
@@ -55,34 +73,7 @@ struct Symptoms {
 /// all show this list, and judge nothing themselves.
 class Conditions {
  public:
-  enum class Code : std::uint8_t {
-    hanging,
-    leaving,
-    joining,
-    paused,
-    store_failing,
-    workers_stuck,
-    store_damaged,
-    names_down,
-    store_slow,
-    pinned,
-    jobs_stuck,
-    overloaded,
-    old_snapshot,
-    quarantine,
-    starts_failing,
-    crashing,
-    process_shortage,
-    old_member,
-    split,
-    foreign_seed,
-    store_distant,
-    unsteady,
-    commits_lost,
-    keys_ignored,
-    link_breaking,
-    work_unreadable,
-  };
+  using Code = ConditionCode;
   struct Condition {
     base::TimePoint since{};
     std::string text{};

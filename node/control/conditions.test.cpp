@@ -14,20 +14,21 @@ actors::BusyActor stuck_for(base::Duration time) {
 }
 
 TEST(Conditions, FollowFromTheSymptoms) {
+  using enum ConditionCode;
   const std::vector<std::pair<Symptoms, std::string>> cases{
       {{}, "live ready"},
-      {{.joining = "not joined yet"}, "live joining"},
-      {{.down_names = "'app/db'"}, "live ready names_down"},
+      {{.texts = {{joining, "not joined yet"}}}, "live joining"},
+      {{.texts = {{names_down, "'app/db'"}}}, "live ready names_down"},
       {{.shortage = "no pipe"}, "live ready process_shortage"},
-      {{.old_member = "n2 runs a release before 0.6.0"}, "live ready old_member"},
-      {{.store_distant = "2400 ms"}, "live ready store_distant"},
-      {{.unsteady = "twice"}, "live unsteady"},
-      {{.failing_starts = "actors fail to start"}, "live ready starts_failing"},
-      {{.crashes = "actors keep crashing"}, "live ready crashing"},
-      {{.lost_commits = "went back"}, "live ready commits_lost"},
-      {{.ignored_keys = "the old keys stay"}, "live ready keys_ignored"},
-      {{.link_breaks = "to n2 5 times"}, "live ready link_breaking"},
-      {{.unreadable_work = "a reminder"}, "live ready work_unreadable"},
+      {{.texts = {{old_member, "n2 runs a release before 0.6.0"}}}, "live ready old_member"},
+      {{.texts = {{store_distant, "2400 ms"}}}, "live ready store_distant"},
+      {{.texts = {{unsteady, "twice"}}}, "live unsteady"},
+      {{.texts = {{starts_failing, "actors fail to start"}}}, "live ready starts_failing"},
+      {{.texts = {{crashing, "actors keep crashing"}}}, "live ready crashing"},
+      {{.texts = {{commits_lost, "went back"}}}, "live ready commits_lost"},
+      {{.texts = {{keys_ignored, "the old keys stay"}}}, "live ready keys_ignored"},
+      {{.texts = {{link_breaking, "to n2 5 times"}}}, "live ready link_breaking"},
+      {{.texts = {{work_unreadable, "a reminder"}}}, "live ready work_unreadable"},
       {{.left_threads = 31}, "live ready jobs_stuck"},
       {{.quarantined = {{"renderers", {"n2"}}}}, "live ready quarantine"},
       {{.left_threads = 32}, " hanging jobs_stuck"},

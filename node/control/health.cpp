@@ -67,7 +67,7 @@ Conditions NodeCore::conditions() const {
   base::StateStore::Health store = store_health();
   base::MutexLock lock{mutex_};
   Symptoms symptoms = symptoms_;
-  symptoms.joining = ready_ ? "" : not_ready_because_;
+  symptoms.texts[ConditionCode::joining] = ready_ ? "" : not_ready_because_;
   symptoms.is_leaving = drain_.has_begun();
   symptoms.store = std::move(store);
   return {symptoms, clock_.now(), logged_};
@@ -113,7 +113,7 @@ std::string NodeCore::unsteadiness() const {
 }
 
 OwnLoad NodeCore::own_load() const {
-  const WorkerLoad& load = watch_->worker_load();
+  const WorkerLoad& load = watch_->sampler().worker_load();
   return {workers_.count, load.recent(), load.overloaded_seconds()};
 }
 
@@ -198,33 +198,35 @@ void NodeCore::note_conditions() {
   CapacityFigures capacity = note_capacity();
   Symptoms symptoms{.pause = pause(),
                     .paused_since = std::max(cluster_->acts_until(), started_at_),
-                    .pins = hosting_.pins(),
                     .heartbeat = ending_ ? base::time_never : clock_.now(),
                     .left_threads = system_.core().runs().left_threads(),
                     .overload = overload_.text(),
                     .quarantined = system_.core().observer().work().quarantined(clock_.now()),
-                    .failing_starts = hosting_.failing_slots().text(),
-                    .down_names = hosting_.down_names(),
                     .shortage = system_.core().runs().shortage()};
+  using enum ConditionCode;
+  auto& texts = symptoms.texts;
+  texts[pinned] = hosting_.pins();
+  texts[starts_failing] = hosting_.failing_slots().text();
+  texts[names_down] = hosting_.down_names();
   crashes_.poll(system_.core().observer().events(), clock_.now());
-  symptoms.crashes = crashes_.text(id().name);
+  texts[crashing] = crashes_.text(id().name);
   unreadable_.poll(system_.core().observer().events(), system_.core().peer_types(), clock_.now());
-  symptoms.unreadable_work = unreadable_.text();
-  symptoms.lost_commits = lost_commits_text(lost_commits_, clock_.wall_now());
-  symptoms.ignored_keys = ignored_keys_ ? ignored_keys_() : "";
-  symptoms.link_breaks = router_.link_breaks().text(clock_.now());
+  texts[work_unreadable] = unreadable_.text();
+  texts[commits_lost] = lost_commits_text(lost_commits_, clock_.wall_now());
+  texts[keys_ignored] = ignored_keys_ ? ignored_keys_() : "";
+  texts[link_breaking] = router_.link_breaks().text(clock_.now());
   // Until it has joined, the condition `joining` says the same.
-  symptoms.old_member = has_joined_ ? old_nodes_text(cluster_->old_nodes()) : "";
+  texts[old_member] = has_joined_ ? old_nodes_text(cluster_->old_nodes()) : "";
   if (watchdog_ != nullptr) {
     symptoms.busy = watchdog_->busy();
     symptoms.workers = watchdog_->workers();
   }
   if (!self_down_ && !drain_.is_running()) {
     const JoinReport::View view = join_view();
-    symptoms.split = joins_.split(view);
-    symptoms.foreign_seed = joins_.foreign_seed(view);
-    symptoms.store_distant = store_distance();
-    symptoms.unsteady = unsteadiness();
+    texts[split] = joins_.split(view);
+    texts[foreign_seed] = joins_.foreign_seed(view);
+    texts[store_distant] = store_distance();
+    texts[unsteady] = unsteadiness();
   }
   note_why_not_ready();
   const bool is_stuck = hosting_.evictor().is_stuck();

@@ -61,7 +61,6 @@ class NodeWatch {
   [[nodiscard]] auto count_workers() const { return parts_.count_workers(); }
   /// The WatchActor, which starts when it is first needed. Empty if the node is ending.
   [[nodiscard]] actors::AnyRef service();
-  [[nodiscard]] const WorkerLoad& worker_load() const { return sampler_.worker_load(); }
   [[nodiscard]] const BusySampler& sampler() const { return sampler_; }
   [[nodiscard]] TopicClients& topic_clients() { return topic_clients_; }
   [[nodiscard]] std::vector<Peer> peers() const { return parts_.peers(); }
