@@ -119,13 +119,12 @@ std::string unknown_name(const NodeCore& core, const std::string& name) {
          " nodes asked)" + (hint.empty() ? "" : "; " + hint);
 }
 
-template <class Reply>
-void answer(actors::ReplyTo<Reply>& reply, base::Result<Reply> result) {
-  if (result.ok()) {
-    reply.send(std::move(result).value());
-  } else {
-    reply.refuse(result.error().text(), result.error().code);
+template <class T>
+T value_or_refuse(base::Result<T> result) {
+  if (!result.ok()) {
+    refuse(result.error().code, result.error().context);
   }
+  return std::move(result).value();
 }
 
 std::function<void()> confirmation(actors::ReplyTo<bool> reply) {
@@ -135,7 +134,13 @@ std::function<void()> confirmation(actors::ReplyTo<bool> reply) {
 template <class Reply>
 StateAnswer<Reply> answering(actors::ReplyTo<Reply> reply) {
   auto shared = std::make_shared<actors::ReplyTo<Reply>>(std::move(reply));
-  return [shared](base::Result<Reply> result) { answer(*shared, std::move(result)); };
+  return [shared](base::Result<Reply> result) {
+    if (result.ok()) {
+      shared->send(std::move(result).value());
+    } else {
+      shared->refuse(result.error().text(), result.error().code);
+    }
+  };
 }
 
 }  // namespace
@@ -334,9 +339,8 @@ control::EnumsReply ControlActor::on(const control::Enums& /*message*/) const {
 
 void ControlActor::on(const control::Spawn& message, actors::ReplyTo<control::NameRow> reply) {
   // Only a member can ask the cluster about a name.
-  if (!core_->has_joined() && !core_->is_forming() &&
-      is_refused(reply, [this] { check_joined(); })) {
-    return;
+  if (!core_->has_joined() && !core_->is_forming()) {
+    check_joined();
   }
   core_->hosting().start_kind(
       message.kind,
@@ -348,11 +352,9 @@ void ControlActor::on(const control::Spawn& message, actors::ReplyTo<control::Na
 }
 
 void ControlActor::on(const control::Stop& message, actors::ReplyTo<control::NameRow> reply) {
-  if (is_refused(reply, [this] { check_joined(); })) {
-    return;
-  }
-  auto shared = std::make_shared<actors::ReplyTo<control::NameRow>>(std::move(reply));
-  const auto done = [shared, core = core_, name = message.name](auto result) {
+  check_joined();
+  const auto done = [answer = answering(std::move(reply)), core = core_,
+                     name = message.name](auto result) {
     const bool is_pardoned = core->deaths().pardon(name);
     if (!result.ok() && result.error().code == Errc::not_found) {
       if (is_pardoned) {
@@ -364,14 +366,14 @@ void ControlActor::on(const control::Stop& message, actors::ReplyTo<control::Nam
         result = base::Error{Errc::not_found, unknown_name(*core, name)};
       }
     }
-    answer(*shared, std::move(result));
+    answer(std::move(result));
   };
   core_->hosting().stop(message.name, done);
 }
 
 void ControlActor::on(const control::Drain& message, actors::ReplyTo<control::DrainReply> reply) {
   if (message.node != system().node().name && !message.node.empty()) {
-    (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(message.node), message); });
+    actors::detail::relay(reply, peer(message.node), message);
     return;
   }
   auto shared = std::make_shared<actors::ReplyTo<control::DrainReply>>(std::move(reply));
@@ -383,7 +385,7 @@ void ControlActor::on(const control::Drain& message, actors::ReplyTo<control::Dr
 
 void ControlActor::on(const control::Cordon& message, actors::ReplyTo<control::CordonReply> reply) {
   if (message.node != system().node().name && !message.node.empty()) {
-    (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(message.node), message); });
+    actors::detail::relay(reply, peer(message.node), message);
     return;
   }
   core_->cordon(message.is_cordoned);
@@ -392,14 +394,11 @@ void ControlActor::on(const control::Cordon& message, actors::ReplyTo<control::C
 
 void ControlActor::on(const control::RemoveNode& message,
                       actors::ReplyTo<control::LostNode> reply) {
-  if (is_refused(reply, [this] { check_joined(); })) {
-    return;
-  }
+  check_joined();
   const auto all = core_->lost_nodes().all(core_->cluster().members());
   const auto lost = std::ranges::find(all, message.node, &control::LostNode::name);
   if (lost == all.end()) {
-    const std::string why = "no node '" + message.node + "' is down; drain one that runs";
-    return answer<control::LostNode>(reply, base::Error{Errc::not_found, why});
+    refuse(Errc::not_found, "no node '" + message.node + "' is down; drain one that runs");
   }
   core_->hosting().set(core_->lost_nodes().remove(message.node),
                        [node = *lost, done = answering(std::move(reply))](const auto& stored) {
@@ -636,62 +635,54 @@ void ControlActor::on(const control::ReadState& message,
 
 void ControlActor::on(const control::SetState& message, actors::ReplyTo<control::StateSet> reply) {
   using Result = base::Result<control::StateSet>;
-  if (is_refused(reply, [this] { check_joined(); })) {
+  check_joined();
+  value_or_refuse(check_new_state(message));
+  std::string other = other_holder(message.name);
+  other = other.empty() ? other_host(*core_, message.name) : other;
+  if (!other.empty()) {
+    actors::detail::relay(reply, peer(other), message);
     return;
   }
-  if (const auto good = check_new_state(message); !good) {
-    answer(reply, Result{good.error()});
-  } else if (const std::string holder = other_holder(message.name); !holder.empty()) {
-    (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(holder), message); });
-  } else if (const std::string host = other_host(*core_, message.name); !host.empty()) {
-    (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(host), message); });
-  } else if (const auto fields = state_with_numbers(core_->kinds(), message); !fields) {
-    answer(reply, Result{fields.error()});
-  } else {
-    core_->loop().post([core = core_, name = message.name, fields = *fields,
-                        done = answering(std::move(reply))] {
-      if (const auto readable = try_new_state(core->kinds(), name, fields); !readable) {
-        done(Result{readable.error()});
-        return;
-      }
-      core->hosting().replace_state(name, fields, [done, name](const auto& set) {
-        done(set ? Result{control::StateSet{name}} : Result{set.error()});
+  const base::Bytes fields = value_or_refuse(state_with_numbers(core_->kinds(), message));
+  core_->loop().post(
+      [core = core_, name = message.name, fields, done = answering(std::move(reply))] {
+        if (const auto readable = try_new_state(core->kinds(), name, fields); !readable) {
+          done(readable.error());
+          return;
+        }
+        core->hosting().replace_state(name, fields, [done, name](const auto& set) {
+          done(set ? Result{control::StateSet{name}} : Result{set.error()});
+        });
       });
-    });
-  }
 }
 
 void ControlActor::on(const control::EraseState& message,
                       actors::ReplyTo<control::StateErased> reply) {
-  if (is_refused(reply, [this] { check_joined(); })) {
-    return;
-  }
+  check_joined();
   if (const std::string holder = other_holder(message.name); !holder.empty()) {
-    (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(holder), message); });
+    actors::detail::relay(reply, peer(holder), message);
     return;
   }
-  auto shared = std::make_shared<actors::ReplyTo<control::StateErased>>(std::move(reply));
-  core_->hosting().erase_state(message.name, [shared, name = message.name](const auto& erased) {
-    using Result = base::Result<control::StateErased>;
-    answer(*shared, erased.ok() ? Result{control::StateErased{name, erased.value()}} : Result{erased.error()});
-  });
+  using Result = base::Result<control::StateErased>;
+  core_->hosting().erase_state(
+      message.name, [done = answering(std::move(reply)), name = message.name](const auto& erased) {
+        done(erased.ok() ? Result{control::StateErased{name, *erased}} : erased.error());
+      });
 }
 
 void ControlActor::on(const control::Recall& message, actors::ReplyTo<control::DeliveryRow> reply) {
-  (void)is_refused(reply, [&] {
-    const control::NameRow where = find_name(message.sender);
-    if (!where.node.empty() && where.node != system().node().name) {
-      actors::detail::relay(reply, peer(where.node), message);
-    } else if (where.actor != 0) {
-      recall_delivery(system(), {where.actor}, message, std::move(reply));
-    } else {
-      auto shared = std::make_shared<actors::ReplyTo<control::DeliveryRow>>(std::move(reply));
-      core_->hosting().wake_listed(message.sender, [core = core_, &all = system(), message, shared] {
-        const base::ActorId sender{core->hosting().status(message.sender).row.actor};
-        recall_delivery(all, sender, message, std::move(*shared));
-      });
-    }
-  });
+  const control::NameRow where = find_name(message.sender);
+  if (!where.node.empty() && where.node != system().node().name) {
+    actors::detail::relay(reply, peer(where.node), message);
+  } else if (where.actor != 0) {
+    recall_delivery(system(), {where.actor}, message, std::move(reply));
+  } else {
+    auto shared = std::make_shared<actors::ReplyTo<control::DeliveryRow>>(std::move(reply));
+    core_->hosting().wake_listed(message.sender, [core = core_, &all = system(), message, shared] {
+      const base::ActorId sender{core->hosting().status(message.sender).row.actor};
+      recall_delivery(all, sender, message, std::move(*shared));
+    });
+  }
 }
 
 void ControlActor::on(const control::ReadStream& message,
@@ -703,10 +694,8 @@ void ControlActor::on(const control::ReadStream& message,
 actors::Task<> ControlActor::on(LimitedRequest request, actors::ReplyTo<void> reply) {
   const auto read = request.as<control::ReadStream>();
   if (!read) {
-    (void)is_refused(reply, [&] {
-      check_joined();
-      actors::detail::relay(reply, work_service(), std::move(request));
-    });
+    check_joined();
+    actors::detail::relay(reply, work_service(), std::move(request));
     co_return;
   }
   bool is_own = core_->router().clients().stream_grants().allows(request.key, *read);
@@ -775,21 +764,14 @@ void ControlActor::wake(const std::vector<std::string>& names) {
 }
 
 void ControlActor::on(const control::Listen& message, actors::ReplyTo<control::ListenReply> reply) {
-  (void)is_refused(reply, [&] {
-    check_joined();
-    core_->watch().topic_clients().listen(message, self(), reply);
-  });
+  check_joined();
+  core_->watch().topic_clients().listen(message, self(), reply);
 }
 
 void ControlActor::on(const control::Publish& message, actors::ReplyTo<control::Published> reply) {
-  (void)is_refused(reply, [&] {
-    check_joined();
-    auto body = published_body(core_->kinds(), message);
-    if (!body.ok()) {
-      refuse(body.error().code, body.error().context);
-    }
-    core_->watch().topic_clients().publish({message.topic, message.message, std::move(*body)}, reply);
-  });
+  check_joined();
+  base::Bytes body = value_or_refuse(published_body(core_->kinds(), message));
+  core_->watch().topic_clients().publish({message.topic, message.message, std::move(body)}, reply);
 }
 
 void ControlActor::on(const PassMessages& message, actors::ReplyTo<bool> reply) {

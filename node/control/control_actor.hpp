@@ -121,9 +121,7 @@ class ControlActor final : public actors::Actor {
   template <class M>
   requires(WorkActor::Protocol::contains<M> && !std::is_same_v<M, LimitedRequest>)
   void on(const M& message, actors::ReplyTo<typename M::Reply> reply) {
-    if (is_refused(reply, [this] { check_joined(); })) {
-      return;
-    }
+    check_joined();
     if constexpr (std::is_same_v<M, ScanWork>) {
       wake(message.senders);
     }
@@ -137,18 +135,6 @@ class ControlActor final : public actors::Actor {
   [[nodiscard]] control::NameRow own_row() const;
   /// Refuses with unavailable, "not joined yet", unless this node is a member.
   void check_joined() const;
-  /// Refuses the request. The handler holds the right to reply, so its exceptions do not reach the
-  /// asker.
-  template <class Reply>
-  static bool is_refused(actors::ReplyTo<Reply>& reply, const std::function<void()>& check) {
-    try {
-      check();
-      return false;
-    } catch (const actors::Refusal& refusal) {
-      reply.fail(refusal.error());
-      return true;
-    }
-  }
   [[nodiscard]] control::NameRow find_name(const std::string& name) const;
   [[nodiscard]] actors::ActorRef<WatchActor> watch_service() const;
   /// Starts it when it is first needed, and tells it the members and the store.

@@ -106,9 +106,7 @@ actors::Task<control::TreeReply> ControlActor::on(control::Tree message) {
 
 actors::Task<> ControlActor::on(control::Start message,
                                 actors::ReplyTo<control::StartReply> reply) {
-  if (is_refused(reply, [this] { check_joined(); })) {
-    co_return;
-  }
+  check_joined();
   if (core_->hosting().host_of(message.name).empty()) {
     const std::string rule = actors::broken_key_rule(message.name);
     reply.refuse(rule.empty() ? "no node hosts '" + message.name + "'" : rule,
