@@ -1,6 +1,7 @@
 #include "node/control/control_actor.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "actors/actor_system.hpp"
@@ -212,12 +213,10 @@ Task<control::StatusReply> ControlActor::on(control::Status) {
   std::erase_if(reply.lost, [&](const control::LostNode& lost) {
     return std::ranges::any_of(members, [&](const auto& one) { return one.id.name == lost.name; });
   });
-  const auto nodes = node_names();
   auto asking = ask_all(control::NodeStats{});
-  const auto told = co_await std::move(asking);
-  reply.unanswered = unanswered(nodes, told);
+  auto told = co_await replies_of(std::move(asking), reply.unanswered);
   for (std::size_t i = 0; i < members.size(); ++i) {
-    control::MemberRow row = told[i].value_or(control::MemberRow{});
+    control::MemberRow row = std::move(told[i]);
     row.name = members[i].id.name;
     row.incarnation = members[i].id.incarnation;
     if (std::string seen = shown_state(members[i]); seen != "up" || row.state.empty()) {
@@ -249,19 +248,19 @@ Task<control::ListReply> ControlActor::on(control::List message) {
   part.limit = std::min(message.limit, static_cast<std::uint32_t>(share));
   auto asking = ask_all(part);
   auto asking_states = ask_all(control::NodeStats{});
-  const auto told = co_await std::move(asking);
+  std::vector<std::string> unanswered;
+  auto pages = co_await replies_of(std::move(asking), unanswered);
   const auto states = co_await std::move(asking_states);
-  std::vector<control::ListReply> pages;
-  pages.push_back(core_->hosting().list_singles(message));
+
+  pages.insert(pages.begin(), core_->hosting().list_singles(message));
   std::set<std::string> paused;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    pages.push_back(told[i].value_or({}));
     if (states[i].ok() && states[i].value().state == "paused") {
       paused.insert(nodes[i]);
     }
   }
   control::ListReply reply = merge_pages(std::move(pages), message.limit);
-  reply.unanswered = unanswered(nodes, told);
+  reply.unanswered = std::move(unanswered);
   for (control::NameRow& row : reply.names) {
     if (paused.contains(row.node)) {
       row.state = "paused";
@@ -278,12 +277,9 @@ Task<control::TypesReply> ControlActor::on(control::Types message) {
   if (message.here || !core_->knows_names()) {
     co_return reply;
   }
-  const auto nodes = node_names();
   auto asking = ask_all(control::Types{.here = true});
-  const auto told = co_await std::move(asking);
-  reply.unanswered = unanswered(nodes, told);
-  for (const auto& one : told) {
-    control::TypesReply theirs = one.value_or({});
+  auto told = co_await replies_of(std::move(asking), reply.unanswered);
+  for (control::TypesReply& theirs : told) {
     for (control::KindRow& kind : theirs.kinds) {
       const auto place = std::ranges::lower_bound(reply.kinds, kind.kind, {}, &control::KindRow::kind);
       if (place == reply.kinds.end() || place->kind != kind.kind) {
@@ -422,13 +418,9 @@ Task<control::RebalanceReply> ControlActor::on(control::Rebalance message) {
     co_return reply;
   }
   message.here = true;
-  const auto nodes = node_names();
-  auto asking = ask_all(message, plan_timeout);
-  const auto told = co_await std::move(asking);
-  reply.unanswered = unanswered(nodes, told);
-  for (const auto& one : told) {
-    const auto moves = one.value_or({}).moves;
-    reply.moves.insert(reply.moves.end(), moves.begin(), moves.end());
+  const auto told = co_await replies_of(ask_all(message, plan_timeout), reply.unanswered);
+  for (const control::RebalanceReply& theirs : told) {
+    std::ranges::copy(theirs.moves, std::back_inserter(reply.moves));
   }
   co_return reply;
 }
@@ -444,14 +436,12 @@ Task<control::LedgerReply> ControlActor::on(control::Ledger message) {
   }
   check_joined();
   const auto members = live_members(*core_);
-  const auto nodes = node_names();
   auto asking = ask_all(control::Ledger{.cluster_wide = false});
-  const auto told = co_await std::move(asking);
-  reply.unanswered = unanswered(nodes, told);
+  auto told = co_await replies_of(std::move(asking), reply.unanswered);
   for (std::size_t i = 0; i < members.size(); ++i) {
-    const bool is_told = told[i].ok() && told[i].value().nodes.size() == 1;
-    reply.nodes.push_back(is_told ? told[i].value().nodes.front()
-                                  : control::LedgerRow{.node = members[i].id.name});
+    reply.nodes.push_back(told[i].nodes.size() == 1
+                              ? told[i].nodes.front()
+                              : control::LedgerRow{.node = members[i].id.name});
   }
   co_return reply;
 }

@@ -167,17 +167,22 @@ class ControlActor final : public actors::Actor {
   }
   /// The nodes of services(). Call it before waiting for ask_all(): members change meanwhile.
   [[nodiscard]] std::vector<std::string> node_names() const;
-  template <class Results>
-  [[nodiscard]] static std::vector<std::string> unanswered(const std::vector<std::string>& nodes,
-                                                           const Results& results) {
-    std::vector<std::string> silent;
+  /// Waits for ask_all(), which was just called. A node without a reply gets an empty one.
+  template <class Reply>
+  actors::Task<std::vector<Reply>> replies_of(
+      actors::Task<std::vector<actors::AskResult<Reply>>> asking,
+      std::vector<std::string>& unanswered) const {
+    const std::vector<std::string> nodes = node_names();
+    const auto told = co_await std::move(asking);
+    std::vector<Reply> replies;
     for (std::size_t i = 0; i < nodes.size(); ++i) {
+      replies.push_back(told[i].value_or({}));
       // A node that refuses has not joined, or has nothing to tell.
-      if (!results[i].ok() && results[i].error().kind != actors::AskError::Kind::refusal) {
-        silent.push_back(nodes[i]);
+      if (!told[i].ok() && told[i].error().kind != actors::AskError::Kind::refusal) {
+        unanswered.push_back(nodes[i]);
       }
     }
-    return silent;
+    co_return replies;
   }
   /// The other node that holds a name of a pattern, and so knows whether its actor runs. Empty if
   /// this node holds it, nobody does, or the name has a record of its own.

@@ -81,20 +81,15 @@ actors::Task<control::TreeReply> ControlActor::on(control::Tree message) {
     throw actors::Refusal{"nothing was started below '" + message.name + "'",
                           base::Errc::not_found};
   }
-  std::sort(reply.names.begin(), reply.names.end(),
-            [](const auto& a, const auto& b) { return a.name < b.name; });
+  std::ranges::sort(reply.names, {}, &control::TreeRow::name);
   if (message.here) {
     co_return reply;
   }
   // Only the node of an actor knows since when it runs.
   message.here = true;
-  const auto nodes = node_names();
-  auto asking = ask_all(message);
-  const auto told = co_await std::move(asking);
-  reply.unanswered = unanswered(nodes, told);
-  for (const auto& one : told) {
-    const auto rows = one.value_or({}).names;
-    for (const control::TreeRow& row : rows) {
+  const auto told = co_await replies_of(ask_all(message), reply.unanswered);
+  for (const control::TreeReply& theirs : told) {
+    for (const control::TreeRow& row : theirs.names) {
       const auto same = std::ranges::find(reply.names, row.name, &control::TreeRow::name);
       if (row.since_ms >= 0 && same != reply.names.end()) {
         *same = row;
