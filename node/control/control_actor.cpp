@@ -512,8 +512,7 @@ Task<control::WhyReply> ControlActor::explain_with_jobs(control::Why message) {
                             actors::WorkCounters::group_of(message.name, true) == message.name &&
                             (kind == nullptr || kind->type->state == nullptr);
   if (is_surely_pool || may_get_jobs) {
-    auto adding = add_pool_jobs(self(), system().core().runs().rules(), std::move(reply), is_surely_pool);
-    reply = co_await std::move(adding);
+    co_await add_pool_jobs(self(), system().core().runs().rules(), reply, is_surely_pool);
   }
   if (is_pool(reply)) {
     add_crashes(reply, system());
@@ -522,26 +521,23 @@ Task<control::WhyReply> ControlActor::explain_with_jobs(control::Why message) {
     throw Refusal{*no_actor};
   }
   if (!no_actor && !reply.work) {
-    auto adding = add_failing_delivery(self(), std::move(reply));
-    reply = co_await std::move(adding);
+    co_await add_failing_delivery(self(), reply);
   }
   co_return reply;
 }
 
-Task<control::WhyReply> ControlActor::add_own_work(control::WhyReply reply) {
+Task<> ControlActor::add_own_work(control::WhyReply& reply) {
   const auto kind = core_->kinds().find(reply.where.kind);
-  if (reply.where.actor == 0 && kind != nullptr && kind->type->state == nullptr) {
-    co_return reply;
+  if (reply.where.actor != 0 || kind == nullptr || kind->type->state != nullptr) {
+    co_await add_pending(system(), core_->states(), reply);
   }
-  auto adding = add_pending(system(), core_->states(), std::move(reply));
-  co_return co_await std::move(adding);
 }
 
 Task<Stashed> ControlActor::on(const CountStashed& message) {
   return count_stashed(system(), core_->crews().actor_of(message.pool));
 }
 
-Task<control::WhyReply> ControlActor::add_stash(control::WhyReply reply) {
+Task<> ControlActor::add_stash(control::WhyReply& reply) {
   // The asker waits for figures_timeout, and a silent node must not use that up.
   constexpr base::Duration crews_timeout = std::chrono::milliseconds{300};
   const bool has_crews = reply.type == "Pool" && !reply.where.kind.empty();
@@ -557,7 +553,6 @@ Task<control::WhyReply> ControlActor::add_stash(control::WhyReply reply) {
     sum = co_await std::move(counting);
   }
   conclude_from_stash(reply, sum);
-  co_return reply;
 }
 
 Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
@@ -570,8 +565,8 @@ Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
   }
   auto stopped = explain_ban(*core_, message.name);
   if (stopped = stopped ? stopped : explain_rest(*core_, message.name); stopped) {
-    auto completed = add_own_work(std::move(*stopped));
-    co_return co_await std::move(completed);
+    co_await add_own_work(*stopped);
+    co_return std::move(*stopped);
   }
   const bool is_passed_on = message.where.actor != 0;
   if (!is_passed_on && message.name != control::actor_name && core_->knows_names() &&
@@ -588,16 +583,13 @@ Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
   const std::string holder = message.where.node;
   const bool is_known_here = message.where.actor == 0 && other_holder(message.name).empty();
   if (is_passed_on || is_known_here || holder == system().node().name) {
-    auto explained = add_workers(explain(*core_, message.where));
-    control::WhyReply reply = co_await std::move(explained);
-    auto counted = add_pool_messages(system(), std::move(reply));
-    reply = co_await std::move(counted);
-    auto with_work = add_own_work(std::move(reply));
-    reply = co_await std::move(with_work);
-    auto with_stash = add_stash(std::move(reply));
-    reply = co_await std::move(with_stash);
-    auto completed = add_handlers(*core_, std::move(reply));
-    co_return co_await std::move(completed);
+    control::WhyReply reply = explain(*core_, message.where);
+    co_await add_workers(reply);
+    co_await add_pool_messages(system(), reply);
+    co_await add_own_work(reply);
+    co_await add_stash(reply);
+    co_await add_handlers(*core_, reply);
+    co_return reply;
   }
   if (message.where.actor == 0) {
     message.where = {};  // the holder looks itself

@@ -143,8 +143,8 @@ class ControlActor final : public actors::Actor {
   /// The same as explain_one(), with the jobs of a pool. Also for a name that only jobs know.
   actors::Task<control::WhyReply> explain_with_jobs(control::Why message);
   /// Adds the deliveries and reminders of the explained name, if it can have any.
-  actors::Task<control::WhyReply> add_own_work(control::WhyReply reply);
-  actors::Task<control::WhyReply> add_stash(control::WhyReply reply);
+  actors::Task<> add_own_work(control::WhyReply& reply);
+  actors::Task<> add_stash(control::WhyReply& reply);
   /// Waits until the actor of a started name runs. Returns why it does not by `end`, or no text.
   actors::Task<std::string> await_start(std::string name, base::TimePoint end);
   /// Answers a Why without its chain.
@@ -153,7 +153,7 @@ class ControlActor final : public actors::Actor {
   actors::Task<std::optional<control::WhyReply>> find_end(std::string name);
   [[nodiscard]] actors::ActorRef<ControlActor> peer(const std::string& node) const;
   /// Adds what explain() does not see: how many workers serve a pool of clients on this node.
-  actors::Task<control::WhyReply> add_workers(control::WhyReply reply);
+  actors::Task<> add_workers(control::WhyReply& reply);
   /// This service on all living members, also here.
   [[nodiscard]] std::vector<actors::ActorRef<ControlActor>> services() const;
   /// Asks all of them. The results are in the same order.

@@ -86,10 +86,10 @@ void add_crashes(control::WhyReply& reply, actors::ActorSystem& system) {
   }
 }
 
-actors::Task<control::WhyReply> add_handlers(NodeCore& core, control::WhyReply reply) {
+actors::Task<> add_handlers(NodeCore& core, control::WhyReply& reply) {
   actors::ActorSystem& system = core.system();
   if (!has_own_handlers(reply) || reply.type.empty()) {
-    co_return reply;
+    co_return;
   }
   // An actor that keeps its thread, or may not act, gets no turn.
   if (reply.held_ms < 0 && reply.own_thread_ms < 0 && reply.state != "paused") {
@@ -103,14 +103,12 @@ actors::Task<control::WhyReply> add_handlers(NodeCore& core, control::WhyReply r
     conclude_from_handlers(reply, view.value_or(actors::Activation::Backlog{}));
   }
   add_crashes(reply, system);
-  co_return reply;
 }
 
-actors::Task<control::WhyReply> add_failing_delivery(actors::AnyRef service,
-                                                     control::WhyReply reply) {
+actors::Task<> add_failing_delivery(actors::AnyRef service, control::WhyReply& reply) {
   // The list would wait for the store, whose silence is the cause of these two.
   if (!has_own_handlers(reply) || reply.state == "paused" || reply.state == "unsaved") {
-    co_return reply;
+    co_return;
   }
   control::ListWork request{
       .limit = 1, .wait_ms = deliveries_store_wait_ms, .sleeping_max = sleeping_senders_read_max};
@@ -131,7 +129,6 @@ actors::Task<control::WhyReply> add_failing_delivery(actors::AnyRef service,
         tells_only_of_mailbox(reply) ? text + "; " + reply.verdict : reply.verdict + "; " + text;
     reply.state = tells_only_of_mailbox(reply) ? "failing" : reply.state;
   }
-  co_return reply;
 }
 
 }  // namespace troupe::node

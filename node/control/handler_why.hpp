@@ -15,10 +15,9 @@ void add_crashes(control::WhyReply& reply, actors::ActorSystem& system);
 // These do not change the reply about a pool or a service of the node.
 
 /// Adds the open handlers and the recent crashes of an actor of this node.
-[[nodiscard]] actors::Task<control::WhyReply> add_handlers(NodeCore& core, control::WhyReply reply);
+[[nodiscard]] actors::Task<> add_handlers(NodeCore& core, control::WhyReply& reply);
 /// Adds a delivery that fails at the actor. Only its sender knows of it between the attempts, so
 /// `service`, this node's control service, asks all nodes.
-[[nodiscard]] actors::Task<control::WhyReply> add_failing_delivery(actors::AnyRef service,
-                                                                   control::WhyReply reply);
+[[nodiscard]] actors::Task<> add_failing_delivery(actors::AnyRef service, control::WhyReply& reply);
 
 }  // namespace troupe::node

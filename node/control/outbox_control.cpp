@@ -163,13 +163,12 @@ void read_pending(base::StateStore& store, const std::string& name, base::WallTi
   }
 }
 
-actors::Task<control::WhyReply> add_pending(actors::ActorSystem& system,
-                                            base::Result<base::StateStore*> store,
-                                            control::WhyReply reply) {
+actors::Task<> add_pending(actors::ActorSystem& system, base::Result<base::StateStore*> store,
+                           control::WhyReply& reply) {
   const base::ActorId actor{reply.where.actor};
   const bool is_awake = has_outbox(system, actor);
   if (!is_awake && (actor || (store.ok() && *store == nullptr))) {
-    co_return reply;
+    co_return;
   }
   const base::WallTime now = system.clock().wall_now();
   const base::TimePoint began = system.clock().now();
@@ -208,7 +207,6 @@ actors::Task<control::WhyReply> add_pending(actors::ActorSystem& system,
     detail::note_unknown(reply, "its deliveries and reminders are unknown: " +
                                     (outbox ? outbox->error().context : "the store is slow"));
   }
-  co_return reply;
 }
 
 void recall_delivery(actors::ActorSystem& system, base::ActorId sender,

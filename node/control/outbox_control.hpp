@@ -9,9 +9,9 @@ namespace troupe::node {
 
 /// Adds them to the explanation of an actor of this node, or of one that sleeps. They are unknown
 /// if neither the actor nor the store answers soon. The store may be null.
-[[nodiscard]] actors::Task<control::WhyReply> add_pending(actors::ActorSystem& system,
-                                                          base::Result<base::StateStore*> store,
-                                                          control::WhyReply reply);
+[[nodiscard]] actors::Task<> add_pending(actors::ActorSystem& system,
+                                         base::Result<base::StateStore*> store,
+                                         control::WhyReply& reply);
 
 /// Calls `done` once, on a thread of the store.
 void read_pending(base::StateStore& store, const std::string& name, base::WallTime now,

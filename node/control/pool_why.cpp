@@ -166,10 +166,9 @@ void detail::conclude_pool(control::WhyReply& reply) {
   }
 }
 
-actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
-                                                  control::WhyReply reply) {
+actors::Task<> add_pool_messages(actors::ActorSystem& system, control::WhyReply& reply) {
   if (reply.type != "Pool") {
-    co_return reply;
+    co_return;
   }
   const actors::Channel<actors::AnyPool::Load> told{1};
   (void)system.call(system.ref_of({reply.where.actor}), [told] {
@@ -182,7 +181,7 @@ actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
     reply.work = control::ReceiverLoad{.workers = view->workers, .busy_workers = view->busy};
   }
   if (reply.state != "idle") {
-    co_return reply;
+    co_return;
   }
   reply.jobs_behind_keys = view ? view->jobs_behind_keys : 0;
   if (!view) {
@@ -195,12 +194,10 @@ actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
     reply.verdict =
         fmt::format("messages that its workers have or that wait for one: {}", messages);
   }
-  co_return reply;
 }
 
-actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
-                                              const actors::PoolRules& rules,
-                                              control::WhyReply reply, bool is_surely_pool) {
+actors::Task<> add_pool_jobs(actors::AnyRef service, const actors::PoolRules& rules,
+                             control::WhyReply& reply, bool is_surely_pool) {
   const actors::ActorRef<PoolQuestions> control{service};
   const std::string name = reply.where.name;
   const control::WorkLoad counts{.receiver = name};
@@ -229,7 +226,7 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
   if (!is_surely_pool &&
       !(work && work->is_pool &&
         (open_jobs(*work) + work->scheduled + work->blocked + work->failed > 0 || work->rule))) {
-    co_return reply;
+    co_return;
   }
   if (!work || !runs.ok()) {
     unknown.emplace_back("the nodes have not told its jobs in time");
@@ -274,7 +271,6 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
     conclude_deadlock(reply, *runs);
   }
   reply.running_jobs.resize(std::min(reply.running_jobs.size(), running_jobs_shown));
-  co_return reply;
 }
 
 }  // namespace troupe::node

@@ -14,15 +14,13 @@ namespace troupe::node {
 [[nodiscard]] bool is_pool(const control::WhyReply& reply);
 
 /// For a pool of this node: adds the messages that it has given to workers, such as asks.
-[[nodiscard]] actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
-                                                                control::WhyReply reply);
+[[nodiscard]] actors::Task<> add_pool_messages(actors::ActorSystem& system,
+                                               control::WhyReply& reply);
 
 /// Adds the jobs for the name from the whole cluster. Unless `is_surely_pool`, the reply stays as
 /// it is if no job is known. `service` is the control service of this node.
-[[nodiscard]] actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
-                                                            const actors::PoolRules& rules,
-                                                            control::WhyReply reply,
-                                                            bool is_surely_pool);
+[[nodiscard]] actors::Task<> add_pool_jobs(actors::AnyRef service, const actors::PoolRules& rules,
+                                           control::WhyReply& reply, bool is_surely_pool);
 
 namespace detail {
 

@@ -172,9 +172,9 @@ actors::Task<bool> ControlActor::on(AwaitRules message) {
   co_return core_->hosting().rules().revision() >= message.revision;
 }
 
-actors::Task<control::WhyReply> ControlActor::add_workers(control::WhyReply reply) {
+actors::Task<> ControlActor::add_workers(control::WhyReply& reply) {
   if (reply.where.kind != client_pool_kind || reply.type.empty()) {
-    co_return reply;
+    co_return;
   }
   const actors::Channel<actors::AnyPool::Load> told{1};
   // If the actor ends first, the function is only destroyed, which closes the channel.
@@ -189,7 +189,6 @@ actors::Task<control::WhyReply> ControlActor::add_workers(control::WhyReply repl
     detail::conclude(reply, *counts);
     reply.verdict += counts->obstacle.empty() ? "" : "; " + counts->obstacle;
   }
-  co_return reply;
 }
 
 }  // namespace troupe::node
