@@ -429,15 +429,13 @@ Task<control::LedgerReply> ControlActor::on(control::Ledger message) {
   control::LedgerReply reply;
   if (!message.cluster_wide) {
     // The node that has asked waits for figures_timeout.
-    auto auditing = audited_ledger(core_, &system(), figures_timeout / 4);
-    control::LedgerRow row = co_await std::move(auditing);
-    reply.nodes.push_back(std::move(row));
+    reply.nodes.push_back(co_await audited_ledger(core_, &system(), figures_timeout / 4));
     co_return reply;
   }
   check_joined();
   const auto members = live_members(*core_);
   auto asking = ask_all(control::Ledger{.cluster_wide = false});
-  auto told = co_await replies_of(std::move(asking), reply.unanswered);
+  const auto told = co_await replies_of(std::move(asking), reply.unanswered);
   for (std::size_t i = 0; i < members.size(); ++i) {
     reply.nodes.push_back(told[i].nodes.size() == 1
                               ? told[i].nodes.front()
@@ -494,8 +492,7 @@ Task<control::WhyReply> ControlActor::explain_with_jobs(control::Why message) {
   control::WhyReply reply;
   std::optional<Refusal> no_actor;
   try {
-    auto explaining = explain_one(message);
-    reply = co_await std::move(explaining);
+    reply = co_await explain_one(message);
   } catch (const Refusal& refusal) {
     if (refusal.error().code != Errc::not_found) {
       throw;
@@ -571,8 +568,7 @@ Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
   const bool is_passed_on = message.where.actor != 0;
   if (!is_passed_on && message.name != control::actor_name && core_->knows_names() &&
       core_->hosting().status(message.name).state == NameStatus::State::unknown) {
-    auto asking = find_end(message.name);
-    auto end = co_await std::move(asking);
+    auto end = co_await find_end(message.name);
     if (end) {
       co_return std::move(*end);
     }
@@ -594,8 +590,7 @@ Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
   if (message.where.actor == 0) {
     message.where = {};  // the holder looks itself
   }
-  auto asked = peer(holder).ask(message, figures_timeout);
-  auto told = co_await std::move(asked);
+  auto told = co_await peer(holder).ask(message, figures_timeout);
   if (told.ok()) {
     co_return std::move(told).value();
   }
@@ -683,8 +678,7 @@ actors::Task<> ControlActor::on(LimitedRequest request, actors::ReplyTo<void> re
   bool is_own = core_->router().clients().stream_grants().allows(request.key, *read);
   if (!is_own && read->reader == 0) {
     const HasStreamGrant question{request.key, read->stream};
-    auto asking = ask_all(question, scan_answer_time);
-    const auto answers = co_await std::move(asking);
+    const auto answers = co_await ask_all(question, scan_answer_time);
     is_own = std::ranges::any_of(answers, [](const auto& has) { return has.value_or(false); });
   }
   if (is_own) {

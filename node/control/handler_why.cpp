@@ -116,8 +116,7 @@ actors::Task<> add_failing_delivery(actors::AnyRef service, control::WhyReply& r
   request.filter.receiver = reply.where.name;
   request.filter.failing = true;
   const actors::ActorRef<actors::Protocol<control::ListWork>> lister{service};
-  auto asking = lister.ask(request, deliveries_wait_max);
-  const auto page = co_await std::move(asking);
+  const auto page = co_await lister.ask(request, deliveries_wait_max);
   // A filter takes a key that ends in * for a pattern.
   if (page.ok() && !page->rows.empty() && page->rows.front().receiver == reply.where.name) {
     const control::WorkRow& row = page->rows.front();

@@ -214,8 +214,7 @@ actors::Task<> add_pool_jobs(actors::AnyRef service, const actors::PoolRules& ru
     control::ListWork request{.limit = 1, .with_totals = true, .wait_ms = pool_store_wait_ms};
     request.filter.kind = "job";
     request.filter.receiver = name;
-    auto asking = control.ask(request, pool_figures_time);
-    const auto page = co_await std::move(asking);
+    const auto page = co_await control.ask(request, pool_figures_time);
     if (page.ok()) {
       work = load_of(*page, name);
       work->rule = rule_of(rules, name);

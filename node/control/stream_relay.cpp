@@ -51,8 +51,7 @@ class StreamRelay final : public actors::Actor {
       co_return;
     }
     if (reader_ == nullptr) {
-      auto opening = open();
-      co_await std::move(opening);
+      co_await open();
     }
     while (!is_over_ && items_.size() < items_max && bytes_ < bytes_max) {
       auto next = co_await reader_->next();

@@ -121,8 +121,7 @@ actors::Task<> ControlActor::on(control::Start message,
     }
     co_return;
   }
-  auto waiting = await_start(message.name, end);
-  const std::string why = co_await std::move(waiting);
+  const std::string why = co_await await_start(message.name, end);
   if (why.empty()) {
     reply.send({message.name});
   } else {

@@ -79,8 +79,7 @@ actors::Task<control::TopReply> WatchActor::on(control::Top request) {
     }
     parts.push_back(watch_.load(queues_));
   } else {
-    auto asking = ask_nodes(request, unanswered);
-    parts = co_await std::move(asking);
+    parts = co_await ask_nodes(request, unanswered);
   }
   control::TopReply reply = merge_top(parts, request);
   reply.unanswered = std::move(unanswered);
@@ -116,14 +115,12 @@ actors::Task<control::EventsReply> WatchActor::on(control::Events request) {
   const base::TimePoint until =
       now() + std::chrono::milliseconds{std::min(request.wait_ms, control::wait_ms_max)};
   for (;;) {
-    auto collecting = collect_events(request);
-    control::EventsReply reply = co_await std::move(collecting);
+    control::EventsReply reply = co_await collect_events(request);
     if (!reply.events.empty() || now() >= until) {
       co_return reply;
     }
     request.after = reply.next;
-    const base::Duration pause = std::min(events_interval, until - now());
-    co_await delay(pause);
+    co_await delay(std::min(events_interval, until - now()));
   }
 }
 
@@ -132,9 +129,7 @@ actors::Task<control::HistoryReply> WatchActor::on(control::History request) {
     co_return watch_.history();
   }
   std::vector<std::string> unanswered;
-  auto asking = ask_nodes(request, unanswered);
-  const auto parts = co_await std::move(asking);
-  control::HistoryReply reply = merge_history(parts);
+  control::HistoryReply reply = merge_history(co_await ask_nodes(request, unanswered));
   reply.unanswered = std::move(unanswered);
   co_return reply;
 }
@@ -148,8 +143,7 @@ actors::Task<control::SpansReply> WatchActor::on(control::Spans request) {
     co_return watch_.spans(*trace);
   }
   control::SpansReply reply;
-  auto asking = ask_nodes(request, reply.unanswered);
-  auto parts = co_await std::move(asking);
+  auto parts = co_await ask_nodes(request, reply.unanswered);
   for (control::SpansReply& part : parts) {
     std::ranges::move(part.spans, std::back_inserter(reply.spans));
     reply.has_more = reply.has_more || part.has_more;
@@ -200,8 +194,7 @@ actors::Task<control::WorkLoadReply> WatchActor::count_marked_jobs(
 
 actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
   if (request.here) {
-    auto counting_workers = watch_.count_workers();
-    const auto workers = co_await std::move(counting_workers);
+    const auto workers = co_await watch_.count_workers();
     control::WorkLoadReply own = own_work_load(system(), workers, request.receiver);
     // A sender that another node has handed over is in no count until it starts here.
     if (watch_.is_paused()) {
@@ -210,19 +203,16 @@ actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
     }
     co_return own;
   }
-  auto counting = count_awake_work(request.receiver);
-  control::WorkLoadReply awake = co_await std::move(counting);
+  control::WorkLoadReply awake = co_await count_awake_work(request.receiver);
   control::WorkLoadReply marked;
   const base::TimePoint until = now() + fresh_sum_wait_max / 2;
   // A sender that falls asleep between the two counts is in both, and one that wakes is in neither.
   for (int round = 0; round < work_load_rounds_max && watch_.counter(); ++round) {
-    auto summing = count_marked_jobs(awake.unanswered);
-    marked = co_await std::move(summing);
+    marked = co_await count_marked_jobs(awake.unanswered);
     if (!awake.unanswered.empty() || now() >= until) {
       break;
     }
-    auto checking = count_awake_work(request.receiver);
-    control::WorkLoadReply again = co_await std::move(checking);
+    control::WorkLoadReply again = co_await count_awake_work(request.receiver);
     std::swap(awake, again);
     if (open_jobs(awake) == open_jobs(again)) {
       break;
@@ -231,9 +221,7 @@ actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
   control::WorkLoadReply whole = whole_work_load(system(), awake, marked, request.receiver);
   if (request.with_health) {
     const control::RunningJobs question{request.receiver, running_jobs_judged};
-    auto asking = on(question);
-    control::RunningJobsReply runs = co_await std::move(asking);
-    judge_health(whole, std::move(runs));
+    judge_health(whole, co_await on(question));
   }
   co_return whole;
 }
@@ -246,8 +234,7 @@ actors::Task<control::RunningJobsReply> WatchActor::on(control::RunningJobs requ
   if (request.here) {
     parts.push_back(own_running_jobs(system(), request.receiver));
   } else {
-    auto asking = ask_nodes(request, unanswered);
-    parts = co_await std::move(asking);
+    parts = co_await ask_nodes(request, unanswered);
   }
   control::RunningJobsReply reply = merge_running_jobs(std::move(parts), request.limit);
   reply.unanswered = std::move(unanswered);
@@ -258,8 +245,7 @@ actors::Task<std::string> WatchActor::on(NameMessage request) {
   std::string name = watch_.topic_clients().name_of(request.type);
   if (name.empty() && !request.here) {
     std::vector<std::string> unanswered;
-    auto asking = ask_nodes(request, unanswered);
-    const auto names = co_await std::move(asking);
+    const auto names = co_await ask_nodes(request, unanswered);
     name = names.empty() ? "" : std::ranges::max(names);
   }
   co_return name;
