@@ -10,7 +10,6 @@ troupe_module(node
     child/worker_loop.hpp child/worker_numbers.hpp
     config/config.hpp config/config_sources.hpp config/pool_settings.hpp
     control/conditions.hpp control/control_actor.hpp control/outbox_control.hpp control/overload.hpp
-    control/named_values.hpp
     control/handler_why.hpp control/pool_why.hpp control/pool_workers.hpp control/stash_why.hpp control/why.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/crews.hpp
     hosting/enum_registry.hpp hosting/hosting_parts.hpp
@@ -64,7 +63,7 @@ troupe_module(node
     config/pool_settings.cpp
     control/conditions.cpp control/control_actor.cpp control/health.cpp control/outbox_control.cpp
     control/handler_why.cpp
-    control/overload.cpp control/named_values.cpp control/pool_why.cpp control/pool_workers.cpp control/stash_why.cpp
+    control/overload.cpp control/pool_why.cpp control/pool_workers.cpp control/stash_why.cpp
     control/state_control.cpp control/stream_relay.cpp control/tree_control.cpp control/why.cpp
     control/lost_nodes.cpp control/work.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/crews.cpp

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "actors/actor_system.hpp"
@@ -10,9 +11,9 @@
 #include "actors/observe/work_counters.hpp"
 #include "actors/system/observer.hpp"
 #include "base/text/suggest.hpp"
+#include "base/wire/enum_names.hpp"
 #include "node/control/handler_why.hpp"
 #include "node/control/ledger_audit.hpp"
-#include "node/control/named_values.hpp"
 #include "node/control/outbox_control.hpp"
 #include "node/control/pool_why.hpp"
 #include "node/control/state_control.hpp"
@@ -126,6 +127,34 @@ T value_or_refuse(base::Result<T> result) {
     refuse(result.error().code, result.error().context);
   }
   return std::move(result).value();
+}
+
+/// A script knows no schema for a topic. So this turns the names of its enumerators into numbers,
+/// as far as the node hosts these types. Fails for an unknown name, and for an ambiguous one.
+base::Result<base::Bytes> published_body(const Kinds& kinds, const control::Publish& request) {
+  std::optional<base::Result<base::Bytes>> body;
+  bool is_ambiguous = false;
+  for (const auto& kind : kinds.all()) {
+    const control::KindRow& row = kind->description;
+    if (std::ranges::count(row.messages, request.message, &control::MessageRow::name) == 0) {
+      continue;
+    }
+    auto own = base::with_enum_numbers(row.structs, request.message, request.body);
+    if (own.ok() && *own == request.body) {
+      return own;  // it has no names, or this class takes them as texts
+    }
+    if (!body || !body->ok()) {
+      body = std::move(own);
+    } else {
+      is_ambiguous = is_ambiguous || (own.ok() && *own != **body);
+    }
+  }
+  if (is_ambiguous) {
+    return base::Error{base::Errc::invalid_argument,
+                       "several messages are named " + request.message +
+                           ", and their enumerators have different numbers: give the number"};
+  }
+  return body.value_or(request.body);
 }
 
 std::function<void()> confirmation(actors::ReplyTo<bool> reply) {

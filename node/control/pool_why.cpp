@@ -145,22 +145,16 @@ void detail::conclude_pool(control::WhyReply& reply) {
   if (open_jobs(work) > 0) {
     conclude_from_jobs(reply, work);
   }
+  const auto add_count = [&reply](const char* jobs, std::uint64_t count) {
+    reply.verdict += count > 0 ? fmt::format("; {}: {}", jobs, count) : "";
+  };
   // The offer of a cancelled job stays until its key is free.
-  if (const auto held = std::min(reply.jobs_behind_keys, work.waiting + work.failing); held > 0) {
-    reply.verdict += fmt::format("; jobs that wait for their routing key: {}", held);
-  }
-  if (work.paused > 0) {
-    reply.verdict += fmt::format("; jobs of paused batches: {}", work.paused);
-  }
-  if (work.scheduled > 0) {
-    reply.verdict += fmt::format("; scheduled jobs: {}", work.scheduled);
-  }
-  if (work.blocked > 0) {
-    reply.verdict += fmt::format("; blocked jobs: {}", work.blocked);
-  }
-  if (work.failed > 0) {
-    reply.verdict += fmt::format("; jobs that have failed for good: {}", work.failed);
-  }
+  add_count("jobs that wait for their routing key",
+            std::min(reply.jobs_behind_keys, work.waiting + work.failing));
+  add_count("jobs of paused batches", work.paused);
+  add_count("scheduled jobs", work.scheduled);
+  add_count("blocked jobs", work.blocked);
+  add_count("jobs that have failed for good", work.failed);
   if (work.rule) {
     conclude_from_rule(reply, *work.rule);
   }

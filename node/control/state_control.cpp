@@ -9,8 +9,10 @@
 
 #include "actors/state/actor_state.hpp"
 #include "actors/state/map_entries.hpp"
+#include "actors/state/state_fields.hpp"
 #include "actors/state/unknown_fields.hpp"
 #include "actors/state/work_entries.hpp"
+#include "base/wire/enum_names.hpp"
 #include "node/check/state_trial.hpp"
 #include "node/control/outbox_control.hpp"
 #include "node/node_core.hpp"
@@ -94,8 +96,9 @@ std::optional<std::multiset<std::string_view>> field_names(base::ByteView fields
 /// it.
 class StateReading : public std::enable_shared_from_this<StateReading> {
  public:
-  StateReading(NodeCore& core, std::string name, StateAnswer<control::StateReply> done)
-      : core_(core), name_(std::move(name)), done_(std::move(done)) {}
+  StateReading(NodeCore& core, std::string name, control::PendingWork pending,
+               StateAnswer<control::StateReply> done)
+      : core_(core), name_(std::move(name)), pending_(std::move(pending)), done_(std::move(done)) {}
 
   void read_from(std::string key);
 
@@ -114,6 +117,7 @@ class StateReading : public std::enable_shared_from_this<StateReading> {
 
   NodeCore& core_;
   const std::string name_;
+  const control::PendingWork pending_;
   const StateAnswer<control::StateReply> done_;
   std::map<std::string, Map> maps_;
   std::size_t bytes_ = 0;
@@ -170,12 +174,12 @@ control::StateReply StateReading::reply_with(const base::Bytes& fields) {
   const auto names = field_names(fields);
   base::WireReader in{fields, nullptr, any_state};
   if (std::uint32_t count = 0; !names || !in.enter_map(count)) {
-    return {fields};
+    return {.fields = fields, .pending = pending_};
   }
   for (const std::string_view name : *names) {
     maps_.erase(std::string{name});  // the actor takes the field in place of the entries
   }
-  control::StateReply reply;
+  control::StateReply reply{.pending = pending_};
   base::WireWriter out;
   out.map(names->size() + maps_.size());
   out.raw(base::ByteView{fields}.last(in.remaining_bytes()));
@@ -224,22 +228,17 @@ void read_stored_state(NodeCore& core, const std::string& name,
     done(store.error());
     return;
   }
-  const auto read_fields = [&core, name, done](const control::PendingWork& pending) {
-    std::make_shared<StateReading>(core, name, [done, pending](Result<control::StateReply> reply) {
-      if (reply) {
-        reply->pending = pending;
-      }
-      done(std::move(reply));
-    })->read_from({});
+  const auto read_fields = [&core, &loop = core.loop(), name,
+                            done = std::move(done)](const auto& pending) {
+    if (pending) {
+      loop.post([reading = std::make_shared<StateReading>(core, name, *pending, done)] {
+        reading->read_from({});
+      });
+    } else {
+      done(pending.error());
+    }
   };
-  read_pending(**store, name, core.clock().wall_now(),
-               [&loop = core.loop(), read_fields, done = std::move(done)](const auto& pending) {
-                 if (pending) {
-                   loop.post([read_fields, pending] { read_fields(*pending); });
-                 } else {
-                   done(pending.error());
-                 }
-               });
+  read_pending(**store, name, core.clock().wall_now(), read_fields);
 }
 
 Result<void> check_new_state(const control::SetState& request) {
@@ -267,6 +266,15 @@ std::string other_host(NodeCore& core, const std::string& name) {
     }
   }
   return {};
+}
+
+Result<base::Bytes> state_with_numbers(const Kinds& kinds, const control::SetState& request) {
+  const auto kind = kinds.host_of(request.name);
+  if (kind == nullptr || kind->type->state == nullptr) {
+    return request.fields;
+  }
+  return base::with_enum_numbers(base::structs_of(kind->type->state->describe), "state",
+                                 request.fields);
 }
 
 Result<void> try_new_state(const Kinds& kinds, const std::string& name, const base::Bytes& fields) {
