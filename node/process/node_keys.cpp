@@ -148,9 +148,6 @@ transport::Keys NodeKeys::read_usable_keys(std::vector<std::string>& problems) {
 
 void NodeKeys::look(transport::Transport& transport, actors::Timers& timers,
                     const base::Clock& clock) {
-  if (!cluster_) {
-    return;
-  }
   std::vector<std::string> problems;
   transport::Keys keys = read_usable_keys(problems);
   const std::string problem =

@@ -14,6 +14,7 @@
 
 #include "base/cgroup.hpp"
 #include "base/text/classic_locale.hpp"
+#include "node/child/descriptor.hpp"
 #include "node/process/heap.hpp"
 
 namespace troupe::node {
@@ -66,13 +67,6 @@ class ProcessMeter final : public MemoryMeter {
         is_default_(is_default),
         clock_(clock),
         file_(::open("/proc/self/status", O_RDONLY | O_CLOEXEC)) {}
-  ~ProcessMeter() override {
-    if (file_ >= 0) {
-      ::close(file_);
-    }
-  }
-  ProcessMeter(const ProcessMeter&) = delete;
-  ProcessMeter& operator=(const ProcessMeter&) = delete;
 
   [[nodiscard]] std::uint64_t bound() const override { return bound_; }
   [[nodiscard]] std::uint64_t limit() const override { return is_default_ ? bound_ / 4 * 5 : 0; }
@@ -108,7 +102,7 @@ class ProcessMeter final : public MemoryMeter {
     std::array<char, 4'096> part{};
     for (;;) {
       const ssize_t size =
-          ::pread(file_, part.data(), part.size(), static_cast<off_t>(status.size()));
+          ::pread(file_.number(), part.data(), part.size(), static_cast<off_t>(status.size()));
       if (size <= 0) {
         return status;
       }
@@ -163,7 +157,7 @@ class ProcessMeter final : public MemoryMeter {
   const std::uint64_t bound_;
   const bool is_default_;
   const base::Clock& clock_;
-  const int file_;
+  const Descriptor file_;
   FreeHeap free_heap_;
   std::uint64_t size_ = 0;
   std::uint64_t counted_size_ = 0;

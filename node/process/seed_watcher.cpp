@@ -27,16 +27,6 @@ bool needs_lookup(const std::string& seed) {
   return seed.starts_with(dns_scheme) || seed.starts_with(file_scheme);
 }
 
-struct HostAndPort {
-  std::string host;
-  std::string port;
-};
-
-HostAndPort split_dns(const std::string& seed) {
-  const std::size_t colon = seed.rfind(':');
-  return {seed.substr(dns_scheme.size(), colon - dns_scheme.size()), seed.substr(colon + 1)};
-}
-
 base::Result<Addresses> addresses_in_line(std::string line) {
   std::ranges::replace(line, '\t', ' ');
   Addresses addresses = detail::full_seeds(line);
@@ -145,7 +135,8 @@ void SeedWatcher::look() {
     if (seeds_[i].starts_with(file_scheme)) {
       learn(i, read_file(seeds_[i].substr(file_scheme.size())));
     } else if (seeds_[i].starts_with(dns_scheme) && begin_to_ask(i)) {
-      resolver_.ask(i, split_dns(seeds_[i]).host);
+      const std::string address = seeds_[i].substr(dns_scheme.size());
+      resolver_.ask(i, address.substr(0, address.rfind(':')));
     }
   }
   publish();
@@ -161,8 +152,9 @@ bool SeedWatcher::begin_to_ask(std::size_t seed) {
 void SeedWatcher::take_answers() {
   for (auto& answer : resolver_.take_answers()) {
     if (answer.addresses.ok()) {
+      const std::string& seed = seeds_[answer.request];
       for (std::string& address : *answer.addresses) {
-        address = "tcp://" + address + ":" + split_dns(seeds_[answer.request]).port;
+        address = "tcp://" + address + seed.substr(seed.rfind(':'));
       }
     }
     learn(answer.request, std::move(answer.addresses));

@@ -2,7 +2,6 @@
 
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include <cerrno>
 #include <cstddef>
@@ -17,12 +16,6 @@ WitnessLink::WitnessLink(std::string socket)
     : socket_(std::move(socket)),
       descriptor_(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {}
 
-WitnessLink::~WitnessLink() {
-  if (descriptor_ >= 0) {
-    ::close(descriptor_);
-  }
-}
-
 void WitnessLink::tell(const control::WitnessNote& note) {
   if (note == told_) {
     return;
@@ -30,7 +23,7 @@ void WitnessLink::tell(const control::WitnessNote& note) {
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   const std::size_t letters = socket_.copy(&address.sun_path[1], sizeof address.sun_path - 1);
   const base::Bytes bytes = base::to_wire_by_name(note);
-  if (::sendto(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL,
+  if (::sendto(descriptor_.number(), bytes.data(), bytes.size(), MSG_NOSIGNAL,
                reinterpret_cast<const sockaddr*>(&address),
                static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + letters)) >= 0) {
     told_ = note;

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "node/child/descriptor.hpp"
 #include "protocol/witness_protocol.hpp"
 
 namespace troupe::node {
@@ -13,16 +14,13 @@ class WitnessLink {
  public:
   /// `socket` is the value of control::witness_variable.
   explicit WitnessLink(std::string socket);
-  ~WitnessLink();
-  WitnessLink(const WitnessLink&) = delete;
-  WitnessLink& operator=(const WitnessLink&) = delete;
 
   /// Sends nothing if the witness has this note already.
   void tell(const control::WitnessNote& note);
 
  private:
   const std::string socket_;
-  const int descriptor_;
+  const Descriptor descriptor_;
   control::WitnessNote told_;
   bool has_warned_ = false;
 };
