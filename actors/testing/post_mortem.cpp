@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
+#include "actors/scheduler/thread_guard.hpp"
 #include "actors/testing/failure.hpp"
 #include "base/mutex.hpp"
 
@@ -20,7 +20,6 @@ namespace troupe::testing::detail {
 namespace {
 
 constexpr std::array fatal_signals{SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
-constexpr std::size_t signal_stack_bytes = std::size_t{256} << 10U;
 /// An explanation needs the heap, whose lock the crashed code may hold.
 constexpr unsigned explanation_seconds_max = 10;
 
@@ -37,32 +36,6 @@ void write_all(std::string_view text) {
   }
 }
 
-/// Without it, no handler runs after a stack overflow.
-class SignalStack {
- public:
-  SignalStack() {
-    stack_t present{};
-    if (::sigaltstack(nullptr, &present) == 0 && present.ss_size == 0) {
-      bytes_.resize(signal_stack_bytes);
-      const stack_t own{.ss_sp = bytes_.data(), .ss_flags = 0, .ss_size = bytes_.size()};
-      (void)::sigaltstack(&own, nullptr);
-    }
-  }
-  ~SignalStack() {
-    stack_t present{};
-    if (!bytes_.empty() && ::sigaltstack(nullptr, &present) == 0 &&
-        present.ss_sp == bytes_.data()) {
-      const stack_t none{.ss_sp = nullptr, .ss_flags = SS_DISABLE, .ss_size = 0};
-      (void)::sigaltstack(&none, nullptr);
-    }
-  }
-  SignalStack(const SignalStack&) = delete;
-  SignalStack& operator=(const SignalStack&) = delete;
-
- private:
-  std::vector<std::byte> bytes_;
-};
-
 }  // namespace
 
 PostMortem::PostMortem(std::uint64_t seed, Explain explain)
@@ -71,7 +44,7 @@ PostMortem::PostMortem(std::uint64_t seed, Explain explain)
       explain_(std::move(explain)),
       exceptions_(std::uncaught_exceptions()),
       has_failed_before_(test_has_failed()) {
-  static thread_local const SignalStack stack;
+  actors::guard_this_thread();  // or no handler would run after a stack overflow
   innermost = this;
   count_users(1);
 }

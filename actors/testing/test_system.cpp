@@ -171,7 +171,8 @@ void TestSystem::check_books() const {
   }
 }
 
-std::string TestSystem::explain(std::string_view text) const {
+void TestSystem::fail(std::string_view text) const {
+  has_thrown_ = true;
   std::string all{text};
   const auto losses = system_.recent_dead_letters();
   for (std::size_t i = losses.size() - std::min(losses.size(), losses_shown_max); i < losses.size();
@@ -179,12 +180,7 @@ std::string TestSystem::explain(std::string_view text) const {
     all += "\n  dead letter: " + losses[i].message + ", " +
            std::string{base::to_string(losses[i].reason)};
   }
-  return all + "\n  seed " + std::to_string(seed()) + "; " + detail::replay_text(seed());
-}
-
-void TestSystem::fail(std::string_view text) const {
-  has_thrown_ = true;
-  throw Failure{explain(text)};
+  throw Failure{all + "\n  seed " + std::to_string(seed()) + "; " + detail::replay_text(seed())};
 }
 
 }  // namespace troupe::testing

@@ -148,7 +148,6 @@ class TestSystem {
   friend class Probe;
   class Waits;
 
-  [[nodiscard]] std::string explain(std::string_view text) const;
   void print_seed() const;
   void check_books() const;
 
