@@ -41,8 +41,10 @@ struct Memory {
 
   Memory(const void* address, std::size_t bytes_of)
       : begin(static_cast<const std::byte*>(address)), bytes(bytes_of) {}
-  [[nodiscard]] bool overlaps(const Memory& other) const {
-    return begin < other.begin + other.bytes && other.begin < begin + bytes;
+  [[nodiscard]] bool overlaps_any(const std::vector<Memory>& all) const {
+    return std::ranges::any_of(all, [this](const Memory& other) {
+      return begin < other.begin + other.bytes && other.begin < begin + bytes;
+    });
   }
 };
 
@@ -54,10 +56,8 @@ struct Operation {
   const char* name = "";
 
   [[nodiscard]] bool depends_on(const Operation& other) const {
-    return (is_write || other.is_write) &&
-           std::any_of(places.begin(), places.end(), [&](const Memory& mine) {
-             return std::any_of(other.places.begin(), other.places.end(),
-                                [&](const Memory& its) { return mine.overlaps(its); });
+    return (is_write || other.is_write) && std::ranges::any_of(places, [&](const Memory& place) {
+             return place.overlaps_any(other.places);
            });
   }
 };
@@ -102,15 +102,18 @@ struct Explorer::Thread {
 };
 
 struct Explorer::Run {
+  static inline thread_local Run* active = nullptr;
+
   Explorer* explorer = nullptr;
-  std::vector<Thread> threads;
-  std::optional<std::size_t> current;
+  bool is_bounded = false;
+  std::vector<Thread> threads{};
+  std::optional<std::size_t> current{};
   std::uint32_t step = 0;
   bool is_over = false;
-  std::string failure;
+  std::string failure{};
   /// For each address, the last write of each thread.
-  std::map<const void*, Clock> writes;
-  std::vector<Memory> freed;
+  std::map<const void*, Clock> writes{};
+  std::vector<Memory> freed{};
 
   void fail(std::string text) {
     if (failure.empty()) {
@@ -118,16 +121,14 @@ struct Explorer::Run {
     }
   }
   [[nodiscard]] bool is_freed(const void* address) const {
-    return std::any_of(freed.begin(), freed.end(), [&](const Memory& memory) {
-      return memory.overlaps({address, 1});
-    });
+    return Memory{address, 1}.overlaps_any(freed);
   }
   [[nodiscard]] bool is_finished(std::size_t thread) const {
     return explorer->fibers_[thread]->is_finished();
   }
   void run_body(const std::function<void()>& body);
   void resume(std::size_t thread);
-  void to_main();
+  void await_turn(Operation next, const std::function<bool()>* may_run = nullptr);
   [[nodiscard]] bool changed_since_read(std::size_t thread, const void* address,
                                         std::uint32_t read_at) const;
   [[nodiscard]] bool is_enabled(std::size_t thread);
@@ -137,12 +138,6 @@ struct Explorer::Run {
   std::optional<ThreadSet> decide(std::size_t depth, ThreadSet enabled_now, ThreadSet sleep);
   void drive();
 };
-
-namespace {
-
-thread_local void* active_run = nullptr;
-
-}  // namespace
 
 Explorer::Explorer(ExplorerOptions options) : options_(options) {}
 Explorer::~Explorer() = default;
@@ -155,8 +150,16 @@ void Explorer::Run::resume(std::size_t thread) {
   current.reset();
 }
 
-void Explorer::Run::to_main() {
+/// Lets the explorer choose a thread, and returns when this one may do `next`.
+void Explorer::Run::await_turn(Operation next, const std::function<bool()>* may_run) {
+  Thread& self = threads[*current];
+  self.next = std::move(next);
+  self.is_enabled = may_run;
   explorer->fibers_[*current]->pause();
+  self.is_enabled = nullptr;
+  if (is_over) {
+    throw Ended{};
+  }
 }
 
 void Explorer::Run::run_body(const std::function<void()>& body) {
@@ -172,37 +175,27 @@ void Explorer::Run::run_body(const std::function<void()>& body) {
 
 void Explorer::before(const void* address, bool is_write, const char* name,
                       const std::function<bool()>* is_enabled) {
-  auto* run = static_cast<Run*>(active_run);
+  Run* const run = Run::active;
   if (run == nullptr || !run->current || std::uncaught_exceptions() > 0) {
     return;
   }
-  Thread& self = run->threads[*run->current];
-  self.next = {{{address, 1}}, is_write, name};
-  self.is_enabled = is_enabled;
-  run->to_main();
-  self.is_enabled = nullptr;
-  if (run->is_over) {
-    throw Ended{};
-  }
+  run->await_turn({{{address, 1}}, is_write, name}, is_enabled);
   if (run->is_freed(address)) {
     throw Mismatch{std::string{name} + " of freed memory"};
   }
 }
 
 void Explorer::await_change() {
-  auto* run = static_cast<Run*>(active_run);
+  Run* const run = Run::active;
   Thread& self = run->threads[*run->current];
-  self.next = {{}, false, "await change"};
+  Operation next{{}, false, "await change"};
   for (const auto& [address, step] : self.reads) {
-    self.next.places.emplace_back(address, 1);
+    next.places.emplace_back(address, 1);
   }
   self.awaits_change = true;
-  run->to_main();
+  run->await_turn(std::move(next));
   self.awaits_change = false;
   self.reads.clear();
-  if (run->is_over) {
-    throw Ended{};
-  }
 }
 
 void Explorer::expect(bool holds, std::string_view otherwise) {
@@ -212,16 +205,11 @@ void Explorer::expect(bool holds, std::string_view otherwise) {
 }
 
 void Explorer::free_memory(const void* memory, std::size_t bytes) {
-  auto* run = static_cast<Run*>(active_run);
+  Run* const run = Run::active;
   if (run == nullptr || !run->current || std::uncaught_exceptions() > 0) {
     return;
   }
-  Thread& self = run->threads[*run->current];
-  self.next = {{{memory, bytes}}, true, "free"};
-  run->to_main();
-  if (run->is_over) {
-    throw Ended{};
-  }
+  run->await_turn({{{memory, bytes}}, true, "free"});
   expect(!run->is_freed(memory), "memory is freed twice");
   run->freed.emplace_back(memory, bytes);
 }
@@ -251,7 +239,7 @@ bool Explorer::Run::is_enabled(std::size_t thread) {
     return (*state.is_enabled)();
   }
   if (state.awaits_change) {
-    return std::any_of(state.reads.begin(), state.reads.end(), [&](const auto& read) {
+    return std::ranges::any_of(state.reads, [&](const auto& read) {
       return changed_since_read(thread, read.first, read.second);
     });
   }
@@ -335,7 +323,6 @@ void Explorer::Run::execute(Step& taken) {
 std::optional<ThreadSet> Explorer::Run::decide(std::size_t depth, ThreadSet enabled_now,
                                                ThreadSet sleep) {
   auto& steps = explorer->steps_;
-  const bool is_bounded = explorer->options_.preemptions_max != ExplorerOptions::unlimited;
   if (depth == steps.size()) {
     const ThreadSet awake = enabled_now & ~sleep;
     if (awake == 0) {
@@ -374,7 +361,6 @@ std::optional<ThreadSet> Explorer::Run::decide(std::size_t depth, ThreadSet enab
 
 void Explorer::Run::drive() {
   ThreadSet sleep = 0;
-  const bool is_bounded = explorer->options_.preemptions_max != ExplorerOptions::unlimited;
   for (std::size_t depth = 0; failure.empty(); ++depth) {
     bool all_finished = true;
     for (std::size_t thread = 0; thread < threads.size(); ++thread) {
@@ -411,15 +397,14 @@ void Explorer::Run::drive() {
 }
 
 void Explorer::run_schedule(const Setup& setup, Result& result) {
-  Run run;
-  run.explorer = this;
+  Run run{.explorer = this, .is_bounded = options_.preemptions_max != ExplorerOptions::unlimited};
   Case made;
   setup(made);
   run.threads.resize(made.bodies_.size());
   while (fibers_.size() < run.threads.size()) {
     fibers_.push_back(std::make_unique<Fiber>());
   }
-  active_run = &run;
+  Run::active = &run;
   for (std::size_t thread = 0; thread < run.threads.size(); ++thread) {
     fibers_[thread]->start([&run, body = made.bodies_[thread]] { run.run_body(body); });
     run.resume(thread);
@@ -441,7 +426,7 @@ void Explorer::run_schedule(const Setup& setup, Result& result) {
       run.fail(mismatch.text);
     }
   }
-  active_run = nullptr;
+  Run::active = nullptr;
   result.failure = run.failure;
   if (!run.failure.empty()) {
     std::map<const void*, std::size_t> numbers;

@@ -227,13 +227,9 @@ class TornAtomic : public ModelAtomic<T> {
     return compare_exchange_strong(expected, desired, success, failure);
   }
 };
-struct TornAtomics {
+struct TornAtomics : ModelAtomics {
   template <class T>
   using Atomic = TornAtomic<T>;
-
-  static void light_fence() {}
-  static void heavy_fence() {}
-  static bool has_heavy_fence() { return true; }
 };
 
 }  // namespace troupe::testing
