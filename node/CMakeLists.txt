@@ -154,7 +154,6 @@ troupe_module(cluster_test_kit
     testing/cluster.cpp
     testing/fault_injector.cpp
     testing/recorder.cpp
-    testing/cluster_simulation.cpp
     testing/journal.cpp
     testing/simulated_clients.cpp
     testing/simulated_names.cpp

@@ -2,21 +2,27 @@
 
 #include <algorithm>
 #include <exception>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "actors/activation.hpp"
+#include "actors/rules/name_rule.hpp"
 #include "actors/scheduler/no_waiting.hpp"
+#include "actors/system/simulation.hpp"
 #include "actors/system/system_core.hpp"
 #include "actors/testing/failure.hpp"
+#include "actors/testing/own_process.hpp"
 #include "actors/testing/post_mortem.hpp"
 #include "actors/testing/unexpected_exceptions.hpp"
 #include "node/node_core.hpp"
-#include "node/testing/cluster_simulation.hpp"
 #include "node/testing/fault_injector.hpp"
 #include "node/testing/recorder.hpp"
 #include "node/testing/simulated_clients.hpp"
 #include "node/testing/world.hpp"
+#include "registry/slots.hpp"
+#include "registry/tree.hpp"
 
 namespace troupe::testing {
 
@@ -34,6 +40,8 @@ constexpr base::Duration restart_pause = std::chrono::milliseconds{500};
 constexpr base::Duration settling_time = seconds{30};
 /// Leases end, nodes suspect each other, and actors are rebalanced only while time passes in steps.
 constexpr base::Duration steps_after_fault = seconds{30};
+/// Nodes are never idle, so only time can end a wait without a timeout that nothing else ends.
+constexpr base::Duration endless_wait_max = std::chrono::minutes{10};
 
 std::vector<std::string> names_of(std::size_t nodes) {
   std::vector<std::string> names;
@@ -43,7 +51,82 @@ std::vector<std::string> names_of(std::size_t nodes) {
   return names;
 }
 
+void simulate_own_process(node::Kind& kind) {
+  detail::check_process_messages(kind.name, *kind.type);
+  kind.shared_maker = nullptr;
+  kind.prepare = [prepare = std::move(kind.prepare)](
+                     base::ByteView args) -> base::Result<actors::ActorFactory> {
+    auto factory = prepare(args);
+    if (!factory.ok()) {
+      return factory;
+    }
+    return detail::as_process_worker(std::move(factory).value());
+  };
+}
+
 }  // namespace
+
+/// Lets the waits of a test run its Cluster, and refuses what a real node would refuse.
+class Cluster::Simulation final : public actors::Simulation {
+ public:
+  explicit Simulation(Cluster& cluster) : cluster_(cluster) {}
+
+  /// For each node before it starts. Calls the test's function, which may be empty.
+  void prepare(node::Node& node, const std::function<void(node::Node&)>& function) {
+    add(node.system().core());
+    node.kinds().set_isolation(&simulate_own_process);
+    if (!function) {
+      return;
+    }
+    is_preparing_ = true;
+    try {
+      function(node);
+    } catch (...) {
+      is_preparing_ = false;
+      throw;
+    }
+    is_preparing_ = false;
+    for (const auto& kind : node.kinds().all()) {
+      hosted_.insert(kind->name);
+    }
+  }
+
+  /// At the end of the test, when no host can come any more.
+  void check_hosts_of_starts() {
+    for (const auto& [name, is_by_parent] : started_) {
+      if (!name.starts_with("system/") && registry::host_of(name, hosted_).empty()) {
+        cluster_.unexpected_->note(
+            "start()", actors::explain_unknown_name(name, {hosted_.begin(), hosted_.end()}));
+      }
+    }
+  }
+
+ private:
+  void note_start(const std::string& name) override {
+    const auto caller = actors::Activation::current();
+    started_[name] = caller && registry::is_below(name, caller.status().name);
+  }
+
+  void note_refused_start(const std::string& name, const std::string& why) override {
+    // A parent runs on while its children stop, and cannot know that it is stopped itself.
+    const bool is_by_stopped_parent = started_[name] && why.contains("is stopped");
+    if (on_exception && !is_by_stopped_parent) {
+      cluster_.unexpected_->note("start()", why);
+    }
+  }
+
+  bool run_until(const std::function<bool()>& is_over, base::Duration limit) override {
+    return cluster_.run_until(is_over, limit == base::Duration::max() ? endless_wait_max : limit);
+  }
+
+  [[nodiscard]] bool has_faults() const override { return cluster_.faults_->is_aiming(); }
+  [[nodiscard]] bool is_preparing() const override { return is_preparing_; }
+
+  Cluster& cluster_;
+  bool is_preparing_ = false;
+  std::set<std::string, std::less<>> hosted_;  ///< by any node so far
+  std::map<std::string, bool> started_;  ///< with whether an actor above it was the last caller
+};
 
 Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, std::size_t nodes)
     : Cluster(seed, std::move(prepare), Options{.nodes = nodes}) {}
@@ -51,7 +134,7 @@ Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare, s
 Cluster::Cluster(std::uint64_t seed, std::function<void(node::Node&)> prepare,
                  const Options& options)
     : seed_(seed),
-      simulation_(std::make_unique<ClusterSimulation>(*this)),
+      simulation_(std::make_unique<Simulation>(*this)),
       world_(std::make_unique<harness::World>(
           seed, harness::WorldOptions{.seeds = names_of(options.nodes),
                                       .demo = false,

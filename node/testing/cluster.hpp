@@ -35,8 +35,6 @@ class UnexpectedExceptions;
 
 namespace troupe::testing {
 
-class ClusterSimulation;
-
 /// Whole nodes for one test, with a simulated network, disk and clock. They have one thread, and run
 /// only during the calls of this class. The seed decides everything, so the same seed repeats a
 /// failure. Use it with for_each_seed():
@@ -158,7 +156,7 @@ class Cluster {
   [[nodiscard]] base::Random& random();
 
  private:
-  friend class ClusterSimulation;
+  class Simulation;
   [[nodiscard]] node::Node& own_node();
   void check_reference(const actors::AnyRef& actor);
   void note_exception(actors::Activation actor, std::string_view text);
@@ -170,7 +168,7 @@ class Cluster {
   [[noreturn]] void fail(const std::string& what) const;
 
   const std::uint64_t seed_;
-  std::unique_ptr<ClusterSimulation> simulation_;
+  std::unique_ptr<Simulation> simulation_;
   std::unique_ptr<harness::World> world_;
   std::unique_ptr<harness::SimulatedClients> clients_;  ///< ends before the world
   std::unique_ptr<harness::Recorder> recorder_;

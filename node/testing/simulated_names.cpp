@@ -27,22 +27,9 @@ class SimulatedNames::Access final : public node::NamesStore {
       enqueue({life, std::move(request), std::move(done)});
       return;
     }
-    const std::weak_ptr<bool> asker = exists_;
-    names_.ask(store_, life, std::move(request),
-               [asker, done = std::move(done)](registry::StoreAnswer answer) {
-                 if (!asker.expired()) {
-                   done(std::move(answer));
-                 }
-               });
+    names_.ask(store_, life, std::move(request), while_it_exists(std::move(done)));
   }
-  void sync(Synced done) override {
-    const std::weak_ptr<bool> asker = exists_;
-    names_.sync(store_, [asker, done = std::move(done)](const base::Result<std::uint64_t>& boot) {
-      if (!asker.expired()) {
-        done(boot);
-      }
-    });
-  }
+  void sync(Synced done) override { names_.sync(store_, while_it_exists(std::move(done))); }
   [[nodiscard]] std::string problem() const override {
     if (names_.stores_[store_].has_failed_sync) {
       return "a sync has failed";
@@ -56,6 +43,15 @@ class SimulatedNames::Access final : public node::NamesStore {
     registry::StoreRequest request;
     Answered done;
   };
+
+  template <class Answer>
+  std::function<void(Answer)> while_it_exists(std::function<void(Answer)> done) const {
+    return [asker = std::weak_ptr{exists_}, done = std::move(done)](Answer answer) {
+      if (!asker.expired()) {
+        done(std::move(answer));
+      }
+    };
+  }
 
   /// As in SharedNames, a request replaces the waiting one of its incarnation.
   void enqueue(Queued next) {

@@ -314,14 +314,6 @@ void World::set_calendar_error(const std::string& name, base::Duration ahead) {
   machine_clocks_.try_emplace(name, *this).first->second.ahead = ahead;
 }
 
-/// Ends a node as its program does: first the actors, then the links.
-void World::end_in_order(Life& life) {
-  if (!std::exchange(life.is_ending, true)) {
-    life.ending_since = now();
-    life.node->core().stop_actors([&life] { life.actors_stopped = true; });
-  }
-}
-
 bool World::run_life(Life& life) {
   if (life.is_frozen) {
     return false;
@@ -347,7 +339,10 @@ bool World::run_life(Life& life) {
     did = true;
   }
   if (!life.end_reason.empty() && !life.is_ending) {
-    end_in_order(life);
+    // As its program does, it ends first the actors, and then the links.
+    life.is_ending = true;
+    life.ending_since = now();
+    life.node->core().stop_actors([&life] { life.actors_stopped = true; });
     did = true;
   }
   return did;

@@ -225,7 +225,6 @@ class World {
   void settle();
   [[nodiscard]] base::TimePoint idle_until(base::TimePoint latest) const;
   bool run_life(Life& life);
-  void end_in_order(Life& life);
   void destroy(const std::string& name);
   void check_names(Life& life);
   [[nodiscard]] Life& life(const std::string& name);
