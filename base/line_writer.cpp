@@ -14,33 +14,6 @@ namespace troupe::base {
 
 namespace {
 
-/// Blocks and discards the signals that a write may send to its own thread.
-class NoSignalsOfWriting {
- public:
-  NoSignalsOfWriting() {
-    ::sigemptyset(&signals_);
-    ::sigaddset(&signals_, SIGPIPE);
-    ::sigaddset(&signals_, SIGXFSZ);
-    ::pthread_sigmask(SIG_BLOCK, &signals_, &before_);
-  }
-  ~NoSignalsOfWriting() {
-    if (has_failed_) {
-      constexpr timespec at_once{};
-      ::sigtimedwait(&signals_, nullptr, &at_once);
-    }
-    ::pthread_sigmask(SIG_SETMASK, &before_, nullptr);
-  }
-  NoSignalsOfWriting(const NoSignalsOfWriting&) = delete;
-  NoSignalsOfWriting& operator=(const NoSignalsOfWriting&) = delete;
-
-  void note_failure() { has_failed_ = true; }
-
- private:
-  sigset_t signals_{};
-  sigset_t before_{};
-  bool has_failed_ = false;
-};
-
 bool takes_more(int descriptor, bool waits) {
   pollfd asked{.fd = descriptor, .events = POLLOUT, .revents = 0};
   return TEMP_FAILURE_RETRY(::poll(&asked, 1, waits ? -1 : 0)) == 1 &&
@@ -50,7 +23,6 @@ bool takes_more(int descriptor, bool waits) {
 }  // namespace
 
 bool LineWriter::write(std::string_view line) {
-  NoSignalsOfWriting signals;
   const auto put = [&](std::string_view text) {
     while (!text.empty()) {
       // A pipe accepts this many bytes at once, or none.
@@ -61,7 +33,6 @@ bool LineWriter::write(std::string_view line) {
         continue;
       }
       if (written <= 0) {
-        signals.note_failure();
         return false;
       }
       is_within_line_ = true;
@@ -70,7 +41,21 @@ bool LineWriter::write(std::string_view line) {
     is_within_line_ = false;
     return true;
   };
-  return (!is_within_line_ || put("\n")) && put(line);
+
+  // A write that fails may send one of these signals to its own thread, which discards it.
+  sigset_t signals{};
+  sigset_t before{};
+  ::sigemptyset(&signals);
+  ::sigaddset(&signals, SIGPIPE);
+  ::sigaddset(&signals, SIGXFSZ);
+  ::pthread_sigmask(SIG_BLOCK, &signals, &before);
+  const bool is_written = (!is_within_line_ || put("\n")) && put(line);
+  if (!is_written) {
+    constexpr timespec at_once{};
+    ::sigtimedwait(&signals, nullptr, &at_once);
+  }
+  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  return is_written;
 }
 
 }  // namespace troupe::base

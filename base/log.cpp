@@ -5,9 +5,10 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <ctime>
-#include <memory>
+#include <string>
 #include <utility>
 
 // This copy of spdlog has a namespace of its own (cmake/sealed_libraries.cmake), so its code comes
@@ -20,6 +21,7 @@
 #include <spdlog/details/os.h>
 #include <spdlog/pattern_formatter.h>
 
+#include "base/clock.hpp"
 #include "base/line_writer.hpp"
 #include "base/log_hook.hpp"
 #include "base/log_journal.hpp"
@@ -32,143 +34,123 @@ namespace troupe::base {
 
 namespace {
 
-/// JSON lines. spdlog's patterns do not escape the message, so this does.
-class JsonFormatter final : public spdlog::formatter {
- public:
-  explicit JsonFormatter(std::string node) : node_(std::move(node)) {}
+using Fields = std::initializer_list<Log::Field>;
 
-  void format(const spdlog::details::log_msg& msg, spdlog::memory_buf_t& out) override {
-    const auto since_epoch = msg.time.time_since_epoch();
-    const auto millis = std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count();
-    const std::tm utc = spdlog::details::os::gmtime(static_cast<std::time_t>(millis / 1000));
-    fmt::format_to(std::back_inserter(out),
-                   R"({{"time":"{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z","level":")",
-                   utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min,
-                   utc.tm_sec, millis % 1000);
-    append_escaped(out, spdlog::level::to_string_view(msg.level));
-    append_field(out, R"(","node":")", node_);
-    append_field(out, R"(","part":")", {msg.logger_name.data(), msg.logger_name.size()});
-    append_field(out, R"(","message":")", {msg.payload.data(), msg.payload.size()});
-    append_raw(out, "\"}\n");
-  }
-
-  [[nodiscard]] std::unique_ptr<spdlog::formatter> clone() const override {
-    return std::make_unique<JsonFormatter>(node_);
-  }
-
-  static void append_raw(spdlog::memory_buf_t& out, std::string_view text) {
-    out.append(text.data(), text.data() + text.size());
-  }
-  static void append_escaped(spdlog::memory_buf_t& out, spdlog::string_view_t text) {
-    for (std::string_view rest{text.data(), text.size()}; !rest.empty();) {
-      const std::size_t length = printable_length(rest);
-      const auto code = static_cast<unsigned char>(rest.front());
-      if (code == '"' || code == '\\') {
-        out.push_back('\\');
-      } else if (length == 0 && code < 0x80) {
-        fmt::format_to(std::back_inserter(out), "\\u{:04x}", code);
-      } else if (length == 0) {
-        fmt::format_to(std::back_inserter(out), "\\\\x{:02x}", code);
-      }
-      if (starts_with_layout_control(rest)) {
-        append_raw(out, escaped(rest.substr(0, length)));
-      } else {
-        append_raw(out, rest.substr(0, length));
-      }
-      rest.remove_prefix(std::max<std::size_t>(length, 1));
+/// For a string of JSON. spdlog's patterns do not escape.
+std::string json_escaped(std::string_view rest) {
+  std::string out;
+  while (!rest.empty()) {
+    const std::size_t length = printable_length(rest);
+    const auto code = static_cast<unsigned char>(rest.front());
+    if (code == '"' || code == '\\') {
+      out += '\\';
+    } else if (length == 0 && code < 0x80) {
+      out += fmt::format("\\u{:04x}", code);
+    } else if (length == 0) {
+      out += fmt::format("\\\\x{:02x}", code);
     }
+    if (starts_with_layout_control(rest)) {
+      out += escaped(rest.substr(0, length));
+    } else {
+      out += rest.substr(0, length);
+    }
+    rest.remove_prefix(std::max<std::size_t>(length, 1));
   }
-  static void append_field(spdlog::memory_buf_t& out, std::string_view lead,
-                           std::string_view value) {
-    append_raw(out, lead);
-    append_escaped(out, {value.data(), value.size()});
-  }
-
- private:
-  std::string node_;
-};
+  return out;
+}
 
 std::atomic<LogLevel> current_level{LogLevel::info};
 std::atomic<bool> is_read_by_node{false};
 constinit thread_local LogTap* log_tap = nullptr;
 
 /// The text of an event, which may come from another node. It cannot look like a further event.
-class EventText final : public spdlog::custom_flag_formatter {
- public:
-  void format(const spdlog::details::log_msg& msg, const std::tm&,
-              spdlog::memory_buf_t& out) override {
-    for (std::string_view rest{msg.payload.data(), msg.payload.size()}; !rest.empty();) {
-      const char c = rest.front();
-      const std::size_t length = c == '\n' || c == '\t' ? 1 : printable_length(rest);
-      const bool is_shown = length != 0 && !starts_with_layout_control(rest);
-      out.append(is_shown ? rest.substr(0, length) : std::string_view{"?"});
-      rest.remove_prefix(std::max<std::size_t>(length, 1));
-      if (c == '\n') {
-        out.append(std::string_view{"  "});
-      }
+std::string event_text(std::string_view rest) {
+  std::string out;
+  while (!rest.empty()) {
+    const char c = rest.front();
+    const std::size_t length = c == '\n' || c == '\t' ? 1 : printable_length(rest);
+    const bool is_shown = length != 0 && !starts_with_layout_control(rest);
+    out += is_shown ? rest.substr(0, length) : "?";
+    rest.remove_prefix(std::max<std::size_t>(length, 1));
+    if (c == '\n') {
+      out += "  ";
     }
   }
-  [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
-    return std::make_unique<EventText>();
-  }
-};
-
-std::unique_ptr<spdlog::formatter> text_formatter(std::string_view node) {
-  const std::string name = node.empty() ? "" : std::string{node} + " ";
-  auto formatter = std::make_unique<spdlog::pattern_formatter>();
-  formatter->add_flag<EventText>('*').set_pattern("%Y-%m-%d %H:%M:%S.%e %-5l " + name + "[%n] %*");
-  return formatter;
+  return out;
 }
 
-void append_log_fields(spdlog::memory_buf_t& line, std::initializer_list<Log::Field> fields,
-                       bool is_json) {
-    for (const auto& [name, value] : fields) {
-      if (!value.empty()) {
-        const std::string lead =
-            is_json ? fmt::format(R"(,"{}":")", name) : fmt::format(R"( {}=")", name);
-        JsonFormatter::append_field(line, lead, escaped(value, "\n\t"));
-        line.push_back('"');
-      }
+std::string fields_text(Fields fields, LogFormat format) {
+  std::string out;
+  for (const auto& [name, value] : fields) {
+    if (!value.empty()) {
+      const std::string text = json_escaped(escaped(value, "\n\t"));
+      out += format == LogFormat::json ? fmt::format(R"(,"{}":"{}")", name, text)
+                                       : fmt::format(R"( {}="{}")", name, text);
     }
+  }
+  return out;
+}
+
+LogLine line_of_now(LogLevel level, std::string_view part, std::string_view text) {
+  const auto time =
+      std::chrono::time_point_cast<spdlog::log_clock::duration>(SteadyClock{}.wall_now());
+  return {time, level, std::string{part}, std::string{text}};
+}
+
+std::string text_pattern(std::string_view node) {
+  return fmt::format("%Y-%m-%d %H:%M:%S.%e %-5l {}{}[%n] %v", node, node.empty() ? "" : " ");
+}
+
+std::string json_line(const LogLine& line, std::string_view node, Fields fields) {
+  const auto millis = line.time.time_since_epoch() / std::chrono::milliseconds{1};
+  const std::tm utc = spdlog::details::os::gmtime(static_cast<std::time_t>(millis / 1000));
+  const auto level = spdlog::level::to_string_view(detail::spdlog_level(line.level));
+  return fmt::format(R"({{"time":"{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",)"
+                     R"("level":"{}","node":"{}","part":"{}","message":"{}"{}}})"
+                     "\n",
+                     utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min,
+                     utc.tm_sec, millis % 1000, level, json_escaped(node), json_escaped(line.part),
+                     json_escaped(line.text), fields_text(fields, LogFormat::json));
 }
 
 /// Standard error, one line at a time.
 class Output {
  public:
-  using Fields = std::initializer_list<Log::Field>;
-
-  void set_formatter(std::unique_ptr<spdlog::formatter> formatter) {
+  void configure(LogFormat format, std::string_view node) {
     MutexLock lock{mutex_};
-    is_json_ = dynamic_cast<JsonFormatter*>(formatter.get()) != nullptr;
-    formatter_ = std::move(formatter);
+    format_ = format;
+    node_ = node;
+    text_format_.set_pattern(text_pattern(node));
   }
   void wait_for_reader() {
     MutexLock lock{mutex_};
     writer_.wait_for_reader();
   }
-  void write(const spdlog::details::log_msg& message, Fields fields) {
+  void write(const LogLine& line, Fields fields) {
     MutexLock lock{mutex_};
     if (missing_ > 0) {
       const std::string text =
           fmt::format("{} lines were dropped here, because the log was not read", missing_);
-      if (!put({"log", spdlog::level::warn, text})) {
+      if (!put(line_of_now(LogLevel::warn, "log", text))) {
         ++missing_;
         return;
       }
       missing_ = 0;
     }
-    missing_ += put(message, fields) ? 0 : 1;
+    missing_ += put(line, fields) ? 0 : 1;
   }
 
  private:
-  bool put(const spdlog::details::log_msg& message, Fields fields = {}) TROUPE_REQUIRES(mutex_) {
-    spdlog::memory_buf_t line;
-    formatter_->format(message, line);
-    const std::string_view end = is_json_ ? "}\n" : "\n";
-    line.resize(line.size() - end.size());
-    append_log_fields(line, fields, is_json_);
-    line.append(end);
-    const std::string_view text{line.data(), line.size()};
+  std::string text_line(const LogLine& line, Fields fields) TROUPE_REQUIRES(mutex_) {
+    const std::string text = event_text(line.text) + fields_text(fields, LogFormat::text);
+    spdlog::memory_buf_t out;
+    text_format_.format({line.time, {}, line.part, detail::spdlog_level(line.level), text}, out);
+    return {out.data(), out.size()};
+  }
+
+  bool put(const LogLine& line, Fields fields = {}) TROUPE_REQUIRES(mutex_) {
+    const std::string text =
+        format_ == LogFormat::json ? json_line(line, node_, fields) : text_line(line, fields);
     const LogLevel level = level_of_log_line(text);
     // Most lines need no prefix, and so no copy.
     return journal_prefix(level).empty() ? writer_.write(text)
@@ -176,9 +158,10 @@ class Output {
   }
 
   Mutex mutex_;
-  std::unique_ptr<spdlog::formatter> formatter_ TROUPE_GUARDED_BY(mutex_) = text_formatter({});
+  LogFormat format_ TROUPE_GUARDED_BY(mutex_) = LogFormat::text;
+  std::string node_ TROUPE_GUARDED_BY(mutex_);
+  spdlog::pattern_formatter text_format_ TROUPE_GUARDED_BY(mutex_){text_pattern({})};
   LineWriter writer_ TROUPE_GUARDED_BY(mutex_){STDERR_FILENO};
-  bool is_json_ TROUPE_GUARDED_BY(mutex_) = false;
   std::uint64_t missing_ TROUPE_GUARDED_BY(mutex_) = 0;
 };
 
@@ -192,9 +175,7 @@ Output& output() {
 
 void Log::configure(LogLevel level, LogFormat format, std::string_view node) {
   current_level.store(level, std::memory_order_relaxed);
-  output().set_formatter(format == LogFormat::json
-                             ? std::make_unique<JsonFormatter>(std::string{node})
-                             : text_formatter(node));
+  output().configure(format, node);
 }
 
 void Log::wait_for_reader() {
@@ -217,14 +198,10 @@ void Log::write(LogLevel level, std::string_view part, std::string_view message)
 
 void Log::write(LogLevel level, std::string_view part, std::string_view message,
                 std::initializer_list<Field> fields) {
-  const spdlog::details::log_msg msg{
-      spdlog::string_view_t{part.data(), part.size()}, detail::spdlog_level(level),
-      spdlog::string_view_t{message.data(), message.size()}};
+  const LogLine raw = line_of_now(level, part, message);
   const auto make_line = [&] {
-    spdlog::memory_buf_t text;
-    EventText{}.format(msg, {}, text);
-    append_log_fields(text, fields, false);
-    return LogLine{msg.time, level, std::string{part}, {text.data(), text.size()}};
+    return LogLine{raw.time, level, raw.part,
+                   event_text(message) + fields_text(fields, LogFormat::text)};
   };
   if (log_tap != nullptr && level >= LogLevel::info) {
     log_tap->on_log(level, part, make_line().text);
@@ -235,12 +212,12 @@ void Log::write(LogLevel level, std::string_view part, std::string_view message,
   const bool is_taken = LogHook::offer(make_line);
   // The standard error of a worker's process is also the output of its job.
   if (!is_taken || is_read_by_node) {
-    output().write(msg, fields);
+    output().write(raw, fields);
   }
 }
 
 void detail::log_to_standard_error(const LogLine& line) {
-  output().write({line.time, {}, line.part, spdlog_level(line.level), line.text}, {});
+  output().write(line, {});
 }
 
 }  // namespace troupe::base
