@@ -7,6 +7,7 @@
 
 #include "base/line_writer.hpp"
 #include "base/log_journal.hpp"
+#include "base/wire/enumerators.hpp"
 
 namespace troupe::base {
 
@@ -32,23 +33,9 @@ void throw_no_error() {
 }  // namespace detail
 
 std::string_view to_string(Errc code) {
-  switch (code) {
-    case Errc::invalid_argument: return "invalid_argument";
-    case Errc::malformed: return "malformed";
-    case Errc::limit_exceeded: return "limit_exceeded";
-    case Errc::not_found: return "not_found";
-    case Errc::already_exists: return "already_exists";
-    case Errc::unavailable: return "unavailable";
-    case Errc::timed_out: return "timed_out";
-    case Errc::refused: return "refused";
-    case Errc::stale_incarnation: return "stale_incarnation";
-    case Errc::version_mismatch: return "version_mismatch";
-    case Errc::cluster_mismatch: return "cluster_mismatch";
-    case Errc::address_in_use: return "address_in_use";
-    case Errc::closed: return "closed";
-    case Errc::internal: return "internal";
-  }
-  return "internal";
+  const Enumerators& all = enumerators_of<Errc>();
+  const auto number = static_cast<std::size_t>(code);
+  return number < all.size() ? std::string_view{all[number].name} : "internal";
 }
 
 std::string Error::text() const {
