@@ -1,5 +1,7 @@
 #include "actors/stress/evidence.hpp"
 
+#include <fmt/format.h>
+
 #include <cstdio>
 #include <numeric>
 
@@ -7,11 +9,8 @@ namespace troupe::actors::stress {
 
 void Findings::add(std::string_view what, std::uint64_t detail) {
   base::MutexLock lock{mutex_};
-  const auto [found, is_new] = counts_.try_emplace(std::string{what}, 0);
-  ++found->second;
-  if (is_new) {
-    std::printf("WRONG: %s (%llu)\n", found->first.c_str(),
-                static_cast<unsigned long long>(detail));
+  if (++counts_[std::string{what}] == 1) {
+    fmt::print("WRONG: {} ({})\n", what, detail);
     std::fflush(stdout);
   }
 }
@@ -30,10 +29,8 @@ std::string Findings::text() const {
   return text;
 }
 
-Evidence::Evidence(const base::Clock& its_clock, std::uint64_t asks_max)
-    : clock(its_clock),
-      asks_max_(asks_max),
-      marks_(std::make_unique<std::atomic<std::uint8_t>[]>(asks_max + 1)) {}
+Evidence::Evidence(std::uint64_t asks_max)
+    : asks_max_(asks_max), marks_(std::make_unique<std::atomic<std::uint8_t>[]>(asks_max + 1)) {}
 
 void Evidence::check_ledger(const LedgerSnapshot& now, bool is_exact) {
   const auto ended = [](const LedgerSnapshot& ledger) {

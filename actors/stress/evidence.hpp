@@ -36,7 +36,7 @@ class Findings {
 class Evidence {
  public:
   /// The run aborts after `asks_max` asks.
-  Evidence(const base::Clock& clock, std::uint64_t asks_max);
+  explicit Evidence(std::uint64_t asks_max);
 
   /// `is_exact`: nothing else runs, so that the ledger must add up exactly.
   void check_ledger(const LedgerSnapshot& now, bool is_exact);
@@ -50,7 +50,6 @@ class Evidence {
   /// How many asks have ended so: 0 is a reply, others are an AskError::Kind.
   [[nodiscard]] std::uint64_t ended(std::size_t how) const { return ends_[how]; }
 
-  const base::Clock& clock;
   Findings findings;
 
  private:

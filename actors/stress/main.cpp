@@ -8,10 +8,12 @@
 // The seed decides the random choices. With threads it does not decide their timing, so that runs
 // with the same seed differ. With --steps 1 there is one thread and a simulated clock, and a run
 // repeats exactly.
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <condition_variable>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <memory>
 #include <string_view>
 #include <thread>
@@ -22,15 +24,12 @@
 #include "actors/scheduler/worker_pool.hpp"
 #include "actors/stress/world.hpp"
 #include "base/log.hpp"
+#include "base/wake_signal.hpp"
 
 namespace troupe::actors::stress {
 namespace {
 
 using Condition = std::function<bool()>;
-
-unsigned long long number(std::uint64_t n) {
-  return n;
-}
 
 struct Feed {
   TROUPE_MESSAGE(Feed)
@@ -110,194 +109,141 @@ void ask_around(World& world, std::uint32_t thread) {
   }
 }
 
-/// A run from the first message to the last check. Subclasses provide the clock and the threads.
-class Run {
- public:
-  Run(const StressOptions& options, const base::Clock& clock, Scheduler& scheduler)
-      : world_(options, clock),
-        system_({.seed = options.seed, .own_threads = world_.has_threads()}, clock, scheduler) {}
-  virtual ~Run() = default;
-  Run(const Run&) = delete;
-  Run& operator=(const Run&) = delete;
+/// The actors of a run, and its checks. Its caller provides the clock and the threads.
+struct Run {
+  /// Waits for a condition. Returns false if nothing happens any more.
+  using Await = std::function<bool(const Condition&)>;
 
-  /// Returns false if a check has failed.
-  bool run() {
-    const Evidence& evidence = world_.evidence;
-    // 1. Start everything, and wait until enough messages were handled.
-    const std::vector<AnyRef> planted = plant(world_, system_);
-    const AnyRef feeder = system_.spawn<Feeder>({}, &world_).value();
-    start();
-    bool went_on = await([&] { return world_.is_over(); }, "messages are handled");
-    // 2. Stop the crowd, then the rest.
-    system_.stop(feeder);
+  Run(const StressOptions& options, const base::Clock& clock, Scheduler& scheduler)
+      : world(options),
+        system({.seed = options.seed, .own_threads = world.has_threads()}, clock, scheduler) {}
+
+  /// Waits until enough messages were handled. Then stops the crowd, and then the rest.
+  void play(const Await& await) {
+    const auto expect = [&](std::string_view what, const Condition& condition) {
+      if (!await(condition)) {
+        fmt::print(
+            "WRONG: nothing goes on, and this does not come true: {}\n"
+            "open: {} asks ({} requests), {} actors\n",
+            what, world.evidence.open_asks(), system.requests().open_count(), system.actor_count());
+        print();
+        std::fflush(stdout);
+        std::_Exit(1);  // blocked threads cannot be joined
+      }
+    };
+    expect("messages are handled", [&] { return world.is_over(); });
+    system.stop(feeder);
     for (const AnyRef& root : planted) {
-      system_.stop(root);
+      system.stop(root);
     }
     auto stopped = std::make_shared<std::atomic<bool>>(false);
-    system_.stop_all([stopped] { *stopped = true; });
-    went_on = went_on && await([&] { return stopped->load(); }, "all actors end") &&
-              await([&] { return system_.actor_count() == 0; }, "no actor is left") &&
-              await([&] { return evidence.open_asks() == 0; }, "asks end") &&
-              await([&] { return system_.timers().size() == 0; }, "timers are done");
-    if (!went_on) {
-      print();
-      std::fflush(stdout);
-      std::_Exit(1);  // blocked threads cannot be joined
-    }
-    // 3. Nothing is under way: check that everything adds up.
-    finish();
-    const LedgerSnapshot ledger = system_.ledger();
-    Findings& findings = world_.evidence.findings;
+    system.stop_all([stopped] { *stopped = true; });
+    expect("all actors end", [&] { return stopped->load(); });
+    expect("no actor is left", [&] { return system.actor_count() == 0; });
+    expect("asks end", [&] { return world.evidence.open_asks() == 0; });
+    expect("timers are done", [&] { return system.timers().size() == 0; });
+  }
+
+  /// Call it when nothing is under way. Returns false if any check of the run has failed.
+  bool check_end() {
+    const LedgerSnapshot ledger = system.ledger();
+    Findings& findings = world.evidence.findings;
     findings.check(ledger.is_balanced(), "the ledger does not add up at the end");
     findings.check(ledger.in_flight == 0, "messages are left in mailboxes");
-    findings.check(system_.requests().open_count() == 0, "requests are open at the end");
+    findings.check(system.requests().open_count() == 0, "requests are open at the end");
     print();
     return findings.empty();
   }
 
- protected:
-  virtual void start() = 0;
-  /// Waits for a condition. Returns false if nothing happens any more.
-  virtual bool await(const Condition& condition, std::string_view what) = 0;
-  virtual void finish() = 0;
-
   /// Changes as long as anything happens.
   [[nodiscard]] std::uint64_t progress() const {
-    const LedgerSnapshot ledger = system_.ledger();
-    return ledger.sent + ledger.delivered + world_.crashes - system_.actor_count();
-  }
-  void stands_still(std::string_view what) const {
-    std::printf(
-        "WRONG: nothing goes on, and this does not come true: %.*s\n"
-        "open: %llu asks (%u requests), %u actors\n",
-        static_cast<int>(what.size()), what.data(), number(world_.evidence.open_asks()),
-        system_.requests().open_count(), system_.actor_count());
+    const LedgerSnapshot ledger = system.ledger();
+    return ledger.sent + ledger.delivered + world.crashes - system.actor_count();
   }
 
-  World world_;
-  ActorSystem system_;
-
- private:
   void print() const {
-    const Evidence& evidence = world_.evidence;
-    std::printf(
-        "%s\n%llu crashes, %llu asks: %llu answered, %llu not_run, %llu may_have_run, "
-        "%llu refused\n",
-        system_.ledger().text().c_str(), number(world_.crashes), number(evidence.asks()),
-        number(evidence.ended(0)), number(evidence.ended(1)), number(evidence.ended(2)),
-        number(evidence.ended(3)));
-    if (!world_.has_threads()) {
-      std::printf("digest %016llx\n", number(world_.digest));
+    const Evidence& evidence = world.evidence;
+    fmt::print("{}\n{} crashes, {} asks: {} answered, {} not_run, {} may_have_run, {} refused\n",
+               system.ledger().text(), world.crashes.load(), evidence.asks(), evidence.ended(0),
+               evidence.ended(1), evidence.ended(2), evidence.ended(3));
+    if (!world.has_threads()) {
+      fmt::print("digest {:016x}\n", world.digest);
     }
-    std::printf("%s", evidence.findings.text().c_str());
+    fmt::print("{}", evidence.findings.text());
   }
+
+  World world;
+  ActorSystem system;
+  const std::vector<AnyRef> planted = plant(world, system);
+  const AnyRef feeder = system.spawn<Feeder>({}, &world).value();
 };
 
-/// The clock and the workers. They outlive the actor system.
-struct Workers {
-  explicit Workers(const StressOptions& options)
-      : pool({.workers = static_cast<std::uint32_t>(options.workers), .backlog_min = 2}) {}
-  base::SteadyClock clock;
-  WorkerPool pool;
-};
-
-/// A run with worker threads and plain threads.
-class ThreadedRun final : private Workers, public Run {
- public:
-  explicit ThreadedRun(const StressOptions& options)
-      : Workers(options),
-        Run(options, clock, pool),
-        timer_(std::make_unique<TimerThread>(system_.timers(), clock)) {}
-
- private:
-  void start() override {
+/// With worker threads and plain threads.
+bool run_on_threads(const StressOptions& options) {
+  constexpr base::Duration interval = 100ms;
+  const auto looks_max = static_cast<std::uint64_t>(1s / interval) * options.stall_s;
+  const base::SteadyClock clock{};
+  WorkerPool pool{{.workers = static_cast<std::uint32_t>(options.workers), .backlog_min = 2}};
+  Run run{options, clock, pool};
+  {
+    const TimerThread timer{run.system.timers(), clock};
     pool.start();
-    for (std::uint32_t thread = 1; thread <= 2; ++thread) {
-      threads_.emplace_back([this, thread] { ask_around(world_, thread); });
-    }
-  }
-
-  bool await(const Condition& condition, std::string_view what) override {
-    constexpr base::Duration interval = 100ms;
-    const auto looks_max = static_cast<std::uint64_t>(1s / interval) * world_.options.stall_s;
-    std::uint64_t before = 0;
-    // Count checks, not time: if the machine pauses the process, that is not an error.
-    for (std::uint64_t quiet = 0; !condition(); ++quiet) {
-      {
-        base::MutexLock lock{mutex_};
-        tick_.wait_for(lock, interval);
+    const std::jthread first{ask_around, std::ref(run.world), 1U};
+    const std::jthread second{ask_around, std::ref(run.world), 2U};
+    run.play([&](const Condition& condition) {
+      base::WakeSignal never;
+      std::uint64_t before = 0;
+      // Count checks, not time: if the machine pauses the process, that is not an error.
+      for (std::uint64_t quiet = 0; !condition(); ++quiet) {
+        never.wait_for(interval);
+        run.world.evidence.check_ledger(run.system.ledger(), false);
+        if (const std::uint64_t after = run.progress(); after != before) {
+          before = after;
+          quiet = 0;
+        }
+        if (quiet >= looks_max) {
+          return false;
+        }
       }
-      world_.evidence.check_ledger(system_.ledger(), false);
-      if (const std::uint64_t after = progress(); after != before) {
-        before = after;
-        quiet = 0;
-      }
-      if (quiet >= looks_max) {
-        stands_still(what);
-        return false;
-      }
-    }
-    return true;
+      return true;
+    });
   }
+  pool.stop();
+  return run.check_end();
+}
 
-  void finish() override {
-    for (std::thread& thread : threads_) {
-      thread.join();
-    }
-    timer_.reset();
-    pool.stop();
-  }
-
-  std::unique_ptr<TimerThread> timer_;
-  std::vector<std::thread> threads_;
-  base::Mutex mutex_;
-  std::condition_variable_any tick_;
-};
-
-struct Steps {
-  explicit Steps(const StressOptions& options) : scheduler(base::Random{options.seed}) {}
+/// On this thread. The seed decides the order of the turns.
+bool run_in_steps(const StressOptions& options) {
+  constexpr std::uint64_t steps_a_look = 4'096;
   base::ManualClock clock;
-  StepScheduler scheduler;
-};
-
-/// A run on this thread. The seed decides the order of the turns.
-class SteppedRun final : private Steps, public Run {
- public:
-  explicit SteppedRun(const StressOptions& options)
-      : Steps(options), Run(options, clock, scheduler) {}
-
- private:
-  void start() override {}
-
-  bool await(const Condition& condition, std::string_view what) override {
-    constexpr std::uint64_t steps_a_look = 4'096;
-    std::uint64_t before = progress();
+  StepScheduler scheduler{base::Random{options.seed}};
+  Run run{options, clock, scheduler};
+  run.play([&](const Condition& condition) {
+    std::uint64_t before = run.progress();
     base::TimePoint last_progress = clock.now();
     for (std::uint64_t steps = 1; !condition(); ++steps) {
       const bool is_busy = scheduler.step();
       // Each turn takes a little time. If all actors wait, go on to the next timer.
       const base::TimePoint now = clock.now();
-      const base::TimePoint due = std::min(system_.timers().next_due(), now + 100ms);
+      const base::TimePoint due = std::min(run.system.timers().next_due(), now + 100ms);
       clock.set(is_busy ? now + 5us : std::max(now, due));
-      system_.timers().run_due(clock.now());
+      run.system.timers().run_due(clock.now());
       if (steps % steps_a_look != 0 && is_busy) {
         continue;
       }
-      world_.evidence.check_ledger(system_.ledger(), true);
-      if (const std::uint64_t after = progress(); after != before) {
+      run.world.evidence.check_ledger(run.system.ledger(), true);
+      if (const std::uint64_t after = run.progress(); after != before) {
         before = after;
         last_progress = clock.now();
       }
-      if (clock.now() - last_progress > world_.options.stall_s * 1s) {
-        stands_still(what);
+      if (clock.now() - last_progress > options.stall_s * 1s) {
         return false;
       }
     }
     return true;
-  }
-
-  void finish() override {}
-};
+  });
+  return run.check_end();
+}
 
 }  // namespace
 }  // namespace troupe::actors::stress
@@ -325,11 +271,11 @@ int main(int argc, char** argv) {
   }
   troupe::base::Log::configure(troupe::base::LogLevel::off, troupe::base::LogFormat::text,
                                "stress");
-  std::printf("%s: %s --messages %llu --seed %llu --actors %llu --workers %llu --steps %llu\n",
-              options.steps != 0 ? "replay with" : "the same draws, in another interleaving",
-              argv[0], number(options.messages), number(options.seed), number(options.actors),
-              number(options.workers), number(options.steps));
+  fmt::print("{}: {} --messages {} --seed {} --actors {} --workers {} --steps {}\n",
+             options.steps != 0 ? "replay with" : "the same draws, in another interleaving",
+             argv[0], options.messages, options.seed, options.actors, options.workers,
+             options.steps);
   std::fflush(stdout);
-  const bool is_right = options.steps != 0 ? SteppedRun{options}.run() : ThreadedRun{options}.run();
+  const bool is_right = options.steps != 0 ? run_in_steps(options) : run_on_threads(options);
   return is_right ? 0 : 1;
 }

@@ -58,9 +58,7 @@ class Branch final : public Actor {
     }
   }
   void on(const Terminated& notice) {
-    const auto found = std::find_if(children_.begin(), children_.end(),
-                                    [&](const Child& each) { return each.actor == notice.actor; });
-    start(*found);
+    start(*std::ranges::find(children_, notice.actor, &Child::actor));
   }
   [[noreturn]] void on(const Fail&) { throw std::runtime_error{"a branch breaks"}; }
 
@@ -141,9 +139,9 @@ bool Life::is_in_order(const Stamp& stamp, bool is_urgent) {
   return is_later;
 }
 
-World::World(const StressOptions& its_options, const base::Clock& clock)
+World::World(const StressOptions& its_options)
     : options(its_options),
-      evidence(clock, its_options.messages + 1'000'000),
+      evidence(its_options.messages + 1'000'000),
       places(its_options.actors),
       left(static_cast<std::int64_t>(its_options.messages)) {
   base::Random random{options.seed};

@@ -110,7 +110,7 @@ class World {
   /// Senders without a place: the feeder and plain threads.
   static constexpr std::uint32_t outsiders = 8;
 
-  World(const StressOptions& its_options, const base::Clock& clock);
+  explicit World(const StressOptions& its_options);
 
   [[nodiscard]] CrowdRef at(std::uint32_t place) const {
     const CrowdRef* actor = places[place].actor.load(std::memory_order_acquire);
