@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <bit>
 #include <cmath>
 #include <cstddef>
 #include <limits>
+#include <span>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -21,41 +23,20 @@ using Kind = WireReader::Kind;
 constexpr std::string_view more_bytes = "more bytes than there are";
 
 static_assert(std::endian::native == std::endian::little, "numbers are swapped as they are copied");
-std::uint8_t big_endian(std::uint8_t value) { return value; }
-std::uint16_t big_endian(std::uint16_t value) { return __builtin_bswap16(value); }
-std::uint32_t big_endian(std::uint32_t value) { return __builtin_bswap32(value); }
-std::uint64_t big_endian(std::uint64_t value) { return __builtin_bswap64(value); }
 
-constexpr Kind kind_of(std::uint8_t first) {
-  if (first < 0x80 || first >= 0xE0) return Kind::integer;
-  if (first < 0x90) return Kind::map;
-  if (first < 0xA0) return Kind::array;
-  if (first < 0xC0) return Kind::text;
-  switch (first) {
-    case 0xC0: return Kind::nil;
-    case 0xC2:
-    case 0xC3: return Kind::boolean;
-    case 0xC4:
-    case 0xC5:
-    case 0xC6: return Kind::binary;
-    case 0xCA:
-    case 0xCB: return Kind::floating;
-    case 0xD9:
-    case 0xDA:
-    case 0xDB: return Kind::text;
-    case 0xDC:
-    case 0xDD: return Kind::array;
-    case 0xDE:
-    case 0xDF: return Kind::map;
-    default: break;
-  }
-  return first >= 0xCC && first <= 0xD3 ? Kind::integer : Kind::extension;
-}
+/// Where each run of first bytes begins, by the overview of the MessagePack specification.
+constexpr std::pair<std::size_t, Kind> first_bytes[] = {
+    {0x00, Kind::integer},  {0x80, Kind::map},     {0x90, Kind::array},
+    {0xA0, Kind::text},     {0xC0, Kind::nil},     {0xC1, Kind::extension},
+    {0xC2, Kind::boolean},  {0xC4, Kind::binary},  {0xC7, Kind::extension},
+    {0xCA, Kind::floating}, {0xCC, Kind::integer}, {0xD4, Kind::extension},
+    {0xD9, Kind::text},     {0xDC, Kind::array},   {0xDE, Kind::map},
+    {0xE0, Kind::integer}};
 
 constexpr auto all_kinds = [] {
   std::array<Kind, 256> all{};
-  for (std::size_t first = 0; first < all.size(); ++first) {
-    all[first] = kind_of(static_cast<std::uint8_t>(first));
+  for (const auto& [first, kind] : first_bytes) {
+    std::ranges::fill(std::span{all}.subspan(first), kind);
   }
   return all;
 }();
@@ -143,7 +124,7 @@ struct Source {
     }
     Number swapped = 0;
     std::memcpy(&swapped, at, sizeof swapped);
-    value = big_endian(swapped);
+    value = std::byteswap(swapped);
     at += sizeof swapped;
     return true;
   }
@@ -289,17 +270,21 @@ bool WireReader::boolean(bool& value) {
   return true;
 }
 
+[[gnu::always_inline]] inline bool WireReader::read_integer(std::uint64_t& bits,
+                                                            bool& is_negative) {
+  if (peek() == Kind::integer) [[likely]] {
+    return Source{at_, end_}.integer(bits, is_negative) || fail(more_bytes);
+  }
+  const auto whole = read_whole_float(*this);
+  std::tie(bits, is_negative) = whole.value_or(std::pair<std::uint64_t, bool>{});
+  return whole || fail_kind("int");
+}
+
 bool WireReader::signed_integer(std::int64_t& value, std::int64_t min, std::int64_t max) {
   std::uint64_t bits = 0;
   bool is_negative = false;
-  if (peek() != Kind::integer) [[unlikely]] {
-    const auto whole = read_whole_float(*this);
-    if (!whole) {
-      return fail_kind("int");
-    }
-    std::tie(bits, is_negative) = *whole;
-  } else if (!Source{at_, end_}.integer(bits, is_negative)) {
-    return fail(more_bytes);
+  if (!read_integer(bits, is_negative)) {
+    return false;
   }
   const auto number = static_cast<std::int64_t>(bits);
   const bool is_too_large = !is_negative && number < 0;
@@ -313,14 +298,8 @@ bool WireReader::signed_integer(std::int64_t& value, std::int64_t min, std::int6
 bool WireReader::unsigned_integer(std::uint64_t& value, std::uint64_t max) {
   std::uint64_t bits = 0;
   bool is_negative = false;
-  if (peek() != Kind::integer) [[unlikely]] {
-    const auto whole = read_whole_float(*this);
-    if (!whole) {
-      return fail_kind("int");
-    }
-    std::tie(bits, is_negative) = *whole;
-  } else if (!Source{at_, end_}.integer(bits, is_negative)) {
-    return fail(more_bytes);
+  if (!read_integer(bits, is_negative)) {
+    return false;
   }
   if (is_negative || bits > max) {
     return fail_range(*this, std::uint64_t{0}, max);
