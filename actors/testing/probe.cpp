@@ -59,11 +59,8 @@ actors::Envelope Probe::next(std::string_view type, bool has_reply, base::Durati
   ProbeInbox& messages = record_->messages;
   const base::TimePoint end = base::later(system_->now(), within);
   messages.pass_over();
-  system_->run_until_idle();
-  while (messages.size() == 0 && system_->advance_to_next_timer(end)) {
-  }
   const std::string expected = name_ + " expected " + std::string{type};
-  if (messages.size() == 0) {
+  if (!system_->advance_until([&] { return messages.size() > 0; }, end)) {
     system_->fail(expected + ", and no message came" +
                   (messages.unanswered() == 0
                        ? ""
@@ -122,10 +119,7 @@ void Probe::watch(const actors::AnyRef& actor) {
 
 actors::Terminated Probe::expect_terminated(const actors::AnyRef& actor, base::WaitTime within) {
   const base::TimePoint end = base::later(system_->now(), within);
-  system_->run_until_idle();
-  while (record_->endings.empty() && system_->advance_to_next_timer(end)) {
-  }
-  if (record_->endings.empty()) {
+  if (!system_->advance_until([this] { return !record_->endings.empty(); }, end)) {
     system_->fail(name_ + " expected the end of an actor, and it goes on living");
   }
   actors::Terminated ending = std::move(record_->endings.front());

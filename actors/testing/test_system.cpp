@@ -113,6 +113,13 @@ bool TestSystem::advance_to_next_timer(base::TimePoint end) {
   return true;
 }
 
+bool TestSystem::advance_until(const std::function<bool()>& condition, base::TimePoint end) {
+  run_until_idle();
+  while (!condition() && advance_to_next_timer(end)) {
+  }
+  return condition();
+}
+
 void TestSystem::advance(base::Duration by) {
   const base::TimePoint end = base::later(clock_.now(), by);
   run_until_idle();
@@ -142,11 +149,8 @@ void TestSystem::finish() {
   names_.close();
   system_.stop_all([stopped] { *stopped = true; });
   const base::TimePoint end = base::later(now(), options_.stop_timeout);
-  run_until_idle();
-  while (!*stopped && advance_to_next_timer(end)) {
-  }
   // An actor that exceeded its stop_timeout was killed, but may still be there.
-  if (!*stopped || system_.actor_count() > 0) {
+  if (!advance_until([&] { return *stopped; }, end) || system_.actor_count() > 0) {
     fail("the actors have not stopped: " + std::to_string(system_.actor_count()) + " are left");
   }
   // Only deadlines remain: of asks without a reply, and of sends that wait for room.

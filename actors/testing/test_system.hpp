@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -103,11 +104,7 @@ class TestSystem {
   actors::AskResult<actors::ReplyOf<M>> ask(const actors::ActorRef<T>& actor, M message,
                                             base::WaitTime timeout = std::chrono::seconds{5}) {
     auto pending = actor.ask(std::move(message), timeout);
-    run_until_idle();
-    const base::TimePoint end = base::later(now(), timeout);
-    while (!pending.is_ready() && advance_to_next_timer(end)) {
-    }
-    if (!pending.is_ready()) {
+    if (!advance_until([&] { return pending.is_ready(); }, base::later(now(), timeout))) {
       fail("an ask has not ended by its deadline");
     }
     return pending.get();
@@ -148,6 +145,9 @@ class TestSystem {
   friend class Probe;
   class Waits;
 
+  /// Runs the actors, and goes from timer to timer. Returns false if no further one is due by
+  /// `end`.
+  bool advance_until(const std::function<bool()>& condition, base::TimePoint end);
   void print_seed() const;
   void check_books() const;
 
