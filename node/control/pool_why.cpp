@@ -134,13 +134,8 @@ void conclude_from_rule(control::WhyReply& reply, const control::PoolRule& rule)
   }
 }
 
-}  // namespace
-
-bool is_pool(const control::WhyReply& reply) {
-  return reply.type == "Pool" || reply.where.kind == client_pool_kind;
-}
-
-void detail::conclude_pool(control::WhyReply& reply) {
+/// Corrects `state` and `verdict` by `work`.
+void conclude_pool(control::WhyReply& reply) {
   const control::ReceiverLoad work = reply.work.value_or(control::ReceiverLoad{});
   if (open_jobs(work) > 0) {
     conclude_from_jobs(reply, work);
@@ -158,6 +153,12 @@ void detail::conclude_pool(control::WhyReply& reply) {
   if (work.rule) {
     conclude_from_rule(reply, *work.rule);
   }
+}
+
+}  // namespace
+
+bool is_pool(const control::WhyReply& reply) {
+  return reply.type == "Pool" || reply.where.kind == client_pool_kind;
 }
 
 actors::Task<> add_pool_messages(actors::ActorSystem& system, control::WhyReply& reply) {
@@ -246,7 +247,7 @@ actors::Task<> add_pool_jobs(actors::AnyRef service, const actors::PoolRules& ru
     }
   }
   reply.work = std::move(work);
-  detail::conclude_pool(reply);
+  conclude_pool(reply);
   if (reply.work && reply.work->behind_failure > 0) {
     const control::ListBlockedBatches first{.receiver = name, .limit = 1};
     auto asking = control.ask(first, std::chrono::milliseconds{pool_store_wait_ms});

@@ -22,11 +22,4 @@ namespace troupe::node {
 [[nodiscard]] actors::Task<> add_pool_jobs(actors::AnyRef service, const actors::PoolRules& rules,
                                            control::WhyReply& reply, bool is_surely_pool);
 
-namespace detail {
-
-/// Corrects `state` and `verdict` by `work`.
-void conclude_pool(control::WhyReply& reply);
-
-}  // namespace detail
-
 }  // namespace troupe::node
