@@ -642,7 +642,8 @@ void NodeCore::become_ready() {
   std::string unsteady = unsteadiness();
   {
     base::MutexLock lock{mutex_};
-    symptoms_.unsteady = std::move(unsteady);  // at once, so that no probe passes in between
+    // At once, so that no probe passes in between.
+    symptoms_.texts[ConditionCode::unsteady] = std::move(unsteady);
     ready_ = true;
     changed_.notify_all();
   }
