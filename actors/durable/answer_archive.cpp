@@ -30,10 +30,9 @@ base::Result<void> AnswerArchive::load(std::string_view key, const base::Bytes& 
   if (key != runs_key) {
     return index_.load(key, entry);
   }
-  auto runs = base::from_wire<std::vector<Run>>(entry);
+  auto runs = read_entry<std::vector<Run>>(entry, "the list of its older answers");
   if (!runs.ok()) {
-    return base::Error{runs.error().code,
-                       "the list of its older answers cannot be read: " + runs.error().context};
+    return runs.error();
   }
   runs_ = std::move(runs).value();
   // This key comes before those of the index.
@@ -123,10 +122,9 @@ void AnswerArchive::read_segments(std::vector<AnswerIndex::SegmentId> segment_id
   const auto is_there = std::make_shared<bool>(false);
   const auto take = [this, is_there](const auto& /*key*/,
                                      const base::Bytes& entry) -> base::Result<void> {
-    auto answers = base::from_wire<std::vector<StoredAnswer>>(entry);
+    auto answers = read_entry<std::vector<StoredAnswer>>(entry, "its older answers");
     if (!answers.ok()) {
-      return base::Error{answers.error().code,
-                         "its older answers cannot be read: " + answers.error().context};
+      return answers.error();
     }
     *is_there = true;
     for (StoredAnswer& answer : answers.value()) {

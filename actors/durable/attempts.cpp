@@ -5,10 +5,9 @@
 namespace troupe::actors {
 
 base::Result<void> Attempts::load(const base::Bytes& entry) {
-  const auto count = base::from_wire<Count>(entry);
+  const auto count = read_entry<Count>(entry, "a stored attempt");
   if (!count.ok()) {
-    return base::Error{count.error().code,
-                       "a stored attempt cannot be read: " + count.error().context};
+    return count.error();
   }
   counts_[count->key.text] = count.value();
   return {};

@@ -6,10 +6,9 @@
 namespace troupe::actors {
 
 base::Result<void> KeptRequests::load(const base::Bytes& entry) {
-  const auto delivery = base::from_wire<Delivery>(entry);
+  const auto delivery = read_entry<Delivery>(entry, "a delivery that awaits an answer");
   if (!delivery.ok()) {
-    return base::Error{delivery.error().code, "a delivery that awaits an answer cannot be read: " +
-                                                  delivery.error().context};
+    return delivery.error();
   }
   deliveries_[delivery->key.text] = delivery.value();
   deliveries_by_id_.emplace(delivery->id, delivery->key.text);

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "actors/reply_right.hpp"
-#include "actors/state/delivery.hpp"
+#include "actors/state/work_entries.hpp"
 #include "base/state_store.hpp"
 
 namespace troupe::actors {

@@ -87,10 +87,9 @@ void OutboxEntries::erase(const OutboxItem& item) {
 }
 
 base::Result<void> OutboxEntries::load(const base::Bytes& bytes) {
-  auto read = base::from_wire<OutboxEntry>(bytes, owner_.decode_context());
+  auto read = read_entry<OutboxEntry>(bytes, "a stored message", owner_.decode_context());
   if (!read.ok()) {
-    return base::Error{read.error().code,
-                       "a stored message cannot be read: " + read.error().context};
+    return read.error();
   }
   if (base::Result<void> checked = check_invariants(read.value()); !checked.ok()) {
     return checked;

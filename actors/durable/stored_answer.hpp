@@ -53,12 +53,7 @@ struct StoredAnswer {
   }
 
   [[nodiscard]] static base::Result<StoredAnswer> from(const base::Bytes& entry) {
-    auto answer = base::from_wire<StoredAnswer>(entry);
-    if (!answer.ok()) {
-      return base::Error{answer.error().code,
-                         "a stored answer cannot be read: " + answer.error().context};
-    }
-    return answer;
+    return read_entry<StoredAnswer>(entry, "a stored answer");
   }
   [[nodiscard]] static std::int64_t ms_of(base::WallTime time) {
     return time.time_since_epoch() / std::chrono::milliseconds{1};

@@ -16,10 +16,9 @@ bool StoredCommands::has_key(std::string_view key) {
 }
 
 base::Result<void> StoredCommands::load(std::string_view /*key*/, const base::Bytes& entry) {
-  auto command = base::from_wire<Order>(entry);
+  auto command = read_entry<Order>(entry, "a stored start or stop");
   if (!command.ok()) {
-    return base::Error{command.error().code,
-                       "a stored start or stop cannot be read: " + command.error().context};
+    return command.error();
   }
   last_number_ = std::max(last_number_, command->number);
   keep(std::move(command).value(), 0);

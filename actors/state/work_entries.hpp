@@ -87,6 +87,17 @@ template <base::Message Entry>
   return out.take();
 }
 
+/// The error says that `what` cannot be read. `context` resolves references to actors.
+template <class Entry>
+[[nodiscard]] base::Result<Entry> read_entry(base::ByteView bytes, const char* what,
+                                             const void* context = nullptr) {
+  auto entry = base::from_wire<Entry>(bytes, context);
+  if (!entry.ok()) {
+    return base::Error{entry.error().code, what + (" cannot be read: " + entry.error().context)};
+  }
+  return entry;
+}
+
 /// A message of Actor::deliver() that has not ended. work_phase.hpp reads and changes its phase.
 template <class Ref>
 struct BasicOutboxEntry {
