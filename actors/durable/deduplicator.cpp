@@ -53,20 +53,6 @@ void send_to_all(Askers& askers, const MessageBlock& answer) {
 
 }  // namespace
 
-Attempts& Deduplicator::attempts() {
-  if (!attempts_) {
-    attempts_ = std::make_unique<Attempts>();
-  }
-  return *attempts_;
-}
-
-KeptRequests& Deduplicator::kept() {
-  if (!kept_) {
-    kept_ = std::make_unique<KeptRequests>();
-  }
-  return *kept_;
-}
-
 /// At most once_repeat_time_max ahead.
 std::int64_t Deduplicator::wall_ms_at(base::TimePoint time) const {
   const base::Clock& clock = context_.owner.clock();

@@ -29,13 +29,6 @@ bool OnceAnswers::can_archive() const {
   return store != nullptr && store->defers_entries();
 }
 
-AnswerArchive& OnceAnswers::archive() {
-  if (!archive_) {
-    archive_ = std::make_unique<AnswerArchive>(context_);
-  }
-  return *archive_;
-}
-
 std::int64_t OnceAnswers::now_ms() const {
   return StoredAnswer::ms_of(context_.owner.clock().wall_now());
 }

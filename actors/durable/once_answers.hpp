@@ -63,7 +63,7 @@ class OnceAnswers {
  private:
   [[nodiscard]] static std::string entry_of(const StoredAnswer& answer);
   [[nodiscard]] bool can_archive() const;
-  [[nodiscard]] AnswerArchive& archive();
+  [[nodiscard]] AnswerArchive& archive() { return get_or_make(archive_, context_); }
   [[nodiscard]] std::int64_t leave_time_of(const StoredAnswer& answer) const;
   [[nodiscard]] std::int64_t now_ms() const;
   void keep(StoredAnswer answer);

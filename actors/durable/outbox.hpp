@@ -134,7 +134,7 @@ class Outbox final : public WorkTable {
   void end() override;
 
  private:
-  [[nodiscard]] Jobs& jobs();
+  [[nodiscard]] Jobs& jobs() { return get_or_make(jobs_, context_, entries_); }
   void plan_start(OutboxItem& item, const DeliveryOptions& options);
   void hand_over(OutboxItem& item);
   void release(const OutboxItem::Key& key);
