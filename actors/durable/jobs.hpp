@@ -144,7 +144,6 @@ class Jobs {
   [[nodiscard]] bool is_large_batch() const;
   [[nodiscard]] OnReply expect(const Job& job, TakeReply take);
   void gather_reply(Job& job, TakeReply take, const std::shared_ptr<Envelope>& reply);
-  void cancel_timer(Job& job);
   void note_use(Job& job);
   [[nodiscard]] bool can_wait_for_store(const OutboxItem& item) const;
   [[nodiscard]] bool wants_worker(const Job& job) const;

@@ -29,12 +29,6 @@ void StartDeadlines::watch() {
                                InTurn::while_running, [this] { on_timer(); });
 }
 
-void StartDeadlines::stop() {
-  if (timer_ != 0) {
-    context_.owner.cancel_timer(std::exchange(timer_, 0));
-  }
-}
-
 void StartDeadlines::on_timer() {
   timer_ = 0;
   timer_at_ = base::WallTime::max();

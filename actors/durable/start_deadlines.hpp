@@ -26,7 +26,7 @@ class StartDeadlines {
   void remove(const OutboxItem& item) { deadlines_.erase({item.entry.start_by, item.key()}); }
   /// Sets the timer for those that were added.
   void watch();
-  void stop();
+  void stop() { context_.owner.clear_timer(timer_); }
 
   /// Whether it is too late for the job to begin.
   [[nodiscard]] bool is_missed(const OutboxEntry& entry) const;
