@@ -77,8 +77,7 @@ base::Result<void> Deduplicator::load(std::string_view key, const base::Bytes& e
 
 base::Result<void> Deduplicator::on_loaded(const base::StateStore::State& opened) {
   if (opened.lacks_senders) {
-    unread_senders_ = std::make_unique<SenderReader>(context_, senders_);
-    senders_.expect_quiet_at(context_.owner.clock().wall_now() + Senders::quiet_time);
+    senders_.expect_unread(context_);
   }
   for (std::string& id : answers_.kept_ids()) {
     kept().add(std::move(id));
@@ -108,7 +107,7 @@ Deduplicator::Verdict Deduplicator::admit(const StoredDelivery& delivery, ReplyR
                 "the store went back, and its sender or receiver is from before that"});
     return {};
   }
-  if (unread_senders_ && !unread_senders_->require(delivery.key.text)) {
+  if (!senders_.require(delivery.key.text)) {
     return {Verdict::Kind::wait};
   }
   senders_.forget_answers_before(delivery);
@@ -472,8 +471,7 @@ void Deduplicator::on_stored(std::uint64_t version) {
 
 WorkNeeds Deduplicator::needs() const {
   const base::WallTime sweep_time = sweeper_.due();
-  const bool is_sweeping =
-      sweeper_.is_sweeping() || (unread_senders_ && unread_senders_->is_reading_all());
+  const bool is_sweeping = sweeper_.is_sweeping() || senders_.is_reading_all();
   // During a sweep the due time stays in the past, which keeps the actor awake.
   constexpr base::Duration wake_delay = Sweeper::wake_delay;
   const bool wakes_later = !is_sweeping && !context_.committer.is_erased() &&
@@ -491,11 +489,9 @@ WorkNeeds Deduplicator::needs() const {
           .is_changed = !noted_.empty() || has_unsaved,
           .has_unsaved = has_unsaved,
           .has_entries = !senders_.is_empty() || !answers_.is_empty() ||
-                         (attempts_ && !attempts_->is_empty()) ||
-                         (unread_senders_ && !unread_senders_->has_all()),
+                         (attempts_ && !attempts_->is_empty()) || !senders_.has_all(),
           .pins_actor = !urgent_.empty() || is_awaited,
-          .holds_mailbox = awaited_version_ != 0 || answers_.is_reading() ||
-                           (unread_senders_ && unread_senders_->is_awaited()),
+          .holds_mailbox = awaited_version_ != 0 || answers_.is_reading() || senders_.is_awaited(),
           .has_urgent = !urgent_.empty()};
 }
 
@@ -507,10 +503,10 @@ void Deduplicator::on_alarm() {
   }
   sweeper_.note_time(now);
   if (!sweeper_.is_sweeping() && sweeper_.due() <= now) {
-    if (unread_senders_ && !unread_senders_->has_all()) {
-      unread_senders_->read_all();
-    } else {
+    if (senders_.has_all()) {
       sweeper_.begin();
+    } else {
+      senders_.read_all();
     }
   }
 }
@@ -518,9 +514,7 @@ void Deduplicator::on_alarm() {
 void Deduplicator::stop() {
   sweeper_.stop();
   answers_.stop();
-  if (unread_senders_) {
-    unread_senders_->stop();
-  }
+  senders_.stop();
   if (attempts_) {
     attempts_->take_back_unused();
   }

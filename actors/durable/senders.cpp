@@ -1,5 +1,6 @@
 #include "actors/durable/senders.hpp"
 
+#include <functional>
 #include <utility>
 
 namespace troupe::actors {
@@ -30,6 +31,53 @@ base::Result<void> Senders::load(std::string_view key, const base::Bytes& entry)
     keep_last(std::move(answer).value());
   }
   return {};
+}
+
+void Senders::expect_unread(const WorkContext& context) {
+  unread_ = std::make_unique<Unread>(EntryReader{context});
+  expect_quiet_at(context.owner.clock().wall_now() + quiet_time);
+}
+
+bool Senders::require(const std::string& sender) {
+  if (has_all() || has_sender(sender)) {
+    return true;
+  }
+  if (!unread_->is_awaited && sender != unread_->required) {
+    unread_->required = sender;
+    unread_->is_awaited = true;
+    const auto go_on = [this] {
+      unread_->is_awaited = false;
+      read_all();
+      return base::Result<void>{};
+    };
+    unread_->reader.read({.prefix = base::StateStore::sender_prefix + sender,
+                          .take = std::bind_front(&Senders::load_unread, this),
+                          .then = go_on,
+                          .is_one_key = true});
+  }
+  return !unread_->is_awaited;
+}
+
+void Senders::read_all() {
+  if (!std::exchange(unread_->has_begun, true)) {
+    unread_->reader.read({.prefix = base::StateStore::sender_prefix,
+                          .take = std::bind_front(&Senders::load_unread, this),
+                          .then = [this] {
+                            unread_->has_ended = true;
+                            return base::Result<void>{};
+                          }});
+  }
+}
+
+base::Result<void> Senders::load_unread(const std::string& key, const base::Bytes& entry) {
+  // Sweeper may have forgotten it meanwhile.
+  return has_all() ? base::Result<void>{} : load(key, entry);
+}
+
+void Senders::stop() {
+  if (unread_) {
+    unread_->reader.cancel();
+  }
 }
 
 bool Senders::is_early(const StoredDelivery& delivery) const {

@@ -2,10 +2,12 @@
 
 #include <chrono>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "actors/durable/entry_reader.hpp"
 #include "actors/durable/stored_answer.hpp"
 
 namespace troupe::actors {
@@ -38,6 +40,20 @@ class Senders {
   void write(Entries& save) { save.merge(unsaved_); }
   [[nodiscard]] bool is_empty() const { return last_.empty(); }
 
+  // For the entries that StateStore::open() has left out. Those in memory are never older than
+  // the store's, and Sweeper waits for has_all().
+  void expect_unread(const WorkContext& context);
+  /// Whether it knows all about this sender. If not, its entry is read first, and then those of all
+  /// others.
+  [[nodiscard]] bool require(const std::string& sender);
+  /// Whether a delivery waits for its sender's entry.
+  [[nodiscard]] bool is_awaited() const { return unread_ && unread_->is_awaited; }
+  /// Requires expect_unread().
+  void read_all();
+  [[nodiscard]] bool is_reading_all() const { return !has_all() && unread_->has_begun; }
+  [[nodiscard]] bool has_all() const { return !unread_ || unread_->has_ended; }
+  void stop();
+
   // For Sweeper. Only senders with a name have a stored outbox, so only they count.
   /// No sender is quiet before this time. never_due if there is none.
   [[nodiscard]] base::WallTime first_quiet_time() const { return first_quiet_; }
@@ -49,6 +65,15 @@ class Senders {
   bool forget(const std::vector<RequestKey>& lasts);
 
  private:
+  struct Unread {
+    EntryReader reader;
+    std::string required{};
+    bool is_awaited = false;
+    bool has_begun = false;  ///< to read all
+    bool has_ended = false;
+  };
+
+  [[nodiscard]] base::Result<void> load_unread(const std::string& key, const base::Bytes& entry);
   void keep_unconfirmed(const StoredAnswer& last);
   void keep_last(StoredAnswer answer);
   void note_quiet_time(const StoredAnswer& last);
@@ -60,6 +85,7 @@ class Senders {
   std::map<RequestKey, StoredAnswer> unconfirmed_;
   base::WallTime first_quiet_ = base::StateStore::never_due;
   Entries unsaved_;
+  std::unique_ptr<Unread> unread_;  ///< null if the actor has begun with all
 };
 
 }  // namespace troupe::actors
