@@ -94,16 +94,6 @@ class Deliveries {
     bool reads_first = false;  ///< that of the first one, for its notice
     bool has_advanced = true;  ///< since find_stuck_queues()
   };
-  /// Brings the answer to a message into the actor's turn. For any thread.
-  struct OnAnswer {
-    void operator()(std::optional<AskError> error, base::Bytes reply) const;
-
-    Deliveries* deliveries;
-    TurnPort port;
-    std::string to;
-    std::uint64_t round;
-    std::uint64_t position;  ///< in its queue, with the messages that have ended
-  };
 
   [[nodiscard]] Queue* find(const std::string& to, std::uint64_t round);
   void begin_round(const std::string& to, Queue& queue);
@@ -113,7 +103,7 @@ class Deliveries {
   void read_next(const std::string& to, Queue& queue);
   void send_next(const std::string& to, Queue& queue, base::Bytes large_body = {},
                  const BookingQueue::Booked& booked = {});
-  [[nodiscard]] OnAnswer expect_answer(const std::string& to, Queue& queue, std::size_t at);
+  [[nodiscard]] auto expect_answer(const std::string& to, Queue& queue, std::size_t at);
   void on_answer(Queue& queue, Message& message, const std::optional<AskError>& error,
                  const base::Bytes& reply);
   void advance(const std::string& to);
