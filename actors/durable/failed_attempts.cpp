@@ -173,16 +173,14 @@ std::string_view hold_text(JobHold hold) {
 void find_returned_handlers(WorkOwner& owner, const JobSetbacks& setbacks,
                             std::function<void(std::vector<std::uint64_t>)> then) {
   struct Search {
-    std::vector<std::uint64_t>
-        returned;  ///< each answer has a place, which stays 0 or gets its run
+    std::vector<std::uint64_t> returned;  ///< for each answer: 0, or its run
     std::atomic<std::size_t> open{0};
     std::function<void(std::vector<std::uint64_t>)> then;
   };
-  const auto search = std::make_shared<Search>();
-  search->returned.resize(setbacks.stopped.size());
-  search->open = setbacks.stopped.size();
-  search->then = std::move(then);
-  for (std::size_t at = 0; at < setbacks.stopped.size(); ++at) {
+  const std::size_t count = setbacks.stopped.size();
+  const auto search =
+      std::make_shared<Search>(std::vector<std::uint64_t>(count), count, std::move(then));
+  for (std::size_t at = 0; at < count; ++at) {
     const std::uint64_t run = setbacks.stopped[at].run;
     const auto end = [search, at, run](bool has_returned) {
       search->returned[at] = has_returned ? run : 0;

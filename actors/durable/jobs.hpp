@@ -160,7 +160,7 @@ class Jobs {
   void await(Job& job, std::size_t reply_bytes_max = pushed_reply_bytes_max);
   void fetch(Job& job, std::size_t bytes);
   void hand_back(Job& job);
-  [[nodiscard]] std::function<bool()> is_in_step(const Job& job) const;
+  [[nodiscard]] std::function<bool()> is_in_step(const Job& job);
   void on_report(Job& job, Envelope& reply);
   void take_report(Job& job, RunReport& report, BookingQueue::Booked booked);
   void take_gathered_results();
