@@ -40,8 +40,8 @@ struct StateFields {
   bool (*has)(std::string_view name) = nullptr;
   int version = 1;
   void (*upgrade)(Actor& actor, OldState& old) = nullptr;
-  using ListFormerFields = void (*)(detail::FormerFieldSink& sink);
-  /// Null if no struct in the state has `former_fields`.
+  using ListFormerFields = base::detail::WriteTable::ListFormerFields;
+  /// Appends the `former_fields` of the structs in the state. Null if there are none.
   ListFormerFields list_former_fields = nullptr;
   /// `count` names, as they are listed.
   const std::string_view* names = nullptr;
@@ -53,7 +53,7 @@ struct StateFields {
   const base::detail::FieldKind* const* kinds = nullptr;
   static constexpr std::string_view stored_map_kind = "map<stored>";
   /// Appends the `former_fields` of the class itself and of its bases. Null if there are none.
-  base::detail::WriteTable::ListFormerFields list_former_fields_of_class = nullptr;
+  ListFormerFields list_former_fields_of_class = nullptr;
 
   /// Whether the class reads a field that is stored under this name, which may be a former one.
   [[nodiscard]] bool reads(std::string_view stored) const;
@@ -64,9 +64,10 @@ namespace detail {
 template <class T>
 inline constexpr bool is_stored_map = std::is_base_of_v<AnyStoredMap, std::remove_cvref_t<T>>;
 
-/// The first former name of a listed field, or else its own. `list_former_fields` may be null.
-[[nodiscard]] std::string_view name_in_new_state(
-    std::string_view listed, base::detail::WriteTable::ListFormerFields list_former_fields);
+/// `list` may be null.
+[[nodiscard]] FormerFields listed_by(StateFields::ListFormerFields list);
+/// The first former name of a listed field, or else its own.
+[[nodiscard]] std::string_view name_in_new_state(std::string_view listed, StateFields::ListFormerFields list);
 
 /// Whether no former name is that of a listed field, and each present one is.
 constexpr bool fit_state(std::span<const base::FormerField> former,
@@ -217,7 +218,7 @@ struct StateOf {
 
   struct StateNames {
     const std::string_view* listed;
-    base::detail::WriteTable::ListFormerFields list_former_fields;
+    StateFields::ListFormerFields list_former_fields;
     std::string_view operator[](std::size_t i) const {
       return name_in_new_state(listed[i], list_former_fields);
     }
@@ -287,7 +288,7 @@ struct StateOf {
     }
   }
   template <class A>
-  static constexpr base::detail::WriteTable::ListFormerFields former_fields_of_class() {
+  static constexpr StateFields::ListFormerFields former_fields_of_class() {
     namespace wire = base::detail;
     if constexpr (has_former_fields<A>(typename Listed<A>::Bases{})) {
       // These are the classes with the macro, also the one from which A inherits its own.
@@ -303,7 +304,7 @@ struct StateOf {
   static constexpr StateFields::ListFormerFields former_fields() {
     using Types = TypesOf<A>;
     if constexpr (find_former_fields(nullptr, Types{})) {
-      return [](FormerFieldSink& sink) { find_former_fields(&sink, Types{}); };
+      return [](FormerFields& sink) { find_former_fields(&sink, Types{}); };
     } else {
       return nullptr;
     }

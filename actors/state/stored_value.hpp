@@ -12,6 +12,7 @@
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "actors/actor_ref.hpp"
 #include "base/wire/message.hpp"
@@ -76,15 +77,6 @@ constexpr bool is_always_readable() {
   }
 }
 
-/// Receives the `former_fields` of structs.
-class FormerFieldSink {
- public:
-  virtual void add(std::span<const base::FormerField> fields) = 0;
-
- protected:
-  ~FormerFieldSink() = default;
-};
-
 /// The types directly inside T, as a TypeList.
 template <class T>
 auto inner_types() {
@@ -143,33 +135,36 @@ constexpr bool is_opaque() {
   }
 }
 
+using FormerFields = std::vector<base::FormerField>;
+
 template <class T>
-constexpr bool add_former_fields([[maybe_unused]] FormerFieldSink* sink) {
+constexpr bool add_former_fields([[maybe_unused]] FormerFields* sink) {
   if constexpr (base::detail::HasFormerFields<T>) {
     if (sink != nullptr) {
-      sink->add(T::former_fields);
+      const std::span<const base::FormerField> own{T::former_fields};
+      sink->insert(sink->end(), own.begin(), own.end());
     }
   }
   return base::detail::HasFormerFields<T>;
 }
 template <class... Bases>
-constexpr bool add_former_fields([[maybe_unused]] FormerFieldSink* sink,
+constexpr bool add_former_fields([[maybe_unused]] FormerFields* sink,
                                  base::detail::TypeList<Bases...>) {
   return (0 + ... + int{add_former_fields<Bases>(sink)}) > 0;
 }
 
 template <class T, class... Outer>
-constexpr bool find_former_fields(FormerFieldSink* sink);
+constexpr bool find_former_fields(FormerFields* sink);
 
-/// Whether a struct in these types has `former_fields`. Gives all to `sink`, unless that is null.
+/// Whether a struct in these types has `former_fields`. Appends all to `sink`, unless that is null.
 template <class... Outer, class... T>
-constexpr bool find_former_fields([[maybe_unused]] FormerFieldSink* sink,
+constexpr bool find_former_fields([[maybe_unused]] FormerFields* sink,
                                   base::detail::TypeList<T...>) {
   return (0 + ... + int{find_former_fields<std::remove_const_t<T>, Outer...>(sink)}) > 0;
 }
 
 template <class T, class... Outer>
-constexpr bool find_former_fields([[maybe_unused]] FormerFieldSink* sink) {
+constexpr bool find_former_fields([[maybe_unused]] FormerFields* sink) {
   if constexpr (std::is_scalar_v<T> || std::is_same_v<T, std::string> ||
                 (std::is_same_v<T, Outer> || ...)) {
     return false;

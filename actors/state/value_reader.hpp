@@ -20,12 +20,12 @@ namespace troupe::actors {
 ///
 /// A state carries those of each program that has written it. So an older program, whose struct has
 /// only the former name, finds its value too, and knows why it lacks a dropped one.
-class FormerNames final : public detail::FormerFieldSink {
+class FormerNames {
  public:
   /// The field of a state that holds encoded().
   static constexpr std::string_view stored_field = "$renamed";
 
-  void add(std::span<const base::FormerField> fields) override;
+  void add(std::span<const base::FormerField> fields);
   /// An empty StoredMap leaves no trace, so a reader could take it for renamed to another map.
   void add_stored_map(std::string_view name) { own_maps_.emplace(name, name); }
   /// Takes what encoded() has returned in another program. Ignores other bytes.
