@@ -44,39 +44,6 @@ struct IsTime<std::chrono::duration<Rep, Period>> : std::true_type {};
 template <class D>
 struct IsTime<std::chrono::time_point<std::chrono::system_clock, D>> : std::true_type {};
 
-/// The base of those of Troupe's own codecs that can read back all that they write.
-struct SureCodec {};
-
-/// Whether every value of the type can be read back. That is not known for a type that contains
-/// itself, or has a user's codec. `Outer` are the structs that it is inside of.
-template <class T, class... Outer>
-constexpr bool is_always_readable() {
-  if constexpr (base::detail::HasParts<T>) {
-    return []<class... Parts>(base::detail::TypeList<Parts...>) {
-      return (is_always_readable<Parts, Outer...>() && ...);
-    }(typename base::CodecOf<T>::TroupeParts{});
-  } else if constexpr (base::HasCodec<T>) {
-    return IsTime<T>::value || std::is_base_of_v<AnyRef, T> ||
-           std::is_base_of_v<SureCodec, base::CodecOf<T>>;
-  } else if constexpr ((std::is_same_v<T, Outer> || ...)) {
-    return false;
-  } else if constexpr (base::detail::IsVariant<T>::value) {
-    return []<class... Held>(std::type_identity<std::variant<Held...>>) {
-      return (is_always_readable<Held, Outer...>() && ...);
-    }(std::type_identity<T>{});
-  } else if constexpr (base::Message<T>) {
-    return []<class... Fields>(base::detail::TypeList<Fields...>) {
-      return (is_always_readable<Fields, T, Outer...>() && ...);
-    }(base::FieldTypes<T>{});
-  } else if constexpr (requires { typename T::mapped_type; }) {
-    return is_always_readable<typename T::mapped_type, T, Outer...>();
-  } else if constexpr (requires { typename T::value_type; }) {
-    return is_always_readable<typename T::value_type, T, Outer...>();
-  } else {
-    return true;
-  }
-}
-
 /// The types directly inside T, as a TypeList.
 template <class T>
 auto inner_types() {
@@ -87,18 +54,33 @@ auto inner_types() {
     return typename base::CodecOf<T>::TroupeParts{};
   } else if constexpr (base::HasCodec<T>) {
     return wire::TypeList<>{};
-  } else if constexpr (wire::IsVariant<T>::value) {
-    return []<class... Held>(std::type_identity<std::variant<Held...>>) {
-      return wire::TypeList<Held...>{};
-    }(std::type_identity<T>{});
-  } else if constexpr (base::Message<T>) {
-    return base::FieldTypes<T>{};
+  } else if constexpr (base::Message<T> || wire::IsVariant<T>::value) {
+    return decltype(wire::fields_of(std::type_identity<T>{})){};
   } else if constexpr (requires { typename T::mapped_type; }) {
     return wire::TypeList<typename T::mapped_type>{};
   } else if constexpr (requires { typename T::value_type; }) {
     return wire::TypeList<typename T::value_type>{};
   } else {
     return wire::TypeList<>{};
+  }
+}
+
+/// The base of those of Troupe's own codecs that can read back all that they write.
+struct SureCodec {};
+
+/// Whether every value of the type can be read back. That is not known for a type that contains
+/// itself, or has a user's codec. `Outer` are the types that it is inside of.
+template <class T, class... Outer>
+constexpr bool is_always_readable() {
+  if constexpr (base::HasCodec<T> && !base::detail::HasParts<T>) {
+    return IsTime<T>::value || std::is_base_of_v<AnyRef, T> ||
+           std::is_base_of_v<SureCodec, base::CodecOf<T>>;
+  } else if constexpr ((std::is_same_v<T, Outer> || ...)) {
+    return false;
+  } else {
+    return []<class... Inner>(base::detail::TypeList<Inner...>) {
+      return (is_always_readable<Inner, T, Outer...>() && ...);
+    }(decltype(inner_types<T>()){});
   }
 }
 
