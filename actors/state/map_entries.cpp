@@ -82,7 +82,6 @@ void MapEntries::adopt_keys(const AnyStoredMap& map) {
     if (std::string own = own_key(map, key); own != key) {
       others.emplace_back(key, std::move(own));
     }
-    return true;
   });
   for (const auto& [key, own] : others) {
     // Of two keys that have become one, the second stays as it is, and read_item() refuses it.
@@ -105,10 +104,7 @@ void MapEntries::load(std::string_view key, const base::Bytes& value) {
 }
 
 void MapEntries::visit(const std::function<void(base::ByteView value)>& take) const {
-  good_.for_each([&](std::string_view /*key*/, base::ByteView value) {
-    take(value);
-    return true;
-  });
+  good_.for_each([&](std::string_view /*key*/, base::ByteView value) { take(value); });
 }
 
 base::Bytes MapEntries::whole() const {
@@ -117,7 +113,6 @@ base::Bytes MapEntries::whole() const {
   good_.for_each([&](std::string_view key, base::ByteView value) {
     out.text(item_key_text(stored_key(key)));
     out.raw(value);
-    return true;
   });
   return out.take();
 }
@@ -140,8 +135,9 @@ std::string MapEntries::restore(AnyStoredMap& map, std::string_view listed, base
   map.erase_all();
   std::string misfit;
   good_.for_each([&](std::string_view key, base::ByteView value) {
-    misfit = read_item(map, key, value, reader);
-    return misfit.empty();
+    if (misfit.empty()) {
+      misfit = read_item(map, key, value, reader);
+    }
   });
   if (!misfit.empty()) {
     map.erase_all();
@@ -219,10 +215,8 @@ void MapEntries::collect_touched(AnyStoredMap& map) {
   map.touched_.insert(watched_.begin(), watched_.end());
   if (std::exchange(map.is_replaced_, false)) {
     map.touch_all();
-    good_.for_each([&](std::string_view key, base::ByteView /*value*/) {
-      map.touched_.emplace(key);
-      return true;
-    });
+    good_.for_each(
+        [&](std::string_view key, base::ByteView /*value*/) { map.touched_.emplace(key); });
   }
 }
 
@@ -317,10 +311,8 @@ void MapEntries::keep(Entries& unsaved) {
 }
 
 void MapEntries::erase_all(Entries& unsaved) {
-  std::exchange(good_, {}).for_each([&](std::string_view key, base::ByteView /*value*/) {
-    unsaved[entry_of(key)] = {};
-    return true;
-  });
+  std::exchange(good_, {}).for_each(
+      [&](std::string_view key, base::ByteView /*value*/) { unsaved[entry_of(key)] = {}; });
   if (std::exchange(is_initialised_, false)) {
     unsaved[std::string{initialised_prefix} + field_] = {};
   }

@@ -189,18 +189,14 @@ void PackedItems::for_each(const Visit& visit) const {
     for (std::size_t offset = 0; offset < block.size();) {
       const PackedItem item = packed_item_at(block, offset);
       for (; large != large_.end() && large->first < item.key; ++large) {
-        if (!visit(large->first, large->second)) {
-          return;
-        }
+        visit(large->first, large->second);
       }
-      if (!visit(item.key, item.value)) {
-        return;
-      }
+      visit(item.key, item.value);
       offset += item.size();
     }
   }
-  while (large != large_.end() && visit(large->first, large->second)) {
-    ++large;
+  for (; large != large_.end(); ++large) {
+    visit(large->first, large->second);
   }
 }
 

@@ -20,8 +20,8 @@ namespace troupe::actors {
 /// Not thread-safe. A view of a key or a value is valid until the next change.
 class PackedItems {
  public:
-  /// Returns whether to go on. Must not change the items.
-  using Visit = std::function<bool(std::string_view key, base::ByteView value)>;
+  /// Must not change the items.
+  using Visit = std::function<void(std::string_view key, base::ByteView value)>;
 
   /// An empty value erases the item. Neither argument may point into this object. Keys in ascending
   /// order are the fastest, and fill the blocks.

@@ -24,7 +24,6 @@ void expect_items(const PackedItems& items, const ItemModel& model) {
   items.for_each([&](std::string_view key, base::ByteView value) {
     listed.emplace_back(key, base::as_text(value));
     bytes += key.size() + value.size();
-    return true;
   });
   EXPECT_TRUE(listed == Listed(model.begin(), model.end()));
   EXPECT_EQ(items.count(), model.size());
@@ -80,18 +79,6 @@ TEST(PackedItems, HaveNoLimitForAKeyOrAValue) {
     items.set(key, base::as_bytes(value));
   }
   expect_items(items, model);
-}
-
-TEST(PackedItems, EndAVisitWhenAsked) {
-  PackedItems items;
-  for (std::uint64_t i = 0; i < 6; ++i) {
-    items.set(item_key(i), base::Bytes(i % 3 == 1 ? 1 : 300));
-  }
-  for (int wanted = 1; wanted <= 6; ++wanted) {
-    int visited = 0;
-    items.for_each([&](auto /*key*/, auto /*value*/) { return ++visited < wanted; });
-    EXPECT_EQ(visited, wanted);
-  }
 }
 
 TEST(PackedItems, TakeLittleMoreThanTheirBytesInAnyOrder) {
