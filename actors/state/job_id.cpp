@@ -4,14 +4,13 @@
 
 #include <charconv>
 
+#include "base/text/classic_locale.hpp"
+
 namespace troupe::actors {
 
 void append_to_id(std::string& id, std::string_view part) {
   for (const char c : part) {
-    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                          (c >= '0' && c <= '9') ||
-                          std::string_view{"/-._:"}.find(c) != std::string_view::npos;
-    if (is_plain) {
+    if (base::is_ascii_letter_or_digit(c) || std::string_view{"/-._:"}.contains(c)) {
       id += c;
     } else {
       id += fmt::format("%{:02X}", static_cast<unsigned char>(c));

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "actors/state/unknown_fields.hpp"
 #include "base/wire/former_fields.hpp"
@@ -23,16 +22,8 @@ std::string_view last_name_of(std::string_view place) {
 
 /// Whether the value is a struct with a field of this name.
 bool has_inner_field(base::ByteView value, std::string_view name) {
-  if (base::WireReader{value}.peek() != base::WireReader::Kind::map) {
-    return false;
-  }
-  const std::vector<base::ByteView> members = split_members(value);
-  for (std::size_t i = 0; i < members.size(); i += 2) {
-    if (std::string_view key; base::WireReader{members[i]}.text(key) && key == name) {
-      return true;
-    }
-  }
-  return false;
+  return base::WireReader{value}.peek() == base::WireReader::Kind::map &&
+         has_member(split_members(value), name);
 }
 
 /// What to write if the unknown field was dropped, or was renamed to `now`.

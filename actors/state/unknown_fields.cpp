@@ -416,6 +416,15 @@ std::vector<base::ByteView> split_members(base::ByteView value) {
                              : std::vector<base::ByteView>{};
 }
 
+bool has_member(const std::vector<base::ByteView>& members, std::string_view name) {
+  for (std::size_t i = 0; i < members.size(); i += 2) {
+    if (std::string_view key; base::WireReader{members[i]}.text(key) && key == name) {
+      return true;
+    }
+  }
+  return false;
+}
+
 std::vector<EncodedField> split_fields(base::ByteView map) {
   const std::vector<base::ByteView> members = members_of(map, ValueKind::map);
   std::vector<EncodedField> fields(members.size() / 2);

@@ -22,6 +22,8 @@ struct EncodedField {
 [[nodiscard]] base::Bytes join_fields(const std::vector<EncodedField>& fields);
 /// The elements of a list, or the keys and values of a map in turn. Empty for other values.
 [[nodiscard]] std::vector<base::ByteView> split_members(base::ByteView value);
+/// For those of a map.
+[[nodiscard]] bool has_member(const std::vector<base::ByteView>& members, std::string_view name);
 
 /// Removes a member, and returns its value. No bytes if there is none, or `map` is no map.
 [[nodiscard]] base::Bytes take_field(base::Bytes& map, std::string_view name);

@@ -136,7 +136,7 @@ class NoteWalk {
       edits_[key.data()] = {key.size(), base::to_wire(note.name)};
       return Member::read;
     }
-    if (note.kind == Noted::superseded_field || has_key(members, note.name)) {
+    if (note.kind == Noted::superseded_field || has_member(members, note.name)) {
       // It may hold updates of an old program.
       const std::string owner{notes.back().struct_name};
       changes.add({path_, Change::superseded, note.name, owner.empty() ? "its struct" : owner});
@@ -149,15 +149,6 @@ class NoteWalk {
       changes.add({path_, Change::other_name, note.name});
     }
     return Member::read;
-  }
-
-  static bool has_key(const Members& members, std::string_view name) {
-    for (std::size_t i = 0; i < members.size(); i += 2) {
-      if (text_in(members[i]) == name) {
-        return true;
-      }
-    }
-    return false;
   }
 
   Member judge_unknown(base::ByteView key, const Note& unknown, std::span<const Note> of_struct) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <ranges>
 
 #include "actors/state/unknown_fields.hpp"
 #include "actors/state/work_phase.hpp"
@@ -67,11 +68,7 @@ void WaitingWork::note_failed_offers(const std::string& receiver, std::uint32_t 
 }
 
 std::vector<OutboxStatus> WaitingWork::deliveries() const {
-  std::vector<OutboxStatus> rows;
-  rows.reserve(receivers_.size());
-  for (const auto& [receiver, row] : receivers_) {
-    rows.push_back(row);
-  }
+  auto rows = std::ranges::to<std::vector>(std::views::values(receivers_));
   std::ranges::stable_sort(rows, std::greater{}, &OutboxStatus::age);
   return rows;
 }
