@@ -1,5 +1,7 @@
 #include "actors/calendar/cron_pattern.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -47,13 +49,13 @@ constexpr bool has_bit(std::uint64_t bits, unsigned number) {
   return ((bits >> number) & 1U) != 0;
 }
 
-/// Reads a cron expression from left to right. After a failure, error() describes it.
+/// Reads a cron expression from left to right. After a mistake it goes on, and keeps the first one.
 class CronReader {
  public:
   CronReader(std::string_view text, bool is_new) : text_(text), is_new_(is_new) { skip_blanks(); }
 
   /// Reads a word such as "@daily". Returns the five fields that it stands for.
-  std::optional<std::string_view> shorthand() {
+  std::string_view shorthand() {
     const std::size_t start = at_++;
     const std::string word = "@" + token();
     for (const auto& [name, fields] : cron_shorthands) {
@@ -62,33 +64,31 @@ class CronReader {
         return fields;
       }
     }
-    return fail(start, "expected @hourly, @daily, @weekly, @monthly or @yearly");
+    fail(start, "expected @hourly, @daily, @weekly, @monthly or @yearly");
+    return {};
   }
 
   /// Returns a bit for each of the field's values.
-  std::optional<std::uint64_t> list(const CronField& field) {
+  std::uint64_t list(const CronField& field) {
     if (at_ == text_.size()) {
-      return fail(at_, std::string{field.name} + " is missing; " + std::string{five_fields});
+      fail(at_, std::string{field.name} + " is missing; " + std::string{five_fields});
     }
-    std::uint64_t bits = 0;
-    for (bool has_more = true; has_more; has_more = take(',')) {
-      const std::optional<std::uint64_t> more = range(field);
-      if (!more) {
-        return std::nullopt;
-      }
-      bits |= *more;
+    std::uint64_t bits = range(field);
+    while (take(',')) {
+      bits |= range(field);
     }
     if (!skip_blanks() && at_ < text_.size()) {
-      return fail(at_, "expected a comma or a space");
+      fail(at_, "expected a comma or a space");
     }
     return bits;
   }
 
+  /// Returns whether the whole text was right.
   [[nodiscard]] bool expect_end() {
     if (at_ < text_.size()) {
       fail(at_, "expected the end; " + std::string{five_fields});
     }
-    return at_ == text_.size();
+    return mistake_.empty();
   }
 
   [[nodiscard]] bool is_at(char c) const { return at_ < text_.size() && text_[at_] == c; }
@@ -103,48 +103,40 @@ class CronReader {
   static constexpr std::string_view five_fields =
       "a schedule has five fields: minute, hour, day of the month, month, day of the week";
 
-  std::optional<std::uint64_t> range(const CronField& field) {
+  std::uint64_t range(const CronField& field) {
     const std::size_t start = at_;
     if (field.has_last && token() == "l") {
       return std::uint64_t{1} << last_day_bit;
     }
     at_ = start;
-    std::optional<unsigned> first = field.min;
-    std::optional<unsigned> last = field.max;
+    unsigned first = field.min;
+    unsigned last = field.max;
     bool is_open = false;
     if (!take('*')) {
       first = value(field, field.min);
       is_open = is_at('/');
       // "5/15" is "5-59/15".
-      last = first && take('-') ? value(field, *first) : is_open ? last : first;
+      last = take('-') ? value(field, first) : is_open ? last : first;
     }
-    if (!first || !last) {
-      return std::nullopt;
+    if (last < first) {
+      fail(start, "the range ends before it begins; write two ranges, as in 22-23,0-5");
     }
-    if (*last < *first) {
-      return fail(start, "the range ends before it begins; write two ranges, as in 22-23,0-5");
-    }
-    const std::optional<unsigned> step = take('/') ? value({"a step", 1, field.max}, 1) : 1;
-    if (!step) {
-      return std::nullopt;
-    }
+    const unsigned step = take('/') ? value({"a step", 1, field.max}, 1) : 1;
     std::uint64_t bits = 0;
-    for (unsigned each = *first; each <= *last; each += *step) {
+    for (unsigned each = first; each <= last; each += step) {
       bits |= std::uint64_t{1} << each;
     }
     constexpr unsigned sunday = 7;
-    if (is_new_ && is_open && field.max == sunday && *first % sunday != 0 &&
-        has_bit(bits, sunday)) {
-      const std::string from = std::to_string(*first);
-      const std::string by = std::to_string(*step);
-      return fail(start, "this step would reach Sunday; write " + from + "-6/" + by +
-                             " to end on Saturday, or " + from + "-7/" + by + " to include Sunday");
+    if (is_new_ && is_open && field.max == sunday && first % sunday != 0 && has_bit(bits, sunday)) {
+      fail(start, fmt::format("this step would reach Sunday; write {0}-6/{1} to end on Saturday, "
+                              "or {0}-7/{1} to include Sunday",
+                              first, step));
     }
     return bits;
   }
 
   /// Sunday is both 0 and 7. A word means its first value from `from` on, if it has one.
-  std::optional<unsigned> value(const CronField& field, unsigned from) {
+  unsigned value(const CronField& field, unsigned from) {
     const std::size_t start = at_;
     const std::string word = token();
     std::optional<unsigned> named;
@@ -154,7 +146,7 @@ class CronReader {
       }
     }
     if (named) {
-      return named;
+      return *named;
     }
     unsigned number = 0;
     const char* const end = word.data() + word.size();
@@ -166,9 +158,9 @@ class CronReader {
     if (!field.words.empty()) {
       example = ", or a name such as " + std::string{field.words.substr(0, 3)};
     }
-    return fail(start, "expected " + std::string{field.name} + " from " +
-                           std::to_string(field.min) + " to " + std::to_string(field.max) +
-                           example);
+    fail(start,
+         fmt::format("expected {} from {} to {}{}", field.name, field.min, field.max, example));
+    return field.min;
   }
 
   /// Letters and digits, in lower case.
@@ -192,9 +184,10 @@ class CronReader {
     return at_ > start;
   }
 
-  std::nullopt_t fail(std::size_t at, const std::string& what) {
-    mistake_ = "is wrong at position " + std::to_string(at + 1) + ": " + what;
-    return std::nullopt;
+  void fail(std::size_t at, const std::string& what) {
+    if (mistake_.empty()) {
+      mistake_ = "is wrong at position " + std::to_string(at + 1) + ": " + what;
+    }
   }
 
   std::string_view text_;
@@ -204,10 +197,6 @@ class CronReader {
 };
 
 }  // namespace
-
-base::Result<CronPattern> CronPattern::parse(std::string_view text) {
-  return parse(text, false);
-}
 
 base::Result<void> CronPattern::check_new(std::string_view text) {
   const base::Result<CronPattern> pattern = parse(text, true);
@@ -222,11 +211,11 @@ base::Result<CronPattern> CronPattern::parse(std::string_view text, bool is_new)
   }
   CronReader in{text, is_new};
   if (in.is_at('@')) {
-    const std::optional<std::string_view> fields = in.shorthand();
-    if (!fields || !in.expect_end()) {
+    const std::string_view fields = in.shorthand();
+    if (!in.expect_end()) {
       return in.error();
     }
-    in = CronReader{*fields, is_new};
+    in = CronReader{fields, is_new};
   }
   CronPattern pattern;
   pattern.takes_either_day_ = true;
@@ -236,11 +225,7 @@ base::Result<CronPattern> CronPattern::parse(std::string_view text, bool is_new)
     if ((all.at(i) == &pattern.days_ || all.at(i) == &pattern.weekdays_) && in.is_at('*')) {
       pattern.takes_either_day_ = false;
     }
-    const std::optional<std::uint64_t> bits = in.list(cron_fields.at(i));
-    if (!bits) {
-      return in.error();
-    }
-    *all.at(i) = *bits;
+    *all.at(i) = in.list(cron_fields.at(i));
   }
   if (!in.expect_end()) {
     return in.error();

@@ -17,8 +17,8 @@ class CronPattern {
   using LocalMinutes = std::chrono::local_time<std::chrono::minutes>;
 
   /// Fails with `invalid_argument`, and names the position of the mistake, counted from 1. Also
-  /// fails for a text that matches no date.
-  [[nodiscard]] static base::Result<CronPattern> parse(std::string_view text);
+  /// fails for a text that matches no date. `is_new`: see check_new().
+  [[nodiscard]] static base::Result<CronPattern> parse(std::string_view text, bool is_new = false);
   /// For a text that is not stored yet. It also fails for weekdays such as "mon/2", which parse()
   /// counts up to Sunday, and other schedulers up to Saturday.
   [[nodiscard]] static base::Result<void> check_new(std::string_view text);
@@ -30,7 +30,6 @@ class CronPattern {
  private:
   CronPattern() = default;
 
-  [[nodiscard]] static base::Result<CronPattern> parse(std::string_view text, bool is_new);
   [[nodiscard]] bool has_day(std::chrono::local_days day) const;
   [[nodiscard]] bool has_any_date() const;
 
