@@ -1,16 +1,13 @@
 #include "actors/message/ledger.hpp"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 namespace troupe::actors {
 
 bool LedgerSnapshot::is_balanced() const {
-  std::uint64_t sum = delivered + in_flight;
-  for (const std::uint64_t count : dead) {
-    sum += count;
-  }
-  return sum == sent;
+  return std::accumulate(dead.begin(), dead.end(), delivered + in_flight) == sent;
 }
 
 std::string LedgerSnapshot::text() const {
@@ -95,12 +92,10 @@ std::uint64_t Ledger::sum(Counter counter) const {
 void Ledger::count_dead(DeadLetter letter) {
   dead_[static_cast<std::size_t>(letter.reason)].fetch_add(1, std::memory_order_relaxed);
   base::MutexLock lock{mutex_};
-  if (dead_letters_.size() < dead_letters_kept) {
-    dead_letters_.push_back(std::move(letter));
-  } else {
-    dead_letters_[dead_letters_next_] = std::move(letter);
-    dead_letters_next_ = (dead_letters_next_ + 1) % dead_letters_kept;
+  if (dead_letters_.size() == dead_letters_kept) {
+    dead_letters_.pop_front();
   }
+  dead_letters_.push_back(std::move(letter));
 }
 
 LedgerSnapshot Ledger::snapshot() const {
@@ -127,11 +122,7 @@ std::uint32_t Ledger::actor_count() const {
 
 std::vector<DeadLetter> Ledger::recent_dead_letters() const {
   base::MutexLock lock{mutex_};
-  std::vector<DeadLetter> letters;
-  for (std::size_t i = 0; i < dead_letters_.size(); ++i) {
-    letters.push_back(dead_letters_[(dead_letters_next_ + i) % dead_letters_.size()]);
-  }
-  return letters;
+  return {dead_letters_.begin(), dead_letters_.end()};
 }
 
 }  // namespace troupe::actors

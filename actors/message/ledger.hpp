@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <vector>
 
@@ -143,8 +144,7 @@ class Ledger {
   PerThread<Counters> counters_;
   std::array<std::atomic<std::uint64_t>, base::outcome_count> dead_{};
   mutable base::Mutex mutex_;
-  std::vector<DeadLetter> dead_letters_ TROUPE_GUARDED_BY(mutex_);
-  std::size_t dead_letters_next_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::deque<DeadLetter> dead_letters_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::actors

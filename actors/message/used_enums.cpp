@@ -35,17 +35,9 @@ void add_enum_uses(base::EnumUses& uses, const ProtocolInfo& protocol) {
   }
 }
 
-UsedType::UsedType(ProtocolInfo (*protocol)()) noexcept : protocol_(protocol) {
-  enlist();
-}
-
-UsedType::UsedType(As as, std::string_view name, base::SchemaBuilder::Add add) noexcept
-    : as_(as), name_(name), add_(add) {
-  enlist();
-}
-
-void UsedType::enlist() {
-  next_ = latest_used_type.load();
+UsedType::UsedType(As as, std::string_view name, base::SchemaBuilder::Add add,
+                   ProtocolInfo (*protocol)()) noexcept
+    : as_(as), name_(name), add_(add), protocol_(protocol), next_(latest_used_type.load()) {
   while (!latest_used_type.compare_exchange_weak(next_, this)) {
   }
 }

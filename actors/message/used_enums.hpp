@@ -20,21 +20,19 @@ class UsedType {
  public:
   enum class As : std::uint8_t { sent, published, checkpoint };
 
-  /// The protocol of a class that the program finds by its name.
-  explicit UsedType(ProtocolInfo (*protocol)()) noexcept;
-  UsedType(As as, std::string_view name, base::SchemaBuilder::Add add) noexcept;
+  /// With As::sent it has only `protocol`, that of a class that the program finds by its name.
+  UsedType(As as, std::string_view name, base::SchemaBuilder::Add add,
+           ProtocolInfo (*protocol)() = nullptr) noexcept;
 
   /// Of all such types in this process. Thread-safe.
   [[nodiscard]] static base::EnumUses enums(As as);
 
  private:
-  void enlist();
-
-  As as_ = As::sent;
-  ProtocolInfo (*protocol_)() = nullptr;
+  As as_;
   std::string_view name_;
-  base::SchemaBuilder::Add add_ = nullptr;
-  const UsedType* next_ = nullptr;
+  base::SchemaBuilder::Add add_;
+  ProtocolInfo (*protocol_)();
+  const UsedType* next_;
 };
 
 namespace detail {
@@ -46,7 +44,7 @@ struct [[gnu::visibility("hidden")]] UseOf {
 };
 template <class A>
 struct [[gnu::visibility("hidden")]] UseOf<A, UsedType::As::sent> {
-  static inline const UsedType entry{&actors::protocol_info<A>};
+  static inline const UsedType entry{UsedType::As::sent, {}, nullptr, &actors::protocol_info<A>};
 };
 
 }  // namespace detail
