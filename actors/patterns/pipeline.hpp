@@ -176,7 +176,8 @@ Task<> call_sink(F& function, T value) {
   co_return;
 }
 
-/// The state that the workers of one stage share.
+/// The state that the workers of one stage share. The source and the sink have only one channel,
+/// which is both `in` and `out`.
 template <class In, class Out, class F>
 struct Stage {
   Stage(F stage_function, StageOptions stage_options, Channel<In> from, Channel<Out> to,
@@ -211,6 +212,9 @@ struct Stage {
   /// Passes the permission to send on, from one value to the next. Indexed by the value's number
   /// modulo the number of workers, because each worker has at most one value.
   std::vector<Channel<bool>> turns;
+  // For the error of the pipeline.
+  std::string who = options.name;
+  std::string stop_error = options.name + ": it was stopped";
 };
 
 /// Tells the stage when a worker ends. It is made before the worker's actor. So the pipeline also
@@ -224,7 +228,7 @@ class StagePresence {
   StagePresence& operator=(const StagePresence&) = delete;
   ~StagePresence() {
     if (!is_over_) {
-      stage_->state->fail(stage_->options.name + ": it was stopped");
+      stage_->state->fail(stage_->stop_error);
       end();
     }
   }
@@ -243,154 +247,124 @@ class StagePresence {
   bool is_over_ = false;
 };
 
-/// Handles values until the channel before the stage is closed and empty.
-template <class In, class Out, class F>
-class StageActor final : public Actor {
+/// The actor of one worker. It ends when work() has returned or thrown.
+template <class AStage>
+class StageWorker : public Actor {
  public:
   using Protocol = actors::Protocol<RunStage>;
-  using Presence = StagePresence<Stage<In, Out, F>>;
-  explicit StageActor(std::shared_ptr<Presence> presence)
-      : presence_(std::move(presence)), stage_(presence_->stage()) {}
+  explicit StageWorker(std::shared_ptr<StagePresence<AStage>> presence)
+      : presence_(std::move(presence)) {}
 
   Task<> on(RunStage) {
+    AStage& stage = *presence_->stage();
     try {
-      F function{stage_->function};
-      bool goes_on = true;
-      while (goes_on && !stage_->state->is_failed()) {
-        Task<bool> step = stage_->is_ordered ? ordered_step(function) : plain_step(function);
-        goes_on = co_await std::move(step);
-      }
+      co_await work(stage);
     } catch (...) {
-      stage_->state->fail_by_exception(stage_->options.name);
+      stage.state->fail_by_exception(stage.who);
     }
     presence_->end();
     stop();
   }
 
  private:
-  Task<bool> plain_step(F& function) {
-    std::optional<In> value = co_await stage_->in.receive();
+  virtual Task<> work(AStage& stage) = 0;
+
+  std::shared_ptr<StagePresence<AStage>> presence_;
+};
+
+/// Handles values until the channel before the stage is closed and empty.
+template <class In, class Out, class F>
+class StageActor final : public StageWorker<Stage<In, Out, F>> {
+ public:
+  using AStage = Stage<In, Out, F>;
+  using StageWorker<AStage>::StageWorker;
+
+ private:
+  Task<> work(AStage& stage) override {
+    F function{stage.function};
+    bool goes_on = true;
+    while (goes_on && !stage.state->is_failed()) {
+      Task<bool> step = stage.is_ordered ? ordered_step(stage, function) : plain_step(stage, function);
+      goes_on = co_await std::move(step);
+    }
+  }
+
+  Task<bool> plain_step(AStage& stage, F& function) {
+    std::optional<In> value = co_await stage.in.receive();
     if (!value) {
       co_return false;
     }
     std::optional<Out> result = co_await call_stage(function, std::move(*value));
-    co_return co_await send(std::move(result));
+    co_return co_await send(stage, std::move(result));
   }
 
-  Task<bool> ordered_step(F& function) {
-    const std::optional<std::uint64_t> number = co_await stage_->next_number.receive();
+  Task<bool> ordered_step(AStage& stage, F& function) {
+    const std::optional<std::uint64_t> number = co_await stage.next_number.receive();
     if (!number) {
       co_return false;
     }
-    std::optional<In> value = co_await stage_->in.receive();
+    std::optional<In> value = co_await stage.in.receive();
     if (!value) {
-      stage_->next_number.close();
+      stage.next_number.close();
       co_return false;
     }
-    (void)stage_->next_number.try_send(*number + 1);
+    (void)stage.next_number.try_send(*number + 1);
     std::optional<Out> result = co_await call_stage(function, std::move(*value));
-    auto waiting = stage_->turns[*number % stage_->options.workers].receive();
+    auto waiting = stage.turns[*number % stage.options.workers].receive();
     const std::optional<bool> turn = co_await waiting;
     if (!turn) {
       co_return false;
     }
-    const bool is_sent = co_await send(std::move(result));
-    (void)stage_->turns[(*number + 1) % stage_->options.workers].try_send(true);
+    const bool is_sent = co_await send(stage, std::move(result));
+    (void)stage.turns[(*number + 1) % stage.options.workers].try_send(true);
     co_return is_sent;
   }
 
-  Task<bool> send(std::optional<Out> result) {
+  Task<bool> send(AStage& stage, std::optional<Out> result) {
     if (!result) {
       co_return true;
     }
-    co_return co_await stage_->out.send(std::move(*result));
+    co_return co_await stage.out.send(std::move(*result));
   }
-
-  std::shared_ptr<Presence> presence_;
-  std::shared_ptr<Stage<In, Out, F>> stage_;
 };
 
 /// Calls the source's function until it returns nothing.
 template <class T, class F>
-class SourceActor final : public Actor {
+class SourceActor final : public StageWorker<Stage<T, T, F>> {
  public:
-  using Protocol = actors::Protocol<RunStage>;
-  using Presence = StagePresence<Stage<T, T, F>>;
-  explicit SourceActor(std::shared_ptr<Presence> presence)
-      : presence_(std::move(presence)), stage_(presence_->stage()) {}
-
-  Task<> on(RunStage) {
-    // Its next value would be dropped, and it may wait for that value for ever.
-    stage_->state->on_failure([source = self()] { SystemCore::stop(source); });
-    try {
-      bool goes_on = true;
-      while (goes_on && !stage_->state->is_failed()) {
-        std::optional<T> value = co_await call_stage(stage_->function);
-        if (!value) {
-          break;
-        }
-        goes_on = co_await stage_->out.send(std::move(*value));
-      }
-    } catch (...) {
-      stage_->state->fail_by_exception(stage_->options.name);
-    }
-    presence_->end();
-    stop();
-  }
+  using StageWorker<Stage<T, T, F>>::StageWorker;
 
  private:
-  std::shared_ptr<Presence> presence_;
-  std::shared_ptr<Stage<T, T, F>> stage_;
-};
-
-/// The worker of the sink. It is made before the worker's actor. So the pipeline also fails if that
-/// actor is stopped or never starts. Shared by the actor and its maker; used by one thread at a
-/// time.
-template <class F>
-struct SinkWorker {
-  SinkWorker(std::shared_ptr<PipelineReport> pipeline, F sink_function)
-      : report(std::move(pipeline)), function(std::move(sink_function)) {}
-  SinkWorker(const SinkWorker&) = delete;
-  SinkWorker& operator=(const SinkWorker&) = delete;
-  ~SinkWorker() {
-    if (!is_over) {
-      report->state->fail("the sink was stopped");
+  Task<> work(Stage<T, T, F>& stage) override {
+    // Its next value would be dropped, and it may wait for that value for ever.
+    stage.state->on_failure([source = this->self()] { SystemCore::stop(source); });
+    bool goes_on = true;
+    while (goes_on && !stage.state->is_failed()) {
+      std::optional<T> value = co_await call_stage(stage.function);
+      if (!value) {
+        break;
+      }
+      goes_on = co_await stage.out.send(std::move(*value));
     }
   }
-
-  const std::shared_ptr<PipelineReport> report;
-  F function;
-  bool is_over = false;
 };
 
 template <class T, class F>
-class SinkActor final : public Actor {
+class SinkActor final : public StageWorker<Stage<T, T, F>> {
  public:
-  using Protocol = actors::Protocol<RunStage>;
-  SinkActor(std::shared_ptr<SinkWorker<F>> worker, Channel<T> in)
-      : worker_(std::move(worker)), in_(std::move(in)) {}
-
-  Task<> on(RunStage) {
-    PipelineState& state = *worker_->report->state;
-    try {
-      while (!state.is_failed()) {
-        std::optional<T> value = co_await in_.receive();
-        if (!value) {
-          break;
-        }
-        co_await call_sink(worker_->function, std::move(*value));
-        worker_->report->count.fetch_add(1, std::memory_order_relaxed);
-      }
-    } catch (...) {
-      state.fail_by_exception("the sink");
-    }
-    worker_->is_over = true;
-    stop();
-  }
+  using StageWorker<Stage<T, T, F>>::StageWorker;
 
  private:
-  std::shared_ptr<SinkWorker<F>> worker_;
-  Channel<T> in_;
+  Task<> work(Stage<T, T, F>& stage) override {
+    while (!stage.state->is_failed()) {
+      std::optional<T> value = co_await stage.in.receive();
+      if (!value) {
+        break;
+      }
+      co_await call_sink(stage.function, std::move(*value));
+      stage.report->count.fetch_add(1, std::memory_order_relaxed);
+    }
+  }
 };
 
 /// The stages of a pipeline that has not started yet.
@@ -402,23 +376,20 @@ struct PipelinePlan {
   /// One function for each worker, from the source on.
   std::vector<std::function<base::Result<void>()>> starters;
 
-  /// Adds an actor. Its first argument is the result of `make_guard`, which ends the pipeline if
-  /// the actor ends too early or never starts.
-  template <class A, class MakeGuard, class... Args>
-  void add(const StageOptions& options, MakeGuard make_guard, Args... args) {
-    state->has_own_schedulers |= options.scheduler != nullptr;
-    starters.push_back([this_system = system, this_parent = parent, this_state = state, options,
-                        make_guard, args...]() -> base::Result<void> {
+  template <class A, class AStage>
+  void add_worker(const std::shared_ptr<AStage>& stage) {
+    state->has_own_schedulers |= stage->options.scheduler != nullptr;
+    starters.push_back([this_system = system, this_parent = parent, stage]() -> base::Result<void> {
       // Keep the guard until the spawn has ended: if the spawn fails, that is the error to report.
-      const auto guard = make_guard();
-      auto maker = make_maker<A>(guard, args...);
-      SpawnOptions spawn{.name = options.name,
+      const auto guard = std::make_shared<StagePresence<AStage>>(stage);
+      auto maker = make_maker<A>(guard);
+      SpawnOptions spawn{.name = stage->options.name,
                          .restart = {.restart = Restart::temporary},
-                         .scheduler = options.scheduler};
+                         .scheduler = stage->options.scheduler};
       const auto spawned =
           this_system->spawn_any(actor_type<A>(), std::move(maker), std::move(spawn), this_parent);
       if (!spawned.ok()) {
-        this_state->fail("it could not be started: " + spawned.error().text());
+        stage->state->fail("it could not be started: " + spawned.error().text());
         return spawned.error();
       }
       // If the actor has ended already, its guard has reported that.
@@ -426,14 +397,12 @@ struct PipelinePlan {
       return {};
     });
   }
-  template <class A, class AStage>
-  void add_worker(const std::shared_ptr<AStage>& stage) {
-    add<A>(stage->options, [stage] { return std::make_shared<StagePresence<AStage>>(stage); });
-  }
   template <class T, class F>
   void add_sink(F function, const StageOptions& options, const Channel<T>& in) {
-    const auto worker = std::make_shared<SinkWorker<F>>(report, std::move(function));
-    add<SinkActor<T, F>>(options, [worker] { return worker; }, in);
+    const auto sink = std::make_shared<Stage<T, T, F>>(std::move(function), options, in, in, report);
+    sink->who = "the sink";
+    sink->stop_error = "the sink was stopped";
+    add_worker<SinkActor<T, F>>(sink);
   }
   /// Throws std::logic_error if the plan was moved from, or started.
   void check_unused() const;
