@@ -6,6 +6,7 @@
 #include <atomic>
 #include <coroutine>
 #include <exception>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <tuple>
@@ -204,56 +205,15 @@ struct AsioHandler {
 /// In the place of an executor: the operation begins in the handler.
 struct InHandler {};
 
-/// How an operation begins.
+/// Begins an operation. The coroutine continues when the last owner lets go of the completion.
 template <class Library, class... Args>
-class AsioStart {
- public:
-  virtual ~AsioStart() = default;
-  /// The coroutine continues when the last owner lets go of `completion`.
-  virtual void start(std::shared_ptr<AsioCompletion<Library, Args...>> completion) = 0;
-};
-
-template <class Library, class Executor, class Launch, class... Args>
-class AsioStartOn final : public AsioStart<Library, Args...> {
- public:
-  using Completion = AsioCompletion<Library, Args...>;
-
-  AsioStartOn(Executor executor, Launch launch)
-      : executor_(std::move(executor)), launch_(std::move(launch)) {}
-
-  void start(std::shared_ptr<Completion> completion) override {
-    if constexpr (std::is_same_v<Executor, InHandler>) {
-      begin(launch_, completion);
-    } else {
-      Library::post(executor_, [held = std::move(completion),
-                                launch = std::move(launch_)]() mutable { begin(launch, held); });
-    }
-  }
-
- private:
-  static void begin(Launch& launch, const std::shared_ptr<Completion>& completion) {
-    AsioResult<Args...>& result = *completion->result;
-    const base::MutexLock lock{result.beginning};
-    if (!result.is_awaited.load(std::memory_order_acquire)) {
-      return;  // the I/O object may have ended with the actor
-    }
-    try {
-      launch(AsioHandler<Library, Args...>{completion});
-    } catch (...) {
-      result.failure = std::current_exception();
-    }
-  }
-
-  Executor executor_;
-  Launch launch_;
-};
+using AsioStart = std::function<void(std::shared_ptr<AsioCompletion<Library, Args...>>)>;
 
 /// An operation that begins when it is awaited. Await it once, in an actor.
 template <class Library, class... Args>
 class [[nodiscard]] AsioOperation {
  public:
-  AsioOperation(std::unique_ptr<AsioStart<Library, Args...>> start,
-                std::shared_ptr<const void> kept)
+  AsioOperation(AsioStart<Library, Args...> start, std::shared_ptr<const void> kept)
       : start_(std::move(start)), kept_(std::move(kept)) {}
   AsioOperation(AsioOperation&&) noexcept = default;
   AsioOperation& operator=(AsioOperation&&) = delete;
@@ -270,7 +230,7 @@ class [[nodiscard]] AsioOperation {
     result_->waiting = Suspension::of_current_actor(waiting);
     auto completion = std::make_shared<AsioCompletion<Library, Args...>>(result_, std::move(kept_));
     try {
-      start_->start(std::move(completion));
+      start_(std::move(completion));
     } catch (...) {
       // The executor has refused. The destroyed completion wakes the coroutine, so a throw from
       // here would continue it twice.
@@ -293,7 +253,7 @@ class [[nodiscard]] AsioOperation {
   }
 
  private:
-  std::unique_ptr<AsioStart<Library, Args...>> start_;
+  AsioStart<Library, Args...> start_;
   std::shared_ptr<const void> kept_;
   std::shared_ptr<AsioResult<Args...>> result_;
 };
@@ -317,11 +277,37 @@ class AsioInitiator {
           [&](auto&... argument) { std::move(start)(std::move(handler), std::move(argument)...); },
           arguments);
     };
-    using Start = AsioStartOn<Library, decltype(executor), decltype(launch), Args...>;
-    return {std::make_unique<Start>(std::move(executor), std::move(launch)), token.kept()};
+    // Shared, because it may only be movable.
+    auto shared = std::make_shared<decltype(launch)>(std::move(launch));
+    auto start = [executor, shared = std::move(shared)](Completion completion) mutable {
+      if constexpr (std::is_same_v<decltype(executor), InHandler>) {
+        begin(*shared, completion);
+      } else {
+        Library::post(executor, [held = std::move(completion), moved = std::move(shared)] {
+          begin(*moved, held);
+        });
+      }
+    };
+    return {std::move(start), token.kept()};
   }
 
  private:
+  using Completion = std::shared_ptr<AsioCompletion<Library, Args...>>;
+
+  template <class Launch>
+  static void begin(Launch& launch, const Completion& completion) {
+    AsioResult<Args...>& result = *completion->result;
+    const base::MutexLock lock{result.beginning};
+    if (!result.is_awaited.load(std::memory_order_acquire)) {
+      return;  // the I/O object may have ended with the actor
+    }
+    try {
+      launch(AsioHandler<Library, Args...>{completion});
+    } catch (...) {
+      result.failure = std::current_exception();
+    }
+  }
+
   template <class Token, class... Operation>
   static auto executor_of(const Token& token, const Operation&... operation) {
     if constexpr (requires { token.executor(); }) {
