@@ -29,22 +29,17 @@ std::optional<CircuitBreaker::Permit> CircuitBreaker::admit(base::TimePoint now)
     return std::nullopt;
   }
   ++period_;
-  is_on_trial_ = true;
   retry_at_ = base::later(now, options_.open_for);  // in case the trial never ends
   return Permit{period_};
 }
 
 void CircuitBreaker::succeeded(Permit permit) {
-  const bool is_trial = !is_closed_ && permit.period > opened_in_;
-  if (!is_trial) {
-    if (permit.period == period_) {
-      count(false);
-    }
-  } else {
+  if (!is_closed_ && permit.period > opened_in_) {
     // Also a trial that a later one has replaced. Or slow calls would never close the circuit.
     is_closed_ = true;
-    is_on_trial_ = false;
     ++period_;
+  } else if (permit.period == period_) {
+    count(false);
   }
 }
 
@@ -94,7 +89,6 @@ bool CircuitBreaker::has_failure_ratio() const {
 
 void CircuitBreaker::open(base::TimePoint now) {
   is_closed_ = false;
-  is_on_trial_ = false;
   opened_in_ = ++period_;
   retry_at_ = base::later(now, options_.open_for);
   failures_.clear();
@@ -106,7 +100,7 @@ CircuitBreaker::State CircuitBreaker::state(base::TimePoint now) const {
   if (is_closed_) {
     return State::closed;
   }
-  return is_on_trial_ || now >= retry_at_ ? State::half_open : State::open;
+  return period_ > opened_in_ || now >= retry_at_ ? State::half_open : State::open;
 }
 
 }  // namespace troupe::actors

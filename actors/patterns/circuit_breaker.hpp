@@ -98,7 +98,6 @@ class CircuitBreaker {
   /// Incremented at each change of state. Permits with another number are ignored.
   std::uint64_t period_ = 1;
   bool is_closed_ = true;
-  bool is_on_trial_ = false;
   /// When the next trial is possible, if the circuit is open.
   base::TimePoint retry_at_ = base::time_never;
   /// The last failures of a closed circuit, the oldest first.
