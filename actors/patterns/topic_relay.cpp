@@ -328,11 +328,7 @@ void TopicRelay::on(const TopicMessage& m) {
   if (topic == nullptr || !advance(*topic, m.number, 1)) {
     return;
   }
-  if (m.is_from_client) {
-    give_from_client(m.topic, *topic, *message_for_subscribers(m));
-  } else {
-    give(m.topic, *topic, *message_for_subscribers(m));
-  }
+  give(m.topic, *topic, *message_for_subscribers(m), m.is_from_client);
   // With the turns of one actor, the relay would fall behind thousands of topics.
   const auto keeps_up = [](const Subscriber& one) {
     const ActorCell* const cell = one.actor.sink()->local_cell();
@@ -353,7 +349,7 @@ void TopicRelay::on_unhandled(Envelope&& message) {
     return;
   }
   try {
-    give(post.topic, topic->second, *post.message);
+    give(post.topic, topic->second, *post.message, false);
   } catch (...) {  // its copy constructor: the end of the message, not of the relay
     const std::string why = "the message could not be copied: " + detail::text_of_exception();
     system().core().count_sent();
@@ -362,22 +358,13 @@ void TopicRelay::on_unhandled(Envelope&& message) {
   }
 }
 
-void TopicRelay::give(const std::string& name, Topic& topic, const MessageBlock& message) {
-  for (Subscriber& subscriber : topic.subscribers) {
-    if (subscriber.wants(message.type_id)) {
-      give(name, subscriber, message);
-    }
-  }
-}
-
-/// A subscriber for which the message is private has not missed it, so it gets no notice.
-void TopicRelay::give_from_client(const std::string& name, Topic& topic,
-                                  const MessageBlock& message) {
+/// A subscriber for which the message of a client is private has not missed it, and gets no notice.
+void TopicRelay::give(const std::string& name, Topic& topic, const MessageBlock& message, bool is_from_client) {
   for (Subscriber& subscriber : topic.subscribers) {
     if (!subscriber.wants(message.type_id)) {
       continue;
     }
-    const ActorCell* const cell = subscriber.actor.sink()->local_cell();
+    const ActorCell* const cell = is_from_client ? subscriber.actor.sink()->local_cell() : nullptr;
     if (cell == nullptr || !cell->is_private(message.type_id)) {
       give(name, subscriber, message);
       continue;
