@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "actors/scheduler/own_thread.hpp"
@@ -52,7 +53,7 @@ struct Watchdog::State : std::enable_shared_from_this<State> {
       TROUPE_REQUIRES(mutex);
   void look_at_suspects(base::TimePoint now, std::vector<BusyActor>& found) TROUPE_REQUIRES(mutex);
   void suspect_those_who_run(base::TimePoint now) TROUPE_REQUIRES(mutex);
-  void ask_suspects();
+  void ask_suspects(const std::vector<base::ActorId>& asked);
   [[nodiscard]] std::vector<CurrentTurn> turns_of(BusyActor::Kind kind) const;
   [[nodiscard]] BusyActor describe(BusyActor::Kind kind, std::size_t at,
                                    const Thread& thread) const;
@@ -120,14 +121,16 @@ void Watchdog::State::log(const BusyActor& found) const {
 std::vector<BusyActor> Watchdog::State::look() {
   const base::TimePoint now = system.clock().now();
   std::vector<BusyActor> found;
+  std::vector<base::ActorId> asked;
   {
     base::MutexLock lock{mutex};
     look_at_threads(BusyActor::Kind::stuck, now, found);
     look_at_threads(BusyActor::Kind::blocked, now, found);
     look_at_suspects(now, found);
     suspect_those_who_run(now);
+    asked = std::ranges::to<std::vector>(std::views::keys(suspects));
   }
-  ask_suspects();
+  ask_suspects(asked);
   return found;
 }
 
@@ -177,14 +180,7 @@ void Watchdog::State::suspect_those_who_run(base::TimePoint now) {
   }
 }
 
-void Watchdog::State::ask_suspects() {
-  std::vector<base::ActorId> asked;
-  {
-    base::MutexLock lock{mutex};
-    for (const auto& [actor, suspect] : suspects) {
-      asked.push_back(actor);
-    }
-  }
+void Watchdog::State::ask_suspects(const std::vector<base::ActorId>& asked) {
   for (const base::ActorId actor : asked) {
     (void)system.call(system.ref_of(actor), [weak = weak_from_this(), actor] {
       const auto state = weak.lock();
