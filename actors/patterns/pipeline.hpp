@@ -284,7 +284,8 @@ class StageActor final : public StageWorker<Stage<In, Out, F>> {
     F function{stage.function};
     bool goes_on = true;
     while (goes_on && !stage.state->is_failed()) {
-      Task<bool> step = stage.is_ordered ? ordered_step(stage, function) : plain_step(stage, function);
+      Task<bool> step =
+          stage.is_ordered ? ordered_step(stage, function) : plain_step(stage, function);
       goes_on = co_await std::move(step);
     }
   }
@@ -399,7 +400,8 @@ struct PipelinePlan {
   }
   template <class T, class F>
   void add_sink(F function, const StageOptions& options, const Channel<T>& in) {
-    const auto sink = std::make_shared<Stage<T, T, F>>(std::move(function), options, in, in, report);
+    const auto sink =
+        std::make_shared<Stage<T, T, F>>(std::move(function), options, in, in, report);
     sink->who = "the sink";
     sink->stop_error = "the sink was stopped";
     add_worker<SinkActor<T, F>>(sink);

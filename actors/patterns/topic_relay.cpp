@@ -359,7 +359,8 @@ void TopicRelay::on_unhandled(Envelope&& message) {
 }
 
 /// A subscriber for which the message of a client is private has not missed it, and gets no notice.
-void TopicRelay::give(const std::string& name, Topic& topic, const MessageBlock& message, bool is_from_client) {
+void TopicRelay::give(const std::string& name, Topic& topic, const MessageBlock& message,
+                      bool is_from_client) {
   for (Subscriber& subscriber : topic.subscribers) {
     if (!subscriber.wants(message.type_id)) {
       continue;

@@ -100,7 +100,8 @@ class TopicRelay final : public Actor {
   [[nodiscard]] static Envelope notice_for(const std::string& name, const Subscriber& to);
   bool advance(Topic& topic, const TopicNumber& to, std::uint64_t got);
   void count_missed(Topic& topic, std::uint32_t type, std::uint64_t count);
-  void give(const std::string& name, Topic& topic, const MessageBlock& message, bool is_from_client);
+  void give(const std::string& name, Topic& topic, const MessageBlock& message,
+            bool is_from_client);
   void give(const std::string& name, Subscriber& to, const MessageBlock& message);
 
   const Topics::Find find_;

@@ -67,7 +67,8 @@ inline constexpr bool is_stored_map = std::is_base_of_v<AnyStoredMap, std::remov
 /// `list` may be null.
 [[nodiscard]] FormerFields listed_by(StateFields::ListFormerFields list);
 /// The first former name of a listed field, or else its own.
-[[nodiscard]] std::string_view name_in_new_state(std::string_view listed, StateFields::ListFormerFields list);
+[[nodiscard]] std::string_view name_in_new_state(std::string_view listed,
+                                                 StateFields::ListFormerFields list);
 
 /// Whether no former name is that of a listed field, and each present one is.
 constexpr bool fit_state(std::span<const base::FormerField> former,
