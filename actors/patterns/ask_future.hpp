@@ -16,26 +16,15 @@ namespace detail {
 /// Sets the future's value. If it is destroyed before, the actor system has ended, and so does the
 /// ask.
 template <class Result>
-class AskPromise {
- public:
-  AskPromise() = default;
-  AskPromise(const AskPromise&) = delete;
-  AskPromise& operator=(const AskPromise&) = delete;
+struct AskPromise {
+  std::promise<Result> promise;
+  bool is_kept = false;
+
   ~AskPromise() {
-    if (!is_kept_) {
-      promise_.set_value(end_of_system());
+    if (!is_kept) {
+      promise.set_value(end_of_system());
     }
   }
-
-  void keep(Result result) {
-    is_kept_ = true;
-    promise_.set_value(std::move(result));
-  }
-  [[nodiscard]] std::future<Result> future() { return promise_.get_future(); }
-
- private:
-  std::promise<Result> promise_;
-  bool is_kept_ = false;
 };
 
 }  // namespace detail
@@ -57,9 +46,12 @@ auto Ask<T>::to_future() {
     return driving->future();
   }
 #endif
-  const auto promise = std::make_shared<detail::AskPromise<Result>>();
-  std::future<Result> future = promise->future();
-  then([promise](Result result) { promise->keep(std::move(result)); });
+  const auto shared = std::make_shared<detail::AskPromise<Result>>();
+  std::future<Result> future = shared->promise.get_future();
+  then([shared](Result result) {
+    shared->is_kept = true;
+    shared->promise.set_value(std::move(result));
+  });
   return future;
 }
 

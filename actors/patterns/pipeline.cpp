@@ -65,10 +65,8 @@ PipelineReport::~PipelineReport() {
   end.close();  // a second call of end() must not wait
 }
 
-void throw_if_lost(const std::optional<std::string>& loss) {
-  if (loss) {
-    throw LostValue{*loss};
-  }
+void throw_loss(const std::string& why) {
+  throw LostValue{why};
 }
 
 void PipelinePlan::check_unused() const {

@@ -130,26 +130,25 @@ template <class T>
 concept IsAwaitable =
     requires(T& it) { it.await_ready(); } || requires(T& it) { it.operator co_await(); };
 
-/// Why the result of a sink says that its value has not arrived, if it does.
+[[noreturn]] void throw_loss(const std::string& why);
+
+/// Throws if the result of a sink says that its value has not arrived.
 template <class Result>
-std::optional<std::string> loss_in(const Result& result) {
+void throw_if_lost(const Result& result) {
   if constexpr (std::is_same_v<Result, base::Outcome>) {
     if (result != base::Outcome::accepted) {
-      return "its send has ended as " + std::string{base::to_string(result)};
+      throw_loss("its send has ended as " + std::string{base::to_string(result)});
     }
   } else if constexpr (std::is_same_v<Result, bool>) {  // as from try_send()
     if (!result) {
-      return "it has returned false";
+      throw_loss("it has returned false");
     }
   } else if constexpr (IsResult<Result>::value && requires { std::string{result.error().text()}; }) {
     if (!result.ok()) {
-      return std::string{result.error().text()};
+      throw_loss(std::string{result.error().text()});
     }
   }
-  return std::nullopt;
 }
-
-void throw_if_lost(const std::optional<std::string>& loss);
 
 /// Calls a sink's function, and awaits what it returns if that can be awaited.
 template <class F, class T>
@@ -158,7 +157,7 @@ Task<> call_sink(F& function, T value) {
   if constexpr (std::is_void_v<Returned>) {
     function(std::move(value));
   } else if constexpr (!IsAwaitable<Returned>) {
-    throw_if_lost(loss_in(function(std::move(value))));
+    throw_if_lost(function(std::move(value)));
   } else {
     Returned awaited = function(std::move(value));
     if constexpr (requires { { awaited.await_resume() } -> std::same_as<void>; } ||
@@ -167,9 +166,9 @@ Task<> call_sink(F& function, T value) {
     } else {
       const auto result = co_await awaited;
       if constexpr (requires { Returned::troupe_outcome_of(result); }) {
-        throw_if_lost(loss_in(Returned::troupe_outcome_of(result)));
+        throw_if_lost(Returned::troupe_outcome_of(result));
       } else {
-        throw_if_lost(loss_in(result));
+        throw_if_lost(result);
       }
     }
   }

@@ -75,7 +75,7 @@ class StreamWriter {
       return true;
     }
     [[nodiscard]] base::Outcome await_resume() {
-      if (!is_settled_ && !settle(Caller::has_waited)) {
+      if (outcome_ == base::Outcome::mailbox_full && !settle(Caller::has_waited)) {
         throw std::logic_error{"two handlers write to one stream"};
       }
       return outcome_;
@@ -84,13 +84,11 @@ class StreamWriter {
    private:
     bool settle(Caller caller) {
       outcome_ = writer_.offer(value_, caller);
-      is_settled_ = outcome_ != base::Outcome::mailbox_full;
-      return is_settled_;
+      return outcome_ != base::Outcome::mailbox_full;
     }
     StreamWriter& writer_;
     T value_;
-    base::Outcome outcome_ = base::Outcome::stopped;
-    bool is_settled_ = false;
+    base::Outcome outcome_ = base::Outcome::mailbox_full;
   };
 
   /// `co_await writer.write(value)` waits until the reader wants another item. If the reader is on
