@@ -57,10 +57,6 @@ std::int64_t AnswerArchive::expires_ms() const {
   return runs_.empty() ? 0 : std::ranges::max(runs_, {}, &Run::expires_ms).expires_ms;
 }
 
-std::int64_t AnswerArchive::now_ms() const {
-  return StoredAnswer::ms_of(context_.owner.clock().wall_now());
-}
-
 // Looking up.
 
 AnswerArchive::Found AnswerArchive::find(const std::string& id) {

@@ -69,7 +69,7 @@ class AnswerArchive {
   };
 
   [[nodiscard]] bool has_open_run() const { return !runs_.empty() && runs_.back().size < run_size; }
-  [[nodiscard]] std::int64_t now_ms() const;
+  [[nodiscard]] std::int64_t now_ms() const { return context_.owner.wall_ms(); }
   void read(EntryReader::Read read);
   void read_bucket(std::uint64_t hash);
   void read_segments(std::vector<AnswerIndex::SegmentId> segment_ids);

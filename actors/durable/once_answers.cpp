@@ -29,10 +29,6 @@ bool OnceAnswers::can_archive() const {
   return store != nullptr && store->defers_entries();
 }
 
-std::int64_t OnceAnswers::now_ms() const {
-  return StoredAnswer::ms_of(context_.owner.clock().wall_now());
-}
-
 base::Result<void> OnceAnswers::load(std::string_view key, const base::Bytes& entry) {
   if (AnswerArchive::has_key(key)) {
     return can_archive() ? archive().load(key, entry) : base::Result<void>{};

@@ -65,7 +65,7 @@ class OnceAnswers {
   [[nodiscard]] bool can_archive() const;
   [[nodiscard]] AnswerArchive& archive() { return get_or_make(archive_, context_); }
   [[nodiscard]] std::int64_t leave_time_of(const StoredAnswer& answer) const;
-  [[nodiscard]] std::int64_t now_ms() const;
+  [[nodiscard]] std::int64_t now_ms() const { return context_.owner.wall_ms(); }
   void keep(StoredAnswer answer);
   StoredAnswer take(std::uint64_t number);
   void retire_older();
