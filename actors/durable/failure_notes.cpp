@@ -13,7 +13,6 @@ namespace troupe::actors {
 
 namespace {
 
-constexpr std::string_view note_prefix = "failed/";
 constexpr std::size_t notes_a_request = 32;
 /// A request costs the history a commit, and this actor a save. So after one, notes gather this
 /// long.
@@ -23,18 +22,14 @@ constexpr base::Duration note_request_time = std::chrono::seconds{30};
 constexpr std::uint32_t note_failures_max = 1'000;
 
 std::string key_of_note(std::uint64_t number) {
-  return std::string{note_prefix} + std::to_string(number);
+  return std::string{FailureNotes::prefix} + std::to_string(number);
 }
 
 }  // namespace
 
-bool FailureNotes::has_key(std::string_view key) {
-  return key.starts_with(note_prefix);
-}
-
 base::Result<void> FailureNotes::load(std::string_view key, const base::Bytes& entry) {
   std::uint64_t number = 0;
-  (void)std::from_chars(key.data() + note_prefix.size(), key.data() + key.size(), number);
+  (void)std::from_chars(key.data() + prefix.size(), key.data() + key.size(), number);
   last_number_ = std::max(last_number_, number);
   // A note that cannot be read is no reason to stop its actor.
   if (auto note = base::from_wire<FailureNote>(entry); note.ok() && key == key_of_note(number)) {

@@ -20,12 +20,13 @@ namespace troupe::actors {
 class FailureNotes final : public WorkTable {
  public:
   static constexpr std::size_t table_number = 5;
+  static constexpr std::string_view prefix = "failed/";
   /// A history would drop older ones too.
   static constexpr std::size_t notes_max = FailureNote::shelf_notes_max;
 
   explicit FailureNotes(const WorkContext& context) : context_(context) {}
 
-  [[nodiscard]] static bool has_key(std::string_view key);
+  [[nodiscard]] static bool has_key(std::string_view key) { return key.starts_with(prefix); }
   /// For the running handler.
   void add(FailureNote note) { noted_.push_back(std::move(note)); }
 

@@ -5,16 +5,6 @@
 
 namespace troupe::actors {
 
-namespace {
-
-constexpr const char* order_prefix = "order/";
-
-}  // namespace
-
-bool StoredCommands::has_key(std::string_view key) {
-  return key.starts_with(order_prefix);
-}
-
 base::Result<void> StoredCommands::load(std::string_view /*key*/, const base::Bytes& entry) {
   auto command = read_entry<Order>(entry, "a stored start or stop");
   if (!command.ok()) {
@@ -49,11 +39,11 @@ void StoredCommands::write(base::StateStore::State& save) {
     const auto last = last_of_name_.find(command.name);
     if (last != last_of_name_.end() && last->second == command.number) {
       last_of_name_.erase(last);
-      entries[order_prefix + command.name] = {};
+      entries[prefix + command.name] = {};
     }
   }
   for (Order& command : std::exchange(noted_, {})) {
-    entries[order_prefix + command.name] = base::to_wire(command);
+    entries[prefix + command.name] = base::to_wire(command);
     keep(std::move(command), version);
   }
 }

@@ -23,11 +23,12 @@ namespace troupe::actors {
 class StoredCommands final : public WorkTable {
  public:
   static constexpr std::size_t table_number = 3;
+  static constexpr const char* prefix = "order/";
   static constexpr base::Duration wait_max = std::chrono::seconds{2};
 
   explicit StoredCommands(const WorkContext& context) : context_(context) {}
 
-  [[nodiscard]] static bool has_key(std::string_view key);
+  [[nodiscard]] static bool has_key(std::string_view key) { return key.starts_with(prefix); }
   /// Notes an order of the running handler.
   void add(Names::Order command, const std::string& name);
   /// The number of the latest command. They count from 1.
