@@ -279,7 +279,7 @@ class AsioInitiator {
     };
     // Shared, because it may only be movable.
     auto shared = std::make_shared<decltype(launch)>(std::move(launch));
-    auto start = [executor, shared = std::move(shared)](Completion completion) mutable {
+    auto start = [=, shared = std::move(shared)](Completion completion) mutable {
       if constexpr (std::is_same_v<decltype(executor), InHandler>) {
         begin(*shared, completion);
       } else {
