@@ -1,6 +1,7 @@
 #include "actors/durable/outbox_entries.hpp"
 
 #include <algorithm>
+#include <vector>
 
 #include "actors/durable/deferred_values.hpp"
 #include "actors/message/readable_types.hpp"
@@ -56,16 +57,23 @@ DeliveryEnd not_started_end() {
           .reason = Undelivered::Reason::not_started};
 }
 
-void OutboxEntries::read_body(const OutboxItem& item,
-                              decltype(BodyReader::Read::is_wanted) is_wanted,
-                              decltype(BodyReader::Read::take) take, std::size_t bytes_min) {
-  if (!large_bodies_) {
-    large_bodies_ = std::make_unique<BodyReader>(context_);
-  }
-  const OutboxEntry& entry = item.entry;
-  large_bodies_->read({entry.place,
-                       std::max<std::size_t>(LargeBody::in(entry.content.body).bytes, bytes_min),
-                       entry.terms.priority, std::move(is_wanted), std::move(take)});
+void OutboxEntries::read_body(const OutboxItem& item, const std::function<bool()>& is_wanted,
+                              TakeBody take, std::size_t bytes_min) {
+  // Shared, because it may hold a large reply.
+  const auto read_now =
+      [this, key = item.entry.key(), is_wanted,
+       shared = std::make_shared<TakeBody>(std::move(take))](const BookingQueue::Booked& booked) {
+        const auto on_read = [is_wanted, shared, booked](std::vector<DeferredValues::Value> found) {
+          if (is_wanted()) {
+            (*shared)(found.empty() ? base::Bytes{} : std::move(found[0].bytes), booked);
+          }
+        };
+        DeferredValues::read(body_reader_, owner_.port(), {key}, on_read);
+      };
+  constexpr auto use = base::TransitBudget::Use::bodies;
+  const std::size_t bytes = LargeBody::in(item.entry.content.body).bytes;
+  get_or_make(body_bookings_, context_, use)
+      .push({std::max(bytes, bytes_min), item.entry.terms.priority, is_wanted, read_now});
 }
 
 OutboxItem& OutboxEntries::insert(OutboxItem&& item) {
@@ -212,7 +220,7 @@ void OutboxEntries::remove(OutboxItem& item, std::optional<WorkOutcome> outcome)
   }
   unsaved_[item.entry.key()] = {};
   if (item.is_large()) {
-    DeferredValues::remove(unsaved_, BodyReader::key_of(item.entry.place),
+    DeferredValues::remove(unsaved_, item.entry.key(),
                            LargeBody::in(item.entry.content.body).bytes);
   }
   erase(item);
@@ -223,7 +231,7 @@ OutboxItem& OutboxEntries::add(OutboxEntry entry, std::size_t inline_bytes_max) 
   const base::StateStore* const store = context_.committer.store();
   if (base::Bytes& body = entry.content.body;
       body.size() > inline_bytes_max && store != nullptr && store->defers_entries()) {
-    DeferredValues::put(added_bodies_, BodyReader::key_of(entry.place), body);
+    DeferredValues::put(added_bodies_, entry.key(), body);
     body = LargeBody::of(body, entry.content.is_expected).wrapped();
   }
   OutboxItem& item = insert({.entry = std::move(entry), .unstored_changes = 1});

@@ -131,6 +131,7 @@ struct BasicOutboxEntry {
                  notice, terms, is_cancelled_by_sender, trace.span, trace.trace_high,
                  trace.trace_low, trace.depth, keeps_place, setbacks, start_by, free_stops)
 
+  /// Also that of a large body among the DeferredValues.
   [[nodiscard]] std::string key() const { return std::string{prefix} + std::to_string(place); }
   [[nodiscard]] base::Bytes bytes() const { return first_fields_to_wire(*this, used_fields()); }
   /// So many of its fields are stored. The others have their defaults.

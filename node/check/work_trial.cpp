@@ -6,7 +6,7 @@
 #include <functional>
 #include <utility>
 
-#include "actors/durable/body_reader.hpp"
+#include "actors/durable/deferred_values.hpp"
 #include "actors/durable/once_answers.hpp"
 #include "actors/durable/senders.hpp"
 #include "actors/state/large_body.hpp"
@@ -110,7 +110,7 @@ void WorkTrial::try_outbox_entry(base::ByteView bytes) {
     return;
   }
   if (actors::LargeBody::is_wrapped_in(entry.content.body)) {
-    large_.emplace(actors::BodyReader::key_of(entry.place), std::move(work));
+    large_.emplace(entry.key(), std::move(work));
   } else {
     try_body(work, entry.content.body);
   }

@@ -5,7 +5,7 @@
 #include <array>
 #include <map>
 
-#include "actors/durable/body_reader.hpp"
+#include "actors/durable/deferred_values.hpp"
 #include "actors/state/large_body.hpp"
 #include "actors/state/unknown_fields.hpp"
 
@@ -127,7 +127,7 @@ TEST_F(WorkTrials, ReadALargeBodyFromItsParts) {
   entry.content.body = actors::LargeBody::of(body, true).wrapped();
   add("to/0", entry);
   base::StateStore::Entries parts;
-  actors::DeferredValues::put(parts, actors::BodyReader::key_of(0), body);
+  actors::DeferredValues::put(parts, "to/0", body);
   for (const auto& [key, part] : parts) {
     trial_.add_entry(key, part);
   }

@@ -1,5 +1,3 @@
-#include "actors/durable/body_reader.hpp"
-
 #include <gtest/gtest.h>
 
 #include <stdexcept>
@@ -16,7 +14,7 @@ struct Reel {
   TROUPE_MESSAGE(Reel, frames)
 };
 
-class BodyReaderTest : public testing::OutboxTest {
+class LargeBodiesTest : public testing::OutboxTest {
  protected:
   void add_reel(const std::string& to, std::size_t bytes, bool is_job = false) {
     outbox().add(owner.find(to),
@@ -28,7 +26,7 @@ class BodyReaderTest : public testing::OutboxTest {
   }
 };
 
-TEST_F(BodyReaderTest, ALargeMessageKeepsItsOrderAndLeavesNothing) {
+TEST_F(LargeBodiesTest, ALargeMessageKeepsItsOrderAndLeavesNothing) {
   owner.disk.is_away = true;
   owner.handle([this] {
     add_reel("b", 1'000'000);
@@ -47,7 +45,7 @@ TEST_F(BodyReaderTest, ALargeMessageKeepsItsOrderAndLeavesNothing) {
   EXPECT_TRUE(owner.disk.state.entries.empty());
 }
 
-TEST_F(BodyReaderTest, FewLargeMessagesTravelAtOnce) {
+TEST_F(LargeBodiesTest, FewLargeMessagesTravelAtOnce) {
   constexpr std::size_t bytes = BookingQueue::bytes_max / 4;
   for (int i = 0; i < 7; ++i) {
     owner.handle([&] { add_reel("b" + std::to_string(i), bytes); });
@@ -59,7 +57,7 @@ TEST_F(BodyReaderTest, FewLargeMessagesTravelAtOnce) {
   EXPECT_LE(owner.requests.size(), 5U);
 }
 
-TEST_F(BodyReaderTest, ReadsTheBodiesOfManyJobsAtOnceAndBooksThemUntilTheyHaveArrived) {
+TEST_F(LargeBodiesTest, ReadsTheBodiesOfManyJobsAtOnceAndBooksThemUntilTheyHaveArrived) {
   owner.handle([this] {
     for (int i = 0; i < 3; ++i) {
       add_reel("b", 100'000, true);
@@ -88,7 +86,7 @@ TEST_F(BodyReaderTest, ReadsTheBodiesOfManyJobsAtOnceAndBooksThemUntilTheyHaveAr
   EXPECT_EQ(owner.node_budget.used(base::TransitBudget::Use::bodies), 0U);
 }
 
-TEST_F(BodyReaderTest, AHandlerThatThrowsStoresNoBody) {
+TEST_F(LargeBodiesTest, AHandlerThatThrowsStoresNoBody) {
   owner.handle([this] {
     add_reel("b", 100'000);
     throw std::runtime_error{"a bug"};
@@ -97,7 +95,7 @@ TEST_F(BodyReaderTest, AHandlerThatThrowsStoresNoBody) {
   EXPECT_EQ(owner.disk.state.entries.size(), 1U);
 }
 
-TEST_F(BodyReaderTest, AMessageBeyondTheLimitIsRefusedWithAdvice) {
+TEST_F(LargeBodiesTest, AMessageBeyondTheLimitIsRefusedWithAdvice) {
   try {
     add_reel("b", LargeBody::bytes_max);
     ADD_FAILURE();
