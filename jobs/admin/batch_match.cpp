@@ -139,34 +139,31 @@ std::uint64_t BatchMatch::count() const {
   return all;
 }
 
-BackoffSearch::BackoffSearch(BatchFields fields, const WorkSelection& selection, BatchMatch& match)
-    : BatchReading(std::move(fields)), selection_(selection), match_(match) {
-  read_from(batch().pauses.first);
-}
-
-void BackoffSearch::read_from(std::string key) {
-  const auto take_jobs = [this](const Values& values) {
-    // The batch will choose by this same command, so the count is that of the change.
-    const BackoffJobs::Order order = match_.order.for_backoff_jobs();
+actors::Task<> BackoffSearch::search(const WorkSelection& selection, BatchMatch& match) {
+  // The batch will choose by this same command, so the count is that of the change.
+  const BackoffJobs::Order order = match.order.for_backoff_jobs();
+  PauseTally selected;
+  std::int64_t oldest_ms = 0;
+  Query query{BackoffJobs::folder_of(batch().incarnation()), batch().pauses.first,
+              backoff_jobs_a_read, batch().pauses.largest};
+  for (;;) {
+    const Values values = co_await read(query);
+    if (values.empty()) {
+      break;
+    }
     for (const auto& value : values) {
       const auto job = base::from_wire<BackoffJobs::Job>(value.bytes).value();
       if (order.selects(job) && batch().pauses.verb_for(job) != BackoffJobs::Verb::cancel) {
-        (void)selected_.add(job.pause);
-        oldest_ms_ = std::max(oldest_ms_, selection_.age_ms(time_at_ms(job.pause.added_ms)));
+        (void)selected.add(job.pause);
+        oldest_ms = std::max(oldest_ms, selection.age_ms(time_at_ms(job.pause.added_ms)));
       }
     }
-    if (!values.empty()) {
-      read_from(values.back().key + '0');  // behind its parts
-      return;
-    }
-    for (const PauseTally::Kind& kind : selected_.kinds) {
-      add_backoff_group(match_, kind, oldest_ms_);
-    }
-    match_.lacks_backoff_jobs = false;
-  };
-  read({BackoffJobs::folder_of(batch().incarnation()), std::move(key), backoff_jobs_a_read,
-        batch().pauses.largest},
-       take_jobs);
+    query.from = values.back().key + '0';  // behind its parts
+  }
+  for (const PauseTally::Kind& kind : selected.kinds) {
+    add_backoff_group(match, kind, oldest_ms);
+  }
+  match.lacks_backoff_jobs = false;
 }
 
 }  // namespace troupe::node

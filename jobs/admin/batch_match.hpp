@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -38,15 +37,13 @@ struct BatchMatch {
 /// match when it has read all. The references outlive it.
 class BackoffSearch final : public BatchReading {
  public:
-  BackoffSearch(BatchFields fields, const WorkSelection& selection, BatchMatch& match);
+  BackoffSearch(BatchFields fields, const WorkSelection& selection, BatchMatch& match)
+      : BatchReading(std::move(fields)) {
+    begin(search(selection, match));
+  }
 
  private:
-  void read_from(std::string key);
-
-  const WorkSelection& selection_;
-  BatchMatch& match_;
-  PauseTally selected_;
-  std::int64_t oldest_ms_ = 0;
+  actors::Task<> search(const WorkSelection& selection, BatchMatch& match);
 };
 
 }  // namespace troupe::node

@@ -20,6 +20,11 @@ using FollowedIds = std::map<std::string, std::vector<std::string>>;
 class FollowerSearch final : public BatchReading {
  public:
   FollowerSearch(BatchFields fields, FollowedIds& found) : BatchReading(std::move(fields)) {
+    begin(search(found));
+  }
+
+ private:
+  actors::Task<> search(FollowedIds& found) {
     const auto take = [this, &found](std::uint64_t /*position*/, base::ByteView record) {
       const std::string name = base::from_wire<std::string>(record).value();
       if (is_batch_name(name)) {
@@ -28,7 +33,7 @@ class FollowerSearch final : public BatchReading {
       return true;
     };
     if (const auto& followers = batch().followers) {
-      walk(followers->names, followers->names.begin, followers->names.end, take, [] {});
+      co_await walk(followers->names, followers->names.begin, followers->names.end, take);
     }
   }
 };

@@ -206,6 +206,11 @@ struct BatchFields {
   [[nodiscard]] BatchStanding standing_at(base::WallTime now) const;
   [[nodiscard]] Standing standing_of(std::uint64_t position,
                                      std::optional<std::uint64_t> failure) const;
+  /// A success always holds.
+  [[nodiscard]] Standing standing_of(const JobEnd& end) const {
+    return end.outcome == JobOutcome::succeeded ? Standing::holds
+                                                : standing_of(end.position, end.failure);
+  }
   /// Without what only the actor knows, and without its failures.
   [[nodiscard]] control::BatchStatus stored_status() const;
   [[nodiscard]] std::vector<control::JobFailures> failure_groups() const;

@@ -30,10 +30,22 @@ JobEnd end_in_result(std::uint64_t position, base::ByteView record) {
 BatchReading::BatchReading(BatchFields batch)
     : batch_(std::move(batch)), ends_(batch_.ends.named_log(batch_.incarnation())) {}
 
+void BatchReading::begin(actors::Task<> search) {
+  search_ = std::move(search);
+  search_.start();
+  if (search_.done()) {
+    search_.take();
+  }
+}
+
 void BatchReading::take(Values values) {
   TROUPE_CHECK(wanted_.has_value(), "only a search that wants values gets some");
   wanted_.reset();
-  std::exchange(then_, {})(std::move(values));
+  values_ = std::move(values);
+  waiting_.resume();
+  if (search_.done()) {
+    search_.take();  // throws what the search has thrown
+  }
 }
 
 void BatchReading::serve(const std::shared_ptr<BatchReading>& search,
@@ -53,65 +65,53 @@ void BatchReading::serve(const std::shared_ptr<BatchReading>& search,
   });
 }
 
-void BatchReading::read(Query query, std::function<void(Values)> then) {
+BatchReading::Read BatchReading::read(Query query) {
   wanted_ = std::move(query);
-  then_ = std::move(then);
+  return {{}, *this};
 }
 
-void BatchReading::walk(const PagedLog& log, std::uint64_t from, std::uint64_t until,
-                        const VisitRecord& visit, const Then& then) {
+actors::Task<bool> BatchReading::walk(const PagedLog& log, std::uint64_t from, std::uint64_t until,
+                                      VisitRecord visit) {
   until = std::min(until, log.end);
-  if (from >= until) {
-    then();
-    return;
-  }
-  const auto take_pages = [this, &log, from, until, visit,
-                           then](const std::vector<PagedLog::Page>& pages) {
-    std::uint64_t next = from;
-    bool goes_on = !pages.empty();
-    for (auto page = pages.begin(); goes_on && page != pages.end() && next < until; ++page) {
+  while (from < until) {
+    std::vector<PagedLog::Page> pages;
+    if (from >= log.paged) {
+      pages.push_back({log.end, log.tail});
+    } else {
+      const Query query = log.query(from, std::min(until - from, pages_a_walk));
+      pages = PagedLog::pages_in(co_await read(query));
+    }
+    const std::uint64_t before = from;
+    for (auto page = pages.begin(); page != pages.end() && from < until; ++page) {
       const std::vector<base::ByteView> records = page->records();
       const std::uint64_t first = page->end - records.size();
-      for (next = std::max(next, first); goes_on && next < std::min(page->end, until); ++next) {
-        goes_on = visit(next, records[next - first]);
+      for (from = std::max(from, first); from < std::min(page->end, until); ++from) {
+        if (!visit(from, records[from - first])) {
+          co_return false;
+        }
       }
     }
-    if (goes_on && next > from) {
-      walk(log, next, until, visit, then);
-    } else {
-      then();
+    if (from == before) {
+      break;
     }
-  };
-  if (from >= log.paged) {
-    take_pages({{log.end, log.tail}});
-    return;
   }
-  read(log.query(from, std::min(until - from, pages_a_walk)),
-       [take_pages](Values values) { take_pages(PagedLog::pages_in(std::move(values))); });
+  co_return true;
 }
 
-void BatchReading::walk_ends(std::uint64_t from, std::uint64_t until, const VisitEnd& visit,
-                             const Then& then) {
-  if (from >= std::min(until, batch_.results.end)) {
-    then();
-    return;
+actors::Task<> BatchReading::walk_ends(std::uint64_t from, std::uint64_t until, VisitEnd visit) {
+  for (bool goes_on = true; goes_on && from < std::min(until, batch_.results.end);) {
+    const bool has_end = from >= ends_.begin && from < ends_.end;
+    std::uint64_t part_end = until;
+    if (from < ends_.end) {
+      part_end = std::min(until, has_end ? ends_.end : ends_.begin);
+    }
+    const auto visit_record = [&](std::uint64_t position, base::ByteView record) {
+      return visit(has_end ? batch_.ends.read(position, record) : end_in_result(position, record));
+    };
+    const PagedLog& log = has_end ? ends_ : batch_.results;
+    goes_on = co_await walk(log, from, part_end, visit_record);
+    from = part_end;
   }
-  const bool has_end = from >= ends_.begin && from < ends_.end;
-  std::uint64_t part_end = until;
-  if (from < ends_.end) {
-    part_end = std::min(until, has_end ? ends_.end : ends_.begin);
-  }
-  const auto goes_on = std::make_shared<bool>(true);
-  walk(
-      has_end ? ends_ : batch_.results, from, part_end,
-      [this, has_end, visit, goes_on](std::uint64_t position, base::ByteView record) {
-        *goes_on =
-            visit(has_end ? batch_.ends.read(position, record) : end_in_result(position, record));
-        return *goes_on;
-      },
-      [this, part_end, until, visit, then, goes_on] {
-        walk_ends(*goes_on ? part_end : until, until, visit, then);
-      });
 }
 
 bool BatchReading::is_present(const JobStory& story) const {
@@ -119,24 +119,20 @@ bool BatchReading::is_present(const JobStory& story) const {
          batch_.standing_of(story.position, story.failure) != BatchFields::Standing::is_past;
 }
 
-void BatchReading::read_story(std::uint64_t index,
-                              const std::function<void(std::optional<JobStory>)>& then) {
-  if (!batch_.trouble && batch_.pauses.count == 0) {
-    then(std::nullopt);
-    return;
+actors::Task<std::optional<JobStory>> BatchReading::read_story(std::uint64_t index) {
+  std::optional<JobStory> found;
+  if (batch_.trouble || batch_.pauses.count > 0) {
+    const Query query{.folder = JobStory::folder(batch_.incarnation(), index),
+                      .parts = stories_a_job_max,
+                      .largest = JobStory::bytes_max};
+    const Values values = co_await read(query);
+    for (const actors::DeferredValues::Value& value : values) {
+      if (JobStory story = base::from_wire<JobStory>(value.bytes).value(); is_present(story)) {
+        found = std::move(story);
+      }
+    }
   }
-  read({.folder = JobStory::folder(batch_.incarnation(), index),
-        .parts = stories_a_job_max,
-        .largest = JobStory::bytes_max},
-       [this, then](const Values& values) {
-         std::optional<JobStory> found;
-         for (const actors::DeferredValues::Value& value : values) {
-           if (JobStory story = base::from_wire<JobStory>(value.bytes).value(); is_present(story)) {
-             found = std::move(story);
-           }
-         }
-         then(std::move(found));
-       });
+  co_return found;
 }
 
 }  // namespace troupe::node

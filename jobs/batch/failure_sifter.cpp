@@ -19,42 +19,35 @@ constexpr std::size_t sifted_pages_max = 64;
 
 FailureSifter::FailureSifter(BatchFields fields, SiftFailures command)
     : BatchReading(std::move(fields)), command_(std::move(command)) {
+  begin(read_jobs());
+}
+
+actors::Task<> FailureSifter::read_jobs() {
   const PagedLog& log = batch().failures;
   TROUPE_CHECK(log.begin == batch().retried_failures && log.begin < log.end && log.paged == log.end,
                "only whole pages of failures that hold are sifted");
-  read(log.query(log.begin, sifted_pages_max), [this](Values values) {
-    for (PagedLog::Page& page : PagedLog::pages_in(std::move(values))) {
-      if (!pages_.empty() && pages_.back().end >= command_.until) {
-        break;
-      }
-      for (const base::ByteView record : page.records()) {
-        jobs_.push_back({base::from_wire<FailedJob>(record).value()});
-      }
-      pages_.push_back(std::move(page));
+  const Query query = log.query(log.begin, sifted_pages_max);
+  Values values = co_await read(query);
+  for (PagedLog::Page& page : PagedLog::pages_in(std::move(values))) {
+    if (!pages_.empty() && pages_.back().end >= command_.until) {
+      break;
     }
-    read_ends();
-  });
-}
-
-void FailureSifter::read_ends() {
-  const auto keep = [this](JobEnd end) {
-    if (ends_found_ < jobs_.size() && end.failure == batch().failures.begin + ends_found_) {
+    for (const base::ByteView record : page.records()) {
+      jobs_.push_back({base::from_wire<FailedJob>(record).value()});
+    }
+    pages_.push_back(std::move(page));
+  }
+  const auto keep = [&](JobEnd end) {
+    if (ends_found_ < jobs_.size() && end.failure == log.begin + ends_found_) {
       jobs_[ends_found_++].end = std::move(end);
     }
     return ends_found_ < jobs_.size();
   };
-  walk_ends(batch().retried_results, batch().results.end, keep, [this] { read_stories(0); });
-}
-
-void FailureSifter::read_stories(std::size_t from) {
-  while (from < jobs_.size() && !jobs_[from].end.has_story) {
-    ++from;
-  }
-  if (from < jobs_.size()) {
-    read_story(jobs_[from].end.index, [this, from](std::optional<JobStory> story) {
-      jobs_[from].story = std::move(story);
-      read_stories(from + 1);
-    });
+  co_await walk_ends(batch().retried_results, batch().results.end, keep);
+  for (Job& job : jobs_) {
+    if (job.end.has_story) {
+      job.story = co_await read_story(job.end.index);
+    }
   }
 }
 

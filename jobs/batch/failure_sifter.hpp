@@ -46,8 +46,7 @@ class FailureSifter final : public BatchReading {
     std::optional<JobStory> story{};
   };
 
-  void read_ends();
-  void read_stories(std::size_t from);
+  actors::Task<> read_jobs();
   static void move_to_end(BatchFields& present, actors::DeferredValues& values, Job job);
 
   const SiftFailures command_;

@@ -41,10 +41,10 @@ JobListing::JobListing(BatchFields fields, control::WorkFilter filter,
       filter_.state == "failed" || filter_.failing || !filter_.failure.empty();
   if (!wants_failure || !has_all_ends()) {
     next_ = std::min(from.value_or(batch().results.end), batch().results.end);
-    read_ends();
+    begin(list_ends());
   } else if (batch().trouble) {
     next_ = from.value_or(0);
-    read_stories();
+    begin(list_stories());
   }
 }
 
@@ -55,81 +55,63 @@ void JobListing::offer(control::JobStatus job) {
   }
 }
 
-void JobListing::read_stories() {
-  const std::string& incarnation = batch().incarnation();
-  read({.folder = JobStory::folder(incarnation),
-        .from = JobStory::folder(incarnation, next_.value_or(0)),
-        .parts = std::max(limit_ + 1, stories_a_step_min)},
-       [this](const Values& values) {
-         if (values.empty()) {
-           next_.reset();
-           return;
-         }
-         for (const actors::DeferredValues::Value& value : values) {
-           const JobStory story = base::from_wire<JobStory>(value.bytes).value();
-           if (jobs_.size() >= limit_) {
-             return;
-           }
-           if (is_present(story)) {
-             offer(status_of(batch(), story));
-           }
-           next_ = story.index + 1;
-         }
-         read_stories();
-       });
+actors::Task<> JobListing::list_stories() {
+  for (;;) {
+    const Query query{.folder = JobStory::folder(batch().incarnation()),
+                      .from = JobStory::folder(batch().incarnation(), next_.value_or(0)),
+                      .parts = std::max(limit_ + 1, stories_a_step_min)};
+    const Values values = co_await read(query);
+    if (values.empty()) {
+      next_.reset();
+      co_return;
+    }
+    for (const actors::DeferredValues::Value& value : values) {
+      const JobStory story = base::from_wire<JobStory>(value.bytes).value();
+      if (jobs_.size() >= limit_) {
+        co_return;
+      }
+      if (is_present(story)) {
+        offer(status_of(batch(), story));
+      }
+      next_ = story.index + 1;
+    }
+  }
 }
 
-void JobListing::read_ends() {
-  const std::uint64_t until = next_.value_or(0);
-  if (until == 0) {
-    next_.reset();
-    return;
-  }
-  const auto keep = [this](JobEnd end) {
-    unseen_.push_back(std::move(end));
+actors::Task<> JobListing::list_ends() {
+  const control::WorkFilter by_end{
+      .state = filter_.state, .since = filter_.since, .until = filter_.until};
+  std::vector<JobEnd> unseen;
+  const auto keep = [&unseen](JobEnd end) {
+    unseen.push_back(std::move(end));
     return true;
   };
-  walk_ends(until - std::min(until, ends_a_step), until, keep, [this] {
-    if (unseen_.empty()) {
-      next_.reset();  // the batch has expired meanwhile
-    } else {
-      take_ends();
-    }
-  });
-}
-
-void JobListing::take_ends() {
-  while (!unseen_.empty() && jobs_.size() < limit_) {
-    const JobEnd end = std::move(unseen_.back());
-    unseen_.pop_back();
-    control::JobStatus job = status_of(batch(), end);
-    // A FailureSifter moves old failures behind later ends.
-    if (end.outcome == JobOutcome::succeeded && filter_.since && job.ended &&
-        *job.ended + end_disorder_max < *filter_.since) {
+  do {
+    const std::uint64_t until = next_.value_or(0);
+    co_await walk_ends(until - std::min(until, ends_a_step), until, keep);
+    if (unseen.empty()) {  // all are listed, or the batch has expired meanwhile
       next_.reset();
-      return;
+      co_return;
     }
-    const bool holds =
-        end.outcome == JobOutcome::succeeded ||
-        batch().standing_of(end.position, end.failure) == BatchFields::Standing::holds;
-    const control::WorkFilter by_end{
-        .state = filter_.state, .since = filter_.since, .until = filter_.until};
-    if (holds && end.has_story && is_selected_end(by_end, job)) {
-      read_story(end.index, [this, end](const std::optional<JobStory>& story) {
-        offer(story ? status_of(batch(), *story) : status_of(batch(), end));
-        next_ = end.position;
-        take_ends();
-      });
-      return;
+    for (; !unseen.empty() && jobs_.size() < limit_; unseen.pop_back()) {
+      const JobEnd& end = unseen.back();
+      control::JobStatus job = status_of(batch(), end);
+      // A FailureSifter moves old failures behind later ends.
+      if (end.outcome == JobOutcome::succeeded && filter_.since && job.ended &&
+          *job.ended + end_disorder_max < *filter_.since) {
+        next_.reset();
+        co_return;
+      }
+      const bool holds = batch().standing_of(end) == BatchFields::Standing::holds;
+      if (holds && !end.has_story) {
+        offer(std::move(job));
+      } else if (holds && is_selected_end(by_end, job)) {
+        const std::optional<JobStory> story = co_await read_story(end.index);
+        offer(story ? status_of(batch(), *story) : std::move(job));
+      }
+      next_ = end.position;
     }
-    if (holds && !end.has_story) {
-      offer(std::move(job));
-    }
-    next_ = end.position;
-  }
-  if (jobs_.size() < limit_ || next_ == std::optional<std::uint64_t>{0}) {
-    read_ends();
-  }
+  } while (jobs_.size() < limit_ || next_ == 0U);
 }
 
 }  // namespace troupe::node

@@ -29,15 +29,13 @@ class JobListing final : public BatchReading {
   [[nodiscard]] std::optional<std::uint64_t> next() const { return next_; }
 
  private:
-  void read_stories();
-  void read_ends();
-  void take_ends();
+  actors::Task<> list_stories();
+  actors::Task<> list_ends();
   void offer(control::JobStatus job);
 
   const control::WorkFilter filter_;
   const std::size_t limit_;
   std::optional<std::uint64_t> next_;  ///< the first index, or the position behind the next end
-  std::vector<JobEnd> unseen_;         ///< before that position
   std::vector<control::JobStatus> jobs_;
 };
 

@@ -1,6 +1,5 @@
 #include "jobs/batch/job_lookup.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/check.hpp"
@@ -11,17 +10,7 @@ namespace troupe::node {
 JobLookup::JobLookup(BatchFields fields, std::uint64_t index)
     : BatchReading(std::move(fields)), index_(index), found_{.job = status_of(batch(), index)} {
   TROUPE_CHECK(index < batch().status.size, "only a job that was submitted is looked up");
-  if (index_ >= batch().first_input()) {
-    find_input();
-    return;
-  }
-  read_story(index_, [this](const std::optional<JobStory>& story) {
-    if (story) {
-      take_story(*story);
-    } else {
-      find_end();
-    }
-  });
+  begin(search());
 }
 
 bool JobLookup::update(const BatchFields& present) {
@@ -54,68 +43,65 @@ bool JobLookup::update(const BatchFields& present) {
          present.results.end == batch().results.end;
 }
 
-void JobLookup::find_input() {
-  const std::uint64_t position = batch().inputs_begin() + (index_ - batch().first_input());
-  const auto take_input = [this](std::uint64_t /*position*/, base::ByteView record) {
-    found_.location = Location::inputs;
-    set_input(found_.job, base::from_wire<PagedJob>(record).value().body);
-    return false;
-  };
-  walk(batch().inputs, position, position + 1, take_input, [] {});
-}
-
-void JobLookup::take_story(const JobStory& story) {
-  found_.job = status_of(batch(), story);
-  found_.position = story.position;
-  found_.location = story.outcome ? Location::ended : Location::backoff;
-  if (story.outcome == JobOutcome::succeeded) {
-    read_result(story.position, [] {});
-  } else if (story.outcome) {
-    read_failure(story.failure);
+actors::Task<> JobLookup::search() {
+  if (index_ >= batch().first_input()) {
+    const std::uint64_t position = batch().inputs_begin() + (index_ - batch().first_input());
+    const auto take_input = [this](std::uint64_t /*position*/, base::ByteView record) {
+      found_.location = Location::inputs;
+      set_input(found_.job, base::from_wire<PagedJob>(record).value().body);
+      return false;
+    };
+    co_await walk(batch().inputs, position, position + 1, take_input);
+    co_return;
+  }
+  const std::optional<JobStory> story = co_await read_story(index_);
+  if (!story) {
+    co_await find_end();
+    co_return;
+  }
+  found_.job = status_of(batch(), *story);
+  found_.position = story->position;
+  found_.location = story->outcome ? Location::ended : Location::backoff;
+  if (story->outcome == JobOutcome::succeeded) {
+    co_await read_result(story->position);
+  } else if (story->outcome) {
+    co_await read_failure(story->failure);
   } else {
-    read({.folder = story.pause_key, .parts = 1, .largest = batch().pauses.largest},
-         [this](const Values& values) {
-           if (!values.empty()) {
-             in_backoff_ = base::from_wire<BackoffJobs::Job>(values[0].bytes).value();
-             set_input(found_.job, in_backoff_->body);
-             found_.job.added = time_at_ms(in_backoff_->pause.added_ms);
-           }
-         });
+    const Query query{.folder = story->pause_key, .parts = 1, .largest = batch().pauses.largest};
+    const Values values = co_await read(query);
+    if (!values.empty()) {
+      in_backoff_ = base::from_wire<BackoffJobs::Job>(values[0].bytes).value();
+      set_input(found_.job, in_backoff_->body);
+      found_.job.added = time_at_ms(in_backoff_->pause.added_ms);
+    }
   }
 }
 
-void JobLookup::find_end() {
-  const auto inspect = [this](JobEnd end) {
-    if (end.index == index_ &&
-        (end.outcome == JobOutcome::succeeded ||
-         batch().standing_of(end.position, end.failure) != BatchFields::Standing::is_past)) {
-      end_ = std::move(end);
+actors::Task<> JobLookup::find_end() {
+  using Standing = BatchFields::Standing;
+  std::optional<JobEnd> end;
+  const auto inspect = [&](JobEnd each) {
+    if (each.index == index_ && batch().standing_of(each) != Standing::is_past) {
+      end = std::move(each);
     }
-    return !end_;
+    return !end;
   };
-  const std::uint64_t first = has_all_ends() ? index_ - std::min(index_, batch().ends.lead) : 0;
-  walk_ends(first, batch().results.end, inspect, [this] {
-    if (end_) {
-      take_end(*end_);
-    }
-  });
-}
-
-void JobLookup::take_end(const JobEnd& end) {
+  co_await walk_ends(first_position_of(index_), batch().results.end, inspect);
+  if (!end) {
+    co_return;
+  }
   found_.location = Location::ended;
-  found_.position = end.position;
-  if (end.outcome == JobOutcome::succeeded) {
-    found_.job = status_of(batch(), end);
-    read_result(end.position, [] {});
-  } else if (batch().standing_of(end.position, end.failure) == BatchFields::Standing::holds) {
-    found_.job = status_of(batch(), end);
-    read_result(end.position, [this, failure = end.failure] { read_failure(failure); });
-  } else {
-    read_failure(end.failure);
+  found_.position = end->position;
+  if (batch().standing_of(*end) == Standing::holds) {
+    found_.job = status_of(batch(), *end);
+    co_await read_result(end->position);
+  }
+  if (end->outcome != JobOutcome::succeeded) {
+    co_await read_failure(end->failure);
   }
 }
 
-void JobLookup::read_result(std::uint64_t position, const Then& then) {
+actors::Task<> JobLookup::read_result(std::uint64_t position) {
   const auto take_result = [this](std::uint64_t /*position*/, base::ByteView record) {
     auto result = base::from_wire<control::BatchResult>(record).value();
     control::JobStatus& job = found_.job;
@@ -129,11 +115,11 @@ void JobLookup::read_result(std::uint64_t position, const Then& then) {
     job.code = result.code;
     return false;
   };
-  walk(batch().results, position, position + 1, take_result, then);
+  co_await walk(batch().results, position, position + 1, take_result);
 }
 
 /// 0.2.0 has not noted where the message of a failed job is. Its last one is behind all retries.
-void JobLookup::read_failure(std::optional<std::uint64_t> failure) {
+actors::Task<> JobLookup::read_failure(std::optional<std::uint64_t> failure) {
   const auto inspect = [this](std::uint64_t position, base::ByteView record) {
     FailedJob failed = base::from_wire<FailedJob>(record).value();
     if (failed.index != index_ ||
@@ -145,8 +131,8 @@ void JobLookup::read_failure(std::optional<std::uint64_t> failure) {
     found_.record = std::move(failed);
     return false;
   };
-  walk(batch().failures, failure.value_or(batch().retried_failures),
-       failure ? *failure + 1 : batch().failures.end, inspect, [] {});
+  const std::uint64_t until = failure ? *failure + 1 : batch().failures.end;
+  co_await walk(batch().failures, failure.value_or(batch().retried_failures), until, inspect);
 }
 
 }  // namespace troupe::node

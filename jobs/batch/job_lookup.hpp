@@ -39,15 +39,12 @@ class JobLookup final : public BatchReading {
   [[nodiscard]] Found take_found() { return std::move(found_); }
 
  private:
-  void find_input();
-  void take_story(const JobStory& story);
-  void find_end();
-  void take_end(const JobEnd& end);
-  void read_result(std::uint64_t position, const Then& then);
-  void read_failure(std::optional<std::uint64_t> failure);
+  actors::Task<> search();
+  actors::Task<> find_end();
+  actors::Task<> read_result(std::uint64_t position);
+  actors::Task<> read_failure(std::optional<std::uint64_t> failure);
 
   const std::uint64_t index_;
-  std::optional<JobEnd> end_;
   std::optional<BackoffJobs::Job> in_backoff_;
   Found found_;
 };

@@ -1,7 +1,8 @@
 #include "jobs/batch/ordered_results.hpp"
 
-#include <algorithm>
+#include <functional>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "base/check.hpp"
@@ -22,54 +23,44 @@ std::size_t bytes_of_result(const control::BatchResult& result) {
 OrderedResults::OrderedResults(BatchFields fields, std::uint64_t from, std::uint64_t until)
     : BatchReading(std::move(fields)), from_(from), until_(until) {
   TROUPE_CHECK(from <= until && until <= batch().status.size, "only submitted jobs have results");
-  positions_.resize(until - from);
-  const auto inspect = [this](const JobEnd& end) {
-    // A failure that was retried is no result any more.
-    if (end.index >= from_ && end.index < until_ && !positions_[end.index - from_] &&
-        (end.outcome == JobOutcome::succeeded ||
-         batch().standing_of(end.position, end.failure) == BatchFields::Standing::holds)) {
-      positions_[end.index - from_] = end.position;
-      ++found_;
-    }
-    return found_ < positions_.size();
-  };
-  // No job has ended more than `lead` places early, so earlier positions have no wanted index.
-  const std::uint64_t first = has_all_ends() ? from - std::min(from, batch().ends.lead) : 0;
-  walk_ends(first, from == until ? first : batch().results.end, inspect,
-            [this] { choose_positions(); });
+  begin(search());
 }
 
-void OrderedResults::choose_positions() {
+actors::Task<> OrderedResults::search() {
+  std::vector<std::optional<std::uint64_t>> positions(until_ - from_);  // by index
+  std::size_t found = 0;
+  const auto inspect = [&](const JobEnd& end) {
+    // A failure that was retried is no result any more.
+    if (end.index >= from_ && end.index < until_ && !positions[end.index - from_] &&
+        batch().standing_of(end) == BatchFields::Standing::holds) {
+      positions[end.index - from_] = end.position;
+      ++found;
+    }
+    return found < positions.size();
+  };
+  if (from_ < until_) {
+    co_await walk_ends(first_position_of(from_), batch().results.end, inspect);
+  }
   until_ = from_;
-  for (const std::optional<std::uint64_t>& position : positions_) {
+  for (const std::optional<std::uint64_t>& position : positions) {
     if (!position) {
       break;
     }
     unread_.emplace(*position, until_++);
   }
-  read_results();
-}
-
-void OrderedResults::read_results() {
-  if (unread_.empty()) {
-    return;
+  const VisitRecord visit = std::bind_front(&OrderedResults::take_result, this);
+  while (!unread_.empty()) {
+    auto last = unread_.begin();
+    while (std::next(last) != unread_.end() &&
+           std::next(last)->first - last->first <= result_gap_max) {
+      ++last;
+    }
+    const std::size_t count = unread_.size();
+    co_await walk(batch().results, unread_.begin()->first, last->first + 1, visit);
+    if (unread_.size() == count) {
+      PagedLog::throw_missing_page();
+    }
   }
-  auto last = unread_.begin();
-  while (std::next(last) != unread_.end() &&
-         std::next(last)->first - last->first <= result_gap_max) {
-    ++last;
-  }
-  walk(
-      batch().results, unread_.begin()->first, last->first + 1,
-      [this](std::uint64_t position, base::ByteView record) {
-        return take_result(position, record);
-      },
-      [this, count = unread_.size()] {
-        if (unread_.size() == count) {
-          PagedLog::throw_missing_page();
-        }
-        read_results();
-      });
 }
 
 /// Returns false if the page has become shorter, so that the walk has to be planned anew.

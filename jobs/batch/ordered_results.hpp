@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <vector>
 
 #include "jobs/batch/batch_reading.hpp"
@@ -36,14 +35,11 @@ class OrderedResults final : public BatchReading {
   [[nodiscard]] std::vector<control::BatchResult> take_results();
 
  private:
-  void choose_positions();
-  void read_results();
+  actors::Task<> search();
   [[nodiscard]] bool take_result(std::uint64_t position, base::ByteView record);
 
   const std::uint64_t from_;
   std::uint64_t until_;
-  std::vector<std::optional<std::uint64_t>> positions_;  ///< by index
-  std::size_t found_ = 0;
   std::map<std::uint64_t, std::uint64_t> unread_;          ///< indexes, by position
   std::map<std::uint64_t, control::BatchResult> results_;  ///< by index
   std::size_t bytes_ = 0;
