@@ -4,7 +4,7 @@ troupe_module(jobs PART_OF node
     admin/ended_jobs.hpp admin/failed_jobs_step.hpp admin/job_output.hpp admin/job_views.hpp
     admin/later_stages.hpp
     admin/mark_walk.hpp admin/named_jobs.hpp admin/output_cursor.hpp
-    admin/own_jobs.hpp admin/queue_counts.hpp admin/store_answers.hpp admin/stored_batches.hpp
+    admin/own_jobs.hpp admin/queue_counts.hpp admin/stored_batches.hpp
     admin/stored_histories.hpp admin/stored_schedules.hpp admin/stored_senders.hpp
     admin/stored_values.hpp admin/scatter_gather.hpp admin/work_actor.hpp admin/work_desk.hpp
     admin/work_findings.hpp admin/work_id.hpp admin/work_scan.hpp admin/work_selection.hpp

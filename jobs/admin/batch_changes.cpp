@@ -7,7 +7,9 @@
 #include <set>
 #include <utility>
 
-#include "jobs/batch/steer_paused_jobs.hpp"
+#include "actors/patterns/gather.hpp"
+#include "jobs/admin/later_stages.hpp"
+#include "jobs/batch/batch_fences.hpp"
 
 namespace troupe::node {
 
@@ -21,56 +23,106 @@ milliseconds quarter_of_wait(const ScanWork& request) {
   return milliseconds{request.wait_ms / 4};
 }
 
+actors::Ask<control::BatchStatus> send_command(actors::ActorSystem& system, const BatchMatch& batch,
+                                               const ScanWork& request) {
+  const std::string id = batch_id_of(batch.shared.sender);
+  const control::CancelBatch cancel{batch.shared.receiver, batch.shared.message};
+  return request.ends_batches ? ask_batch(system, id, cancel, quarter_of_wait(request))
+                              : ask_batch(system, id, batch.order, quarter_of_wait(request));
+}
+
+/// A node that does not answer goes without it, and cancel_late_batches() finds its new batches.
+actors::Task<> set_fence(const WorkDesk& desk, FenceBatches fence) {
+  std::vector<actors::Ask<void>> asks;
+  const WorkDesk::View view = desk.view();
+  asks.reserve(view.peers.size());
+  for (const WorkDesk::Peer& peer : view.peers) {
+    asks.push_back(ask_node(peer.control, fence));
+  }
+  (void)co_await actors::gather(std::move(asks));
+}
+
+/// Of the batches that the request skips.
+actors::Task<std::size_t> count_stopping_jobs(const WorkDesk& desk, const ScanWork& request) {
+  const control::RunningJobs question{{}, control::work_rows_max};
+  const auto told = co_await ask_node(desk.view().own_control, question);
+  const control::RunningJobsReply running = told.value_or({});
+  std::set<std::string> stopping;
+  for (const control::RunningJob& run : running.jobs) {
+    const std::optional<WorkId> id = WorkId::parse(run.id);
+    if (run.is_stopping && id && std::ranges::binary_search(request.skipped, id->sender)) {
+      stopping.insert(run.id);
+    }
+  }
+  co_return stopping.size();
+}
+
+/// A job that runs may submit further batches until it has heard of the cancel. So this ends only
+/// when each selected job has ended or is stopping.
+actors::Task<> cancel_late_batches(actors::ActorSystem& system, const WorkDesk& desk,
+                                   ScanWork request, base::TimePoint deadline,
+                                   control::WorkChanged& changed) {
+  const base::Clock& clock = system.clock();
+  const base::TimePoint patient_until = clock.now() + (deadline - clock.now()) / 4;
+  for (bool was_quiet = changed.matched == 0;;) {
+    actors::detail::Pause pause{late_batches_interval};
+    co_await pause;
+    if (clock.now() + late_batches_interval >= deadline) {
+      changed.unknown.emplace_back(
+          "not all of these batches were over in time, so their jobs may have submitted further "
+          "ones: cancel them again");
+      co_return;
+    }
+    ScanWork again = request;
+    again.wait_ms = static_cast<std::uint32_t>((deadline - clock.now()) / milliseconds{1});
+    control::WorkChanged more;
+    const SelectedBatches busy = co_await select_busy_batches(system, desk, again);
+    co_await steer_batches(system, busy, again, more);
+    changed.matched += more.changed;
+    changed.changed += more.changed;
+    changed.jobs += more.changed;
+    std::ranges::move(more.batches, std::back_inserter(changed.batches));
+    // A gap that the reply names anyway, such as an unreadable batch, is not worth the whole wait.
+    std::erase_if(more.unknown, [&](const std::string& gap) {
+      return std::ranges::count(changed.unknown, gap) > 0;
+    });
+    bool has_heard = again.skipped.empty();
+    if (!has_heard && clock.now() >= patient_until && more.batches.empty() &&
+        more.matched <= control::work_rows_max) {
+      // A command may have minutes of grace, in which its submits are refused.
+      const std::size_t stopping = co_await count_stopping_jobs(desk, again);
+      has_heard = stopping >= more.matched;
+    }
+    // Twice, because a submit of the last job may have been on its way.
+    const bool is_quiet = has_heard && more.unknown.empty();
+    if (std::exchange(was_quiet, is_quiet) && is_quiet) {
+      co_return;
+    }
+  }
+}
+
 }  // namespace
 
-actors::Task<control::WorkChanged> BatchChanges::change(ScanWork& request) const {
-  control::WorkChanged result;
-  const base::TimePoint start = now();
-  const base::Duration time_max = 3 * quarter_of_wait(request);
-  // These first, because the search for idle batches may pass over very many finished ones.
-  co_await change_busy(request, result);
-  const WorkDesk::View view = desk_.view();
-  if (view.has_store && request.ends_batches) {
-    const WorkSelection others{request, system_.clock().wall_now()};
-    const StoredBatches batches{StoredValues{system_, view.store, start + time_max}};
-    const StoredBatches::Selection selected = co_await batches.select_by_name(others);
-    co_await order(selected, request, result);
-  }
-  request.wait_ms -=
-      static_cast<std::uint32_t>(std::min(now() - start, time_max) / milliseconds{1});
-  co_return result;
-}
-
-actors::Task<> BatchChanges::change_busy(ScanWork& request, control::WorkChanged& result) const {
-  const StoredBatches::Selection selected = co_await select(request);
-  co_await order(selected, request, result);
-}
-
-actors::Task<StoredBatches::Selection> BatchChanges::select(const ScanWork& request) const {
-  const WorkDesk::View view = desk_.view();
-  const WorkSelection selection{request, system_.clock().wall_now()};
-  StoredBatches::Selection selected;
+actors::Task<SelectedBatches> select_busy_batches(actors::ActorSystem& system, const WorkDesk& desk,
+                                                  const ScanWork& request) {
+  const WorkDesk::View view = desk.view();
+  const WorkSelection selection{request, system.clock().wall_now()};
+  SelectedBatches selected;
   if (view.has_store && selection.wants_backoff_jobs()) {
-    const base::TimePoint deadline = now() + quarter_of_wait(request);
-    const StoredBatches batches{StoredValues{system_, view.store, deadline}};
-    selected = co_await batches.select_due(selection.busy_batches_due(), selection);
+    const StoredValues store{system, view.store, system.clock().now() + quarter_of_wait(request)};
+    const auto busy =
+        co_await list_stored_senders(store, selection.busy_batches_due(), control::batch_prefix);
+    if (busy.ok()) {
+      selected = co_await select_batches(store, *busy, selection);
+    } else {
+      selected.failure = busy.error();
+    }
   }
   co_return selected;
 }
 
-actors::Ask<control::BatchStatus> BatchChanges::ask(const BatchMatch& batch,
-                                                    const ScanWork& request) const {
-  const actors::ActorRef<actors::Protocol<control::CancelBatch, SteerPausedJobs>> actor{
-      system_.core().names()->find_any(batch.shared.sender)};
-  if (request.ends_batches) {
-    return actor.ask(control::CancelBatch{batch.shared.receiver, batch.shared.message},
-                     quarter_of_wait(request));
-  }
-  return actor.ask(batch.order, quarter_of_wait(request));
-}
-
-actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, ScanWork& request,
-                                   control::WorkChanged& result) const {
+actors::Task<> steer_batches(actors::ActorSystem& system, const SelectedBatches& selected,
+                             ScanWork& request, control::WorkChanged& result) {
   selected.add_gaps(result.unknown);
   // Refuse before any batch changes, or a partial cancel would look like a complete one.
   if (request.verb == WorkVerb::cancel &&
@@ -101,7 +153,7 @@ actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, Sca
     if (request.is_dry_run) {
       note_change(batch);
     } else {
-      asks.emplace_back(&batch, ask(batch, request));
+      asks.emplace_back(&batch, send_command(system, batch, request));
     }
   }
   std::ranges::sort(request.skipped);
@@ -110,8 +162,7 @@ actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, Sca
     const auto told = co_await std::move(open.second);
     if (told.ok()) {
       note_change(*open.first);
-    } else if (told.error().kind != actors::AskError::Kind::refusal ||
-               told.error().code != base::Errc::not_found) {  // else it has expired meanwhile
+    } else if (!is_batch_gone(told.error())) {
       silent.push_back(open.first->shared.sender);
     }
   }
@@ -122,70 +173,51 @@ actors::Task<> BatchChanges::order(const StoredBatches::Selection& selected, Sca
   }
 }
 
-actors::Task<> BatchChanges::set_fence(FenceBatches fence) const {
-  std::vector<actors::Ask<void>> asks;
-  const WorkDesk::View view = desk_.view();
-  asks.reserve(view.peers.size());
-  for (const WorkDesk::Peer& peer : view.peers) {
-    asks.push_back(ask_node(peer.control, fence));
+actors::Task<control::WorkChanged> change_batches(actors::ActorSystem& system, const WorkDesk& desk,
+                                                  ScanWork& request) {
+  control::WorkChanged result;
+  const base::TimePoint start = system.clock().now();
+  const base::Duration time_max = 3 * quarter_of_wait(request);
+  // These first, because the search for idle batches may pass over very many finished ones.
+  const SelectedBatches busy = co_await select_busy_batches(system, desk, request);
+  co_await steer_batches(system, busy, request, result);
+  const WorkDesk::View view = desk.view();
+  if (view.has_store && request.ends_batches) {
+    const WorkSelection others{request, system.clock().wall_now()};
+    const StoredValues store{system, view.store, start + time_max};
+    const SelectedBatches idle = co_await select_batches_by_name(store, others);
+    co_await steer_batches(system, idle, request, result);
   }
-  for (actors::Ask<void>& open : asks) {
-    (void)co_await std::move(open);
-  }
+  request.wait_ms -= static_cast<std::uint32_t>(std::min(system.clock().now() - start, time_max) /
+                                                milliseconds{1});
+  co_return result;
 }
 
-/// Of the batches that the request skips.
-actors::Task<std::size_t> BatchChanges::count_stopping_jobs(const ScanWork& request) const {
-  const control::RunningJobs question{{}, control::work_rows_max};
-  const auto told = co_await ask_node(desk_.view().own_control, question);
-  const control::RunningJobsReply running = told.value_or({});
-  std::set<std::string> stopping;
-  for (const control::RunningJob& run : running.jobs) {
-    const std::optional<WorkId> id = WorkId::parse(run.id);
-    if (run.is_stopping && id && std::ranges::binary_search(request.skipped, id->sender)) {
-      stopping.insert(run.id);
-    }
+actors::Task<control::WorkChanged> cancel_whole_batches(actors::ActorSystem& system,
+                                                        const WorkDesk& desk, ScanWork request,
+                                                        std::uint64_t fence_number) {
+  const base::TimePoint deadline = system.clock().now() + milliseconds{request.wait_ms};
+  const bool is_by_prefix = request.filter.batch.empty();
+  const std::string prefix = is_by_prefix ? request.filter.sender : request.filter.sender_prefix();
+  request.filter.sender = prefix + '*';
+  request.ends_batches = true;
+  const bool has_fence = is_by_prefix && !request.is_dry_run;
+  FenceBatches fence{fence_number, batch_id_of(prefix), milliseconds{request.wait_ms}};
+  if (has_fence) {
+    co_await set_fence(desk, fence);
   }
-  co_return stopping.size();
-}
-
-actors::Task<> BatchChanges::cancel_late_batches(ScanWork request, base::TimePoint deadline,
-                                                 control::WorkChanged& changed) const {
-  const base::TimePoint patient_until = now() + (deadline - now()) / 4;
-  for (bool was_quiet = changed.matched == 0;;) {
-    actors::detail::Pause pause{late_batches_interval};
-    co_await pause;
-    if (now() + late_batches_interval >= deadline) {
-      changed.unknown.emplace_back(
-          "not all of these batches were over in time, so their jobs may have submitted further "
-          "ones: cancel them again");
-      co_return;
-    }
-    ScanWork again = request;
-    again.wait_ms = static_cast<std::uint32_t>((deadline - now()) / milliseconds{1});
-    control::WorkChanged more;
-    co_await change_busy(again, more);
-    changed.matched += more.changed;
-    changed.changed += more.changed;
-    changed.jobs += more.changed;
-    std::ranges::move(more.batches, std::back_inserter(changed.batches));
-    // A gap that the reply names anyway, such as an unreadable batch, is not worth the whole wait.
-    std::erase_if(more.unknown, [&](const std::string& gap) {
-      return std::ranges::count(changed.unknown, gap) > 0;
-    });
-    bool has_heard = again.skipped.empty();
-    if (!has_heard && now() >= patient_until && more.batches.empty() &&
-        more.matched <= control::work_rows_max) {
-      // A command may have minutes of grace, in which its submits are refused.
-      const std::size_t stopping = co_await count_stopping_jobs(again);
-      has_heard = stopping >= more.matched;
-    }
-    // Twice, because a submit of the last job may have been on its way.
-    const bool is_quiet = has_heard && more.unknown.empty();
-    if (std::exchange(was_quiet, is_quiet) && is_quiet) {
-      co_return;
-    }
+  ScanWork rest = request;
+  control::WorkChanged changed = co_await change_batches(system, desk, rest);
+  changed.jobs = changed.changed;
+  if (has_fence) {
+    co_await cancel_late_batches(system, desk, request, deadline, changed);
+    fence.time = {};
+    co_await set_fence(desk, fence);
+  } else if (request.is_dry_run && !changed.batches.empty()) {
+    const StoredValues store{system, desk.view().store, deadline};
+    co_await add_later_stages(store, changed);
   }
+  co_return changed;
 }
 
 }  // namespace troupe::node

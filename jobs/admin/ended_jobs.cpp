@@ -140,7 +140,7 @@ actors::Task<control::EndedJobs> EndedJobsPage::read() {
   base::Result<void> listed;
   while (listed.ok() && cursor_.source != Source::none && !is_full()) {
     auto reading = cursor_.source == Source::open_batches ? read_open_batches()
-                   : cursor_.source == Source::histories  ? read_histories()
+                   : cursor_.source == Source::histories  ? read_notes()
                    : cursor_.source == Source::marks      ? read_marks()
                                                           : read_all_batches();
     listed = co_await std::move(reading);
@@ -176,8 +176,8 @@ EndedJobsPage::Step EndedJobsPage::read_open_batches() {
     co_return listed;
   }
   const bool may_skip = filter_.state == "failed" && cursor_.key.empty() && store_.has_all_marks();
-  auto listing = batches_.busy_ids({}, may_skip, may_skip ? sampled_batches_max : 0);
-  auto ids = co_await std::move(listing);
+  const std::size_t count_max = may_skip ? sampled_batches_max : 0;
+  auto ids = co_await busy_batch_ids(store_, "", may_skip, count_max);
   if (!ids.ok()) {
     co_return ids.error();
   }
@@ -196,13 +196,13 @@ EndedJobsPage::Step EndedJobsPage::read_open_batches() {
   co_return base::Result<void>{};
 }
 
-EndedJobsPage::Step EndedJobsPage::read_histories() {
+EndedJobsPage::Step EndedJobsPage::read_notes() {
   // A half-listed batch is read again. All sort keys have one length, so this is just before it.
   const std::string after =
       cursor_.within ? cursor_.key.substr(0, cursor_.key.size() - 1) + '!' : cursor_.key;
-  const StoredHistories::Query query{filter_.receiver, shelves(false), after,
-                                     std::max(limit_, notes_a_read_min)};
-  const auto page = co_await histories_.read(query);
+  const HistoryQuery query{filter_.receiver, shelves(false), after,
+                           std::max(limit_, notes_a_read_min)};
+  const auto page = co_await read_histories(store_, query);
   if (!page.ok()) {
     co_return page.error();
   }
@@ -215,7 +215,7 @@ EndedJobsPage::Step EndedJobsPage::read_histories() {
         actors::FailureNote::shelf_notes_max, base::exact_text(dropped)));
   }
   bool has_more = page->has_more;
-  for (const StoredHistories::Note& note : page->notes) {
+  for (const HistoryNote& note : page->notes) {
     if (is_too_old(note.content)) {
       has_more = false;
       break;
@@ -245,15 +245,15 @@ EndedJobsPage::Step EndedJobsPage::read_histories() {
 }
 
 EndedJobsPage::Step EndedJobsPage::read_noted_ids(std::string pool) {
-  const StoredHistories::Query query{
+  const HistoryQuery query{
       pool, {actors::FailureNote::Shelf::failed_batches}, {}, actors::FailureNote::shelf_notes_max};
-  const auto page = co_await histories_.read(query);
+  const auto page = co_await read_histories(store_, query);
   if (!page.ok()) {
     co_return page.error();
   }
   noted_pool_ = std::move(pool);
   noted_ids_.clear();
-  for (const StoredHistories::Note& note : page->notes) {
+  for (const HistoryNote& note : page->notes) {
     noted_ids_.insert(note.content.id);
   }
   co_return base::Result<void>{};
@@ -287,7 +287,7 @@ EndedJobsPage::Step EndedJobsPage::read_marks() {
       ids.push_back(found.batch());
     }
   }
-  auto batches = co_await batches_.fields(std::move(ids));
+  auto batches = co_await read_batches(store_, std::move(ids));
   if (!batches.ok()) {
     co_return batches.error();
   }
@@ -396,10 +396,9 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
     auto counting = count_batches({filter_.batch});
     co_return co_await std::move(counting);
   }
-  auto listing = batches_.busy_ids({}, false, sampled_batches_max + 1);
-  auto ids = co_await std::move(listing);
-  const StoredHistories::Query query{filter_.receiver, shelves(true), {}, counted_notes_max};
-  const auto page = co_await histories_.read(query);
+  auto ids = co_await busy_batch_ids(store_, "", false, sampled_batches_max + 1);
+  const HistoryQuery query{filter_.receiver, shelves(true), {}, counted_notes_max};
+  const auto page = co_await read_histories(store_, query);
   if (!ids.ok() || !page.ok()) {
     co_return ids.ok() ? page.error() : ids.error();
   }
@@ -407,7 +406,7 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
   bool is_cut = page->has_more || ids->size() > sampled_batches_max;
   ids->resize(std::min(ids->size(), sampled_batches_max));
   const std::size_t ids_max = ids->size() + sampled_batches_max;
-  for (const StoredHistories::Note& each : page->notes) {
+  for (const HistoryNote& each : page->notes) {
     const actors::FailureNote& note = each.content;
     if (is_too_old(note) || !is_wanted_receiver(filter_.receiver, note.receiver, true)) {
       continue;
@@ -451,7 +450,7 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
 EndedJobsPage::Step EndedJobsPage::count_batches(std::vector<std::string> ids) {
   std::set<std::string> known;
   std::erase_if(ids, [&known](const std::string& id) { return !known.insert(id).second; });
-  const auto batches = co_await batches_.fields(ids);
+  const auto batches = co_await read_batches(store_, ids);
   if (!batches.ok()) {
     co_return batches.error();
   }

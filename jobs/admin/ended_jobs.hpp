@@ -58,7 +58,7 @@ class EndedJobsPage {
   [[nodiscard]] std::vector<actors::FailureNote::Shelf> shelves(bool for_totals) const;
 
   [[nodiscard]] Step read_open_batches();
-  [[nodiscard]] Step read_histories();
+  [[nodiscard]] Step read_notes();
   [[nodiscard]] Step read_marks();
   [[nodiscard]] Step read_noted_ids(std::string pool);
   [[nodiscard]] Step read_all_batches();
@@ -71,8 +71,6 @@ class EndedJobsPage {
   void count(control::JobFailures group);
 
   const StoredValues& store_;
-  const StoredBatches batches_{store_};
-  const StoredHistories histories_{store_};
   const base::WallTime now_;
   const control::ListEndedJobs request_;
   const control::WorkFilter& filter_ = request_.filter;

@@ -84,9 +84,7 @@ bool FailedJobsStep::matches_whole(const BatchFields& batch) const {
 
 template <class Message>
 auto FailedJobsStep::ask(const std::string& id, const Message& message) const {
-  const actors::ActorRef<actors::Protocol<Message>> batch{
-      system_.core().names()->find_any(control::batch_prefix + id)};
-  return batch.ask(message, failed_batch_answer_time);
+  return ask_batch(system_, id, message, failed_batch_answer_time);
 }
 
 void FailedJobsStep::note_miss(const std::string& id, const std::string& why) {
@@ -96,8 +94,7 @@ void FailedJobsStep::note_miss(const std::string& id, const std::string& why) {
 }
 
 void FailedJobsStep::note_miss(const std::string& id, const actors::AskError& error) {
-  if (error.kind != actors::AskError::Kind::refusal ||
-      error.code != base::Errc::not_found) {  // else it has expired meanwhile
+  if (!is_batch_gone(error)) {
     note_miss(id, error.text());
   }
 }
@@ -153,11 +150,10 @@ actors::Task<> FailedJobsStep::count_total() {
   for (const control::ReceiverLoad& row : load.receivers) {
     cursor_.counts.total += row.failed;
   }
-  const StoredHistories histories{values_};
-  const StoredHistories::Query query{
+  const HistoryQuery query{
       pool, {actors::FailureNote::Shelf::failed_jobs}, {}, actors::FailureNote::shelf_notes_max};
-  const auto page = co_await histories.read(query);
-  const auto is_listed = [&](const StoredHistories::Note& note) {
+  const auto page = co_await read_histories(values_, query);
+  const auto is_listed = [&](const HistoryNote& note) {
     return is_wanted_receiver(pool, note.content.receiver, true) &&
            is_selected_end(filter_, status_of(note.content));
   };
@@ -180,7 +176,7 @@ FailedJobsStep::Step FailedJobsStep::take_marks() {
       ids.push_back(found.batch());
     }
   }
-  const auto batches = co_await batches_.fields(std::move(ids));
+  const auto batches = co_await read_batches(values_, std::move(ids));
   if (!batches.ok()) {
     co_return batches.error();
   }

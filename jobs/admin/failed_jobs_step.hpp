@@ -71,7 +71,6 @@ class FailedJobsStep {
   const control::SteerFailedJobs request_;
   const base::TimePoint began_;
   const StoredValues values_;
-  const StoredBatches batches_{values_};
   Cursor cursor_;
   control::WorkFilter filter_;
   std::vector<SentCommand> commands_;

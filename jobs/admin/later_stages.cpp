@@ -54,7 +54,6 @@ std::string cause_of_end(const BatchFields& batch, const std::vector<std::string
 }  // namespace
 
 actors::Task<> add_later_stages(const StoredValues& store, control::WorkChanged& plan) {
-  const StoredBatches batches{store};
   const auto note_gap = [&plan](const base::Error& error) {
     plan.unknown.push_back("the store has not told all later stages: " + error.context);
   };
@@ -62,8 +61,8 @@ actors::Task<> add_later_stages(const StoredValues& store, control::WorkChanged&
   FollowedIds causes;
   // Each round reads the followers of the round before.
   for (std::vector<std::string> ids = plan.batches; !ids.empty();) {
-    auto reading = batches.fields(std::exchange(ids, {}));
-    auto round = co_await std::move(reading);
+    auto round = co_await read_batches(store, ids);
+    ids.clear();
     if (!round.ok()) {
       note_gap(round.error());
       co_return;

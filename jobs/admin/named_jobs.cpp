@@ -3,11 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
-#include "actors/names.hpp"
 #include "jobs/admin/job_views.hpp"
+#include "jobs/admin/work_desk.hpp"
 #include "jobs/batch/job_lookup.hpp"
 #include "jobs/batch/job_status.hpp"
 #include "protocol/permissions.hpp"
@@ -29,19 +32,58 @@ void note_gap(ScanResult& result, const std::string& id, const base::Error& erro
   }
 }
 
-}  // namespace
-
-template <class M>
-actors::Ask<typename M::Reply> NamedJobs::ask(const std::string& batch, M message) const {
-  const actors::ActorRef<actors::Protocol<M>> actor{
-      system_.core().names()->find_any(control::batch_prefix + batch)};
-  const base::Duration left = store_.deadline() - system_.clock().now();
-  return actor.ask(std::move(message),
+template <class Message>
+auto ask_until_deadline(const StoredValues& store, const std::string& id, const Message& message) {
+  const base::Duration left = store.deadline() - store.system().clock().now();
+  return ask_batch(store.system(), id, message,
                    std::max<base::Duration>(left, std::chrono::milliseconds{1}));
 }
 
-actors::Task<base::Result<NamedJobs::Job>> NamedJobs::find(actors::BatchJobId id) const {
-  const auto batch = co_await store_.batch(id.batch);
+/// The filter gets the row as an outbox would give it, so that it selects the same with an id.
+actors::Task<base::Result<bool>> matches_named_job(const StoredValues& store,
+                                                   const WorkSelection& selection,
+                                                   actors::BatchJobId id, control::WorkRow row) {
+  if (is_held(phase_of(row))) {
+    row.failure.clear();
+    row.age_ms = 0;
+  } else if (phase_of(row) == JobState::paused && selection.request().filter.waiting) {
+    // A dry run returns the job's own state, which "paused" hides.
+    const control::SteerJob question{.index = id.index, .cancels = true, .is_dry_run = true};
+    const auto told = co_await ask_until_deadline(store, id.batch, question);
+    if (!told.ok()) {
+      co_return error_of_batch(told.error());
+    }
+    row.state = told->job.state;
+  }
+  co_return selection.test(row) == WorkSelection::Match::yes;
+}
+
+actors::Task<> change_named_job(const StoredValues& store, const ScanWork& request, NamedJob job,
+                                ScanResult& result) {
+  const actors::BatchJobId id =
+      actors::BatchJobId::parse(job.status.id).value_or(actors::BatchJobId{});
+  const control::SteerJob command{.to = job.status.to,
+                                  .message = job.status.message,
+                                  .index = id.index,
+                                  .cancels = request.verb == WorkVerb::cancel,
+                                  .is_dry_run = request.is_dry_run};
+  const auto told = co_await ask_until_deadline(store, id.batch, command);
+  if (!told.ok()) {
+    note_gap(result, job.status.id, error_of_batch(told.error()));
+  } else if (told->is_changed) {
+    ++result.changed;
+    ++result.kinds.jobs;
+    if (result.page.rows.size() < request.limit) {
+      result.page.rows.push_back(std::move(job.row));
+    }
+  }
+}
+
+}  // namespace
+
+actors::Task<base::Result<NamedJob>> find_named_job(const StoredValues& store,
+                                                    actors::BatchJobId id) {
+  const auto batch = co_await store.batch(id.batch);
   if (!batch.ok()) {
     co_return batch.error();
   }
@@ -54,7 +96,7 @@ actors::Task<base::Result<NamedJobs::Job>> NamedJobs::find(actors::BatchJobId id
   // Then the store knows all, and the batch need not wake.
   if (batch->status.open() == 0) {
     JobLookup lookup{*batch, id.index};
-    if (const auto served = co_await store_.serve(id.batch, lookup); !served.ok()) {
+    if (const auto served = co_await store.serve(id.batch, lookup); !served.ok()) {
       co_return served.error();
     }
     if (JobLookup::Found found = lookup.take_found();
@@ -63,56 +105,38 @@ actors::Task<base::Result<NamedJobs::Job>> NamedJobs::find(actors::BatchJobId id
     }
   }
   if (!status) {
-    auto asking = ask(id.batch, control::ShowJob{.index = id.index});
+    auto asking = ask_until_deadline(store, id.batch, control::ShowJob{.index = id.index});
     auto told = co_await std::move(asking);
     if (!told.ok()) {
       co_return error_of_batch(told.error());
     }
     status = std::move(told).value();
   }
-  const base::WallTime now = system_.clock().wall_now();
+  const base::WallTime now = store.system().clock().wall_now();
   control::WorkRow row = row_of(*status, control::batch_prefix + id.batch, now);
   constexpr std::chrono::milliseconds ms{1};
   row.priority = batch->terms.priority;
   row.age_ms = std::max<std::int64_t>((now - status->added.value_or(batch->waits_since())) / ms, 0);
   row.timeout_ms = batch->terms.timeout / ms;
   row.is_batch_paused = batch->is_paused();
-  Job job{std::move(*status), std::move(row)};
+  NamedJob job{std::move(*status), std::move(row)};
   co_return job;
 }
 
-/// The filter gets the row as an outbox would give it, so that it selects the same with an id.
-actors::Task<base::Result<bool>> NamedJobs::matches(const WorkSelection& selection,
-                                                    actors::BatchJobId id,
-                                                    control::WorkRow row) const {
-  if (is_held(phase_of(row))) {
-    row.failure.clear();
-    row.age_ms = 0;
-  } else if (phase_of(row) == JobState::paused && selection.request().filter.waiting) {
-    // A dry run returns the job's own state, which "paused" hides.
-    const control::SteerJob question{.index = id.index, .cancels = true, .is_dry_run = true};
-    const auto told = co_await ask(id.batch, question);
-    if (!told.ok()) {
-      co_return error_of_batch(told.error());
-    }
-    row.state = told->job.state;
-  }
-  co_return selection.test(row) == WorkSelection::Match::yes;
-}
-
-actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const {
+actors::Task<bool> serve_named_jobs(const StoredValues& store, const LimitedRequest* limits,
+                                    ScanWork& request, ScanResult& result) {
   if (request.filter.ids.empty()) {
     co_return true;
   }
   const std::vector<std::string> ids = std::exchange(request.filter.ids, {});
-  const WorkSelection selection{request, system_.clock().wall_now()};
+  const WorkSelection selection{request, store.system().clock().wall_now()};
   std::vector<std::string> others;
   std::set<std::string> seen;
   for (const std::string& text : ids) {
     const std::optional<actors::BatchJobId> id = actors::BatchJobId::parse(text);
-    base::Result<Job> found = base::Error{base::Errc::not_found, {}};
+    base::Result<NamedJob> found = base::Error{base::Errc::not_found, {}};
     if (id && seen.insert(id->text()).second) {
-      found = co_await find(*id);
+      found = co_await find_named_job(store, *id);
     }
     // The id of a reminder may look the same.
     if (!found.ok() && WorkId::parse(text)) {
@@ -125,10 +149,11 @@ actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const
       continue;
     }
     // Another client may have submitted a batch with this id since the key was checked (G13).
-    if (limits_ != nullptr && !may_use_batches(*limits_, found->status.to, found->status.message)) {
+    if (limits != nullptr && !may_use_batches(*limits, found->status.to, found->status.message)) {
       continue;
     }
-    const base::Result<bool> is_match = co_await matches(selection, *id, found->row);
+    const base::Result<bool> is_match =
+        co_await matches_named_job(store, selection, *id, found->row);
     if (!is_match.ok()) {
       note_gap(result, text, is_match.error());
     }
@@ -139,31 +164,11 @@ actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const
     if (request.verb == WorkVerb::list) {
       result.page.rows.push_back(std::move(found->row));
     } else {
-      co_await change(request, std::move(found).value(), result);
+      co_await change_named_job(store, request, std::move(found).value(), result);
     }
   }
   request.filter.ids = std::move(others);
   co_return !request.filter.ids.empty();
-}
-
-actors::Task<> NamedJobs::change(const ScanWork& request, Job job, ScanResult& result) const {
-  const actors::BatchJobId id =
-      actors::BatchJobId::parse(job.status.id).value_or(actors::BatchJobId{});
-  const control::SteerJob command{.to = job.status.to,
-                                  .message = job.status.message,
-                                  .index = id.index,
-                                  .cancels = request.verb == WorkVerb::cancel,
-                                  .is_dry_run = request.is_dry_run};
-  const auto told = co_await ask(id.batch, command);
-  if (!told.ok()) {
-    note_gap(result, job.status.id, error_of_batch(told.error()));
-  } else if (told->is_changed) {
-    ++result.changed;
-    ++result.kinds.jobs;
-    if (result.page.rows.size() < request.limit) {
-      result.page.rows.push_back(std::move(job.row));
-    }
-  }
 }
 
 }  // namespace troupe::node

@@ -40,7 +40,7 @@ actors::Task<base::Result<bool>> narrow_to_own_jobs(control::WorkFilter& filter,
     if (!batch) {
       co_return false;
     }
-    // NamedJobs checks each "BATCH/INDEX" again. Nobody checks the other form.
+    // serve_named_jobs() checks each "BATCH/INDEX" again. Nobody checks the other form.
     must_exist[*batch] |= WorkId::parse(id).has_value();
   }
   for (const auto& entry : must_exist) {

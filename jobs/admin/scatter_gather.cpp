@@ -138,33 +138,31 @@ actors::Task<> ScatterGather::ask_nodes(ScanWork request) {
 
 /// Those that may have selected work, and that no node has visited: they sleep, or are busy, or
 /// their node does not answer.
-actors::Task<ScatterGather::Senders> ScatterGather::list_other_senders(const StoredSenders& store) {
+actors::Task<StoredSenders> ScatterGather::list_other_senders(const StoredValues& store) {
   const WorkSelection& selection = selection_;
   const ScanWork& request = selection.request();
-  std::shared_ptr<const Senders> all = listed_.senders.lock();
+  std::shared_ptr<const StoredSenders> all = listed_.senders.lock();
   if (!request.filter.ids.empty()) {
-    Senders named;
+    StoredSenders named;
     for (const std::string& id : request.filter.ids) {
       named.push_back({WorkId::parse(id).value_or(WorkId{}).sender, true});
     }
-    std::ranges::sort(named, {}, &StoredSenders::Sender::name);
-    named.erase(std::ranges::unique(named, {}, &StoredSenders::Sender::name).begin(), named.end());
-    all = std::make_shared<const Senders>(std::move(named));
+    sort_senders(named);
+    all = std::make_shared<const StoredSenders>(std::move(named));
   } else if (!request.filter.batch.empty()) {
-    all = std::make_shared<const Senders>(
-        Senders{{control::batch_prefix + request.filter.batch, true}});
+    all = std::make_shared<const StoredSenders>(
+        StoredSenders{{control::batch_prefix + request.filter.batch, true}});
   } else if (!all || request.after.empty() || listed_.filter != request.filter ||
              listed_.sleeping_max != request.sleeping_max) {
-    auto listing =
-        store.list(selection.due_until(), request.filter.sender_prefix(), request.sleeping_max);
-    auto listed = co_await std::move(listing);
+    auto listed = co_await list_stored_senders(
+        store, selection.due_until(), request.filter.sender_prefix(), request.sleeping_max);
     if (!listed.ok()) {
       unknown_.push_back("the store has not told the work of sleeping or busy senders: " +
                          listed.error().context);
       is_late_ = true;
-      co_return Senders{};
+      co_return StoredSenders{};
     }
-    all = std::make_shared<const Senders>(std::move(listed).value());
+    all = std::make_shared<const StoredSenders>(std::move(listed).value());
     if (is_list()) {
       (void)system_.timers().cancel(listed_.timer);
       listed_ = {request.filter, request.sleeping_max, all,
@@ -173,15 +171,15 @@ actors::Task<ScatterGather::Senders> ScatterGather::list_other_senders(const Sto
   }
   is_partial_ = is_partial_ || (request.sleeping_max != 0 && all->size() >= request.sleeping_max);
   if (is_partial_ && has_counted_totals(request)) {
-    Senders sample = co_await sample_batches(*all);
-    all = std::make_shared<const Senders>(std::move(sample));
+    StoredSenders sample = co_await sample_batches(store, *all);
+    all = std::make_shared<const StoredSenders>(std::move(sample));
   }
   stored_ = all;
-  Senders others;
+  StoredSenders others;
   auto at = std::ranges::partition_point(
       *all, [&](const auto& sender) { return selection.is_before_page(sender.name); });
   for (; at != all->end() && findings_.wants_sender(at->name); ++at) {
-    const StoredSenders::Sender& sender = *at;
+    const StoredSender& sender = *at;
     if (selection.wants_sender(sender.name) && !has_visited(sender.name) &&
         ((sender.may_have_outbox && selection.wants_outbox()) ||
          selection.wants_reminders_of(sender.name))) {
@@ -192,25 +190,24 @@ actors::Task<ScatterGather::Senders> ScatterGather::list_other_senders(const Sto
 }
 
 /// Keeps only some of the batches, and adds sleepers of each pool, so that a large one hides none.
-actors::Task<ScatterGather::Senders> ScatterGather::sample_batches(Senders all) {
-  const StoredValues values{system_, view_.store, deadline_};
-  if (!values.has_all_marks()) {
+actors::Task<StoredSenders> ScatterGather::sample_batches(const StoredValues& store,
+                                                          StoredSenders all) {
+  if (!store.has_all_marks()) {
     co_return all;
   }
   std::size_t batches = 0;
-  std::erase_if(all, [&](const StoredSenders::Sender& sender) {
+  std::erase_if(all, [&](const StoredSender& sender) {
     return is_batch_name(sender.name) && ++batches > overview_batch_senders_max;
   });
   for (const base::JobState state : sampled_mark_states) {
-    const MarkWalk walk{values, selection_.request().filter.receiver, state};
+    const MarkWalk walk{store, selection_.request().filter.receiver, state};
     auto sampling = walk.sample({sampled_sleepers_of_pool, overview_batch_senders_max});
     const auto marks = co_await std::move(sampling);
     for (std::size_t at = 0; marks.ok() && at < marks->size(); ++at) {
       all.push_back({marks->at(at).row.sender, true});
     }
   }
-  std::ranges::sort(all, {}, &StoredSenders::Sender::name);
-  all.erase(std::ranges::unique(all, {}, &StoredSenders::Sender::name).begin(), all.end());
+  sort_senders(all);
   co_return all;
 }
 
@@ -221,9 +218,9 @@ actors::Task<> ScatterGather::read_other_senders() {
   if (!view_.has_store) {
     co_return;
   }
-  const StoredSenders store{StoredValues{system_, view_.store, deadline_}};
-  const Senders others = co_await list_other_senders(store);
-  const auto take = [this](const StoredSenders::Sender& sender, WorkFindings&& found) {
+  const StoredValues store{system_, view_.store, deadline_};
+  const StoredSenders others = co_await list_other_senders(store);
+  const auto take = [this](const StoredSender& sender, WorkFindings&& found) {
     // Only the actor may change its state. It counts its work then.
     if (selection_.changes() && found.changed() > 0) {
       to_wake_.push_back(sender.name);
@@ -231,7 +228,7 @@ actors::Task<> ScatterGather::read_other_senders() {
       findings_.add(std::move(found));
     }
   };
-  const StoredSenders::Outcome outcome = co_await store.read(others, selection_, findings_, take);
+  const SendersRead outcome = co_await read_stored_senders(store, others, findings_, take);
   if (outcome.failed > 0) {
     unknown_.push_back(
         fmt::format("states that cannot be read: {}, such as {}", outcome.failed, outcome.failure));
@@ -258,9 +255,8 @@ actors::Task<> ScatterGather::count_paged_jobs() {
   }
   // Sleeping senders may have used up the time.
   const base::TimePoint deadline = std::max(deadline_, now() + paged_jobs_wait_min);
-  const StoredBatches store{StoredValues{system_, view_.store, deadline}};
-  auto selecting = store.select(*stored_, selection_.busy_batches_due(), selection_);
-  const StoredBatches::Selection selected = co_await std::move(selecting);
+  const StoredValues store{system_, view_.store, deadline};
+  const SelectedBatches selected = co_await select_batches(store, *stored_, selection_);
   selected.add_gaps(unknown_);
   is_late_ = is_late_ || selected.failure.has_value();
   for (const BatchMatch& batch : selected.batches) {

@@ -18,12 +18,11 @@ namespace troupe::node {
 /// Belongs to one coroutine. What does not answer in time is named in the result.
 class ScatterGather {
  public:
-  using Senders = std::vector<StoredSenders::Sender>;
   /// The senders in the store, kept for the later pages of a list.
   struct Listed {
     control::WorkFilter filter;
     std::uint32_t sleeping_max = 0;
-    std::weak_ptr<const Senders> senders;
+    std::weak_ptr<const StoredSenders> senders;
     std::uint64_t timer = 0;  ///< owns them, so that they do not stay for ever
   };
 
@@ -45,8 +44,8 @@ class ScatterGather {
   void add_pauses(control::WorkPage& page) const;
   actors::Task<ScanResult> visit_all();
   actors::Task<> ask_nodes(ScanWork request);
-  actors::Task<Senders> list_other_senders(const StoredSenders& store);
-  actors::Task<Senders> sample_batches(Senders all);
+  actors::Task<StoredSenders> list_other_senders(const StoredValues& store);
+  actors::Task<StoredSenders> sample_batches(const StoredValues& store, StoredSenders all);
   actors::Task<> read_other_senders();
   actors::Task<> count_paged_jobs();
   actors::Task<> change_other_senders();
@@ -57,7 +56,7 @@ class ScatterGather {
   const WorkSelection selection_;
   WorkFindings findings_{selection_};
   base::TimePoint deadline_;
-  std::shared_ptr<const Senders> stored_;  ///< null if the store has not told them
+  std::shared_ptr<const StoredSenders> stored_;  ///< null if the store has not told them
   std::unordered_set<std::uint64_t> visited_;
   std::vector<std::string> to_wake_;
   std::vector<std::string> unanswered_;

@@ -3,17 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <optional>
+#include <functional>
+#include <utility>
 
 #include "base/expiry_list.hpp"
 #include "base/waiting_list.hpp"
 #include "jobs/admin/mark_walk.hpp"
-#include "jobs/admin/store_answers.hpp"
 #include "jobs/admin/stored_histories.hpp"
 
 namespace troupe::node {
 
 namespace {
+
+using TakeRow = std::function<void(const base::StateStore::Row&)>;
 
 constexpr std::uint32_t batches_a_page = 1'000;
 constexpr std::uint32_t overview_batches_max = 200;
@@ -44,141 +46,21 @@ control::BatchStatus batch_status_in(const base::StateStore::Row& row) {
           .failure = "its state cannot be read: " + fields.error().context};
 }
 
-}  // namespace
-
-actors::Task<base::Result<control::BatchList>> StoredBatches::list(
-    control::ListBatches request) const {
-  const base::StateStore::PageQuery query{
-      control::batch_prefix + request.prefix, request.after,
-      request.limit == 0 ? batches_a_page : std::min(request.limit, batches_a_page), true};
-  const auto page = co_await store_.page(query);
-  if (!page.ok()) {
-    co_return page.error();
-  }
-  control::BatchList list{.next = page->next};
-  for (const base::StateStore::Row& row : page->rows) {
-    if (control::BatchStatus status = batch_status_in(row); !status.id.empty()) {
-      list.batches.push_back(std::move(status));
-    }
-  }
-  co_return list;
-}
-
-actors::Task<base::Result<std::vector<std::string>>> StoredBatches::busy_ids(
-    std::string prefix, bool with_unstarted, std::size_t count_max) const {
-  auto listing = senders_.list(busy_batches_due(store_.system().clock().wall_now()),
-                               control::batch_prefix + prefix, count_max);
-  auto listed = co_await std::move(listing);
-  if (!listed.ok()) {
-    co_return listed.error();
-  }
-  const auto has_started = [](const StoredSenders::Sender& sender) {
-    return !base::WaitingList::holds(sender.due) ||
-           base::WaitingList::at(sender.due).number != base::WaitingList::unstarted;
-  };
-  // A hundred thousand batches that wait for their time must not hide those that work. One that
-  // waits for other batches has no time, and may need a person.
-  const auto urgency = [](const StoredSenders::Sender& sender) {
-    const base::WallTime time = base::WaitingList::at(sender.due).time;
-    return time == base::WallTime::max() ? base::WallTime{} : time;
-  };
-  const auto unstarted = std::stable_partition(listed->begin(), listed->end(), has_started);
-  if (with_unstarted) {
-    std::ranges::stable_sort(unstarted, listed->end(), {}, urgency);
-  } else {
-    listed->erase(unstarted, listed->end());
-  }
-  std::vector<std::string> ids;
-  for (const StoredSenders::Sender& sender : *listed) {
-    ids.push_back(batch_id_of(sender.name));
-  }
-  co_return ids;
-}
-
-actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::string prefix) const {
-  const control::ListBatches first_page{.prefix = prefix, .limit = overview_batches_max};
-  auto first = co_await list(first_page);
-  if (!first.ok() || first->next.empty()) {
-    co_return first;
-  }
-  const StoredHistories histories{store_};
-  const StoredHistories::Query latest{.shelves = {actors::FailureNote::Shelf::failed_batches},
-                                      .count = overview_failed_max};
-  const auto failed = co_await histories.read(latest);
-  auto ids = co_await busy_ids(prefix, true, overview_open_max + 1);
-  if (!failed.ok() || !ids.ok()) {
-    co_return failed.ok() ? ids.error() : failed.error();
-  }
-  control::BatchList shown{.omitted = {"batches that have ended without a failure are left out"}};
-  if (ids->size() > overview_open_max) {
-    shown.omitted.emplace_back("so are further batches with open jobs");
-    ids->resize(overview_open_max);
-    // A backlog must not hide the batches that need a person.
-    const MarkWalk walk{store_, {}, base::JobState::behind_failure};
-    auto sampling = walk.sample({overview_failed_max, overview_batches_max});
-    const auto stuck = co_await std::move(sampling);
-    if (!stuck.ok()) {
-      co_return stuck.error();
-    }
-    for (const MarkWalk::Found& found : *stuck) {
-      if (found.batch().starts_with(prefix)) {
-        ids->push_back(found.batch());
-      }
-    }
-  }
-  if (failed->has_more) {
-    shown.omitted.push_back(
-        fmt::format("so are those with failures before the last {}", failed->notes.size()));
-  }
-  for (const StoredHistories::Note& note : failed->notes) {
-    if (note.content.id.starts_with(prefix)) {
-      ids->push_back(note.content.id);
-    }
-  }
-  std::ranges::sort(*ids);
-  ids->erase(std::unique(ids->begin(), ids->end()), ids->end());
-  const TakeRow add = [&shown](const base::StateStore::Row& row) {
-    const auto batch = batch_in(row);
-    if (!batch.ok() || batch->status.open() > 0 || batch->status.failed > 0 ||
-        batch->awaits_start()) {
-      shown.batches.push_back(batch.ok() ? listed_status(*batch) : batch_status_in(row));
-    }
-  };
-  if (const auto added = co_await read_each(std::move(ids).value(), add); !added.ok()) {
-    co_return added.error();
-  }
-  std::ranges::sort(shown.batches, {}, &control::BatchStatus::id);
-  co_return shown;
-}
-
-actors::Task<base::Result<StoredBatches::FieldsById>> StoredBatches::fields(
-    std::vector<std::string> ids) const {
-  FieldsById all;
-  const TakeRow add = [&all](const base::StateStore::Row& row) {
-    if (auto batch = batch_in(row); !batch.ok() || !batch->status.id.empty()) {
-      all.emplace(batch_id_of(row.name), std::move(batch));
-    }
-  };
-  if (const auto read = co_await read_each(std::move(ids), add); !read.ok()) {
-    co_return read.error();
-  }
-  co_return all;
-}
-
 /// In any order. It passes over a batch that has expired meanwhile.
-actors::Task<base::Result<void>> StoredBatches::read_each(std::vector<std::string> ids,
-                                                          const TakeRow& take) const {
+actors::Task<base::Result<void>> read_each_batch(const StoredValues& store,
+                                                 std::vector<std::string> ids,
+                                                 const TakeRow& take) {
   using Answer = std::pair<std::string, base::Result<base::StateStore::State>>;
-  const StoreAnswers<Answer> answers{store_.system(), store_.deadline()};
+  const StoreAnswers<Answer> answers{store.system(), store.deadline()};
   auto next = ids.begin();
   for (std::size_t open = 0;; --open) {
     for (; next != ids.end() && open < open_store_reads_max; ++next, ++open) {
-      const auto store = store_.lock();
-      if (!store) {
+      const auto locked = store.lock();
+      if (!locked) {
         co_return closed_store();
       }
       std::string name = control::batch_prefix + *next;
-      store->read(name, [name, to = answers.channel](auto state) {
+      locked->read(name, [name, to = answers.channel](auto state) {
         (void)to.try_send(Answer{name, std::move(state)});
       });
     }
@@ -200,8 +82,155 @@ actors::Task<base::Result<void>> StoredBatches::read_each(std::vector<std::strin
   }
 }
 
-void StoredBatches::Selection::add(const base::StateStore::Row& row,
+actors::Task<> search_backoff_jobs(const StoredValues& store, SelectedBatches& found,
                                    const WorkSelection& selection) {
+  for (BatchMatch& match : found.batches) {
+    if (!match.lacks_backoff_jobs || found.failure) {
+      continue;
+    }
+    const std::string id = batch_id_of(match.shared.sender);
+    auto batch = co_await store.batch(id);
+    base::Result<void> read;
+    if (batch.ok()) {
+      BackoffSearch search{std::move(batch).value(), selection, match};
+      read = co_await store.serve(id, search);
+    } else if (batch.error().code != base::Errc::not_found) {
+      read = batch.error();
+    }
+    if (!read.ok() && read.error().code == base::Errc::malformed) {
+      ++found.unreadable;
+      found.damage = "'" + match.shared.sender + "': " + read.error().context;
+    } else if (!read.ok()) {
+      found.failure = read.error();
+    }
+  }
+}
+
+}  // namespace
+
+actors::Task<base::Result<control::BatchList>> list_stored_batches(const StoredValues& store,
+                                                                   control::ListBatches request) {
+  const base::StateStore::PageQuery query{
+      control::batch_prefix + request.prefix, request.after,
+      request.limit == 0 ? batches_a_page : std::min(request.limit, batches_a_page), true};
+  const auto page = co_await store.page(query);
+  if (!page.ok()) {
+    co_return page.error();
+  }
+  control::BatchList list{.next = page->next};
+  for (const base::StateStore::Row& row : page->rows) {
+    if (control::BatchStatus status = batch_status_in(row); !status.id.empty()) {
+      list.batches.push_back(std::move(status));
+    }
+  }
+  co_return list;
+}
+
+actors::Task<base::Result<std::vector<std::string>>> busy_batch_ids(const StoredValues& store,
+                                                                    std::string prefix,
+                                                                    bool with_unstarted,
+                                                                    std::size_t count_max) {
+  const base::WallTime until = busy_batches_due(store.system().clock().wall_now());
+  auto listed =
+      co_await list_stored_senders(store, until, control::batch_prefix + prefix, count_max);
+  if (!listed.ok()) {
+    co_return listed.error();
+  }
+  const auto has_started = [](const StoredSender& sender) {
+    return !base::WaitingList::holds(sender.due) ||
+           base::WaitingList::at(sender.due).number != base::WaitingList::unstarted;
+  };
+  // A hundred thousand batches that wait for their time must not hide those that work. One that
+  // waits for other batches has no time, and may need a person.
+  const auto urgency = [](const StoredSender& sender) {
+    const base::WallTime time = base::WaitingList::at(sender.due).time;
+    return time == base::WallTime::max() ? base::WallTime{} : time;
+  };
+  const auto unstarted = std::stable_partition(listed->begin(), listed->end(), has_started);
+  if (with_unstarted) {
+    std::ranges::stable_sort(unstarted, listed->end(), {}, urgency);
+  } else {
+    listed->erase(unstarted, listed->end());
+  }
+  std::vector<std::string> ids;
+  for (const StoredSender& sender : *listed) {
+    ids.push_back(batch_id_of(sender.name));
+  }
+  co_return ids;
+}
+
+actors::Task<base::Result<control::BatchList>> overview_of_batches(const StoredValues& store,
+                                                                   std::string prefix) {
+  const control::ListBatches first_page{.prefix = prefix, .limit = overview_batches_max};
+  auto first = co_await list_stored_batches(store, first_page);
+  if (!first.ok() || first->next.empty()) {
+    co_return first;
+  }
+  const HistoryQuery latest{.shelves = {actors::FailureNote::Shelf::failed_batches},
+                            .count = overview_failed_max};
+  const auto failed = co_await read_histories(store, latest);
+  auto ids = co_await busy_batch_ids(store, prefix, true, overview_open_max + 1);
+  if (!failed.ok() || !ids.ok()) {
+    co_return failed.ok() ? ids.error() : failed.error();
+  }
+  control::BatchList shown{.omitted = {"batches that have ended without a failure are left out"}};
+  if (ids->size() > overview_open_max) {
+    shown.omitted.emplace_back("so are further batches with open jobs");
+    ids->resize(overview_open_max);
+    // A backlog must not hide the batches that need a person.
+    const MarkWalk walk{store, {}, base::JobState::behind_failure};
+    auto sampling = walk.sample({overview_failed_max, overview_batches_max});
+    const auto stuck = co_await std::move(sampling);
+    if (!stuck.ok()) {
+      co_return stuck.error();
+    }
+    for (const MarkWalk::Found& found : *stuck) {
+      if (found.batch().starts_with(prefix)) {
+        ids->push_back(found.batch());
+      }
+    }
+  }
+  if (failed->has_more) {
+    shown.omitted.push_back(
+        fmt::format("so are those with failures before the last {}", failed->notes.size()));
+  }
+  for (const HistoryNote& note : failed->notes) {
+    if (note.content.id.starts_with(prefix)) {
+      ids->push_back(note.content.id);
+    }
+  }
+  std::ranges::sort(*ids);
+  ids->erase(std::unique(ids->begin(), ids->end()), ids->end());
+  const TakeRow add = [&shown](const base::StateStore::Row& row) {
+    const auto batch = batch_in(row);
+    if (!batch.ok() || batch->status.open() > 0 || batch->status.failed > 0 ||
+        batch->awaits_start()) {
+      shown.batches.push_back(batch.ok() ? listed_status(*batch) : batch_status_in(row));
+    }
+  };
+  if (const auto added = co_await read_each_batch(store, std::move(ids).value(), add);
+      !added.ok()) {
+    co_return added.error();
+  }
+  std::ranges::sort(shown.batches, {}, &control::BatchStatus::id);
+  co_return shown;
+}
+
+actors::Task<base::Result<BatchesById>> read_batches(const StoredValues& store,
+                                                     std::vector<std::string> ids) {
+  BatchesById all;
+  const TakeRow add = [&all](const base::StateStore::Row& row) {
+    if (auto batch = batch_in(row); !batch.ok() || !batch->status.id.empty()) {
+      all.emplace(batch_id_of(row.name), std::move(batch));
+    }
+  };
+  if (const auto read = co_await read_each_batch(store, std::move(ids), add); !read.ok()) {
+    co_return read.error();
+  }
+  co_return all;
+}
+
+void SelectedBatches::add(const base::StateStore::Row& row, const WorkSelection& selection) {
   if (!selection.wants_sender(row.name)) {
     return;
   }
@@ -216,7 +245,7 @@ void StoredBatches::Selection::add(const base::StateStore::Row& row,
   }
 }
 
-void StoredBatches::Selection::add_gaps(std::vector<std::string>& unknown) const {
+void SelectedBatches::add_gaps(std::vector<std::string>& unknown) const {
   const auto add_new = [&unknown](std::string gap) {
     if (std::ranges::count(unknown, gap) == 0) {
       unknown.push_back(std::move(gap));
@@ -226,7 +255,7 @@ void StoredBatches::Selection::add_gaps(std::vector<std::string>& unknown) const
     add_new(fmt::format("batches that cannot be read: {}, such as {}", unreadable, damage));
   }
   if (failure) {
-    add_new(untold_batches(*failure));
+    add_new("the store has not told the batches: " + failure->context);
   }
   std::uint64_t vague = 0;
   for (const BatchMatch& batch : batches) {
@@ -240,69 +269,36 @@ void StoredBatches::Selection::add_gaps(std::vector<std::string>& unknown) const
   }
 }
 
-actors::Task<> StoredBatches::search_backoff_jobs(Selection& found,
-                                                  const WorkSelection& selection) const {
-  for (BatchMatch& match : found.batches) {
-    if (!match.lacks_backoff_jobs || found.failure) {
-      continue;
-    }
-    const std::string id = batch_id_of(match.shared.sender);
-    auto batch = co_await store_.batch(id);
-    base::Result<void> read;
-    if (batch.ok()) {
-      BackoffSearch search{std::move(batch).value(), selection, match};
-      read = co_await store_.serve(id, search);
-    } else if (batch.error().code != base::Errc::not_found) {
-      read = batch.error();
-    }
-    if (!read.ok() && read.error().code == base::Errc::malformed) {
-      ++found.unreadable;
-      found.damage = "'" + match.shared.sender + "': " + read.error().context;
-    } else if (!read.ok()) {
-      found.failure = read.error();
-    }
-  }
-}
-
-actors::Task<StoredBatches::Selection> StoredBatches::select(
-    const std::vector<StoredSenders::Sender>& senders, base::WallTime until,
-    const WorkSelection& selection) const {
+actors::Task<SelectedBatches> select_batches(const StoredValues& store,
+                                             const StoredSenders& senders,
+                                             const WorkSelection& selection) {
   std::vector<std::string> ids;
-  for (const StoredSenders::Sender& sender : senders) {
-    if (is_batch_name(sender.name) && sender.due <= until && selection.wants_sender(sender.name)) {
+  for (const StoredSender& sender : senders) {
+    if (is_batch_name(sender.name) && sender.due <= selection.busy_batches_due() &&
+        selection.wants_sender(sender.name)) {
       ids.push_back(batch_id_of(sender.name));
     }
   }
-  Selection found;
+  SelectedBatches found;
   const TakeRow add = [&](const base::StateStore::Row& row) { found.add(row, selection); };
-  if (const auto read = co_await read_each(std::move(ids), add); !read.ok()) {
+  if (const auto read = co_await read_each_batch(store, std::move(ids), add); !read.ok()) {
     found.failure = read.error();
   }
   std::ranges::sort(found.batches, {},
                     [](const BatchMatch& of) -> auto& { return of.shared.sender; });
-  co_await search_backoff_jobs(found, selection);
+  co_await search_backoff_jobs(store, found, selection);
   co_return found;
 }
 
-actors::Task<StoredBatches::Selection> StoredBatches::select_due(
-    base::WallTime until, const WorkSelection& selection) const {
-  const auto listed = co_await senders_.list(until, control::batch_prefix);
-  if (!listed.ok()) {
-    Selection none{.failure = listed.error()};
-    co_return none;
-  }
-  co_return co_await select(*listed, until, selection);
-}
-
-actors::Task<StoredBatches::Selection> StoredBatches::select_by_name(
-    const WorkSelection& selection) const {
+actors::Task<SelectedBatches> select_batches_by_name(const StoredValues& store,
+                                                     const WorkSelection& selection) {
   const control::WorkFilter& filter = selection.request().filter;
   // By name, because 0.3.0 has stored an idle open batch among those that only expire.
   base::StateStore::PageQuery query{.prefix = filter.sender_prefix(), .with_fields = true};
-  Selection found;
+  SelectedBatches found;
   // An id comes before all that begin with it.
   for (bool has_more = true; has_more; has_more = !query.after.empty() && filter.batch.empty()) {
-    const auto page = co_await store_.page(query);
+    const auto page = co_await store.page(query);
     if (!page.ok()) {
       found.failure = page.error();
       break;

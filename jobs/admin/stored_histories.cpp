@@ -20,22 +20,21 @@ bool may_have_receiver(const std::string& history, const std::string& wanted) {
 }
 
 /// Keeps the first notes. Behind `end`, those of some shelf are missing.
-void cut_notes(StoredHistories::Page& page, std::size_t count, const std::string& end) {
-  std::ranges::sort(page.notes, {}, &StoredHistories::Note::order);
+void cut_notes(HistoryPage& page, std::size_t count, const std::string& end) {
+  std::ranges::sort(page.notes, {}, &HistoryNote::order);
   const std::size_t before = page.notes.size();
   std::erase_if(page.notes, [&](const auto& note) { return !end.empty() && note.order > end; });
   page.notes.resize(std::min(page.notes.size(), count));
   page.has_more = page.has_more || !end.empty() || page.notes.size() < before;
 }
 
-}  // namespace
-
-actors::Task<base::Result<std::vector<base::StateStore::Row>>> StoredHistories::list() const {
+actors::Task<base::Result<std::vector<base::StateStore::Row>>> list_histories(
+    const StoredValues& store) {
   std::vector<base::StateStore::Row> all;
   base::StateStore::PageQuery query{.prefix = std::string{actors::history_prefix},
                                     .with_fields = true};
   do {
-    auto page = co_await store_.page(query);
+    auto page = co_await store.page(query);
     if (!page.ok()) {
       co_return page.error();
     }
@@ -45,12 +44,15 @@ actors::Task<base::Result<std::vector<base::StateStore::Row>>> StoredHistories::
   co_return all;
 }
 
-actors::Task<base::Result<StoredHistories::Page>> StoredHistories::read(Query query) const {
-  const auto histories = co_await list();
+}  // namespace
+
+actors::Task<base::Result<HistoryPage>> read_histories(const StoredValues& store,
+                                                       HistoryQuery query) {
+  const auto histories = co_await list_histories(store);
   if (!histories.ok()) {
     co_return histories.error();
   }
-  Page page;
+  HistoryPage page;
   std::string end;
   for (const base::StateStore::Row& history : *histories) {
     const auto fields = base::from_wire<HistoryActor::Fields>(history.fields).value_or({});
@@ -68,7 +70,7 @@ actors::Task<base::Result<StoredHistories::Page>> StoredHistories::read(Query qu
       // The parts of a value follow its key with a slash, which sorts before "0".
       const BatchReading::Query wanted{
           folder, query.after.empty() ? "" : folder + '/' + query.after + '0', query.count};
-      const auto found = co_await store_.values(history.name, wanted);
+      const auto found = co_await store.values(history.name, wanted);
       if (!found.ok()) {
         co_return found.error();
       }
@@ -86,17 +88,17 @@ actors::Task<base::Result<StoredHistories::Page>> StoredHistories::read(Query qu
   co_return page;
 }
 
-actors::Task<base::Result<std::optional<actors::FailureNote>>> StoredHistories::find(
-    std::string id) const {
+actors::Task<base::Result<std::optional<actors::FailureNote>>> find_in_histories(
+    const StoredValues& store, std::string id) {
   using Found = std::optional<actors::FailureNote>;
-  const auto histories = co_await list();
+  const auto histories = co_await list_histories(store);
   if (!histories.ok()) {
     co_return histories.error();
   }
   const std::string key = HistoryActor::entry_of_job(id);
   for (const base::StateStore::Row& history : *histories) {
     const base::StateStore::EntryQuery of_place{history.name, key, {}, 1};
-    const auto entries = co_await store_.entries(of_place);
+    const auto entries = co_await store.entries(of_place);
     if (!entries.ok() && entries.error().code != base::Errc::not_found) {
       co_return entries.error();
     }
@@ -105,7 +107,7 @@ actors::Task<base::Result<std::optional<actors::FailureNote>>> StoredHistories::
     }
     const auto place = base::from_wire<HistoryActor::Place>(entries->state.entries.at(key));
     const BatchReading::Query of_note{place.value_or({}).key(), {}, 1};
-    const auto found = co_await store_.values(history.name, of_note);
+    const auto found = co_await store.values(history.name, of_note);
     if (!found.ok()) {
       co_return found.error();
     }

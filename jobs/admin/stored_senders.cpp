@@ -7,7 +7,6 @@
 #include "actors/state/unknown_fields.hpp"
 #include "base/expiry_list.hpp"
 #include "base/waiting_list.hpp"
-#include "jobs/admin/store_answers.hpp"
 #include "jobs/batch/job_status.hpp"
 
 namespace troupe::node {
@@ -22,11 +21,9 @@ constexpr std::size_t entries_a_page = 5'000;
 /// One sender, whose pages are read one after the other: first its outbox, then its reminders.
 class SenderReading {
  public:
-  SenderReading(const StoredSenders::Sender& sender, const WorkSelection& selection,
-                WorkFindings empty)
-      : found(std::move(empty)), selection_(selection) {
+  SenderReading(const StoredSender& sender, WorkFindings empty) : found(std::move(empty)) {
     query.name = sender.name;
-    query.prefix = sender.may_have_outbox && selection.wants_outbox()
+    query.prefix = sender.may_have_outbox && selection_.wants_outbox()
                        ? actors::OutboxEntry::prefix
                        : actors::ReminderEntry::prefix;
     query.count_max = entries_a_page;
@@ -42,7 +39,7 @@ class SenderReading {
   [[nodiscard]] base::Result<void> add_message(const base::Bytes& bytes);
   [[nodiscard]] base::Result<void> add_reminder(const base::Bytes& bytes);
 
-  const WorkSelection& selection_;
+  const WorkSelection& selection_ = found.selection();
   BatchFields batch_;  ///< empty for any other sender
 };
 
@@ -108,74 +105,76 @@ base::Result<void> SenderReading::add_reminder(const base::Bytes& bytes) {
 
 }  // namespace
 
-actors::Task<base::Result<std::vector<StoredSenders::Sender>>> StoredSenders::list(
-    base::WallTime until, std::string prefix, std::size_t count_max) const {
-  const StoreAnswers<base::Result<std::vector<Store::Due>>> answers{store_.system(),
-                                                                    store_.deadline()};
+void sort_senders(StoredSenders& senders) {
+  std::ranges::stable_sort(senders, {}, &StoredSender::name);
+  senders.erase(std::ranges::unique(senders, {}, &StoredSender::name).begin(), senders.end());
+}
+
+actors::Task<base::Result<StoredSenders>> list_stored_senders(const StoredValues& store,
+                                                              base::WallTime until,
+                                                              std::string prefix,
+                                                              std::size_t count_max) {
+  const StoreAnswers<base::Result<std::vector<Store::Due>>> answers{store.system(),
+                                                                    store.deadline()};
   const bool is_bounded = count_max != 0;
   Store::DueQuery query{.until = std::min(until, base::ExpiryList::first_due - base::Duration{1}),
                         .count_max = is_bounded ? std::min(count_max, names_a_page) : names_a_page};
   query.slots.set();
-  std::vector<Sender> senders;
+  StoredSenders senders;
   for (bool has_more = true; has_more;) {
-    if (const auto store = store_.lock()) {
-      store->list_due(query,
-                      [to = answers.channel](auto page) { (void)to.try_send(std::move(page)); });
+    if (const auto locked = store.lock()) {
+      locked->list_due(query,
+                       [to = answers.channel](auto page) { (void)to.try_send(std::move(page)); });
     } else {
       co_return closed_store();
     }
-    auto page = co_await answers.channel.receive();
-    if (!page) {
-      co_return late_store();
+    auto answer = co_await answers.channel.receive();
+    auto page = std::move(answer).value_or(late_store());
+    if (!page.ok()) {
+      co_return page.error();
     }
-    if (!page->ok()) {
-      co_return page->error();
-    }
-    has_more = page->value().size() == query.count_max;
+    has_more = page->size() == query.count_max;
     if (has_more) {
-      query.after = page->value().back();
+      query.after = page->back();
       query.count_max = std::min(2 * query.count_max, names_a_page);  // few may have the prefix
     } else if (query.until < until && until > base::ExpiryList::last_due) {
       has_more = true;
       query.until = until;
       query.after = {base::ExpiryList::last_due + base::Duration{1}};
     }
-    for (Store::Due& due : page->value()) {
+    for (Store::Due& due : *page) {
       if (due.name.starts_with(prefix)) {
         senders.push_back({std::move(due.name), base::may_have_outbox(due.time), due.time});
       }
     }
     has_more = has_more && (count_max == 0 || senders.size() < count_max);
   }
-  // A name that is saved between two pages may come twice.
-  std::ranges::stable_sort(senders, {}, &Sender::name);
-  senders.erase(std::ranges::unique(senders, {}, &Sender::name).begin(), senders.end());
+  sort_senders(senders);  // a name that is saved between two pages may come twice
   co_return senders;
 }
 
-actors::Task<StoredSenders::Outcome> StoredSenders::read(const std::vector<Sender>& senders,
-                                                         const WorkSelection& selection,
-                                                         const WorkFindings& findings,
-                                                         Take take) const {
+actors::Task<SendersRead> read_stored_senders(
+    const StoredValues& store, const StoredSenders& senders, const WorkFindings& findings,
+    std::function<void(const StoredSender& sender, WorkFindings&& found)> take) {
   using Answer = std::pair<std::size_t, base::Result<Store::EntryPage>>;
-  const StoreAnswers<Answer> answers{store_.system(), store_.deadline()};
+  const StoreAnswers<Answer> answers{store.system(), store.deadline()};
   std::map<std::size_t, SenderReading> open;
   const auto ask = [&](std::size_t at) {
     const auto tell = [at, to = answers.channel](base::Result<Store::EntryPage> page) {
       (void)to.try_send(Answer{at, std::move(page)});
     };
-    if (const auto store = store_.lock()) {
-      store->read_entries(open.at(at).query, tell);
+    if (const auto locked = store.lock()) {
+      locked->read_entries(open.at(at).query, tell);
     } else {
       tell(closed_store());
     }
   };
-  Outcome outcome;
+  SendersRead outcome;
   for (std::size_t next = 0;;) {
     for (; next < senders.size() && open.size() < open_store_reads_max &&
            findings.wants_sender(senders[next].name);
          ++next) {
-      open.try_emplace(next, senders[next], selection, findings.fork());
+      open.try_emplace(next, senders[next], findings.fork());
       ask(next);
     }
     outcome.ended = open.empty() ? next : open.begin()->first;

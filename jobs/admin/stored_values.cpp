@@ -4,7 +4,6 @@
 #include <stdexcept>
 
 #include "actors/system/observer.hpp"
-#include "jobs/admin/store_answers.hpp"
 
 namespace troupe::node {
 
@@ -21,10 +20,7 @@ actors::Task<base::Result<T>> StoredValues::ask(Call call, Query query) const {
     co_return closed_store();
   }
   auto answer = co_await answers.channel.receive();
-  if (!answer) {
-    co_return late_store();
-  }
-  co_return std::move(*answer);
+  co_return std::move(answer).value_or(late_store());
 }
 
 actors::Task<base::Result<StoredValues::Store::Page>> StoredValues::page(

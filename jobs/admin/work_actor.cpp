@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <exception>
 #include <iterator>
 
 #include "actors/jobs/run_tracker.hpp"
@@ -17,7 +18,6 @@
 #include "jobs/admin/failed_jobs_step.hpp"
 #include "jobs/admin/job_output.hpp"
 #include "jobs/admin/job_views.hpp"
-#include "jobs/admin/later_stages.hpp"
 #include "jobs/admin/named_jobs.hpp"
 #include "jobs/admin/own_jobs.hpp"
 #include "jobs/admin/stored_schedules.hpp"
@@ -40,6 +40,16 @@ constexpr std::uint32_t work_wait_max_ms = 600'000;
 
 [[noreturn]] void refuse_work(base::Errc code, const std::string& text) {
   throw actors::Refusal{base::Error{code, text}.text(), code};
+}
+
+/// `what` names the value in the refusal.
+template <class T>
+T told_by_store(base::Result<T> answer, std::string_view what) {
+  if (!answer.ok()) {
+    refuse_work(base::Errc::unavailable,
+                fmt::format("the store has not told the {}: {}", what, answer.error().context));
+  }
+  return std::move(answer).value();
 }
 
 void check_scan(const ScanWork& request) {
@@ -93,13 +103,11 @@ ScanWork change_in(const LimitedRequest& request) {
                    WorkVerb::cancel);
 }
 
-/// Returns whether there is a value.
+struct ForeignJob : std::exception {};
+
 template <class Reply>
-bool send_if_any(actors::ReplyTo<void>& reply, std::optional<Reply> value) {
-  if (value) {
-    actors::ReplyTo<Reply>{actors::detail::right_of(reply)}.send(std::move(*value));
-  }
-  return value.has_value();
+void send_own_reply(actors::ReplyTo<void>& reply, Reply value) {
+  actors::ReplyTo<Reply>{actors::detail::right_of(reply)}.send(std::move(value));
 }
 
 }  // namespace
@@ -189,11 +197,7 @@ actors::Task<control::BlockedBatches> WorkActor::on(control::ListBlockedBatches 
     co_return control::BlockedBatches{};
   }
   const StoredValues values = stored_values(store_wait_default_ms);
-  auto page = co_await list_blocked_batches(values, std::move(request));
-  if (!page.ok()) {
-    refuse_work(base::Errc::unavailable, untold_batches(page.error()));
-  }
-  co_return std::move(page).value();
+  co_return told_by_store(co_await list_blocked_batches(values, std::move(request)), "batches");
 }
 
 actors::Task<control::WorkChanged> WorkActor::on(control::RetryWork request) {
@@ -217,22 +221,23 @@ actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
                              (filter == control::WorkFilter{.sender = filter.sender} ||
                               filter == control::WorkFilter{.batch = filter.batch});
   ScanWork scan = change_of(request, WorkVerb::cancel);
-  auto changing = request.all && names_batches ? cancel_batches(std::move(scan))
-                                               : change(std::move(scan), request.all);
-  co_return co_await std::move(changing);
+  if (!request.all || !names_batches) {
+    co_return co_await change(std::move(scan), request.all);
+  }
+  (void)view_with_store();
+  const std::uint64_t fence_number =
+      random().next() ^ static_cast<std::uint64_t>(wall_now().time_since_epoch().count());
+  co_return co_await cancel_whole_batches(system(), *desk_, std::move(scan), fence_number);
 }
 
 actors::Task<control::BatchList> WorkActor::on(control::ListBatches request) {
   if (!view_with_store().has_store) {
     co_return control::BatchList{};
   }
-  const StoredBatches store{stored_values(store_wait_default_ms)};
-  auto listing = request.is_overview ? store.overview(request.prefix) : store.list(request);
-  auto list = co_await std::move(listing);
-  if (!list.ok()) {
-    refuse_work(base::Errc::unavailable, untold_batches(list.error()));
-  }
-  co_return std::move(list).value();
+  const StoredValues store = stored_values(store_wait_default_ms);
+  auto listing = request.is_overview ? overview_of_batches(store, request.prefix)
+                                     : list_stored_batches(store, request);
+  co_return told_by_store(co_await listing, "batches");
 }
 
 actors::Task<control::ScheduleList> WorkActor::on(control::ListSchedules request) {
@@ -240,12 +245,7 @@ actors::Task<control::ScheduleList> WorkActor::on(control::ListSchedules request
     co_return control::ScheduleList{};
   }
   auto listing = list_stored_schedules(stored_values(store_wait_default_ms), std::move(request));
-  auto list = co_await std::move(listing);
-  if (!list.ok()) {
-    refuse_work(base::Errc::unavailable,
-                "the store has not told the schedules: " + list.error().context);
-  }
-  co_return std::move(list).value();
+  co_return told_by_store(co_await listing, "schedules");
 }
 
 actors::Task<ScanResult> WorkActor::on(ScanWork request) {
@@ -255,66 +255,54 @@ actors::Task<ScanResult> WorkActor::on(ScanWork request) {
 }
 
 actors::Task<> WorkActor::on(LimitedRequest request, actors::ReplyTo<void> reply) {
-  bool is_allowed = false;
   try {
     if (const auto shown = request.as<control::ShowWork>()) {
-      auto details = co_await show_own(shown->id, request);
-      is_allowed = send_if_any(reply, std::move(details));
+      send_own_reply(reply, co_await show_own(shown->id, request));
     } else if (const auto read = request.as<control::ReadOutput>()) {
-      auto output = co_await read_own(*read, request);
-      is_allowed = send_if_any(reply, std::move(output));
+      send_own_reply(reply, co_await read_own(*read, request));
     } else {
-      auto changed = co_await change_own(request);
-      is_allowed = send_if_any(reply, std::move(changed));
+      send_own_reply(reply, co_await change_own(request));
     }
   } catch (const actors::Refusal& refusal) {
     reply.fail(refusal.error());
-    co_return;
-  }
-  if (!is_allowed) {
+  } catch (const ForeignJob&) {
     actors::detail::right_of(reply).fail(desk_->view().audit->refuse(request));
   }
 }
 
-actors::Task<std::optional<control::WorkDetails>> WorkActor::show_own(
-    std::string id, const LimitedRequest& limits) {
-  if (!batch_of_job(id)) {
-    co_return std::nullopt;
+actors::Task<control::WorkDetails> WorkActor::show_own(std::string id,
+                                                       const LimitedRequest& limits) {
+  if (batch_of_job(id)) {
+    control::WorkDetails details = co_await show(std::move(id));
+    if (is_own_job(details.row, limits)) {
+      co_return details;
+    }
   }
-  control::WorkDetails details = co_await show(std::move(id));
-  if (!is_own_job(details.row, limits)) {
-    co_return std::nullopt;
-  }
-  co_return details;
+  throw ForeignJob{};
 }
 
-actors::Task<std::optional<control::JobOutput>> WorkActor::read_own(control::ReadOutput request,
-                                                                    const LimitedRequest& limits) {
-  std::optional<control::WorkDetails> details = co_await show_own(request.id, limits);
-  if (!details || !details->job) {
-    co_return std::nullopt;
+actors::Task<control::JobOutput> WorkActor::read_own(control::ReadOutput request,
+                                                     const LimitedRequest& limits) {
+  control::WorkDetails details = co_await show_own(request.id, limits);
+  if (!details.job) {
+    throw ForeignJob{};
   }
   // With these two, it gets no output of an expired batch that had the same id (G13).
-  request.to = details->row.receiver;
-  request.message = details->row.message;
+  request.to = details.row.receiver;
+  request.message = details.row.message;
   auto gathering =
-      gather_output(desk_->view().peers, std::move(*details->job), request, system().clock());
+      gather_output(desk_->view().peers, std::move(*details.job), request, system().clock());
   co_return co_await std::move(gathering);
 }
 
-actors::Task<std::optional<control::WorkChanged>> WorkActor::change_own(
-    const LimitedRequest& limits) {
+actors::Task<control::WorkChanged> WorkActor::change_own(const LimitedRequest& limits) {
   ScanWork scan = change_in(limits);
   check_scan(scan);
   const StoredValues values = stored_values(scan.wait_ms);
   auto checking =
       narrow_to_own_jobs(scan.filter, limits, desk_->view().has_store ? &values : nullptr);
-  const base::Result<bool> is_allowed = co_await std::move(checking);
-  if (!is_allowed.ok()) {
-    refuse_work(base::Errc::unavailable, untold_batches(is_allowed.error()));
-  }
-  if (!*is_allowed) {
-    co_return std::nullopt;
+  if (!told_by_store(co_await checking, "batches")) {
+    throw ForeignJob{};
   }
   AuditLog::note_admitted({limits.key, limits.client}, control::actor_name, limits.type,
                           limits.body);
@@ -338,20 +326,19 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
       request.filter.kind.empty()) {
     request.filter.kind = "job";
   }
-  const BatchChanges batches{system(), *desk_};
   control::WorkChanged changed;
-  StoredBatches::Selection resumed;
+  SelectedBatches resumed;
   ScanWork of_outboxes = request;
   if (request.verb == WorkVerb::cancel) {
     // Batches come first, or they would fill the places of cancelled jobs with further ones.
-    changed = co_await batches.change(of_outboxes);
+    changed = co_await change_batches(system(), *desk_, of_outboxes);
   } else {
     // Here they come last, or a job that returns to its outbox would count a second time.
-    resumed = co_await batches.select(request);
+    resumed = co_await select_busy_batches(system(), *desk_, request);
     of_outboxes.wait_ms -= resumed.batches.empty() && !resumed.failure ? 0 : request.wait_ms / 4;
   }
   ScanResult result = co_await gather_with_named_jobs(std::move(of_outboxes), limits);
-  co_await batches.order(resumed, request, changed);
+  co_await steer_batches(system(), resumed, request, changed);
   changed.jobs = changed.changed + result.kinds.jobs;
   changed.deliveries = result.kinds.deliveries;
   changed.reminders = result.kinds.reminders;
@@ -362,36 +349,6 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
   changed.examples = std::move(result.page.rows);
   changed.unanswered = std::move(result.page.unanswered);
   std::ranges::move(result.page.unknown, std::back_inserter(changed.unknown));
-  co_return changed;
-}
-
-actors::Task<control::WorkChanged> WorkActor::cancel_batches(ScanWork request) {
-  const base::TimePoint deadline = now() + milliseconds{request.wait_ms};
-  const bool is_by_prefix = request.filter.batch.empty();
-  const std::string prefix = is_by_prefix ? request.filter.sender : request.filter.sender_prefix();
-  request.filter.sender = prefix + '*';
-  request.ends_batches = true;
-  (void)view_with_store();
-  const BatchChanges batches{system(), *desk_};
-  const bool has_fence = is_by_prefix && !request.is_dry_run;
-  FenceBatches fence{random().next() ^
-                     static_cast<std::uint64_t>(wall_now().time_since_epoch().count())};
-  if (has_fence) {
-    fence.prefix = batch_id_of(prefix);
-    fence.time = milliseconds{request.wait_ms};
-    co_await batches.set_fence(fence);
-  }
-  ScanWork rest = request;
-  control::WorkChanged changed = co_await batches.change(rest);
-  changed.jobs = changed.changed;
-  if (has_fence) {
-    co_await batches.cancel_late_batches(request, deadline, changed);
-    fence.time = {};
-    co_await batches.set_fence(fence);
-  } else if (request.is_dry_run && !changed.batches.empty()) {
-    const StoredValues values{system(), desk_->view().store, deadline};
-    co_await add_later_stages(values, changed);
-  }
   co_return changed;
 }
 
@@ -416,8 +373,8 @@ actors::Task<control::WorkDetails> WorkActor::show(std::string id) {
   std::string absence = "no work has the id '" + base::abridged(id) + "'; it may have ended";
   std::vector<std::string> unknown;
   if (const auto of_batch = actors::BatchJobId::parse(id); of_batch && has_store) {
-    const NamedJobs jobs{stored_values(store_wait_default_ms)};
-    auto found = co_await jobs.find(*of_batch);
+    const StoredValues store = stored_values(store_wait_default_ms);
+    auto found = co_await find_named_job(store, *of_batch);
     if (found.ok()) {
       co_return details_of_job(std::move(found->row), std::move(found->status));
     }
@@ -433,8 +390,7 @@ actors::Task<control::WorkDetails> WorkActor::show(std::string id) {
     }
     if (has_store && of_sender->part == WorkId::Part::outbox) {
       const StoredValues values = stored_values(store_wait_default_ms);
-      const StoredHistories histories{values};
-      const auto found = co_await histories.find(of_sender->text());
+      const auto found = co_await find_in_histories(values, of_sender->text());
       if (const std::optional<actors::FailureNote> note = found.value_or(std::nullopt)) {
         const control::JobStatus job = status_of(*note);
         co_return details_of_job(row_of(job, note->sender, wall_now()), job);
@@ -480,10 +436,10 @@ actors::Task<ScanResult> WorkActor::gather_with_named_jobs(ScanWork request,
                                                            const LimitedRequest* limits) {
   check_scan(request);
   ScanResult named;
-  const NamedJobs jobs{stored_values(request.wait_ms), limits};
+  const StoredValues store = stored_values(request.wait_ms);
   bool selects_more = true;
   if (desk_->view().has_store) {
-    selects_more = co_await jobs.serve(request, named);
+    selects_more = co_await serve_named_jobs(store, limits, request, named);
   } else if (std::erase_if(request.filter.ids, [](const auto& id) { return !WorkId::parse(id); }) >
              0) {
     selects_more = !request.filter.ids.empty();  // without ids, it would select all

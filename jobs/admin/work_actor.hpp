@@ -12,7 +12,6 @@
 #include "jobs/admin/awake_senders.hpp"
 #include "jobs/admin/output_cursor.hpp"
 #include "jobs/admin/scatter_gather.hpp"
-#include "jobs/admin/stored_batches.hpp"
 #include "jobs/admin/work_desk.hpp"
 #include "jobs/admin/work_scan.hpp"
 #include "jobs/batch/batch_fences.hpp"
@@ -63,14 +62,12 @@ class WorkActor final : public actors::Actor {
                                                   const LimitedRequest* limits = nullptr);
   actors::Task<control::WorkChanged> change(ScanWork request, bool allows_all,
                                             const LimitedRequest* limits = nullptr);
-  actors::Task<control::WorkChanged> cancel_batches(ScanWork request);
-  // For a key with patterns. They return nothing if it may not use one of the jobs. `limits`
+  // For a key with patterns. They throw ForeignJob if it may not use one of the jobs. `limits`
   // outlives them.
-  actors::Task<std::optional<control::WorkDetails>> show_own(std::string id,
-                                                             const LimitedRequest& limits);
-  actors::Task<std::optional<control::JobOutput>> read_own(control::ReadOutput request,
-                                                           const LimitedRequest& limits);
-  actors::Task<std::optional<control::WorkChanged>> change_own(const LimitedRequest& limits);
+  actors::Task<control::WorkDetails> show_own(std::string id, const LimitedRequest& limits);
+  actors::Task<control::JobOutput> read_own(control::ReadOutput request,
+                                            const LimitedRequest& limits);
+  actors::Task<control::WorkChanged> change_own(const LimitedRequest& limits);
 
   const std::shared_ptr<const WorkDesk> desk_;
   AwakeSenders awake_;

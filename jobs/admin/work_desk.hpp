@@ -8,8 +8,11 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "actors/actor_system.hpp"
+#include "actors/names.hpp"
 #include "base/mutex.hpp"
 #include "base/state_store.hpp"
+#include "protocol/batch_protocol.hpp"
 
 namespace troupe::node {
 
@@ -24,6 +27,16 @@ template <class Message>
 [[nodiscard]] auto ask_node(const actors::AnyRef& control, const Message& message,
                             base::Duration timeout = scan_answer_time) {
   return actors::ActorRef<actors::Protocol<Message>>{control}.ask(message, timeout);
+}
+
+template <class Message>
+[[nodiscard]] auto ask_batch(actors::ActorSystem& system, const std::string& id,
+                             const Message& message, base::Duration timeout) {
+  return ask_node(system.core().names()->find_any(control::batch_prefix + id), message, timeout);
+}
+/// For the error of ask_batch().
+[[nodiscard]] inline bool is_batch_gone(const actors::AskError& error) {
+  return error.kind == actors::AskError::Kind::refusal && error.code == base::Errc::not_found;
 }
 
 /// What the WorkActor needs of the cluster thread, which renews it with each request. Thread-safe.

@@ -26,6 +26,7 @@ class WorkFindings {
 
   /// The selection outlives it.
   explicit WorkFindings(const WorkSelection& selection) : selection_(&selection) {}
+  [[nodiscard]] const WorkSelection& selection() const { return *selection_; }
   /// Empty findings that skip what these would skip.
   [[nodiscard]] WorkFindings fork() const;
 
