@@ -2,7 +2,6 @@ troupe_module(jobs PART_OF node
   HEADERS
     admin/awake_senders.hpp admin/batch_changes.hpp admin/batch_match.hpp admin/blocked_batches.hpp
     admin/ended_jobs.hpp admin/failed_jobs_step.hpp admin/job_output.hpp admin/job_views.hpp
-    admin/later_stages.hpp
     admin/mark_walk.hpp admin/named_jobs.hpp admin/output_cursor.hpp
     admin/own_jobs.hpp admin/queue_counts.hpp admin/stored_batches.hpp
     admin/stored_histories.hpp admin/stored_schedules.hpp admin/stored_senders.hpp
@@ -26,7 +25,7 @@ troupe_module(jobs PART_OF node
     admin/awake_senders.cpp admin/batch_changes.cpp admin/batch_match.cpp admin/blocked_batches.cpp
     admin/ended_jobs.cpp admin/failed_jobs_step.cpp admin/job_output.cpp admin/job_views.cpp
     admin/mark_walk.cpp admin/named_jobs.cpp admin/output_cursor.cpp
-    admin/later_stages.cpp admin/own_jobs.cpp
+    admin/own_jobs.cpp
     admin/queue_counts.cpp admin/stored_batches.cpp admin/stored_histories.cpp
     admin/stored_schedules.cpp admin/stored_senders.cpp admin/stored_values.cpp admin/scatter_gather.cpp
     admin/work_actor.cpp admin/work_findings.cpp admin/work_id.cpp admin/work_selection.cpp

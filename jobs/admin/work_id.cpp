@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/state/job_id.hpp"
+#include "base/text/percent_encoding.hpp"
 
 namespace troupe::node {
 
@@ -13,24 +14,9 @@ namespace {
 
 /// False unless the whole text is a number.
 template <class Number>
-bool read_id_number(std::string_view text, Number& number, int base = 10) {
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number, base);
+bool read_id_number(std::string_view text, Number& number) {
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
   return error == std::errc{} && end == text.end();
-}
-
-std::optional<std::string> read_id_part(std::string_view text) {
-  std::string part;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    auto byte = static_cast<unsigned char>(text[i]);
-    if (byte == '%') {
-      if (i + 2 >= text.size() || !read_id_number(text.substr(i + 1, 2), byte, 16)) {
-        return std::nullopt;
-      }
-      i += 2;
-    }
-    part += static_cast<char>(byte);
-  }
-  return part;
 }
 
 }  // namespace
@@ -49,7 +35,7 @@ std::string WorkId::text() const {
 
 std::optional<WorkId> WorkId::parse(std::string_view text) {
   const std::size_t at = text.find('@');
-  auto name = read_id_part(text.substr(0, at));
+  auto name = base::percent_decoded(text.substr(0, at));
   if (at == std::string_view::npos || !name || name->empty()) {
     return std::nullopt;
   }
@@ -59,7 +45,7 @@ std::optional<WorkId> WorkId::parse(std::string_view text) {
     id.part = Part::end;
     return id;
   }
-  if (auto key = read_id_part(rest); key && key->find('/') != std::string::npos) {
+  if (auto key = base::percent_decoded(rest); key && key->find('/') != std::string::npos) {
     id.part = Part::reminder;
     id.reminder = std::move(*key);
     return id;
