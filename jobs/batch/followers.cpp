@@ -95,17 +95,8 @@ void Followers::go_on(actors::DeferredValues& values, const BatchStanding& prese
     tell_page({stored.names.end, stored.names.tail});
     return;
   }
-  stored.names.read(
-      values, from, 1,
-      [this, incarnation = std::weak_ptr{life_}](const std::vector<PagedLog::Page>& pages) {
-        if (incarnation.expired()) {
-          return;
-        }
-        if (pages.empty()) {
-          PagedLog::throw_missing_page();
-        }
-        tell_page(pages.front());
-      });
+  stored.names.read(values, from, 1, life_,
+                    [this](const auto& pages) { tell_page(pages.front()); });
 }
 
 void Followers::tell_page(const PagedLog::Page& page) {

@@ -75,11 +75,17 @@ std::vector<PagedLog::Page> PagedLog::pages_in(std::vector<actors::DeferredValue
 }
 
 void PagedLog::read(actors::DeferredValues& values, std::uint64_t from, std::size_t count,
-                    Take take, int priority) const {
+                    std::weak_ptr<void> lifetime, Take take, int priority) const {
   actors::DeferredValues::Query wanted = query(from, count);
   wanted.priority = priority;
   values.read(std::move(wanted),
-              [take = std::move(take)](std::vector<actors::DeferredValues::Value> found) {
+              [lifetime = std::move(lifetime), take = std::move(take)](auto found) {
+                if (lifetime.expired()) {
+                  return;
+                }
+                if (found.empty()) {
+                  throw_missing_page();
+                }
                 take(pages_in(std::move(found)));
               });
 }

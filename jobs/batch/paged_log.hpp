@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -45,9 +46,10 @@ struct PagedLog {
   /// Makes a page of the last records.
   void flush(actors::DeferredValues& values);
   /// Gives about `count` pages, beginning with the one that has the position `from`. That is below
-  /// `paged`. `take` runs like a handler.
-  void read(actors::DeferredValues& values, std::uint64_t from, std::size_t count, Take take,
-            int priority = 0) const;
+  /// `paged`. `take` runs like a handler, unless `lifetime` has ended, as by a restart. If the
+  /// store has no such page, that handler throws instead.
+  void read(actors::DeferredValues& values, std::uint64_t from, std::size_t count,
+            std::weak_ptr<void> lifetime, Take take, int priority = 0) const;
   /// The two halves of read().
   [[nodiscard]] actors::DeferredValues::Query query(std::uint64_t from, std::size_t count) const;
   [[nodiscard]] static std::vector<Page> pages_in(std::vector<actors::DeferredValues::Value> found);

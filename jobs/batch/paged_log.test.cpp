@@ -17,10 +17,12 @@ TEST(PagedLogTest, FindsThePageOfAPositionAndShrinksByPages) {
     }
   });
   EXPECT_EQ(log.paged, 2 * PagedLog::page_records_max);
+  const auto lifetime = std::make_shared<int>();
   const auto page_at = [&](std::uint64_t position) {
     std::vector<PagedLog::Page> found;
-    owner.handle(
-        [&] { log.read(values, position, 1, [&](auto pages) { found = std::move(pages); }); });
+    owner.handle([&] {
+      log.read(values, position, 1, lifetime, [&](auto pages) { found = std::move(pages); });
+    });
     return found.at(0);
   };
   EXPECT_EQ(page_at(255).end, 256U);

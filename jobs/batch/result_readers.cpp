@@ -95,17 +95,8 @@ void ResultReaders::answer(actors::DeferredValues& values, Reader reader) {
   const auto held = std::make_shared<Reader>(std::move(reader));
   const std::size_t limit = held->request.limit;
   batch_.results.read(values, held->request.from,
-                      limit == 0 ? pages_an_answer : std::min(limit, pages_an_answer),
-                      [this, held, lifetime = std::weak_ptr{lifetime_}](const auto& pages) {
-                        // The store may answer after a restart has replaced this object.
-                        if (lifetime.expired()) {
-                          return;
-                        }
-                        if (pages.empty()) {
-                          PagedLog::throw_missing_page();
-                        }
-                        answer_from(*held, pages);
-                      });
+                      limit == 0 ? pages_an_answer : std::min(limit, pages_an_answer), lifetime_,
+                      [this, held](const auto& pages) { answer_from(*held, pages); });
 }
 
 void ResultReaders::answer_from(Reader& reader, const std::vector<PagedLog::Page>& pages) {
