@@ -511,7 +511,9 @@ void BatchActor::go_on() {
     status_.expires.reset();
   }
   if (!has_work && !status_.expires) {
-    note_rest();
+    const base::WallTime ended = wall_now();  // of its last job
+    status_.expires = std::chrono::ceil<std::chrono::milliseconds>(ended + terms_.retention);
+    tell_history(ended);
   }
   if (const std::string schedule = schedule_to_tell(fields_);
       !schedule.empty() && fields_.is_expiring(wall_now())) {
@@ -538,13 +540,6 @@ void BatchActor::release_earlier_stages() {
       (void)find<actors::Protocol<LookAtBatch>>(control::batch_prefix + id).tell(LookAtBatch{});
     }
   }
-}
-
-/// Its last job has ended.
-void BatchActor::note_rest() {
-  const base::WallTime time = wall_now();
-  status_.expires = std::chrono::ceil<std::chrono::milliseconds>(time + terms_.retention);
-  tell_history(time);
 }
 
 /// Only the history of its pool leads views to the failures of a batch that is over.

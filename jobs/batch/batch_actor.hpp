@@ -108,7 +108,6 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   void go_on();
   void release_earlier_stages();
   void erase_if_expired();
-  void note_rest();
   void tell_history(base::WallTime ended);
   void tell_cell();
 

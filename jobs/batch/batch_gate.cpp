@@ -89,8 +89,8 @@ base::WallTime BatchGate::deadline() const {
   return start_time() + plan.start_within;
 }
 
-std::optional<std::string> BatchGate::expired_batch() const {
-  const auto at = std::ranges::find(states, AwaitedState::expired);
+std::optional<std::string> BatchGate::first_batch(AwaitedState wanted) const {
+  const auto at = std::ranges::find(states, wanted);
   if (at == states.end()) {
     return std::nullopt;
   }
@@ -128,25 +128,20 @@ control::BatchStart BatchGate::start() const {
 }
 
 std::string BatchGate::obstacle() const {
-  const auto first = [this](AwaitedState wanted) -> const std::string* {
-    const auto at = std::ranges::find(states, wanted);
-    return at == states.end() ? nullptr
-                              : &plan.after.at(static_cast<std::size_t>(at - states.begin()));
-  };
   if (is_open) {
     return {};
   }
-  if (const std::string* const id = first(AwaitedState::expired)) {
+  if (const auto id = first_batch(AwaitedState::expired)) {
     return fmt::format(
         "the batch '{}' before it has expired with no known success: submit both anew", *id);
   }
-  if (const std::string* const id = first(AwaitedState::failed)) {
+  if (const auto id = first_batch(AwaitedState::failed)) {
     return fmt::format(
         "it waits for the batch '{}', in which jobs have failed: retry that batch, "
         "accept its failures, or cancel this one",
         *id);
   }
-  if (const std::string* const id = first(AwaitedState::cancelled)) {
+  if (const auto id = first_batch(AwaitedState::cancelled)) {
     return fmt::format(
         "it waits for the batch '{}', which was cancelled: retry that batch, or "
         "cancel this one",

@@ -46,8 +46,8 @@ struct BatchGate {
   [[nodiscard]] base::WallTime start_time() const;
   /// For the jobs that have not begun by then. Zero if there is none, or the gate is not open.
   [[nodiscard]] base::WallTime deadline() const;
-  /// The id of a batch before it that can never succeed.
-  [[nodiscard]] std::optional<std::string> expired_batch() const;
+  /// The id of the first batch before it that stands so.
+  [[nodiscard]] std::optional<std::string> first_batch(BatchStanding::State wanted) const;
   /// "blocked", "scheduled" or "started".
   [[nodiscard]] std::string state() const;
   [[nodiscard]] control::BatchStart start() const;

@@ -33,7 +33,8 @@ BackoffJobs::Verb backoff_verb_of(JobEffect effect) {
 }  // namespace
 
 std::string obstacle_to_retry(const BatchFields& batch) {
-  const auto id = batch.gate ? batch.gate->expired_batch() : std::nullopt;
+  const auto id =
+      batch.gate ? batch.gate->first_batch(BatchStanding::State::expired) : std::nullopt;
   return id ? fmt::format(
                   "it would wait for ever, because the batch '{}' before it has expired without "
                   "success: submit both anew",

@@ -26,6 +26,14 @@ static_assert(control::batch_value_bytes_max == actors::LargeBody::bytes_max);
   throw actors::Refusal{why, code};
 }
 
+void check_delivery_options(const actors::DeliveryOptions& options) {
+  try {
+    (void)actors::Outbox::terms_of(options, {.is_idempotent = true, .lacks_state = true});
+  } catch (const std::logic_error& wrong) {
+    refuse_part(wrong.what());
+  }
+}
+
 /// How far a submitter has come. Builds write some numbers in different forms, so a repeat has a
 /// hash of its messages for each of the base::released_forms(), with either sign of char.
 struct SubmitCursor {
@@ -222,13 +230,8 @@ base::Bytes job_body(const control::SubmitBatch& part, std::size_t at) {
 
 control::BatchPlan checked_plan(control::BatchPlan plan, const std::string& id,
                                 base::WallTime now) {
-  try {
-    (void)actors::Outbox::terms_of(
-        {.delay = plan.delay, .start_at = plan.start_at, .start_within = plan.start_within},
-        {.is_idempotent = true, .lacks_state = true});
-  } catch (const std::logic_error& wrong) {
-    refuse_part(wrong.what());
-  }
+  check_delivery_options(
+      {.delay = plan.delay, .start_at = plan.start_at, .start_within = plan.start_within});
   if (plan.start_at && *plan.start_at > now + actors::Outbox::delay_max) {
     refuse_part("start_at may lie up to 10 years ahead");
   }
@@ -326,11 +329,7 @@ void check_first_part(const control::SubmitBatch& part) {
   if (part.retention < std::chrono::seconds{1} || part.retention > std::chrono::years{10}) {
     refuse_part("the retention of a batch is from 1 s to 10 years");
   }
-  try {
-    (void)actors::Outbox::terms_of(options_of(part), {.is_idempotent = true, .lacks_state = true});
-  } catch (const std::logic_error& wrong) {
-    refuse_part(wrong.what());
-  }
+  check_delivery_options(options_of(part));
 }
 
 }  // namespace troupe::node
