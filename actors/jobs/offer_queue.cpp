@@ -9,7 +9,6 @@
 #include "actors/reply_right.hpp"
 #include "actors/state/job_messages.hpp"
 #include "base/check.hpp"
-#include "base/transit_budget.hpp"
 
 namespace troupe::actors {
 
@@ -82,12 +81,6 @@ void refuse_offer(const Envelope& offer, base::Outcome outcome, std::string why)
   ReplyRight{offer->reply(), offer->by_name, offer->deadline}.fail(
       {AskError::Kind::not_run, outcome, std::move(why)});
 }
-
-struct OfferQueue::Booked {
-  base::TransitBudget::Booking booking;
-};
-
-OfferQueue::OfferQueue(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
 OfferQueue::~OfferQueue() {
   refuse_all("the actor has ended");
@@ -168,11 +161,11 @@ void OfferQueue::book() {
   TROUPE_CHECK(is_empty() == levels_.empty() && is_empty() == (bytes_ == 0),
                "the counts of a queue follow its offers");
   const std::size_t bytes = bytes_ - bytes_ % booked_offers_step;
-  if (!booked_ && budget_ != nullptr && bytes > 0) {
-    booked_ = std::make_unique<Booked>(Booked{budget_->take(base::TransitBudget::Use::offers)});
+  if (!booking_ && budget_ != nullptr && bytes > 0) {
+    booking_.emplace(budget_->take(base::TransitBudget::Use::offers));
   }
-  if (booked_) {
-    booked_->booking.resize(bytes);
+  if (booking_) {
+    booking_->resize(bytes);
   }
 }
 
@@ -281,29 +274,42 @@ void OfferQueue::refuse_all(const std::string& why) {
   }
 }
 
+/// `is_gone` refuses the offers for which it returns true. Returns the next lane.
+template <class IsGone>
+OfferQueue::Turns::iterator OfferQueue::remove_if(Level& level, Turns::iterator lane,
+                                                  IsGone is_gone) {
+  size_ -= lane->second.offers.remove_if([&](const Offer& offer) {
+    const bool is_removed = is_gone(offer.message);
+    bytes_ -= is_removed ? offer.bytes : 0;
+    return is_removed;
+  });
+  if (!lane->second.offers.empty()) {
+    return std::next(lane);
+  }
+  level.lanes.erase(lane->second.sender);
+  return level.turns.erase(lane);
+}
+
+/// Follows remove_if().
+void OfferQueue::drop_empty_levels() {
+  std::erase_if(levels_, [](const auto& level) { return level.second.turns.empty(); });
+  book();
+}
+
 void OfferQueue::withdraw(const RequestKey& job) {
-  const auto is_gone = [&](const Offer& offer) {
-    if (job.number != 0 && offer.message->as<JobOffer>().job.key.serial() != job.serial()) {
+  const auto is_gone = [&](const Envelope& offer) {
+    if (job.number != 0 && offer->as<JobOffer>().job.key.serial() != job.serial()) {
       return false;
     }
-    --size_;
-    bytes_ -= offer.bytes;
-    refuse_offer(offer.message, base::Outcome::cancelled, "its sender has withdrawn it");
+    refuse_offer(offer, base::Outcome::cancelled, "its sender has withdrawn it");
     return true;
   };
-  for (auto at = levels_.begin(); at != levels_.end();) {
-    Level& level = at->second;
+  for (auto& [priority, level] : levels_) {
     if (const auto known = level.lanes.find(job.text); known != level.lanes.end()) {
-      const auto lane = known->second;
-      lane->second.offers.remove_if(is_gone);
-      if (lane->second.offers.empty()) {
-        level.lanes.erase(known);
-        level.turns.erase(lane);
-      }
+      remove_if(level, known->second, is_gone);
     }
-    at = level.turns.empty() ? levels_.erase(at) : std::next(at);
   }
-  book();
+  drop_empty_levels();
 }
 
 /// A sender that moves or dies withdraws nothing, and its next activation offers the same jobs.
@@ -316,27 +322,17 @@ void OfferQueue::drop_before(const JobOffer& later) {
   if (known == level->second.lanes.end() || known->second->second.epoch >= later.sender_epoch) {
     return;
   }
-  const auto lane = known->second;
-  lane->second.epoch = later.sender_epoch;
-  lane->second.offers.remove_if([&](const Offer& offer) {
+  known->second->second.epoch = later.sender_epoch;
+  remove_if(level->second, known->second, [&](const Envelope& offer) {
     // The sender has counted an early run as begun, so its next activation awaits that run.
-    const auto& content = offer.message->as<JobOffer>();
+    const auto& content = offer->as<JobOffer>();
     if (content.sender_epoch >= later.sender_epoch || content.early_run) {
       return false;
     }
-    --size_;
-    bytes_ -= offer.bytes;
-    refuse_offer(offer.message, base::Outcome::cancelled, "its sender has started anew");
+    refuse_offer(offer, base::Outcome::cancelled, "its sender has started anew");
     return true;
   });
-  if (lane->second.offers.empty()) {
-    level->second.lanes.erase(known);
-    level->second.turns.erase(lane);
-  }
-  if (level->second.turns.empty()) {
-    levels_.erase(level);
-  }
-  book();
+  drop_empty_levels();
 }
 
 void OfferQueue::visit(const std::function<void(JobOffer&, base::TimePoint)>& function) const {
@@ -350,37 +346,19 @@ void OfferQueue::visit(const std::function<void(JobOffer&, base::TimePoint)>& fu
 }
 
 bool OfferQueue::has_one_since(base::TimePoint time) const {
-  for (const auto& [priority, level] : levels_) {
-    for (const auto& [turn, lane] : level.turns) {
-      if (std::ranges::any_of(lane.offers,
-                              [time](const Offer& one) { return one.since <= time; })) {
-        return true;
-      }
-    }
-  }
-  return false;
+  bool has_one = false;
+  visit([&](JobOffer& /*offer*/, base::TimePoint since) { has_one = has_one || since <= time; });
+  return has_one;
 }
 
 void OfferQueue::drop_expired(base::TimePoint now) {
-  const auto is_gone = [&](const Offer& offer) {
-    if (!has_offer_expired(offer.message, now)) {
-      return false;
+  const auto is_gone = [now](const Envelope& offer) { return has_offer_expired(offer, now); };
+  for (auto& [priority, level] : levels_) {
+    for (auto lane = level.turns.begin(); lane != level.turns.end();) {
+      lane = remove_if(level, lane, is_gone);
     }
-    --size_;
-    bytes_ -= offer.bytes;
-    return true;
-  };
-  for (auto at = levels_.begin(); at != levels_.end();) {
-    Level& level = at->second;
-    for (auto turn = level.turns.begin(); turn != level.turns.end();) {
-      Lane& lane = turn->second;
-      lane.offers.remove_if(is_gone);
-      const bool is_over = lane.offers.empty() && level.lanes.erase(lane.sender) != 0;
-      turn = is_over ? level.turns.erase(turn) : std::next(turn);
-    }
-    at = level.turns.empty() ? levels_.erase(at) : std::next(at);
   }
-  book();
+  drop_empty_levels();
 }
 
 }  // namespace troupe::actors

@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,10 +13,7 @@
 #include "actors/message/envelope.hpp"
 #include "actors/request/ask_error.hpp"
 #include "base/clock.hpp"
-
-namespace troupe::base {
-class TransitBudget;
-}
+#include "base/transit_budget.hpp"
 
 namespace troupe::actors {
 
@@ -44,7 +40,7 @@ class OfferQueue {
   /// still has room for an urgent job, and for another sender.
   static constexpr std::size_t bytes_max_default = std::size_t{512} << 20U;
 
-  explicit OfferQueue(std::size_t bytes_max = bytes_max_default);
+  explicit OfferQueue(std::size_t bytes_max = bytes_max_default) : bytes_max_(bytes_max) {}
   ~OfferQueue();
   OfferQueue(const OfferQueue&) = delete;
   OfferQueue& operator=(const OfferQueue&) = delete;
@@ -100,19 +96,20 @@ class OfferQueue {
     BlockHashMap<std::string_view, Turns::iterator> lanes;
   };
 
-  struct Booked;
-
   [[nodiscard]] bool has_room(const JobOffer& offer, std::size_t bytes) const;
   [[nodiscard]] bool displace_for(const JobOffer& offer, std::size_t bytes);
   [[nodiscard]] Turns::iterator lane_for(Level& level, const JobOffer& offer);
   static void move_lane(Level& level, Turns::iterator lane, Turn turn);
   [[nodiscard]] const Offer& front() const;
+  template <class IsGone>
+  Turns::iterator remove_if(Level& level, Turns::iterator lane, IsGone is_gone);
+  void drop_empty_levels();
   void book();
   void drop_expired(base::TimePoint now);
 
   std::size_t bytes_max_;
   base::TransitBudget* budget_ = nullptr;
-  std::unique_ptr<Booked> booked_;
+  std::optional<base::TransitBudget::Booking> booking_;
   BlockMap<int, Level, std::greater<>> levels_;
   std::int64_t last_turn_ = 0;
   std::size_t size_ = 0;
