@@ -67,11 +67,11 @@ void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run
       });
 }
 
-void note_not_begun(const Runner& runner, std::uint64_t run, Permit permit) {
+void note_not_begun(const Runner& runner, std::uint64_t run, Permit permit, std::string why) {
   if (permit == Permit::denied) {
     runner.tracker->drop(run);  // no sender will ask for it
   } else {
-    runner.tracker->note(run, {RunReport::State::not_begun}, runner.owner);
+    runner.tracker->note(run, {RunReport::State::not_begun, std::move(why)}, runner.owner);
   }
 }
 
@@ -111,15 +111,9 @@ void EarlyRun::give_up() {
     state_ = State::given_up;
     permit = permit_;
   }
-  if (!runner_.host->exists()) {
-    return;
-  }
-  if (permit == Permit::denied) {
-    runner_.tracker->drop(number_);
-  } else {
-    runner_.tracker->note(number_,
-                          {RunReport::State::not_begun, text_of(ReasonCode::crew_stays_busy)},
-                          runner_.owner);
+  if (runner_.host->exists()) {
+    note_not_begun(runner_, number_, permit.value_or(Permit::unheard),
+                   text_of(ReasonCode::crew_stays_busy));
   }
 }
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "actors/jobs/run_tracker.hpp"
@@ -36,7 +37,7 @@ struct Runner {
 /// Notes the run in the tracker, and asks the sender whether the job may begin.
 void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run, OnPermit then);
 /// For a run whose permit is not `given`, or comes too late.
-void note_not_begun(const Runner& runner, std::uint64_t run, Permit permit);
+void note_not_begun(const Runner& runner, std::uint64_t run, Permit permit, std::string why = {});
 
 /// A run for which the sender was asked while all workers were busy. If no worker takes it, the
 /// sender learns that it has not begun, and the job has used no attempt.

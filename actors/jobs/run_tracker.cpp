@@ -152,10 +152,8 @@ void RunTracker::add_details(std::uint64_t run, RunReport& report) const {
   if (!has_ended(report)) {
     details.total = handler.state->total.load(std::memory_order_relaxed);
     details.done = std::min(handler.state->done.load(std::memory_order_relaxed), details.total);
-  } else {
-    if (report.state != RunReport::State::replied || handler.state->attempt > 1) {
-      details.output = handler.state->output();
-    }
+  } else if (report.state != RunReport::State::replied || handler.state->attempt > 1) {
+    details.output = handler.state->output();
   }
   if (has_ended(report) ? report.state != RunReport::State::replied : has_new_checkpoint(run)) {
     if (detail::JobState::Checkpoint last = handler.state->checkpoint(); last.number != 0) {
@@ -839,12 +837,10 @@ RunTracker::OpenRuns RunTracker::open_runs() const {
 bool RunTracker::repeats_a_job() const {
   const base::TimePoint now = clock_.now();
   const base::MutexLock lock{mutex_};
-  for (const auto& [number, run] : runs_) {
-    if (run.attempt > 1 && (!has_ended(run.report) || now < run.noted_at + confirming_time)) {
-      return true;
-    }
-  }
-  return false;
+  return std::ranges::any_of(runs_, [now](const auto& entry) {
+    const Run& run = entry.second;
+    return run.attempt > 1 && (!has_ended(run.report) || now < run.noted_at + confirming_time);
+  });
 }
 
 void RunTracker::clear() {
