@@ -42,23 +42,6 @@ std::uint32_t messages_at(const PoolWorker& worker) {
   return all - std::min(all, worker.offers.load() + worker.streams.load());
 }
 
-/// The sender of a JobOffer counts its attempts, and a worker says whether it knows the job.
-JobTraits traits_in_pool(const PoolSetup& setup, MessageBlock& message, const void* context) {
-  if (message.type_id != message_type<JobOffer>.id) {
-    return setup.worker_type->job_traits(message, context);
-  }
-  JobTraits traits;
-  if (setup.routing == Routing::by_key) {
-    TROUPE_CHECK(message.type == &message_type<JobOffer>, "take_offer() has decoded it");
-    const StoredDelivery& job = message.as<JobOffer>().job;
-    traits = setup.worker_type->job_traits(
-        *Envelope::encoded(BlockKind::message, job.type_id, job.shape,
-                           LargeBody::readable_part(job.body)),
-        context);
-  }
-  return {.is_known = true, .has_key = traits.has_key, .key = traits.key};
-}
-
 }  // namespace
 
 PoolActor::PoolActor(std::shared_ptr<const PoolSetup> setup)
@@ -619,8 +602,22 @@ void PoolActor::leave_key(PoolJob& job) {
   }
 }
 
+/// The sender of a JobOffer counts its attempts, and a worker says whether it knows the job.
 JobTraits PoolActor::traits_of(MessageBlock& message) {
-  return traits_in_pool(*setup_, message, cell().decode_context());
+  const void* const context = cell().decode_context();
+  if (message.type_id != message_type<JobOffer>.id) {
+    return setup_->worker_type->job_traits(message, context);
+  }
+  JobTraits traits;
+  if (setup_->routing == Routing::by_key) {
+    TROUPE_CHECK(message.type == &message_type<JobOffer>, "take_offer() has decoded it");
+    const StoredDelivery& job = message.as<JobOffer>().job;
+    traits = setup_->worker_type->job_traits(
+        *Envelope::encoded(BlockKind::message, job.type_id, job.shape,
+                           LargeBody::readable_part(job.body)),
+        context);
+  }
+  return {.is_known = true, .has_key = traits.has_key, .key = traits.key};
 }
 
 bool PoolActor::route_now(const Job& job) {
@@ -993,15 +990,9 @@ void PoolActor::add_site(const PoolWorker& crew) {
                               .has_own_processes = setup_->has_own_processes});
 }
 
-void PoolActor::remove_site(const PoolWorker& crew) {
-  if (!crew.site.empty()) {
-    blame().remove_site(crew.site);
-  }
-}
-
 void PoolActor::retire_worker(std::size_t at) {
   drop_index();
-  remove_site(*workers_[at]);
+  blame().remove_site(workers_[at]->site);
   workers_[at]->is_retired.store(true, std::memory_order_seq_cst);
   retired_.push_back(std::move(workers_[at]));
   workers_.erase(workers_.begin() + static_cast<std::ptrdiff_t>(at));
@@ -1055,7 +1046,7 @@ void PoolActor::remove_worker(const AnyRef& gone) {
     if (ended != group->end()) {
       drop_index();
       if (group == &workers_) {
-        remove_site(**ended);
+        blame().remove_site((*ended)->site);
       }
       (*ended)->is_alive = false;
       bound_ -= (*ended)->bound.size();

@@ -170,7 +170,6 @@ class PoolActor : public AnyPool {
 
   [[nodiscard]] std::shared_ptr<PoolWorker> start_worker();
   void add_site(const PoolWorker& crew);
-  void remove_site(const PoolWorker& crew);
   void remove_worker(const AnyRef& gone);
   void let_retired_end();
   void on_retired_timer() { will_look_ = false; }
