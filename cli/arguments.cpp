@@ -5,7 +5,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <functional>
+#include <deque>
 #include <map>
 #include <memory>
 #include <utility>
@@ -87,7 +87,7 @@ Checked<Settings> understand(Given given, const Environment& environment) {
     return problem_of_empty_variable("TROUPE_KEYS");
   }
   settings.keys = given.keys;
-  from_flag = take(given.timeout, "TROUPE_TIMEOUT");
+  from_flag = settings.has_timeout_flag = take(given.timeout, "TROUPE_TIMEOUT");
   if (!given.timeout.empty()) {
     const auto timeout = parse_timeout(given.timeout);
     if (!timeout) {
@@ -125,10 +125,10 @@ class Parser {
     app_.set_version_flag("--version", "", "The same as 'version'");
     global_options();
     message_commands();
-    topic_commands();
     watch_commands();
     actor_commands();
     work_commands();
+    pool_commands();
     schedule_commands();
     cluster_commands();
     store_commands();
@@ -179,7 +179,6 @@ class Parser {
     // The library would read the nodes' arguments too, and take "[a,b]" for a list.
     const bool starts_nodes = first_word(words) == "dev" || first_word(words) == "run";
     const auto end = starts_nodes ? std::ranges::find(words, "--") : words.end();
-    dev_.arguments.assign(end == words.end() ? end : end + 1, words.end());
     const auto own = with_values_apart(app_, {words.begin(), end});
     if (!own.ok()) {
       return own.error();
@@ -209,9 +208,13 @@ class Parser {
     if (!settings.ok()) {
       return settings.error();
     }
-    submit_.has_timeout_flag = schedule_.jobs.has_timeout_flag = sub_.has_timeout_flag =
-        !given_.timeout.empty();
-    return Arguments{std::move(*settings), chosen_()};
+    const auto behind_dashes = end == words.end() ? end : end + 1;
+    if (auto* const dev = std::get_if<DevCommand>(chosen_)) {
+      dev->arguments.assign(behind_dashes, words.end());
+    } else if (auto* const run = std::get_if<RunCommand>(chosen_)) {
+      run->words.assign(behind_dashes, words.end());
+    }
+    return Arguments{std::move(*settings), std::move(*chosen_)};
   }
 
  private:
@@ -219,287 +222,266 @@ class Parser {
   /// These are the arguments for which it cannot.
   [[nodiscard]] EmptyRule empty_rule() const {
     return [this](const std::string& command, const std::string& name) {
-      const bool is_whole_name = name == "NAME" && !(send_.name_from + ask_.name_from).empty();
+      const bool is_whole_name = name == "NAME" && !(send_->name_from + ask_->name_from).empty();
       const bool is_first_page = name == "--after" && command == "work ls";
       // The commands say what is wrong with an empty payload.
       return is_whole_name || is_first_page || name == "JSON" || name == "--args";
     };
   }
 
-  void global_options() {
-    app_.add_option("-s,--server", given_.server,
-                    "Nodes to try in order, separated by commas (127.0.0.1:7400)")
-        ->type_name("LIST");
-    app_.add_option("--cluster", given_.cluster, "Refuse nodes of another cluster")
-        ->type_name("NAME");
-    app_.add_option("--keys", given_.keys,
-                    "Folder of the cluster's keys, or one NAME.key in it (none)")
-        ->type_name("PATH");
-    app_.add_option(
-            "--timeout", given_.timeout,
-            "How long to wait for the cluster (5s; wait, work and schedule: 30s; node drain: 2m)")
-        ->type_name("TIME");
-    app_.add_option("-o,--output", given_.format, "table, wide, json, jsonl, yaml or name")
-        ->type_name("FORMAT");
-    app_.add_flag("-q,--quiet", given_.quiet, "Print only the result, errors and warnings");
-  }
-
-  using Make = std::function<Command()>;
-
-  /// Adds a command. The caller then adds its options. If the user chooses the command, `make` is
-  /// called after parsing.
-  CLI::App& add(const char* name, const char* text, Make make, CLI::App* parent = nullptr) {
-    CLI::App* sub = (parent ? parent : &app_)->add_subcommand(name, text)->group("Commands");
-    sub->callback([this, make = std::move(make)] { chosen_ = make; });
-    return *sub;
+  /// Adds a command such as "work submit", and returns its values. The options that are declared
+  /// next belong to it.
+  template <class Values>
+  Values& add(const std::string& path, const char* text, Values values) {
+    const std::size_t blank = path.find(' ');
+    CLI::App* parent =
+        blank == std::string::npos ? &app_ : app_.get_subcommand(path.substr(0, blank));
+    Command& command = commands_.emplace_back(std::move(values));
+    last_ = parent->add_subcommand(path.substr(blank + 1), text)->group("Commands");
+    last_->callback([this, &command] { chosen_ = &command; });
+    return std::get<Values>(command);
   }
 
   /// Adds a command such as `work`, which one of its own commands must follow.
-  CLI::App* add_parent(const char* name, const char* text) {
-    return app_.add_subcommand(name, text)->group("Commands")->require_subcommand(1);
-  }
-
-  /// Adds one of the commands that share their values in `command`, and differ in `what`.
-  template <class Shared>
-  CLI::App& add_to(CLI::App* parent, const char* name, const char* text, Shared& command,
-                   typename Shared::What what) {
-    const auto make = [&command, what] {
-      command.what = what;
-      return command;
-    };
-    return add(name, text, make, parent);
+  void add_parent(const char* name, const char* text) {
+    app_.add_subcommand(name, text)->group("Commands")->require_subcommand(1);
   }
 
   /// Adds a positional argument. Its name decides how shells complete it, see choose_value().
-  template <class Value>
-  static CLI::Option* place(CLI::App& sub, const char* name, Value& value, const char* text) {
-    return sub.add_option(name, value, text)->type_name("");
+  CLI::Option* place(const char* name, auto& value, const char* text) {
+    return option(name, "", value, text);
   }
 
-  template <class Number>
-  static CLI::Option* count_option(CLI::App& sub, const char* name, Number& value, const char* text,
-                                   int min, int max = 1'000'000'000) {
-    return sub.add_option(name, value, text)->check(CLI::Range(min, max))->option_text("COUNT");
+  /// `type` names the value in the help, and so decides how shells complete it.
+  CLI::Option* option(const char* name, const char* type, auto& value, const char* text) {
+    return last_->add_option(name, value, text)->type_name(type);
   }
 
-  static void input_options(CLI::App& sub, CLI::Option* lines, InputOptions& input) {
+  /// An option that may be repeated, with one value each time.
+  CLI::Option* repeated(const char* name, const char* type, std::vector<std::string>& values,
+                        const char* text) {
+    return option(name, type, values, text)->allow_extra_args(false);
+  }
+
+  template <class Limit>
+  CLI::Option* number(const char* name, const char* type, auto& value, const char* text, Limit min,
+                      Limit max = 1'000'000'000) {
+    return last_->add_option(name, value, text)->check(CLI::Range(min, max))->option_text(type);
+  }
+
+  CLI::Option* flag(const char* name, bool& value, const char* text) {
+    return last_->add_flag(name, value, text);
+  }
+
+  void global_options() {
+    option("-s,--server", "LIST", given_.server,
+           "Nodes to try in order, separated by commas (127.0.0.1:7400)");
+    option("--cluster", "NAME", given_.cluster, "Refuse nodes of another cluster");
+    option("--keys", "PATH", given_.keys,
+           "Folder of the cluster's keys, or one NAME.key in it (none)");
+    option("--timeout", "TIME", given_.timeout,
+           "How long to wait for the cluster (5s; wait, work and schedule: 30s; node drain: 2m)");
+    option("-o,--output", "FORMAT", given_.format, "table, wide, json, jsonl, yaml or name");
+    flag("-q,--quiet", given_.quiet, "Print only the result, errors and warnings");
+  }
+
+  void input_options(CLI::Option* lines, InputOptions& input) {
     static const std::map<std::string, InputFormat> formats{{"json", InputFormat::json},
                                                             {"csv", InputFormat::csv},
                                                             {"tsv", InputFormat::tsv},
                                                             {"lines", InputFormat::lines},
                                                             {"nul", InputFormat::nul}};
     const auto choose = [&input](const std::string& name) { input.format = formats.at(name); };
-    sub.add_option_function<std::string>(
-           "--input-format", choose, "json, csv, tsv, lines, or nul for find -print0 (detected)")
+    last_
+        ->add_option_function<std::string>(
+            "--input-format", choose, "json, csv, tsv, lines, or nul for find -print0 (detected)")
         ->needs(lines)
         ->check(CLI::IsMember({"json", "csv", "tsv", "lines", "nul"}).description(""))
         ->type_name("FORM");
-    sub.add_option("--input-field", input.field,
-                   "For lines and nul: the field that each entry fills, such as file or n:int")
+    last_
+        ->add_option("--input-field", input.field,
+                     "For lines and nul: the field that each entry fills, such as file or n:int")
         ->needs(lines)
         ->option_text("FIELD");
-    sub.add_option("--input-encoding", input.encoding,
-                   "Of an input without a byte order mark, such as windows-1250 (UTF-8)")
+    last_
+        ->add_option("--input-encoding", input.encoding,
+                     "Of an input without a byte order mark, such as windows-1250 (UTF-8)")
         ->needs(lines)
         ->option_text("ENCODING");
-    count_option(sub, "--skip-lines", input.skipped_lines,
-                 "Leave out the first lines, such as a title", 0)
+    number("--skip-lines", "COUNT", input.skipped_lines,
+           "Leave out the first lines, such as a title", 0)
         ->needs(lines);
   }
 
-  static void message_options(CLI::App& sub, MessageCommand& command) {
-    place(sub, "NAME", command.actor, "The actor's name")->required();
-    place(sub, "TYPE", command.message, "The message's type")->required();
-    place(sub, "JSON", command.payload, "The message's fields: JSON, @FILE or -");
-    auto* lines = sub.add_flag("--each-line", command.each_line,
-                               "Send one message for each line of the input: JSON, CSV or plain");
-    input_options(sub, lines, command.input);
-    if (command.wants_reply) {
-      sub.add_flag("--trace", command.is_traced, "Also show the handlers that the message leads to")
+  const MessageCommand& add_message_command(const char* name, const char* text, bool wants_reply) {
+    auto& command = add(name, text, MessageCommand{.wants_reply = wants_reply});
+    place("NAME", command.actor, "The actor's name")->required();
+    place("TYPE", command.message, "The message's type")->required();
+    place("JSON", command.payload, "The message's fields: JSON, @FILE or -");
+    auto* lines = flag("--each-line", command.each_line,
+                       "Send one message for each line of the input: JSON, CSV or plain");
+    input_options(lines, command.input);
+    if (wants_reply) {
+      flag("--trace", command.is_traced, "Also show the handlers that the message leads to")
           ->excludes(lines);
     }
-    sub.add_option("--name-from", command.name_from,
-                   "Append this field of each line to NAME, a prefix such as account/")
+    last_
+        ->add_option("--name-from", command.name_from,
+                     "Append this field of each line to NAME, a prefix such as account/")
         ->needs(lines)
         ->option_text("FIELD");
-    sub.add_option("--in-flight", command.in_flight,
-                   command.wants_reply ? "Maximum number of unanswered lines (1024; to a pool, 1)"
-                                       : "Maximum number of unconfirmed lines (1024)")
-        ->needs(lines)
-        ->check(CLI::Range(1, 16'384))
-        ->option_text("COUNT");
+    const char* const about_window = wants_reply
+                                         ? "Maximum number of unanswered lines (1024; to a pool, 1)"
+                                         : "Maximum number of unconfirmed lines (1024)";
+    number("--in-flight", "COUNT", command.in_flight, about_window, 1, 16'384)->needs(lines);
+    return command;
   }
 
   void message_commands() {
-    ask_.wants_reply = true;
-    message_options(add("send", "Send a message to an actor, without waiting for its handler",
-                        [this] { return send_; }),
-                    send_);
-    message_options(add("ask", "Send a message and print the reply", [this] { return ask_; }),
-                    ask_);
-  }
+    send_ = &add_message_command(
+        "send", "Send a message to an actor, without waiting for its handler", false);
+    ask_ = &add_message_command("ask", "Send a message and print the reply", true);
 
-  void topic_commands() {
-    auto& sub = add("sub", "Subscribe to a topic, and print its messages", [this] { return sub_; });
-    place(sub, "TOPIC", sub_.topic, "The topic's name")->required();
-    count_option(sub, "--count", sub_.count,
-                 "Exit after this number of messages. --timeout then limits the wait for each", 1);
+    auto& sub = add("sub", "Subscribe to a topic, and print its messages", SubCommand{});
+    place("TOPIC", sub.topic, "The topic's name")->required();
+    number("--count", "COUNT", sub.count,
+           "Exit after this number of messages. --timeout then limits the wait for each", 1);
 
-    auto& pub = add("pub", "Publish a message to a topic", [this] { return pub_; });
-    place(pub, "TOPIC", pub_.topic, "The topic's name")->required();
-    place(pub, "MESSAGE", pub_.message, "The message's type")->required();
-    place(pub, "JSON", pub_.payload, "The message's fields: JSON, @FILE or -");
+    auto& pub = add("pub", "Publish a message to a topic", PubCommand{});
+    place("TOPIC", pub.topic, "The topic's name")->required();
+    place("MESSAGE", pub.message, "The message's type")->required();
+    place("JSON", pub.payload, "The message's fields: JSON, @FILE or -");
   }
 
   void watch_commands() {
-    auto& top = add("top", "Monitor the busiest kinds, actors and pools", [this] { return top_; });
-    top.add_option("--kind", top_.kind, "Only this kind")->type_name("KIND");
-    top.add_option("--by", top_.by, "Sort by busy, mailbox, waiting or failures (busy)")
-        ->type_name("ORDER");
-    count_option(top, "--limit", top_.limit, "Number of actors (10)", 1, 100);
-    top.add_flag("--once", top_.once, "Do not redraw on a terminal");
+    auto& top = add("top", "Monitor the busiest kinds, actors and pools", TopCommand{});
+    option("--kind", "KIND", top.kind, "Only this kind");
+    option("--by", "ORDER", top.by, "Sort by busy, mailbox, waiting or failures (busy)");
+    number("--limit", "COUNT", top.limit, "Number of actors (10)", 1, 100);
+    flag("--once", top.once, "Do not redraw on a terminal");
 
-    auto& events =
-        add("events", "Show failures, dead letters and other problems", [this] { return events_; });
-    place(events, "NAME", events_.actor,
+    auto& events = add("events", "Show failures, dead letters and other problems", EventsCommand{});
+    place("NAME", events.actor,
           "Only this actor, prefix (cart/), kind, or type of event (the column WHAT)");
-    events.add_flag("-f,--follow", events_.follows, "Keep printing new events");
+    flag("-f,--follow", events.follows, "Keep printing new events");
+  }
+
+  /// Adds a command whose first argument is the name of an actor.
+  template <class Values>
+  Values& add_for_actor(const char* path, const char* text, Values values) {
+    Values& command = add(path, text, std::move(values));
+    place("NAME", command.name, "The actor's name")->required();
+    return command;
   }
 
   void actor_commands() {
-    auto& spawn =
-        add("spawn", "Create an actor under a name of your choice", [this] { return spawn_; });
-    place(spawn, "KIND", spawn_.kind, "A kind that 'troupe types' lists")->required();
-    spawn.add_option("--name", spawn_.name, "The actor's name in the cluster")
-        ->type_name("TEXT")
-        ->required();
-    spawn
-        .add_option("--node", spawn_.node,
-                    "A node, or any, local, spread, least_loaded, label:KEY=VALUE (any)")
-        ->type_name("NODE");
-    spawn.add_option("--args", spawn_.args, "The kind's arguments: JSON, @FILE or -")
-        ->type_name("JSON");
-    spawn.add_flag_callback(
-        "--no-respawn", [this] { spawn_.respawn = false; },
+    auto& spawn = add("spawn", "Create an actor under a name of your choice", SpawnCommand{});
+    place("KIND", spawn.kind, "A kind that 'troupe types' lists")->required();
+    option("--name", "TEXT", spawn.name, "The actor's name in the cluster")->required();
+    option("--node", "NODE", spawn.node,
+           "A node, or any, local, spread, least_loaded, label:KEY=VALUE (any)");
+    option("--args", "JSON", spawn.args, "The kind's arguments: JSON, @FILE or -");
+    last_->add_flag_callback(
+        "--no-respawn", [&spawn] { spawn.respawn = false; },
         "Do not start the actor again if its node dies");
 
-    auto& start =
-        add("start", "Start a hosted actor, and keep it running", [this] { return start_; });
-    place(start, "NAME", start_.name, "The actor's name")->required();
-
-    auto& stop =
-        add("stop", "Stop an actor and its children. A message or its parent may start it again",
-            [this] { return stop_; });
-    place(stop, "NAME", stop_.name, "The actor's name")->required();
+    add_for_actor("start", "Start a hosted actor, and keep it running", StartCommand{});
+    add_for_actor("stop",
+                  "Stop an actor and its children. A message or its parent may start it again",
+                  StopCommand{});
 
     auto& list = add("ls", "List the named actors in memory. 'state ls' also has those that sleep",
-                     [this] { return list_; });
-    place(list, "NAME", list_.name,
+                     ListCommand{});
+    place("NAME", list.name,
           "A prefix of the names. For a supervision tree, also shows why an actor does not run");
-    count_option(list, "--limit", list_.limit, "Maximum number of names", 1);
+    number("--limit", "COUNT", list.limit, "Maximum number of names", 1);
 
-    auto& where = add("where", "Show the node of an actor", [this] { return where_; });
-    place(where, "NAME", where_.name, "The actor's name")->required();
+    add_for_actor("where", "Show the node of an actor", WhereCommand{});
 
-    auto& why = add("why", "Show why an actor or a pool does not answer, such as a deadlock",
-                    [this] { return why_; });
-    place(why, "NAME", why_.name, "The name of the actor or pool")->required();
+    auto& why =
+        add("why", "Show why an actor or a pool does not answer, such as a deadlock", WhyCommand{});
+    place("NAME", why.name, "The name of the actor or pool")->required();
 
     state_commands();
 
-    auto& recall = add("recall", "Give a stuck delivery back to its sender, as Undelivered",
-                       [this] { return recall_; });
-    place(recall, "NAME", recall_.sender, "The actor that called deliver()")->required();
-    place(recall, "RECEIVER", recall_.receiver, "The oldest delivery to this actor is recalled")
-        ->required();
+    auto& recall =
+        add("recall", "Give a stuck delivery back to its sender, as Undelivered", RecallCommand{});
+    place("NAME", recall.sender, "The actor that called deliver()")->required();
+    place("RECEIVER", recall.receiver, "The oldest delivery to this actor is recalled")->required();
 
-    auto& types =
-        add("types", "Show kinds of actors and their messages", [this] { return types_; });
-    place(types, "KIND", types_.kind, "Only this kind");
+    auto& types = add("types", "Show kinds of actors and their messages", TypesCommand{});
+    place("KIND", types.kind, "Only this kind");
   }
 
   void state_commands() {
     using What = StateCommand::What;
-    CLI::App* state = add_parent("state", "Show, set and delete the state of actors");
+    add_parent("state", "Show, set and delete the state of actors");
     auto& list =
-        add_to(state, "ls", "List stored states, without waking actors", state_, What::list);
-    place(list, "NAME", state_.name, "A prefix of the names");
-    list.add_option("--where", state_.where, "Only states with FIELD=VALUE, or FIELD!=VALUE")
-        ->allow_extra_args(false)
-        ->type_name("FILTER");
-    list.add_option("--fields", state_.shown, "Print these fields, with commas; * is all of them")
-        ->allow_extra_args(false)
-        ->delimiter(',')
-        ->type_name("FIELDS");
-    count_option(list, "--limit", state_.limit, "Maximum number of states", 1);
-    const auto add_state = [&](const char* name, const char* text, What what) -> CLI::App& {
-      CLI::App& sub = add_to(state, name, text, state_, what);
-      place(sub, "NAME", state_.name, "The actor's name")->required();
-      return sub;
-    };
-    add_state("get", "Show the stored fields of an actor", What::get)
-        .add_flag("--exact", state_.is_exact, "As JSON that 'state set' stores unchanged");
-    place(add_state("set", "Replace all fields of a stopped actor", What::set), "JSON",
-          state_.fields, "The fields: JSON, @FILE or -")
-        ->required();
-    add_state("rm", "Delete the state, deliveries and reminders of a stopped actor", What::remove);
+        add("state ls", "List stored states, without waking actors", StateCommand{What::list});
+    place("NAME", list.name, "A prefix of the names");
+    repeated("--where", "FILTER", list.where, "Only states with FIELD=VALUE, or FIELD!=VALUE");
+    repeated("--fields", "FIELDS", list.shown, "Print these fields, with commas; * is all of them")
+        ->delimiter(',');
+    number("--limit", "COUNT", list.limit, "Maximum number of states", 1);
+    auto& get =
+        add_for_actor("state get", "Show the stored fields of an actor", StateCommand{What::get});
+    flag("--exact", get.is_exact, "As JSON that 'state set' stores unchanged");
+    auto& set = add_for_actor("state set", "Replace all fields of a stopped actor",
+                              StateCommand{What::set});
+    place("JSON", set.fields, "The fields: JSON, @FILE or -")->required();
+    add_for_actor("state rm", "Delete the state, deliveries and reminders of a stopped actor",
+                  StateCommand{What::remove});
   }
 
   /// What a batch and a schedule share.
-  static void job_options(CLI::App& sub, SubmitCommand& jobs, const char* about_retention) {
-    place(sub, "POOL", jobs.pool, "The pool's name")->required();
-    place(sub, "TYPE", jobs.message, "The message's type")->required();
-    place(sub, "JSON", jobs.payload, "The message's fields: JSON, @FILE or -. {} for none");
-    auto* lines = sub.add_flag("--each-line", jobs.each_line,
-                               "One job for each line of the input: JSON, CSV or plain");
-    input_options(sub, lines, jobs.input);
-    count_option(sub, "--attempts", jobs.options.attempts,
-                 "Maximum attempts of each job, the first included (25 failures). 0: no limit", 0);
-    sub.add_flag("--free-stops", jobs.options.free_stops,
-                 "A run that a drain or a worker's shutdown stops uses no attempt");
-    sub.add_option("--backoff", jobs.backoff,
-                   "The first retry's wait (1s). It doubles up to 1h, with --attempts up to tenfold")
-        ->type_name("TIME");
-    sub.add_option("--attempt-timeout", jobs.attempt_timeout,
-                   "The time limit of each attempt (none). --timeout does not limit jobs")
-        ->type_name("TIME");
-    sub.add_option("--start-within", jobs.start_within,
-                   "Fail jobs that have not begun within this time of the batch's start (no limit)")
-        ->type_name("TIME");
-    count_option(sub, "--running-max", jobs.options.running_max,
-                 "Concurrency limit: maximum running jobs of the batch (0: no limit)", 0);
-    sub.add_option("--priority", jobs.options.priority, "From -128 to 127. Higher ones begin first (0)")
-        ->check(CLI::Range(-128, 127))
-        ->option_text("NUMBER");
-    sub.add_option("--key", jobs.options.key,
-                   "A label for filters. It prevents no duplicates (the batch's id)")
-        ->type_name("TEXT");
-    sub.add_option("--retention", jobs.retention, about_retention)->type_name("TIME");
-    sub.add_flag("--allow-unhosted", jobs.allows_unhosted,
-                 "Accept a pool that has never had a worker. The jobs wait, unchecked");
+  void job_options(SubmitCommand& jobs, const char* about_retention) {
+    place("POOL", jobs.pool, "The pool's name")->required();
+    place("TYPE", jobs.message, "The message's type")->required();
+    place("JSON", jobs.payload, "The message's fields: JSON, @FILE or -. {} for none");
+    auto* lines = flag("--each-line", jobs.each_line,
+                       "One job for each line of the input: JSON, CSV or plain");
+    input_options(lines, jobs.input);
+    number("--attempts", "COUNT", jobs.options.attempts,
+           "Maximum attempts of each job, the first included (25 failures). 0: no limit", 0);
+    flag("--free-stops", jobs.options.free_stops,
+         "A run that a drain or a worker's shutdown stops uses no attempt");
+    option("--backoff", "TIME", jobs.backoff,
+           "The first retry's wait (1s). It doubles up to 1h, with --attempts up to tenfold");
+    option("--attempt-timeout", "TIME", jobs.attempt_timeout,
+           "The time limit of each attempt (none). --timeout does not limit jobs");
+    option("--start-within", "TIME", jobs.start_within,
+           "Fail jobs that have not begun within this time of the batch's start (no limit)");
+    number("--running-max", "COUNT", jobs.options.running_max,
+           "Concurrency limit: maximum running jobs of the batch (0: no limit)", 0);
+    number("--priority", "NUMBER", jobs.options.priority,
+           "From -128 to 127. Higher ones begin first (0)", -128, 127);
+    option("--key", "TEXT", jobs.options.key,
+           "A label for filters. It prevents no duplicates (the batch's id)");
+    option("--retention", "TIME", jobs.retention, about_retention);
+    flag("--allow-unhosted", jobs.allows_unhosted,
+         "Accept a pool that has never had a worker. The jobs wait, unchecked");
   }
 
   void schedule_commands() {
     using What = ScheduleCommand::What;
-    CLI::App* schedule = add_parent("schedule", "Run periodic jobs by a cron expression");
-    const auto add_named = [&](const char* name, const char* text, What what) -> CLI::App& {
-      CLI::App& sub = add_to(schedule, name, text, schedule_, what);
-      place(sub, "SCHEDULE", schedule_.name, "The schedule's name")->required();
-      return sub;
+    add_parent("schedule", "Run periodic jobs by a cron expression");
+    const auto add_named = [this](const std::string& name, const char* text, What what) -> auto& {
+      auto& command = add("schedule " + name, text, ScheduleCommand{what});
+      place("SCHEDULE", command.name, "The schedule's name")->required();
+      return command;
     };
     auto& set = add_named(
         "set", "Create or update a schedule. Omitted options return to their defaults", What::set);
-    place(set, "CRON", schedule_.cron,
+    cron_ = &set.cron;
+    place("CRON", set.cron,
           "A cron expression in quotes: minute, hour, day of the month (L: last), month, weekday")
         ->required();
-    set.add_option("--zone", schedule_.zone, "The time zone of CRON: Europe/Berlin (UTC)")
-        ->type_name("ZONE");
-    set.add_flag("--overlap", schedule_.overlaps,
-                 "Start a run even if the previous one has not finished");
-    job_options(set, schedule_.jobs, "How long the results of each run are kept (7d; 30d with failed jobs)");
-    place(add_to(schedule, "ls", "List the schedules, with their next times and last runs",
-                 schedule_, What::list),
-          "SCHEDULE", schedule_.name, "A prefix of the names");
+    option("--zone", "ZONE", set.zone, "The time zone of CRON: Europe/Berlin (UTC)");
+    flag("--overlap", set.overlaps, "Start a run even if the previous one has not finished");
+    job_options(set.jobs, "How long the results of each run are kept (7d; 30d with failed jobs)");
+    auto& list = add("schedule ls", "List the schedules, with their next times and last runs",
+                     ScheduleCommand{What::list});
+    place("SCHEDULE", list.name, "A prefix of the names");
     add_named("show", "Show a schedule, with its messages and its last 20 runs", What::show);
     add_named("run", "Start an extra run now. The next regular run does not move", What::run);
     add_named("pause", "Skip all runs until 'resume'. Submitted batches continue", What::pause);
@@ -507,342 +489,284 @@ class Parser {
     add_named("rm", "Remove a schedule. Submitted batches continue", What::remove);
   }
 
-  void batch_commands(CLI::App* work) {
-    auto& submit = add(
-        "submit", "Enqueue a batch of jobs: for now, for later, or as a stage of a workflow",
-        [this] { return submit_; }, work);
-    job_options(submit, submit_, "How long results are kept after the last job ends (24h; 30d with failed jobs)");
-    submit.add_flag("--wait", submit_.waits, "Then print the results, as 'troupe work wait' does");
-    submit
-        .add_option("--id", submit_.id,
-                    "The batch's id (random). Repeating a submit with it adds no duplicates")
-        ->type_name("TEXT");
-    CLI::Option* delay =
-        submit.add_option("--delay", submit_.delay, "Start after this delay: 30s, 1h, 7d")
-            ->type_name("TIME");
-    submit
-        .add_option("--start-at", submit_.start_at, "Start at this time: '2027-01-04 03:00' (UTC)")
-        ->excludes(delay)
-        ->type_name("TIME");
-    submit
-        .add_option("--after", submit_.after,
-                    "Start when all jobs of this batch have succeeded; may be repeated")
-        ->allow_extra_args(false)
-        ->type_name("BATCH");
+  void batch_commands() {
+    auto& submit = add("work submit",
+                       "Enqueue a batch of jobs: for now, for later, or as a stage of a workflow",
+                       SubmitCommand{});
+    job_options(submit,
+                "How long results are kept after the last job ends (24h; 30d with failed jobs)");
+    flag("--wait", submit.waits, "Then print the results, as 'troupe work wait' does");
+    option("--id", "TEXT", submit.id,
+           "The batch's id (random). Repeating a submit with it adds no duplicates");
+    option("--delay", "TIME", submit.delay, "Start after this delay: 30s, 1h, 7d");
+    option("--start-at", "TIME", submit.start_at, "Start at this time: '2027-01-04 03:00' (UTC)")
+        ->excludes("--delay");
+    repeated("--after", "BATCH", submit.after,
+             "Start when all jobs of this batch have succeeded; may be repeated");
 
-    auto& wait = add(
-        "wait", "Print the results of a batch as JSON lines, in the order of completion",
-        [this] { return follow_; }, work);
-    place(wait, "BATCH", follow_.id, "The batch's id")->required();
-    wait.add_option("--from", follow_.from, "Begin with the result at this position (0)")
-        ->check(CLI::Range(std::int64_t{0}, std::int64_t{1'000'000'000'000}))
-        ->option_text("POSITION");
+    constexpr std::int64_t jobs_max = 1'000'000'000'000;
+    auto& wait =
+        add("work wait", "Print the results of a batch as JSON lines, in the order of completion",
+            FollowBatchCommand{});
+    place("BATCH", wait.id, "The batch's id")->required();
+    number<std::int64_t>("--from", "POSITION", wait.from,
+                         "Begin with the result at this position (0)", 0, jobs_max);
 
-    auto& results = add(
-        "results", "Wait for a batch to finish, and print its results in the order of submission",
-        [this] { return results_; }, work);
-    place(results, "BATCH", results_.id, "The batch's id")->required();
-    results.add_option("--from", results_.from, "Begin with the job of this index (0)")
-        ->check(CLI::Range(std::int64_t{0}, std::int64_t{1'000'000'000'000}))
-        ->option_text("INDEX");
-    results.add_option("--limit", results_.limit, "Maximum number of results")
-        ->check(CLI::Range(std::int64_t{1}, std::int64_t{1'000'000'000'000}))
-        ->option_text("COUNT");
-    results.add_flag("--raw", results_.is_raw,
-                     "Print only the replies, and strings without quotes. Stops at a failed job");
+    auto& results =
+        add("work results",
+            "Wait for a batch to finish, and print its results in the order of submission",
+            ResultsCommand{});
+    place("BATCH", results.id, "The batch's id")->required();
+    number<std::int64_t>("--from", "INDEX", results.from, "Begin with the job of this index (0)", 0,
+                         jobs_max);
+    number<std::int64_t>("--limit", "COUNT", results.limit, "Maximum number of results", 1,
+                         jobs_max);
+    flag("--raw", results.is_raw,
+         "Print only the replies, and strings without quotes. Stops at a failed job");
   }
 
-  void work_filters(CLI::App& sub) {
-    const auto text = [&](const char* name, std::string& value, const char* type,
-                          const char* about) {
-      sub.add_option(name, value, about)->type_name(type);
-    };
-    place(sub, "ID", work_.filter.ids, "Only the work with these ids");
-    text("--kind", work_.filter.kind, "WORK", "Only job, delivery or reminder");
-    text("--receiver,--pool,--to", work_.filter.receiver, "RECEIVER",
-         "Only for this pool or actor, or a pattern such as 'render/*'");
-    text("--sender", work_.filter.sender, "NAME",
-         "Only from this actor, or a pattern such as 'film/*'");
-    text("--key", work_.filter.key, "TEXT", "Only with this key");
-    text("--message", work_.filter.message, "TEXT", "Only messages of this type");
-    text("--failure", work_.filter.failure, "TEXT",
-         "Only if the last error contains this text. # matches a word with a digit");
-    sub.add_flag("--waiting", work_.filter.waiting,
-                 "Only work that has neither begun nor failed, and is not scheduled or blocked");
-    sub.add_flag("--running", work_.filter.running, "Only running work");
-    sub.add_flag("--failing", work_.filter.failing,
-                 "Only work that has failed an attempt, and is being retried");
-    sub.add_flag("--overdue", work_.filter.overdue,
-                 "Only late reminders, and jobs that ignore a stop");
-    text("--older-than", work_.older_than, "TIME", "Only work of at least this age: 10m, 2h");
-    text("--running-for", work_.runs_for, "TIME",
-         "Only jobs whose attempt has run for at least this time");
-    text("--quiet-for", work_.quiet_for, "TIME",
-         "Only running jobs without progress or output for at least this time");
-    text("--node", work_.filter.node, "NODE", "Only jobs that run, have run or have failed there");
-    text("--since", work_.since, "TIME",
-         "Only work added since 12h or '2026-12-28 22:00' (UTC). For finished jobs: ended since");
-    text("--until", work_.until, "TIME", "As --since, but up to this time");
+  void work_filters(WorkCommand& work) {
+    node::control::WorkFilter& filter = work.filter;
+    place("ID", filter.ids, "Only the work with these ids");
+    option("--kind", "WORK", filter.kind, "Only job, delivery or reminder");
+    option("--receiver,--pool,--to", "RECEIVER", filter.receiver,
+           "Only for this pool or actor, or a pattern such as 'render/*'");
+    option("--sender", "NAME", filter.sender,
+           "Only from this actor, or a pattern such as 'film/*'");
+    option("--key", "TEXT", filter.key, "Only with this key");
+    option("--message", "TEXT", filter.message, "Only messages of this type");
+    option("--failure", "TEXT", filter.failure,
+           "Only if the last error contains this text. # matches a word with a digit");
+    flag("--waiting", filter.waiting,
+         "Only work that has neither begun nor failed, and is not scheduled or blocked");
+    flag("--running", filter.running, "Only running work");
+    flag("--failing", filter.failing, "Only work that has failed an attempt, and is being retried");
+    flag("--overdue", filter.overdue, "Only late reminders, and jobs that ignore a stop");
+    option("--older-than", "TIME", work.older_than, "Only work of at least this age: 10m, 2h");
+    option("--running-for", "TIME", work.runs_for,
+           "Only jobs whose attempt has run for at least this time");
+    option("--quiet-for", "TIME", work.quiet_for,
+           "Only running jobs without progress or output for at least this time");
+    option("--node", "NODE", filter.node, "Only jobs that run, have run or have failed there");
+    option("--since", "TIME", work.since,
+           "Only work added since 12h or '2026-12-28 22:00' (UTC). For finished jobs: ended since");
+    option("--until", "TIME", work.until, "As --since, but up to this time");
   }
 
-  void work_list_options(CLI::App& list) {
+  /// A flag such as --failed, which selects the jobs that have ended in this state.
+  CLI::Option* state_flag(const std::string& state, WorkCommand& work, const char* text) {
+    return last_->add_flag_callback(
+        "--" + state, [&work, state] { work.filter.state = state; }, text);
+  }
+
+  void work_list_options(WorkCommand& list) {
     work_filters(list);
-    count_option(list, "--limit", work_.limit, "Maximum number of rows (20 in a table, else all)",
-                 1);
-    list.add_option("--after", work_.after,
-                    "The next page: an id, or the cursor that the last page printed")
-        ->type_name("ID");
-    list.add_option("--batch", work_.batch, "Only this batch and its jobs, also the failed ones")
-        ->excludes("--sender")
-        ->type_name("BATCH");
-    list.add_flag("--ended", work_.is_ended,
-                  "List finished jobs. With --failing: those that had a failed attempt");
-    const auto add_end = [&](const std::string& state, const char* about) {
-      return list.add_flag_callback(
-          "--" + state, [this, state] { work_.filter.state = state; }, about);
-    };
-    CLI::Option* failed = add_end("failed", "List the jobs that have failed permanently");
-    CLI::Option* succeeded = add_end("succeeded", "List the jobs of batches that have succeeded");
-    add_end("cancelled", "List the jobs that were cancelled")
-        ->excludes(failed)
-        ->excludes(succeeded);
-    succeeded->excludes(failed);
-    list.add_flag("--only-open", work_.only_open,
-                  "In the totals, omit the pools that have only failed jobs");
-    list.add_flag("--behind-failure", work_.is_behind_failure,
-                  "List the batches that are blocked behind a failure, with the batch at fault");
+    number("--limit", "COUNT", list.limit, "Maximum number of rows (20 in a table, else all)", 1);
+    option("--after", "ID", list.after,
+           "The next page: an id, or the cursor that the last page printed");
+    option("--batch", "BATCH", list.batch, "Only this batch and its jobs, also the failed ones")
+        ->excludes("--sender");
+    flag("--ended", list.is_ended,
+         "List finished jobs. With --failing: those that had a failed attempt");
+    state_flag("failed", list, "List the jobs that have failed permanently");
+    state_flag("succeeded", list, "List the jobs of batches that have succeeded")
+        ->excludes("--failed");
+    state_flag("cancelled", list, "List the jobs that were cancelled")
+        ->excludes("--failed", "--succeeded");
+    flag("--only-open", list.only_open, "In the totals, omit the pools that have only failed jobs");
+    flag("--behind-failure", list.is_behind_failure,
+         "List the batches that are blocked behind a failure, with the batch at fault");
   }
 
-  void work_change_options(CLI::App& sub, const char* about_batch) {
-    work_filters(sub);
-    sub.add_option("--batch", work_.batch, about_batch)->excludes("--sender")->type_name("BATCH");
-    sub.add_flag("--all", work_.all, "Without an id or a filter: all work of the cluster");
-    sub.add_flag("--dry-run", work_.is_dry_run, "Only show what would change");
+  void work_change_options(WorkCommand& work, const char* about_batch) {
+    work_filters(work);
+    option("--batch", "BATCH", work.batch, about_batch)->excludes("--sender");
+    flag("--all", work.all, "Without an id or a filter: all work of the cluster");
+    flag("--dry-run", work.is_dry_run, "Only show what would change");
   }
 
   void work_commands() {
     using What = WorkCommand::What;
-    CLI::App* work =
-        add_parent("work", "Submit jobs, read their results, and manage jobs and pools");
-    batch_commands(work);
-    work_list_options(add_to(work, "ls", "List and count unfinished work, or list finished jobs",
-                             work_, What::list));
+    add_parent("work", "Submit jobs, read their results, and manage jobs and pools");
+    batch_commands();
+    work_list_options(add("work ls", "List and count unfinished work, or list finished jobs",
+                          WorkCommand{What::list}));
 
     auto& logs =
-        add_to(work, "logs", "Print the latest output of a job's process", work_, What::logs);
-    place(logs, "ID", work_.filter.ids, "The id of a job, such as BATCH/INDEX")
+        add("work logs", "Print the latest output of a job's process", WorkCommand{What::logs});
+    repeated("ID", "", logs.filter.ids, "The id of a job, such as BATCH/INDEX")
         ->required()
-        ->expected(1)
-        ->allow_extra_args(false);
-    logs.add_flag("-f,--follow", work_.follows, "Follow all attempts, until the job ends");
+        ->expected(1);
+    flag("-f,--follow", logs.follows, "Follow all attempts, until the job ends");
 
-    auto& show = add_to(work, "show", "Show a job with its attempts, other work, or a batch", work_,
-                        What::show);
-    place(show, "ID", work_.filter.ids, "An id that 'troupe work ls' shows, such as BATCH/INDEX")
-        ->expected(1)
-        ->allow_extra_args(false);
-    show.add_option("--batch", work_.batch, "Show this batch instead")->type_name("BATCH");
+    auto& show = add("work show", "Show a job with its attempts, other work, or a batch",
+                     WorkCommand{What::show});
+    repeated("ID", "", show.filter.ids, "An id that 'troupe work ls' shows, such as BATCH/INDEX")
+        ->expected(1);
+    option("--batch", "BATCH", show.batch, "Show this batch instead");
 
-    auto& retry = add_to(work, "retry", "Retry failing work now, or run failed jobs again", work_,
-                         What::retry);
+    auto& retry = add("work retry", "Retry failing work now, or run failed jobs again",
+                      WorkCommand{What::retry});
     work_change_options(retry, "Run the failed and cancelled jobs of this batch again");
-    const auto select_failed = [this] { work_.filter.state = "failed"; };
-    retry.add_flag_callback("--failed", select_failed,
-                            "Run all permanently failed jobs of --pool again");
+    state_flag("failed", retry, "Run all permanently failed jobs of --pool again");
 
-    auto& cancel = add_to(work, "cancel", "Cancel the jobs that 'ls' shows, or whole batches",
-                          work_, What::cancel);
+    auto& cancel = add("work cancel", "Cancel the jobs that 'ls' shows, or whole batches",
+                       WorkCommand{What::cancel});
     work_change_options(cancel, "Cancel this batch and its later stages, or with a filter only the matching jobs");
-    cancel
-        .add_option("--prefix", work_.prefix,
-                    "Cancel all batches whose ids have this prefix, such as a whole workflow")
-        ->excludes("--batch")
-        ->type_name("BATCH");
+    option("--prefix", "BATCH", cancel.prefix,
+           "Cancel all batches whose ids have this prefix, such as a whole workflow")
+        ->excludes("--batch");
     const auto refuse = [] {
       throw CLI::ValidationError{
           "--only-matching",
           "each filter cancels just what 'ls' shows. Leave it out; with only --batch, add --kind job"};
     };
-    cancel.add_flag_callback("--only-matching", refuse)->group("");
+    last_->add_flag_callback("--only-matching", refuse)->group("");
 
     auto& accept =
-        add_to(work, "accept", "Dismiss failed jobs, and let later stages begin without them",
-               work_, What::accept);
-    accept.add_option("--batch", work_.batch, "The batch in which jobs have failed")
-        ->type_name("BATCH");
-    CLI::Option* failed =
-        accept.add_flag_callback("--failed", select_failed, "Dismiss all failed jobs of --pool");
-    accept.add_option("--receiver,--pool,--to", work_.filter.receiver, "The pool, or a pattern")
-        ->needs(failed)
-        ->type_name("RECEIVER");
-    accept.add_flag("--dry-run", work_.is_dry_run, "Only show what would change")->needs(failed);
+        add("work accept", "Dismiss failed jobs, and let later stages begin without them",
+            WorkCommand{What::accept});
+    option("--batch", "BATCH", accept.batch, "The batch in which jobs have failed");
+    CLI::Option* failed = state_flag("failed", accept, "Dismiss all failed jobs of --pool");
+    option("--receiver,--pool,--to", "RECEIVER", accept.filter.receiver, "The pool, or a pattern")
+        ->needs(failed);
+    flag("--dry-run", accept.is_dry_run, "Only show what would change")->needs(failed);
 
-    auto& run =
-        add_to(work, "run", "Run an actor's reminder now. A periodic one keeps its next time",
-               work_, What::run);
-    place(run, "REMINDER", work_.filter.ids, "Ids that 'troupe work ls --kind reminder' shows")
+    auto& run = add("work run", "Run an actor's reminder now. A periodic one keeps its next time",
+                    WorkCommand{What::run});
+    place("REMINDER", run.filter.ids, "Ids that 'troupe work ls --kind reminder' shows")
         ->required();
-    run.add_flag("--dry-run", work_.is_dry_run, "Only show what would run");
-    pool_commands(work);
+    flag("--dry-run", run.is_dry_run, "Only show what would run");
   }
 
-  void pool_commands(CLI::App* work) {
+  void pool_commands() {
     using What = PoolCommand::What;
     const char* const about_pool = "The name of the pool, or a pattern such as 'render/*'";
-    for (CLI::App* sub :
-         {&add_to(work, "pause", "Pause a pool or a batch. Running jobs continue", pool_,
-                  What::pause),
-          &add_to(work, "resume", "Resume a paused pool or batch", pool_, What::resume)}) {
-      CLI::Option* pool = place(*sub, "POOL", pool_.pool, about_pool);
-      sub->add_option("--batch", pool_.batch, "This batch instead")
-          ->excludes(pool)
-          ->type_name("BATCH");
-    }
-    auto& limit = add_to(work, "limit",
-                         "Override a pool's concurrency and rate limits, or show the overrides",
-                         pool_, What::limit);
-    place(limit, "POOL", pool_.pool, about_pool)->required();
-    limit
-        .add_option("--running", pool_.running,
-                    "Maximum running jobs in the whole cluster. 0: no limit")
-        ->type_name("COUNT");
-    limit
-        .add_option("--per-second", pool_.per_second,
-                    "Maximum jobs that begin per second in the whole cluster. 0: no limit")
-        ->type_name("RATE");
-    limit.add_flag("--reset", pool_.resets, "Go back to the limits of the program");
+    const auto add_pause = [&](const char* path, const char* text, What what) {
+      auto& command = add(path, text, PoolCommand{what});
+      CLI::Option* pool = place("POOL", command.pool, about_pool);
+      option("--batch", "BATCH", command.batch, "This batch instead")->excludes(pool);
+    };
+    add_pause("work pause", "Pause a pool or a batch. Running jobs continue", What::pause);
+    add_pause("work resume", "Resume a paused pool or batch", What::resume);
+    auto& limit =
+        add("work limit", "Override a pool's concurrency and rate limits, or show the overrides",
+            PoolCommand{What::limit});
+    place("POOL", limit.pool, about_pool)->required();
+    option("--running", "COUNT", limit.running,
+           "Maximum running jobs in the whole cluster. 0: no limit");
+    option("--per-second", "RATE", limit.per_second,
+           "Maximum jobs that begin per second in the whole cluster. 0: no limit");
+    flag("--reset", limit.resets, "Go back to the limits of the program");
   }
 
   void store_commands() {
     using What = StoreCommand::What;
-    CLI::App* store = add_parent("store", "Back up, restore and check a store");
-    const auto add_store = [&](const char* name, const char* text, What what) -> CLI::App& {
-      CLI::App& sub = add_to(store, name, text, store_, what);
-      sub.add_option("--store", store_.store, "The nodes' folder or PostgreSQL URL (TROUPE_STORE)")
-          ->type_name("PLACE");
-      sub.add_option("--data", store_.data, "Without --store: a node's --data folder (TROUPE_DATA)")
-          ->type_name("PATH");
-      return sub;
+    add_parent("store", "Back up, restore and check a store");
+    const auto add_store = [this](const std::string& name, const char* text, What what) -> auto& {
+      auto& command = add("store " + name, text, StoreCommand{what});
+      option("--store", "PLACE", command.store,
+             "The nodes' folder or PostgreSQL URL (TROUPE_STORE)");
+      option("--data", "PATH", command.data,
+             "Without --store: a node's --data folder (TROUPE_DATA)");
+      return command;
     };
     auto& out = add_store("export", "Back up a store as JSON lines, also while its nodes run",
                           What::export_lines);
-    place(out, "FILE", store_.file, "Where to write them (standard output)");
-    out.add_flag("--skip-damaged", store_.skips_damaged, "Export what is left of a damaged store");
-    place(add_store("import", "Restore an export into a new store", What::import_lines), "FILE",
-          store_.file, "The export (standard input)");
-    add_store("check", "Read all of a store, and list its damage", What::check)
-        .add_option("--release", store_.release,
-                    "Also check that this release can use the store")
-        ->type_name("VERSION");
+    place("FILE", out.file, "Where to write them (standard output)");
+    flag("--skip-damaged", out.skips_damaged, "Export what is left of a damaged store");
+    auto& in = add_store("import", "Restore an export into a new store", What::import_lines);
+    place("FILE", in.file, "The export (standard input)");
+    auto& check = add_store("check", "Read all of a store, and list its damage", What::check);
+    option("--release", "VERSION", check.release, "Also check that this release can use the store");
   }
 
   void cluster_commands() {
-    add("status", "Show the cluster's nodes, store and warnings", [] { return StatusCommand{}; });
+    add("status", "Show the cluster's nodes, store and warnings", StatusCommand{});
 
-    auto& health = add("health", "Check the health of a node", [this] { return health_; });
-    auto* live =
-        health.add_flag("--live", health_.only_live, "Liveness: check only that the node runs");
-    health
-        .add_flag("--ready", health_.only_ready, "Readiness: check only that the node accepts work")
-        ->excludes(live);
+    auto& health = add("health", "Check the health of a node", HealthCommand{});
+    flag("--live", health.only_live, "Liveness: check only that the node runs");
+    flag("--ready", health.only_ready, "Readiness: check only that the node accepts work")
+        ->excludes("--live");
 
-    auto& wait = add("wait", "Wait until a condition is true", [this] { return wait_; });
-    wait.add_option("--for", wait_.conditions, "nodes=COUNT, ready or name=NAME")
-        ->required()
-        ->allow_extra_args(false)
-        ->type_name("CONDITION");
+    auto& wait = add("wait", "Wait until a condition is true", WaitCommand{});
+    repeated("--for", "CONDITION", wait.conditions, "nodes=COUNT, ready or name=NAME")->required();
 
-    add("ledger", "Count messages and dead letters", [] { return LedgerCommand{}; });
+    add("ledger", "Count messages and dead letters", LedgerCommand{});
 
     auto& rebalance =
         add("rebalance", "Move actors to new nodes, and away from overloaded ones, now",
-            [this] { return rebalance_; });
-    rebalance.add_flag("--dry-run", rebalance_.is_dry_run, "Only show what would move");
-    rebalance.add_flag("--pinned", rebalance_.moves_pinned,
-                       "Also move actors that lose timers, children or memory, as a drain does");
+            RebalanceCommand{});
+    flag("--dry-run", rebalance.is_dry_run, "Only show what would move");
+    flag("--pinned", rebalance.moves_pinned,
+         "Also move actors that lose timers, children or memory, as a drain does");
 
-    CLI::App* node = add_parent("node", "Show, cordon and drain nodes");
-    add("ls", "List the nodes", [] { return NodeListCommand{}; }, node);
-    auto& drain = add(
-        "drain", "Shut a node down gracefully: move its actors away, then stop it",
-        [this] { return drain_; }, node);
-    place(drain, "NODE", drain_.node, "The node's name")->required();
-    const auto add_cordon = [&](const char* name, const char* text, bool is_cordoned) {
-      auto& cordon = add(
-          name, text,
-          [this, is_cordoned] {
-            cordon_.is_cordoned = is_cordoned;
-            return cordon_;
-          },
-          node);
-      place(cordon, "NODE", cordon_.node, "The node's name")->required();
+    add_parent("node", "Show, cordon and drain nodes");
+    add("node ls", "List the nodes", NodeListCommand{});
+    const auto add_for_node = [this](const char* path, const char* text, auto values) {
+      auto& command = add(path, text, std::move(values));
+      place("NODE", command.node, "The node's name")->required();
     };
-    add_cordon("cordon", "Give a node no new actors or jobs. Running ones continue", true);
-    add_cordon("uncordon", "Give a node new actors and jobs again", false);
-    auto& remove = add(
-        "rm", "Forget a node that is down and will not return", [this] { return remove_node_; }, node);
-    place(remove, "NODE", remove_node_.node, "The node's name")->required();
+    add_for_node("node drain", "Shut a node down gracefully: move its actors away, then stop it",
+                 DrainCommand{});
+    add_for_node("node cordon", "Give a node no new actors or jobs. Running ones continue",
+                 CordonCommand{.is_cordoned = true});
+    add_for_node("node uncordon", "Give a node new actors and jobs again",
+                 CordonCommand{.is_cordoned = false});
+    add_for_node("node rm", "Forget a node that is down and will not return", RemoveNodeCommand{});
   }
 
   void keys_commands() {
-    CLI::App* keys =
-        add_parent("keys", "Make and revoke the keys of a cluster, in the folder of --keys");
-    const auto add_keys = [&](const char* name, const char* text, KeysCommand::What what) {
-      return &add_to(keys, name, text, keys_, what);
-    };
-    add_keys("init", "Make keys for a new cluster, unless it has some", KeysCommand::What::init);
-    add_keys("ls", "List the keys that may connect", KeysCommand::What::list)->alias("list");
-    CLI::App* adding = add_keys("add", "Make a key for a node or a client", KeysCommand::What::add);
-    place(*adding, "ENTRY", keys_.name, "The node's name, or any name for a client")->required();
-    place(*adding, "ROLE", keys_.role, "observe, operate, admin, work, or member for a node")
-        ->required();
-    place(*adding, "PATTERN", keys_.patterns,
+    using What = KeysCommand::What;
+    add_parent("keys", "Make and revoke the keys of a cluster, in the folder of --keys");
+    add("keys init", "Make keys for a new cluster, unless it has some", KeysCommand{What::init});
+    add("keys ls", "List the keys that may connect", KeysCommand{What::list});
+    last_->alias("list");
+    auto& key = add("keys add", "Make a key for a node or a client", KeysCommand{What::add});
+    place("ENTRY", key.name, "The node's name, or any name for a client")->required();
+    place("ROLE", key.role, "observe, operate, admin, work, or member for a node")->required();
+    place("PATTERN", key.patterns,
           "Allow only these messages: 'account/*:Transfer'. For the role work: only these pools");
-    for (CLI::App* changing :
-         {add_keys("token", "Print a key's secret for HTTP's Authorization: Bearer",
-                   KeysCommand::What::token),
-          add_keys("revoke", "Refuse a key from now on", KeysCommand::What::revoke),
-          add_keys("rotate", "Replace a key by a new one", KeysCommand::What::rotate)}) {
-      place(*changing, "ENTRY", keys_.name, "A name that 'troupe keys ls' shows")->required();
-    }
-    keys->get_subcommand("rotate")
-        ->add_option("--step", keys_.step,
-                     "For ENTRY cluster, while nodes run: prepare, then switch, then finish")
-        ->type_name("STEP");
+    const auto add_for_key = [this](const char* path, const char* text, What what) -> auto& {
+      auto& command = add(path, text, KeysCommand{what});
+      place("ENTRY", command.name, "A name that 'troupe keys ls' shows")->required();
+      return command;
+    };
+    add_for_key("keys token", "Print a key's secret for HTTP's Authorization: Bearer", What::token);
+    add_for_key("keys revoke", "Refuse a key from now on", What::revoke);
+    auto& rotate = add_for_key("keys rotate", "Replace a key by a new one", What::rotate);
+    option("--step", "STEP", rotate.step,
+           "For ENTRY cluster, while nodes run: prepare, then switch, then finish");
   }
 
   void other_commands() {
-    auto& project = add("new", "Write a small project, with a test and files for containers",
-                        [this] { return new_; });
-    place(project, "FOLDER", new_.folder, "A new folder; its name is that of the program")
-        ->required();
-    auto& dev = add("dev", "Run a local cluster with a temporary store, until Ctrl-C",
-                    [this] { return dev_; });
-    dev.add_option_function<std::string>(
-           "PROGRAM", [this](const std::string& path) { dev_.program = path; },
-           "The path of your own program (trouped). Each node also gets the words after --")
+    auto& project =
+        add("new", "Write a small project, with a test and files for containers", NewCommand{});
+    place("FOLDER", project.folder, "A new folder; its name is that of the program")->required();
+    auto& dev =
+        add("dev", "Run a local cluster with a temporary store, until Ctrl-C", DevCommand{});
+    last_
+        ->add_option_function<std::string>(
+            "PROGRAM", [&dev](const std::string& path) { dev.program = path; },
+            "The path of your own program (trouped). Each node also gets the words after --")
         ->type_name("");
-    count_option(dev, "--nodes", dev_.nodes, "Number of nodes (3)", 1, 9);
-    dev.add_option("--port", dev_.port, "Port of the first node (7400, or free ones)")
-        ->check(CLI::Range(1, 65535))
-        ->option_text("PORT");
-    dev.add_option("--pool", dev_.pools, "A pool of commands on each node; may be repeated")
-        ->allow_extra_args(false)
+    number("--nodes", "COUNT", dev.nodes, "Number of nodes (3)", 1, 9);
+    number("--port", "PORT", dev.port, "Port of the first node (7400, or free ones)", 1, 65535);
+    repeated("--pool", "TEXT", dev.pools, "A pool of commands on each node; may be repeated")
         ->option_text("NAME=COMMAND");
-    dev.add_option("--pool-option", dev_.pool_options, "An option of such a pool; may be repeated")
-        ->allow_extra_args(false)
+    repeated("--pool-option", "TEXT", dev.pool_options, "An option of such a pool; may be repeated")
         ->option_text("NAME.KEY=VALUE");
     add("run", "Run the node program after --, and report its death for a faster failover",
-        [this] { return RunCommand{dev_.arguments}; });
+        RunCommand{});
     auto& completion =
-        add("completion", "Print the completion script of a shell", [this] { return completion_; });
-    place(completion, "SHELL", completion_.shell, "bash or zsh")
+        add("completion", "Print the completion script of a shell", CompletionCommand{});
+    place("SHELL", completion.shell, "bash or zsh")
         ->required()
         ->check(CLI::IsMember({"bash", "zsh"}))
         ->option_text("REQUIRED");
-    add("version", "Print the version", [] { return VersionCommand{}; });
-    CLI::App* help = app_.add_subcommand("help", "Show the help of a command")->group("Commands");
-    place(*help, "COMMAND", help_path_, "Such as: work submit");
+    add("version", "Print the version", VersionCommand{});
+    add("help", "Show the help of a command", HelpCommand{});
+    place("COMMAND", help_path_, "Such as: work submit");
   }
 
   /// The commands of the line, such as {"work", "submit"}.
@@ -1000,7 +924,7 @@ class Parser {
       if (chosen.front()->get_subcommands().empty()) {
         inner = fmt::to_string(fmt::join(command_names(*chosen.front()), " or "));
       }
-      const std::string& cron = schedule_.cron;
+      const std::string& cron = *cron_;
       if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError) && !cron.empty() &&
           !cron.starts_with('@') && cron.find_first_of(" \t") == std::string::npos) {
         return {ExitCode::usage, path + " set: the cron expression is only '" + cron + "'",
@@ -1029,40 +953,14 @@ class Parser {
 
   CLI::App app_;
   Given given_;
-  MessageCommand send_;
-  MessageCommand ask_;
-  SpawnCommand spawn_;
-  StartCommand start_;
-  StopCommand stop_;
-  ListCommand list_;
-  WhereCommand where_;
-  WhyCommand why_;
-  StateCommand state_;
-  StoreCommand store_;
-  RecallCommand recall_;
-  WorkCommand work_;
-  PoolCommand pool_;
-  SubmitCommand submit_;
-  FollowBatchCommand follow_;
-  ResultsCommand results_;
-  ScheduleCommand schedule_;
-  TypesCommand types_;
-  TopCommand top_;
-  EventsCommand events_;
-  SubCommand sub_;
-  PubCommand pub_;
-  HealthCommand health_;
-  WaitCommand wait_;
-  DrainCommand drain_;
-  CordonCommand cordon_;
-  RemoveNodeCommand remove_node_;
-  RebalanceCommand rebalance_;
-  NewCommand new_;
-  DevCommand dev_;
-  KeysCommand keys_;
-  CompletionCommand completion_;
+  std::deque<Command> commands_;  ///< the values of each; only a deque keeps their addresses
+  CLI::App* last_ = &app_;        ///< gets the options that are declared
+  Command* chosen_ = nullptr;
   std::vector<std::string> help_path_;
-  Make chosen_;
+  // These explain a command line that the library refuses, and so has chosen no command.
+  const MessageCommand* send_ = nullptr;
+  const MessageCommand* ask_ = nullptr;
+  const std::string* cron_ = nullptr;
 };
 
 }  // namespace

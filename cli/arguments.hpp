@@ -29,6 +29,7 @@ struct Settings {
   bool quiet = false;
   std::string job_id{};  ///< of the job whose process this is; empty: none
   std::string traceparent{};  ///< which that job has passed on
+  bool has_timeout_flag = false;  ///< the timeout is given, and not by TROUPE_TIMEOUT
 };
 
 /// For `troupe send` and `troupe ask`.
@@ -132,7 +133,6 @@ struct SubmitCommand {
   std::string retention{};
   bool allows_unhosted = false;
   bool waits = false;
-  bool has_timeout_flag = false;  ///< --timeout, which is easily taken for --attempt-timeout
   // See control::BatchPlan.
   std::string delay{};
   std::string start_at{};
@@ -185,7 +185,6 @@ struct EventsCommand {
 struct SubCommand {
   std::string topic;
   std::uint64_t count = 0;  ///< 0: without end
-  bool has_timeout_flag = false;  ///< TROUPE_TIMEOUT does not limit the wait for a message
 };
 struct PubCommand {
   std::string topic;

@@ -247,7 +247,7 @@ Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context
 
 Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool, JobTaker& taker,
                              const Context& context) {
-  if (command.has_timeout_flag && command.attempt_timeout.empty()) {
+  if (context.settings.has_timeout_flag && command.attempt_timeout.empty()) {
     context.output.note(
         "--timeout is how long this command waits for a node; the time limit of a job is "
         "--attempt-timeout");

@@ -62,8 +62,9 @@ Done run_command(const SubCommand& command, Context& context) {
   if (command.topic.find('*') != std::string::npos) {
     output.note("* is no wildcard: only the topic with exactly this name is heard");
   }
-  const bool is_limited = command.has_timeout_flag && command.count > 0;
-  if (command.has_timeout_flag && !is_limited) {
+  // TROUPE_TIMEOUT does not limit the wait for a message.
+  const bool is_limited = context.settings.has_timeout_flag && command.count > 0;
+  if (context.settings.has_timeout_flag && !is_limited) {
     output.note("without --count, --timeout limits only the wait for a node");
   }
   std::uint64_t printed = 0;
