@@ -5,14 +5,14 @@ troupe_module(client
     client_thread.hpp connection.hpp dialer.hpp exchange.hpp patient_ask.hpp pulling_iterator.hpp
     state_pages.hpp state_scan.hpp stream_link.hpp topic_link.hpp batch_parts.hpp batch_keep_alive.hpp signal_mask.hpp
     enum_check.hpp
-    job_session.hpp schedule_link.hpp node_check.hpp node_link.hpp pool_link.hpp
+    node_check.hpp node_link.hpp
     carried_trace.hpp simulation.hpp
   SOURCES
     batch_link.cpp callback_threads.cpp client_options.cpp client_subscription.cpp client_thread.cpp
     connection.cpp dialer.cpp exchange.cpp patient_ask.cpp state_pages.cpp stream_link.cpp
-    topic_link.cpp batch_parts.cpp batch_keep_alive.cpp signal_mask.cpp client.cpp job_session.cpp
+    topic_link.cpp batch_parts.cpp batch_keep_alive.cpp signal_mask.cpp client.cpp job_client.cpp
     enum_check.cpp
-    schedule_link.cpp node_check.cpp node_link.cpp pool_link.cpp carried_trace.cpp
+    node_check.cpp node_link.cpp carried_trace.cpp
   TESTS batch_keep_alive.test.cpp batch_parts.test.cpp carried_trace.test.cpp enum_check.test.cpp exchange.test.cpp node_check.test.cpp node_link.test.cpp signal_mask.test.cpp
     state_pages.test.cpp
   LINKS troupe::actors troupe::transport)

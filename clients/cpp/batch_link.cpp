@@ -12,7 +12,6 @@
 #include "clients/cpp/batch_parts.hpp"
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/patient_ask.hpp"
-#include "clients/cpp/pool_link.hpp"
 #include "clients/cpp/simulation.hpp"
 
 namespace troupe::clients {
@@ -87,6 +86,27 @@ void limit_simulated_wait(const Session& session, base::TimePoint since,
 }
 
 }  // namespace
+
+std::string read_job_output(const Session& session, const control::ReadOutput& request) {
+  const auto output =
+      ask_control(session, request, "cannot read the output of the job '" + request.id + "'");
+  std::string text;
+  const auto end_line = [&text] { text += text.empty() || text.ends_with('\n') ? "" : "\n"; };
+  for (const control::OutputPart& part : output.parts) {
+    if (part.is_first || !part.gap.empty()) {
+      end_line();
+    }
+    if (!part.gap.empty()) {
+      text += fmt::format("[attempt {}: {}]\n", part.attempt, part.gap);
+    }
+    text += part.text;
+  }
+  for (const std::string& silent : output.unanswered) {
+    end_line();
+    text += fmt::format("[no answer from {}]\n", silent);
+  }
+  return text;
+}
 
 StuckWarning::StuckWarning(const Session& session)
     : warns_from_(base::later(session.connection->clock().now(), session.timeout)) {}

@@ -18,6 +18,7 @@
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "protocol/batch_protocol.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe {
 
@@ -27,6 +28,10 @@ namespace clients {
 
 class BatchKeepAlive;
 class BatchParts;
+
+/// See Client::logs().
+[[nodiscard]] std::string read_job_output(const Session& session,
+                                          const node::control::ReadOutput& request);
 
 /// Logs why a batch gives its reader no result, after the session's timeout. Not thread-safe.
 class StuckWarning {

@@ -1,8 +1,9 @@
 #pragma once
 
+#include <exception>
 #include <functional>
+#include <future>
 #include <memory>
-#include <optional>
 #include <stop_token>
 
 #include "clients/cpp/client_error.hpp"
@@ -23,7 +24,7 @@ class [[nodiscard]] ClientSubscription {
   ClientSubscription& operator=(ClientSubscription&& other) noexcept;
 
   /// No callback begins after the one that may be running. Thread-safe, and does not block.
-  void stop();
+  void stop() { stop_.request_stop(); }
   /// Blocks until the batch is over, or stop() was called. Throws ClientError if it has ended for
   /// another reason. Thread-safe, but not for its own callback.
   void wait() const;
@@ -31,8 +32,8 @@ class [[nodiscard]] ClientSubscription {
   [[nodiscard]] bool is_over() const;
 
  private:
-  struct State;
-  std::shared_ptr<State> state_;  ///< shared with the thread
+  std::stop_source stop_;
+  std::shared_future<std::exception_ptr> failure_;  ///< ready when the thread is over
   std::unique_ptr<clients::ClientThread> thread_;
 };
 

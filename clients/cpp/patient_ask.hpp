@@ -8,6 +8,7 @@
 #include "clients/cpp/call.hpp"
 #include "clients/cpp/client_error.hpp"
 #include "clients/cpp/client_options.hpp"
+#include "protocol/control_protocol.hpp"
 
 namespace troupe::clients {
 
@@ -62,5 +63,14 @@ class PatientAsk {
   bool has_warned_ = false;
   SharedCall call_;
 };
+
+/// Asks the control service with a PatientAsk, and blocks.
+template <class M>
+[[nodiscard]] typename M::Reply ask_control(const Session& session, const M& message,
+                                            std::string failure, Repeat repeat = Repeat::always) {
+  return PatientAsk{session, request_of(node::control::actor_name, message, {}, repeat),
+                    std::move(failure)}
+      .template get<typename M::Reply>();
+}
 
 }  // namespace troupe::clients

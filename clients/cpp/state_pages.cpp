@@ -43,9 +43,7 @@ std::optional<node::control::StateRow> StatePages::next() {
     }
     const node::control::States request{
         .prefix = prefix_, .count_max = 1'000, .after = page_.next, .with_fields = true};
-    page_ = PatientAsk{session_, request_of(node::control::actor_name, request, {}, Repeat::always),
-                       failure_}
-                .get<node::control::StatesReply>();
+    page_ = ask_control(session_, request, failure_);
     taken_ = 0;
     is_last_ = page_.next.empty();
   }

@@ -1,34 +1,27 @@
-#include "clients/cpp/job_session.hpp"
-
 #include <memory>
 #include <stdexcept>
 #include <utility>
 
 #include "actors/activation.hpp"
-#include "clients/cpp/connection.hpp"
+#include "actors/state/job_context.hpp"
+#include "clients/cpp/client.hpp"
 
 namespace troupe::clients {
 
 namespace {
 
 /// What ClusterAccess::connection points to.
-class ConnectionOfJobs {
- public:
+struct ConnectionOfJobs {
   explicit ConnectionOfJobs(const actors::detail::ClusterAccess& access)
-      : session_(open_session(DialerOptions{parse_servers(access.server).value(), access.cluster,
+      : session(open_session(DialerOptions{parse_servers(access.server).value(), access.cluster,
                                             access.keys, "job", true},
-                              {})) {
-    session_.is_lent = true;
-  }
+                              {})) {}
   /// Ends the calls of handlers that still wait.
-  ~ConnectionOfJobs() { session_.connection->close(); }
+  ~ConnectionOfJobs() { session.connection->close(); }
   ConnectionOfJobs(const ConnectionOfJobs&) = delete;
   ConnectionOfJobs& operator=(const ConnectionOfJobs&) = delete;
 
-  [[nodiscard]] const Session& session() const { return session_; }
-
- private:
-  Session session_;
+  const Session session;
 };
 
 std::shared_ptr<actors::detail::ClusterAccess> access_of_job(const actors::JobContext& job) {
@@ -53,8 +46,7 @@ std::shared_ptr<actors::detail::ClusterAccess> access_of_job(const actors::JobCo
   return access;
 }
 
-}  // namespace
-
+/// All jobs of a process share its connection, which their node closes when it ends.
 Session session_of_job(const actors::JobContext& job) {
   const auto shared = access_of_job(job);
   actors::detail::ClusterAccess& access = *shared;
@@ -62,11 +54,16 @@ Session session_of_job(const actors::JobContext& job) {
   if (!access.connection) {
     access.connection = std::make_shared<ConnectionOfJobs>(access);
   }
-  Session session = static_cast<const ConnectionOfJobs*>(access.connection.get())->session();
+  Session session = static_cast<const ConnectionOfJobs*>(access.connection.get())->session;
+  session.is_lent = true;
   session.job = job.id();
   session.stop = job.stop_token();
   session.trace = actors::detail::state_of_job(job)->trace;
   return session;
 }
+
+}  // namespace
+
+JobClient::JobClient(const actors::JobContext& job) : Client(session_of_job(job)) {}
 
 }  // namespace troupe::clients
