@@ -13,6 +13,7 @@
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "clients/cpp/simulation.hpp"
+#include "protocol/work_protocol.hpp"
 
 namespace troupe::clients {
 

@@ -18,10 +18,12 @@
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "protocol/batch_protocol.hpp"
-#include "protocol/work_protocol.hpp"
 
 namespace troupe {
 
+namespace node::control {
+struct ReadOutput;
+}
 using node::control::BatchStatus;
 
 namespace clients {
