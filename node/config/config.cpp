@@ -17,6 +17,7 @@
 #include "node/config/config_sources.hpp"
 #include "node/config/pool_settings.hpp"
 #include "registry/member.hpp"
+#include "registry/options.hpp"
 #include "transport/address.hpp"
 #include "transport/resolve.hpp"
 
@@ -180,7 +181,10 @@ base::Result<void> Config::complete() {
       check("cluster", cluster, detail::why_not_name(cluster)),
       check("listen", listen, detail::why_not_listen(listen)),
       check("advertise", advertise, advertise.empty() ? "" : detail::why_not_advertise(advertise)),
-      check("lease", base::exact_text(lease), detail::why_not_lease(lease)),
+      check("lease", base::exact_text(lease),
+            lease >= registry::lease_min && lease <= registry::lease_max
+                ? ""
+                : "a lease takes from 1s to 1m"),
       check("weight", std::to_string(weight),
             weight >= 1 && weight <= registry::weight_max ? "" : "a weight is from 1 to 100"),
       check("http-threads", std::to_string(http_threads),

@@ -1,9 +1,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
+#include <cstdint>
 #include <iterator>
-#include <limits>
 #include <span>
 
 #include "base/text/suggest.hpp"
@@ -105,16 +104,6 @@ base::Result<void, Mistake> note_flag(const Setting& setting, const std::string&
   return {};
 }
 
-/// The size of the sample in the value of --check-states. 0 for a wrong value.
-std::uint64_t sample_of_flag(const std::string& value) {
-  if (value == "true") {  // the flag alone
-    return std::numeric_limits<std::uint64_t>::max();
-  }
-  std::uint64_t count = 0;
-  const char* const end = value.data() + value.size();
-  return std::from_chars(value.data(), end, count).ptr == end ? count : 0;
-}
-
 /// Takes the node's flags out of `words`, and returns the other words in their order.
 ///
 /// CLI11 does not fit here: it takes the word behind `--store=` for the value, and swallows or
@@ -179,8 +168,9 @@ base::Result<CommandLine, Mistake> read_flags(const std::string& program,
   }
   if (const auto check = line.given.find("check-states"); check != line.given.end()) {
     const Given& given = check->second;
-    line.check_states = sample_of_flag(given.values.front());
-    if (line.check_states == 0) {
+    line.check_states = UINT64_MAX;  // for the flag alone
+    if (given.values.front() != "true" &&
+        !read_between<std::uint64_t>(given.values.front(), 1, UINT64_MAX, line.check_states)) {
       return Mistake{fmt::format("{}: '{}' is not allowed", given.place, given.values.front()),
                      "a sample is a number of states above 0", "--check-states=10000"};
     }

@@ -24,46 +24,6 @@ constexpr std::size_t label_bytes_max = 255;
 
 using std::string_view_literals::operator""sv;
 
-base::Result<std::uint64_t> parse_number(std::string_view text, std::uint64_t max) {
-  std::uint64_t number = 0;
-  const auto [stop, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (failure != std::errc{} || stop != text.data() + text.size() || number > max) {
-    return base::Error{base::Errc::invalid_argument, ""};
-  }
-  return number;
-}
-
-/// Why a value is not allowed. Empty: the text `allowed` of the setting explains it.
-struct Refused {
-  std::string why;
-};
-using Taken = std::optional<Refused>;
-
-Taken take_checked(std::string why, std::string& to, const std::string& value) {
-  if (!why.empty()) {
-    return Refused{std::move(why)};
-  }
-  to = value;
-  return {};
-}
-
-template <class T>
-struct Word {
-  std::string_view text;
-  T value;
-};
-
-template <class T, std::size_t N>
-Taken take_word(const Word<T> (&words)[N], auto& to, const std::string& value) {
-  for (const auto& word : words) {
-    if (word.text == value) {
-      to = word.value;
-      return {};
-    }
-  }
-  return Refused{};
-}
-
 constexpr Word<base::LogLevel> log_levels[] = {{"debug", base::LogLevel::debug},
                                                {"info", base::LogLevel::info},
                                                {"warn", base::LogLevel::warn},
@@ -74,17 +34,9 @@ constexpr Word<base::LogFormat> log_formats[] = {{"text", base::LogFormat::text}
 constexpr Word<bool> rebalancings[] = {{"load", true}, {"slots", false}};
 constexpr Word<bool> discoveries[] = {{"store", true}, {"seeds", false}};
 constexpr Word<bool> spin_modes[] = {{"auto", true}, {"off", false}};
+constexpr Word<std::uint64_t> memory_modes[] = {{"auto", 0}, {"0", 0}, {"off", ~std::uint64_t{0}}};
 constexpr Word<bool> booleans[] = {{"true", true},   {"1", true},  {"yes", true},
                                    {"false", false}, {"0", false}, {"no", false}};
-
-Taken take_ratio(double& to, const std::string& value) {
-  const char* const end = value.data() + value.size();
-  const auto read = std::from_chars(value.data(), end, to);
-  if (read.ec != std::errc{} || read.ptr != end || !(to >= 0 && to <= 1)) {
-    return Refused{};
-  }
-  return {};
-}
 
 std::string why_not_collector(const std::string& url) {
   constexpr std::string_view scheme = "http://";
@@ -98,96 +50,71 @@ std::string why_not_collector(const std::string& url) {
              : "it is not http://HOST:PORT, with or without a path";
 }
 
-template <class Number>
-Taken take_number(Number& to, const std::string& value, std::uint64_t max) {
-  const auto number = parse_number(value, max);
-  if (!number.ok()) {
-    return Refused{};
+/// Stores one value. Returns why it is not allowed, or nothing.
+std::string take(const Setting& setting, const std::string& value, Config& config) {
+  const std::string_view key = setting.key;
+  const auto require = [&](bool is_allowed) {
+    return is_allowed ? "" : fmt::format("{} must be {}", key, setting.allowed);
+  };
+  const auto text = [&](std::string& to, std::string why = {}) {
+    to = value;
+    return why;
+  };
+  const auto word = [&](const auto& words, auto& to) {
+    return require(read_word(value, words, to));
+  };
+  const auto number = [&]<class Number>(Number& to, auto min, auto max) {
+    return require(read_between<Number>(value, min, max, to));
+  };
+  if (key == "name") return text(config.name, why_not_name(value));
+  if (key == "cluster") return text(config.cluster, why_not_name(value));
+  if (key == "listen") return text(config.listen, why_not_listen(value));
+  if (key == "advertise") return text(config.advertise, why_not_advertise(value));
+  if (key == "seeds") return text(config.seeds.emplace_back(), why_not_seed(value));
+  if (key == "discovery") return word(discoveries, config.discovers_by_store);
+  if (key == "data") return text(config.data);
+  if (key == "store") return text(config.store);
+  if (key == "forget-enums") return text(config.forget_enums);
+  if (key == "keys") return text(config.keys);
+  if (key == "insecure") return word(booleans, config.insecure);
+  if (key == "workers") return number(config.workers, 0, workers_max);
+  if (key == "http") return text(config.http, why_not_http(value));
+  if (key == "gateway") return word(booleans, config.gateway);
+  if (key == "http-pages") return text(config.http_pages);
+  if (key == "http-threads") return number(config.http_threads, 0, http_threads_max);
+  if (key == "log-level") return word(log_levels, config.log_level);
+  if (key == "log-format") return word(log_formats, config.log_format);
+  if (key == "load") return text(config.plugins.emplace_back());
+  if (key == "demo") return word(booleans, config.demo);
+  if (key == "otlp") return text(config.otlp, why_not_collector(value));
+  if (key == "trace-ratio") return number(config.trace_ratio, 0, 1);
+  if (key == "rebalance") return word(rebalancings, config.rebalance_by_load);
+  if (key == "spin") return word(spin_modes, config.spin);
+  if (key == "pool") return take_pool(value, config);
+  if (key == "pool-option") return take_pool_option(value, config);
+  if (key == "weight") return number(config.weight, 1, registry::weight_max);
+  if (key == "seed") return number(config.seed, 0, std::numeric_limits<std::uint64_t>::max());
+  if (key == "lease") {
+    return require(
+        read_time_between(value, registry::lease_min, registry::lease_max, config.lease));
   }
-  to = static_cast<Number>(number.value());
-  return {};
-}
-
-Taken take_lease(base::Duration& to, const std::string& value) {
-  const auto lease = base::parse_duration(value);
-  if (!lease || !why_not_lease(*lease).empty()) {
-    return Refused{};
-  }
-  to = *lease;
-  return {};
-}
-
-Taken take_memory(std::uint64_t& to, const std::string& value) {
-  constexpr Word<std::uint64_t> words[] = {{"auto", 0}, {"0", 0}, {"off", ~std::uint64_t{0}}};
-  if (!take_word(words, to, value)) {
-    return {};
-  }
-  const std::optional<std::uint64_t> size = parse_size(value);
-  if (!size) {
-    return Refused{};
-  }
-  if (*size < memory_min) {
-    return Refused{"a node needs at least 32M; a number without a unit counts bytes"};
-  }
-  to = *size;
-  return {};
-}
-
-Taken refused_if(std::string why) {
-  return why.empty() ? Taken{} : Refused{std::move(why)};
-}
-
-Taken take(std::string_view key, const std::string& value, Config& config) {
-  if (key == "name") return take_checked(why_not_name(value), config.name, value);
-  if (key == "cluster") return take_checked(why_not_name(value), config.cluster, value);
-  if (key == "listen") return take_checked(why_not_listen(value), config.listen, value);
-  if (key == "advertise") return take_checked(why_not_advertise(value), config.advertise, value);
-  if (key == "seeds") return take_checked(why_not_seed(value), config.seeds.emplace_back(), value);
-  if (key == "discovery") return take_word(discoveries, config.discovers_by_store, value);
-  if (key == "data") return take_checked({}, config.data, value);
-  if (key == "store") return take_checked({}, config.store, value);
-  if (key == "forget-enums") return take_checked({}, config.forget_enums, value);
-  if (key == "keys") return take_checked({}, config.keys, value);
-  if (key == "insecure") return take_word(booleans, config.insecure, value);
-  if (key == "workers") return take_number(config.workers, value, workers_max);
-  if (key == "http") return take_checked(why_not_http(value), config.http, value);
-  if (key == "gateway") return take_word(booleans, config.gateway, value);
-  if (key == "http-pages") return take_checked({}, config.http_pages, value);
-  if (key == "http-threads") return take_number(config.http_threads, value, http_threads_max);
-  if (key == "log-level") return take_word(log_levels, config.log_level, value);
-  if (key == "log-format") return take_word(log_formats, config.log_format, value);
-  if (key == "load") return take_checked({}, config.plugins.emplace_back(), value);
-  if (key == "demo") return take_word(booleans, config.demo, value);
-  if (key == "otlp") return take_checked(why_not_collector(value), config.otlp, value);
-  if (key == "trace-ratio") return take_ratio(config.trace_ratio, value);
-  if (key == "lease") return take_lease(config.lease, value);
-  if (key == "memory") return take_memory(config.memory, value);
-  if (key == "rebalance") return take_word(rebalancings, config.rebalance_by_load, value);
-  if (key == "spin") return take_word(spin_modes, config.spin, value);
-  if (key == "pool") return refused_if(take_pool(value, config));
-  if (key == "pool-option") return refused_if(take_pool_option(value, config));
-  if (key == "weight") {
-    const Taken taken = take_number(config.weight, value, registry::weight_max);
-    return config.weight == 0 ? Refused{} : taken;
-  }
-  if (key == "seed") {
-    return take_number(config.seed, value, std::numeric_limits<std::uint64_t>::max());
+  if (key == "drain-timeout") {
+    return require(read_time_between(value, {}, drain_timeout_max, config.drain_timeout));
   }
   if (key == "label") {
     const std::size_t sign = value.find('=');
-    if (std::string why = why_not_label(value); !why.empty()) {
-      return Refused{std::move(why)};
-    }
     config.labels[value.substr(0, sign)] = value.substr(sign + 1);
+    return why_not_label(value);
+  }
+  TROUPE_CHECK(key == "memory", "a setting without a place in the configuration");
+  if (read_word(value, memory_modes, config.memory)) {
     return {};
   }
-  TROUPE_CHECK(key == "drain-timeout", "a setting without a place in the configuration");
-  const auto duration = base::parse_duration(value);
-  if (!(duration >= base::Duration{} && duration <= drain_timeout_max)) {
-    return Refused{};
-  }
-  config.drain_timeout = *duration;
-  return {};
+  const std::optional<std::uint64_t> size = parse_size(value);
+  config.memory = size.value_or(0);
+  return size && *size < memory_min
+             ? "a node needs at least 32M; a number without a unit counts bytes"
+             : require(size.has_value());
 }
 
 /// The address of a database may be given to the wrong setting, or to none.
@@ -354,27 +281,19 @@ Mistake empty_place(const Setting& setting, const Given& given) {
 }
 
 base::Result<void, Mistake> apply(const Setting& setting, const Given& given, Config& config) {
-  std::vector<std::string> values;
-  for (const auto& value : given.values) {
-    const bool has_lines = setting.kind == ValueKind::lines;
-    const bool is_split = has_lines ? given.source == Source::environment
-                                    : !given.is_whole && setting.takes_many();
-    for (auto& part :
-         is_split ? split(value, has_lines ? '\n' : ',') : std::vector<std::string>{value}) {
-      values.push_back(std::move(part));
-    }
-  }
-  for (const auto& value : values) {
-    if (value.empty() && setting.kind == ValueKind::place) {
-      return empty_place(setting, given);
-    }
-    const Taken refused = take(setting.key, value, config);
-    if (refused) {
-      return Mistake{fmt::format("{}: '{}' is not allowed", given.place, value),
-                     refused->why.empty()
-                         ? fmt::format("{} must be {}", setting.key, setting.allowed)
-                         : refused->why,
-                     example(setting, given.source)};
+  const bool has_lines = setting.kind == ValueKind::lines;
+  const bool is_split =
+      has_lines ? given.source == Source::environment : !given.is_whole && setting.takes_many();
+  for (const std::string& list : given.values) {
+    for (const std::string& value :
+         is_split ? split(list, has_lines ? '\n' : ',') : std::vector{list}) {
+      if (value.empty() && setting.kind == ValueKind::place) {
+        return empty_place(setting, given);
+      }
+      if (std::string why = take(setting, value, config); !why.empty()) {
+        return Mistake{fmt::format("{}: '{}' is not allowed", given.place, value), std::move(why),
+                       example(setting, given.source)};
+      }
     }
   }
   return {};
@@ -393,6 +312,12 @@ std::vector<std::string> split(std::string_view list, char separator) {
     list.remove_prefix(std::min(comma + 1, list.size()));
   }
   return parts;
+}
+
+bool read_time_between(const std::string& text, base::Duration min, base::Duration max,
+                       base::Duration& to) {
+  to = base::parse_duration(text).value_or(base::Duration{-1});
+  return to >= min && to <= max;
 }
 
 std::optional<std::uint64_t> parse_size(const std::string& text) {
@@ -469,15 +394,10 @@ std::string why_not_http(const std::string& address) {
   if (!is_bracketed && !is_numeric && host != "localhost") {
     return "the host must be a numeric address of this machine, or localhost";
   }
-  return parse_number(std::string_view{address}.substr(colon + 1), 65'535).ok()
+  std::uint32_t port = 0;
+  return read_between(address.substr(colon + 1), 0U, 65'535U, port)
              ? ""
              : "the port must be a number from 0 to 65535";
-}
-
-std::string why_not_lease(base::Duration lease) {
-  return lease >= registry::lease_min && lease <= registry::lease_max
-             ? ""
-             : "a lease takes from 1s to 1m";
 }
 
 std::string why_not_label(const std::string& pair) {

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <charconv>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/errors.hpp"
@@ -99,6 +101,28 @@ inline constexpr std::size_t file_bytes_max = 1U << 20U;
 /// "512M", "1.5 GiB", "2gb", or bytes. The units are powers of 1024, as for Docker and systemd.
 [[nodiscard]] std::optional<std::uint64_t> parse_size(const std::string& text);
 
+template <class T>
+using Word = std::pair<std::string_view, T>;
+
+// These three return whether the text is allowed. If not, `to` may have any value.
+template <class Number>
+bool read_between(const std::string& text, Number min, Number max, Number& to) {
+  const char* const end = text.data() + text.size();
+  const auto read = std::from_chars(text.data(), end, to);
+  return read.ec == std::errc{} && read.ptr == end && to >= min && to <= max;
+}
+bool read_time_between(const std::string& text, base::Duration min, base::Duration max,
+                       base::Duration& to);
+bool read_word(const std::string& text, const auto& words, auto& to) {
+  for (const auto& [word, value] : words) {
+    if (word == text) {
+      to = value;
+      return true;
+    }
+  }
+  return false;
+}
+
 inline constexpr std::uint32_t http_threads_max = 64;
 
 /// Why a value is not allowed, or empty if it is. These checks depend on no other setting.
@@ -108,6 +132,5 @@ inline constexpr std::uint32_t http_threads_max = 64;
 [[nodiscard]] std::string why_not_seed(const std::string& seed);
 [[nodiscard]] std::string why_not_http(const std::string& address);
 [[nodiscard]] std::string why_not_label(const std::string& pair);
-[[nodiscard]] std::string why_not_lease(base::Duration lease);
 
 }  // namespace troupe::node::detail

@@ -4,13 +4,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <optional>
 #include <utility>
 
 #include "base/text/suggest.hpp"
-#include "base/text/time_text.hpp"
 #include "node/child/command_template.hpp"
 #include "transport/keys/key_folder.hpp"
 
@@ -20,19 +18,6 @@ namespace {
 
 using CommandPool = Config::CommandPool;
 
-template <class Number>
-bool read_between(const std::string& text, Number min, Number max, Number& to) {
-  const char* const end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, to);
-  return read.ec == std::errc{} && read.ptr == end && to >= min && to <= max;
-}
-
-bool read_time_between(const std::string& text, base::Duration min, base::Duration max,
-                       base::Duration& to) {
-  to = base::parse_duration(text).value_or(base::Duration{-1});
-  return to >= min && to <= max;
-}
-
 bool read_exit_codes(const std::string& text, std::vector<int>& to) {
   to.clear();
   return std::ranges::all_of(split(text), [&](const std::string& code) {
@@ -40,22 +25,11 @@ bool read_exit_codes(const std::string& text, std::vector<int>& to) {
   });
 }
 
-bool read_routing(const std::string& text, actors::Routing& to) {
-  using actors::Routing;
-  constexpr std::pair<std::string_view, Routing> routings[] = {
-      {"on_demand", Routing::on_demand},
-      {"round_robin", Routing::round_robin},
-      {"random", Routing::random},
-      {"least_loaded", Routing::least_loaded},
-      {"broadcast", Routing::broadcast}};
-  for (const auto& [name, routing] : routings) {
-    if (name == text) {
-      to = routing;
-      return true;
-    }
-  }
-  return false;
-}
+constexpr Word<actors::Routing> routings[] = {{"on_demand", actors::Routing::on_demand},
+                                              {"round_robin", actors::Routing::round_robin},
+                                              {"random", actors::Routing::random},
+                                              {"least_loaded", actors::Routing::least_loaded},
+                                              {"broadcast", actors::Routing::broadcast}};
 
 struct PoolOption {
   std::string_view key;
@@ -82,7 +56,7 @@ constexpr PoolOption pool_options[] = {
      }},
     {"routing", "on_demand, round_robin, random, least_loaded or broadcast",
      [](const std::string& text, CommandPool& pool) {
-       return read_routing(text, pool.options.routing);
+       return read_word(text, routings, pool.options.routing);
      }},
     {"blame", "true or false",
      [](const std::string& text, CommandPool& pool) {
