@@ -1,7 +1,6 @@
 #include "cli/dev/children.hpp"
 
 #include <sys/prctl.h>
-#include <sys/types.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,30 +9,12 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
-#include <map>
-#include <utility>
 
 namespace troupe::cli {
 
 namespace {
 
 constexpr int signals_caught[] = {SIGINT, SIGTERM, SIGHUP, SIGCHLD};
-
-/// Blocks all signals for a scope.
-class SignalsBlocked {
- public:
-  SignalsBlocked() {
-    sigset_t all;
-    sigfillset(&all);
-    sigprocmask(SIG_SETMASK, &all, &before_);
-  }
-  ~SignalsBlocked() { sigprocmask(SIG_SETMASK, &before_, nullptr); }
-  SignalsBlocked(const SignalsBlocked&) = delete;
-  SignalsBlocked& operator=(const SignalsBlocked&) = delete;
-
- private:
-  sigset_t before_;
-};
 
 std::string how_ended(int status) {
   return WIFSIGNALED(status) ? "signal " + std::to_string(WTERMSIG(status))
@@ -61,118 +42,92 @@ std::string how_ended(int status) {
 
 }  // namespace
 
-class Children::State {
- public:
-  State() : signals_(io_) {
-    for (const int caught : signals_caught) {
-      signals_.add(caught);
-    }
-    expect_signal();
-  }
-  ~State() {
-    for (const auto& [pid, name] : running_) {
-      kill(pid, SIGKILL);
-    }
-    for (const auto& [pid, name] : running_) {
-      waitpid(pid, nullptr, 0);
-    }
-  }
-
-  base::Result<void> start(const ChildCommand& command) {
-    if (access(command.words.at(0).c_str(), X_OK) != 0) {
-      return base::Error{base::Errc::not_found, command.words[0] + ": " + std::strerror(errno)};
-    }
-    std::vector<char*> words;
-    for (const auto& word : command.words) {
-      words.push_back(const_cast<char*>(word.c_str()));  // execv's signature predates const
-    }
-    words.push_back(nullptr);
-    const pid_t parent = getpid();
-    const SignalsBlocked blocked;
-    const pid_t pid = fork();
-    if (pid == 0) {
-      become(words.data(), parent);
-    }
-    if (pid < 0) {
-      return base::Error{base::Errc::unavailable, std::strerror(errno)};
-    }
-    running_[pid] = command.name;
-    return {};
-  }
-
-  void poll() { io_.poll(); }
-  void wait() {
-    io_.run_one();
-    io_.poll();
-  }
-
-  void stop() {
-    for (const auto& [pid, name] : running_) {
-      kill(pid, stop_requested_ ? SIGKILL : SIGTERM);
-    }
-    stop_requested_ = true;
-  }
-
-  [[nodiscard]] bool stop_requested() const { return stop_requested_; }
-  [[nodiscard]] std::size_t running() const { return running_.size(); }
-  [[nodiscard]] std::vector<ChildEnd> take_ended() { return std::exchange(ended_, {}); }
-
- private:
-  void expect_signal() {
-    signals_.async_wait([this](const asio::error_code& error, int signal) {
-      if (error) {
-        return;
-      }
-      if (signal == SIGCHLD) {
-        reap();
-      } else {
-        stop();
-      }
-      expect_signal();
-    });
-  }
-
-  void reap() {
-    for (auto child = running_.begin(); child != running_.end();) {
-      int status = 0;
-      if (waitpid(child->first, &status, WNOHANG) == child->first) {
-        ended_.push_back({child->second, how_ended(status)});
-        child = running_.erase(child);
-      } else {
-        ++child;
-      }
-    }
-  }
-
-  asio::io_context io_;
-  asio::signal_set signals_;
-  std::map<pid_t, std::string> running_;
-  std::vector<ChildEnd> ended_;
-  bool stop_requested_ = false;
+struct Children::Signals {
+  asio::io_context io;
+  asio::signal_set set{io};
 };
 
-Children::Children() : state_(std::make_unique<State>()) {}
-Children::~Children() = default;
+Children::Children() : signals_(std::make_unique<Signals>()) {
+  for (const int caught : signals_caught) {
+    signals_->set.add(caught);
+  }
+  expect_signal();
+}
+
+Children::~Children() {
+  for (const auto& [pid, name] : running_) {
+    kill(pid, SIGKILL);
+  }
+  for (const auto& [pid, name] : running_) {
+    waitpid(pid, nullptr, 0);
+  }
+}
+
 base::Result<void> Children::start(const ChildCommand& command) {
-  return state_->start(command);
+  if (access(command.words.at(0).c_str(), X_OK) != 0) {
+    return base::Error{base::Errc::not_found, command.words[0] + ": " + std::strerror(errno)};
+  }
+  std::vector<char*> words;
+  for (const auto& word : command.words) {
+    words.push_back(const_cast<char*>(word.c_str()));  // execv's signature predates const
+  }
+  words.push_back(nullptr);
+  const pid_t parent = getpid();
+  sigset_t all{};
+  sigset_t before{};
+  sigfillset(&all);
+  sigprocmask(SIG_SETMASK, &all, &before);
+  const pid_t pid = fork();
+  if (pid == 0) {
+    become(words.data(), parent);
+  }
+  sigprocmask(SIG_SETMASK, &before, nullptr);
+  if (pid < 0) {
+    return base::Error{base::Errc::unavailable, std::strerror(errno)};
+  }
+  running_[pid] = command.name;
+  return {};
 }
+
 void Children::poll() {
-  state_->poll();
+  signals_->io.poll();
 }
+
 void Children::wait() {
-  state_->wait();
+  signals_->io.run_one();
+  poll();
 }
+
 void Children::stop() {
-  state_->stop();
+  for (const auto& [pid, name] : running_) {
+    kill(pid, stop_requested_ ? SIGKILL : SIGTERM);
+  }
+  stop_requested_ = true;
 }
-bool Children::stop_requested() const {
-  return state_->stop_requested();
+
+void Children::expect_signal() {
+  signals_->set.async_wait([this](const asio::error_code& error, int signal) {
+    if (error) {
+      return;
+    }
+    if (signal == SIGCHLD) {
+      reap();
+    } else {
+      stop();
+    }
+    expect_signal();
+  });
 }
-std::size_t Children::running() const {
-  return state_->running();
-}
-std::vector<ChildEnd> Children::take_ended() {
-  return state_->take_ended();
+
+void Children::reap() {
+  std::erase_if(running_, [this](const auto& child) {
+    int status = 0;
+    const bool has_ended = waitpid(child.first, &status, WNOHANG) == child.first;
+    if (has_ended) {
+      ended_.push_back({child.second, how_ended(status)});
+    }
+    return has_ended;
+  });
 }
 
 }  // namespace troupe::cli

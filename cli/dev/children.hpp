@@ -1,7 +1,11 @@
 #pragma once
 
+#include <sys/types.h>
+
+#include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/errors.hpp"
@@ -42,14 +46,21 @@ class Children {
   void stop();
 
   /// Whether a signal or stop() asked the children to stop.
-  [[nodiscard]] bool stop_requested() const;
-  [[nodiscard]] std::size_t running() const;
+  [[nodiscard]] bool stop_requested() const { return stop_requested_; }
+  [[nodiscard]] std::size_t running() const { return running_.size(); }
   /// The children that have ended since the last call.
-  [[nodiscard]] std::vector<ChildEnd> take_ended();
+  [[nodiscard]] std::vector<ChildEnd> take_ended() { return std::exchange(ended_, {}); }
 
  private:
-  class State;
-  std::unique_ptr<State> state_;
+  struct Signals;
+
+  void expect_signal();
+  void reap();
+
+  std::unique_ptr<Signals> signals_;
+  std::map<pid_t, std::string> running_;
+  std::vector<ChildEnd> ended_;
+  bool stop_requested_ = false;
 };
 
 }  // namespace troupe::cli
