@@ -91,7 +91,7 @@ OutcomeText text_of(Outcome outcome) {
 
 Problem problem_of_refusal(const Failure& failure) {
   const std::string name{base::to_string(failure.code)};
-  std::string_view what = failure.text;
+  std::string_view what = failure.reason;
   if (what.starts_with(name + ": ")) {
     what.remove_prefix(name.size() + 2);
   }
@@ -158,12 +158,12 @@ Problem problem_of_connection(const base::Error& error, std::string_view servers
 Problem problem_of_failure(const Failure& failure, std::string_view actor) {
   if (failure.kind == FailureKind::refusal) {
     return {ExitCode::negative,
-            failure.text.empty() ? "the request was refused without a reason" : failure.text,
+            failure.reason.empty() ? "the request was refused without a reason" : failure.reason,
             quoted(actor) + " refused the request",
             {}};
   }
   const OutcomeText text = text_of(failure.outcome);
-  std::string why = failure.text.empty() ? std::string{text.what} : failure.text;
+  std::string why = failure.reason.empty() ? std::string{text.what} : failure.reason;
   if (failure.kind == FailureKind::not_run) {
     return {text.code, "the request to " + quoted(actor) + " was not run", std::move(why),
             text.todo};

@@ -1,9 +1,9 @@
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "actors/request/ask_error.hpp"
 #include "base/errors.hpp"
 #include "base/outcome.hpp"
 #include "cli/exit_code.hpp"
@@ -22,15 +22,8 @@ struct Problem {
 template <class T>
 using Checked = base::Result<T, Problem>;
 
-/// How a request failed, with the numbers of the record "failure".
-enum class FailureKind : std::uint8_t { not_run = 1, may_have_run = 2, refusal = 3 };
-
-struct Failure {
-  FailureKind kind = FailureKind::may_have_run;
-  base::Outcome outcome = base::Outcome::refused;
-  std::string text;
-  base::Errc code = base::Errc::refused;  ///< of a refusal
-};
+using Failure = actors::AskError;
+using FailureKind = Failure::Kind;
 
 /// For a command that may have had an effect which a repeat would have again.
 [[nodiscard]] Problem unsafe_to_repeat(Problem problem);

@@ -22,17 +22,11 @@ constexpr base::Duration report_grace = std::chrono::milliseconds{500};
 /// Requests with more bytes in all do not travel together, but one after the other.
 constexpr std::size_t together_bytes_max = std::size_t{4} << 20U;
 
-clients::Request client_request_of(const Request& request, const base::TraceContext& job_trace) {
+Request client_request_of(Request request, const base::TraceContext& job_trace) {
   // The commands know from the actor's description what they may repeat.
-  clients::Request own{.target = request.target,
-                       .type = request.type,
-                       .body = request.body,
-                       .wants_receipt = request.wants_receipt,
-                       .timeout = request.timeout,
-                       .trace = request.trace,
-                       .repeat = clients::Repeat::never};
-  clients::carry_trace(job_trace, own);
-  return own;
+  request.repeat = clients::Repeat::never;
+  clients::carry_trace(job_trace, request);
+  return request;
 }
 
 template <class... Messages>
@@ -132,12 +126,10 @@ base::Result<Answer> answer_for(clients::Answer answer, base::Duration timeout) 
   if (!answer.error) {
     return Answer{std::move(answer.body)};
   }
-  const actors::AskError& error = *answer.error;
-  return Answer{Failure{static_cast<FailureKind>(error.kind), error.outcome,
-                        error.reason == clients::no_answer_text
-                            ? "no answer came in " + duration_text(timeout)
-                            : error.reason,
-                        error.code}};
+  if (answer.error->reason == clients::no_answer_text) {
+    answer.error->reason = "no answer came in " + duration_text(timeout);
+  }
+  return Answer{std::move(*answer.error)};
 }
 
 std::unique_ptr<Cluster> connect_cluster(const Settings& settings, const base::Clock& clock) {

@@ -5,7 +5,6 @@
 #include "base/clock.hpp"
 #include "cli/arguments.hpp"
 #include "cli/cluster/cluster.hpp"
-#include "clients/cpp/call.hpp"
 
 namespace troupe::cli {
 

@@ -1,10 +1,7 @@
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <span>
-#include <string>
 #include <variant>
 #include <vector>
 
@@ -12,8 +9,8 @@
 #include "base/clock.hpp"
 #include "base/errors.hpp"
 #include "base/outcome.hpp"
-#include "base/trace_context.hpp"
 #include "cli/problem.hpp"
+#include "clients/cpp/call.hpp"
 
 namespace troupe::clients {
 class Connection;
@@ -21,15 +18,7 @@ class Connection;
 
 namespace troupe::cli {
 
-/// A message to a named actor.
-struct Request {
-  std::string target;
-  std::uint32_t type = 0;
-  base::Bytes body;            ///< a map by field name
-  bool wants_receipt = false;  ///< ask for the outcome instead of a reply
-  base::Duration timeout{};    ///< travels with the request as its deadline
-  base::TraceContext trace{};
-};
+using clients::Request;
 
 /// The body of a reply, the outcome of a send, or how it failed.
 using Answer = std::variant<base::Bytes, base::Outcome, Failure>;

@@ -22,12 +22,12 @@ constexpr base::Duration batch_request_timeout_min = std::chrono::seconds{2};
 
 Problem problem_of_batch_refusal(const Failure& failure, const BatchAsker::Subject& subject) {
   Problem problem{ExitCode::negative,
-                  failure.text,
+                  failure.reason,
                   fmt::format("the {} refused the request", subject.noun),
                   {}};
   if (failure.code == base::Errc::not_found) {
     problem = {ExitCode::unknown,
-               failure.text,
+               failure.reason,
                {},
                fmt::format("'{}' shows the {}", subject.list_command, subject.plural)};
   } else if (failure.code == base::Errc::invalid_argument) {
@@ -95,7 +95,7 @@ Problem BatchAsker::problem_of(const base::Result<Answer>& answer) const {
   const auto& failure = std::get<Failure>(*answer);
   if (failure.kind == FailureKind::refusal && failure.code == base::Errc::unavailable) {
     return {ExitCode::try_again, fmt::format("the {} is not available", subject_.noun),
-            failure.text, "try again; 'troupe status' shows which nodes are up"};
+            failure.reason, "try again; 'troupe status' shows which nodes are up"};
   }
   if (failure.kind == FailureKind::refusal) {
     return problem_of_batch_refusal(failure, subject_);

@@ -46,12 +46,10 @@ template <class Reply>
 
 /// As ask_control(), but does not decode the reply, and may ask another of Troupe's own actors.
 template <class Message>
-[[nodiscard]] Checked<base::Bytes> ask_control_body(const Asking& asking, const Message& message,
-                                                    std::string target = control::actor_name) {
-  return control_reply_to(asking, {.target = std::move(target),
-                                   .type = base::fnv1a(Message::troupe_message_name()),
-                                   .body = base::to_wire_by_name(message),
-                                   .timeout = asking.timeout});
+[[nodiscard]] Checked<base::Bytes> ask_control_body(
+    const Asking& asking, const Message& message, const std::string& target = control::actor_name) {
+  return control_reply_to(
+      asking, clients::request_of(target, message, asking.timeout, clients::Repeat::never));
 }
 
 /// Asks the connected node's control service.

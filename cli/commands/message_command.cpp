@@ -201,11 +201,9 @@ Done print_stream(const base::Bytes& stream, const std::string& actor, Context& 
   control::ReadStream next{.stream = stream};
   base::TimePoint last = context.clock.now();
   while (!settings.timeout_given || context.clock.now() - last < settings.timeout) {
-    const Request request{.target = control::actor_name,
-                          .type = base::fnv1a(next.troupe_message_name()),
-                          .body = base::to_wire_by_name(next),
-                          .timeout = settings.timeout + std::chrono::seconds{2}};
-    auto answer = context.cluster.request(request);
+    auto answer = context.cluster.request(
+        clients::request_of(control::actor_name, next, settings.timeout + std::chrono::seconds{2},
+                            clients::Repeat::never));
     // The stream's handler has begun, whatever became of this request (G7).
     if (auto* const failure = answer.ok() ? std::get_if<Failure>(&*answer) : nullptr;
         failure != nullptr && failure->kind == FailureKind::not_run) {

@@ -29,7 +29,8 @@ void take_answer(Posting& posting, base::Result<Answer> next) {
     if (auto* again = std::get_if<Failure>(&*next);
         again != nullptr && again->kind == FailureKind::not_run) {
       again->kind = FailureKind::may_have_run;
-      again->text += "; it was repeated after: " + before->text.substr(0, before->text.find(';'));
+      again->reason +=
+          "; it was repeated after: " + before->reason.substr(0, before->reason.find(';'));
     }
   }
   posting.answer = std::move(next);
@@ -41,11 +42,6 @@ bool has_met_full_mailbox(const Answer& answer) {
   }
   const auto* receipt = std::get_if<base::Outcome>(&answer);
   return receipt != nullptr && *receipt == base::Outcome::mailbox_full;
-}
-
-/// Both kinds have the numbers of the wire.
-actors::AskError ask_error_of(const Failure& failure) {
-  return {static_cast<actors::AskError::Kind>(failure.kind), failure.outcome, {}, failure.code};
 }
 
 }  // namespace
@@ -155,9 +151,8 @@ std::optional<base::Duration> OrderedSender::pause_before_repeat(const Posting& 
   if (failure == nullptr) {
     return std::nullopt;
   }
-  return node::pause_before_repeat({.error = ask_error_of(*failure),
-                                    .may_run_twice = posting.may_repeat,
-                                    .time_left = time_left});
+  return node::pause_before_repeat(
+      {.error = *failure, .may_run_twice = posting.may_repeat, .time_left = time_left});
 }
 
 }  // namespace troupe::cli

@@ -68,8 +68,7 @@ clients::Answer client_answer_of(const base::Result<Answer>& answer) {
         .unsent = error};
   }
   if (const auto* failure = std::get_if<Failure>(&*answer)) {
-    return {.error = actors::AskError{static_cast<Fate>(failure->kind), failure->outcome,
-                                      failure->text, failure->code}};
+    return {.error = *failure};
   }
   return {.body = std::get<base::Bytes>(*answer)};
 }
@@ -92,8 +91,7 @@ class FakeConnection final : public clients::Connection {
       if (own.delay > base::Duration{}) {
         cluster_.pause(own.delay);
       }
-      call->answer = client_answer_of(cluster_.request(
-          {own.target, own.type, own.body, own.wants_receipt, own.timeout, own.trace}));
+      call->answer = client_answer_of(cluster_.request(own));
       call->is_done = true;
     }
     return true;

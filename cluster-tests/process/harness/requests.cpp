@@ -53,7 +53,7 @@ void Requests::run(const cli::Settings& settings) {
       const auto* body = answer.ok() ? std::get_if<base::Bytes>(&*answer) : nullptr;
       const auto* failure = answer.ok() ? std::get_if<cli::Failure>(&*answer) : nullptr;
       const bool is_refused = failure != nullptr && failure->kind == cli::FailureKind::refusal;
-      EXPECT_FALSE(is_refused) << failure->text;
+      EXPECT_FALSE(is_refused) << failure->reason;
       base::MutexLock lock{mutex_};
       is_answered = body != nullptr || is_refused;
       if (is_answered) {
