@@ -32,6 +32,17 @@ struct Settings {
   bool has_timeout_flag = false;  ///< the timeout is given, and not by TROUPE_TIMEOUT
 };
 
+// These commands are one request each.
+using StartCommand = node::control::Start;
+using StopCommand = node::control::Stop;
+using WhereCommand = node::control::Describe;
+using WhyCommand = node::control::Why;
+using RecallCommand = node::control::Recall;
+using DrainCommand = node::control::Drain;
+using RemoveNodeCommand = node::control::RemoveNode;
+using CordonCommand = node::control::Cordon;
+using RebalanceCommand = node::control::Rebalance;
+
 /// For `troupe send` and `troupe ask`.
 struct MessageCommand {
   bool wants_reply = false;
@@ -50,12 +61,6 @@ struct SpawnCommand {
   std::string node;
   std::optional<std::string> args;
   bool respawn = true;
-};
-struct StopCommand {
-  std::string name;
-};
-struct StartCommand {
-  std::string name;
 };
 struct ListCommand {
   std::string name;  ///< the beginning of the names, or the root of a tree; empty for all
@@ -81,10 +86,6 @@ struct StoreCommand {
   std::string file = "-";
   bool skips_damaged = false;
   std::optional<std::string> release{};
-};
-struct RecallCommand {
-  std::string sender;
-  std::string receiver;
 };
 /// For `troupe work ls`, `show`, `retry`, `cancel` and `run`.
 struct WorkCommand {
@@ -163,12 +164,6 @@ struct FollowBatchCommand {
   std::string id;
   std::uint64_t from = 0;
 };
-struct WhereCommand {
-  std::string name;
-};
-struct WhyCommand {
-  std::string name;
-};
 struct TypesCommand {
   std::string kind;  ///< empty for all
 };
@@ -200,20 +195,6 @@ struct WaitCommand {
   std::vector<std::string> conditions;
 };
 struct NodeListCommand {};
-struct DrainCommand {
-  std::string node;
-};
-struct RemoveNodeCommand {
-  std::string node;
-};
-struct CordonCommand {
-  std::string node;
-  bool is_cordoned = true;
-};
-struct RebalanceCommand {
-  bool is_dry_run = false;
-  bool moves_pinned = false;
-};
 struct LedgerCommand {};
 struct DevCommand {
   int nodes = 3;

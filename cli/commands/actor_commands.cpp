@@ -217,7 +217,7 @@ Done run_command(const SpawnCommand& command, Context& context) {
 }
 
 Done run_command(const StartCommand& command, Context& context) {
-  const auto started = ask_control(context.asking(), control::Start{.name = command.name});
+  const auto started = ask_control(context.asking(), command);
   if (!started.ok()) {
     return started.error();
   }
@@ -227,7 +227,7 @@ Done run_command(const StartCommand& command, Context& context) {
 }
 
 Done run_command(const StopCommand& command, Context& context) {
-  const auto row = ask_control(context.asking(), control::Stop{.name = command.name});
+  const auto row = ask_control(context.asking(), command);
   if (!row.ok()) {
     return row.error();
   }
@@ -238,7 +238,7 @@ Done run_command(const StopCommand& command, Context& context) {
 }
 
 Done run_command(const WhereCommand& command, Context& context) {
-  const auto described = ask_control(context.asking(), control::Describe{.name = command.name});
+  const auto described = ask_control(context.asking(), command);
   if (!described.ok()) {
     return described.error();
   }
@@ -247,7 +247,7 @@ Done run_command(const WhereCommand& command, Context& context) {
 }
 
 Done run_command(const WhyCommand& command, Context& context) {
-  const auto why = ask_control(context.asking(), control::Why{.name = command.name});
+  const auto why = ask_control(context.asking(), command);
   if (!why.ok() && why.error().code == ExitCode::unknown) {
     if (const auto schedule = why_of_schedule(command.name, context)) {
       Report report;
@@ -274,7 +274,7 @@ Done run_command(const WhyCommand& command, Context& context) {
 }
 
 Done run_command(const RecallCommand& command, Context& context) {
-  const auto row = ask_control(context.asking(), control::Recall{command.sender, command.receiver});
+  const auto row = ask_control(context.asking(), command);
   if (!row.ok()) {
     return row.error().may_have_run ? unsafe_to_repeat(row.error()) : row.error();
   }

@@ -178,7 +178,7 @@ Done run_command(const DrainCommand& command, Context& context) {
   context.output.note("draining " + command.node + " …");
   Asking asking = context.asking();
   asking.timeout = context.settings.timeout_given ? context.settings.timeout : drain_default;
-  const auto drained = ask_control(asking, control::Drain{.node = command.node});
+  const auto drained = ask_control(asking, command);
   if (!drained.ok()) {
     return drained.error();
   }
@@ -194,7 +194,7 @@ Done run_command(const DrainCommand& command, Context& context) {
 }
 
 Done run_command(const RemoveNodeCommand& command, Context& context) {
-  const auto removed = ask_control(context.asking(), control::RemoveNode{command.node});
+  const auto removed = ask_control(context.asking(), command);
   if (!removed.ok()) {
     return removed.error();
   }
@@ -203,8 +203,7 @@ Done run_command(const RemoveNodeCommand& command, Context& context) {
 }
 
 Done run_command(const CordonCommand& command, Context& context) {
-  const auto done = ask_control(
-      context.asking(), control::Cordon{.node = command.node, .is_cordoned = command.is_cordoned});
+  const auto done = ask_control(context.asking(), command);
   if (!done.ok()) {
     return done.error();
   }
@@ -236,9 +235,7 @@ std::string why_nothing_moves(Context& context) {
 }  // namespace
 
 Done run_command(const RebalanceCommand& command, Context& context) {
-  const auto plan = ask_control(
-      context.asking(),
-      control::Rebalance{.is_dry_run = command.is_dry_run, .moves_pinned = command.moves_pinned});
+  const auto plan = ask_control(context.asking(), command);
   if (!plan.ok()) {
     return plan.error();
   }
