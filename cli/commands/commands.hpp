@@ -51,8 +51,10 @@ ExitCode report_unknown(const std::vector<std::string>& sentences, Output& outpu
 /// Prints a line for each possible word: the word, a tab and a description.
 [[nodiscard]] Done run_command(const CompleteCommand& command, Context& context);
 
-/// `troupe ask --trace`.
-[[nodiscard]] Done ask_with_trace(MessageCommand command, Context& context);
+// For `troupe ask --trace`.
+[[nodiscard]] base::TraceContext new_trace(const base::Clock& clock);
+void print_trace(const std::string& trace, Context& context);
+
 /// `troupe state ls`.
 [[nodiscard]] Done list_states(const StateCommand& command, Context& context);
 

@@ -426,9 +426,6 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
 }  // namespace
 
 Done run_command(const MessageCommand& command, Context& context) {
-  if (command.is_traced) {
-    return ask_with_trace(command, context);
-  }
   if (const auto checked = check_input_options(command.input); !checked.ok()) {
     return checked.error();
   }
@@ -461,8 +458,15 @@ Done run_command(const MessageCommand& command, Context& context) {
   if (!letter.ok()) {
     return letter.error();
   }
+  base::TraceContext& trace = letter->posting.request.trace;
+  trace = command.is_traced ? new_trace(context.clock) : trace;
   OrderedSender{context, OrderedSender::WhenFull::fail}.send({&letter->posting});
-  return finish_letter(letter, context);
+  Done done = finish_letter(letter, context);
+  // The exit code stays that of the ask, which must not be repeated for its trace.
+  if (command.is_traced) {
+    print_trace(trace.trace_id(), context);
+  }
+  return done;
 }
 
 }  // namespace troupe::cli

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <set>
 
 #include "base/random.hpp"
@@ -12,31 +11,6 @@
 namespace troupe::cli {
 
 namespace {
-
-/// Gives a trace to the requests for one actor.
-class TracingCluster final : public Cluster {
- public:
-  TracingCluster(Cluster& cluster, const MessageCommand& command, const base::TraceContext& trace)
-      : cluster_(cluster), command_(command), trace_(trace) {}
-
-  base::Result<Answer> request(const Request& request) override {
-    Request traced = request;
-    if (request.target == command_.actor && request.type == base::fnv1a(command_.message)) {
-      traced.trace = trace_;
-      has_sent_ = true;
-    }
-    return cluster_.request(traced);
-  }
-  std::shared_ptr<clients::Connection> connection() override { return cluster_.connection(); }
-  void pause(base::Duration duration) override { cluster_.pause(duration); }
-  [[nodiscard]] bool has_sent() const { return has_sent_; }
-
- private:
-  Cluster& cluster_;
-  const MessageCommand& command_;
-  base::TraceContext trace_;
-  bool has_sent_ = false;
-};
 
 /// Handlers may go on after the reply. So it asks until no more spans come.
 Checked<control::SpansReply> collect_spans(const std::string& trace, Context& context) {
@@ -95,26 +69,20 @@ Report trace_report(const std::string& trace, const control::SpansReply& reply) 
 
 }  // namespace
 
-Done ask_with_trace(MessageCommand command, Context& context) {
-  const auto time = static_cast<std::uint64_t>(context.clock.wall_now().time_since_epoch().count());
+base::TraceContext new_trace(const base::Clock& clock) {
+  const auto time = static_cast<std::uint64_t>(clock.wall_now().time_since_epoch().count());
   base::Random random{time ^ base::Random{static_cast<std::uint64_t>(::getpid())}.next()};
-  const base::TraceContext trace{random.next() | 1U, random.next(), base::TraceContext::no_parent};
-  command.is_traced = false;
-  TracingCluster cluster{context.cluster, command, trace};
-  Context tracing{cluster,       context.clock,    context.output,
-                  context.input, context.settings, context.has_input};
-  Done asked = run_command(command, tracing);
+  return {random.next() | 1U, random.next(), base::TraceContext::no_parent};
+}
+
+void print_trace(const std::string& trace, Context& context) {
   context.output.flush();
-  if (cluster.has_sent()) {
-    // The exit code stays that of the ask, which must not be repeated for its trace.
-    if (const auto spans = collect_spans(trace.trace_id(), context); spans.ok()) {
-      context.output.for_notes().report(trace_report(trace.trace_id(), *spans));
-      report_unanswered(spans->unanswered, context.output);
-    } else {
-      context.output.problem(spans.error(), "the trace");
-    }
+  if (const auto spans = collect_spans(trace, context); spans.ok()) {
+    context.output.for_notes().report(trace_report(trace, *spans));
+    report_unanswered(spans->unanswered, context.output);
+  } else {
+    context.output.problem(spans.error(), "the trace");
   }
-  return asked;
 }
 
 }  // namespace troupe::cli
