@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <fstream>
-#include <functional>
 #include <sstream>
 #include <system_error>
 #include <utility>
@@ -64,16 +63,13 @@ Checked<EncodedPayload> encode_job(const Receiver& pool, const Checked<Value>& p
   return std::move(*body);
 }
 
-/// Gives `take` the message of each payload. Calls `on_pause`, if given, before it waits for a
-/// line.
 Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Receiver& pool,
-                        const std::function<Checked<void>(EncodedPayload)>& take,
-                        const std::function<Checked<void>()>& on_pause = {}) {
+                        const JobTaker& taker) {
   PayloadReader lines{input, terms};
   for (;;) {
-    auto line = on_pause ? lines.next(PayloadReader::Wait::no) : std::nullopt;
+    auto line = taker.flush ? lines.next(PayloadReader::Wait::no) : std::nullopt;
     if (!line) {
-      if (auto paused = on_pause ? on_pause() : Checked<void>{}; !paused.ok()) {
+      if (auto paused = taker.flush ? taker.flush() : Checked<void>{}; !paused.ok()) {
         return paused;
       }
       line = lines.next(PayloadReader::Wait::yes);
@@ -87,7 +83,7 @@ Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Rece
       problem.what = lines.place() + ": " + problem.what;
       return problem;
     }
-    if (auto taken = take(std::move(*body)); !taken.ok()) {
+    if (auto taken = taker.add(std::move(body->value)); !taken.ok()) {
       return taken;
     }
   }
@@ -101,7 +97,7 @@ Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Rece
 
 /// An input that can be read twice is checked first, so that a bad line leaves no half of a batch.
 Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
-                             const Receiver& pool, JobTaker& taker, const Context& context) {
+                             const Receiver& pool, const JobTaker& taker, const Context& context) {
   ProgressBar bar{context.output.terminal(), context.clock};
   InputTerms terms = input_terms(pool, command.payload.value_or("-"), context.output);
   terms.options = command.input;
@@ -117,10 +113,11 @@ Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
   const std::istream::pos_type start = input.tellg();
   const bool is_file = start != std::istream::pos_type{-1};
   if (is_file) {
-    auto checked = read_jobs(input, terms, pool, [&](const EncodedPayload& /*unused*/) {
+    const auto check = [&](const base::CompactValue& /*unused*/) {
       bar.show(++count, "lines checked");
       return Checked<void>{};
-    });
+    };
+    auto checked = read_jobs(input, terms, pool, {check});
     bar.clear();
     if (!checked.ok()) {
       return checked;
@@ -130,13 +127,12 @@ Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
     input.clear();
     input.seekg(start);
   }
-  const auto add = [&](EncodedPayload job) {
+  const auto add = [&](base::CompactValue job) {
     bar.show(++count, "jobs submitted");
-    return taker.add(std::move(job.value));
+    return taker.add(std::move(job));
   };
   // The jobs of a slow pipe begin as they come.
-  auto read = is_file ? read_jobs(input, terms, pool, add)
-                      : read_jobs(input, terms, pool, add, [&] { return taker.flush(); });
+  auto read = read_jobs(input, terms, pool, {add, is_file ? nullptr : taker.flush});
   bar.clear();
   return read;
 }
@@ -245,8 +241,8 @@ Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context
   return pool;
 }
 
-Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool, JobTaker& taker,
-                             const Context& context) {
+Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
+                             const JobTaker& taker, const Context& context) {
   if (context.settings.has_timeout_flag && command.attempt_timeout.empty()) {
     context.output.note(
         "--timeout is how long this command waits for a node; the time limit of a job is "

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "base/wire/whole_floats.hpp"
@@ -11,12 +12,10 @@
 namespace troupe::cli {
 
 /// Takes encoded messages in their order.
-class JobTaker {
- public:
-  virtual ~JobTaker() = default;
-  [[nodiscard]] virtual Checked<void> add(base::CompactValue job) = 0;
-  /// The input is a pipe, and has nothing more for now.
-  [[nodiscard]] virtual Checked<void> flush() { return {}; }
+struct JobTaker {
+  std::function<Checked<void>(base::CompactValue job)> add;
+  /// The input is a pipe, and has nothing more for now. May be empty.
+  std::function<Checked<void>()> flush{};
 };
 
 [[nodiscard]] Checked<control::JobOptions> job_options_of(const SubmitCommand& command);
@@ -28,6 +27,6 @@ class JobTaker {
 [[nodiscard]] Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context);
 /// Also points to --attempt-timeout, if --timeout was probably taken for it.
 [[nodiscard]] Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
-                                           JobTaker& taker, const Context& context);
+                                           const JobTaker& taker, const Context& context);
 
 }  // namespace troupe::cli

@@ -25,27 +25,6 @@ using ScheduleVerb = ScheduleCommand::What;
 /// Each of them wakes, and asks its batch.
 constexpr std::size_t schedules_asked_for_list = 20;
 
-/// Keeps the messages of a schedule, up to its limits.
-class ScheduleJobs final : public JobTaker {
- public:
-  [[nodiscard]] Checked<void> add(base::CompactValue job) override {
-    bytes_ += job.bytes.size();
-    if (messages.size() == control::batch_part_messages || bytes_ > control::schedule_bytes_max) {
-      return Problem{ExitCode::payload, "the messages are too many or too large for a schedule",
-                     fmt::format("it has at most {}, of {} KiB together",
-                                 control::batch_part_messages, control::schedule_bytes_max >> 10U),
-                     "let it run one job that submits the others"};
-    }
-    messages.push_back(std::move(job).full());
-    return {};
-  }
-
-  std::vector<base::Bytes> messages;
-
- private:
-  std::size_t bytes_ = 0;
-};
-
 void print_schedule_change(const std::string& sentence, const std::string& name,
                            const control::ScheduleChanged& change, Output& output) {
   Value::Object fields = *to_value(change.status).object();
@@ -62,16 +41,28 @@ Done set_schedule(const ScheduleCommand& command, Context& context) {
   if (!pool.ok()) {
     return pool.error();
   }
-  ScheduleJobs jobs;
-  if (const auto read = read_job_input(command.jobs, *pool, jobs, context); !read.ok()) {
+  std::vector<base::Bytes> messages;
+  std::size_t bytes = 0;
+  const auto keep = [&](base::CompactValue job) -> Checked<void> {
+    bytes += job.bytes.size();
+    if (messages.size() == control::batch_part_messages || bytes > control::schedule_bytes_max) {
+      return Problem{ExitCode::payload, "the messages are too many or too large for a schedule",
+                     fmt::format("it has at most {}, of {} KiB together",
+                                 control::batch_part_messages, control::schedule_bytes_max >> 10U),
+                     "let it run one job that submits the others"};
+    }
+    messages.push_back(std::move(job).full());
+    return {};
+  };
+  if (const auto read = read_job_input(command.jobs, *pool, {keep}, context); !read.ok()) {
     return read.error();
   }
-  if (jobs.messages.empty()) {
+  if (messages.empty()) {
     return Problem{ExitCode::payload, "the input has no job", "a schedule needs at least one",
                    "check the file or the pipe; the schedule is unchanged"};
   }
   control::SetSchedule setting{command.jobs.pool, command.jobs.message, command.cron, command.zone,
-                               std::move(jobs.messages)};
+                               std::move(messages)};
   setting.options = {.overlaps = command.overlaps, .is_typed = pool->is_described};
   control::set_job_options(setting.options, *options);
   const auto change = BatchAsker{command.name, context, true, BatchAsker::schedule}.ask(setting);

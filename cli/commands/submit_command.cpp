@@ -24,23 +24,6 @@ std::string new_batch_id(const base::Clock& clock) {
   return fmt::format("{:x}-{:012x}", wall / std::chrono::seconds{1}, random.next() >> 16U);
 }
 
-/// Hands jobs to the client's writer.
-class SubmittedJobs final : public JobTaker {
- public:
-  SubmittedJobs(BatchAsker& batch, clients::BatchWriter& writer) : batch_(batch), writer_(writer) {}
-
-  [[nodiscard]] Checked<void> add(base::CompactValue job) override {
-    return batch_.checked([&] { writer_.add(std::move(job)); });
-  }
-  [[nodiscard]] Checked<void> flush() override {
-    return batch_.checked([&] { writer_.flush(); });
-  }
-
- private:
-  BatchAsker& batch_;
-  clients::BatchWriter& writer_;
-};
-
 std::string how_to_complete(const std::string& id) {
   return fmt::format(
       "submit all of it again with --id={0}, which adds only the missing jobs, or "
@@ -145,7 +128,9 @@ Done run_command(const SubmitCommand& command, Context& context) {
     const bool may_be_stored = problem.may_have_run || writer.status().has_value();
     return !command.id && may_be_stored ? unsafe_to_repeat(problem) : problem;
   };
-  SubmittedJobs jobs{batch, writer};
+  const JobTaker jobs{
+      [&](base::CompactValue job) { return batch.checked([&] { writer.add(std::move(job)); }); },
+      [&] { return batch.checked([&] { writer.flush(); }); }};
   auto submitted = read_job_input(command, *pool, jobs, context);
   submitted = submitted.ok() ? batch.checked([&] { (void)writer.finish(); }) : submitted;
   if (!submitted.ok()) {
