@@ -3,8 +3,8 @@ if(TROUPE_SANITIZE STREQUAL "thread")
 endif()
 troupe_module(cli INTERNAL
   HEADERS
-    arguments.hpp completion.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp
-    secrets.hpp servers.hpp new/new_command.hpp new/project_files.hpp
+    arguments.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp
+    secrets.hpp new/new_command.hpp new/project_files.hpp
     cluster/client_channel.hpp cluster/cluster.hpp
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp commands/work_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
@@ -12,7 +12,7 @@ troupe_module(cli INTERNAL
     payload/duration.hpp payload/json.hpp payload/line_reader.hpp payload/input_options.hpp
     payload/payload_source.hpp payload/yaml.hpp
   SOURCES
-    arguments.cpp completion.cpp help.cpp output.cpp problem.cpp run.cpp servers.cpp
+    arguments.cpp completion.cpp help.cpp output.cpp problem.cpp run.cpp
     cluster/client_channel.cpp
     commands/actor_commands.cpp commands/cluster_commands.cpp commands/control.cpp
     commands/list_command.cpp
@@ -39,7 +39,7 @@ troupe_module(cli INTERNAL
     payload/cell_parser.cpp payload/input_form.cpp payload/json_splitter.cpp
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
     payload/column_sums.cpp payload/text_decoder.cpp
-    payload/table_header.cpp store/node_settings.cpp commands/command_ids.cpp
+    payload/table_header.cpp store/node_settings.cpp
     argument_values.cpp secrets.cpp commands/ledger_command.cpp commands/line_tally.cpp
   TESTS
     arguments.test.cpp completion.test.cpp help.test.cpp output.test.cpp problem.test.cpp

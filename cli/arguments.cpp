@@ -965,6 +965,16 @@ class Parser {
 
 }  // namespace
 
+std::string servers_text(const std::vector<std::string>& servers) {
+  constexpr std::string_view scheme = "tcp://";
+  std::string text;
+  for (const auto& server : servers) {
+    text += text.empty() ? "" : ", ";
+    text += server.starts_with(scheme) ? server.substr(scheme.size()) : server;
+  }
+  return text;
+}
+
 Checked<Arguments> parse_arguments(const std::vector<std::string>& words,
                                    const Environment& environment) {
   Parser parser;

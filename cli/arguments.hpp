@@ -32,6 +32,9 @@ struct Settings {
   bool has_timeout_flag = false;  ///< the timeout is given, and not by TROUPE_TIMEOUT
 };
 
+/// For messages: "127.0.0.1:7400, n2:7401".
+[[nodiscard]] std::string servers_text(const std::vector<std::string>& servers);
+
 // These commands are one request each.
 using StartCommand = node::control::Start;
 using StopCommand = node::control::Stop;

@@ -1,7 +1,6 @@
-#include "cli/completion.hpp"
-
 #include <gtest/gtest.h>
 
+#include "cli/commands/commands.hpp"
 #include "cli/testing/session.hpp"
 
 namespace troupe::cli {

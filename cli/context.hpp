@@ -8,7 +8,6 @@
 #include "cli/cluster/cluster.hpp"
 #include "cli/commands/control.hpp"
 #include "cli/output.hpp"
-#include "cli/servers.hpp"
 
 namespace troupe::cli {
 

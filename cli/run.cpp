@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "base/version.hpp"
-#include "cli/completion.hpp"
 #include "cli/keys/keys_command.hpp"
 #include "cli/new/new_command.hpp"
 #include "cli/store/store_command.hpp"

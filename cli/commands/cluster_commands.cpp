@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "base/text/time_text.hpp"
-#include "cli/commands/command_ids.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/pool_rules.hpp"
 #include "cli/payload/duration.hpp"
@@ -20,6 +19,30 @@ namespace troupe::cli {
 namespace {
 
 constexpr base::Duration drain_default = std::chrono::minutes{2};
+
+/// A sentence for each pool whose command differs between members.
+std::vector<std::string> command_differences(const control::StatusReply& status) {
+  using NodesByHash = std::map<std::string, std::vector<std::string>>;
+  std::map<std::string, NodesByHash> pools;
+  for (const auto& member : status.members) {
+    for (const std::string& id : member.commands) {
+      pools[id.substr(0, id.find('='))][id].push_back(member.name);
+    }
+  }
+  std::vector<std::string> sentences;
+  for (const auto& [pool, hashes] : pools) {
+    std::vector<std::string> groups;
+    for (const auto& [hash, nodes] : hashes) {
+      groups.push_back(fmt::format("{}", fmt::join(nodes, ", ")));
+    }
+    if (groups.size() > 1) {
+      std::ranges::sort(groups);
+      sentences.push_back(fmt::format("the pool {} has different commands: one on {}", pool,
+                                      fmt::join(groups, "; another on ")));
+    }
+  }
+  return sentences;
+}
 
 Report member_report(const control::StatusReply& status, bool shows_versions) {
   Report report;

@@ -48,6 +48,8 @@ ExitCode report_unknown(const std::vector<std::string>& sentences, Output& outpu
 [[nodiscard]] Done run_command(const EventsCommand& command, Context& context);
 [[nodiscard]] Done run_command(const SubCommand& command, Context& context);
 [[nodiscard]] Done run_command(const PubCommand& command, Context& context);
+/// The completion script for bash or zsh. It calls this program for the choices.
+[[nodiscard]] std::string completion_script(const std::string& shell);
 /// Prints a line for each possible word: the word, a tab and a description.
 [[nodiscard]] Done run_command(const CompleteCommand& command, Context& context);
 

@@ -8,7 +8,6 @@
 #include <string>
 
 #include "base/text/characters.hpp"
-#include "cli/commands/figure_text.hpp"
 #include "cli/commands/work_text.hpp"
 #include "cli/payload/duration.hpp"
 

@@ -6,7 +6,7 @@
 
 #include "base/random.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/commands/figure_text.hpp"
+#include "cli/payload/duration.hpp"
 
 namespace troupe::cli {
 

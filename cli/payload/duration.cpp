@@ -24,6 +24,14 @@ std::string duration_text(base::Duration duration) {
   return fmt::format("{:.0f} min", seconds / 60);
 }
 
+std::string ms_text(double ms) {
+  return ms < 0     ? "-"
+         : ms == 0  ? "0"
+         : ms < 1   ? fmt::format("{:.0f}us", ms * 1'000)
+         : ms < 999 ? fmt::format("{:.3g}ms", ms)
+                    : fmt::format("{:.1f}s", ms / 1'000);
+}
+
 std::string uptime_text(std::int64_t milliseconds) {
   if (milliseconds < 0) {
     return "-";

@@ -15,6 +15,9 @@ namespace troupe::cli {
 /// "800 ms", "12.8 s", "3 min".
 [[nodiscard]] std::string duration_text(base::Duration duration);
 
+/// "40us", "2.5ms" or "1.2s"; "-" for a negative time.
+[[nodiscard]] std::string ms_text(double ms);
+
 /// "45s", "2h13m", "3d4h"; "-" for a negative number, which means unknown.
 [[nodiscard]] std::string uptime_text(std::int64_t milliseconds);
 

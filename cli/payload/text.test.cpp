@@ -3,10 +3,10 @@
 #include <sstream>
 
 #include "base/text/characters.hpp"
+#include "cli/arguments.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
 #include "cli/payload/line_reader.hpp"
-#include "cli/servers.hpp"
 #include "clients/cpp/dialer.hpp"
 
 namespace troupe::cli {
