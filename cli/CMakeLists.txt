@@ -23,7 +23,7 @@ troupe_module(cli INTERNAL
     payload/payload_source.cpp payload/yaml.cpp
     commands/state_list_command.cpp payload/exact_json.cpp
     store/copied_names.cpp store/export_file.cpp store/export_reader.cpp store/export_writer.cpp
-    store/progress_bar.cpp store/store_command.cpp store/batch_check.cpp
+    store/progress_bar.cpp store/store_command.cpp
     commands/ordered_sender.cpp payload/payload_lines.cpp commands/traced_ask.cpp
     commands/events_command.cpp commands/top_command.cpp commands/topic_commands.cpp
     new/new_command.cpp commands/work_command.cpp commands/work_text.cpp
@@ -52,7 +52,7 @@ troupe_module(cli INTERNAL
     new/new_command.test.cpp
     payload/cell_parser.test.cpp payload/json_splitter.test.cpp payload/payload_reader.test.cpp
     payload/row_splitter.test.cpp payload/table_columns.test.cpp payload/text_decoder.test.cpp
-    payload/column_sums.test.cpp store/batch_check.test.cpp
+    payload/column_sums.test.cpp store/export_writer.test.cpp
     argument_values.test.cpp secrets.test.cpp commands/line_tally.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe::client troupe::registry troupe::store troupe::transport

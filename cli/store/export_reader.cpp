@@ -9,6 +9,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
 #include "cli/payload/exact_json.hpp"
 #include "cli/payload/line_reader.hpp"
@@ -97,23 +98,6 @@ class ExportLine {
   std::map<std::string_view, base::ByteView> members_;
 };
 
-/// A time of RFC 3339, also with a blank before the hour, or an offset such as +01:00.
-std::optional<base::WallTime> parse_due_time(std::string text) {
-  std::replace(text.begin(), text.end(), ' ', 'T');
-  const std::size_t sign = text.find_first_of("+-", text.find('T'));
-  if (sign == std::string::npos) {
-    return base::parse_time(text);
-  }
-  const auto local = base::parse_time(text.substr(0, sign) + "Z");
-  const auto offset = base::parse_time("1970-01-01T" + text.substr(sign + 1) + ":00Z");
-  constexpr std::chrono::hours day{24};
-  if (!local || !offset || *local > base::WallTime::max() - day ||
-      *local < base::WallTime::min() + day) {
-    return std::nullopt;
-  }
-  return *local + offset->time_since_epoch() * (text[sign] == '+' ? -1 : 1);
-}
-
 class ExportReader {
  public:
   ExportReader(store::StoreBuilder& builder, ProgressBar& progress, std::string cluster)
@@ -185,9 +169,7 @@ Result<void> ExportReader::read_text(std::string_view text) {
   if (text.starts_with("\x1F\x8B")) {
     throw BadLine{"the file is compressed; pass it through zcat"};
   }
-  if (constexpr std::string_view bom = "\xEF\xBB\xBF"; text.starts_with(bom)) {
-    text.remove_prefix(bom.size());
-  }
+  text = base::without_bom(text);
   if (text.find_first_not_of(" \t\r") == std::string_view::npos) {
     return {};
   }
@@ -316,7 +298,7 @@ Result<void> ExportReader::read_state(ExportLine& line) {
   }
   check_limits(copied);
   if (line.has("due")) {
-    const auto due = parse_due_time(line.text("due"));
+    const auto due = base::parse_time(line.text("due"));
     if (!due) {
       throw BadLine{R"("due" must be a time such as "2030-01-31T12:00:00Z")"};
     }

@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "actors/state/unknown_fields.hpp"
 #include "base/expiry_list.hpp"
 #include "base/text/time_text.hpp"
 #include "base/waiting_list.hpp"
 #include "cli/payload/exact_json.hpp"
+#include "jobs/batch/batch_fields.hpp"
 
 namespace troupe::cli {
 
@@ -68,6 +70,26 @@ void ExportWriter::on_state(const store::CopiedState& copied) {
                        copied.state.version, due_member(copied.state.due),
                        fields_member(copied.state.fields));
   });
+  // A batch with too many results can be copied as it is, and must not prevent a backup.
+  if (!options_.write) {
+    check_batch(copied);
+  }
+}
+
+/// A batch with more results than jobs has matching checksums, so the store itself cannot tell.
+void ExportWriter::check_batch(const store::CopiedState& copied) {
+  if (!copied.name.starts_with(node::control::batch_prefix)) {
+    return;
+  }
+  base::Bytes fields = copied.state.fields;
+  const auto status =
+      base::from_wire<node::BatchFields::Status>(actors::take_field(fields, "status"));
+  if (status.ok() && status->replied + status->failed > status->size) {
+    on_damage(fmt::format(
+        "the batch '{}' has {} results for {} jobs: an earlier release has recorded the end of a "
+        "job twice. Check its results, then let it expire, or run 'troupe state rm {}'",
+        status->id, status->replied + status->failed, status->size, copied.name));
+  }
 }
 
 void ExportWriter::on_entry(const std::string& key, base::ByteView value) {

@@ -26,7 +26,7 @@ class ExportWriter final : public store::StoreVisitor {
   struct Options {
     std::string cluster;
     base::WallTime time;
-    std::function<void(const std::string& line)> write;  ///< empty: it only counts
+    std::function<void(const std::string& line)> write;  ///< empty: it counts and checks
     std::function<void(const std::string& damage)> on_damage;
   };
 
@@ -43,6 +43,7 @@ class ExportWriter final : public store::StoreVisitor {
   [[nodiscard]] CopiedNames& names() { return names_; }
 
  private:
+  void check_batch(const store::CopiedState& copied);
   void write(const std::function<std::string()>& line) const;
 
   const Options options_;

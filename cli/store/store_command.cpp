@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/version.hpp"
-#include "cli/store/batch_check.hpp"
 #include "cli/store/export_file.hpp"
 #include "cli/store/export_reader.hpp"
 #include "cli/store/node_settings.hpp"
@@ -142,8 +141,7 @@ class StoreRun {
         location_(std::move(location)),
         world_(world),
         output_(output),
-        progress_(world.notes_are_terminal && !output.options().quiet ? &world.notes : nullptr,
-                  world.clock) {}
+        progress_(output.terminal(), world.clock) {}
 
   Done check();
   Done export_lines();
@@ -168,16 +166,11 @@ Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&
   ExportWriter writer{{location_.cluster, world_.clock.wall_now(), std::move(write),
                        [this](const std::string& damage) { on_damage(damage); }},
                       progress_};
-  BatchCheck checks{writer};
-  // A batch with too many results can be copied as it is, and must not prevent a backup.
-  const bool is_check = command_.what == StoreCommand::What::check;
-  auto& visitor = is_check ? static_cast<store::StoreVisitor&>(checks) : writer;
   try {
     const auto read =
         location_.url.empty()
-            ? store::export_folder(location_.folder, writer.names(), visitor,
-                                   command_.skips_damaged)
-            : store::export_postgres({location_.url, location_.cluster}, writer.names(), visitor,
+            ? store::export_folder(location_.folder, writer.names(), writer, command_.skips_damaged)
+            : store::export_postgres({location_.url, location_.cluster}, writer.names(), writer,
                                      [this](const auto& text) { output_.warn_once({text}); });
     progress_.clear();
     if (!read) {

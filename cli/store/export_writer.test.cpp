@@ -1,9 +1,8 @@
-#include "cli/store/batch_check.hpp"
+#include "cli/store/export_writer.hpp"
 
 #include <gtest/gtest.h>
 
 #include "actors/state/unknown_fields.hpp"
-#include "cli/store/export_writer.hpp"
 #include "jobs/batch/batch_fields.hpp"
 
 namespace troupe::cli {
@@ -15,15 +14,14 @@ TEST(BatchCheck, NamesOnlyABatchWithMoreResultsThanJobs) {
   std::vector<std::string> damages;
   ExportWriter writer{{"troupe", {}, {}, [&](const std::string& text) { damages.push_back(text); }},
                       progress};
-  BatchCheck check{writer};
   const auto add = [&](const std::string& prefix, const node::BatchFields::Status& status) {
     const base::Bytes fields = actors::join_fields({{"status", base::to_wire(status)}});
-    check.on_state({prefix + status.id, 1, {.fields = fields}});
+    writer.on_state({prefix + status.id, 1, {.fields = fields}});
   };
   add("shop/", {.id = "own", .size = 12, .replied = 13});
   add("system/batch/", {.id = "sound", .size = 12, .replied = 11, .failed = 1});
   add("system/batch/", {.id = "torn", .size = 12, .replied = 12, .failed = 1});
-  check.on_state({"system/batch/void", 1, {}});
+  writer.on_state({"system/batch/void", 1, {}});
   EXPECT_EQ(writer.finish().states, 4U);
   ASSERT_EQ(damages.size(), 1U);
   EXPECT_TRUE(damages[0].starts_with("the batch 'torn' has 13 results for 12 jobs")) << damages[0];
