@@ -42,17 +42,15 @@ class GroupingFormatter final : public CLI::Formatter {
 
 /// The texts of the global options, before they are checked.
 struct Given {
+  Settings settings;  ///< gets those that are taken as they are
   std::string server;
-  std::string cluster;
-  std::string keys;
   std::string timeout;
   std::string format;
-  bool quiet = false;
 };
 
 /// The problem for a wrong value. It names the flag or the variable.
-Problem wrong_value(const std::string& option, const std::string& variable, bool from_flag,
-                    std::string why, std::string todo) {
+Problem wrong_setting(const std::string& option, const std::string& variable, bool from_flag,
+                      std::string why, std::string todo) {
   const std::string what = from_flag ? "wrong value for " + option
                                      : "wrong value in the environment variable " + variable;
   return {from_flag ? ExitCode::usage : ExitCode::configuration, what, std::move(why),
@@ -60,8 +58,7 @@ Problem wrong_value(const std::string& option, const std::string& variable, bool
 }
 
 Checked<Settings> understand(Given given, const Environment& environment) {
-  Settings settings;
-  settings.quiet = given.quiet;
+  Settings& settings = given.settings;
   settings.job_id = environment("TROUPE_JOB_ID").value_or("");
   settings.traceparent = environment("TRACEPARENT").value_or("");
   const auto take = [&](std::string& flag, const char* variable) {
@@ -75,25 +72,23 @@ Checked<Settings> understand(Given given, const Environment& environment) {
   if (!given.server.empty()) {
     auto servers = clients::parse_servers(given.server);
     if (!servers.ok()) {
-      return wrong_value("--server", "TROUPE_SERVER", from_flag, servers.error().context,
-                         "write it as 127.0.0.1:7400, or several with commas");
+      return wrong_setting("--server", "TROUPE_SERVER", from_flag, servers.error().context,
+                           "write it as 127.0.0.1:7400, or several with commas");
     }
     settings.servers = std::move(*servers);
   }
-  take(given.cluster, "TROUPE_CLUSTER");
-  settings.cluster = given.cluster;
-  take(given.keys, "TROUPE_KEYS");
-  if (given.keys.empty() && environment("TROUPE_KEYS")) {
+  take(settings.cluster, "TROUPE_CLUSTER");
+  take(settings.keys, "TROUPE_KEYS");
+  if (settings.keys.empty() && environment("TROUPE_KEYS")) {
     return problem_of_empty_variable("TROUPE_KEYS");
   }
-  settings.keys = given.keys;
   from_flag = settings.has_timeout_flag = take(given.timeout, "TROUPE_TIMEOUT");
   if (!given.timeout.empty()) {
     const auto timeout = parse_timeout(given.timeout);
     if (!timeout) {
-      return wrong_value("--timeout", "TROUPE_TIMEOUT", from_flag,
-                         "'" + given.timeout + "' is not a time between 1ms and 24h",
-                         "write it as 500ms, 2s or 1m");
+      return wrong_setting("--timeout", "TROUPE_TIMEOUT", from_flag,
+                           "'" + given.timeout + "' is not a time between 1ms and 24h",
+                           "write it as 500ms, 2s or 1m");
     }
     settings.timeout = *timeout;
     settings.timeout_given = true;
@@ -102,9 +97,9 @@ Checked<Settings> understand(Given given, const Environment& environment) {
   if (!given.format.empty()) {
     const auto format = parse_format(given.format);
     if (!format) {
-      return wrong_value("--output", "TROUPE_OUTPUT", from_flag,
-                         "there is no format '" + given.format + "'",
-                         "use table, wide, json, jsonl, yaml or name");
+      return wrong_setting("--output", "TROUPE_OUTPUT", from_flag,
+                           "there is no format '" + given.format + "'",
+                           "use table, wide, json, jsonl, yaml or name");
     }
     settings.format = *format;
   }
@@ -276,13 +271,13 @@ class Parser {
   void global_options() {
     option("-s,--server", "LIST", given_.server,
            "Nodes to try in order, separated by commas (127.0.0.1:7400)");
-    option("--cluster", "NAME", given_.cluster, "Refuse nodes of another cluster");
-    option("--keys", "PATH", given_.keys,
+    option("--cluster", "NAME", given_.settings.cluster, "Refuse nodes of another cluster");
+    option("--keys", "PATH", given_.settings.keys,
            "Folder of the cluster's keys, or one NAME.key in it (none)");
     option("--timeout", "TIME", given_.timeout,
            "How long to wait for the cluster (5s; wait, work and schedule: 30s; node drain: 2m)");
     option("-o,--output", "FORMAT", given_.format, "table, wide, json, jsonl, yaml or name");
-    flag("-q,--quiet", given_.quiet, "Print only the result, errors and warnings");
+    flag("-q,--quiet", given_.settings.quiet, "Print only the result, errors and warnings");
   }
 
   void input_options(CLI::Option* lines, InputOptions& input) {

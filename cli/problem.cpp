@@ -108,6 +108,18 @@ Problem problem_of_refusal(const Failure& failure) {
 
 }  // namespace
 
+Problem with_advice(Problem problem, ExitCode code, std::string todo) {
+  if (problem.code == code && !todo.empty()) {
+    problem.todo = std::move(todo);
+  }
+  return problem;
+}
+
+Problem wrong_value(std::string_view option, std::string why, std::string todo) {
+  return {ExitCode::usage, "wrong value for " + std::string{option}, std::move(why),
+          std::move(todo)};
+}
+
 Problem unsafe_to_repeat(Problem problem) {
   // A pool of commands repeats 75 without any limit.
   problem.code = problem.code == ExitCode::try_again ? ExitCode::in_doubt : problem.code;

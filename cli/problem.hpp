@@ -25,6 +25,17 @@ using Checked = base::Result<T, Problem>;
 using Failure = actors::AskError;
 using FailureKind = Failure::Kind;
 
+/// Whether it may help to ask again: a node was away, or slow.
+[[nodiscard]] inline bool is_passing(const Problem& problem) {
+  return problem.code == ExitCode::unreachable || problem.code == ExitCode::try_again;
+}
+
+/// Replaces the advice of a problem that has this code, unless `todo` is empty.
+[[nodiscard]] Problem with_advice(Problem problem, ExitCode code, std::string todo);
+
+/// For the value of an option such as "--since".
+[[nodiscard]] Problem wrong_value(std::string_view option, std::string why, std::string todo);
+
 /// For a command that may have had an effect which a repeat would have again.
 [[nodiscard]] Problem unsafe_to_repeat(Problem problem);
 

@@ -203,12 +203,9 @@ Done run_command(const SpawnCommand& command, Context& context) {
                                                                 .args = std::move(*args),
                                                                 .respawn = command.respawn});
   if (!row.ok()) {
-    Problem problem = row.error();
-    const bool has_hint = problem.todo.starts_with("did you mean");
-    if (problem.code == ExitCode::unknown && kind == nullptr && !has_hint) {
-      problem.todo = kind_hint(*types, command.kind);
-    }
-    return problem;
+    const bool needs_hint = kind == nullptr && !row.error().todo.starts_with("did you mean");
+    return with_advice(row.error(), ExitCode::unknown,
+                       needs_hint ? kind_hint(*types, command.kind) : "");
   }
   context.output.done("spawned " + row->name + " (" + row->kind + ") on " + row->node +
                           (has_state(row->name, context) ? ", with its stored state" : ""),

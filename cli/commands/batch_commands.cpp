@@ -201,11 +201,7 @@ Checked<control::BatchResults> checked_page(Checked<control::BatchResults> page,
                                             const control::BatchStatus& status,
                                             const std::string& todo) {
   if (!page.ok()) {
-    Problem problem = page.error();
-    if (problem.code == ExitCode::unreachable || problem.code == ExitCode::try_again) {
-      problem.todo = todo;
-    }
-    return problem;
+    return is_passing(page.error()) ? with_advice(page.error(), page.error().code, todo) : page;
   }
   if (page->status.created != status.created) {
     return Problem{

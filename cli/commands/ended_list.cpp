@@ -126,8 +126,8 @@ Done list_ended_jobs(const WorkCommand& command, const control::WorkFilter& filt
   const std::uint64_t limit = rows_limit(command, output);
   const auto ended = read_ended_pages({filter, command.after}, limit, context);
   if (!ended.ok() && ended.error().code == ExitCode::usage && !command.after.empty()) {
-    return Problem{ExitCode::usage, "wrong value for --after", "for ended jobs, it is no id",
-                   "use the --after that the page before has printed, or a higher --limit"};
+    return wrong_value("--after", "for ended jobs, it is no id",
+                       "use the --after that the page before has printed, or a higher --limit");
   }
   if (!ended.ok()) {
     return ended.error();

@@ -25,9 +25,7 @@ template <class Request>
       request.after = reply->next;
       return reply;
     }
-    const ExitCode code = reply.error().code;
-    if (request.after.empty() || context.clock.now() >= until ||
-        (code != ExitCode::unreachable && code != ExitCode::try_again)) {
+    if (request.after.empty() || context.clock.now() >= until || !is_passing(reply.error())) {
       return reply;
     }
     if (is_first) {

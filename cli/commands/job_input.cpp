@@ -150,8 +150,8 @@ Checked<void> read_time_option(const char* option, const std::string& text, Time
   if (const auto parsed = base::parse_duration(text); parsed && *parsed >= base::Duration{}) {
     time = *parsed;
   } else if (!text.empty()) {
-    return Problem{ExitCode::usage, fmt::format("wrong value for {}", option),
-                   "'" + text + "' is not a time", "write it as 500ms, 30s, 10m, 2h or 7d"};
+    return wrong_value(option, "'" + text + "' is not a time",
+                       "write it as 500ms, 30s, 10m, 2h or 7d");
   }
   return {};
 }
@@ -171,8 +171,8 @@ Checked<control::JobOptions> job_options_of(const SubmitCommand& command) {
   }
   // On the wire 0 means no limit, which is the opposite of a time that has run out.
   if (options.start_within == base::Duration{}) {
-    return Problem{ExitCode::usage, "wrong value for --start-within", "no job can begin in no time",
-                   "give a time above 0, or leave the option out for no limit"};
+    return wrong_value("--start-within", "no job can begin in no time",
+                       "give a time above 0, or leave the option out for no limit");
   }
   return options;
 }
@@ -187,10 +187,9 @@ Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command) {
   }
   control::set_job_options(part, plan, *options);
   if (!command.start_at.empty() && !plan.start_at) {
-    return Problem{ExitCode::usage, "wrong value for --start-at",
-                   "'" + command.start_at + "' is not a date with a time",
-                   "write '2027-01-04 03:00' for UTC, or 2027-01-04T03:00+01:00. For a time "
-                   "from now, use --delay"};
+    return wrong_value("--start-at", "'" + command.start_at + "' is not a date with a time",
+                       "write '2027-01-04 03:00' for UTC, or 2027-01-04T03:00+01:00. For a time "
+                       "from now, use --delay");
   }
   for (const std::string& id : plan.after) {
     if (auto problem = BatchAsker::problem_of_id(id)) {

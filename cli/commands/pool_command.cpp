@@ -38,14 +38,12 @@ Checked<control::SteerPool> pool_request_of(const PoolCommand& command) {
     change.pauses = command.what == PoolVerb::pause;
   }
   if (!read_pool_limit(command.running, change.running_jobs_max)) {
-    return Problem{ExitCode::usage, "wrong value for --running",
-                   "'" + command.running + "' is no number of jobs",
-                   "write it as 4, or 0 for no limit"};
+    return wrong_value("--running", "'" + command.running + "' is no number of jobs",
+                       "write it as 4, or 0 for no limit");
   }
   if (!read_pool_limit(command.per_second, change.jobs_per_second)) {
-    return Problem{ExitCode::usage, "wrong value for --per-second",
-                   "'" + command.per_second + "' is no rate",
-                   "write it as 20 or 0.5, or 0 for no limit"};
+    return wrong_value("--per-second", "'" + command.per_second + "' is no rate",
+                       "write it as 20 or 0.5, or 0 for no limit");
   }
   return change;
 }

@@ -33,13 +33,9 @@ Problem unknown_actor(Problem problem, const std::string& actor, const Asking& a
   if (problem.code != ExitCode::unknown || problem.todo.starts_with("did you mean")) {
     return problem;
   }
-  const auto list = ask_control(asking, control::List{});
-  if (list.ok()) {
-    const auto names = names_in(list->names, &control::NameRow::name);
-    const std::string hint = base::did_you_mean(actor, names);
-    problem.todo = hint.empty() ? problem.todo : hint;
-  }
-  return problem;
+  const auto list = ask_control(asking, control::List{}).value_or({});
+  const auto names = names_in(list.names, &control::NameRow::name);
+  return with_advice(problem, ExitCode::unknown, base::did_you_mean(actor, names));
 }
 
 }  // namespace
@@ -83,9 +79,9 @@ Checked<void> check_input_options(const InputOptions& options) {
                    "JSON and tables name their fields themselves", "add that, or leave it out"};
   }
   if (!TextDecoder::knows(options.encoding)) {
-    return Problem{ExitCode::usage, "wrong value for --input-encoding",
-                   "'" + options.encoding + "' is no encoding of this system",
-                   "write it like windows-1250; 'iconv -l' lists all"};
+    return wrong_value("--input-encoding",
+                       "'" + options.encoding + "' is no encoding of this system",
+                       "write it like windows-1250; 'iconv -l' lists all");
   }
   if (options.format == InputFormat::nul && options.encoding != InputOptions{}.encoding) {
     return Problem{ExitCode::usage, "--input-encoding does not go with --input-format nul",

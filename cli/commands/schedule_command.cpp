@@ -246,10 +246,7 @@ Problem with_similar_schedule(Problem problem, const std::string& name, const Co
   }
   const auto page = ask_control(context.asking(), control::ListSchedules{}).value_or({});
   const auto names = names_in(page.schedules, &control::ScheduleStatus::name);
-  if (std::string hint = base::did_you_mean(name, names); !hint.empty()) {
-    problem.todo = std::move(hint);
-  }
-  return problem;
+  return with_advice(problem, ExitCode::unknown, base::did_you_mean(name, names));
 }
 
 }  // namespace

@@ -39,11 +39,8 @@ base::Bytes without_cut_fields(const control::StateReply& state) {
 Done get_state(const StateCommand& command, Context& context) {
   const auto state = ask_control(context.asking(), control::ReadState{.name = command.name});
   if (!state.ok()) {
-    Problem problem = state.error();
-    if (problem.code == ExitCode::unknown) {
-      problem.todo = "'troupe state ls' lists the stored states";
-    }
-    return problem;
+    return with_advice(state.error(), ExitCode::unknown,
+                       "'troupe state ls' lists the stored states");
   }
   if (const auto fields = decode_value(state->fields); fields.ok() && !command.is_exact) {
     context.output.reply(*fields);
@@ -129,7 +126,7 @@ Done set_state(const StateCommand& command, Context& context) {
       return *loss;
     }
     fields = with_version_of(old->fields, *fields);
-  } else if (old.error().code == ExitCode::try_again || old.error().code == ExitCode::unreachable) {
+  } else if (is_passing(old.error())) {
     return old.error();
   }
   const auto set = ask_control(context.asking(), control::SetState{command.name, *fields});

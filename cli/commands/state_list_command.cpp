@@ -38,8 +38,8 @@ class FieldFilter {
     FieldFilter filter;
     filter.wants_equal_ = rest.starts_with('=');
     if (sign == 0 || rest.starts_with("==") || (!filter.wants_equal_ && !rest.starts_with("!="))) {
-      return Problem{ExitCode::usage, "wrong value for --where", "'" + text + "' is no condition",
-                     "write it as silent=true, state!=paid or address.city=Oslo"};
+      return wrong_value("--where", "'" + text + "' is no condition",
+                         "write it as silent=true, state!=paid or address.city=Oslo");
     }
     filter.path_ = text.substr(0, sign);
     filter.text_ = rest.substr(filter.wants_equal_ ? 1 : 2);

@@ -44,9 +44,8 @@ std::string cancelled_submit_sentence(const std::string& id, const control::Batc
 /// Adds what has become of the batch.
 Problem with_rest_of_batch(Problem problem, const std::string& id,
                            const std::optional<control::BatchStatus>& status) {
-  const bool is_lost = problem.code == ExitCode::unreachable || problem.code == ExitCode::try_again;
   const bool is_input = problem.code == ExitCode::payload || problem.code == ExitCode::input_file;
-  if (is_lost) {
+  if (is_passing(problem)) {
     problem.todo = "the batch may be incomplete: " + how_to_complete(id);
   } else if (status && status->is_cancelled) {
     problem.todo = fmt::format("the batch {} was cancelled: see troupe work show --batch={}", id,

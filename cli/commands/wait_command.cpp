@@ -12,9 +12,8 @@ constexpr base::Duration wait_default = std::chrono::seconds{30};
 constexpr base::Duration request_max = std::chrono::seconds{1};
 constexpr base::Duration pause_between = std::chrono::milliseconds{100};
 
+/// Without a count and a name, it is "ready".
 struct Condition {
-  enum class Kind { nodes, ready, name };
-  Kind kind = Kind::ready;
   std::size_t nodes = 0;
   std::string name;
 };
@@ -27,12 +26,12 @@ Checked<Condition> parse_condition(std::string_view text) {
     return Condition{};
   }
   if (key == "name" && !value.empty()) {
-    return Condition{.kind = Condition::Kind::name, .name = std::string{value}};
+    return Condition{.name = std::string{value}};
   }
   std::size_t nodes = 0;
   const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), nodes);
   if (key == "nodes" && error == std::errc{} && end == value.data() + value.size() && nodes > 0) {
-    return Condition{.kind = Condition::Kind::nodes, .nodes = nodes};
+    return Condition{.nodes = nodes};
   }
   return Problem{ExitCode::usage,
                  "cannot wait for '" + std::string{text} + "'",
@@ -42,7 +41,7 @@ Checked<Condition> parse_condition(std::string_view text) {
 
 /// What is missing for the condition. Empty if it is true.
 Checked<std::string> missing(const Condition& condition, const Asking& asking) {
-  if (condition.kind == Condition::Kind::name) {
+  if (!condition.name.empty()) {
     const auto where = ask_control(asking, control::Describe{.name = condition.name});
     if (where.ok()) {
       return where->where.state == "running" ? std::string{}
@@ -53,7 +52,7 @@ Checked<std::string> missing(const Condition& condition, const Asking& asking) {
     }
     return where.error();
   }
-  if (condition.kind == Condition::Kind::ready) {
+  if (condition.nodes == 0) {
     const auto health = ask_control(asking, control::Health{});
     if (!health.ok()) {
       return health.error();
@@ -79,11 +78,6 @@ Checked<std::string> missing(const Condition& condition, const Asking& asking) {
     text += "; " + trouble;
   }
   return text;
-}
-
-/// Whether it helps to ask again.
-bool is_passing(ExitCode code) {
-  return code == ExitCode::unreachable || code == ExitCode::try_again;
 }
 
 }  // namespace
@@ -113,7 +107,7 @@ Done run_command(const WaitCommand& command, Context& context) {
     }
     asking.timeout = std::min(left, request_max);
     const auto lacks = missing(conditions[at], asking);
-    if (!lacks.ok() && !is_passing(lacks.error().code)) {
+    if (!lacks.ok() && !is_passing(lacks.error())) {
       return lacks.error();
     }
     if (lacks.ok() && lacks->empty()) {

@@ -71,19 +71,15 @@ Done print_job_output(const WorkCommand& command, Context& context) {
   control::ReadOutput request{.id = command.filter.ids.front()};
   auto read = ask_control(asking, request);
   if (!read.ok()) {
-    Problem problem = read.error();
-    if (problem.code == ExitCode::unknown) {
-      problem.todo = "'troupe work ls --running' shows the jobs that run";
-    }
-    return problem;
+    return with_advice(read.error(), ExitCode::unknown,
+                       "'troupe work ls --running' shows the jobs that run");
   }
   JobOutputPrinter printer{context.output};
   for (base::Duration pause = output_pause_min; context.output.is_open();
        read = ask_control(asking, request)) {
     pause = std::min(2 * pause, output_pause_max);
     if (!read.ok()) {
-      const ExitCode code = read.error().code;
-      if (code != ExitCode::unreachable && code != ExitCode::try_again) {
+      if (!is_passing(read.error())) {
         return read.error();
       }
       printer.note_once("the cluster does not answer; trying again");

@@ -15,11 +15,6 @@ namespace {
 
 constexpr base::Duration work_timeout = std::chrono::seconds{30};
 
-Problem wrong_work_option(std::string_view option, std::string why, std::string todo) {
-  return {ExitCode::usage, fmt::format("wrong value for {}", option), std::move(why),
-          std::move(todo)};
-}
-
 /// A duration counts back from now.
 std::optional<base::WallTime> parse_moment(const std::string& text, base::WallTime now) {
   if (const auto ago = base::parse_duration(text)) {
@@ -76,22 +71,22 @@ Checked<control::WorkFilter> work_filter_of(const WorkCommand& command, base::Wa
     time.ms =
         base::parse_duration(time.text).value_or(base::Duration{}) / std::chrono::milliseconds{1};
     if (!time.text.empty() && time.ms <= 0) {
-      return wrong_work_option(time.option, "'" + time.text + "' is not a time of at least 1ms",
-                               "write it as 30s, 10m, 2h or 1d");
+      return wrong_value(time.option, "'" + time.text + "' is not a time of at least 1ms",
+                         "write it as 30s, 10m, 2h or 1d");
     }
   }
   filter.since = parse_moment(command.since, now);
   filter.until = parse_moment(command.until, now);
   const bool is_since_wrong = !command.since.empty() && !filter.since;
   if (is_since_wrong || (!command.until.empty() && !filter.until)) {
-    return wrong_work_option(
+    return wrong_value(
         is_since_wrong ? "--since" : "--until",
         "'" + (is_since_wrong ? command.since : command.until) + "' is not a time",
         "write 12h for so long ago, '2026-12-28 22:00' for UTC, or 2026-12-28T22:00:00+01:00");
   }
   if (filter.since.value_or(base::WallTime::min()) > filter.until.value_or(base::WallTime::max())) {
-    return wrong_work_option("--since", "it is later than --until",
-                             "--since 12h --until 8h means from 12 to 8 hours ago");
+    return wrong_value("--since", "it is later than --until",
+                       "--since 12h --until 8h means from 12 to 8 hours ago");
   }
   if (!command.is_ended && filter.state.empty()) {  // open work has an age instead of an end
     if (const auto since = std::exchange(filter.since, {})) {

@@ -17,15 +17,6 @@ namespace troupe::cli {
 
 namespace {
 
-Problem with_advice_for_show(Problem problem) {
-  if (problem.code == ExitCode::unknown) {
-    problem.todo = "'troupe work ls' shows the work that is left, and with --ended the history";
-  } else if (problem.code == ExitCode::try_again) {
-    problem.todo = "'troupe status' shows the nodes; then run the command again";
-  }
-  return problem;
-}
-
 /// A batch does not know how long its job has been quiet, but the worker's node does.
 void add_present_run(control::WorkRow& row, const Asking& asking) {
   if (row.state != "running" || row.job.empty() || row.quiet_ms >= 0) {
@@ -114,7 +105,11 @@ Done show_work(const std::string& id, Context& context) {
     details = ask_control(asking, control::OutlineWork{id});
   }
   if (!details.ok()) {
-    return with_advice_for_show(details.error());
+    const Problem problem =
+        with_advice(details.error(), ExitCode::unknown,
+                    "'troupe work ls' shows the work that is left, and with --ended the history");
+    return with_advice(problem, ExitCode::try_again,
+                       "'troupe status' shows the nodes; then run the command again");
   }
   add_present_run(details->row, asking);
   Output& output = context.output;

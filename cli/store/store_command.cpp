@@ -98,9 +98,8 @@ Checked<StoreLocation> find_location(const StoreCommand& command, const NodeSett
     return location_in_data(command, settings.data, cluster);
   }
   if (const auto good = store::check_store_text(settings.store); !good) {
-    return Problem{ExitCode::usage, "wrong value for --store",
-                   good.error().context.substr(0, good.error().context.find('\n')),
-                   "write postgresql://USER@HOST/DATABASE; for a folder, put ./ before it"};
+    return wrong_value("--store", good.error().context.substr(0, good.error().context.find('\n')),
+                       "write postgresql://USER@HOST/DATABASE; for a folder, put ./ before it");
   }
   return store::is_database_url(settings.store)
              ? StoreLocation{cluster, {}, settings.store}
@@ -201,10 +200,10 @@ void StoreRun::on_damage(const std::string& damage) {
 Done StoreRun::check() {
   const std::optional<std::string>& release = command_.release;
   if (release && !can_go_back_to(*release)) {
-    return Problem{ExitCode::usage, "wrong value for --release",
-                   "a store can go back only to 0.6.0, not to '" + *release + "'",
-                   "write 0.6.0; to go further, go back to 0.6.0 and ask its troupe, or restore "
-                   "an old backup"};
+    return wrong_value(
+        "--release", "a store can go back only to 0.6.0, not to '" + *release + "'",
+        "write 0.6.0; to go further, go back to 0.6.0 and ask its troupe, or restore "
+        "an old backup");
   }
   const auto counts = read_store({});
   if (!counts) {
