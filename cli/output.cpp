@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ostream>
+#include <span>
 #include <utility>
 
 #include "base/text/characters.hpp"
@@ -57,25 +58,17 @@ std::optional<Format> parse_format(std::string_view name) {
 }
 
 bool Output::structured(const Value& value) {
-  switch (options_.format) {
-    case Format::json: data_ << to_json(value, JsonStyle::indented) << '\n'; return true;
-    case Format::yaml:
-      data_ << (std::exchange(has_document_, true) ? "---\n" : "") << to_yaml(value);
-      return true;
-    case Format::jsonl:
-      if (const auto* list = value.list()) {
-        for (const auto& element : *list) {
-          data_ << to_json(element) << '\n';
-        }
-      } else {
-        data_ << to_json(value) << '\n';
-      }
-      return true;
-    case Format::table:
-    case Format::wide:
-    case Format::name: return false;
+  if (options_.format == Format::json) {
+    data_ << to_json(value, JsonStyle::indented) << '\n';
+  } else if (options_.format == Format::yaml) {
+    data_ << (std::exchange(has_document_, true) ? "---\n" : "") << to_yaml(value);
+  } else if (options_.format == Format::jsonl) {
+    for (const Value& line :
+         value.list() != nullptr ? std::span{*value.list()} : std::span<const Value>{&value, 1}) {
+      data_ << to_json(line) << '\n';
+    }
   }
-  return false;
+  return options_.is_structured();
 }
 
 void Output::report(const Report& report) {
@@ -126,11 +119,8 @@ void Output::table(const Report& report) {
     return;
   }
   const std::string titles = row_text([&](std::size_t i) { return report.columns[i].title; });
-  if (options_.has_colored_data) {
-    data_ << bold << titles << plain << '\n';
-  } else {
-    data_ << titles << '\n';
-  }
+  const bool colored = options_.has_colored_data;
+  data_ << (colored ? bold : "") << titles << (colored ? plain : "") << '\n';
   for (const auto& row : report.rows) {
     data_ << row_text([&](std::size_t i) { return row.at(i); }) << '\n';
   }

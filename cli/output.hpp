@@ -45,6 +45,7 @@ struct OutputOptions {
   bool notes_are_terminal = false;
 
   [[nodiscard]] bool has_tables() const { return format == Format::table || format == Format::wide; }
+  [[nodiscard]] bool is_structured() const { return !has_tables() && format != Format::name; }
   std::string_view error_prefix{};  ///< before each line of a problem, for systemd's journal
   std::vector<Secret> secrets{};    ///< no problem shows them
 };

@@ -253,8 +253,7 @@ Done print_answer(const Letter& letter, Context& context) {
     return letter.is_stream ? print_stream(*body, request.target, context)
                             : print_reply(*body, request.target, context.output);
   }
-  const Format format = context.output.options().format;
-  if (format != Format::table && format != Format::wide && format != Format::name) {
+  if (context.output.options().is_structured()) {
     context.output.reply(Value::Object{{"outcome", request.wants_receipt ? "accepted" : "handled"}});
   }
   return ExitCode::done;

@@ -34,12 +34,6 @@ std::string pool_rule_text(const control::PoolRule& rule, base::WallTime now) {
   return fmt::format("the pool {} {}", name_text(rule.pool), fmt::join(parts, ", "));
 }
 
-std::vector<std::string> pool_rule_lines(const std::vector<control::PoolRule>& rules,
-                                         base::WallTime now) {
-  const auto text_of = [now](const control::PoolRule& rule) { return pool_rule_text(rule, now); };
-  return rules | std::views::transform(text_of) | std::ranges::to<std::vector>();
-}
-
 Checked<std::vector<control::PoolRule>> ask_pool_rules(const Context& context) {
   const auto load = ask_control(context.asking(), control::WorkLoad{.here = true});
   if (!load.ok()) {

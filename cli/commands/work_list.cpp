@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <thread>
 #include <utility>
 
@@ -47,6 +48,7 @@ std::uint32_t enter_work_rows(base::WireReader& in) {
 }
 
 void print_json_rows(base::ByteView page, Output& output) {
+  base::name_this_thread("printer");
   base::WireReader in{page};
   std::string lines;
   for (std::uint32_t left = enter_work_rows(in); left > 0; --left) {
@@ -58,56 +60,15 @@ void print_json_rows(base::ByteView page, Output& output) {
   output.text(lines);
 }
 
-/// Takes the pages of a list: it keeps their rows, or prints them if the format has a line for
-/// each.
-class WorkPageTaker {
- public:
-  explicit WorkPageTaker(Output& output) : output_(output) {}
-
-  /// The page without its rows.
-  Checked<control::WorkPage> take(Checked<base::Bytes> body) {
-    if (output_.options().format == Format::jsonl) {
-      return take_as_json(std::move(body));
-    }
-    auto page = reply_in<control::WorkPage>(body);
-    if (!page.ok()) {
-      return page;
-    }
-    count += page->rows.size();
-    for (control::WorkRow& row : std::exchange(page->rows, {})) {
-      if (output_.options().format == Format::name) {
-        output_.done({}, row.id, {});
-      } else {
-        rows.push_back(std::move(row));
-      }
-    }
-    return page;
+/// Leaves the rows in their bytes.
+Checked<control::WorkPage> page_without_rows(const Checked<base::Bytes>& body) {
+  const auto end = reply_in<WorkPageEnd>(body);
+  if (!end.ok()) {
+    return end.error();
   }
-
-  std::vector<control::WorkRow> rows;
-  std::uint64_t count = 0;
-
- private:
-  /// Another thread makes JSON straight from the bytes, while this one fetches the next page.
-  Checked<control::WorkPage> take_as_json(Checked<base::Bytes> body) {
-    auto end = reply_in<WorkPageEnd>(body);
-    if (!end.ok()) {
-      return end.error();
-    }
-    base::WireReader in{*body};
-    count += enter_work_rows(in);
-    printer_ = {};  // waits for the page before
-    printer_ = std::jthread{[this, page = std::move(*body)] {
-      base::name_this_thread("printer");
-      print_json_rows(page, output_);
-    }};
-    return control::WorkPage{
-        .next = end->next, .unanswered = end->unanswered, .unknown = end->unknown};
-  }
-
-  Output& output_;
-  std::jthread printer_;
-};
+  return control::WorkPage{
+      .next = end->next, .unanswered = end->unanswered, .unknown = end->unknown};
+}
 
 /// The totals of the first page, with the rows of all that were not printed.
 Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t limit,
@@ -117,14 +78,32 @@ Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t l
   request.wait_ms = work.wait_ms;
   request.with_totals = format != Format::name && format != Format::jsonl;
   control::WorkPage all;
-  WorkPageTaker taker{context.output};
-  for (bool is_first = true; is_first || (!all.next.empty() && taker.count < limit);
-       is_first = false) {
-    request.limit = static_cast<std::uint32_t>(
-        std::min<std::uint64_t>(limit - taker.count, control::work_rows_max));
-    const auto page = taker.take(ask_control_body(work.asking, request));
+  std::vector<control::WorkRow> rows;
+  std::uint64_t count = 0;
+  std::jthread printer;
+  for (bool is_first = true; is_first || (!all.next.empty() && count < limit); is_first = false) {
+    request.limit =
+        static_cast<std::uint32_t>(std::min<std::uint64_t>(limit - count, control::work_rows_max));
+    auto body = ask_control_body(work.asking, request);
+    auto page =
+        format == Format::jsonl ? page_without_rows(body) : reply_in<control::WorkPage>(body);
     if (!page.ok()) {
       return page.error();
+    }
+    if (format == Format::jsonl) {
+      base::WireReader in{*body};
+      count += enter_work_rows(in);
+      // Another thread makes JSON straight from the bytes, while this one fetches the next page.
+      printer = {};  // waits for the page before
+      printer = std::jthread{print_json_rows, std::move(*body), std::ref(context.output)};
+    }
+    for (control::WorkRow& row : std::exchange(page->rows, {})) {
+      ++count;
+      if (format == Format::name) {
+        context.output.done({}, row.id, {});
+      } else {
+        rows.push_back(std::move(row));
+      }
     }
     if (is_first) {
       all = *page;
@@ -134,7 +113,7 @@ Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t l
     request.after = all.next = page->next;
     request.with_totals = false;
   }
-  all.rows = std::move(taker.rows);
+  all.rows = std::move(rows);
   return all;
 }
 
@@ -279,7 +258,10 @@ void print_work_tables(const control::WorkPage& page, const WorkSurroundings& ar
                        const Context& context) {
   std::vector<Report> tables;
   if (!page.rules.empty()) {
-    tables.push_back({.remarks = pool_rule_lines(page.rules, context.clock.wall_now())});
+    tables.emplace_back();
+    for (const control::PoolRule& rule : page.rules) {
+      tables.back().remarks.push_back(pool_rule_text(rule, context.clock.wall_now()));
+    }
   }
   if (!around.schedules.empty()) {
     tables.push_back({.remarks = around.schedules});

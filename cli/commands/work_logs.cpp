@@ -23,7 +23,7 @@ class JobOutputPrinter {
 
   void print(const control::JobOutput& read) {
     const bool is_first = !std::exchange(has_printed_, true);
-    if (output_.options().has_tables() || output_.options().format == Format::name) {
+    if (!output_.options().is_structured()) {
       for (const control::OutputPart& part : read.parts) {
         print_part(part);
       }
