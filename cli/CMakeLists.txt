@@ -4,11 +4,11 @@ endif()
 troupe_module(cli INTERNAL
   HEADERS
     arguments.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp
-    secrets.hpp new/new_command.hpp new/project_files.hpp
+    secrets.hpp new/project_files.hpp
     cluster/client_channel.hpp cluster/cluster.hpp
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp commands/work_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
-    keys/keys_command.hpp keys/cluster_rotation.hpp
+    keys/cluster_rotation.hpp
     payload/duration.hpp payload/json.hpp payload/line_reader.hpp payload/input_options.hpp
     payload/payload_source.hpp payload/yaml.hpp
   SOURCES

@@ -5,9 +5,6 @@
 #include <fmt/format.h>
 
 #include "base/version.hpp"
-#include "cli/keys/keys_command.hpp"
-#include "cli/new/new_command.hpp"
-#include "cli/store/store_command.hpp"
 #include "cli/witness/run_command.hpp"
 #include "transport/frame.hpp"
 

@@ -27,6 +27,10 @@ struct World {
   bool has_input = false;  ///< it is a file or a pipe, and neither a terminal nor /dev/null
 };
 
+/// Runs `troupe store`. It opens the store itself, and asks no node.
+[[nodiscard]] Done run_store(const StoreCommand& command, const Settings& settings,
+                             const World& world, Output& output);
+
 /// The whole program: runs the command line and returns the exit code.
 [[nodiscard]] ExitCode run(const std::vector<std::string>& words, const World& world);
 

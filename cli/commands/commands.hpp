@@ -53,6 +53,13 @@ ExitCode report_unknown(const std::vector<std::string>& sentences, Output& outpu
 /// Prints a line for each possible word: the word, a tab and a description.
 [[nodiscard]] Done run_command(const CompleteCommand& command, Context& context);
 
+/// Changes the files in the folder of --keys. Nodes that use the folder notice it within a second.
+[[nodiscard]] Done run_keys(const KeysCommand& command, const Settings& settings, Output& output);
+
+/// Makes the folder and writes a project into it. Refuses a path that exists, and leaves nothing
+/// behind if it fails.
+[[nodiscard]] Done run_new(const NewCommand& command, Output& output);
+
 // For `troupe ask --trace`.
 [[nodiscard]] base::TraceContext new_trace(const base::Clock& clock);
 void print_trace(const std::string& trace, Context& context);

@@ -1,5 +1,3 @@
-#include "cli/keys/keys_command.hpp"
-
 #include <fmt/ranges.h>
 
 #include <algorithm>

@@ -1,8 +1,6 @@
-#include "cli/keys/keys_command.hpp"
-
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -11,6 +9,7 @@
 #include <fstream>
 #include <thread>
 
+#include "cli/run.hpp"
 #include "cli/testing/session.hpp"
 #include "transport/keys/key_folder.hpp"
 

@@ -1,5 +1,3 @@
-#include "cli/new/new_command.hpp"
-
 #include <fmt/format.h>
 #include <sys/stat.h>
 
@@ -11,6 +9,7 @@
 #include <system_error>
 
 #include "base/version.hpp"
+#include "cli/commands/commands.hpp"
 #include "cli/new/project_files.hpp"
 
 namespace troupe::cli {

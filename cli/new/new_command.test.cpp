@@ -1,5 +1,3 @@
-#include "cli/new/new_command.hpp"
-
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -9,6 +7,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "cli/run.hpp"
 #include "cli/testing/session.hpp"
 
 namespace troupe::cli {

@@ -1,5 +1,3 @@
-#include "cli/store/store_command.hpp"
-
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -8,6 +6,7 @@
 #include <utility>
 
 #include "base/version.hpp"
+#include "cli/run.hpp"
 #include "cli/store/export_file.hpp"
 #include "cli/store/export_reader.hpp"
 #include "cli/store/node_settings.hpp"
