@@ -22,7 +22,7 @@ troupe_module(cli INTERNAL
     payload/duration.cpp
     payload/payload_source.cpp payload/yaml.cpp
     commands/state_list_command.cpp payload/exact_json.cpp
-    store/copied_names.cpp store/export_file.cpp store/export_reader.cpp store/export_writer.cpp
+    store/export_file.cpp store/export_reader.cpp store/export_writer.cpp
     store/progress_bar.cpp store/store_command.cpp
     commands/ordered_sender.cpp payload/payload_lines.cpp commands/traced_ask.cpp
     commands/events_command.cpp commands/top_command.cpp commands/topic_commands.cpp

@@ -1,8 +1,8 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
 
+#include "registry/names/log_entry.hpp"
 #include "registry/names/store_state.hpp"
 #include "store/log.hpp"
 
@@ -11,7 +11,9 @@ namespace troupe::cli {
 /// The names of a store, as its log gives them. Not thread-safe.
 class CopiedNames final : public store::StateMachine {
  public:
-  void apply(base::ByteView entry) override;
+  void apply(base::ByteView entry) override {
+    unreadable_entries_ += registry::apply_log_entry(state_, entry) ? 0 : 1;
+  }
   [[nodiscard]] base::Bytes snapshot() const override { return state_.snapshot(); }
   [[nodiscard]] bool restore(base::ByteView snapshot) override { return state_.restore(snapshot); }
   void reboot() override { state_.reboot(0); }
@@ -23,10 +25,5 @@ class CopiedNames final : public store::StateMachine {
   registry::StoreState state_;
   std::uint64_t unreadable_entries_ = 0;
 };
-
-/// What the log of a new store begins with. The holders of all names have ended, and each later
-/// epoch is above `epoch`.
-[[nodiscard]] base::Bytes first_snapshot(const std::vector<registry::Record>& records,
-                                         std::uint64_t epoch);
 
 }  // namespace troupe::cli

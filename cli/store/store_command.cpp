@@ -141,16 +141,132 @@ class StoreRun {
         output_(output),
         progress_(output.terminal(), world.clock) {}
 
-  Done check();
-  Done export_lines();
-  Done import_lines();
+  Done check() {
+    const std::optional<std::string>& release = command_.release;
+    if (release && !can_go_back_to(*release)) {
+      return wrong_value(
+          "--release", "a store can go back only to 0.6.0, not to '" + *release + "'",
+          "write 0.6.0; to go further, go back to 0.6.0 and ask its troupe, or restore "
+          "an old backup");
+    }
+    const auto counts = read_store({});
+    if (!counts) {
+      return counts.error();
+    }
+    report(damages_ == 0 ? "no damage in" : "could read", *counts);
+    if (release && damages_ == 0) {
+      output_.note("nothing in it keeps you from going back to " + *release);
+    }
+    return damages_ == 0 ? ExitCode::done : ExitCode::negative;
+  }
+
+  Done export_lines() {
+    ExportFile file;
+    if (const auto opened = has_file() ? file.open(command_.file) : base::Result<void>{}; !opened) {
+      return unwritable(opened.error());
+    }
+    std::ostream& out = has_file() ? file.stream() : world_.data;
+    const auto counts = read_store([&](const std::string& line) {
+      if (!(out << line)) {
+        throw ExportEnded{unwritable(store::system_error(command_.file))};
+      }
+    });
+    if (!counts) {
+      return counts.error();
+    }
+    if (const auto finished = has_file() ? file.finish() : base::Result<void>{}; !finished) {
+      return unwritable(finished.error());
+    }
+    if (has_file()) {
+      report("exported", *counts);
+    } else if (out.flush()) {
+      output_.note(summary("exported", *counts));
+    }
+    return damages_ == 0 ? ExitCode::done : ExitCode::partly_done;
+  }
+
+  Done import_lines() {
+    std::ifstream file;
+    if (has_file()) {
+      file.open(command_.file, std::ios::binary);
+      if (!file) {
+        return Problem{ExitCode::input_file, store::system_error(command_.file).context, {}, {}};
+      }
+    }
+    const auto builder = location_.url.empty()
+                             ? store::import_into_folder(location_.folder, location_.cluster)
+                             : store::import_into_postgres({location_.url, location_.cluster});
+    const auto counts =
+        builder ? read_export(has_file() ? file : world_.input, **builder, progress_, world_.clock,
+                              location_.is_cluster_given ? "" : location_.cluster)
+                : builder.error();
+    progress_.clear();
+    if (!counts) {
+      const bool is_unsure = builder && counts.error().code == Errc::unavailable;
+      return problem_of_store(is_unsure ? "the import failed" : "nothing was imported",
+                              counts.error());
+    }
+    report("imported", *counts);
+    output_.note("this is a new store: remove the file last-store from the --data of each node");
+    return ExitCode::done;
+  }
 
  private:
   [[nodiscard]] bool has_file() const { return command_.file != "-"; }
-  Checked<ExportCounts> read_store(std::function<void(const std::string&)> write);
-  void on_damage(const std::string& damage);
-  [[nodiscard]] std::string summary(const char* verb, const ExportCounts& counts) const;
-  void report(const char* verb, const ExportCounts& counts);
+
+  Checked<ExportCounts> read_store(std::function<void(const std::string&)> write) {
+    ExportWriter writer{{location_.cluster, world_.clock.wall_now(), std::move(write),
+                         [this](const std::string& damage) { on_damage(damage); }},
+                        progress_};
+    try {
+      const auto read =
+          location_.url.empty()
+              ? store::export_folder(location_.folder, writer.names(), writer,
+                                     command_.skips_damaged)
+              : store::export_postgres({location_.url, location_.cluster}, writer.names(), writer,
+                                       [this](const auto& text) { output_.warn_once({text}); });
+      progress_.clear();
+      if (!read) {
+        return problem_of_store("the store cannot be read", read.error());
+      }
+      if (writer.names().state().revision() == 0 && damages_ == 0) {
+        return Problem{ExitCode::unknown, "no node has used this store",
+                       "nodes without --store use the --data of the node that came first",
+                       "'troupe status' shows where the store is"};
+      }
+      return writer.finish();
+    } catch (const ExportEnded& ended) {
+      progress_.clear();
+      return ended.problem;
+    }
+  }
+
+  void on_damage(const std::string& damage) {
+    if (command_.what == StoreCommand::What::export_lines && !command_.skips_damaged) {
+      throw ExportEnded{{ExitCode::negative, "the store is damaged, and was not exported", damage,
+                         "'troupe store check' lists all damage"}};
+    }
+    ++damages_;
+    progress_.clear();
+    output_.problem({ExitCode::negative, damage, {}, {}});
+  }
+
+  [[nodiscard]] std::string summary(const char* verb, const ExportCounts& counts) const {
+    return fmt::format("{} {} states, {} entries and {} records of names{}", verb, counts.states,
+                       counts.entries, counts.records,
+                       damages_ == 0 ? "" : "; others may be missing or older");
+  }
+
+  void report(const char* verb, const ExportCounts& counts) {
+    Value::Object result{{"states", counts.states},
+                         {"entries", counts.entries},
+                         {"records", counts.records},
+                         {"damages", damages_}};
+    if (command_.release) {
+      result.push_back({"obstacles", Value::List{}});
+    }
+    output_.done(summary(verb, counts), location_.cluster, result);
+  }
 
   const StoreCommand& command_;
   const StoreLocation location_;
@@ -159,129 +275,6 @@ class StoreRun {
   ProgressBar progress_;
   std::uint64_t damages_ = 0;
 };
-
-Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&)> write) {
-  ExportWriter writer{{location_.cluster, world_.clock.wall_now(), std::move(write),
-                       [this](const std::string& damage) { on_damage(damage); }},
-                      progress_};
-  try {
-    const auto read =
-        location_.url.empty()
-            ? store::export_folder(location_.folder, writer.names(), writer, command_.skips_damaged)
-            : store::export_postgres({location_.url, location_.cluster}, writer.names(), writer,
-                                     [this](const auto& text) { output_.warn_once({text}); });
-    progress_.clear();
-    if (!read) {
-      return problem_of_store("the store cannot be read", read.error());
-    }
-    if (writer.names().state().revision() == 0 && damages_ == 0) {
-      return Problem{ExitCode::unknown, "no node has used this store",
-                     "nodes without --store use the --data of the node that came first",
-                     "'troupe status' shows where the store is"};
-    }
-    return writer.finish();
-  } catch (const ExportEnded& ended) {
-    progress_.clear();
-    return ended.problem;
-  }
-}
-
-void StoreRun::on_damage(const std::string& damage) {
-  if (command_.what == StoreCommand::What::export_lines && !command_.skips_damaged) {
-    throw ExportEnded{{ExitCode::negative, "the store is damaged, and was not exported", damage,
-                       "'troupe store check' lists all damage"}};
-  }
-  ++damages_;
-  progress_.clear();
-  output_.problem({ExitCode::negative, damage, {}, {}});
-}
-
-Done StoreRun::check() {
-  const std::optional<std::string>& release = command_.release;
-  if (release && !can_go_back_to(*release)) {
-    return wrong_value(
-        "--release", "a store can go back only to 0.6.0, not to '" + *release + "'",
-        "write 0.6.0; to go further, go back to 0.6.0 and ask its troupe, or restore "
-        "an old backup");
-  }
-  const auto counts = read_store({});
-  if (!counts) {
-    return counts.error();
-  }
-  report(damages_ == 0 ? "no damage in" : "could read", *counts);
-  if (release && damages_ == 0) {
-    output_.note("nothing in it keeps you from going back to " + *release);
-  }
-  return damages_ == 0 ? ExitCode::done : ExitCode::negative;
-}
-
-Done StoreRun::export_lines() {
-  ExportFile file;
-  if (const auto opened = has_file() ? file.open(command_.file) : base::Result<void>{}; !opened) {
-    return unwritable(opened.error());
-  }
-  std::ostream& out = has_file() ? file.stream() : world_.data;
-  const auto counts = read_store([&](const std::string& line) {
-    if (!(out << line)) {
-      throw ExportEnded{unwritable(store::system_error(command_.file))};
-    }
-  });
-  if (!counts) {
-    return counts.error();
-  }
-  if (const auto finished = has_file() ? file.finish() : base::Result<void>{}; !finished) {
-    return unwritable(finished.error());
-  }
-  if (has_file()) {
-    report("exported", *counts);
-  } else if (out.flush()) {
-    output_.note(summary("exported", *counts));
-  }
-  return damages_ == 0 ? ExitCode::done : ExitCode::partly_done;
-}
-
-Done StoreRun::import_lines() {
-  std::ifstream file;
-  if (has_file()) {
-    file.open(command_.file, std::ios::binary);
-    if (!file) {
-      return Problem{ExitCode::input_file, store::system_error(command_.file).context, {}, {}};
-    }
-  }
-  const auto builder = location_.url.empty()
-                           ? store::import_into_folder(location_.folder, location_.cluster)
-                           : store::import_into_postgres({location_.url, location_.cluster});
-  const auto counts =
-      builder ? read_export(has_file() ? file : world_.input, **builder, progress_, world_.clock,
-                            location_.is_cluster_given ? "" : location_.cluster)
-              : builder.error();
-  progress_.clear();
-  if (!counts) {
-    const bool is_unsure = builder && counts.error().code == Errc::unavailable;
-    return problem_of_store(is_unsure ? "the import failed" : "nothing was imported",
-                            counts.error());
-  }
-  report("imported", *counts);
-  output_.note("this is a new store: remove the file last-store from the --data of each node");
-  return ExitCode::done;
-}
-
-std::string StoreRun::summary(const char* verb, const ExportCounts& counts) const {
-  return fmt::format("{} {} states, {} entries and {} records of names{}", verb, counts.states,
-                     counts.entries, counts.records,
-                     damages_ == 0 ? "" : "; others may be missing or older");
-}
-
-void StoreRun::report(const char* verb, const ExportCounts& counts) {
-  Value::Object result{{"states", counts.states},
-                       {"entries", counts.entries},
-                       {"records", counts.records},
-                       {"damages", damages_}};
-  if (command_.release) {
-    result.push_back({"obstacles", Value::List{}});
-  }
-  output_.done(summary(verb, counts), location_.cluster, result);
-}
 
 }  // namespace
 
