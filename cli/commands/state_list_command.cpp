@@ -30,45 +30,40 @@ Value shown_value(base::ByteView field) {
 }
 
 /// One --where.
-class FieldFilter {
- public:
+struct FieldFilter {
   static Checked<FieldFilter> parse(const std::string& text) {
     const std::size_t sign = std::min(text.find_first_of("!=<>"), text.size());
     const std::string_view rest = std::string_view{text}.substr(sign);
     FieldFilter filter;
-    filter.wants_equal_ = rest.starts_with('=');
-    if (sign == 0 || rest.starts_with("==") || (!filter.wants_equal_ && !rest.starts_with("!="))) {
+    filter.wants_equal = rest.starts_with('=');
+    if (sign == 0 || rest.starts_with("==") || (!filter.wants_equal && !rest.starts_with("!="))) {
       return wrong_value("--where", "'" + text + "' is no condition",
                          "write it as silent=true, state!=paid or address.city=Oslo");
     }
-    filter.path_ = text.substr(0, sign);
-    filter.text_ = rest.substr(filter.wants_equal_ ? 1 : 2);
-    filter.value_ = from_exact_json(filter.text_).value_or({});
+    filter.path = text.substr(0, sign);
+    filter.wanted_text = rest.substr(filter.wants_equal ? 1 : 2);
+    filter.wanted = from_exact_json(filter.wanted_text).value_or({});
     return filter;
   }
 
   /// A state without the field never does.
   bool matches(base::ByteView value) {
-    value = field_at_path(value, path_);
+    value = field_at_path(value, path);
     if (value.empty()) {
       return false;
     }
-    has_met_field_ = true;
+    has_met_field = true;
     std::string_view text;
-    const bool is_equal = base::are_same_values(value, value_) ||
-                          (base::WireReader{value}.text(text) && text == text_);
-    return is_equal == wants_equal_;
+    const bool is_equal = base::are_same_values(value, wanted) ||
+                          (base::WireReader{value}.text(text) && text == wanted_text);
+    return is_equal == wants_equal;
   }
 
-  [[nodiscard]] const std::string& path() const { return path_; }
-  [[nodiscard]] bool has_met_field() const { return has_met_field_; }
-
- private:
-  std::string path_;
-  std::string text_;
-  base::Bytes value_;  ///< of the text, if that is JSON
-  bool wants_equal_ = true;
-  bool has_met_field_ = false;
+  std::string path;
+  std::string wanted_text;
+  base::Bytes wanted;  ///< of the text, if that is JSON
+  bool wants_equal = true;
+  bool has_met_field = false;
 };
 
 /// One run of `troupe state ls`. Formats with a line for each name are printed as the pages come.
@@ -173,9 +168,9 @@ class StateListing {
           fmt::format("these are the first {} states; leave out --limit to see more", shown_));
     }
     for (const FieldFilter& filter : filters_) {
-      if (scanned_ > 0 && !filter.has_met_field()) {
+      if (scanned_ > 0 && !filter.has_met_field) {
         output_.alert(fmt::format("none of {} states has a field '{}'; a StoredMap is not searched",
-                                  scanned_, filter.path()));
+                                  scanned_, filter.path));
         knows_fields = false;
       }
     }

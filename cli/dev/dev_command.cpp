@@ -8,6 +8,7 @@
 #include <cstring>
 #include <filesystem>
 #include <istream>
+#include <memory>
 
 #include "cli/dev/children.hpp"
 #include "cli/dev/dev_plan.hpp"
@@ -23,30 +24,10 @@ constexpr base::Duration start_max = std::chrono::seconds{30};
 constexpr base::Duration status_timeout = std::chrono::seconds{1};
 constexpr base::Duration status_interval = std::chrono::milliseconds{100};
 
-/// Creates a folder and removes it in the destructor. The path is empty if that failed.
-class TemporaryFolder {
- public:
-  TemporaryFolder() {
-    std::error_code ignored;
-    std::string pattern = std::filesystem::temp_directory_path(ignored) / "troupe-dev-XXXXXX";
-    if (mkdtemp(pattern.data()) != nullptr) {
-      path_ = pattern;
-    }
-  }
-  ~TemporaryFolder() {
-    std::error_code ignored;
-    if (!path_.empty()) {
-      std::filesystem::remove_all(path_, ignored);
-    }
-  }
-  TemporaryFolder(const TemporaryFolder&) = delete;
-  TemporaryFolder& operator=(const TemporaryFolder&) = delete;
-
-  [[nodiscard]] const std::string& path() const { return path_; }
-
- private:
-  std::string path_;
-};
+void remove_folder(const char* path) {
+  std::error_code ignored;
+  std::filesystem::remove_all(path, ignored);
+}
 
 Checked<std::vector<std::uint16_t>> choose_ports(const DevCommand& command) {
   const auto count = static_cast<std::size_t>(command.nodes);
@@ -156,16 +137,17 @@ Done run_dev(const DevCommand& command, const Settings& settings, Output& output
   if (!ports.ok()) {
     return ports.error();
   }
-  const TemporaryFolder folder;
-  if (folder.path().empty()) {
+  std::error_code ignored;
+  std::string path = std::filesystem::temp_directory_path(ignored) / "troupe-dev-XXXXXX";
+  const std::unique_ptr<char, decltype(&remove_folder)> folder{mkdtemp(path.data()), remove_folder};
+  if (!folder) {
     return Problem{ExitCode::configuration, "cannot make a folder for the nodes' data",
                    std::strerror(errno), "set TMPDIR to a folder that can be written"};
   }
   const auto http_ports = choose_http_ports(*ports);
   Children children;
-  for (const auto& node :
-       plan_nodes({command.program.value_or(world.program), own.cluster, folder.path(), *ports,
-                   own.keys, http_ports, arguments_of_nodes(command)})) {
+  for (const auto& node : plan_nodes({command.program.value_or(world.program), own.cluster, path,
+                                      *ports, own.keys, http_ports, arguments_of_nodes(command)})) {
     const auto started = children.start(node);
     if (!started.ok()) {
       return Problem{ExitCode::configuration, "cannot start a node", started.error().context,
