@@ -8,6 +8,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <string_view>
 #include <utility>
 
 #include "base/text/suggest.hpp"
@@ -106,7 +107,7 @@ Checked<Settings> understand(Given given, const Environment& environment) {
   return settings;
 }
 
-/// Declares the commands. The library writes the parsed values into the members.
+/// Declares the commands. The library writes the parsed values into `commands_`.
 class Parser {
  public:
   Parser()
@@ -227,12 +228,12 @@ class Parser {
   /// Adds a command such as "work submit", and returns its values. The options that are declared
   /// next belong to it.
   template <class Values>
-  Values& add(const std::string& path, const char* text, Values values) {
+  Values& add(std::string_view path, const char* text, Values values) {
     const std::size_t blank = path.find(' ');
-    CLI::App* parent =
-        blank == std::string::npos ? &app_ : app_.get_subcommand(path.substr(0, blank));
+    const std::string first{path.substr(0, blank)};
+    CLI::App* parent = blank == std::string_view::npos ? &app_ : app_.get_subcommand(first);
     Command& command = commands_.emplace_back(std::move(values));
-    last_ = parent->add_subcommand(path.substr(blank + 1), text)->group("Commands");
+    last_ = parent->add_subcommand(std::string{path.substr(blank + 1)}, text)->group("Commands");
     last_->callback([this, &command] { chosen_ = &command; });
     return std::get<Values>(command);
   }
@@ -460,13 +461,14 @@ class Parser {
   void schedule_commands() {
     using What = ScheduleCommand::What;
     add_parent("schedule", "Run periodic jobs by a cron expression");
-    const auto add_named = [this](const std::string& name, const char* text, What what) -> auto& {
-      auto& command = add("schedule " + name, text, ScheduleCommand{what});
+    const auto add_named = [this](const char* path, const char* text, What what) -> auto& {
+      auto& command = add(path, text, ScheduleCommand{what});
       place("SCHEDULE", command.name, "The schedule's name")->required();
       return command;
     };
-    auto& set = add_named(
-        "set", "Create or update a schedule. Omitted options return to their defaults", What::set);
+    auto& set = add_named("schedule set",
+                          "Create or update a schedule. Omitted options return to their defaults",
+                          What::set);
     cron_ = &set.cron;
     place("CRON", set.cron,
           "A cron expression in quotes: minute, hour, day of the month (L: last), month, weekday")
@@ -477,11 +479,14 @@ class Parser {
     auto& list = add("schedule ls", "List the schedules, with their next times and last runs",
                      ScheduleCommand{What::list});
     place("SCHEDULE", list.name, "A prefix of the names");
-    add_named("show", "Show a schedule, with its messages and its last 20 runs", What::show);
-    add_named("run", "Start an extra run now. The next regular run does not move", What::run);
-    add_named("pause", "Skip all runs until 'resume'. Submitted batches continue", What::pause);
-    add_named("resume", "Resume a paused schedule", What::resume);
-    add_named("rm", "Remove a schedule. Submitted batches continue", What::remove);
+    add_named("schedule show", "Show a schedule, with its messages and its last 20 runs",
+              What::show);
+    add_named("schedule run", "Start an extra run now. The next regular run does not move",
+              What::run);
+    add_named("schedule pause", "Skip all runs until 'resume'. Submitted batches continue",
+              What::pause);
+    add_named("schedule resume", "Resume a paused schedule", What::resume);
+    add_named("schedule rm", "Remove a schedule. Submitted batches continue", What::remove);
   }
 
   void batch_commands() {
@@ -658,21 +663,21 @@ class Parser {
   void store_commands() {
     using What = StoreCommand::What;
     add_parent("store", "Back up, restore and check a store");
-    const auto add_store = [this](const std::string& name, const char* text, What what) -> auto& {
-      auto& command = add("store " + name, text, StoreCommand{what});
+    const auto add_store = [this](const char* path, const char* text, What what) -> auto& {
+      auto& command = add(path, text, StoreCommand{what});
       option("--store", "PLACE", command.store,
              "The nodes' folder or PostgreSQL URL (TROUPE_STORE)");
       option("--data", "PATH", command.data,
              "Without --store: a node's --data folder (TROUPE_DATA)");
       return command;
     };
-    auto& out = add_store("export", "Back up a store as JSON lines, also while its nodes run",
+    auto& out = add_store("store export", "Back up a store as JSON lines, also while its nodes run",
                           What::export_lines);
     place("FILE", out.file, "Where to write them (standard output)");
     flag("--skip-damaged", out.skips_damaged, "Export what is left of a damaged store");
-    auto& in = add_store("import", "Restore an export into a new store", What::import_lines);
+    auto& in = add_store("store import", "Restore an export into a new store", What::import_lines);
     place("FILE", in.file, "The export (standard input)");
-    auto& check = add_store("check", "Read all of a store, and list its damage", What::check);
+    auto& check = add_store("store check", "Read all of a store, and list its damage", What::check);
     option("--release", "VERSION", check.release, "Also check that this release can use the store");
   }
 
