@@ -37,11 +37,11 @@ template <class T, class Wake = Suspension>
 class Channel {
   struct State;
   struct Waiter;
+  class Awaiter;
 
  public:
   class SendAwaiter;
   class ReceiveAwaiter;
-  template <class Awaiter>
   class Timed;
 
   struct Options {
@@ -80,21 +80,39 @@ class Channel {
   /// The same with a timeout; `co_await` returns an Attempt. No value is lost: a send that fails
   /// gives its value back, and a receive that expires has taken none.
   template <class Value = T>
-  requires std::is_convertible_v<Value, T>
-  [[nodiscard]] Timed<SendAwaiter> send(Value&& value, base::WaitTime timeout) const {
-    return {timeout, *state_, static_cast<T>(std::forward<Value>(value))};
+    requires std::is_convertible_v<Value, T>
+  [[nodiscard]] Timed send(Value&& value, base::WaitTime timeout) const {
+    T sent = static_cast<T>(std::forward<Value>(value));
+    return {timeout, *state_, std::addressof(sent)};
   }
-  [[nodiscard]] Timed<ReceiveAwaiter> receive(base::WaitTime timeout) const {
-    return {timeout, *state_};
-  }
+  [[nodiscard]] Timed receive(base::WaitTime timeout) const { return {timeout, *state_, nullptr}; }
 
   /// Returns false if the channel is full or closed, and leaves the value untouched.
-  [[nodiscard]] bool try_send(T&& value) const;
+  [[nodiscard]] bool try_send(T&& value) const {
+    Wake wake;
+    {
+      base::MutexLock lock(state_->mutex);
+      if (state_->is_closed || !state_->put(value, wake)) {
+        return false;
+      }
+    }
+    wake.resume();
+    return true;
+  }
   [[nodiscard]] bool try_send(const T& value) const {
     return try_send(T(value));  // braces would put a JSON document into a list
   }
   /// Returns nothing if no value is there now.
-  [[nodiscard]] std::optional<T> try_receive() const;
+  [[nodiscard]] std::optional<T> try_receive() const {
+    std::optional<T> value;
+    Wake wake;
+    {
+      base::MutexLock lock(state_->mutex);
+      (void)state_->receive_now(value, wake);
+    }
+    wake.resume();
+    return value;
+  }
 
   /// Like send() and receive(), for plain threads. Throws std::logic_error instead of blocking in
   /// an actor that shares the system's workers.
@@ -113,35 +131,62 @@ class Channel {
   }
 
   /// Only the first call has an effect.
-  void close() const;
+  void close() const {
+    std::vector<Wake> wakes;
+    {
+      base::MutexLock lock(state_->mutex);
+      state_->is_closed = true;
+      // Receivers wait only if no value is left. So they get nothing.
+      for (const auto* queue : {&state_->receivers, &state_->senders}) {
+        while (queue->first != nullptr) {
+          wakes.push_back(state_->finish(*queue->first));
+        }
+      }
+    }
+    for (const Wake& wake : wakes) {
+      wake.resume();
+    }
+  }
 
-  [[nodiscard]] bool is_closed() const;
+  [[nodiscard]] bool is_closed() const {
+    base::MutexLock lock(state_->mutex);
+    return state_->is_closed;
+  }
   /// The number of values in the queue, without those of waiting senders.
-  [[nodiscard]] std::size_t size() const;
+  [[nodiscard]] std::size_t size() const {
+    base::MutexLock lock(state_->mutex);
+    return state_->values.size();
+  }
   [[nodiscard]] std::size_t capacity() const { return state_->capacity; }
   [[nodiscard]] Options options() const { return state_->options; }
 
  private:
-  /// Whether a coroutine that need not wait pauses, to let other actors run.
-  static bool pauses(std::coroutine_handle<> coroutine) {
-    if constexpr (requires { Wake::pause_if_due(coroutine); }) {
-      return Wake::pause_if_due(coroutine);
-    } else {
-      return false;
-    }
-  }
-
-  static void check_may_block(std::string_view what) {
-    if constexpr (requires { Wake::check_may_block(what); }) {
-      Wake::check_may_block(what);
-    }
-  }
-
   /// Sends `*sent`, or receives if that is null.
-  [[nodiscard]] Attempt pass_blocking(T* sent, base::Duration timeout) const;
+  [[nodiscard]] Attempt pass_blocking(T* sent, base::Duration timeout) const {
+    const std::shared_ptr<State> state = state_;
+    const std::string_view what = sent != nullptr ? "send_blocking()" : "receive_blocking()";
+    std::condition_variable_any done;
+    Waiter waiter{sent};
+    waiter.thread = &done;
+    Wake wake;
+    bool waits = false;
+    {
+      base::MutexLock lock(state->mutex);
+      waits = !state->pass_now(waiter, wake);
+      if (waits) {
+        Wake::check_may_block(what);
+        state->queue_of(waiter).push(waiter);
+      }
+    }
+    if (waits) {
+      block(*state, waiter, what, timeout);
+    }
+    wake.resume();
+    return state->end_wait(waiter);
+  }
 
   /// For a waiter that is queued. If it throws, the waiter has left its queue.
-  static void block(State& state, Waiter& waiter, bool is_sender, base::Duration timeout) {
+  static void block(State& state, Waiter& waiter, std::string_view what, base::Duration timeout) {
     const auto wait = [&state, &waiter](base::Duration time) {
       constexpr base::Duration no_overflow = std::chrono::years{100};
       base::MutexLock lock(state.mutex);
@@ -149,16 +194,11 @@ class Channel {
                                 waiter.thread->wait_for(lock, std::min(time, no_overflow),
                                                         [&waiter] { return waiter.is_done; }));
     };
-    if constexpr (requires { Wake::block_thread("", wait, timeout); }) {
-      try {
-        Wake::block_thread(is_sender ? "send_blocking()" : "receive_blocking()", wait, timeout);
-      } catch (...) {
-        base::MutexLock lock(state.mutex);
-        (void)(is_sender ? state.end_send(waiter) : state.end_receive(waiter));
-        throw;
-      }
-    } else {
-      (void)wait(timeout);
+    try {
+      Wake::block_thread(what, wait, timeout);
+    } catch (...) {
+      (void)state.end_wait(waiter);
+      throw;
     }
   }
 
@@ -169,6 +209,14 @@ class Channel {
 /// leaves the queue before it is destroyed. The state's mutex guards it while it is queued.
 template <class T, class Wake>
 struct Channel<T, Wake>::Waiter {
+  /// It sends `*sent`, or receives if that is null.
+  explicit Waiter(T* sent) : is_sender(sent != nullptr) {
+    if (is_sender) {
+      value.emplace(std::move(*sent));
+    }
+  }
+
+  const bool is_sender;
   std::optional<T> value;  ///< the value to send, or the received one
   bool is_queued = false;
   bool is_done = false;
@@ -202,11 +250,15 @@ struct Channel<T, Wake>::State : std::enable_shared_from_this<State> {
 
   State(std::size_t values_max, Options given) : capacity(values_max), options(given) {}
 
+  Queue& queue_of(const Waiter& waiter) TROUPE_REQUIRES(mutex) {
+    return waiter.is_sender ? senders : receivers;
+  }
+
   /// Ends a wait. A thread is notified under the mutex, because its condition variable dies when
   /// the wait ends. A coroutine is resumed by the caller, after it has released the mutex, with the
   /// returned Wake.
-  [[nodiscard]] Wake finish(Queue& queue, Waiter& waiter) TROUPE_REQUIRES(mutex) {
-    queue.remove(waiter);
+  [[nodiscard]] Wake finish(Waiter& waiter) TROUPE_REQUIRES(mutex) {
+    queue_of(waiter).remove(waiter);
     waiter.is_done = true;
     if (waiter.thread != nullptr) {
       waiter.thread->notify_one();
@@ -214,9 +266,12 @@ struct Channel<T, Wake>::State : std::enable_shared_from_this<State> {
     return std::exchange(waiter.coroutine, Wake{});
   }
 
-  /// Sends without waiting, if possible. Returns true if the send has ended; its result is in
-  /// waiter.is_sent.
-  bool send_now(Waiter& waiter, Wake& wake) TROUPE_REQUIRES(mutex) {
+  /// Sends or receives without waiting, if possible. Returns true if that has ended; the waiter has
+  /// the result.
+  bool pass_now(Waiter& waiter, Wake& wake) TROUPE_REQUIRES(mutex) {
+    if (!waiter.is_sender) {
+      return receive_now(waiter.value, wake);
+    }
     waiter.is_sent = !is_closed && put(*waiter.value, wake);
     return is_closed || waiter.is_sent;
   }
@@ -224,9 +279,8 @@ struct Channel<T, Wake>::State : std::enable_shared_from_this<State> {
   /// Moves from the value only if it returns true.
   bool put(T& value, Wake& wake) TROUPE_REQUIRES(mutex) {
     if (receivers.first != nullptr) {
-      Waiter& receiver = *receivers.first;
-      receiver.value.emplace(std::move(value));
-      wake = finish(receivers, receiver);
+      receivers.first->value.emplace(std::move(value));
+      wake = finish(*receivers.first);
       return true;
     }
     if (values.size() >= capacity) {
@@ -257,29 +311,45 @@ struct Channel<T, Wake>::State : std::enable_shared_from_this<State> {
   }
 
   void finish_sender(Wake& wake) TROUPE_REQUIRES(mutex) {
-    Waiter& sender = *senders.first;
-    sender.is_sent = true;
-    wake = finish(senders, sender);
+    senders.first->is_sent = true;
+    wake = finish(*senders.first);
   }
 
-  void abandon(Queue& queue, Waiter& waiter) TROUPE_REQUIRES(mutex) {
+  void abandon(Waiter& waiter) TROUPE_REQUIRES(mutex) {
     if (waiter.is_queued) {
-      queue.remove(waiter);
+      queue_of(waiter).remove(waiter);
     }
   }
 
   // A timeout only wakes the waiter. What has happened is decided here, under the mutex, so a value
   // that was handed over in the meantime counts.
-  Attempt end_send(Waiter& waiter) TROUPE_REQUIRES(mutex) {
+  Attempt end_wait(Waiter& waiter) TROUPE_EXCLUDES(mutex) {
+    base::MutexLock lock(mutex);
     const base::Outcome failure = waiter.is_queued ? base::Outcome::expired : base::Outcome::stopped;
-    abandon(senders, waiter);
-    return waiter.is_sent ? Attempt{base::Outcome::accepted, std::nullopt}
-                          : Attempt{failure, std::move(waiter.value)};
+    abandon(waiter);
+    if (waiter.is_sent) {
+      return {base::Outcome::accepted, std::nullopt};
+    }
+    const bool has_received = !waiter.is_sender && waiter.value.has_value();
+    return {has_received ? base::Outcome::accepted : failure, std::move(waiter.value)};
   }
-  Attempt end_receive(Waiter& waiter) TROUPE_REQUIRES(mutex) {
-    const base::Outcome failure = waiter.is_queued ? base::Outcome::expired : base::Outcome::stopped;
-    abandon(receivers, waiter);
-    return {waiter.value.has_value() ? base::Outcome::accepted : failure, std::move(waiter.value)};
+
+  /// Passes a value that was given to this waiter to the next receiver, or back to the front.
+  void give_up(Waiter& waiter) TROUPE_EXCLUDES(mutex) {
+    Wake wake;
+    {
+      base::MutexLock lock(mutex);
+      abandon(waiter);
+      if (waiter.is_sender || !waiter.value.has_value()) {
+        return;
+      }
+      if (receivers.first != nullptr) {
+        (void)put(*waiter.value, wake);
+      } else {
+        values.push_front(std::move(*waiter.value));
+      }
+    }
+    wake.resume();
   }
 
   const std::size_t capacity;
@@ -291,20 +361,13 @@ struct Channel<T, Wake>::State : std::enable_shared_from_this<State> {
   bool is_closed TROUPE_GUARDED_BY(mutex) = false;
 };
 
-/// The result of send(). Await it once, while the channel lives; from then on it keeps the channel
-/// alive.
+/// A coroutine's send or receive. Await it once, while the channel lives; from then on it keeps the
+/// channel alive.
 template <class T, class Wake>
-class [[nodiscard]] Channel<T, Wake>::SendAwaiter {
+class Channel<T, Wake>::Awaiter {
  public:
-  SendAwaiter(State& state, T&& value) : state_(&state) { waiter_.value.emplace(std::move(value)); }
-  SendAwaiter(const SendAwaiter&) = delete;
-  SendAwaiter& operator=(const SendAwaiter&) = delete;
-  ~SendAwaiter() {
-    if (waits_) {
-      base::MutexLock lock(state_->mutex);
-      state_->abandon(state_->senders, waiter_);
-    }
-  }
+  Awaiter(const Awaiter&) = delete;
+  Awaiter& operator=(const Awaiter&) = delete;
 
   /// Suspends first, so that one look under the lock is enough.
   [[nodiscard]] bool await_ready() const { return false; }
@@ -312,103 +375,37 @@ class [[nodiscard]] Channel<T, Wake>::SendAwaiter {
     Wake wake;
     {
       base::MutexLock lock(state_->mutex);
-      if (!state_->send_now(waiter_, wake)) {
+      if (!state_->pass_now(waiter_, wake)) {
         waiter_.coroutine = Wake::of_current_actor(coroutine);
         keep_ = state_->shared_from_this();
-        state_->senders.push(waiter_);
-        waits_ = true;
-        return true;
-      }
-    }
-    if (wake) {
-      wake.resume();
-    }
-    return pauses(coroutine);
-  }
-  [[nodiscard]] bool await_resume() {
-    waits_ = false;
-    return waiter_.is_sent;
-  }
-  /// For the sink of a pipeline.
-  static base::Outcome troupe_outcome_of(bool is_sent) {
-    return is_sent ? base::Outcome::accepted : base::Outcome::stopped;
-  }
-
- private:
-  friend class Timed<SendAwaiter>;
-  State* state_;
-  std::shared_ptr<State> keep_;  ///< while it waits
-  Waiter waiter_;
-  bool waits_ = false;
-};
-
-/// The result of receive(). Await it once, like the result of send().
-template <class T, class Wake>
-class [[nodiscard]] Channel<T, Wake>::ReceiveAwaiter {
- public:
-  explicit ReceiveAwaiter(State& state) : state_(&state) {}
-  ReceiveAwaiter(const ReceiveAwaiter&) = delete;
-  ReceiveAwaiter& operator=(const ReceiveAwaiter&) = delete;
-  ~ReceiveAwaiter() {
-    if (waits_) {
-      give_up();
-    }
-  }
-
-  /// Suspends first, so that one look under the lock is enough.
-  [[nodiscard]] bool await_ready() const { return false; }
-  bool await_suspend(std::coroutine_handle<> coroutine) {
-    Wake wake;
-    {
-      base::MutexLock lock(state_->mutex);
-      if (!state_->receive_now(waiter_.value, wake)) {
-        waiter_.coroutine = Wake::of_current_actor(coroutine);
-        keep_ = state_->shared_from_this();
-        state_->receivers.push(waiter_);
-        if constexpr (requires { wake.mark_idle(); }) {
-          if (!state_->options.holds_drain) {
-            waiter_.coroutine.mark_idle();
-          }
+        state_->queue_of(waiter_).push(waiter_);
+        if (!waiter_.is_sender && !state_->options.holds_drain) {
+          waiter_.coroutine.mark_idle();
         }
         waits_ = true;
         return true;
       }
     }
-    if (wake) {
-      wake.resume();
-    }
-    if (!pauses(coroutine)) {
+    wake.resume();
+    if (!Wake::pause_if_due(coroutine)) {
       return false;
     }
-    // If the actor ends during the pause, the value goes back to this channel.
+    // If the actor ends during the pause, a received value goes back to this channel.
     keep_ = state_->shared_from_this();
     waits_ = true;
     return true;
   }
-  [[nodiscard]] std::optional<T> await_resume() {
-    waits_ = false;
-    return std::move(waiter_.value);
-  }
 
- private:
-  friend class Timed<ReceiveAwaiter>;
-  /// Passes a value that was given to this waiter to the next receiver, or back to the front.
-  void give_up() {
-    Wake wake;
-    {
-      base::MutexLock lock(state_->mutex);
-      state_->abandon(state_->receivers, waiter_);
-      if (waiter_.value) {
-        if (state_->receivers.first != nullptr) {
-          (void)state_->put(*waiter_.value, wake);
-        } else {
-          state_->values.push_front(std::move(*waiter_.value));
-        }
-      }
+ protected:
+  Awaiter(State& state, T* sent) : state_(&state), waiter_(sent) {}
+  ~Awaiter() {
+    if (waits_) {
+      state_->give_up(waiter_);
     }
-    if (wake) {
-      wake.resume();
-    }
+  }
+  Waiter& resumed() {
+    waits_ = false;
+    return waiter_;
   }
 
   State* state_;
@@ -417,136 +414,54 @@ class [[nodiscard]] Channel<T, Wake>::ReceiveAwaiter {
   bool waits_ = false;
 };
 
-/// The result of send() or receive() with a timeout. Await it once, in an actor.
+/// The result of send().
 template <class T, class Wake>
-template <class Awaiter>
-class [[nodiscard]] Channel<T, Wake>::Timed {
+class [[nodiscard]] Channel<T, Wake>::SendAwaiter : public Awaiter {
  public:
-  template <class... Value>
-  Timed(base::Duration timeout, State& state, Value&&... value)
-      : state_(state.shared_from_this()), untimed_(state, std::forward<Value>(value)...), timeout_(timeout) {}
+  SendAwaiter(State& state, T&& value) : Awaiter(state, std::addressof(value)) {}
+  [[nodiscard]] bool await_resume() { return this->resumed().is_sent; }
+  /// For the sink of a pipeline.
+  static base::Outcome troupe_outcome_of(bool is_sent) {
+    return is_sent ? base::Outcome::accepted : base::Outcome::stopped;
+  }
+};
 
-  [[nodiscard]] bool await_ready() const { return false; }
+/// The result of receive().
+template <class T, class Wake>
+class [[nodiscard]] Channel<T, Wake>::ReceiveAwaiter : public Awaiter {
+ public:
+  explicit ReceiveAwaiter(State& state) : Awaiter(state, nullptr) {}
+  [[nodiscard]] std::optional<T> await_resume() { return std::move(this->resumed().value); }
+};
+
+/// The result of send() or receive() with a timeout. Await it in an actor.
+template <class T, class Wake>
+class [[nodiscard]] Channel<T, Wake>::Timed : public Awaiter {
+ public:
+  Timed(base::Duration timeout, State& state, T* sent) : Awaiter(state, sent), timeout_(timeout) {
+    this->keep_ = state.shared_from_this();
+  }
+
   bool await_suspend(std::coroutine_handle<> coroutine) {
-    if (!untimed_.await_suspend(coroutine)) {
+    if (!Awaiter::await_suspend(coroutine)) {
       return false;
     }
     Wake waiting;
     {
-      base::MutexLock lock(state_->mutex);
-      waiting = untimed_.waiter_.coroutine;
+      base::MutexLock lock(this->state_->mutex);
+      waiting = this->waiter_.coroutine;
     }
     if (waiting) {
       timeout_.limit(waiting);
     }
     return true;
   }
-  [[nodiscard]] Attempt await_resume() {
-    untimed_.waits_ = false;
-    State& state = *state_;
-    base::MutexLock lock(state.mutex);
-    return std::is_same_v<Awaiter, SendAwaiter> ? state.end_send(untimed_.waiter_)
-                                                : state.end_receive(untimed_.waiter_);
-  }
+  [[nodiscard]] Attempt await_resume() { return this->state_->end_wait(this->resumed()); }
   /// For the sink of a pipeline.
   static base::Outcome troupe_outcome_of(const Attempt& attempt) { return attempt.outcome; }
 
  private:
-  std::shared_ptr<State> state_;
-  Awaiter untimed_;
   detail::Pause timeout_;
 };
-
-template <class T, class Wake>
-bool Channel<T, Wake>::try_send(T&& value) const {
-  Wake wake;
-  {
-    base::MutexLock lock(state_->mutex);
-    if (state_->is_closed || !state_->put(value, wake)) {
-      return false;
-    }
-  }
-  if (wake) {
-    wake.resume();
-  }
-  return true;
-}
-
-template <class T, class Wake>
-std::optional<T> Channel<T, Wake>::try_receive() const {
-  std::optional<T> value;
-  Wake wake;
-  {
-    base::MutexLock lock(state_->mutex);
-    (void)state_->receive_now(value, wake);
-  }
-  if (wake) {
-    wake.resume();
-  }
-  return value;
-}
-
-template <class T, class Wake>
-auto Channel<T, Wake>::pass_blocking(T* sent, base::Duration timeout) const -> Attempt {
-  const std::shared_ptr<State> state = state_;
-  const bool is_sender = sent != nullptr;
-  std::condition_variable_any done;
-  Waiter waiter;
-  if (is_sender) {
-    waiter.value.emplace(std::move(*sent));
-  }
-  waiter.thread = &done;
-  Wake wake;
-  bool waits = false;
-  {
-    base::MutexLock lock(state->mutex);
-    waits = !(is_sender ? state->send_now(waiter, wake) : state->receive_now(waiter.value, wake));
-    if (waits) {
-      check_may_block(is_sender ? "send_blocking()" : "receive_blocking()");
-      (is_sender ? state->senders : state->receivers).push(waiter);
-    }
-  }
-  if (waits) {
-    block(*state, waiter, is_sender, timeout);
-  }
-  if (wake) {
-    wake.resume();
-  }
-  base::MutexLock lock(state->mutex);
-  return is_sender ? state->end_send(waiter) : state->end_receive(waiter);
-}
-
-template <class T, class Wake>
-void Channel<T, Wake>::close() const {
-  std::vector<Wake> wakes;
-  {
-    base::MutexLock lock(state_->mutex);
-    state_->is_closed = true;
-    // Receivers wait only if no value is left. So they get nothing.
-    while (state_->receivers.first != nullptr) {
-      wakes.push_back(state_->finish(state_->receivers, *state_->receivers.first));
-    }
-    while (state_->senders.first != nullptr) {
-      wakes.push_back(state_->finish(state_->senders, *state_->senders.first));
-    }
-  }
-  for (const Wake& wake : wakes) {
-    if (wake) {
-      wake.resume();
-    }
-  }
-}
-
-template <class T, class Wake>
-bool Channel<T, Wake>::is_closed() const {
-  base::MutexLock lock(state_->mutex);
-  return state_->is_closed;
-}
-
-template <class T, class Wake>
-std::size_t Channel<T, Wake>::size() const {
-  base::MutexLock lock(state_->mutex);
-  return state_->values.size();
-}
 
 }  // namespace troupe::actors

@@ -18,7 +18,17 @@ class TestWake {
  public:
   TestWake() = default;
   static TestWake of_current_actor(std::coroutine_handle<> waiting) { return TestWake{waiting}; }
-  void resume() const { woken().push_back(waiting_); }
+  static bool pause_if_due(std::coroutine_handle<> /*running*/) { return false; }
+  static void check_may_block(std::string_view /*what*/) {}
+  static void block_thread(std::string_view /*what*/, const auto& block, base::Duration timeout) {
+    (void)block(timeout);
+  }
+  void mark_idle() const {}
+  void resume() const {
+    if (waiting_) {
+      woken().push_back(waiting_);
+    }
+  }
   explicit operator bool() const { return static_cast<bool>(waiting_); }
 
   static std::deque<std::coroutine_handle<>>& woken() {
