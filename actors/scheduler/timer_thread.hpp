@@ -1,10 +1,12 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <thread>
 
 #include "actors/scheduler/timers.hpp"
 #include "base/clock.hpp"
+#include "base/wake_signal.hpp"
 
 namespace troupe::actors {
 
@@ -19,13 +21,13 @@ class TimerThread {
   TimerThread& operator=(const TimerThread&) = delete;
 
  private:
-  struct Alarm;
   void run();
 
   Timers& timers_;
   const base::SteadyClock& clock_;
   /// Shared with the waker, which may be called once more after the destructor.
-  std::shared_ptr<Alarm> alarm_;
+  const std::shared_ptr<base::WakeSignal> signal_ = std::make_shared<base::WakeSignal>();
+  std::atomic<bool> is_stopping_{false};
   std::thread thread_;
 };
 
