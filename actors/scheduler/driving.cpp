@@ -51,7 +51,7 @@ Runnable* WorkerPool::drive(Worker& me) {
         parked_.empty() && patroller_ == nullptr) {
       runnable = patrol_if_busy(me);
       if (!parked_.empty()) {
-        wake(*parked_.front());  // it has parked meanwhile, and patrols from now on
+        wake(parked_.front());  // it has parked meanwhile, and patrols from now on
       }
     }
   }
@@ -65,12 +65,15 @@ Runnable* WorkerPool::drive(Worker& me) {
   return has_to_park ? park(me) : runnable;
 }
 
-void WorkerPool::wake(Worker& worker) {
+void WorkerPool::wake(Worker* worker) {
+  if (worker == nullptr) {
+    return;
+  }
   // A worker that has just stopped driving sees in time why it was woken.
-  if (worker.is_driving.load(std::memory_order_relaxed)) {
+  if (worker->is_driving.load(std::memory_order_relaxed)) {
     driver_->wake();
   } else {
-    worker.wake.notify_one();
+    worker->wake.notify_one();
   }
 }
 

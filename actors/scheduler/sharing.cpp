@@ -150,9 +150,7 @@ void WorkerPool::Sharing::call_for_help(std::uint32_t workers) {
     }
   }
   for (Worker* const worker : to_wake) {
-    if (worker != nullptr) {
-      pool_.wake(*worker);
-    }
+    pool_.wake(worker);
   }
 }
 

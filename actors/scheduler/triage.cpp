@@ -36,9 +36,7 @@ void WorkerPool::Triage::with_lock(Change&& change) {
     std::forward<Change>(change)();
     to_wake = has_waiting() ? pool_.choose_to_wake() : nullptr;
   }
-  if (to_wake != nullptr) {
-    pool_.wake(*to_wake);
-  }
+  pool_.wake(to_wake);
 }
 
 base::Duration WorkerPool::Triage::turn_min() const {
@@ -114,15 +112,12 @@ void WorkerPool::Triage::gather(Worker& me, Entries& arrived) {
   const auto add = [&arrived](Runnable& runnable) {
     arrived.push_back({.runnable = &runnable, .work = runnable.next_work()});
   };
-  const auto add_own = [&] {
-    while (Runnable* const runnable = me.run_next.take()) {
-      add(*runnable);
-    }
-    while (Runnable* const runnable = me.queue.pop()) {
-      add(*runnable);
-    }
-  };
-  add_own();
+  while (Runnable* const runnable = me.run_next.take()) {
+    add(*runnable);
+  }
+  while (Runnable* const runnable = me.queue.pop()) {
+    add(*runnable);
+  }
   if (pool_.shared_size_.load(std::memory_order_relaxed) != 0) {
     RunnableList taken;
     {
@@ -208,7 +203,7 @@ void WorkerPool::Triage::maintain_queue(Worker& me) {
         me.queue.push(*found);
       }
       if (!pool_.parked_.empty()) {
-        pool_.wake(*pool_.parked_.front());  // it has parked meanwhile, and patrols from now on
+        pool_.wake(pool_.parked_.front());  // it has parked meanwhile, and patrols from now on
       }
     }
   }

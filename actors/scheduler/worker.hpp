@@ -33,6 +33,10 @@ struct WorkerPool::Worker {
     return turns.load(std::memory_order_relaxed) < until;
   }
 
+  [[nodiscard]] bool is_in_long_turn() const {
+    return long_turn.load(std::memory_order_relaxed) == turns.load(std::memory_order_relaxed);
+  }
+
   /// What a patrol sees of a worker.
   struct Sight {
     std::uint64_t turns = 0;

@@ -122,7 +122,7 @@ void WorkerPool::stop() {
   }
   // 2. Parked workers leave.
   for (const auto& worker : all_) {
-    wake(*worker);
+    wake(worker.get());
   }
   // 3. Other workers end their turn. One that has just taken a runnable runs its turn first.
   for (const auto& worker : all_) {
@@ -165,12 +165,11 @@ void WorkerPool::schedule(Runnable& runnable) {
   Worker* to_wake = nullptr;
   {
     base::MutexLock lock(mutex_);
-    push_shared(runnable);
+    shared_.push(runnable);
+    shared_size_.fetch_add(1, std::memory_order_relaxed);
     to_wake = choose_to_wake();
   }
-  if (to_wake != nullptr) {
-    wake(*to_wake);
-  }
+  wake(to_wake);
 }
 
 void WorkerPool::work(Worker& me) {
@@ -379,9 +378,7 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
       resumes_patrols = driver_ != nullptr ? !defer_patrols() : me.queue.size() != 0;
     }
   }
-  if (to_wake != nullptr) {
-    wake(*to_wake);
-  }
+  wake(to_wake);
   if (std::exchange(me.has_taken_offer, false)) {
     sharing_->pass_on();
   }
@@ -393,16 +390,12 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
 
 // For thefts without a patrol: allowed if thefts are worth it, or if a patrol found the turn long.
 bool WorkerPool::may_steal_from(const Worker& victim) const {
-  return is_stealing_worth_it_.load(std::memory_order_relaxed) ||
-         victim.long_turn.load(std::memory_order_relaxed) ==
-             victim.turns.load(std::memory_order_relaxed);
+  return is_stealing_worth_it_.load(std::memory_order_relaxed) || victim.is_in_long_turn();
 }
 
 Runnable* WorkerPool::steal(Worker& me, Worker& victim, std::uint32_t runnables_min) {
   Runnable* runnable = victim.queue.steal_into(me.queue, runnables_min);
-  const bool is_in_long_turn = victim.long_turn.load(std::memory_order_relaxed) ==
-                               victim.turns.load(std::memory_order_relaxed);
-  if (runnable != nullptr && !is_in_long_turn) {
+  if (runnable != nullptr && !victim.is_in_long_turn()) {
     me.stole_at = clock_.now();
     me.stole_at_turn = me.turns.load(std::memory_order_relaxed);
   }
@@ -545,9 +538,7 @@ void WorkerPool::wake_for_backlog() {
     base::MutexLock lock(mutex_);
     to_wake = choose_to_wake();
   }
-  if (to_wake != nullptr) {
-    wake(*to_wake);
-  }
+  wake(to_wake);
 }
 
 // The worker that waits for the driver is watched as soon as it leaves (invariant 8).
@@ -568,9 +559,7 @@ void WorkerPool::resume_patrols() {
     to_wake = {parked_.empty() ? nullptr : parked_.front(), driving_};
   }
   for (Worker* const worker : to_wake) {
-    if (worker != nullptr) {
-      wake(*worker);
-    }
+    wake(worker);
   }
 }
 
@@ -594,11 +583,6 @@ Runnable* WorkerPool::take_shared(Worker& me, std::uint32_t count_max) {
 
 bool WorkerPool::has_common_work() const {
   return shared_.first != nullptr || triage_->has_waiting();
-}
-
-void WorkerPool::push_shared(Runnable& runnable) {
-  shared_.push(runnable);
-  shared_size_.fetch_add(1, std::memory_order_relaxed);
 }
 
 WorkerPool::Worker* WorkerPool::choose_to_wake() {

@@ -116,7 +116,7 @@ class WorkerPool final : public Scheduler {
 
   // driving.cpp
   Runnable* drive(Worker& me) TROUPE_REQUIRES(mutex_);
-  void wake(Worker& worker);
+  void wake(Worker* worker);  ///< does nothing for null
   [[nodiscard]] bool defer_patrols() TROUPE_REQUIRES(mutex_);
   void on_alarm();
   [[nodiscard]] bool must_send(const Worker& me) const;
@@ -127,7 +127,6 @@ class WorkerPool final : public Scheduler {
   Runnable* take_shared(Worker& me, std::uint32_t count_max) TROUPE_REQUIRES(mutex_);
   /// Whether a runnable waits that belongs to no worker.
   [[nodiscard]] bool has_common_work() const TROUPE_REQUIRES(mutex_);
-  void push_shared(Runnable& runnable) TROUPE_REQUIRES(mutex_);
   Worker* choose_to_wake() TROUPE_REQUIRES(mutex_);
   void end_search(Worker& me) TROUPE_REQUIRES(mutex_);
   void unpark(Worker& worker) TROUPE_REQUIRES(mutex_);
