@@ -56,13 +56,6 @@ void note_simulated(ActorCell& child, bool lacks_thread, ActorCell* parent) {
                          "find() or start() it. Leave the name out if TROUPE_STATE is only to outlive exceptions"};
 }
 
-std::unique_ptr<BlockingRunner> blocking_runner(SystemCore& system, bool has_threads) {
-  if (has_threads) {
-    return std::make_unique<BlockingThreads>();
-  }
-  return std::make_unique<SimulatedBlocking>(system);
-}
-
 }  // namespace
 
 ActorSystem::ActorSystem(ActorSystemOptions options, const base::Clock& clock, Scheduler& scheduler)
@@ -70,8 +63,9 @@ ActorSystem::ActorSystem(ActorSystemOptions options, const base::Clock& clock, S
       own_threads_(std::make_unique<OwnThreads>(scheduler)),
       core_(*this, {std::move(options.node), options.seed, [this] { root_ended(); }}, clock,
             scheduler),
-      blocking_calls_(
-          std::make_unique<BlockingCalls>(core_, blocking_runner(core_, has_own_threads_))) {
+      blocking_calls_(std::make_unique<BlockingCalls>(
+          core_,
+          has_own_threads_ ? std::make_unique<BlockingThreads>() : simulated_blocking(core_))) {
   core_.start_root(actor_type<Root>(), make_maker<Root>());
 }
 

@@ -32,7 +32,7 @@ class SimulatedBlockingTest : public ::testing::Test {
  protected:
   void start(int count, base::Duration time_left) {
     for (int i = 0; i < count; ++i) {
-      ASSERT_TRUE(runner.start(
+      ASSERT_TRUE(runner->start(
           {.call = [this] { ++called; }, .done = [this] { ++done; }, .time_left = time_left}));
     }
   }
@@ -49,7 +49,7 @@ class SimulatedBlockingTest : public ::testing::Test {
   StepScheduler scheduler{base::Random{1}};
   ActorSystem system{{.own_threads = false}, clock, scheduler};
   BlockingSimulation simulation{system.core()};
-  SimulatedBlocking runner{system.core()};
+  const std::unique_ptr<BlockingRunner> runner = simulated_blocking(system.core());
   int called = 0;
   int done = 0;
 };
@@ -88,11 +88,11 @@ TEST_F(SimulatedBlockingTest, RunsNothingOnceClosed) {
   start(1, 1min);
   advance(1s);
   start(1, 1min);
-  runner.close();
+  runner->close();
   advance(1min);
   EXPECT_EQ(called, 1);
   EXPECT_EQ(done, 0);
-  EXPECT_FALSE(runner.start({.call = [] {}, .done = [] {}}));
+  EXPECT_FALSE(runner->start({.call = [] {}, .done = [] {}}));
 }
 
 }  // namespace
