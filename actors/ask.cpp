@@ -28,14 +28,6 @@ OpenAsk& OpenAsk::operator=(OpenAsk&& other) noexcept {
   return *this;
 }
 
-namespace {
-
-std::unique_ptr<AskError> failure_by_end_of_system() {
-  return std::make_unique<AskError>(detail::end_of_system());
-}
-
-}  // namespace
-
 AskError detail::end_of_system() {
   return {AskError::Kind::may_have_run, base::Outcome::stopped, "the actor system has ended"};
 }
@@ -66,12 +58,9 @@ bool detail::decode_reply(const MessageBlock& reply, const void* context, std::u
   return true;
 }
 
-/// Ends the ask if its actor system has been destroyed.
-void OpenAsk::notice_end_of_system() {
-  if (request_ && !requests_->exists()) [[unlikely]] {
-    request_ = {};
-    failure_ = failure_by_end_of_system();
-  }
+[[gnu::noinline]] void OpenAsk::end_with(AskError error) {
+  give_up();
+  failure_ = std::make_unique<AskError>(std::move(error));
 }
 
 void OpenAsk::give_up() {
@@ -140,17 +129,14 @@ void OpenAsk::wait() {
       error = drive("get()", [this] { return is_ready(); });
     }
     if (error) {
-      give_up();
-      failure_ = std::make_unique<AskError>(std::move(*error));
+      end_with(std::move(*error));
     }
     return;
   }
   if (NoWaiting::is_active()) {
-    give_up();
-    failure_ = std::make_unique<AskError>(
-        AskError{AskError::Kind::may_have_run, base::Outcome::refused,
-                 "get() in a callback of when_left() could wait for ever, because it blocks the "
-                 "node's timers: wake your loop, and ask from there"});
+    end_with({AskError::Kind::may_have_run, base::Outcome::refused,
+              "get() in a callback of when_left() could wait for ever, because it blocks the "
+              "node's timers: wake your loop, and ask from there"});
     return;
   }
   // The actor asks itself.
@@ -159,19 +145,18 @@ void OpenAsk::wait() {
     if (!requests_->wait(request_)) {
       requests_ = nullptr;
       request_ = {};
-      failure_ = failure_by_end_of_system();
+      end_with(detail::end_of_system());
     }
     return;
   }
   // A request that is still in its mailbox has certainly not run.
   const bool has_not_run =
       is_own && cell->holds_mailbox_while_waiting() && cell->request_in_hand().request != request_;
-  give_up();
-  failure_ = std::make_unique<AskError>(AskError{
-      has_not_run ? AskError::Kind::not_run : AskError::Kind::may_have_run, base::Outcome::refused,
-      cell->may_block() ? "get() in a handler of '" + std::string{cell->label()} +
-                              "' would wait for the actor itself"
-                        : cell->would_block("get()")});
+  end_with({has_not_run ? AskError::Kind::not_run : AskError::Kind::may_have_run,
+            base::Outcome::refused,
+            cell->may_block() ? "get() in a handler of '" + std::string{cell->label()} +
+                                    "' would wait for the actor itself"
+                              : cell->would_block("get()")});
 }
 
 void OpenAsk::cancel() {
@@ -179,14 +164,11 @@ void OpenAsk::cancel() {
     return;
   }
   AskError error{AskError::Kind::may_have_run, base::Outcome::cancelled, "its asker gave it up"};
-  Envelope end = failure_envelope(error);
-  end->target = request_;
   // Ends the request like a reply does, so that a coroutine that awaits it continues.
-  if (requests_->deliver(std::move(end)) != base::Outcome::accepted) {
-    give_up();
-    failure_ = std::make_unique<AskError>(std::move(error));
-  } else {
+  if (requests_->fail(request_, error)) {
     withdraw();
+  } else {
+    end_with(std::move(error));
   }
 }
 
@@ -222,7 +204,9 @@ void OpenAsk::note_wait() {
 }
 
 Envelope OpenAsk::take_reply() {
-  notice_end_of_system();
+  if (request_ && !requests_->exists()) [[unlikely]] {
+    end_with(detail::end_of_system());
+  }
   is_awaited_ = false;
   if (request_) {
     if (!requests_->is_ready(request_)) [[unlikely]] {

@@ -140,7 +140,8 @@ class OpenAsk {
   friend class PipedReplies;
   [[nodiscard]] bool is_receiver_running() const;
   [[nodiscard]] bool is_open() const { return request_ && requests_->exists(); }
-  void notice_end_of_system();
+  /// Gives up the request, so that this error is the result.
+  void end_with(AskError error);
   void withdraw();
 
   SinkPointer to_;  ///< null once the result was taken or moved to another ask

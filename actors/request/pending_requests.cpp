@@ -27,10 +27,8 @@ std::string AskError::text() const {
   if (kind == Kind::refusal) {
     return reason;
   }
-  std::string result = kind == Kind::not_run ? "not_run (" : "may_have_run (";
-  result += base::to_string(outcome);
-  result += ")";
-  return reason.empty() ? result : result + ": " + reason;
+  return std::string{kind == Kind::not_run ? "not_run (" : "may_have_run ("} +
+         std::string{base::to_string(outcome)} + (reason.empty() ? ")" : "): " + reason);
 }
 
 AskError AskError::passed_on() const {
@@ -71,9 +69,7 @@ struct PendingRequests::BlockedThread {
 
   [[nodiscard]] bool wait() {
     base::MutexLock lock{mutex};
-    while (end == End::none) {
-      ready.wait(mutex);
-    }
+    ready.wait(mutex, [this] { return end != End::none; });
     return end == End::ready;
   }
   void wake() { wake(End::ready); }
@@ -366,6 +362,12 @@ base::Outcome PendingRequests::deliver(Envelope&& reply) {
   return is_taken ? base::Outcome::accepted : base::Outcome::no_such_actor;
 }
 
+bool PendingRequests::fail(base::ActorId request, AskError error) {
+  Envelope failure = failure_envelope(std::move(error));
+  failure->target = request;
+  return deliver(std::move(failure)) == base::Outcome::accepted;
+}
+
 ActorAddress PendingRequests::address_of(base::ActorId request) const {
   return {{}, request, {}};
 }
@@ -411,11 +413,9 @@ void PendingRequests::expire_due() {
       next = std::min(next, deadline);
       continue;
     }
-    Envelope failure = failure_envelope(
-        {AskError::Kind::may_have_run, base::Outcome::expired, "no reply within the deadline"});
-    failure->target = id_of(seen.generation, index);
-    // Not accepted: the reply came first, or the place was reused.
-    (void)deliver(std::move(failure));
+    // It has no effect if the reply came first, or the place was reused.
+    fail(id_of(seen.generation, index),
+         {AskError::Kind::may_have_run, base::Outcome::expired, "no reply within the deadline"});
   }
   if (next != base::time_never) {
     // A sweep looks at every request. So at most one runs in a millisecond.

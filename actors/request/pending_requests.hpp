@@ -58,6 +58,8 @@ class PendingRequests final : public MessageSink {
 
   /// Returns no_such_actor if the request is closed or unknown, for example if the reply is late.
   base::Outcome deliver(Envelope&& reply) override;
+  /// Delivers this error as the reply. Returns false if the request has ended before.
+  bool fail(base::ActorId request, AskError error);
   [[nodiscard]] ActorAddress address_of(base::ActorId request) const override;
 
   [[nodiscard]] base::Outcome prospect(base::ActorId request) override {

@@ -172,9 +172,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     // In the actor's turn its handler waits, has kept a ReplyTo, has not begun, or has returned.
     in_turn([run = shared_from_this()] {
       run->cell_.end_task(run->request_);
-      Envelope failure = failure_envelope({.reason = "it was stopped"});
-      failure->target = run->request_;
-      (void)run->cell_.system().requests().deliver(std::move(failure));
+      run->cell_.system().requests().fail(run->request_, {.reason = "it was stopped"});
     });
     if (!keeps_place) {
       // A handler that waits for the end of its child process has obeyed, and leaves no thread.

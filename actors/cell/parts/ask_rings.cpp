@@ -29,11 +29,8 @@ void visit(ActorCell& cell, AskRing ring) {
     follow(cell.system(), std::move(ring));
     return;
   }
-  Envelope failure = failure_envelope(
-      {AskError::Kind::not_run, base::Outcome::refused, "ask cycle: " + ring.text()});
-  failure->target = ring.request;
-  // Not accepted: the request has just ended.
-  (void)requests.deliver(std::move(failure));
+  requests.fail(ring.request,
+                {AskError::Kind::not_run, base::Outcome::refused, "ask cycle: " + ring.text()});
 }
 
 }  // namespace
