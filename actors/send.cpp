@@ -264,17 +264,10 @@ void WaitingSend::await_room_elsewhere(base::Duration pause) {
 
 /// Delivers the message, or waits for room.
 void WaitingSend::leave() {
-  ActorCell* receiver = to_->exists() ? to_->local_cell() : nullptr;
   if (!to_->exists()) {
     finish(base::Outcome::stopped);
-  } else if (receiver == nullptr) {
-    leave_node();
-  } else if (const base::Outcome outcome =
-                 offer([this](Envelope&& message) { return to_->deliver(std::move(message)); });
-             outcome != base::Outcome::mailbox_full) {
-    finish(outcome);
-  } else {
-    receiver->wait_for_room(shared_from_this());
+  } else if (!is_local() || !attempt_as_tell()) {
+    wait_for_room();
   }
 }
 
@@ -471,16 +464,9 @@ bool Send::is_done_at_once() {
     waiting_->outcome_ = to == nullptr ? base::Outcome::no_such_actor : base::Outcome::stopped;
     return true;
   }
-  if (to->local_cell() == nullptr) {
-    return waiting_->until_ == WaitingSend::Until::room && waiting_->attempt_as_tell();
-  }
-  const base::Outcome outcome =
-      waiting_->offer([to](Envelope&& message) { return to->deliver(std::move(message)); });
-  if (outcome == base::Outcome::mailbox_full) {
-    return false;
-  }
-  waiting_->finish(outcome);
-  return true;
+  const bool needs_receipt =
+      !waiting_->is_local() && waiting_->until_ == WaitingSend::Until::receipt;
+  return !needs_receipt && waiting_->attempt_as_tell();
 }
 
 base::Outcome Send::await_resume() {
