@@ -35,7 +35,6 @@ namespace troupe::actors {
 class ActorSystem;
 namespace detail {
 [[nodiscard]] ActorCell& cell_of(const Actor& actor);
-void cancel_deliveries(ActorCell& cell, const MessageType& message, std::string_view key);
 }  // namespace detail
 
 /// Tells an actor that it has been idle; see set_receive_timeout().
@@ -380,7 +379,7 @@ class Actor {
   /// - The empty key stands for the messages without one.
   template <base::Message M>
   void cancel(std::string_view key) {
-    detail::cancel_deliveries(*cell_, message_type<M>, key);
+    cancel_any(message_type<M>, key);
   }
 
   /// Has this actor handle a message at a time of the calendar, also if it sleeps, moves or loses
@@ -512,10 +511,17 @@ class Actor {
   /// then, unless its deadline has passed. Returns mailbox_full if the stash is full: the asker
   /// gets an error, and a message without an asker becomes a dead letter. Not for coroutines.
   template <base::Message M>
-  [[nodiscard]] base::Outcome stash(M message);
+  [[nodiscard]] base::Outcome stash(M message) {
+    return stash_any(
+        Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes));
+  }
   /// The same for a handler that has a ReplyTo.
   template <base::Message M, class R>
-  [[nodiscard]] base::Outcome stash(M message, ReplyTo<R> reply);
+  [[nodiscard]] base::Outcome stash(M message, ReplyTo<R> reply) {
+    return stash_any(
+        Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes),
+        &reply.right_);
+  }
   /// Bounds the stash. `bytes_max` is the size of all its messages together; 0 means no such bound.
   void set_stash_max(std::uint32_t messages_max, std::size_t bytes_max = 0);
   /// Handles the stashed messages next, in their order, before those in the mailbox. A restart does
@@ -526,9 +532,9 @@ class Actor {
   /// again only after another message. 0 turns it off. An actor is not idle while a message waits
   /// in its mailbox, or while a coroutine holds the mailbox. Throws std::logic_error if the class
   /// has no such handler.
-  void set_receive_timeout(base::WaitTime idle_max);
+  ///
   /// For an actor that ticks: `set_receive_timeout(1min, {.ignores_timers = true})`.
-  void set_receive_timeout(base::WaitTime idle_max, ReceiveTimeoutOptions options);
+  void set_receive_timeout(base::WaitTime idle_max, ReceiveTimeoutOptions options = {});
 
   [[nodiscard]] ActorCell& cell() const { return *cell_; }
 
@@ -551,34 +557,21 @@ class Actor {
   void give_command(Names::Order order, const std::string& name) const;
   void deliver_any(const AnyRef& to, const Envelope& message, const DeliveryOptions& options,
                    const DeliveryTraits& traits);
+  void cancel_any(const MessageType& message, std::string_view key);
   void remind_any(base::WallTime from, base::Duration delay, const Envelope& message,
                   std::string_view key);
   void remind_any(const CronSchedule& schedule, const Envelope& message, std::string_view key);
   void cancel_reminder_any(const MessageType& message, std::string_view key);
-  void subscribe_any(const std::string& topic, const MessageType& message);
   void subscribe_any(const std::string& topic, const MessageType& message,
-                     std::function<void()> joined);
+                     std::function<void()> joined = {});
   void unsubscribe_any(const std::string& topic, std::uint32_t type);
   void handle_first_any(Envelope message);
   void pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler);
   void become_any(std::unique_ptr<BehaviourBase> behaviour);
-  [[nodiscard]] base::Outcome stash_any(Envelope message);
-  [[nodiscard]] base::Outcome stash_any(Envelope message, ReplyRight asker);
+  /// Without `reply`, it takes the asker of the running handler.
+  [[nodiscard]] base::Outcome stash_any(Envelope message, ReplyRight* reply = nullptr);
 
   ActorCell* cell_;
 };
-
-template <base::Message M>
-base::Outcome Actor::stash(M message) {
-  return stash_any(
-      Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes));
-}
-
-template <base::Message M, class R>
-base::Outcome Actor::stash(M message, ReplyTo<R> reply) {
-  return stash_any(
-      Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes),
-      std::move(reply.right_));
-}
 
 }  // namespace troupe::actors

@@ -101,11 +101,6 @@ constexpr bool captures_reference() {
   return false;
 }
 
-template <class T>
-inline constexpr bool is_coroutine_result = false;
-template <class T>
-inline constexpr bool is_coroutine_result<Task<T>> = true;
-
 /// The arguments of an Ask.
 struct StartedCall {
   MessageSink* sink = nullptr;
@@ -139,7 +134,7 @@ template <class Function>
   if constexpr (detail::captures_reference<Plain>()) {
     (void)mistake::BlockingFunctionCapturesReference<Plain>{};
   }
-  if constexpr (detail::is_coroutine_result<Reply>) {
+  if constexpr (detail::IsTask<Reply>::value) {
     (void)mistake::BlockingFunctionIsCoroutine<Plain>{};
   }
   const detail::StartedCall call = detail::start_blocking(

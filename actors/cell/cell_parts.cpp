@@ -34,14 +34,6 @@ Stash& ActorCell::Parts::use_stash() {
   return *stash;
 }
 
-PipedReplies& ActorCell::Parts::use_piped_replies() {
-  std::unique_ptr<PipedReplies>& piped_replies = use_rare().piped_replies;
-  if (!piped_replies) {
-    piped_replies = std::make_unique<PipedReplies>();
-  }
-  return *piped_replies;
-}
-
 Interceptor& ActorCell::Parts::use_interceptor(ActorCell& cell) {
   if (!interceptor) {
     interceptor = std::make_unique<Interceptor>(cell);
