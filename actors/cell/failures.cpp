@@ -183,15 +183,12 @@ void ActorCell::refuse_requests() {
       system().count_delivered();
     }
   }
-  const Call again{[this, object = parts_->object] {
+  const auto again = [this, object = parts_->object] {
     if (parts_->object == object) {
       refuse_requests();
     }
-  }};
-  (void)system().timers().add(system().clock().now() + refusal_interval,
-                              [this, failed = id(), again] {
-                                push_control(control_envelope(Control::stored, failed, again));
-                              });
+  };
+  (void)system().timers().add(system().clock().now() + refusal_interval, in_turn(again));
 }
 
 void ActorCell::tell_parent(Control control, Ending ending) {

@@ -545,8 +545,4 @@ void Inbox::release(Reservation& reservation) {
   }
 }
 
-void Inbox::add_sender(const std::shared_ptr<WaitingSend>& sender) {
-  intake().add(sender);
-}
-
 }  // namespace troupe::actors

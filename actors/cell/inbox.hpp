@@ -150,8 +150,8 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   [[nodiscard]] bool is_next_own();
   /// For a fast actor, at the end of a full turn. See Intake::let_first_in().
   void let_first_sender_in();
-  /// Queues a sender for which the mailbox has no room; see Intake.
-  void add_sender(const std::shared_ptr<WaitingSend>& sender);
+  /// Has the senders that wait for room. Made on first use. Thread-safe.
+  [[nodiscard]] Intake& intake();
 
   /// Ends the turn. Returns false if there is more to do.
   [[nodiscard]] bool try_idle();
@@ -189,7 +189,6 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   void schedule() { scheduler_.load(std::memory_order_acquire)->schedule(*this); }
   [[nodiscard]] MessageInHand next_by_policy();
   [[nodiscard]] bool has_waiting_senders() const;
-  [[nodiscard]] Intake& intake();
 
   // The first cache line is read by every sender, and rarely written.
   /// The actor's number or, with vacant_bit, that of the last one. The low half is the index.

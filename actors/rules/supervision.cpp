@@ -32,7 +32,8 @@ RestartPolicy worker_restarts(RestartPolicy given) {
 
 RestartTracker::Decision RestartTracker::on_exit(ExitReason reason, base::TimePoint now,
                                                  base::Random& random, FailureCause cause) {
-  if (!answers_with_restart(policy_.restart, reason)) {
+  if (policy_.restart == Restart::temporary ||
+      (policy_.restart == Restart::transient && reason == ExitReason::stopped)) {
     return {Action::stop, base::Duration::zero()};
   }
   if (reason == ExitReason::node_lost) {

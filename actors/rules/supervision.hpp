@@ -20,16 +20,6 @@ enum class Restart : std::uint8_t {
   temporary,  ///< never after its own exit
 };
 
-/// Whether a child restarts after an exit with this reason.
-[[nodiscard]] constexpr bool answers_with_restart(Restart restart, ExitReason reason) {
-  switch (restart) {
-    case Restart::permanent: return true;
-    case Restart::transient: return reason != ExitReason::stopped;
-    case Restart::temporary: return false;
-  }
-  return false;
-}
-
 /// Which of the actors below one name restart when one fails. The names are those of Erlang/OTP.
 enum class Strategy : std::uint8_t {
   one_for_one,   ///< only the failed one
