@@ -368,7 +368,7 @@ class Actor {
     if constexpr (lacks_state && !is_idempotent<M>) {
       (void)mistake::ReceiverNeedsState<M, ProtocolOf<T>, T>{};
     }
-    deliver_any(to, Envelope::of(BlockKind::message, message_type<M>, std::move(message)), options,
+    deliver_any(to, actors::as_message(std::move(message)), options,
                 {is_idempotent<M>, knows_class, lacks_state, detail::priority<M>()});
   }
   /// Cancels the messages M that this actor has given to deliver() with this key. The order is stored
@@ -399,12 +399,12 @@ class Actor {
   void remind(std::chrono::time_point<std::chrono::system_clock, D> time, M message,
               std::string_view key = {}) {
     remind_any({}, base::WireCodec<D>::to_ns(time.time_since_epoch()),
-               Envelope::of(BlockKind::message, message_type<M>, std::move(message)), key);
+               actors::as_message(std::move(message)), key);
   }
   template <class Rep, class Period, base::Message M>
   void remind(std::chrono::duration<Rep, Period> delay, M message, std::string_view key = {}) {
     remind_any(wall_now(), base::WireCodec<decltype(delay)>::to_ns(delay),
-               Envelope::of(BlockKind::message, message_type<M>, std::move(message)), key);
+               actors::as_message(std::move(message)), key);
   }
   /// The same at each time of a schedule, until cancel_reminder():
   ///
@@ -418,7 +418,7 @@ class Actor {
   /// Throws Refusal if the text is wrong or never matches, or if the zone is unknown.
   template <base::Message M>
   void remind(const CronSchedule& schedule, M message, std::string_view key = {}) {
-    remind_any(schedule, Envelope::of(BlockKind::message, message_type<M>, std::move(message)), key);
+    remind_any(schedule, actors::as_message(std::move(message)), key);
   }
   /// Does nothing if there is no such reminder.
   template <base::Message M>
@@ -497,8 +497,7 @@ class Actor {
   /// std::logic_error if the protocol lacks M.
   template <base::Message M>
   void handle_first(M message) {
-    handle_first_any(
-        Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes));
+    handle_first_any(actors::as_message(std::move(message), Answerable::yes));
   }
 
   /// Lets a behaviour handle some of the protocol's messages, from the next message on. `actor` is
@@ -512,15 +511,12 @@ class Actor {
   /// gets an error, and a message without an asker becomes a dead letter. Not for coroutines.
   template <base::Message M>
   [[nodiscard]] base::Outcome stash(M message) {
-    return stash_any(
-        Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes));
+    return stash_any(actors::as_message(std::move(message), Answerable::yes));
   }
   /// The same for a handler that has a ReplyTo.
   template <base::Message M, class R>
   [[nodiscard]] base::Outcome stash(M message, ReplyTo<R> reply) {
-    return stash_any(
-        Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes),
-        &reply.right_);
+    return stash_any(actors::as_message(std::move(message), Answerable::yes), &reply.right_);
   }
   /// Bounds the stash. `bytes_max` is the size of all its messages together; 0 means no such bound.
   void set_stash_max(std::uint32_t messages_max, std::size_t bytes_max = 0);
@@ -547,9 +543,8 @@ class Actor {
   using MessageMaker = std::function<Envelope()>;
   template <class M>
   static MessageMaker message_maker(M message) {
-    return [message = std::move(message)] {
-      return Envelope::of(BlockKind::message, message_type<M>, M{message}, Answerable::yes);
-    };
+    return
+        [message = std::move(message)] { return actors::as_message(M{message}, Answerable::yes); };
   }
   TimerId add_timer(base::Duration delay, const MessageType& message, MessageMaker maker);
   TimerId add_repeated_timer(base::Duration interval, const MessageType& message,

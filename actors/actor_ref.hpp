@@ -25,6 +25,13 @@ namespace troupe::actors {
 /// The default timeout of an ask and of a send that waits. The max() of any unit means none.
 inline constexpr base::Duration ask_timeout_default = std::chrono::seconds{5};
 
+template <class M>
+[[nodiscard, gnu::always_inline]] inline Envelope as_message(
+    M&& value, Answerable answerable = Answerable::no) {
+  return Envelope::of(BlockKind::message, message_type<std::remove_cvref_t<M>>,
+                      std::forward<M>(value), answerable);
+}
+
 /// A reference to an actor of unknown type.
 ///
 /// Thread-safe and cheap to copy. It does not keep the actor alive. It stays safe to use after the
@@ -132,7 +139,7 @@ class ActorRef : public AnyRef {
     if (is_for_other_node()) [[unlikely]] {
       return tell_other_node(std::move(message));
     }
-    return post(Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
+    return post(actors::as_message(std::move(message)));
   }
   template <class M, class... Fields>
   requires FieldsOf<M, Fields...>
@@ -145,8 +152,7 @@ class ActorRef : public AnyRef {
   template <class M>
   [[nodiscard]] base::Outcome tell_within(base::WaitTime within, M message) const {
     static_assert(check_understood<M>());
-    return post_within(within,
-                       Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
+    return post_within(within, actors::as_message(std::move(message)));
   }
 
   /// Sends a message, and waits for room in the receiver's mailbox:
@@ -158,11 +164,8 @@ class ActorRef : public AnyRef {
   /// unless it is reentrant.
   template <class M>
   [[nodiscard]] Send send(M&& message, base::WaitTime timeout = ask_timeout_default) const {
-    using Plain = std::remove_cvref_t<M>;
-    static_assert(check_understood<Plain>());
-    return {route(), id(),
-            Envelope::of(BlockKind::message, message_type<Plain>, std::forward<M>(message)),
-            timeout};
+    static_assert(check_understood<std::remove_cvref_t<M>>());
+    return {route(), id(), actors::as_message(std::forward<M>(message)), timeout};
   }
   template <class M, class... Fields>
   requires FieldsOf<M, Fields...>
@@ -176,11 +179,9 @@ class ActorRef : public AnyRef {
   template <class M>
   [[nodiscard]] Send tell_when_room(
       M&& message, base::WaitTime timeout = ask_timeout_default) const {
-    using Plain = std::remove_cvref_t<M>;
-    static_assert(check_understood<Plain>());
-    return {route(), id(),
-            Envelope::of(BlockKind::message, message_type<Plain>, std::forward<M>(message)),
-            timeout, WaitingSend::Until::room};
+    static_assert(check_understood<std::remove_cvref_t<M>>());
+    return {route(), id(), actors::as_message(std::forward<M>(message)), timeout,
+            WaitingSend::Until::room};
   }
   template <class M, class... Fields>
   requires FieldsOf<M, Fields...>
@@ -194,12 +195,9 @@ class ActorRef : public AnyRef {
   template <class M>
   [[nodiscard]] Ask<ReplyOf<std::remove_cvref_t<M>>> ask(
       M&& message, base::WaitTime timeout = ask_timeout_default) const {
-    using Plain = std::remove_cvref_t<M>;
-    static_assert(check_understood<Plain>());
+    static_assert(check_understood<std::remove_cvref_t<M>>());
     return {route(), id(), requests(),
-            request(Envelope::of(BlockKind::message, message_type<Plain>, std::forward<M>(message),
-                                 Answerable::yes),
-                    timeout)};
+            request(actors::as_message(std::forward<M>(message), Answerable::yes), timeout)};
   }
   template <class M, class... Fields>
   requires FieldsOf<M, Fields...>
@@ -211,9 +209,8 @@ class ActorRef : public AnyRef {
   /// Apart from tell(), which can keep a small message in registers.
   template <class M>
   [[gnu::noinline]] base::Outcome tell_other_node(M message) const {
-    return post_value(message_type<M>, &message)
-               ? base::Outcome::accepted
-               : post(Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
+    return post_value(message_type<M>, &message) ? base::Outcome::accepted
+                                                 : post(actors::as_message(std::move(message)));
   }
   template <class M>
   static constexpr bool check_understood() {

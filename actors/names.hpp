@@ -131,25 +131,14 @@ class Names {
   /// unless the topic has 1 to 242 bytes.
   template <base::Message M>
   [[nodiscard]] base::Outcome publish(const std::string& topic, M message) {
-    static_assert(std::is_void_v<ReplyOf<M>>, "what is published has no Reply: who would give it?");
-    static_cast<void>(&readable_type<M>);  // so that `troupe sub` learns its name
-    static_cast<void>(&detail::UseOf<M, UsedType::As::published>::entry);
-    return publish_any(topic,
-                       Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
+    return publish_any(topic, publication(std::move(message)));
   }
   /// The same, but `co_await` or get() waits so long for room at the topic, like
   /// ActorRef::tell_when_room(). It does not wait for a subscriber.
   template <class M>
   [[nodiscard]] Send publish(const std::string& topic, M&& message,
                              base::WaitTime timeout) {
-    using Plain = std::remove_cvref_t<M>;
-    static_assert(std::is_void_v<ReplyOf<Plain>>,
-                  "what is published has no Reply: who would give it?");
-    static_cast<void>(&readable_type<Plain>);
-    static_cast<void>(&detail::UseOf<Plain, UsedType::As::published>::entry);
-    return publish_any_when_room(
-        topic, Envelope::of(BlockKind::message, message_type<Plain>, std::forward<M>(message)),
-        timeout);
+    return publish_any_when_room(topic, publication(std::forward<M>(message)), timeout);
   }
 
   /// The nodes of the cluster as this one sees them, sorted by name. Empty before it has joined.
@@ -210,6 +199,13 @@ class Names {
  private:
   friend class Actor;
 
+  template <class Value, class M = std::remove_cvref_t<Value>>
+  static Envelope publication(Value&& message) {
+    static_assert(std::is_void_v<ReplyOf<M>>, "what is published has no Reply: who would give it?");
+    static_cast<void>(&readable_type<M>);  // so that `troupe sub` learns its name
+    static_cast<void>(&detail::UseOf<M, UsedType::As::published>::entry);
+    return actors::as_message(std::forward<Value>(message));
+  }
   /// `name` ends with the keys.
   template <class... Key>
   void check_start(const std::string& name, const Key&... key) const {
