@@ -273,7 +273,7 @@ const detail::JobState* Activation::job_in_hand() const {
 }
 
 void Activation::begin_job(base::ActorId request, JobContext job) const {
-  cell_->parts().use_rare().job.begin(request, std::move(job));
+  cell_->parts().use_rare().job = {request, std::move(job)};
 }
 
 std::uint64_t Activation::new_run_number() const {

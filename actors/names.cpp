@@ -30,9 +30,7 @@ struct Subscribed::State {
   Timers::Id timer = 0;
 };
 
-Subscribed::Subscribed(base::Duration timeout) : state_(std::make_shared<State>()) {
-  state_->timeout = timeout;
-}
+Subscribed::Subscribed(base::Duration timeout) : state_(std::make_shared<State>(timeout)) {}
 
 std::function<void()> Subscribed::on_joined() const {
   return ActorCell::current()->in_turn([state = state_] {

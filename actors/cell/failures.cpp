@@ -111,7 +111,7 @@ void ActorCell::fail(ExitReason reason, std::string text) {
     end_stopped_object();
   } else {
     const detail::JobState* const job = std::exchange(parts().use_rare().crash.is_in_job, false)
-                                            ? detail::state_of_job(parts_->rare().job.context())
+                                            ? detail::state_of_job(parts_->rare().job.context)
                                             : nullptr;
     const std::string origin = origin_of_crash(*this);  // a job's line names the job instead
     if (parts_->failed_starts == 0 || system().observer().has_room_in_log(kind(), "start")) {

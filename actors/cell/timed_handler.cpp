@@ -67,10 +67,10 @@ void TimedHandler::open_span(const MessageBlock& message, const base::TraceConte
                  .arrived = system.clock().wall_now() - (system.clock().now() - arrived),
                  .in_mailbox = began_ - arrived};
   if (const auto& last = cell_.parts().rare().job; last.came_in(message.reply().request)) {
-    open_->span.job = last.context().id();
-    open_->span.attempt = last.context().attempt();
+    open_->span.job = last.context.id();
+    open_->span.attempt = last.context.attempt();
     // A worker's process has set it already, to the span of its node. Its own is never exported.
-    if (detail::JobState* const job = detail::state_of_job(last.context());
+    if (detail::JobState* const job = detail::state_of_job(last.context);
         job != nullptr && !job->trace) {
       job->trace = context();
     }

@@ -158,7 +158,7 @@ struct WorkCounters::Account {
 // Tickets.
 
 WorkCounters::Ticket::~Ticket() {
-  leave(nullptr);
+  end(std::nullopt);
 }
 
 void WorkCounters::Ticket::swap(Ticket& other) noexcept {
@@ -203,11 +203,7 @@ void WorkCounters::Ticket::note_failed_attempt() const {
   }
 }
 
-void WorkCounters::Ticket::end(WorkOutcome outcome) {
-  leave(&outcome);
-}
-
-void WorkCounters::Ticket::leave(const WorkOutcome* outcome) {
+void WorkCounters::Ticket::end(std::optional<WorkOutcome> outcome) {
   Account* const account = std::exchange(account_, nullptr);
   if (account == nullptr) {
     return;
@@ -216,7 +212,7 @@ void WorkCounters::Ticket::leave(const WorkOutcome* outcome) {
     const base::MutexLock lock{account->mutex};
     account->count_state(*this, Account::Change::remove);
     account->count_age(*this, Account::Change::remove);
-    if (outcome != nullptr) {
+    if (outcome) {
       ++account->figures.by_outcome[index_of(*outcome)];
       account->ended_at = account->now();
     }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -104,8 +105,8 @@ class WorkCounters {
     void note_run(base::Duration time) const;
     void note_failed_attempt() const;
     void note_given_up() const;
-    /// The entry has ended for good. Without this, it has only left this node.
-    void end(WorkOutcome outcome);
+    /// The entry has ended for good. Without an outcome or this call, it has only left this node.
+    void end(std::optional<WorkOutcome> outcome);
 
     explicit operator bool() const { return account_ != nullptr; }
     [[nodiscard]] base::JobState state() const { return state_; }
@@ -114,7 +115,6 @@ class WorkCounters {
    private:
     friend class WorkCounters;
     void swap(Ticket& other) noexcept;
-    void leave(const WorkOutcome* outcome);
 
     Account* account_ = nullptr;
     std::int64_t added_ms_ = 0;

@@ -31,13 +31,6 @@ std::uint32_t take_thread_number();
   return number <= thread_numbers_max ? number : 0;
 }
 
-/// The place of this thread in a table of thread_numbers_max + 2 places. The first place is for
-/// threads that have not called thread_number(), the last one for threads without a number. Both
-/// stay empty.
-[[nodiscard]] inline std::uint32_t thread_place() {
-  return detail::own_thread_number;
-}
-
 /// One part for each thread, so that most writes need neither a lock nor an atomic addition.
 /// Thread-safe. The parts live as long as this object.
 template <class Part>
@@ -53,7 +46,9 @@ class PerThread {
   PerThread& operator=(const PerThread&) = delete;
 
   /// The part of this thread. Null before make_own(), and for a thread without a number.
-  [[nodiscard]] Part* own() const { return parts_[thread_place()].load(std::memory_order_relaxed); }
+  [[nodiscard]] Part* own() const {
+    return parts_[detail::own_thread_number].load(std::memory_order_relaxed);
+  }
   /// Makes the part of this thread on the first call. Null for a thread without a number.
   Part* make_own() {
     const std::uint32_t thread = thread_number();
@@ -82,7 +77,8 @@ class PerThread {
   }
 
  private:
-  /// Indexed by thread_place().
+  /// The first place is for threads that have not called thread_number(), the last one for threads
+  /// without a number. Both stay empty.
   std::array<std::atomic<Part*>, thread_numbers_max + 2> parts_{};
   std::atomic<std::uint32_t> last_{0};  ///< no later place has a part
   Part shared_;

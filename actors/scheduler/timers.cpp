@@ -91,7 +91,7 @@ std::size_t Timers::run_due(base::TimePoint now) {
 
 base::TimePoint Timers::next_due() const {
   base::MutexLock lock(mutex_);
-  told_ = earliest();
+  told_ = heap_.empty() ? base::time_never : heap_.front().due;
   return told_;
 }
 
@@ -162,10 +162,6 @@ Timers::Action Timers::remove(std::uint32_t slot) {
   }
   free_.push_back(slot);
   return std::exchange(timer.action, nullptr);
-}
-
-base::TimePoint Timers::earliest() const {
-  return heap_.empty() ? base::time_never : heap_.front().due;
 }
 
 }  // namespace troupe::actors

@@ -74,7 +74,6 @@ class Timers {
   void move_up(std::uint32_t place) TROUPE_REQUIRES(mutex_);
   void move_down(std::uint32_t place) TROUPE_REQUIRES(mutex_);
   Action remove(std::uint32_t slot) TROUPE_REQUIRES(mutex_);
-  [[nodiscard]] base::TimePoint earliest() const TROUPE_REQUIRES(mutex_);
 
   mutable base::Mutex mutex_;
   /// Indexed by slot. An id consists of a slot and its generation.

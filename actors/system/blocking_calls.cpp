@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <utility>
@@ -105,18 +106,17 @@ void BlockingCalls::set_timer(const CallPointer& call, base::ActorId request) {
 
 base::Outcome BlockingCalls::deliver(Envelope&& envelope) {
   const CallPointer call = envelope->as<CallPointer>();
-  AskError error{AskError::Kind::not_run, base::Outcome::accepted, {}};
+  constexpr AskError::Kind not_run = AskError::Kind::not_run;
+  std::optional<AskError> error;
   {
     const base::MutexLock lock{mutex_};
     if (call->has_ended) {
-      error.outcome = base::Outcome::expired;
-      error.reason = "its timeout passed while it waited for the store";
+      error = {not_run, base::Outcome::expired, "its timeout passed while it waited for the store"};
     } else if (is_closed_) {
-      error.outcome = base::Outcome::stopped;
-      error.reason = "the actor system has ended";
+      error = {not_run, base::Outcome::stopped, "the actor system has ended"};
     } else if (queued_.size() >= queued_max) {
-      error.outcome = base::Outcome::mailbox_full;
-      error.reason = std::to_string(queued_max) + " blocking calls wait for a thread of this node";
+      error = {not_run, base::Outcome::mailbox_full,
+               std::to_string(queued_max) + " blocking calls wait for a thread of this node"};
     } else {
       call->request = envelope->reply().request;
       queued_.push_back(call);
@@ -124,9 +124,9 @@ base::Outcome BlockingCalls::deliver(Envelope&& envelope) {
   }
   // The message is taken in any case, because an outcome alone would not tell the asker why.
   Envelope taken = std::move(envelope);
-  if (error.outcome != base::Outcome::accepted) {
+  if (error) {
     system().count_sent();
-    system().dead_letter(blocking_receiver, std::move(taken), std::move(error));
+    system().dead_letter(blocking_receiver, std::move(taken), std::move(*error));
   } else {
     system().count_passed_on();
     begin_queued();

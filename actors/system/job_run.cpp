@@ -163,7 +163,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     content->target = worker_;
     content->by_name = true;
     content->set_reply({&system.requests(), request_});
-    cell_.parts().use_rare().job.begin(request_, JobContext{job_});
+    cell_.parts().use_rare().job = {request_, JobContext{job_}};
     cell_.parts().use_stash().put_first(std::move(content));
   }
 

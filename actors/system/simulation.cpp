@@ -55,29 +55,17 @@ Simulation::~Simulation() {
   --simulation_count;
 }
 
-Simulation* Simulation::current() {
+Simulation* Simulation::find(const SystemCore* system) {
   if (simulation_count.load(std::memory_order_relaxed) == 0) {
     return nullptr;
   }
   LivingSimulations& living = living_simulations();
   const base::MutexLock lock{living.mutex};
-  const auto found = std::find_if(living.all.rbegin(), living.all.rend(), [](const auto* each) {
-    return each->thread_ == std::this_thread::get_id();
+  const auto found = std::find_if(living.all.rbegin(), living.all.rend(), [&](const auto* each) {
+    return each->thread_ == std::this_thread::get_id() &&
+           (system == nullptr || std::ranges::contains(each->systems_, &system->requests()));
   });
   return found != living.all.rend() ? *found : nullptr;
-}
-
-Simulation* Simulation::of(const SystemCore& system) {
-  if (simulation_count.load(std::memory_order_relaxed) == 0) {
-    return nullptr;
-  }
-  LivingSimulations& living = living_simulations();
-  const base::MutexLock lock{living.mutex};
-  const auto found = std::ranges::find_if(living.all, [&](const auto* each) {
-    return each->thread_ == std::this_thread::get_id() &&
-           std::ranges::count(each->systems_, &system.requests()) > 0;
-  });
-  return found != living.all.end() ? *found : nullptr;
 }
 
 void Simulation::note_exception(Activation actor, std::string_view text) {

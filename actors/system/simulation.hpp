@@ -35,9 +35,9 @@ class Simulation {
   Simulation& operator=(const Simulation&) = delete;
 
   /// The newest one of this thread, or null.
-  [[nodiscard]] static Simulation* current();
+  [[nodiscard]] static Simulation* current() { return find(nullptr); }
   /// The one of this thread that runs the system, or null.
-  [[nodiscard]] static Simulation* of(const SystemCore& system);
+  [[nodiscard]] static Simulation* of(const SystemCore& system) { return find(&system); }
 
   /// Hears of each exception that the runtime catches and that no refusal explains. The actor is
   /// empty for a callback. May be empty.
@@ -89,6 +89,7 @@ class Simulation {
   [[nodiscard]] virtual bool is_preparing() const { return false; }
 
  private:
+  [[nodiscard]] static Simulation* find(const SystemCore* system);
   [[nodiscard]] base::Result<void> drive(std::string_view what,
                                          const std::function<bool()>& is_over,
                                          base::Duration limit);
