@@ -9,7 +9,7 @@ troupe_module(registry
     unjoined_node.hpp membership/detours.hpp membership/membership.hpp membership/unjoined_nodes.hpp
     membership/leavers.hpp membership/old_nodes.hpp membership/store_pace.hpp
     names/lives.hpp names/name_table.hpp names/names.hpp names/quiet_time.hpp names/store_state.hpp
-    names/version_guard.hpp
+    names/version_guard.hpp names/copy_check.hpp
   SOURCES
     record.cpp cluster.cpp member.cpp messages.cpp placement.cpp slots.cpp tree.cpp names/stored_tree.cpp names/settings.cpp
     tree_order.cpp

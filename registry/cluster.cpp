@@ -1,284 +1,232 @@
 #include "registry/cluster.hpp"
 
 #include <algorithm>
-#include <deque>
+#include <ranges>
 #include <utility>
-
-#include "registry/membership/membership.hpp"
-#include "registry/messages.hpp"
-#include "registry/names/copy_check.hpp"
-#include "registry/names/names.hpp"
-#include "registry/outbox.hpp"
 
 namespace troupe::registry {
 
 namespace {
 using base::ByteView;
 using base::NodeId;
+using WishKind = Names::Wish::Kind;
 
-Record record_of(Claim claim) {
-  Record record;
-  record.name = std::move(claim.name);
-  record.actor = claim.actor;
-  record.kind = std::move(claim.kind);
-  record.args = std::move(claim.args);
-  record.options = std::move(claim.options);
-  record.respawn = claim.respawn;
-  record.placement = std::move(claim.placement);
-  return record;
+Effects refuse_claim(std::uint64_t token) {
+  return {.events = {ClaimDone{
+              token, base::Error{base::Errc::unavailable, "this node is no longer a member"}}}};
 }
 
 }  // namespace
 
-struct Cluster::Parts {
-  NodeId id;
-  Membership membership;
-  Names names;
-  CopyCheck copies{id, names};
-  Stats stats;
-  bool ended = false;
+Cluster::Cluster(Self self, const ClusterOptions& options, base::Random random)
+    : id_(self.id),
+      membership_(Member{.id = self.id,
+                         .address = std::move(self.address),
+                         .labels = std::move(self.labels),
+                         .hosts = std::move(self.hosts)},
+                  std::move(self.store), options, random),
+      names_(self.id, options.names) {}
 
-  Parts(Self self, ClusterOptions options, base::Random random)
-      : id(self.id),
-        membership(Member{.id = self.id,
-                          .address = std::move(self.address),
-                          .labels = std::move(self.labels),
-                          .hosts = std::move(self.hosts)},
-                   std::move(self.store), std::move(options.seeds), std::move(options.contacts),
-                   options.membership, random),
-        names(self.id, options.names) {
-    membership.await(std::move(options.awaited), options.awaits_quick_store);
-    membership.tie_to_store(options.store_tie, options.discovers_by_store);
-  }
-
-  /// Handles one input and all messages that this node sends to itself because of it.
-  template <class Input>
-  Effects step(Now now, Input&& input) {
-    Effects effects;
-    Outbox out{id, effects};
-    if (ended) {
-      return effects;
-    }
-    membership.begin(now, out);
-    input(out);
-    effects.have_members_changed = membership.has_changed();
-    settle(now, out);
-    membership.end(out);
-    if (effects.store && !effects.store->is_look()) {
-      membership.add_presence(*effects.store);
-    }
+/// Handles one input and all messages that this node sends to itself because of it.
+template <class Input>
+Effects Cluster::step(Now now, Input input) {
+  Effects effects;
+  Outbox out{id_, effects};
+  if (ended_) {
     return effects;
   }
-
-  static Effects refuse_claim(std::uint64_t token) {
-    Effects effects;
-    effects.events.push_back(
-        ClaimDone{token, base::Error{base::Errc::unavailable, "this node is no longer a member"}});
-    return effects;
+  membership_.begin(now, out);
+  input(out);
+  effects.have_members_changed = membership_.has_changed();
+  settle(now, out);
+  membership_.end(out);
+  if (effects.store && !effects.store->is_look()) {
+    membership_.add_presence(*effects.store);
   }
+  return effects;
+}
 
-  void settle(Now now, Outbox& out) {
-    for (;;) {
-      if (membership.take_changed()) {
-        names.on_view(membership.members(), membership.silent(), now);
-      }
-      if (membership.is_ready()) {
-        names.start(now);
-      }
-      names.flush(now, out);
-      for (const NodeId& dead : names.dead_members()) {
-        membership.declare_down(dead, now, out);
-      }
-      const std::vector<Send> local = out.take_local();
-      if (local.empty() && !membership.has_changed()) {
-        break;
-      }
-      for (const Send& message : local) {
-        dispatch(id, message.body, now, out);
-      }
+void Cluster::settle(Now now, Outbox& out) {
+  for (;;) {
+    if (membership_.take_changed()) {
+      names_.on_view(membership_.members(), membership_.silent(), now);
     }
-    if (membership.is_over() && !ended) {
-      ended = true;
-      names.stop_all("this node is no longer a member", out);
+    if (membership_.is_ready()) {
+      names_.start(now);
+    }
+    names_.flush(now, out);
+    for (const NodeId& dead : names_.dead_members()) {
+      membership_.declare_down(dead, now, out);
+    }
+    const std::vector<Send> local = out.take_local();
+    if (local.empty() && !membership_.has_changed()) {
+      break;
+    }
+    for (const Send& message : local) {
+      dispatch(id_, message.body, now, out);
     }
   }
+  if (membership_.is_over() && !ended_) {
+    ended_ = true;
+    names_.stop_all("this node is no longer a member", out);
+  }
+}
 
-  template <class M, class Handler>
-  void decode(base::WireReader& in, Handler&& handler) {
-    M message;
+void Cluster::dispatch(const NodeId& from, ByteView body, Now now, Outbox& out) {
+  base::WireReader in{body};
+  const auto decode = [&](auto message, const auto& handler) {
     if (decode_message(in, message)) {
-      handler(std::move(message));
+      handler(message);
     } else {
-      ++stats.malformed;
+      ++stats_.malformed;
     }
-  }
-
-  template <class M>
-  void to_membership(base::WireReader& in, const NodeId& from, Now now, Outbox& out) {
-    decode<M>(in, [&](M message) { membership.on(from, message, now, out); });
-  }
-
-  void dispatch(const NodeId& from, ByteView body, Now now, Outbox& out) {
-    base::WireReader in{body};
-    std::uint64_t kind = 0;
-    if (!in.unsigned_integer(kind, 255)) {
-      ++stats.malformed;
-      return;
-    }
+  };
+  const auto to_membership = [&](const auto& message) { membership_.on(from, message, now, out); };
+  if (std::uint64_t kind = 0; in.unsigned_integer(kind, 255)) {
     switch (static_cast<MessageKind>(kind)) {
       case MessageKind::state:
-        return decode<State>(in, [&](const State& state) {
-          membership.on(from, state, now, out);
-          if (state.wants_renewal && membership.is_ready() && state.store == membership.store()) {
-            names.renew_for(from);
+        return decode(State{}, [&](const State& state) {
+          to_membership(state);
+          if (state.wants_renewal && is_ready() && state.store == store()) {
+            names_.renew_for(from);
           }
         });
-      case MessageKind::ping: return to_membership<Ping>(in, from, now, out);
-      case MessageKind::ack: return to_membership<Ack>(in, from, now, out);
-      case MessageKind::ping_request: return to_membership<PingRequest>(in, from, now, out);
-      case MessageKind::ping_result: return to_membership<PingResult>(in, from, now, out);
-      case MessageKind::news: return to_membership<News>(in, from, now, out);
+      case MessageKind::ping: return decode(Ping{}, to_membership);
+      case MessageKind::ack: return decode(Ack{}, to_membership);
+      case MessageKind::ping_request: return decode(PingRequest{}, to_membership);
+      case MessageKind::ping_result: return decode(PingResult{}, to_membership);
+      case MessageKind::news: return decode(News{}, to_membership);
       case MessageKind::nudge:
-        return decode<Nudge>(in, [&](const Nudge& nudge) {
-          names.on(nudge, now);
-          copies.on(from, nudge);
-          membership.look_again(now, out);
+        return decode(Nudge{}, [&](const Nudge& nudge) {
+          names_.on(nudge, now);
+          copies_.on(from, nudge);
+          membership_.look_again(now, out);
         });
       case MessageKind::unseen:
-        return decode<Unseen>(in, [&](const Unseen& unseen) {
-          if (names.has_table() && unseen.store == membership.store()) {
-            copies.on_unseen_by(from);
+        return decode(Unseen{}, [&](const Unseen& unseen) {
+          if (has_table() && unseen.store == store()) {
+            copies_.on_unseen_by(from);
           }
         });
     }
-    ++stats.malformed;
   }
-};
-
-Cluster::Cluster(Self self, ClusterOptions options, base::Random random)
-    : parts_(std::make_unique<Parts>(std::move(self), std::move(options), random)) {}
-
-Cluster::~Cluster() = default;
+  ++stats_.malformed;
+}
 
 Effects Cluster::start(Now now) {
-  return parts_->step(now, [&](Outbox& out) { parts_->membership.start(now, out); });
+  return step(now, [&](Outbox& out) { membership_.start(now, out); });
 }
 
 Effects Cluster::tick(Now now) {
-  return parts_->step(now, [&](Outbox& out) {
-    parts_->membership.tick(now, out);
-    parts_->names.tick(now, out);
+  return step(now, [&](Outbox& out) {
+    membership_.tick(now, out);
+    names_.tick(now, out);
   });
 }
 
 base::TimePoint Cluster::next_tick() const {
-  if (parts_->ended) {
-    return base::time_never;
-  }
-  return std::min(parts_->membership.next_tick(), parts_->names.next_tick());
+  return ended_ ? base::time_never : std::min(membership_.next_tick(), names_.next_tick());
 }
 
 // ---- Links -------------------------------------------------------------------------------------
 
 Effects Cluster::on_link_up(const NodeId& peer, const std::string& address, Now now) {
-  return parts_->step(now, [&](Outbox& out) {
-    parts_->membership.on_link_up(peer, address, now, out);
-    parts_->names.on_link_up(peer, out);
+  return step(now, [&](Outbox& out) {
+    membership_.on_link_up(peer, address, now, out);
+    names_.on_link_up(peer, out);
   });
 }
 
 Effects Cluster::on_link_lost(const NodeId& peer, bool refused, Now now) {
-  return parts_->step(
-      now, [&](Outbox& out) { parts_->membership.on_link_lost(peer, refused, now, out); });
+  return step(now, [&](Outbox& out) { membership_.on_link_lost(peer, refused, now, out); });
 }
 
 Effects Cluster::on_link_down(const NodeId& peer, Now now) {
-  return parts_->step(now, [&](Outbox& out) { parts_->membership.on_link_down(peer, now, out); });
+  return step(now, [&](Outbox& out) { membership_.on_link_down(peer, now, out); });
 }
 
 Effects Cluster::on_message(const NodeId& from, ByteView body, Now now) {
-  return parts_->step(now, [&](Outbox& out) {
-    if (parts_->membership.on_contact(from, now)) {
-      parts_->dispatch(from, body, now, out);
+  return step(now, [&](Outbox& out) {
+    if (membership_.on_contact(from, now)) {
+      dispatch(from, body, now, out);
     } else {
-      ++parts_->stats.from_dead;
+      ++stats_.from_dead;
     }
   });
 }
 
 Effects Cluster::on_stale(const std::string& address, std::uint64_t known, Now now) {
-  return parts_->step(now, [&](Outbox& out) { parts_->membership.on_stale(address, known, out); });
+  return step(now, [&](Outbox& out) { membership_.on_stale(address, known, out); });
 }
 
 Effects Cluster::on_new_address(const std::string& address, Now now) {
-  return parts_->step(now, [&](Outbox& out) { parts_->membership.on_new_address(address, out); });
+  return step(now, [&](Outbox& out) { membership_.on_new_address(address, out); });
 }
 
 Effects Cluster::on_refusal(const std::string& address, bool refuses, Now now) {
-  return parts_->step(now, [&](Outbox&) { parts_->membership.on_refusal(address, refuses); });
+  return step(now, [&](Outbox&) { membership_.on_refusal(address, refuses); });
 }
 
 Effects Cluster::on_old_node(const std::string& name, bool is_dialled, Now now) {
   const auto met = is_dialled ? OldNodes::Met::on_the_way : OldNodes::Met::in_passing;
-  return parts_->step(now, [&](Outbox&) { parts_->membership.on_old_node(name, met, now); });
+  return step(now, [&](Outbox&) { membership_.on_old_node(name, met, now); });
 }
 
 Effects Cluster::set_seeds(std::vector<std::string> seeds, Now now) {
-  return parts_->step(now, [&](Outbox&) { parts_->membership.set_seeds(std::move(seeds), now); });
+  return step(now, [&](Outbox&) { membership_.set_seeds(std::move(seeds), now); });
 }
 
 Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
-  if (answer.life != parts_->id) {
+  if (answer.life != id_) {
     return {};  // for the node's life before this one
   }
-  return parts_->step(now, [&](Outbox& out) {
-    const std::uint64_t boot = parts_->names.boot();
+  return step(now, [&](Outbox& out) {
+    const std::uint64_t boot = names_.boot();
     if (answer.number == 0) {
-      parts_->membership.on_look(answer, now, out);
+      membership_.on_look(answer, now, out);
     } else if (answer.ended != 0 && boot != 0 && boot != answer.boot) {
-      parts_->membership.end_life("the store went back to an earlier state", answer.ended, {}, out,
-                                  SelfDown::Cause::store_went_back);
+      membership_.end_life("the store went back to an earlier state", answer.ended, {}, out,
+                           SelfDown::Cause::store_went_back);
     } else if (answer.ended != 0) {
-      parts_->membership.end_life("its lease is over, and the store has ended its life",
-                                  answer.ended, {}, out);
-    } else if (parts_->names.shows_namesake(answer)) {
+      membership_.end_life("its lease is over, and the store has ended its life", answer.ended, {},
+                           out);
+    } else if (names_.shows_namesake(answer)) {
       // The store would ignore its requests, and grant it the lease of the other process.
-      parts_->membership.end_life("an earlier process had its incarnation", 0, {}, out);
-    } else if (const auto member = parts_->copies.user_of_other_copy(answer)) {
-      parts_->membership.end_life("it uses another copy of the store than " + member->name, 0, {},
-                                  out, SelfDown::Cause::copy_of_store);
+      membership_.end_life("an earlier process had its incarnation", 0, {}, out);
+    } else if (const auto member = copies_.user_of_other_copy(answer)) {
+      membership_.end_life("it uses another copy of the store than " + member->name, 0, {}, out,
+                           SelfDown::Cause::copy_of_store);
     } else {
-      if (parts_->names.awaits(answer)) {
-        parts_->membership.on_renewal(answer, now);
-        parts_->membership.take_offers(now, out);
-        parts_->membership.pace().on_renewal(answer.lives, parts_->names.acts_until(), now);
+      if (names_.awaits(answer)) {
+        membership_.on_renewal(answer, now);
+        membership_.take_offers(now, out);
+        membership_.pace().on_renewal(answer.lives, names_.acts_until(), now);
         if (answer.number == 1) {
-          parts_->names.note_unrenewed(parts_->membership.unjoined().unrenewed());
+          names_.note_unrenewed(membership_.unjoined().unrenewed());
         }
       }
-      parts_->names.on_store(answer, now, out);
-      parts_->copies.on_answer(answer, store(), out);
-      parts_->membership.check_links(answer.lives, now, out);
-      parts_->membership.check_pace(out);
+      names_.on_store(answer, now, out);
+      copies_.on_answer(answer, store(), out);
+      membership_.check_links(answer.lives, now, out);
+      membership_.check_pace(out);
     }
   });
 }
 
 Effects Cluster::set_store(StoreId store, Now now) {
-  return parts_->step(
-      now, [&](Outbox& out) { parts_->membership.set_store(std::move(store), now, out); });
+  return step(now, [&](Outbox& out) { membership_.set_store(std::move(store), now, out); });
 }
 
 Effects Cluster::raise_epochs(std::uint64_t epoch_min, Now now) {
-  return parts_->step(now, [&](Outbox&) { parts_->names.raise_epochs(epoch_min); });
+  return step(now, [&](Outbox&) { names_.raise_epochs(epoch_min); });
 }
 
 Effects Cluster::note_witnessed(const NodeId& life, Now now) {
-  return parts_->step(now, [&](Outbox&) { parts_->names.note_witnessed(life); });
+  return step(now, [&](Outbox&) { names_.note_witnessed(life); });
 }
 
 Effects Cluster::refresh_all(Now now) {
-  return parts_->step(now, [&](Outbox& out) {
+  return step(now, [&](Outbox& out) {
     for (const Member& member : members()) {
       if (is_live(member)) {
         out.send(member.id, Nudge{epoch_max});
@@ -290,195 +238,95 @@ Effects Cluster::refresh_all(Now now) {
 // ---- Leaving -----------------------------------------------------------------------------------
 
 Effects Cluster::leave(Now now) {
-  return parts_->step(now, [&](Outbox& out) {
-    parts_->membership.leave();
-    parts_->names.leave(out);
+  return step(now, [&](Outbox& out) {
+    membership_.leave();
+    names_.leave(out);
   });
 }
 
 Effects Cluster::cordon(bool is_cordoned, Now now) {
-  return parts_->step(now, [&](Outbox& out) { parts_->membership.cordon(is_cordoned, out); });
+  return step(now, [&](Outbox& out) { membership_.cordon(is_cordoned, out); });
 }
 
 Effects Cluster::set_hosts(std::vector<std::string> hosts, Now now) {
-  return parts_->step(now,
-                      [&](Outbox& out) { parts_->membership.set_hosts(std::move(hosts), out); });
+  return step(now, [&](Outbox& out) { membership_.set_hosts(std::move(hosts), out); });
 }
 
 Effects Cluster::depart(Now now) {
-  return parts_->step(now, [&](Outbox& out) { parts_->membership.depart(out); });
+  return step(now, [&](Outbox& out) { membership_.depart(out); });
 }
 
 // ---- Names -------------------------------------------------------------------------------------
 
-Effects Cluster::claim(Claim claim, Now now) {
-  if (parts_->ended) {
-    return parts_->refuse_claim(claim.token);
+Effects Cluster::request(Claim claim, Names::Wish wish, Now now) {
+  if (ended_) {
+    return refuse_claim(claim.token);
   }
-  return parts_->step(now, [&](Outbox& out) {
-    const std::uint64_t token = claim.token;
-    parts_->names.claim(token, record_of(std::move(claim)), {}, now, out);
+  Record record{.name = std::move(claim.name),
+                .actor = claim.actor,
+                .kind = std::move(claim.kind),
+                .args = std::move(claim.args),
+                .options = std::move(claim.options),
+                .respawn = claim.respawn,
+                .placement = std::move(claim.placement)};
+  return step(now, [&](Outbox& out) {
+    names_.claim(claim.token, std::move(record), std::move(wish), now, out);
   });
+}
+
+Effects Cluster::claim(Claim claim, Now now) {
+  return request(std::move(claim), {}, now);
 }
 
 Effects Cluster::keep(Claim slot, const Keep& keep, Now now) {
-  if (parts_->ended) {
-    return parts_->refuse_claim(slot.token);
-  }
-  return parts_->step(now, [&](Outbox& out) {
-    const std::uint64_t token = slot.token;
-    using Wish = Names::Wish;
-    const Wish::Kind kind = keep.always ? Wish::Kind::keep : Wish::Kind::let_go;
-    parts_->names.claim(token, record_of(std::move(slot)), {kind, keep.name, keep.needs_holder},
-                        now, out);
-  });
+  const WishKind kind = keep.always ? WishKind::keep : WishKind::let_go;
+  return request(std::move(slot), {kind, keep.name, keep.needs_holder}, now);
 }
 
 Effects Cluster::withdraw(std::uint64_t token, const std::string& name, Now now) {
-  if (parts_->ended) {
-    return parts_->refuse_claim(token);
-  }
-  return parts_->step(now, [&](Outbox& out) {
-    Record record;
-    record.name = name;
-    parts_->names.claim(token, std::move(record), {Names::Wish::Kind::withdraw, {}}, now, out);
-  });
+  return request({.token = token, .name = name}, {WishKind::withdraw}, now);
 }
 
 Effects Cluster::look_up(std::uint64_t token, const std::string& name, Now now) {
-  if (parts_->ended) {
-    return parts_->refuse_claim(token);
-  }
-  return parts_->step(now, [&](Outbox& out) {
-    Record record;
-    record.name = name;
-    parts_->names.claim(token, std::move(record), {Names::Wish::Kind::look_up, {}}, now, out);
-  });
+  return request({.token = token, .name = name}, {WishKind::look_up}, now);
 }
 
 Effects Cluster::note(TreeEvent event, Now now) {
-  if (parts_->ended) {
-    Effects effects;
-    effects.events.emplace_back(TreeEventLost{std::move(event)});
-    return effects;
+  if (ended_) {
+    return {.events = {TreeEventLost{std::move(event)}}};
   }
-  return parts_->step(now, [&](Outbox&) { parts_->names.note(std::move(event)); });
+  return step(now, [&](Outbox&) { names_.note(std::move(event)); });
 }
 
 Effects Cluster::set(std::uint64_t token, Settings change, Now now) {
-  if (parts_->ended) {
-    return Parts::refuse_claim(token);
+  if (ended_) {
+    return refuse_claim(token);
   }
-  return parts_->step(now, [&](Outbox&) { parts_->names.set(token, std::move(change)); });
+  return step(now, [&](Outbox&) { names_.set(token, std::move(change)); });
 }
 
 Effects Cluster::bound(const std::string& name, std::uint64_t epoch, base::ActorId actor, Now now) {
-  return parts_->step(now, [&](Outbox& out) { parts_->names.bound(name, epoch, actor, out); });
+  return step(now, [&](Outbox& out) { names_.bound(name, epoch, actor, out); });
 }
 
 Effects Cluster::failed(const std::string& name, std::uint64_t epoch, std::string text, Now now) {
-  return parts_->step(now,
-                      [&](Outbox&) { parts_->names.failed(name, epoch, std::move(text), now); });
+  return step(now, [&](Outbox&) { names_.failed(name, epoch, std::move(text), now); });
 }
 
 Effects Cluster::stopped(const std::string& name, std::uint64_t epoch, Now now,
                          std::vector<std::string> resumed) {
-  return parts_->step(
-      now, [&](Outbox&) { parts_->names.stopped(name, epoch, false, std::move(resumed)); });
+  return step(now, [&](Outbox&) { names_.stopped(name, epoch, false, std::move(resumed)); });
 }
 
 Effects Cluster::give_away(const std::string& name, std::uint64_t epoch, Now now,
                            std::vector<std::string> resumed, NodeId relief, bool is_failing) {
-  return parts_->step(now, [&](Outbox&) {
-    parts_->names.stopped(name, epoch, true, std::move(resumed), std::move(relief), is_failing);
+  return step(now, [&](Outbox&) {
+    names_.stopped(name, epoch, true, std::move(resumed), std::move(relief), is_failing);
   });
 }
 
-// ---- Queries -----------------------------------------------------------------------------------
-
-std::vector<Member> Cluster::members() const {
-  return parts_->membership.members();
-}
-Member Cluster::self() const {
-  return parts_->membership.self();
-}
-Hindrance Cluster::hindrance() const {
-  return parts_->membership.hindrance();
-}
-std::vector<UnjoinedNode> Cluster::unjoined() const {
-  return parts_->membership.unjoined().all();
-}
-std::set<std::string> Cluster::old_nodes() const {
-  return parts_->membership.old_nodes();
-}
-std::optional<StoreId> Cluster::refused_store() const {
-  return parts_->membership.refused_store();
-}
-
-std::optional<NodeId> Cluster::user_of_other_copy() const {
-  return parts_->membership.user_of_other_copy();
-}
-
-const StoreId& Cluster::store() const {
-  return parts_->membership.store();
-}
-bool Cluster::is_ready() const {
-  return parts_->membership.is_ready();
-}
-const std::vector<std::string>& Cluster::awaited() const {
-  return parts_->membership.awaited();
-}
-std::optional<base::Duration> Cluster::store_lag() const {
-  return parts_->membership.pace().lag();
-}
-std::uint64_t Cluster::revision() const {
-  return parts_->names.revision();
-}
-std::uint64_t Cluster::unmarked_at() const {
-  return parts_->names.unmarked_at();
-}
-bool Cluster::has_table() const {
-  return parts_->names.has_table();
-}
-base::TimePoint Cluster::acts_until() const {
-  return parts_->names.acts_until();
-}
-base::Duration Cluster::lease() const {
-  return parts_->names.lives().lease();
-}
-bool Cluster::awaits_long_lease() const {
-  return parts_->names.lives().awaits_long_lease();
-}
-
-std::optional<NodeId> Cluster::leader() const {
-  return leader_of(parts_->membership.members());
-}
-std::uint64_t Cluster::last_holder_epoch() const {
-  return parts_->names.table().last_holder_epoch();
-}
-
-std::uint64_t Cluster::names_digest() const {
-  return parts_->names.table().digest();
-}
-
-const Record* Cluster::find(std::string_view name) const {
-  return parts_->names.table().find(name);
-}
-
-std::vector<Misplaced> Cluster::misplaced(Now now, bool is_quiet) const {
-  return parts_->names.misplaced(now, is_quiet);
-}
-
 std::vector<Record> Cluster::names() const {
-  return parts_->names.table().copy();
-}
-
-const std::map<std::string, Record, std::less<>>& Cluster::records() const {
-  return parts_->names.table().records();
-}
-
-Cluster::Stats Cluster::stats() const {
-  return parts_->stats;
+  return std::ranges::to<std::vector>(std::views::values(records()));
 }
 
 }  // namespace troupe::registry

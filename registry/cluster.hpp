@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,6 +14,9 @@
 #include "base/random.hpp"
 #include "registry/effects.hpp"
 #include "registry/member.hpp"
+#include "registry/membership/membership.hpp"
+#include "registry/names/copy_check.hpp"
+#include "registry/names/names.hpp"
 #include "registry/options.hpp"
 #include "registry/placement.hpp"
 #include "registry/record.hpp"
@@ -67,8 +69,7 @@ class Cluster {
     std::uint64_t from_dead = 0;  ///< messages of an incarnation that was declared down
   };
 
-  Cluster(Self self, ClusterOptions options, base::Random random);
-  ~Cluster();
+  Cluster(Self self, const ClusterOptions& options, base::Random random);
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
 
@@ -152,62 +153,80 @@ class Cluster {
 
   /// The end of this node's lease. Named actors may begin a turn before it, and never at it or
   /// after it: then another node may run them. Each answer of the store moves it.
-  [[nodiscard]] base::TimePoint acts_until() const;
+  [[nodiscard]] base::TimePoint acts_until() const { return names_.acts_until(); }
   /// The lease of the cluster: the longest that a living node wants.
-  [[nodiscard]] base::Duration lease() const;
+  [[nodiscard]] base::Duration lease() const { return names_.lives().lease(); }
   /// Whether names wait for the end of a lease that is longer than the default.
-  [[nodiscard]] bool awaits_long_lease() const;
+  [[nodiscard]] bool awaits_long_lease() const { return names_.lives().awaits_long_lease(); }
   /// The store of this node's cluster. Its own one before Ready.
-  [[nodiscard]] const StoreId& store() const;
+  [[nodiscard]] const StoreId& store() const { return membership_.store(); }
   /// The store of a running cluster that this node has met and must not join.
-  [[nodiscard]] std::optional<StoreId> refused_store() const;
+  [[nodiscard]] std::optional<StoreId> refused_store() const { return membership_.refused_store(); }
   /// Before Ready: a seed or a former member that runs a cluster on another copy of this store.
-  [[nodiscard]] std::optional<base::NodeId> user_of_other_copy() const;
+  [[nodiscard]] std::optional<base::NodeId> user_of_other_copy() const {
+    return membership_.user_of_other_copy();
+  }
   /// Before Ready.
-  [[nodiscard]] Hindrance hindrance() const;
+  [[nodiscard]] Hindrance hindrance() const { return membership_.hindrance(); }
   /// Empty without ClusterOptions::discovers_by_store.
-  [[nodiscard]] std::vector<UnjoinedNode> unjoined() const;
+  [[nodiscard]] std::vector<UnjoinedNode> unjoined() const { return membership_.unjoined().all(); }
 
   /// All known nodes, sorted by name. Includes this node, and dead ones for a while.
-  [[nodiscard]] std::vector<Member> members() const;
-  [[nodiscard]] Member self() const;
-  [[nodiscard]] bool is_ready() const;
+  [[nodiscard]] std::vector<Member> members() const { return membership_.members(); }
+  [[nodiscard]] Member self() const { return membership_.self(); }
+  [[nodiscard]] bool is_ready() const { return membership_.is_ready(); }
   /// The members that this node has to reach before it joins again.
-  [[nodiscard]] const std::vector<std::string>& awaited() const;
+  [[nodiscard]] const std::vector<std::string>& awaited() const { return membership_.awaited(); }
   /// How long the store takes to answer this node, if most other nodes are much quicker, and this
   /// one mostly pauses or stays outside for it.
-  [[nodiscard]] std::optional<base::Duration> store_lag() const;
+  [[nodiscard]] std::optional<base::Duration> store_lag() const { return membership_.pace().lag(); }
   /// The oldest member that is not leaving. It has no power over names.
-  [[nodiscard]] std::optional<base::NodeId> leader() const;
+  [[nodiscard]] std::optional<base::NodeId> leader() const { return leader_of(members()); }
   /// Whether this node has a copy of the table of names. False just after joining.
-  [[nodiscard]] bool has_table() const;
+  [[nodiscard]] bool has_table() const { return names_.has_table(); }
   /// The record of a name in this node's copy of the table, or null if the name is free. Valid
   /// until the next input.
-  [[nodiscard]] const Record* find(std::string_view name) const;
+  [[nodiscard]] const Record* find(std::string_view name) const {
+    return names_.table().find(name);
+  }
   /// What this node should give away: slots, and names with the placement "spread". Their places
   /// follow from the members. Empty during the QuietTime, unless `is_quiet` is given.
-  [[nodiscard]] std::vector<Misplaced> misplaced(Now now, bool is_quiet = false) const;
+  [[nodiscard]] std::vector<Misplaced> misplaced(Now now, bool is_quiet = false) const {
+    return names_.misplaced(now, is_quiet);
+  }
   /// All names that are not free, sorted.
   [[nodiscard]] std::vector<Record> names() const;
   /// The same without a copy. Valid until the next input.
-  [[nodiscard]] const std::map<std::string, Record, std::less<>>& records() const;
+  [[nodiscard]] const NameTable::Records& records() const { return names_.table().records(); }
   /// Of the store, as far as this node has read it.
-  [[nodiscard]] std::uint64_t revision() const;
+  [[nodiscard]] std::uint64_t revision() const { return names_.revision(); }
   /// The running nodes of releases before 0.6.0 that this one has met. None becomes a member. This
   /// node joins no cluster that has one, and uses no store in which one renews.
-  [[nodiscard]] std::set<std::string> old_nodes() const;
+  [[nodiscard]] std::set<std::string> old_nodes() const { return membership_.old_nodes(); }
   /// See StoreAnswer::unmarked_at.
-  [[nodiscard]] std::uint64_t unmarked_at() const;
+  [[nodiscard]] std::uint64_t unmarked_at() const { return names_.unmarked_at(); }
   /// A hash of the table. Equal tables have equal hashes.
-  [[nodiscard]] std::uint64_t names_digest() const;
+  [[nodiscard]] std::uint64_t names_digest() const { return names_.table().digest(); }
   /// Grows whenever any name gets a new holder.
-  [[nodiscard]] std::uint64_t last_holder_epoch() const;
+  [[nodiscard]] std::uint64_t last_holder_epoch() const {
+    return names_.table().last_holder_epoch();
+  }
 
-  [[nodiscard]] Stats stats() const;
+  [[nodiscard]] Stats stats() const { return stats_; }
 
  private:
-  struct Parts;
-  std::unique_ptr<Parts> parts_;
+  template <class Input>
+  Effects step(Now now, Input input);
+  void settle(Now now, Outbox& out);
+  void dispatch(const base::NodeId& from, base::ByteView body, Now now, Outbox& out);
+  Effects request(Claim claim, Names::Wish wish, Now now);
+
+  const base::NodeId id_;
+  Membership membership_;
+  Names names_;
+  CopyCheck copies_{id_, names_};
+  Stats stats_;
+  bool ended_ = false;
 };
 
 }  // namespace troupe::registry

@@ -8,21 +8,19 @@
 
 namespace troupe::registry {
 
-Membership::Membership(Member self, StoreId store, std::vector<std::string> seeds,
-                       std::vector<std::string> contacts, MembershipOptions options,
+Membership::Membership(Member self, StoreId store, const ClusterOptions& options,
                        base::Random random)
     : self_(std::move(self)),
       store_(std::move(store)),
-      options_(options),
+      store_tie_(options.store_tie),
+      discovers_by_store_(options.discovers_by_store),
+      options_(options.membership),
       random_(random),
-      seeds_(std::move(seeds)),
-      contacts_(std::move(contacts)) {
+      seeds_(options.seeds),
+      contacts_(options.contacts),
+      awaited_(options.awaited) {
   self_.state = MemberState::joining;
-}
-
-void Membership::await(std::vector<std::string> nodes, bool awaits_quick_store) {
-  awaited_ = std::move(nodes);
-  if (awaits_quick_store) {
+  if (options.awaits_quick_store) {
     pace_.await_quick_polls();
   }
 }

@@ -35,8 +35,7 @@ class Membership {
   using Now = base::TimePoint;
 
   /// `store` is used if this node forms a cluster.
-  Membership(Member self, StoreId store, std::vector<std::string> seeds,
-             std::vector<std::string> contacts, MembershipOptions options, base::Random random);
+  Membership(Member self, StoreId store, const ClusterOptions& options, base::Random random);
 
   void start(Now now, Outbox& out);
   /// Reports it if this node stood still for longer than pause_tolerated.
@@ -62,13 +61,6 @@ class Membership {
   void check_links(const std::vector<Life>& lives, Now now, Outbox& out);
   /// Ends this life if it has a much slower way to the store than the others; see StorePace.
   void check_pace(Outbox& out);
-  /// See ClusterOptions::awaited and awaits_quick_store. Call it before start().
-  void await(std::vector<std::string> nodes, bool awaits_quick_store);
-  /// See ClusterOptions. Call it before start().
-  void tie_to_store(StoreTie tie, bool discovers_by_store) {
-    store_tie_ = tie;
-    discovers_by_store_ = discovers_by_store;
-  }
   /// The answers of the store, before and after this node has become a member.
   void on_look(const StoreAnswer& answer, Now now, Outbox& out);
   /// A member has written to its store. A node that waits to see that need not wait for its next look.
@@ -122,6 +114,7 @@ class Membership {
   [[nodiscard]] std::set<base::NodeId> silent() const;
   [[nodiscard]] const std::vector<std::string>& awaited() const { return awaited_; }
   [[nodiscard]] StorePace& pace() { return pace_; }
+  [[nodiscard]] const StorePace& pace() const { return pace_; }
   [[nodiscard]] bool is_ready() const { return ready_; }
   /// Whether this incarnation has left or was declared down. It sends no answers then.
   [[nodiscard]] bool is_over() const { return over_; }
@@ -247,8 +240,8 @@ class Membership {
 
   Member self_;
   StoreId store_;
-  StoreTie store_tie_ = StoreTie::none;
-  bool discovers_by_store_ = false;
+  StoreTie store_tie_;
+  bool discovers_by_store_;
   MembershipOptions options_;
   base::Random random_;
   std::vector<std::string> seeds_;

@@ -85,13 +85,4 @@ void NameTable::put(Record record, Outbox& out) {
   }
 }
 
-std::vector<Record> NameTable::copy() const {
-  std::vector<Record> all;
-  all.reserve(records_.size());
-  for (const auto& [name, record] : records_) {
-    all.push_back(record);
-  }
-  return all;
-}
-
 }  // namespace troupe::registry

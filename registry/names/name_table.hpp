@@ -5,7 +5,6 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "registry/names/stored_tree.hpp"
 #include "registry/outbox.hpp"
@@ -27,7 +26,6 @@ class NameTable {
   [[nodiscard]] const Record* find(std::string_view name) const;
   [[nodiscard]] StoredTree& tree(const std::string& record) const { return trees_[record]; }
   [[nodiscard]] const Records& records() const { return records_; }
-  [[nodiscard]] std::vector<Record> copy() const;
   /// The number of names that each node holds.
   [[nodiscard]] const Loads& loads() const { return loads_; }
   [[nodiscard]] std::uint64_t digest() const { return digest_; }

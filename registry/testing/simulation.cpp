@@ -103,7 +103,7 @@ void Simulation::start_node(const std::string& name, const SelfDown& last_life) 
                                                 .labels = {{"zone", name == "n1" ? "a" : "b"}},
                                                 .hosts = {"counter", "other", "account/*"},
                                                 .store = node.store},
-                                           std::move(options), random_.split());
+                                           options, random_.split());
   step(node, true, [this](Cluster& cluster) { return cluster.start(local_now_); });
 }
 
