@@ -1,6 +1,7 @@
 #include "registry/member.hpp"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <tuple>
 
@@ -10,27 +11,16 @@
 namespace troupe::registry {
 
 std::string_view to_string(MemberState state) {
-  switch (state) {
-    case MemberState::joining: return "joining";
-    case MemberState::up: return "up";
-    case MemberState::leaving: return "leaving";
-    case MemberState::suspect: return "suspect";
-    case MemberState::left: return "left";
-    case MemberState::down: return "down";
-  }
-  return "down";
+  constexpr std::array<std::string_view, member_state_count> names{"joining", "up",   "leaving",
+                                                                   "suspect", "left", "down"};
+  return names[std::min(static_cast<std::size_t>(state), names.size() - 1)];
 }
 
 std::string_view to_string(NameState state) {
-  switch (state) {
-    case NameState::unplaced: return "unplaced";
-    case NameState::starting: return "starting";
-    case NameState::bound: return "bound";
-    case NameState::moving: return "moving";
-    case NameState::released: return "released";
-    case NameState::noted: return "noted";
-  }
-  return "released";
+  constexpr std::array<std::string_view, name_state_count> names{"unplaced", "starting", "bound",
+                                                                 "moving",   "released", "noted"};
+  return static_cast<std::size_t>(state) < names.size() ? names[static_cast<std::size_t>(state)]
+                                                        : "released";
 }
 
 std::uint32_t weight_of(const Member& member) {
@@ -57,8 +47,7 @@ bool is_placeable(const Member& member) {
 }
 
 bool does_host(const Member& member, std::string_view kind) {
-  return kind.empty() ||
-         std::find(member.hosts.begin(), member.hosts.end(), kind) != member.hosts.end();
+  return kind.empty() || std::ranges::contains(member.hosts, kind);
 }
 
 base::Release release_of(const Member& member) {
@@ -119,17 +108,11 @@ bool is_older(const base::NodeId& a, const base::NodeId& b) {
 }
 
 std::optional<base::NodeId> leader_of(const std::vector<Member>& members) {
-  const Member* best = nullptr;
-  for (const Member& member : members) {
-    if (!is_live(member)) {
-      continue;
-    }
-    if (best == nullptr || (best->leaving && !member.leaving) ||
-        (best->leaving == member.leaving && is_older(member.id, best->id))) {
-      best = &member;
-    }
-  }
-  return best == nullptr ? std::nullopt : std::optional{best->id};
+  const auto best = std::ranges::min_element(members, {}, [](const Member& each) {
+    return std::tuple{!is_live(each), each.leaving, each.id.incarnation,
+                      std::string_view{each.id.name}};
+  });
+  return best != members.end() && is_live(*best) ? std::optional{best->id} : std::nullopt;
 }
 
 }  // namespace troupe::registry

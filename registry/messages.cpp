@@ -14,6 +14,11 @@ bool valid_name(const std::string& name) {
   return !name.empty() && name.size() <= name_bytes_max;
 }
 
+template <class T>
+bool are_valid(const std::vector<T>& all) {
+  return std::ranges::all_of(all, [](const T& each) { return registry::is_valid(each); });
+}
+
 }  // namespace
 
 bool is_valid(const base::NodeId& id) {
@@ -28,8 +33,7 @@ bool is_valid(const Member& member) {
 }
 
 bool is_valid(const std::vector<Member>& members) {
-  return std::all_of(members.begin(), members.end(),
-                     [](const Member& member) { return is_valid(member); });
+  return are_valid(members);
 }
 
 bool is_valid(const Record& record) {
@@ -47,20 +51,8 @@ bool is_valid(const Record& record) {
 bool is_valid(const State& m) {
   return is_valid(m.sender) && is_valid(m.members);
 }
-bool is_valid(const Ping& m) {
-  return is_valid(m.news);
-}
-bool is_valid(const Ack& m) {
-  return is_valid(m.news);
-}
 bool is_valid(const PingRequest& m) {
   return is_valid(m.target) && is_valid(m.news);
-}
-bool is_valid(const PingResult& m) {
-  return is_valid(m.news);
-}
-bool is_valid(const News& m) {
-  return is_valid(m.news);
 }
 bool is_valid(const Unseen&) {
   return true;
@@ -72,16 +64,11 @@ bool is_valid(const Nudge& m) {
 bool is_valid(const StoreRequest& m) {
   return m.number > 0 && m.number <= epoch_max && m.epoch_min <= epoch_max / 2 &&
          m.presence.address.size() <= address_bytes_max && m.presence.callbacks.empty() &&
-         std::ranges::all_of(m.presence.unreached.value_or(std::vector<base::NodeId>{}),
-                             [](const base::NodeId& id) { return is_valid(id); }) &&
-         std::all_of(m.puts.begin(), m.puts.end(),
-                     [](const Put& put) { return is_valid(put.record); }) &&
-         std::all_of(m.endings.begin(), m.endings.end(),
-                     [](const Ending& ending) {
-                       return is_valid(ending.life) && ending.how <= Ending::How::if_unrenewed;
-                     }) &&
-         std::all_of(m.silent.begin(), m.silent.end(),
-                     [](const base::NodeId& id) { return is_valid(id); });
+         (!m.presence.unreached || are_valid(*m.presence.unreached)) && are_valid(m.silent) &&
+         std::ranges::all_of(m.puts, [](const Put& put) { return is_valid(put.record); }) &&
+         std::ranges::all_of(m.endings, [](const Ending& ending) {
+           return is_valid(ending.life) && ending.how <= Ending::How::if_unrenewed;
+         });
 }
 
 }  // namespace troupe::registry

@@ -127,13 +127,15 @@ inline constexpr std::uint64_t epoch_max = std::uint64_t{1} << 62U;
 [[nodiscard]] bool is_valid(const std::vector<Member>& members);
 [[nodiscard]] bool is_valid(const Record& record);
 [[nodiscard]] bool is_valid(const State& m);
-[[nodiscard]] bool is_valid(const Ping& m);
-[[nodiscard]] bool is_valid(const Ack& m);
 [[nodiscard]] bool is_valid(const PingRequest& m);
-[[nodiscard]] bool is_valid(const PingResult& m);
-[[nodiscard]] bool is_valid(const News& m);
 [[nodiscard]] bool is_valid(const Nudge& m);
 [[nodiscard]] bool is_valid(const Unseen& m);
+/// The messages of which only the news can be wrong.
+template <class M>
+  requires requires(M m) { m.news; }
+[[nodiscard]] bool is_valid(const M& m) {
+  return is_valid(m.news);
+}
 /// Check a request that came from another node before you apply it.
 [[nodiscard]] bool is_valid(const StoreRequest& m);
 

@@ -32,19 +32,16 @@ bool fits(const Placement& placement, const PlaceRequest& request, const Member&
 /// Whether `a` is the better place than `b`.
 bool is_better(const Placement& placement, std::string_view name, const Loads& loads,
                const base::NodeId& a, const base::NodeId& b) {
-  const std::uint64_t weight_a = weight(name, a);
-  const std::uint64_t weight_b = weight(name, b);
-  if (placement.kind == Placement::Kind::spread) {
-    return std::tie(weight_b, a) < std::tie(weight_a, b);
-  }
   const std::uint64_t load_a = load_of(loads, a);
   const std::uint64_t load_b = load_of(loads, b);
-  if (load_a != load_b) {
+  if (placement.kind != Placement::Kind::spread && load_a != load_b) {
     return load_a < load_b;
   }
   if (placement.kind == Placement::Kind::least_loaded) {
     return is_older(a, b);
   }
+  const std::uint64_t weight_a = weight(name, a);
+  const std::uint64_t weight_b = weight(name, b);
   return std::tie(weight_b, a) < std::tie(weight_a, b);
 }
 
@@ -105,15 +102,13 @@ base::Result<base::NodeId> place(const Placement& placement, const PlaceRequest&
   }
   const std::string which =
       request.kind.empty() ? "" : " that hosts '" + std::string{request.kind} + "'";
-  switch (placement.kind) {
-    case Placement::Kind::node:
-      return base::Error{base::Errc::unavailable,
-                         "no node '" + placement.node + "'" + which + " is up"};
-    case Placement::Kind::label:
-      return base::Error{base::Errc::unavailable, "no node with the label " + placement.label +
-                                                      "=" + placement.value + which + " is up"};
-    default: return base::Error{base::Errc::unavailable, "no node" + which + " is up"};
+  std::string node = "no node";
+  if (placement.kind == Placement::Kind::node) {
+    node += " '" + placement.node + "'";
+  } else if (placement.kind == Placement::Kind::label) {
+    node += " with the label " + placement.label + "=" + placement.value;
   }
+  return base::Error{base::Errc::unavailable, node + which + " is up"};
 }
 
 }  // namespace troupe::registry

@@ -15,17 +15,6 @@ namespace {
 
 constexpr std::string_view tree_mark = "/**";
 
-/// The names above, the nearest first: for plant/north/a these are plant/north and plant.
-template <class Visit>
-void visit_above(std::string_view name, const Visit& visit) {
-  for (std::size_t slash = name.rfind('/'); slash != std::string_view::npos && slash > 0;
-       slash = name.rfind('/', slash - 1)) {
-    if (!visit(name.substr(0, slash))) {
-      return;
-    }
-  }
-}
-
 void index_names(const Tree& tree) {
   for (std::size_t i = tree.places.size(); i < tree.names.size(); ++i) {
     tree.places.emplace(tree.names[i].name, i);
@@ -266,13 +255,8 @@ void begin(Tree& tree, TreeName& name) {
 }
 
 bool is_stopped_above(const Tree& tree, std::string_view name) {
-  bool is_stopped = false;
-  visit_above(name, [&](std::string_view above) {
-    const TreeName* found = tree.find(above);
-    is_stopped = found != nullptr && found->is_stopped;
-    return !is_stopped;
-  });
-  return is_stopped;
+  const TreeName* const parent = tree.parent_of(name);
+  return parent != nullptr && (parent->is_stopped || is_stopped_above(tree, parent->name));
 }
 
 bool start(Tree& tree, const TreeEvent& event, const TreeRules& rules) {
@@ -567,8 +551,7 @@ const TreeName* Tree::find(std::string_view name) const {
     const auto place = places.find(name);
     return place == places.end() ? nullptr : &names[place->second];
   }
-  const auto found = std::find_if(names.begin(), names.end(),
-                                  [&](const TreeName& each) { return each.name == name; });
+  const auto found = std::ranges::find(names, name, &TreeName::name);
   return found == names.end() ? nullptr : &*found;
 }
 
@@ -584,9 +567,13 @@ std::vector<const TreeName*> Tree::below(std::string_view name) const {
 }
 
 const TreeName* Tree::parent_of(std::string_view name) const {
-  const TreeName* parent = nullptr;
-  visit_above(name, [&](std::string_view above) { return (parent = find(above)) == nullptr; });
-  return parent;
+  for (std::size_t slash = name.rfind('/'); slash != std::string_view::npos && slash > 0;
+       slash = name.rfind('/', slash - 1)) {
+    if (const TreeName* const parent = find(name.substr(0, slash))) {
+      return parent;
+    }
+  }
+  return nullptr;
 }
 
 bool Tree::is_stopped(std::string_view name) const {

@@ -1,6 +1,7 @@
 #include "registry/membership/detours.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "registry/membership/leavers.hpp"
@@ -39,12 +40,7 @@ void Detours::note_detour(const base::NodeId& member, base::TimePoint now) {
 
 std::vector<base::NodeId> Detours::current(base::TimePoint now) {
   std::erase_if(detours_, [&](const auto& each) { return now - each.second.last > time_max_ / 2; });
-  std::vector<base::NodeId> members;
-  members.reserve(detours_.size());
-  for (const auto& [member, detour] : detours_) {
-    members.push_back(member);
-  }
-  return members;
+  return std::ranges::to<std::vector>(std::views::keys(detours_));
 }
 
 std::vector<base::NodeId> Detours::report() const {

@@ -115,18 +115,14 @@ void Membership::on_link_up(const base::NodeId& peer, const std::string& address
     return;
   }
   refusing_.clear();  // somebody lets this node in
-  Entry* entry = nullptr;
   if (const auto at = entries_.find(peer.name);
       at == entries_.end() || at->second.member.id.incarnation < peer.incarnation) {
     // Only its link is known so far. An older incarnation of this name is dead.
     hear(Member{.id = peer, .address = address, .state = MemberState::joining}, peer, now, out);
   }
-  entry = find(peer);
-  if (entry == nullptr) {
-    return;
-  }
-  if (is_dead(entry->member)) {
-    return;  // the node cuts the link to it
+  Entry* const entry = find(peer);
+  if (entry == nullptr || is_dead(entry->member)) {
+    return;  // the node cuts the link to a dead one
   }
   entry->linked = true;
   entry->last_contact = now;
@@ -426,16 +422,9 @@ std::vector<Member> Membership::members() const {
   for (const auto& [name, entry] : entries_) {
     members.push_back(entry.member);
   }
-  const auto at =
-      std::lower_bound(members.begin(), members.end(), self_,
-                       [](const Member& a, const Member& b) { return a.id.name < b.id.name; });
-  members.insert(at, self_);
+  const auto place = std::distance(entries_.begin(), entries_.lower_bound(self_.id.name));
+  members.insert(members.begin() + place, self_);
   return members;
-}
-
-Membership::Entry* Membership::find(const base::NodeId& id) {
-  const auto at = entries_.find(id.name);
-  return at == entries_.end() || at->second.member.id != id ? nullptr : &at->second;
 }
 
 const Membership::Entry* Membership::find(const base::NodeId& id) const {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/clock.hpp"
@@ -79,7 +80,9 @@ class Membership {
   void on(const base::NodeId& from, const Ack& message, Now now, Outbox& out);
   void on(const base::NodeId& from, const PingRequest& message, Now now, Outbox& out);
   void on(const base::NodeId& from, const PingResult& message, Now now, Outbox& out);
-  void on(const base::NodeId& from, const News& message, Now now, Outbox& out);
+  void on(const base::NodeId& from, const News& message, Now now, Outbox& out) {
+    hear_all(message.news, from, now, out);
+  }
 
   /// Call it for every message: it shows that the sender is alive. Returns false if the sender was
   /// declared down; ignore its message then.
@@ -175,8 +178,8 @@ class Membership {
     base::TimePoint ends_at;
   };
 
-  Entry* find(const base::NodeId& id);
   [[nodiscard]] const Entry* find(const base::NodeId& id) const;
+  Entry* find(const base::NodeId& id) { return const_cast<Entry*>(std::as_const(*this).find(id)); }
 
   // Meeting another cluster.
   void meet_other_store(const State& message, Outbox& out);
@@ -200,7 +203,6 @@ class Membership {
   void hear_of_known(Entry& entry, const Member& said, const base::NodeId& by, Now now,
                      Outbox& out);
   void add(const Member& said, const base::NodeId& by, Now now, Outbox& out);
-  bool make_room();
   void apply(Entry& entry, const Member& said, const base::NodeId& by, Now now, Outbox& out);
   void suspect(Entry& entry, const base::NodeId& by, Now now, Outbox& out);
   void bury(Entry& entry, MemberState state, std::string reason, Now now, Outbox& out);

@@ -265,10 +265,6 @@ void Membership::join(const State& message, Now now, Outbox& out) {
   }
 }
 
-void Membership::on(const base::NodeId& from, const News& message, Now now, Outbox& out) {
-  hear_all(message.news, from, now, out);
-}
-
 void Membership::hear_all(const std::vector<Member>& said, const base::NodeId& by, Now now,
                           Outbox& out) {
   if (may_use_copy(by)) {
@@ -329,22 +325,14 @@ void Membership::hear_of_self(const Member& said) {
   }
 }
 
-bool Membership::make_room() {
-  if (entries_.size() < options_.members_max) {
-    return true;
-  }
-  const auto dead = std::find_if(entries_.begin(), entries_.end(),
-                                 [](const auto& at) { return is_dead(at.second.member); });
-  if (dead == entries_.end()) {
-    return false;
-  }
-  entries_.erase(dead);
-  return true;
-}
-
 void Membership::add(const Member& said, const base::NodeId& by, Now now, Outbox& out) {
-  if (!entries_.contains(said.id.name) && !make_room()) {
-    return;
+  if (!entries_.contains(said.id.name) && entries_.size() >= options_.members_max) {
+    const auto dead =
+        std::ranges::find_if(entries_, [](const auto& at) { return is_dead(at.second.member); });
+    if (dead == entries_.end()) {
+      return;
+    }
+    entries_.erase(dead);
   }
   Entry& entry = entries_[said.id.name];
   TROUPE_CHECK(entry.member.state == MemberState::joining && said.id.name != self_.id.name,
@@ -399,9 +387,7 @@ void Membership::hear_of_known(Entry& entry, const Member& said, const base::Nod
   }
   if (known.state == MemberState::joining) {
     if (said.state != MemberState::joining) {
-      const bool linked = entry.linked;
       add(said, by, now, out);
-      entry.linked = linked;
     } else {
       known.address = said.address;
       known.labels = said.labels;

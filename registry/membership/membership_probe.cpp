@@ -144,9 +144,7 @@ void Membership::end_probe(const Probe& probe, Now now, Outbox& out) {
 }
 
 void Membership::reached(const base::NodeId& target) {
-  for (auto at = probes_.begin(); at != probes_.end();) {
-    at = at->second.target == target ? probes_.erase(at) : std::next(at);
-  }
+  std::erase_if(probes_, [&](const auto& at) { return at.second.target == target; });
   if (health_ > 0) {
     --health_;
   }
@@ -513,26 +511,18 @@ base::TimePoint Membership::turn_among_seeds() const {
   if (!contacts_.empty()) {
     return started_at_ + options_.form_alone_again;
   }
-  bool alone = true;
-  std::uint32_t rank = 0;
-  std::optional<std::uint32_t> own_rank;
-  for (const std::string& seed : seeds_) {
-    if (seed == self_.address) {
-      own_rank = own_rank.value_or(rank);
-    } else {
-      alone = false;
-      ++rank;
-    }
-  }
-  if (alone) {
+  const auto is_own = [this](const std::string& seed) { return seed == self_.address; };
+  if (std::ranges::all_of(seeds_, is_own)) {
     return started_at_;
   }
-  if (!own_rank) {
+  const auto own = std::ranges::find_if(seeds_, is_own);
+  if (own == seeds_.end()) {
     return base::time_never;
   }
-  return started_at_ +
-         (*own_rank == 0 ? options_.form_alone_first
-                         : options_.form_alone_other + options_.form_alone_first * (*own_rank - 1));
+  const std::ptrdiff_t rank = own - seeds_.begin();
+  return started_at_ + (rank == 0
+                            ? options_.form_alone_first
+                            : options_.form_alone_other + options_.form_alone_first * (rank - 1));
 }
 
 void Membership::tick_dials(Now now, Outbox& out) {

@@ -30,17 +30,14 @@ const Record* NameTable::find(std::string_view name) const {
 
 void NameTable::count(const Record& record, bool added) {
   digest_ ^= hash_of(record);
-  if (is_held(record.state)) {
-    std::uint64_t& load = loads_[record.holder];
-    if (added) {
-      ++load;
-      last_holder_epoch_ = std::max(last_holder_epoch_, record.epoch);
-    } else {
-      --load;
-    }
-    if (load == 0) {
-      loads_.erase(record.holder);
-    }
+  if (!is_held(record.state)) {
+    return;
+  }
+  if (added) {
+    ++loads_[record.holder];
+    last_holder_epoch_ = std::max(last_holder_epoch_, record.epoch);
+  } else if (--loads_[record.holder] == 0) {
+    loads_.erase(record.holder);
   }
 }
 
@@ -54,19 +51,15 @@ void NameTable::put(Record record, Outbox& out) {
   const auto at = records_.lower_bound(record.name);
   const bool is_free = record.state == NameState::released;
   const bool was_free = at == records_.end() || at->first != record.name;
-  bool was_bound = false;
-  bool becomes_unplaced = false;
-  bool same_holder = false;
-  bool same_actor = false;
-  bool same_args = false;
-  if (!was_free) {
-    const Record& old = at->second;
-    was_bound = old.state == NameState::bound || old.state == NameState::moving;
-    becomes_unplaced = is_held(old.state) && record.state == NameState::unplaced;
-    same_holder = old.epoch == record.epoch && old.holder == record.holder;
-    same_actor = old.actor == record.actor;
-    same_args = old.args == record.args;
-    count(old, false);
+  const Record* const old = was_free ? nullptr : &at->second;
+  const bool was_bound =
+      old != nullptr && (old->state == NameState::bound || old->state == NameState::moving);
+  const bool becomes_unplaced =
+      old != nullptr && is_held(old->state) && record.state == NameState::unplaced;
+  const bool same_holder = was_bound && old->epoch == record.epoch && old->holder == record.holder;
+  const bool same_binding = same_holder && old->actor == record.actor && old->args == record.args;
+  if (old != nullptr) {
+    count(*old, false);
   }
   if (!is_free) {
     count(record, true);
@@ -77,7 +70,7 @@ void NameTable::put(Record record, Outbox& out) {
   if (record.state == NameState::noted) {
     return;
   }
-  if (record.state == NameState::bound && !(was_bound && same_holder && same_actor && same_args)) {
+  if (record.state == NameState::bound && !same_binding) {
     out.event(NameBound{std::move(record)});
   } else if (becomes_unplaced ||
              (was_bound ? !(same_holder && is_held(record.state)) : was_free != is_free)) {

@@ -77,8 +77,7 @@ base::TimePoint Names::next_tick() const {
 
 void Names::set(std::uint64_t token, Settings change) {
   settings_.add(token, std::move(change), number_ + 1);
-  open_.insert(settings_record);
-  is_due_ = true;
+  write_soon(settings_record);
 }
 
 void Names::tick(Now now, Outbox& out) {
@@ -93,8 +92,7 @@ void Names::tick(Now now, Outbox& out) {
     const auto hold = holds_.find(name);
     if (hold != holds_.end() && hold->second.phase == Phase::pausing) {
       hold->second.phase = Phase::failed;
-      open_.insert(name);
-      is_due_ = true;
+      write_soon(name);
     }
   }
 }
@@ -194,8 +192,7 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
     settings_.forget_written(request, answer, table_.find(settings_record), out);
   }
   if (!settings_.is_empty()) {
-    open_.insert(settings_record);
-    is_due_ = true;
+    write_soon(settings_record);
   }
 
   renew_at_ = renewed_at_ + (lives_.may_be_dead() ? times.watch_interval : times.renew_interval);
@@ -204,8 +201,7 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
   is_due_ = is_due_ || answer.more || lives_.has_witnessed() || request.lease != lives_.lease() ||
             std::any_of(open_.begin(), open_.end(),
                         [this](const std::string& name) { return next_write(name).has_value(); });
-  const bool wrote =
-      std::find(answer.written.begin(), answer.written.end(), true) != answer.written.end();
+  const bool wrote = std::ranges::contains(answer.written, true);
   // Messages may wait here for a slot of whose start only its parties hear.
   if (lives_.members().size() > nudged_members_max &&
       std::ranges::any_of(answer.changed, is_first_start)) {
@@ -352,8 +348,7 @@ void Names::look(const std::string& name, const Record* row, Outbox& out) {
       const bool is_own = row->claim.requester == self_ && claim != waiting_.end();
       out.event(StartHere{*row, is_own ? claim->second.token : 0});
     }
-  } else if (is_mine && hold->second.phase < Phase::stopping &&
-             (row->state == NameState::moving || leaving_)) {
+  } else if (is_mine && (row->state == NameState::moving || leaving_)) {
     stop(name, hold->second, leaving_ ? "its node is leaving" : "withdrawn", out);
   }
   const auto is_claimed = [&] {
@@ -366,9 +361,11 @@ void Names::look(const std::string& name, const Record* row, Outbox& out) {
 }
 
 void Names::stop(const std::string& name, Hold& hold, const std::string& why, Outbox& out) {
-  hold.phase = Phase::stopping;
-  misplaced_.reset();
-  out.event(StopHere{name, hold.epoch, hold.actor, why});
+  if (hold.phase < Phase::stopping) {
+    hold.phase = Phase::stopping;
+    misplaced_.reset();
+    out.event(StopHere{name, hold.epoch, hold.actor, why});
+  }
 }
 
 void Names::bound(const std::string& name, std::uint64_t epoch, base::ActorId actor, Outbox& out) {
@@ -383,8 +380,7 @@ void Names::bound(const std::string& name, std::uint64_t epoch, base::ActorId ac
   } else if (hold->second.phase != Phase::bound) {
     out.event(StopHere{name, epoch, actor, "it was to stop before it ran"});
   }
-  open_.insert(name);
-  is_due_ = true;
+  write_soon(name);
 }
 
 void Names::failed(const std::string& name, std::uint64_t epoch, std::string text, Now now) {
@@ -404,8 +400,7 @@ void Names::failed(const std::string& name, std::uint64_t epoch, std::string tex
     const std::uint32_t beyond = row->failures - std::min(row->failures, options_.start_failures_max);
     pauses_.emplace(now + options_.restart_pause * (1U << std::min(beyond, 5U)), name);
   }
-  open_.insert(name);
-  is_due_ = true;
+  write_soon(name);
 }
 
 void Names::stopped(const std::string& name, std::uint64_t epoch, bool moves,
@@ -423,8 +418,7 @@ void Names::stopped(const std::string& name, std::uint64_t epoch, bool moves,
   hold->second.relief = std::move(relief);
   hold->second.is_failing = is_failing;
   misplaced_.reset();
-  open_.insert(name);
-  is_due_ = true;
+  write_soon(name);
 }
 
 std::vector<Misplaced> Names::misplaced(Now now, bool is_quiet) const {
@@ -460,18 +454,14 @@ void Names::leave(Outbox& out) {
     at = waiting_.erase(at);
   }
   for (auto& [name, hold] : holds_) {
-    if (hold.phase < Phase::stopping) {
-      stop(name, hold, "its node is leaving", out);
-    }
+    stop(name, hold, "its node is leaving", out);
   }
 }
 
 void Names::stop_all(const std::string& why, Outbox& out) {
   lease_ends_ = {};
   for (auto& [name, hold] : holds_) {
-    if (hold.phase < Phase::stopping) {
-      stop(name, hold, why, out);
-    }
+    stop(name, hold, why, out);
   }
   for (const auto& [key, waiting] : waiting_) {
     out.event(ClaimDone{waiting.token, base::Error{base::Errc::unavailable, why}});

@@ -162,6 +162,11 @@ class Names {
   void read_changes(const StoreAnswer& answer, Outbox& out);
   void look(const std::string& name, const Record* row, Outbox& out);
   void follow_members(Now now);
+  /// The next request, which leaves soon, looks whether the name has to be written.
+  void write_soon(const std::string& name) {
+    open_.insert(name);
+    is_due_ = true;
+  }
 
   // Trees, in names_tree.cpp.
   /// An event that the store does not have yet.
@@ -205,6 +210,7 @@ class Names {
   [[nodiscard]] ClaimResult result_if_free(const Waiting& waiting);
   [[nodiscard]] ClaimResult result_if_held(const Waiting& waiting, const Record& row);
 
+  /// No effect unless its actor may be alive, and was not told to stop.
   void stop(const std::string& name, Hold& hold, const std::string& why, Outbox& out);
 
   base::NodeId self_;

@@ -36,9 +36,8 @@ void Names::claim(std::uint64_t token, Record record, Wish wish, Now now, Outbox
     return refuse({base::Errc::closed, "this node is leaving"});
   }
   record.claim = {.requester = self_, .number = ++claim_number_};
-  open_.insert(record.name);
+  write_soon(record.name);
   unsettled_.insert(record.name);
-  is_due_ = true;
   std::pair key{record.name, claim_number_};
   waiting_.emplace(std::move(key), Waiting{.token = token,
                                            .record = std::move(record),

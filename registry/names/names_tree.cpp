@@ -34,8 +34,7 @@ base::Result<Record> outcome_of(const TreeEvent& event, const Tree& tree) {
 
 void Names::note(TreeEvent event) {
   std::string tree = tree_of(event.name);
-  open_.insert(tree);
-  is_due_ = true;
+  write_soon(tree);
   new_events_[std::move(tree)].push_back({std::move(event), number_ + 1});
 }
 
@@ -65,14 +64,11 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
   if (!is_changed) {
     return std::nullopt;
   }
-  Record next;
-  next.name = name;
-  next.state = NameState::noted;
-  next.args = stored.encode(row != nullptr ? row->args : base::ByteView{}, tree);
+  base::Bytes args = stored.encode(row != nullptr ? row->args : base::ByteView{}, tree);
   // They come back with the store's answer.
   present.truncate(known);
   present.orders = orders;
-  return next;
+  return Record{.name = name, .state = NameState::noted, .args = std::move(args)};
 }
 
 /// Forgets the events that the answered request has written, and those that change nothing. The
@@ -96,8 +92,7 @@ void Names::forget_noted(const StoreRequest& request, const StoreAnswer& answer,
     if (at->second.empty()) {
       at = new_events_.erase(at);
     } else {
-      open_.insert(name);
-      is_due_ = true;
+      write_soon(name);
       ++at;
     }
   }

@@ -281,8 +281,7 @@ bool Names::is_spread(const Record& record) const {
 }
 
 bool Names::may_get_names(const base::NodeId& id) const {
-  return std::ranges::any_of(lives_.placeable(),
-                             [&](const Member& member) { return member.id == id; });
+  return std::ranges::contains(lives_.placeable(), id, &Member::id);
 }
 
 base::Result<base::NodeId> Names::place_among(const std::vector<Member>& members, Deals& deals,

@@ -22,11 +22,7 @@ std::optional<Record> SettingChanges::write(const Record* row) const {
   if (after == before) {
     return std::nullopt;
   }
-  Record next;
-  next.name = settings_record;
-  next.state = NameState::noted;
-  next.args = std::move(after);
-  return next;
+  return Record{.name = settings_record, .state = NameState::noted, .args = std::move(after)};
 }
 
 void SettingChanges::forget_written(const StoreRequest& request, const StoreAnswer& answer,

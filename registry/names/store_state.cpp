@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <ranges>
 #include <utility>
 
 #include "registry/member.hpp"
@@ -64,8 +65,10 @@ void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
   own.seen = request.seen;
   own.silent = request.silent;
   for (const Ending& ending : request.endings) {
-    if (ending.life != life) {
-      end(ending);
+    const auto other = lives_.find(ending.life);
+    if (ending.life != life && other != lives_.end() &&
+        (ending.how == Ending::How::if_dead || other->second.life.renewals == ending.renewals)) {
+      end(ending.life);
     }
   }
   own.written.clear();
@@ -118,8 +121,7 @@ bool StoreState::is_cut_off(const base::NodeId& life) const {
   const base::NodeId* oldest = nullptr;
   bool is_oldest_against = false;
   for (const auto& [id, entry] : lives_) {
-    const bool is_against =
-        std::find(entry.silent.begin(), entry.silent.end(), life) != entry.silent.end();
+    const bool is_against = std::ranges::contains(entry.silent, life);
     against += is_against ? 1 : 0;
     if (oldest == nullptr || is_older(id, *oldest)) {
       oldest = &id;
@@ -127,16 +129,6 @@ bool StoreState::is_cut_off(const base::NodeId& life) const {
     }
   }
   return 2 * against > lives_.size() || (2 * against == lives_.size() && is_oldest_against);
-}
-
-void StoreState::end(const Ending& ending) {
-  const auto at = lives_.find(ending.life);
-  if (at == lives_.end()) {
-    return;
-  }
-  if (ending.how == Ending::How::if_dead || at->second.life.renewals == ending.renewals) {
-    end(ending.life);
-  }
 }
 
 void StoreState::end(const base::NodeId& life) {
@@ -204,11 +196,7 @@ void StoreState::forget_released() {
 }
 
 StoreAnswer StoreState::refusal(const base::NodeId& life, const StoreRequest& request) const {
-  StoreAnswer answer;
-  answer.life = life;
-  answer.number = request.number;
-  answer.boot = boot_;
-  answer.lost = lost_;
+  StoreAnswer answer{.life = life, .number = request.number, .boot = boot_, .lost = lost_};
   answer.ended = std::max(life.incarnation, last_ended(life.name));
   // The life of a process that was killed has not ended yet, but its incarnation is used.
   for (const auto& [id, entry] : lives_) {
@@ -218,10 +206,7 @@ StoreAnswer StoreState::refusal(const base::NodeId& life, const StoreRequest& re
 }
 
 StoreAnswer StoreState::answer_look(const base::NodeId& life) const {
-  StoreAnswer answer;
-  answer.life = life;
-  answer.boot = boot_;
-  answer.waiting = waiting_;
+  StoreAnswer answer{.life = life, .boot = boot_, .waiting = waiting_};
   answer.was_used = !lives_.empty() || !ended_.empty();
   // So a node that they refuse writes nothing.
   if (const auto settings = names_.find(settings_record); settings != names_.end()) {
@@ -246,14 +231,13 @@ StoreAnswer StoreState::answer(const base::NodeId& life, const StoreRequest& req
       (request.only_reads && request.boot != boot_)) {
     return refusal(life, request);
   }
-  StoreAnswer answer;
-  answer.life = life;
-  answer.number = request.number;
-  answer.boot = boot_;
-  answer.revision = revision_;
-  answer.unmarked_at = unmarked_at_;
-  answer.waiting = waiting_;
-  answer.lost = lost_;
+  StoreAnswer answer{.life = life,
+                     .number = request.number,
+                     .boot = boot_,
+                     .revision = revision_,
+                     .unmarked_at = unmarked_at_,
+                     .waiting = waiting_,
+                     .lost = lost_};
   if (own->second.request == request.number) {
     answer.written = own->second.written;
   }
@@ -280,20 +264,13 @@ base::Bytes StoreState::snapshot() const {
   Snapshot state{.revision = revision_,
                  .boot = boot_,
                  .ended = ended_,
-                 .lives = {},
-                 .names = {},
+                 .lives = std::ranges::to<std::vector>(std::views::values(lives_)),
+                 .names = std::ranges::to<std::vector>(std::views::values(names_)),
                  .all_ended = all_ended_,
                  .deaths = deaths_,
                  .deaths_at = deaths_at_,
                  .unmarked_at = unmarked_at_,
                  .lost = lost_};
-  for (const auto& [id, entry] : lives_) {
-    state.lives.push_back(entry);
-  }
-  state.names.reserve(names_.size());
-  for (const auto& [name, record] : names_) {
-    state.names.push_back(record);
-  }
   return base::to_wire(state);
 }
 

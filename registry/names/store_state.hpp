@@ -99,7 +99,6 @@ class StoreState {
   [[nodiscard]] bool is_cut_off(const base::NodeId& life) const;
   [[nodiscard]] StoreAnswer answer_look(const base::NodeId& life) const;
   void note_waiting(const base::NodeId& node, const Presence& presence);
-  void end(const Ending& ending);
   void end(const base::NodeId& life);
   bool put(const base::NodeId& life, std::uint64_t seen, Record record);
   [[nodiscard]] std::optional<Record> completed(const Put& put) const;
