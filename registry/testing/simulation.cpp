@@ -1,7 +1,6 @@
 #include "registry/testing/simulation.hpp"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 namespace troupe::registry::testing {
@@ -71,7 +70,7 @@ void Simulation::schedule_tick(Node& node) {
       std::max<Duration>(next - clock(node), std::chrono::microseconds{10}) + delay(2);
   at_node(in, node, [this, &node, number] {
     if (node.tick_number == number) {
-      step(node, true, [this](Cluster& cluster) { return cluster.tick(local_now_); });
+      carry_out(node, node.cluster->tick(clock(node)), true);
     }
   });
 }
@@ -104,7 +103,7 @@ void Simulation::start_node(const std::string& name, const SelfDown& last_life) 
                                                 .hosts = {"counter", "other", "account/*"},
                                                 .store = node.store},
                                            options, random_.split());
-  step(node, true, [this](Cluster& cluster) { return cluster.start(local_now_); });
+  carry_out(node, node.cluster->start(clock(node)), true);
 }
 
 void Simulation::crash(const std::string& name, bool silent) {
@@ -112,11 +111,7 @@ void Simulation::crash(const std::string& name, bool silent) {
   if (!node.alive) {
     return;
   }
-  if (trace) {
-    std::fprintf(stderr, "%.3f %s crashes\n",
-                 static_cast<double>(now_.time_since_epoch().count()) / 1e9,
-                 node.id.text().c_str());
-  }
+  say(node.id.text(), "crashes");
   node.alive = false;
   node.died_at = now_;
   while (!node.actors.empty()) {
@@ -124,29 +119,22 @@ void Simulation::crash(const std::string& name, bool silent) {
   }
   for (auto& entry : nodes_) {
     Node& other = entry.second;
-    if (&other != &node) {
-      const bool was_linked = links_.erase({node.id, other.id}) + links_.erase({other.id, node.id});
-      if (was_linked && !silent && other.alive) {
-        at_node(delay(5), other, [this, &other, id = node.id] {
-          step(other, false, [&](Cluster& c) { return c.on_link_lost(id, true, local_now_); });
-        });
-      }
+    if (&other != &node && unlink(node.id, other.id) && !silent && other.alive) {
+      at_node(delay(5), other, [this, &other, id = node.id] {
+        carry_out(other, other.cluster->on_link_lost(id, true, clock(other)));
+      });
     }
   }
 }
 
 void Simulation::freeze(const std::string& name, Duration time) {
-  if (trace) {
-    std::fprintf(stderr, "%.3f %s freezes for %.3f\n",
-                 static_cast<double>(now_.time_since_epoch().count()) / 1e9, name.c_str(),
-                 static_cast<double>(time.count()) / 1e9);
-  }
+  say(name, "freezes for " + std::to_string(time / milliseconds{1}) + " ms");
   nodes_.at(name).frozen_until = now_ + time;
 }
 
 void Simulation::leave(const std::string& name) {
   Node& node = nodes_.at(name);
-  step(node, false, [this](Cluster& cluster) { return cluster.leave(local_now_); });
+  carry_out(node, node.cluster->leave(clock(node)));
 }
 
 Cluster& Simulation::cluster(const std::string& name) {
@@ -226,7 +214,7 @@ void Simulation::ask_store(Node& node, const StoreRequest& request) {
            at_node(delay(3), node, [this, &node, answer = std::move(answer), cuts = power_cuts_] {
              node.answered_at = clock(node);
              reads_lost_ = cuts != power_cuts_;
-             step(node, false, [&](Cluster& c) { return c.on_store(answer, local_now_); });
+             carry_out(node, node.cluster->on_store(answer, clock(node)));
              reads_lost_ = false;
            });
          }

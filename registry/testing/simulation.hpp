@@ -160,15 +160,8 @@ class Simulation {
   void at(base::Duration in, std::function<void()> run);
   void at_node(base::Duration in, const Node& node, std::function<void()> run);
   void run_job(Job job);
-  template <class Input>
-  void step(Node& node, bool is_tick, Input input) {
-    local_now_ = clock(node);
-    carry_out(node, input(*node.cluster), is_tick);
-    if (node.alive) {
-      schedule_tick(node);
-    }
-  }
-  void carry_out(Node& node, Effects effects, bool is_tick);
+  /// `effects` are those of an input at the time clock(node).
+  void carry_out(Node& node, Effects effects, bool is_tick = false);
   void on_event(Node& node, const Event& event, bool is_tick);
   [[nodiscard]] base::TimePoint clock(const Node& node) const;
   void ask_store(Node& node, const StoreRequest& request);
@@ -177,7 +170,6 @@ class Simulation {
   /// Whether a named actor of this node may begin a turn now.
   [[nodiscard]] bool may_act(const Node& node) const;
   void check_holders();
-  void add_actor(Node& node, const std::string& name, Node::Actor actor);
   void remove_actor(Node& node, const std::string& name);
   void schedule_tick(Node& node);
   void send(Node& from, Send message);
@@ -188,6 +180,12 @@ class Simulation {
   void random_partition(std::size_t nodes);
   /// Whether this node refuses that incarnation as dead.
   [[nodiscard]] static bool holds_dead(const Node& node, const base::NodeId& id);
+  /// Returns whether there was a link.
+  bool unlink(const base::NodeId& a, const base::NodeId& b) {
+    return links_.erase({a, b}) + links_.erase({b, a}) > 0;
+  }
+  /// Tells the node later, unless the link is back by then.
+  void report_down(Node& node, const base::NodeId& peer, int delay_max_ms);
   void cut(Node& from, const base::NodeId& to, bool tell_both);
   void start_actor(Node& node, const Record& record);
   void stop_actor(Node& node, const StopHere& stop);
@@ -196,6 +194,7 @@ class Simulation {
   void random_fault(std::size_t nodes, const Faults& faults);
   [[nodiscard]] std::string random_node();
   [[nodiscard]] bool is_failed(const Node& node) const;
+  void say(const std::string& who, const std::string& what) const;
   void violated(const std::string& what);
   base::Duration delay(int max_ms);
 
@@ -203,7 +202,6 @@ class Simulation {
   ClusterOptions options_;
   World world_;
   base::TimePoint now_{std::chrono::seconds{1}};
-  base::TimePoint local_now_;  ///< by the clock of the node whose step this is
   base::TimePoint store_down_until_;
   bool store_late_ = false;
   base::Duration longest_lease_ = lease_default;  ///< on the disk of the stores

@@ -16,8 +16,6 @@ template <class... Handlers>
 struct Overloaded : Handlers... {
   using Handlers::operator()...;
 };
-template <class... Handlers>
-Overloaded(Handlers...) -> Overloaded<Handlers...>;
 }  // namespace
 
 // ---- What a node's program does ----------------------------------------------------------------
@@ -42,19 +40,14 @@ void Simulation::carry_out(Node& node, Effects effects, bool is_tick) {
       on_event(node, event, is_tick);
     }
   }
+  if (node.alive) {
+    schedule_tick(node);
+  }
 }
 
 void Simulation::on_event(Node& node, const Event& event, bool is_tick) {
-  const auto say = [&](const char* what, const std::string& about) {
-    if (trace) {
-      std::fprintf(stderr, "%.3f %s: %s %s\n",
-                   static_cast<double>(now_.time_since_epoch().count()) / 1e9,
-                   node.id.text().c_str(), what, about.c_str());
-    }
-  };
-  const auto restart = [&](const SelfDown& down) {
-    crash(node.id.name, false);
-    at(delay(300), [this, name = node.id.name, down] { start_node(name, down); });
+  const auto say = [&](const std::string& what, const std::string& about) {
+    this->say(node.id.text(), what + " " + about);
   };
   std::visit(
       Overloaded{
@@ -76,7 +69,8 @@ void Simulation::on_event(Node& node, const Event& event, bool is_tick) {
           },
           [&](const SelfDown& e) {
             say("self down", e.reason);
-            restart(e);
+            crash(node.id.name, false);
+            at(delay(300), [this, name = node.id.name, e] { start_node(name, e); });
           },
           [&](const StartHere& e) {
             say("start", e.record.name + " " + std::to_string(e.record.epoch) + " claim " +
@@ -109,7 +103,7 @@ void Simulation::on_event(Node& node, const Event& event, bool is_tick) {
             if (!node.actors.empty()) {
               violated(node.id.text() + " is drained and still runs " + node.actors.begin()->first);
             }
-            step(node, false, [this](Cluster& c) { return c.depart(local_now_); });
+            carry_out(node, node.cluster->depart(clock(node)));
             at_node(milliseconds{50}, node, [&node, this] { crash(node.id.name, false); });
           },
           [](const auto&) {},
@@ -136,14 +130,12 @@ void Simulation::start_actor(Node& node, const Record& record) {
       return;
     }
     if (fails) {
-      step(node, false,
-           [&](Cluster& c) { return c.failed(record.name, record.epoch, "cannot", local_now_); });
+      carry_out(node, node.cluster->failed(record.name, record.epoch, "cannot", clock(node)));
       return;
     }
     const Node::Actor actor{record.epoch, {node.next_actor++}};
     run_actor(node, record.name, actor);
-    step(node, false,
-         [&](Cluster& c) { return c.bound(record.name, record.epoch, actor.id, local_now_); });
+    carry_out(node, node.cluster->bound(record.name, record.epoch, actor.id, clock(node)));
   });
 }
 
@@ -154,10 +146,6 @@ void Simulation::run_actor(Node& node, const std::string& name, Node::Actor acto
              std::to_string(last));
   }
   last = std::max(last, actor.epoch);
-  add_actor(node, name, actor);
-}
-
-void Simulation::add_actor(Node& node, const std::string& name, Node::Actor actor) {
   node.actors[name] = actor;
   std::set<const Node*>& runners = runners_[name];
   runners.insert(&node);
@@ -185,7 +173,7 @@ void Simulation::stop_actor(Node& node, const StopHere& stop) {
     if (actor != node.actors.end() && actor->second.epoch == stop.epoch) {
       remove_actor(node, stop.name);
     }
-    step(node, false, [&](Cluster& c) { return c.stopped(stop.name, stop.epoch, local_now_); });
+    carry_out(node, node.cluster->stopped(stop.name, stop.epoch, clock(node)));
   });
 }
 
@@ -195,7 +183,7 @@ void Simulation::end_actor(const std::string& name) {
     if (node.alive && node.frozen_until <= now_ && actor != node.actors.end()) {
       const std::uint64_t epoch = actor->second.epoch;
       remove_actor(node, name);
-      step(node, false, [&](Cluster& c) { return c.stopped(name, epoch, local_now_); });
+      carry_out(node, node.cluster->stopped(name, epoch, clock(node)));
       return;
     }
   }
@@ -206,35 +194,30 @@ void Simulation::move_actor(const std::string& node_name, const std::string& nam
   Node& node = nodes_.at(node_name);
   const std::uint64_t epoch = node.actors.at(name).epoch;
   remove_actor(node, name);
-  step(node, false,
-       [&](Cluster& c) { return c.give_away(name, epoch, local_now_, {}, nodes_.at(to).id); });
+  carry_out(node, node.cluster->give_away(name, epoch, clock(node), {}, nodes_.at(to).id));
 }
 
 void Simulation::claim(const std::string& node_name, Claim claim) {
   Node& node = nodes_.at(node_name);
   claim.token = next_token_++;
   claims_.emplace(claim.token, node.id);
-  if (trace) {
-    std::fprintf(stderr, "%s claims %s\n", node_name.c_str(), claim.name.c_str());
-  }
-  step(node, false, [&](Cluster& c) { return c.claim(std::move(claim), local_now_); });
+  say(node_name, "claims " + claim.name);
+  carry_out(node, node.cluster->claim(std::move(claim), clock(node)));
 }
 
 void Simulation::keep(const std::string& node_name, Claim slot, const Keep& keep) {
   Node& node = nodes_.at(node_name);
   slot.token = next_token_++;
   claims_.emplace(slot.token, node.id);
-  step(node, false, [&](Cluster& c) { return c.keep(std::move(slot), keep, local_now_); });
+  carry_out(node, node.cluster->keep(std::move(slot), keep, clock(node)));
 }
 
 void Simulation::withdraw(const std::string& node_name, const std::string& name) {
   Node& node = nodes_.at(node_name);
   const std::uint64_t token = next_token_++;
   claims_.emplace(token, node.id);
-  if (trace) {
-    std::fprintf(stderr, "%s withdraws %s\n", node_name.c_str(), name.c_str());
-  }
-  step(node, false, [&](Cluster& c) { return c.withdraw(token, name, local_now_); });
+  say(node_name, "withdraws " + name);
+  carry_out(node, node.cluster->withdraw(token, name, clock(node)));
 }
 
 std::vector<std::string> Simulation::holders(const std::string& name) const {
@@ -250,8 +233,13 @@ std::vector<std::string> Simulation::holders(const std::string& name) const {
 void Simulation::violated(const std::string& what) {
   problems_.push_back(std::to_string(static_cast<double>(now_.time_since_epoch().count()) / 1e9) +
                       " s: " + what);
+  say("VIOLATED", what);
+}
+
+void Simulation::say(const std::string& who, const std::string& what) const {
   if (trace) {
-    std::fprintf(stderr, "VIOLATED %s\n", problems_.back().c_str());
+    const std::chrono::duration<double> time = now_.time_since_epoch();
+    std::fprintf(stderr, "%.3f %s: %s\n", time.count(), who.c_str(), what.c_str());
   }
 }
 

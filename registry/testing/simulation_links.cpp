@@ -21,17 +21,19 @@ void Simulation::wall(const std::string& a, const std::string& b, Duration time,
   walls_[std::minmax(a, b)] = now_ + time;
   Node& one = nodes_.at(a);
   Node& two = nodes_.at(b);
-  if (links_.erase({one.id, two.id}) + links_.erase({two.id, one.id}) == 0) {
-    return;
+  if (unlink(one.id, two.id)) {
+    report_down(one, two.id, 3000);
+    report_down(two, one.id, 3000);
   }
-  for (const auto& [node, peer] : {std::pair{&one, two.id}, std::pair{&two, one.id}}) {
-    if (node->alive) {
-      at_node(delay(3000), *node, [this, node = node, peer = peer] {
-        if (!links_.contains({node->id, peer})) {
-          step(*node, false, [&](Cluster& c) { return c.on_link_down(peer, local_now_); });
-        }
-      });
-    }
+}
+
+void Simulation::report_down(Node& node, const NodeId& peer, int delay_max_ms) {
+  if (node.alive) {
+    at_node(delay(delay_max_ms), node, [this, &node, peer] {
+      if (!links_.contains({node.id, peer})) {
+        carry_out(node, node.cluster->on_link_down(peer, clock(node)));
+      }
+    });
   }
 }
 
@@ -70,7 +72,7 @@ void Simulation::refuse(Node& to, const Node& by) {
     known = member.id.name == to.id.name ? member.id.incarnation : known;
   }
   at_node(delay(5), to, [this, &to, known, from = address(by.id.name)] {
-    step(to, false, [&](Cluster& c) { return c.on_stale(from, known, local_now_); });
+    carry_out(to, to.cluster->on_stale(from, known, clock(to)));
   });
 }
 
@@ -101,8 +103,7 @@ void Simulation::dial(Node& from, const std::string& to_address) {
       at_node(Duration{0}, *node, [this, node = node, id = peer->id, session] {
         const auto link = links_.find({node->id, id});
         if (link != links_.end() && link->second.session == session) {
-          step(*node, false,
-               [&](Cluster& c) { return c.on_link_up(id, address(id.name), local_now_); });
+          carry_out(*node, node->cluster->on_link_up(id, address(id.name), clock(*node)));
         }
       });
     }
@@ -124,33 +125,23 @@ void Simulation::send(Node& from, Send message) {
                 const auto back = links_.find({to.id, from_id});
                 // Messages in flight are lost if a node crashes or a link is cut.
                 if (back != links_.end() && back->second.session == session) {
-                  step(to, false,
-                       [&](Cluster& c) { return c.on_message(from_id, body, local_now_); });
+                  carry_out(to, to.cluster->on_message(from_id, body, clock(to)));
                 }
               }});
 }
 
 void Simulation::cut(Node& from, const NodeId& to, bool tell_both) {
-  const bool was_linked = links_.erase({from.id, to}) + links_.erase({to, from.id});
-  if (!was_linked) {
+  if (!unlink(from.id, to)) {
     return;
   }
-  const auto tell = [this](Node& node, const NodeId& id, const NodeId& peer) {
-    if (node.alive && node.id == id) {
-      at_node(delay(5), node, [this, &node, peer] {
-        if (!links_.contains({node.id, peer})) {
-          step(node, false, [&](Cluster& c) { return c.on_link_down(peer, local_now_); });
-        }
-      });
+  if (Node& other = nodes_.at(to.name); other.id == to) {
+    report_down(other, from.id, 5);
+    if (holds_dead(from, to)) {
+      refuse(other, from);
     }
-  };
-  Node& other = nodes_.at(to.name);
-  tell(other, to, from.id);
-  if (other.id == to && holds_dead(from, to)) {
-    refuse(other, from);
   }
   if (tell_both) {
-    tell(from, from.id, to);
+    report_down(from, to, 5);
   }
 }
 
@@ -165,12 +156,11 @@ void Simulation::flap(const std::string& a, const std::string& b) {
     Link& link = links_.at({node->id, peer->id});
     link.last_arrival = std::max(link.last_arrival, now_ + pause);
     at_node(delay(2), *node, [this, node = node, id = peer->id] {
-      step(*node, false, [&](Cluster& c) { return c.on_link_lost(id, false, local_now_); });
+      carry_out(*node, node->cluster->on_link_lost(id, false, clock(*node)));
     });
     at_node(pause, *node, [this, node = node, id = peer->id] {
       if (links_.contains({node->id, id})) {
-        step(*node, false,
-             [&](Cluster& c) { return c.on_link_up(id, address(id.name), local_now_); });
+        carry_out(*node, node->cluster->on_link_up(id, address(id.name), clock(*node)));
       }
     });
   }

@@ -30,11 +30,7 @@ void Simulation::random_work(std::size_t nodes) {
     case 2: {
       Node& own = nodes_.at(node);
       if (!own.actors.contains(name)) {
-        claim(node, Claim{.name = name,
-                          .actor = {own.next_actor++},
-                          .kind = {},
-                          .args = {},
-                          .placement = {}});
+        claim(node, Claim{.name = name, .actor = {own.next_actor++}});
       }
       return;
     }
@@ -46,12 +42,10 @@ void Simulation::random_work(std::size_t nodes) {
   if (random_.chance(0.2)) {
     placement = "node:n" + std::to_string(1 + random_.below(nodes));
   }
-  claim(node, Claim{.name = name,
-                    .actor = {},
-                    .kind = "counter",
-                    .args = {},
-                    .respawn = random_.chance(0.7),
-                    .placement = placement});
+  claim(
+      node,
+      Claim{
+          .name = name, .kind = "counter", .respawn = random_.chance(0.7), .placement = placement});
 }
 
 void Simulation::random_fault(std::size_t nodes, const Faults& faults) {
@@ -74,59 +68,27 @@ void Simulation::random_fault(std::size_t nodes, const Faults& faults) {
     at(delay(random_.chance(0.5) ? 200 : 5000), [this, node] { start_node(node); });
   };
   const bool may_fail = alive > std::max<std::size_t>(2, nodes / 2);
-  switch (random_.below(10)) {
-    case 6:
-      if (faults.partition) {
-        random_partition(nodes);
-      }
-      return;
-    case 7:
-      if (faults.store_down) {
-        stop_store(delay(random_.chance(0.5) ? 2000 : 8000));
-      }
-      return;
-    case 9:
-      if (faults.power_cut) {
-        cut_power();
-      }
-      return;
-    case 8:
-      if (faults.partition) {
-        cut_store(node, delay(8000));
-      }
-      return;
-    case 0:
-      if (faults.crash && may_fail) {
-        crash(node, false);
-        restart_later();
-      }
-      return;
-    case 1:
-      if (faults.silent_crash && may_fail) {
-        crash(node, true);
-        restart_later();
-      }
-      return;
-    case 2:
-      if (faults.freeze && may_fail) {
-        freeze(node, delay(random_.chance(0.5) ? 900 : 6000));
-      }
-      return;
-    case 3:
-      if (faults.leave && may_fail) {
-        leave(node);
-        restart_later();
-      }
-      return;
-    case 4:
-      if (faults.flap && node != other) {
-        flap(node, other);
-      }
-      return;
-    default:
-      if (faults.link_down && node != other) {
-        drop_link(node, other);
-      }
+  const std::uint64_t fault = random_.below(10);
+  if (may_fail && ((fault == 0 && faults.crash) || (fault == 1 && faults.silent_crash))) {
+    crash(node, fault == 1);
+    restart_later();
+  } else if (fault == 2 && faults.freeze && may_fail) {
+    freeze(node, delay(random_.chance(0.5) ? 900 : 6000));
+  } else if (fault == 3 && faults.leave && may_fail) {
+    leave(node);
+    restart_later();
+  } else if (fault == 4 && faults.flap && node != other) {
+    flap(node, other);
+  } else if (fault == 5 && faults.link_down && node != other) {
+    drop_link(node, other);
+  } else if (fault == 6 && faults.partition) {
+    random_partition(nodes);
+  } else if (fault == 7 && faults.store_down) {
+    stop_store(delay(random_.chance(0.5) ? 2000 : 8000));
+  } else if (fault == 8 && faults.partition) {
+    cut_store(node, delay(8000));
+  } else if (fault == 9 && faults.power_cut) {
+    cut_power();
   }
 }
 
