@@ -89,25 +89,13 @@ Result<void> PostgresBuilder::write() {
 }
 
 Result<void> PostgresBuilder::write_states() {
-  PostgresArray names{PostgresArray::bytea, states_.size()};
-  PostgresArray epochs{PostgresArray::bigint, states_.size()};
-  PostgresArray versions{PostgresArray::bigint, states_.size()};
-  PostgresArray fields{PostgresArray::bytea, states_.size()};
-  PostgresArray slots{PostgresArray::bigint, states_.size()};
-  PostgresArray times{PostgresArray::bigint, states_.size()};
-  PostgresArray sums{PostgresArray::bigint, states_.size()};
+  PostgresColumns<Bytea, Bigint, Bigint, Bytea, Bigint, Bigint, Bigint> columns{states_.size()};
   for (const auto& [each, line] : states_) {
-    names.add(each.name);
-    epochs.add(each.epoch);
-    versions.add(each.state.version);
-    fields.add(base::as_text(each.state.fields));
-    slots.add(base::slot_of_name(each.name));
-    times.add(to_column(each.state.due));
-    sums.add(state_checksum(each.name, each.state));
+    columns.add(each.name, each.epoch, each.state.version, base::as_text(each.state.fields),
+                base::slot_of_name(each.name), to_column(each.state.due),
+                state_checksum(each.name, each.state));
   }
-  const PostgresRows added = connection_.run(
-      insert_states, std::array{names.data(), epochs.data(), versions.data(), fields.data(),
-                                slots.data(), times.data(), sums.data()});
+  const PostgresRows added = connection_.run(insert_states, columns.take());
   int row = 0;
   for (const auto& [each, line] : states_) {
     if (row == added.size() || added.text(row, 0) != each.name) {
@@ -119,18 +107,12 @@ Result<void> PostgresBuilder::write_states() {
 }
 
 Result<void> PostgresBuilder::write_entries() {
-  PostgresArray names{PostgresArray::bytea, entries_.size()};
-  PostgresArray keys{PostgresArray::bytea, entries_.size()};
-  PostgresArray values{PostgresArray::bytea, entries_.size()};
-  PostgresArray sums{PostgresArray::bigint, entries_.size()};
+  PostgresColumns<Bytea, Bytea, Bytea, Bigint> columns{entries_.size()};
   for (const Entry& each : entries_) {
-    names.add(each.name);
-    keys.add(each.key);
-    values.add(base::as_text(each.value));
-    sums.add(entry_checksum(each.name, each.key, each.value));
+    columns.add(each.name, each.key, base::as_text(each.value),
+                entry_checksum(each.name, each.key, each.value));
   }
-  const PostgresRows added = connection_.run(
-      insert_entries, std::array{names.data(), keys.data(), values.data(), sums.data()});
+  const PostgresRows added = connection_.run(insert_entries, columns.take());
   int row = 0;
   for (const Entry& each : entries_) {
     if (row == added.size() || added.text(row, 0) != each.name || added.text(row, 1) != each.key) {

@@ -94,19 +94,14 @@ std::string error_field(const PGresult* result, int field) {
 }  // namespace
 
 std::string unfit_engine(const std::function<const char*(const char*)>& setting) {
-  struct Sign {
-    const char* setting;
-    const char* part;
-    const char* engine;
-  };
-  for (const Sign& sign : {Sign{"crdb_version", "", "CockroachDB"},
-                           Sign{"server_version", "-YB-", "YugabyteDB"},
-                           Sign{"padb_version", "", "Amazon Redshift"},
-                           Sign{"mz_version", "", "Materialize"},
-                           Sign{"crate_version", "", "CrateDB"}}) {
-    const char* const value = setting(sign.setting);
-    if (value != nullptr && std::string_view{value}.find(sign.part) != std::string_view::npos) {
-      return sign.engine;
+  using Sign = std::array<const char*, 3>;
+  for (const auto& [name, part, engine] :
+       {Sign{"crdb_version", "", "CockroachDB"}, Sign{"server_version", "-YB-", "YugabyteDB"},
+        Sign{"padb_version", "", "Amazon Redshift"}, Sign{"mz_version", "", "Materialize"},
+        Sign{"crate_version", "", "CrateDB"}}) {
+    const char* const value = setting(name);
+    if (value != nullptr && std::string_view{value}.contains(part)) {
+      return engine;
     }
   }
   return {};
@@ -121,6 +116,16 @@ std::string to_bigint(std::uint64_t value) {
   std::string bytes;
   put_big_endian(bytes, value, sizeof value);
   return bytes;
+}
+
+void put_element(std::string& array, std::uint64_t value) {
+  put_big_endian(array, sizeof value, 4);
+  put_big_endian(array, value, sizeof value);
+}
+
+void put_element(std::string& array, std::optional<std::string_view> value) {
+  put_big_endian(array, value ? value->size() : UINT32_MAX, 4);
+  array += value.value_or("");
 }
 
 std::string quoted_name(const std::string& name) {
@@ -426,6 +431,18 @@ bool PostgresConnection::has_ended_alone() {
   }
   receive({}, request_silence_max);
   return true;
+}
+
+base::Result<PostgresRows> PostgresConnection::try_script(const std::string& sql) {
+  try {
+    return run_script(sql);
+  } catch (const PostgresError& error) {
+    if (error.code.empty()) {
+      throw;  // the connection is lost
+    }
+    skip_failed_script();
+    return base::Error{base::Errc::refused, error.what()};
+  }
 }
 
 void PostgresConnection::skip_failed_script() {

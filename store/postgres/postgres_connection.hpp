@@ -2,6 +2,7 @@
 
 #include <libpq-fe.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <chrono>
@@ -11,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <stdexcept>
 #include <string>
@@ -42,38 +44,57 @@ class PostgresError : public std::runtime_error {
 /// A parameter or a number in PostgreSQL's binary format.
 void put_big_endian(std::string& to, std::uint64_t value, int bytes);
 [[nodiscard]] std::string to_bigint(std::uint64_t value);
+/// Appends to an array. An empty optional is NULL.
+void put_element(std::string& array, std::uint64_t value);
+void put_element(std::string& array, std::optional<std::string_view> value);
 /// Any text as a name in SQL.
 [[nodiscard]] std::string quoted_name(const std::string& name);
 
-/// An array parameter in PostgreSQL's binary format (src/backend/utils/adt/arrayfuncs.c,
-/// array_recv).
-class PostgresArray {
- public:
-  static constexpr std::uint64_t bytea = 17;
-  static constexpr std::uint64_t bigint = 20;
+using Bigint = std::uint64_t;
+using Bytea = std::string_view;
 
-  /// `bytes`: what the values will take, if that is known.
-  PostgresArray(std::uint64_t type, std::size_t size, std::size_t bytes = 0) {
-    data_.reserve(20 + 12 * size + bytes);
-    for (const std::uint64_t field : {std::uint64_t{1}, std::uint64_t{0}, type,
-                                      static_cast<std::uint64_t>(size), std::uint64_t{1}}) {
-      put_big_endian(data_, field, 4);  // dimensions, nulls, type, size, first index
+/// Rows as parameters, one array for each column, in PostgreSQL's binary format
+/// (src/backend/utils/adt/arrayfuncs.c, array_recv).
+template <class... Types>
+class PostgresColumns {
+ public:
+  using Arrays = std::array<std::string, sizeof...(Types)>;
+
+  /// Reserves memory for so many rows, and for so many bytes of each column's values.
+  explicit PostgresColumns(std::size_t rows, std::array<std::size_t, sizeof...(Types)> bytes = {}) {
+    for (std::size_t i = 0; i < arrays_.size(); ++i) {
+      arrays_[i].reserve(20 + 12 * rows + bytes[i]);
+      for (const std::uint64_t field : {1U, 0U, types[i], 0U, 1U}) {
+        put_big_endian(arrays_[i], field, 4);  // dimensions, nulls, type, size, first index
+      }
     }
   }
-  void add(std::uint64_t value) {
-    put_big_endian(data_, sizeof value, 4);
-    put_big_endian(data_, value, sizeof value);
+  void add(Types... values) {
+    auto array = arrays_.begin();
+    (put_element(*array++, values), ...);
+    ++rows_;
   }
-  void add(std::string_view value) {
-    put_big_endian(data_, value.size(), 4);
-    data_ += value;
+  [[nodiscard]] Arrays take() {
+    for (std::string& array : arrays_) {
+      array.replace(12, 4, to_bigint(rows_), 4);
+    }
+    return std::move(arrays_);
   }
-  [[nodiscard]] const std::string& data() const { return data_; }
-  [[nodiscard]] std::string take() { return std::move(data_); }
 
  private:
-  std::string data_;
+  static constexpr std::array types{(std::is_same_v<Types, Bigint> ? 20U : 17U)...};
+
+  Arrays arrays_;
+  std::uint64_t rows_ = 0;
 };
+
+/// Parameters in a row.
+template <std::size_t first_size, std::size_t last_size>
+auto joined(std::array<std::string, first_size> first, std::array<std::string, last_size> last) {
+  std::array<std::string, first_size + last_size> all;
+  std::ranges::move(last, std::ranges::move(first, all.begin()).out);
+  return all;
+}
 
 /// The rows of an answer, in binary format.
 class PostgresRows {
@@ -182,9 +203,8 @@ class PostgresConnection {
   /// may take any time. Call nothing else until has_ended_alone(), which throws if it has failed.
   void send_alone(const std::string& sql);
   [[nodiscard]] bool has_ended_alone();
-  /// Keeps the connection after the server has refused a request outside of begin(). Throws
-  /// PostgresError if it is lost.
-  void skip_failed_script();
+  /// As run_script() outside of begin(), but the connection outlives a refusal by the server.
+  [[nodiscard]] base::Result<PostgresRows> try_script(const std::string& sql);
   /// Begins a transaction of several requests, each of which may take ten minutes. The server ends
   /// it if this process sends nothing for a minute.
   void begin(const std::string& mode = "ISOLATION LEVEL READ COMMITTED");
@@ -221,6 +241,7 @@ class PostgresConnection {
   /// Sends the statement's preparation if this connection lacks it.
   [[nodiscard]] const std::string& prepared_name(const std::string& statement);
   [[nodiscard]] PostgresRows read_server(std::uint64_t announced);
+  void skip_failed_script();
   void connect();
   void end_given_up_session();
   void expect_same_server();

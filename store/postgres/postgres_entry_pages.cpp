@@ -48,38 +48,23 @@ constexpr std::size_t entries_seen_max = 16'384;
 /// No key in an index is so long.
 constexpr std::size_t key_bytes_beyond = 4'096;
 
-std::size_t entries_wanted(const StateStore::EntryQuery& query) {
-  return std::min(query.count_max, entries_seen_max);
-}
-
 PostgresRows fetch_entry_pages(PostgresConnection& connection,
                                std::span<const StateStore::EntryQuery> queries) {
-  std::size_t size = 0;
-  for (std::size_t entries = 0; size < queries.size() && entries < entries_seen_max; ++size) {
-    entries += entries_wanted(queries[size]);
-  }
-  PostgresArray names{PostgresArray::bytea, size};
-  PostgresArray first_keys{PostgresArray::bytea, size};
-  PostgresArray end_keys{PostgresArray::bytea, size};
-  PostgresArray counts{PostgresArray::bigint, size};
-  PostgresArray firsts{PostgresArray::bigint, size};
-  PostgresArray bytes{PostgresArray::bigint, size};
-  PostgresArray epochs{PostgresArray::bigint, size};
+  PostgresColumns<Bytea, Bytea, Bytea, Bigint, Bigint, Bigint, Bigint> columns{queries.size()};
   std::set<std::string_view> seen;
-  for (const StateStore::EntryQuery& query : queries.first(size)) {
+  for (std::size_t entries = 0; !queries.empty() && entries < entries_seen_max;
+       queries = queries.subspan(1)) {
+    const StateStore::EntryQuery& query = queries.front();
     const std::string end = end_of_prefix(query.prefix);
-    names.add(query.name);
-    first_keys.add(std::max(query.prefix, query.from));
-    end_keys.add(end.empty() ? std::string(key_bytes_beyond, '\xFF') : end);
-    counts.add(entries_wanted(query));
-    firsts.add(std::uint64_t{seen.insert(query.name).second});
-    bytes.add(std::min(query.bytes_max, StateTable::read_bytes_max));
-    epochs.add(query.epoch);
+    const std::size_t count = std::min(query.count_max, entries_seen_max);
+    const bool is_first = seen.insert(query.name).second;
+    entries += count;
+    columns.add(query.name, std::max(query.prefix, query.from),
+                end.empty() ? std::string(key_bytes_beyond, '\xFF') : end, count, is_first ? 1 : 0,
+                std::min(query.bytes_max, StateTable::read_bytes_max), query.epoch);
   }
-  return connection.run(
-      read_entry_pages_sql,
-      std::array{names.take(), first_keys.take(), end_keys.take(), counts.take(), firsts.take(),
-                 bytes.take(), epochs.take(), to_bigint(StateTable::read_bytes_max)});
+  return connection.run(read_entry_pages_sql,
+                        joined(columns.take(), std::array{to_bigint(StateTable::read_bytes_max)}));
 }
 
 base::Result<State> state_of_page(const PostgresRows& rows, int row, const std::string& name) {

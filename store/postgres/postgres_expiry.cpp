@@ -66,23 +66,15 @@ std::vector<base::ExpiredState> list_expired_rows(PostgresConnection& connection
   return page;
 }
 
-std::array<std::string, 5> removal_parameters(std::span<const base::StateRemoval> removals,
+std::array<std::string, 4> removal_parameters(std::span<const base::StateRemoval> removals,
                                               std::uint64_t epoch_min) {
-  const auto counts = [epoch_min](const auto& each) { return each.epoch >= epoch_min; };
-  const auto size = static_cast<std::size_t>(std::ranges::count_if(removals, counts));
-  PostgresArray names{PostgresArray::bytea, size};
-  PostgresArray epochs{PostgresArray::bigint, size};
-  PostgresArray versions{PostgresArray::bigint, size};
-  PostgresArray times{PostgresArray::bigint, size};
+  PostgresColumns<Bytea, Bigint, Bigint, Bigint> columns{removals.size()};
   for (const base::StateRemoval& each : removals) {
-    if (counts(each)) {
-      names.add(each.due.name);
-      epochs.add(each.epoch);
-      versions.add(each.version);
-      times.add(to_column(each.due.time));
+    if (each.epoch >= epoch_min) {
+      columns.add(each.due.name, each.epoch, each.version, to_column(each.due.time));
     }
   }
-  return {"", names.take(), epochs.take(), versions.take(), times.take()};
+  return columns.take();
 }
 
 }  // namespace troupe::store

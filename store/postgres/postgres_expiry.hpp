@@ -19,8 +19,8 @@ namespace troupe::store {
 
 /// Returns the number of the removed states. $1 is the ticket of troupe_admit().
 extern const char* const remove_unchanged_rows;
-/// Leaves out the removals whose epoch is below `epoch_min`.
-[[nodiscard]] std::array<std::string, 5> removal_parameters(
+/// Those behind the ticket. Leaves out the removals whose epoch is below `epoch_min`.
+[[nodiscard]] std::array<std::string, 4> removal_parameters(
     std::span<const base::StateRemoval> removals, std::uint64_t epoch_min);
 
 }  // namespace troupe::store

@@ -122,20 +122,23 @@ std::string append_only_script(const Columns& columns) {
          copy_grants_to_views + create_postgres_functions + ";";
 }
 
-/// The name of a publication that has a table which the change would replace, or nothing. A
-/// subscriber lacks the new tables, and would stop: also for the tables of the user.
-std::string publication_in_the_way(PostgresConnection& connection) {
-  const PostgresRows rows = connection.run_script(
+/// Returns whether this connection has made the change, or the obstacle. It waits for no long
+/// transaction. While another one tries, this one waits, or its first request would be in that
+/// one's way.
+base::Result<bool> make_append_only(PostgresConnection& connection, const Columns& columns) {
+  // A subscriber lacks the new tables, and would stop: also for the tables of the user.
+  const auto publication = connection.try_script(
       "SELECT pubname FROM pg_publication_tables WHERE schemaname=current_schema()"
       " AND tablename ~ '^troupe_(log|writer)(_head)?$' LIMIT 1");
-  return rows.size() == 0 ? "" : rows.text(0, 0);
-}
-
-/// Returns whether this connection has made the change. It waits for no long transaction. While
-/// another one tries, this one waits, or its first request would be in that one's way.
-bool make_append_only(PostgresConnection& connection, const Columns& columns) {
+  if (!publication) {
+    return publication.error();
+  }
+  if (publication->size() != 0) {
+    return base::Error{base::Errc::refused,
+                       "the publication '" + publication->text(0, 0) + "' has them"};
+  }
   // The server gives up before this process takes it for silent, and so the connection stays.
-  const PostgresRows outcome = connection.run_script(
+  const auto outcome = connection.try_script(
       "SET LOCAL statement_timeout='2s'; DO $try$ BEGIN SET LOCAL lock_timeout='100ms';"
       " IF pg_try_advisory_xact_lock(1953656693, hashtext(current_setting('search_path')))"
       " THEN IF to_regclass('troupe_request') IS NULL THEN " +
@@ -143,33 +146,21 @@ bool make_append_only(PostgresConnection& connection, const Columns& columns) {
       " SET LOCAL troupe.has_changed='yes'; END IF; ELSE SET LOCAL lock_timeout='1s';"
       " PERFORM pg_advisory_xact_lock_shared(1953656693, hashtext(current_setting('search_path')));"
       " END IF; END $try$; SELECT current_setting('troupe.has_changed', true)");
-  return outcome.text(0, 0) == "yes";
+  return outcome ? base::Result<bool>{outcome->text(0, 0) == "yes"} : outcome.error();
 }
 
 /// A store works without the change. So nothing that the server answers keeps a node from joining:
 /// the next connection tries again.
 void try_to_make_append_only(PostgresConnection& connection, const Columns& columns) {
-  std::string obstacle;
-  try {
-    if (const std::string publication = publication_in_the_way(connection); !publication.empty()) {
-      obstacle = "the publication '" + publication + "' has them";
-    } else if (make_append_only(connection, columns)) {
-      base::log(base::LogLevel::info, "store",
-                "troupe_log and troupe_writer in {} are now views over new tables",
-                location_of(connection));
-    }
-  } catch (const PostgresError& error) {
-    if (error.code.empty()) {
-      throw;  // the connection is lost
-    }
-    connection.skip_failed_script();
-    obstacle = error.what();
-  }
-  if (!obstacle.empty()) {
+  if (const base::Result<bool> made = make_append_only(connection, columns); !made) {
     base::log(base::LogLevel::info, "store",
               "troupe_log and troupe_writer in {} stay tables for now: {}. The store works, but "
               "gets slower during a long transaction",
-              location_of(connection), obstacle);
+              location_of(connection), made.error().context);
+  } else if (*made) {
+    base::log(base::LogLevel::info, "store",
+              "troupe_log and troupe_writer in {} are now views over new tables",
+              location_of(connection));
   }
 }
 
@@ -196,19 +187,11 @@ FieldSupport read_field_support(PostgresConnection& connection) {
 /// Returns why the server has refused the script, or nothing. Saves queue behind a lock that it
 /// waits for, so it gives up soon.
 std::string try_script(PostgresConnection& connection, const std::string& script) {
-  try {
-    connection.run_script(
-        "SET LOCAL statement_timeout='2s'; SET LOCAL lock_timeout='100ms';"
-        " SELECT pg_advisory_xact_lock(1953656693, hashtext(current_setting('search_path')));" +
-        script);
-    return {};
-  } catch (const PostgresError& error) {
-    if (error.code.empty()) {
-      throw;  // the connection is lost
-    }
-    connection.skip_failed_script();
-    return error.what();
-  }
+  const auto done = connection.try_script(
+      "SET LOCAL statement_timeout='2s'; SET LOCAL lock_timeout='100ms';"
+      " SELECT pg_advisory_xact_lock(1953656693, hashtext(current_setting('search_path')));" +
+      script);
+  return done ? "" : done.error().context;
 }
 
 /// A living node renews its lease in the log each second. Afterwards no old node can.
@@ -224,59 +207,47 @@ void upgrade_log(PostgresConnection& connection) {
   connection.run_script("ALTER TABLE troupe_log RENAME last TO last_number");
 }
 
-/// Calls `visit` with the rows of a query, some at a time.
-template <class Visit>
-void visit_pages(PostgresConnection& connection, const std::string& query, Visit visit) {
+/// Runs `update` with the columns that `add_row` makes of the rows of `query`, some at a time.
+template <class... Types, class AddRow>
+void update_in_pages(PostgresConnection& connection, const std::string& query, const char* update,
+                     AddRow add_row) {
   connection.run_script("DECLARE pages BINARY CURSOR FOR " + query);
   for (;;) {
     const PostgresRows rows = connection.run_script("FETCH 200 FROM pages");
     if (rows.size() == 0) {
       break;
     }
-    visit(rows, static_cast<std::size_t>(rows.size()));
+    PostgresColumns<Types...> columns{static_cast<std::size_t>(rows.size())};
+    for (int i = 0; i < rows.size(); ++i) {
+      add_row(columns, rows, i);
+    }
+    connection.run(update, columns.take());
   }
   connection.run_script("CLOSE pages");
 }
 
-// These two write with ON CONFLICT, because that finds each row by its key whatever the plan.
-
-void add_state_checksums(PostgresConnection& connection) {
-  const auto add = [&](const PostgresRows& rows, std::size_t size) {
-    PostgresArray names{PostgresArray::bytea, size};
-    PostgresArray slots{PostgresArray::bigint, size};
-    PostgresArray sums{PostgresArray::bigint, size};
-    for (int i = 0; i < rows.size(); ++i) {
-      const std::string name = rows.text(i, 0);
-      names.add(name);
-      slots.add(base::slot_of_name(name));
-      sums.add(state_checksum(name, {rows.number(i, 1), rows.bytes(i, 2), {}, rows.time(i, 3)}));
-    }
-    connection.run(
-        "INSERT INTO troupe_state(name, slot, checksum, epoch, version, fields)"
-        " SELECT *, 0, 0, '' FROM unnest($1::bytea[], $2::bigint[], $3::bigint[])"
-        " ON CONFLICT(name) DO UPDATE SET slot=excluded.slot, checksum=excluded.checksum",
-        std::array{names.data(), slots.data(), sums.data()});
-  };
-  visit_pages(connection, "SELECT name, version, fields, due FROM troupe_state", add);
-}
-
-void add_entry_checksums(PostgresConnection& connection) {
-  const auto add = [&](const PostgresRows& rows, std::size_t size) {
-    PostgresArray names{PostgresArray::bytea, size};
-    PostgresArray keys{PostgresArray::bytea, size};
-    PostgresArray sums{PostgresArray::bigint, size};
-    for (int i = 0; i < rows.size(); ++i) {
-      names.add(rows.text(i, 0));
-      keys.add(rows.text(i, 1));
-      sums.add(entry_checksum(rows.text(i, 0), rows.text(i, 1), rows.bytes(i, 2)));
-    }
-    connection.run(
-        "INSERT INTO troupe_entry(name, key, checksum, value)"
-        " SELECT *, '' FROM unnest($1::bytea[], $2::bytea[], $3::bigint[])"
-        " ON CONFLICT(name, key) DO UPDATE SET checksum=excluded.checksum",
-        std::array{names.data(), keys.data(), sums.data()});
-  };
-  visit_pages(connection, "SELECT name, key, value FROM troupe_entry", add);
+/// It writes with ON CONFLICT, because that finds each row by its key whatever the plan.
+void add_checksums(PostgresConnection& connection) {
+  update_in_pages<Bytea, Bigint, Bigint>(
+      connection, "SELECT name, version, fields, due FROM troupe_state",
+      "INSERT INTO troupe_state(name, slot, checksum, epoch, version, fields)"
+      " SELECT *, 0, 0, '' FROM unnest($1::bytea[], $2::bigint[], $3::bigint[])"
+      " ON CONFLICT(name) DO UPDATE SET slot=excluded.slot, checksum=excluded.checksum",
+      [](auto& columns, const PostgresRows& rows, int i) {
+        const std::string name = rows.text(i, 0);
+        columns.add(
+            name, base::slot_of_name(name),
+            state_checksum(name, {rows.number(i, 1), rows.bytes(i, 2), {}, rows.time(i, 3)}));
+      });
+  update_in_pages<Bytea, Bytea, Bigint>(
+      connection, "SELECT name, key, value FROM troupe_entry",
+      "INSERT INTO troupe_entry(name, key, checksum, value)"
+      " SELECT *, '' FROM unnest($1::bytea[], $2::bytea[], $3::bigint[])"
+      " ON CONFLICT(name, key) DO UPDATE SET checksum=excluded.checksum",
+      [](auto& columns, const PostgresRows& rows, int i) {
+        columns.add(rows.text(i, 0), rows.text(i, 1),
+                    entry_checksum(rows.text(i, 0), rows.text(i, 1), rows.bytes(i, 2)));
+      });
 }
 
 void complete(PostgresConnection& connection, const Columns& columns) {
@@ -298,8 +269,7 @@ void complete(PostgresConnection& connection, const Columns& columns) {
     base::log(base::LogLevel::info, "store", "upgrading {} to store format {}",
               location_of(connection), store_format);
     connection.run_script(alter_old_states);
-    add_state_checksums(connection);
-    add_entry_checksums(connection);
+    add_checksums(connection);
   }
   connection.run_script(create_missing);
   connection.run_script(std::string{"DO $lz4$ BEGIN IF "} + has_lz4 + " THEN " + compress_fields +

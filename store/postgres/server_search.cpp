@@ -27,21 +27,9 @@ constexpr const char* find_subscription =
     " (SELECT FROM pg_subscription WHERE subenabled"
     " AND subdbid=(SELECT oid FROM pg_database WHERE datname=current_database()))";
 
-/// Empty if the server refuses it, as a managed service may do with any table or function.
-std::optional<PostgresRows> run_if_allowed(PostgresConnection& connection, const char* sql) {
-  try {
-    return connection.run_script(sql);
-  } catch (const PostgresError& error) {
-    if (error.code.empty()) {
-      throw;  // the connection is lost
-    }
-    connection.skip_failed_script();
-    return std::nullopt;
-  }
-}
-
+/// A managed service may refuse any table or function.
 bool finds_row(PostgresConnection& connection, const char* sql) {
-  const auto rows = run_if_allowed(connection, sql);
+  const auto rows = connection.try_script(sql);
   return rows && rows->size() != 0;
 }
 
@@ -54,14 +42,12 @@ bool is_aurora_in_one_region(PostgresConnection& connection) {
 
 /// Of a primary.
 Timeline read_timeline(PostgresConnection& connection) {
-  const auto system =
-      run_if_allowed(connection, "SELECT system_identifier FROM pg_control_system()");
+  const auto system = connection.try_script("SELECT system_identifier FROM pg_control_system()");
   if (!system) {
     return {};
   }
   Timeline timeline{.system = Checksum{}.add(system->text(0, 0)).value() | 1U};
-  const auto file =
-      run_if_allowed(connection, "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)");
+  const auto file = connection.try_script("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)");
   if (!file) {
     // Without a number, only shared storage tells a restart from a promotion that has lost commits.
     return is_aurora_in_one_region(connection) ? timeline : Timeline{};
