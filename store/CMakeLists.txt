@@ -17,7 +17,7 @@ troupe_module(store
     postgres/postgres_place.cpp postgres/postgres_table.cpp postgres/postgres_writer.cpp
     sqlite/sqlite_connection.cpp sqlite/sqlite_table.cpp sqlite/sqlite_upgrade.cpp
     sqlite/file_list.cpp sqlite/page_checksums.cpp sqlite/state_file.cpp sqlite/slot_claims.cpp sqlite/state_folder.cpp
-    sqlite/gathered_frames.cpp sqlite/state_sweeper.cpp format/packed_column.cpp
+    sqlite/gathered_frames.cpp sqlite/state_sweeper.cpp
     format/entry_merger.cpp format/progress_mark.cpp postgres/postgres_cursor.cpp
     copy/folder_export.cpp copy/folder_import.cpp copy/postgres_export.cpp copy/postgres_import.cpp
     commit_requests.cpp large_saves.cpp sqlite/value_rows.cpp sqlite/value_sweeper.cpp

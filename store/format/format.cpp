@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 namespace troupe::store {
 
@@ -33,6 +34,26 @@ std::uint64_t state_checksum(std::string_view name, const base::StateStore::Stat
 
 std::uint64_t entry_checksum(std::string_view name, std::string_view key, base::ByteView value) {
   return Checksum{}.add(name).add(key).add(base::as_text(value)).value();
+}
+
+void to_packed_column(std::string_view name, base::ByteView packed, base::Bytes& column) {
+  column.assign(packed.begin(), packed.end());
+  if (!packed.empty()) {
+    base::put_fixed(column, entry_checksum(name, "", packed));
+  }
+}
+
+std::optional<base::Bytes> packed_of_column(std::string_view name, base::Bytes column) {
+  if (column.empty()) {
+    return column;
+  }
+  if (column.size() <= sizeof(std::uint64_t)) {
+    return std::nullopt;
+  }
+  const std::size_t size = column.size() - sizeof(std::uint64_t);
+  const auto sum = base::get_fixed<std::uint64_t>(&column[size]);
+  column.resize(size);
+  return sum == entry_checksum(name, "", column) ? std::optional{std::move(column)} : std::nullopt;
 }
 
 std::uint64_t to_column(base::WallTime time) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -28,6 +29,12 @@ class Checksum {
                                            const base::StateStore::State& state);
 [[nodiscard]] std::uint64_t entry_checksum(std::string_view name, std::string_view key,
                                            base::ByteView value);
+
+/// Sets the column for State::packed: the entries and their checksum, or no bytes.
+void to_packed_column(std::string_view name, base::ByteView packed, base::Bytes& column);
+/// Empty if the column is damaged.
+[[nodiscard]] std::optional<base::Bytes> packed_of_column(std::string_view name,
+                                                          base::Bytes column);
 
 /// A time in a table: nanoseconds since 1970.
 [[nodiscard]] std::uint64_t to_column(base::WallTime time);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "store/format/packed_column.hpp"
+#include "store/format/format.hpp"
 
 namespace troupe::store {
 

@@ -42,9 +42,9 @@ ValueReference ValueRows::add(const std::string& name, const std::string& key,
       "CREATE TABLE IF NOT EXISTS value(id INTEGER PRIMARY KEY, name TEXT NOT NULL,"
       " key BLOB NOT NULL, value BLOB NOT NULL, CONSTRAINT needs_a_later_export CHECK(id<0))");
   connection_.run("INSERT INTO value VALUES(NULL,?1,?2,?3)", name, base::as_bytes(key), value);
-  auto added = connection_.query("SELECT last_insert_rowid()");
-  added.next();
-  return {.id = added.number(0), .checksum = entry_checksum(name, key, value), .file = file_};
+  return {.id = connection_.last_inserted_row(),
+          .checksum = entry_checksum(name, key, value),
+          .file = file_};
 }
 
 void ValueRows::remove(std::uint64_t id) {
@@ -65,10 +65,8 @@ std::optional<base::Bytes> ValueRows::read(const std::string& name, const std::s
     return std::nullopt;
   }
   base::Bytes value = rows.bytes(0);
-  if (entry_checksum(name, key, value) != reference.checksum) {
-    return std::nullopt;
-  }
-  return value;
+  return entry_checksum(name, key, value) == reference.checksum ? std::optional{std::move(value)}
+                                                                : std::nullopt;
 }
 
 std::vector<ValueRows::Head> ValueRows::heads_after(std::uint64_t id, std::size_t count_max) {
