@@ -4,7 +4,7 @@ troupe_module(transport
     frame.hpp lane/frame_memory.hpp
     hello_rules.hpp lane/outbox.hpp peer_link.hpp own_address.hpp resolve.hpp lane/session.hpp transport.hpp
     keys/key_folder.hpp keys/keys.hpp keys/refusal_budget.hpp
-    memory/memory_client.hpp memory/memory_network.hpp memory/memory_transport.hpp
+    memory/memory_client.hpp memory/memory_network.hpp
     zmq/zmq_transport.hpp
   SOURCES
     address.cpp lane/chunks.cpp client_session.cpp

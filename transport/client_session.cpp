@@ -100,14 +100,19 @@ void ClientSession::queue_frame(base::Bytes frame) {
 void ClientSession::on_frame(base::ByteView frame) {
   heard_at_ = clock_.now();
   const auto kind = parse_kind(frame);
-  if (kind && *kind == FrameKind::welcome && is_welcomed_) {
-    return;  // the answer to probe()
-  }
-  if (kind && *kind == FrameKind::batch && is_welcomed_) {
+  if (!kind) {
+    fail(base::Errc::malformed, kind.error().context);
+  } else if (*kind == FrameKind::batch && is_welcomed_) {
     on_batch(frame);
-    return;
-  }
-  if (kind && *kind == FrameKind::welcome) {
+  } else if (*kind == FrameKind::refuse) {
+    const auto refuse = parse_refuse(frame);
+    const base::Error error = refuse ? to_error(*refuse) : refuse.error();
+    fail(error.code, error.context);
+  } else if (*kind == FrameKind::goodbye) {
+    fail(base::Errc::unavailable, "the node " + node_.id.name + " has left");
+  } else if (*kind != FrameKind::welcome) {
+    fail(base::Errc::malformed, "an unexpected frame");
+  } else if (!is_welcomed_) {  // a later welcome answers probe()
     const auto welcome = parse_hello(frame);
     if (!welcome) {
       fail(base::Errc::malformed, "welcome: " + welcome.error().context);
@@ -117,19 +122,7 @@ void ClientSession::on_frame(base::ByteView frame) {
     heartbeat_at_ = clock_.now() + heartbeat_interval;
     node_ = to_peer_info(*welcome);
     cluster_ = welcome->cluster;
-    return;
   }
-  if (kind && *kind == FrameKind::refuse) {
-    const auto refuse = parse_refuse(frame);
-    const base::Error error = refuse ? to_error(*refuse) : refuse.error();
-    fail(error.code, error.context);
-    return;
-  }
-  if (kind && *kind == FrameKind::goodbye) {
-    fail(base::Errc::unavailable, "the node " + node_.id.name + " has left");
-    return;
-  }
-  fail(base::Errc::malformed, kind ? "an unexpected frame" : kind.error().context);
 }
 
 void ClientSession::on_batch(base::ByteView frame) {

@@ -520,22 +520,16 @@ void Engine::end(const std::string& reason) {
 }
 
 TransportCounters Engine::counters() const {
-  const auto read = [](const std::atomic<std::uint64_t>& counter) {
-    return counter.load(std::memory_order_relaxed);
-  };
-  return {.frames_sent = read(counters_.frames_sent),
-          .frames_received = read(counters_.frames_received),
-          .bytes_sent = read(counters_.bytes_sent),
-          .bytes_received = read(counters_.bytes_received),
-          .records_sent = read(counters_.records_sent),
-          .records_received = read(counters_.records_received),
-          .records_undelivered = read(counters_.records_undelivered),
-          .frames_resent = read(counters_.frames_resent),
-          .frames_duplicate = read(counters_.frames_duplicate),
-          .frames_after_gap = read(counters_.frames_after_gap),
-          .frames_stale = read(counters_.frames_stale),
-          .frames_malformed = read(counters_.frames_malformed),
-          .connections_refused = read(counters_.connections_refused)};
+  using All = TransportCounters;
+  All read;
+  for (const auto counter :
+       {&All::frames_sent, &All::frames_received, &All::bytes_sent, &All::bytes_received,
+        &All::records_sent, &All::records_received, &All::records_undelivered, &All::frames_resent,
+        &All::frames_duplicate, &All::frames_after_gap, &All::frames_stale, &All::frames_malformed,
+        &All::connections_refused}) {
+    read.*counter = std::atomic_ref{counters_.*counter}.load(std::memory_order_relaxed);
+  }
+  return read;
 }
 
 }  // namespace troupe::transport

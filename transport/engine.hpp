@@ -203,11 +203,6 @@ class Engine {
     Dial* dial;
     std::size_t lane;
   };
-  struct AtomicCounters {
-    std::atomic<std::uint64_t> frames_sent, frames_received, bytes_sent, bytes_received,
-        records_sent, records_received, records_undelivered, frames_resent, frames_duplicate,
-        frames_after_gap, frames_stale, frames_malformed, connections_refused;
-  };
 
   // engine.cpp: peers and what is written to them
   void carry_out(Command& command, base::TimePoint now);
@@ -239,7 +234,7 @@ class Engine {
   void close_line(Line& line);
   void fail_line(Dial& dial, std::size_t lane, const base::Error& error, base::TimePoint now,
                  Connection state = Connection::broken);
-  void greet(Dial& dial, std::size_t lane, base::TimePoint now);
+  void greet(Dial& dial, std::size_t lane);
   void on_welcome(Place place, base::ByteView frame, base::TimePoint now);
   void establish(Peer& peer, Place place, base::TimePoint now);
   bool settle_if_redundant(Peer& peer, Dial& dial);
@@ -249,10 +244,9 @@ class Engine {
   // engine_inbound.cpp: inbound connections
   void on_hello(const ConnectionId& connection, Inbound& inbound, base::ByteView frame,
                 base::TimePoint now);
-  std::optional<base::Error> admit(const Hello& hello, const std::string& key, base::TimePoint now,
-                                   Peer*& peer);
   std::optional<base::Error> check_name(const Hello& hello, const Dial* answered) const;
-  std::optional<base::Error> admit_node(const Hello& hello, base::TimePoint now, Peer*& peer);
+  std::optional<base::Error> check_node(const Hello& hello, base::TimePoint now);
+  [[nodiscard]] std::optional<base::Error> check_client(const Hello& hello);
   void on_batch(const ConnectionId& connection, Inbound& inbound, base::ByteView frame,
                 base::TimePoint now);
   /// Returns whether it has said goodbye, as it always does unless the client `can_stay`.
@@ -269,11 +263,11 @@ class Engine {
                                                      const std::string& name) const;
   [[nodiscard]] AllowedKey rights_of(const std::string& key) const;
   [[nodiscard]] const Dial* claimed_by(const base::NodeId& id) const;
-  void believe(const base::NodeId& id, base::TimePoint now);
+  void believe(const base::NodeId& id);
 
-  static void count(std::atomic<std::uint64_t>& counter, std::uint64_t by = 1) {
+  static void count(std::uint64_t& counter, std::uint64_t by = 1) {
     // Only one thread writes, so no atomic addition is needed.
-    counter.store(counter.load(std::memory_order_relaxed) + by, std::memory_order_relaxed);
+    std::atomic_ref{counter}.store(counter + by, std::memory_order_relaxed);
   }
 
   Carrier& carrier_;
@@ -304,7 +298,7 @@ class Engine {
   std::vector<FlushCommand> again_;
   base::TimePoint next_deadline_ = base::time_never;
   base::TimePoint sweep_at_ = base::time_never;
-  AtomicCounters counters_{};
+  mutable TransportCounters counters_;  // see count()
 };
 
 }  // namespace troupe::transport

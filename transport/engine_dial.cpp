@@ -134,11 +134,11 @@ void Engine::channel_opened(Channel channel, base::TimePoint now) {
     line.state = LineState::greeting;
     line.at = now + options_.connect_timeout;
     wake_at(line.at);
-    greet(*place->dial, place->lane, now);
+    greet(*place->dial, place->lane);
   }
 }
 
-void Engine::greet(Dial& dial, std::size_t lane, base::TimePoint now) {
+void Engine::greet(Dial& dial, std::size_t lane) {
   Hello hello = make_hello(own_);
   hello.lane = static_cast<std::uint8_t>(lane);
   hello.session = session_;
@@ -149,7 +149,6 @@ void Engine::greet(Dial& dial, std::size_t lane, base::TimePoint now) {
     count(counters_.frames_sent);
     count(counters_.bytes_sent, frame->size());
   }
-  (void)now;
 }
 
 void Engine::channel_broken(Channel channel, const std::string& reason, base::TimePoint now) {
@@ -167,7 +166,7 @@ void Engine::channel_writable(Channel channel, base::TimePoint now) {
   }
   Line& line = place->dial->lines[place->lane];
   if (line.state == LineState::greeting && line.hello_pending) {
-    greet(*place->dial, place->lane, now);
+    greet(*place->dial, place->lane);
   } else if (line.state == LineState::established && line.full) {
     line.full = false;
     if (Peer* peer = find(place->dial->peer)) {
@@ -242,8 +241,7 @@ void Engine::on_welcome(Place place, base::ByteView frame, base::TimePoint now) 
   }
   if (id == own_.id && welcome->session == session_) {
     place.dial->settled = true;
-    std::for_each(place.dial->lines.begin(), place.dial->lines.end(),
-                  [this](Line& line) { close_line(line); });
+    std::ranges::for_each(place.dial->lines, [this](Line& line) { close_line(line); });
     sink_->on_own_address(place.dial->address);
     return;
   }

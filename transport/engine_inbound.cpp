@@ -79,12 +79,22 @@ void Engine::on_hello(const ConnectionId& connection, Inbound& inbound, base::By
       refuse(connection, inbound, {base::Errc::malformed, "a second hello that differs"});
       return;
     }
-    const bool is_new = find(id) == nullptr;
     inbound.key = allowed_ ? carrier_.sender_key() : std::string{};
-    if (const auto error = admit(*hello, inbound.key, now, peer)) {
+    const bool is_client = hello->role == "client";
+    auto error = check_hello(*hello, own_);
+    if (!error) {
+      error = check_key(inbound.key, is_client, hello->node);
+    }
+    if (!error) {
+      error = is_client ? check_client(*hello) : check_node(*hello, now);
+    }
+    if (error) {
       refuse(connection, inbound, *error, hello->node);
       return;
     }
+    const bool is_new = find(id) == nullptr;
+    const AllowedKey rights = is_client ? rights_of(inbound.key) : AllowedKey{.role = Role::member};
+    peer = is_new ? &create_peer(*hello, rights, now) : find(id);
     inbound.peer = peer;
     inbound.lane = hello->lane;
     peer->inbound[peer->is_client() ? 0 : hello->lane] = connection;
@@ -108,24 +118,13 @@ void Engine::on_hello(const ConnectionId& connection, Inbound& inbound, base::By
   }
   if (allowed_ && peer != nullptr) {
     peer->has_shown_key = true;
-    believe(id, now);
+    believe(id);
   }
 }
 
-std::optional<base::Error> Engine::admit(const Hello& hello, const std::string& key,
-                                         base::TimePoint now, Peer*& peer) {
-  if (auto error = check_hello(hello, own_)) {
-    return error;
-  }
+std::optional<base::Error> Engine::check_client(const Hello& hello) {
   const base::NodeId id{hello.node, hello.incarnation};
-  const bool is_client = hello.role == "client";
-  if (auto error = check_key(key, is_client, hello.node)) {
-    return error;
-  }
-  if (!is_client) {
-    return admit_node(hello, now, peer);
-  }
-  peer = find(id);
+  const Peer* const peer = find(id);
   if (id == own_.id ||
       (peer != nullptr && (!peer->is_client() || peer->session != hello.session))) {
     return base::Error{base::Errc::refused, "the name " + id.text() + " is in use"};
@@ -136,9 +135,6 @@ std::optional<base::Error> Engine::admit(const Hello& hello, const std::string& 
     return base::Error{base::Errc::limit_exceeded, "this node serves " +
                                                        std::to_string(options_.clients_max) +
                                                        " clients already; ask another one"};
-  }
-  if (peer == nullptr) {
-    peer = &create_peer(hello, rights_of(key), now);
   }
   return std::nullopt;
 }
@@ -169,8 +165,7 @@ std::optional<base::Error> Engine::check_name(const Hello& hello, const Dial* an
   return std::nullopt;
 }
 
-std::optional<base::Error> Engine::admit_node(const Hello& hello, base::TimePoint now,
-                                              Peer*& peer) {
+std::optional<base::Error> Engine::check_node(const Hello& hello, base::TimePoint now) {
   const base::NodeId id{hello.node, hello.incarnation};
   if (auto error = sink_->check_node(to_peer_info(hello), false)) {
     return error;
@@ -186,16 +181,11 @@ std::optional<base::Error> Engine::admit_node(const Hello& hello, base::TimePoin
     return error;
   }
   if (id == own_.id) {
-    return base::Error{base::Errc::refused, "the name '" + id.name + "' is in use by the node at " +
-                                                own_.address +
-                                                "; give one of the two another name"};
+    return base::Error{base::Errc::refused, name_in_use(id.name, own_.address).context};
   }
-  peer = find(id);
+  const Peer* const peer = find(id);
   if (peer != nullptr && (peer->session != hello.session || peer->is_client())) {
     return base::Error{base::Errc::refused, "another process also calls itself " + id.text()};
-  }
-  if (peer == nullptr) {
-    peer = &create_peer(hello, {.role = Role::member}, now);
   }
   return std::nullopt;
 }

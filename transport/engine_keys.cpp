@@ -57,10 +57,8 @@ std::optional<base::Error> Engine::check_key(const std::string& key, bool is_cli
   if (!is_client) {
     return allowed_->check_node(key, name);
   }
-  return allowed_->find(key) != nullptr ? std::nullopt
-                                        : std::optional{base::Error{base::Errc::refused,
-                                                                    "the key of this client is not "
-                                                                    "allowed here"}};
+  const base::Error stranger{base::Errc::refused, "the key of this client is not allowed here"};
+  return allows(key) ? std::nullopt : std::optional{stranger};
 }
 
 AllowedKey Engine::rights_of(const std::string& key) const {
@@ -78,12 +76,12 @@ const Engine::Dial* Engine::claimed_by(const base::NodeId& id) const {
 }
 
 /// Repeats the hello where this node has answered before it showed its key.
-void Engine::believe(const base::NodeId& id, base::TimePoint now) {
+void Engine::believe(const base::NodeId& id) {
   for (auto& [address, dial] : dials_) {
     if (dial.claimed == id) {
       dial.claimed = {};
       if (dial.lines[0].state == LineState::greeting) {
-        greet(dial, 0, now);
+        greet(dial, 0);
       }
     }
   }

@@ -119,8 +119,7 @@ bool is_work_pattern(std::string_view text) {
 }
 
 AllowList::AllowList(std::vector<AllowedKey> keys) : keys_(std::move(keys)) {
-  std::stable_sort(keys_.begin(), keys_.end(),
-                   [](const AllowedKey& a, const AllowedKey& b) { return a.key < b.key; });
+  std::ranges::stable_sort(keys_, {}, &AllowedKey::key);
 }
 
 base::Result<AllowList> AllowList::parse(std::string_view text) {
@@ -181,9 +180,7 @@ AllowList AllowList::confirmed_by(std::string_view text) const {
 }
 
 const AllowedKey* AllowList::find(std::string_view key) const {
-  const auto found = std::lower_bound(
-      keys_.begin(), keys_.end(), key,
-      [](const AllowedKey& one, std::string_view wanted) { return one.key < wanted; });
+  const auto found = std::ranges::lower_bound(keys_, key, {}, &AllowedKey::key);
   return found == keys_.end() || found->key != key ? nullptr : &*found;
 }
 

@@ -29,15 +29,6 @@ class MemoryClient::NodeChannel final : public ClientSession {
   NodeChannel(const NodeChannel&) = delete;
   NodeChannel& operator=(const NodeChannel&) = delete;
 
-  using ClientSession::do_duties;
-  using ClientSession::fail;
-  using ClientSession::failure;
-  using ClientSession::is_open;
-  using ClientSession::is_welcomed;
-  using ClientSession::next_duty;
-  using ClientSession::on_frame;
-  [[nodiscard]] const std::string& address() const { return address_; }
-
   base::Result<void> send(base::ByteView records, base::TimePoint /*deadline*/) override {
     if (auto checked = check_size(records); !checked.ok()) {
       return checked;
@@ -54,6 +45,8 @@ class MemoryClient::NodeChannel final : public ClientSession {
   void probe() override { (void)say_hello(); }
 
  private:
+  friend class MemoryClient;
+
   bool write(const Frame& frame) override {
     return owner_.network_.write(connection_, frame, clock().now()) == Carrier::Write::written;
   }
@@ -97,7 +90,7 @@ std::optional<base::Result<std::unique_ptr<Client>>> MemoryClient::take_link(
     return std::nullopt;
   }
   const std::unique_ptr<NodeChannel> failed = std::move(attempt_);
-  return base::Error{error->code, failed->address() + ": " + error->context};
+  return base::Error{error->code, failed->address_ + ": " + error->context};
 }
 
 void MemoryClient::wake() {
@@ -111,7 +104,7 @@ MemoryClient::NodeChannel* MemoryClient::find(Channel channel) const {
   return found == channels_.end() ? nullptr : found->second;
 }
 
-void MemoryClient::opened(std::uint64_t /*connection*/, Channel channel) {
+void MemoryClient::opened(Channel channel) {
   if (NodeChannel* const link = find(channel)) {
     link->probe();
   }
@@ -122,10 +115,6 @@ void MemoryClient::broken(Channel channel, const std::string& reason) {
     link->fail(base::Errc::unavailable, reason);
     wake();
   }
-}
-
-void MemoryClient::writable(Channel /*channel*/) {
-  wake();
 }
 
 void MemoryClient::channel_frame(Channel channel, const Frame& frame) {

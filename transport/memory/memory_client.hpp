@@ -42,9 +42,9 @@ class MemoryClient final : private MemoryProcess {
  private:
   class NodeChannel;
 
-  void opened(std::uint64_t connection, Channel channel) override;
+  void opened(Channel channel) override;
   void broken(Channel channel, const std::string& reason) override;
-  void writable(Channel channel) override;
+  void writable(Channel /*channel*/) override { wake(); }
   void channel_frame(Channel channel, const Frame& frame) override;
   void connection_frame(std::uint64_t /*connection*/, const std::string& /*key*/,
                         const Frame& /*frame*/) override {}  // nobody knows its address

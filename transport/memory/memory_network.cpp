@@ -1,9 +1,9 @@
 #include "transport/memory/memory_network.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.hpp"
-#include "transport/memory/memory_transport.hpp"
 
 namespace troupe::transport {
 
@@ -21,12 +21,6 @@ MemoryNetwork::~MemoryNetwork() {
   TROUPE_CHECK(std::none_of(processes_.begin(), processes_.end(),
                             [](const Process& process) { return process.transport != nullptr; }),
                "a transport outlives its network");
-}
-
-std::unique_ptr<Transport> MemoryNetwork::make_transport(std::string address,
-                                                         const base::Clock& clock) {
-  return std::make_unique<MemoryTransport>(*this, std::move(address), clock, random_.split(),
-                                           options_.engine);
 }
 
 base::TimePoint MemoryNetwork::next_event() const {
@@ -362,20 +356,15 @@ void MemoryNetwork::deliver_to_process(const Event& event, ProcessId id) {
     return;
   }
   MemoryProcess* transport = process.alive ? process.transport : nullptr;
-  if (event.kind == EventKind::attend || event.kind == EventKind::tick) {
-    if (event.kind == EventKind::tick) {
-      if (event.order != process.tick_order) {
-        return;
-      }
-      process.tick_at = base::time_never;
-    }
+  if (event.kind == EventKind::attend && transport != nullptr) {
+    transport->attend();
+  } else if (event.kind == EventKind::tick && event.order == process.tick_order) {
+    process.tick_at = base::time_never;
     if (transport != nullptr) {
-      if (event.kind == EventKind::attend) {
-        transport->attend();
-      } else {
-        transport->tick();
-      }
+      transport->tick();
     }
+  }
+  if (event.kind == EventKind::attend || event.kind == EventKind::tick) {
     return;
   }
   Connection& connection = connections_.find(event.subject)->second;
@@ -384,7 +373,7 @@ void MemoryNetwork::deliver_to_process(const Event& event, ProcessId id) {
     case EventKind::forward: deliver_forward(event.subject, connection); return;
     case EventKind::opened:
       if (transport != nullptr && !connection.closed) {
-        transport->opened(event.subject, connection.channel);
+        transport->opened(connection.channel);
       }
       return;
     case EventKind::back:

@@ -20,7 +20,7 @@ namespace troupe::transport {
 class MemoryProcess {
  public:
   virtual ~MemoryProcess() = default;
-  virtual void opened(std::uint64_t connection, Channel channel) = 0;
+  virtual void opened(Channel channel) = 0;
   virtual void broken(Channel channel, const std::string& reason) = 0;
   virtual void writable(Channel channel) = 0;
   virtual void channel_frame(Channel channel, const Frame& frame) = 0;

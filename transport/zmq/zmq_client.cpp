@@ -39,9 +39,21 @@ class ZmqClient final : public ClientSession {
   base::Result<void> send(base::ByteView records, base::TimePoint deadline) override;
   base::Result<base::Bytes> receive(base::TimePoint deadline) override;
   void wait(base::TimePoint deadline, int descriptor) override;
-  void probe() override;
+  /// If the socket is full, the node's acknowledgements are its signs of life.
+  void probe() override {
+    guarded([this] { (void)say_hello(); });
+  }
 
  private:
+  /// An error of ZeroMQ in `work` ends the connection.
+  template <class Work>
+  void guarded(Work work) {
+    try {
+      work();
+    } catch (const zmq::error_t& error) {
+      fail(base::Errc::unavailable, error.what());
+    }
+  }
   void poll(base::TimePoint until, bool for_room, int descriptor = -1);
   void look();
   [[nodiscard]] bool write(const Frame& frame) override;
@@ -90,55 +102,33 @@ base::Result<void> ZmqClient::open(const std::string& endpoint, base::TimePoint 
     }
     poll(std::min(deadline, clock().now() + give_up_interval), is_opened_ && !is_greeted);
   }
-  if (failure()) {
-    return *failure();
-  }
-  return {};
+  return failure() ? *failure() : base::Result<void>{};
 }
 
 base::Result<void> ZmqClient::send(base::ByteView records, base::TimePoint deadline) {
   if (auto checked = check_size(records); !checked.ok()) {
     return checked;
   }
-  try {
-    for (look(); !failure() && !has_room(); look()) {
-      if (clock().now() >= deadline) {
-        return base::Error{base::Errc::timed_out, node().address + " takes no more records"};
-      }
+  guarded([&] {
+    for (look(); !failure() && !has_room() && clock().now() < deadline; look()) {
       poll(deadline, true);
     }
-  } catch (const zmq::error_t& error) {
-    fail(base::Errc::unavailable, error.what());
+  });
+  if (failure() || !has_room()) {
+    return failure().value_or(
+        base::Error{base::Errc::timed_out, node().address + " takes no more records"});
   }
-  if (failure()) {
-    return *failure();
-  }
-  try {
-    queue(records);
-  } catch (const zmq::error_t& error) {
-    fail(base::Errc::unavailable, error.what());
-  }
+  guarded([&] { queue(records); });
   return {};
 }
 
 void ZmqClient::wait(base::TimePoint deadline, int descriptor) {
-  try {
+  guarded([&] {
     if (!has_news() && deadline > clock().now()) {
       poll(deadline, !has_room(), descriptor);
     }
     look();
-  } catch (const zmq::error_t& error) {
-    fail(base::Errc::unavailable, error.what());
-  }
-}
-
-void ZmqClient::probe() {
-  try {
-    // If the socket is full, the node's acknowledgements are its signs of life.
-    (void)say_hello();
-  } catch (const zmq::error_t& error) {
-    fail(base::Errc::unavailable, error.what());
-  }
+  });
 }
 
 base::Result<base::Bytes> ZmqClient::receive(base::TimePoint deadline) {
@@ -147,11 +137,8 @@ base::Result<base::Bytes> ZmqClient::receive(base::TimePoint deadline) {
       if (!has_record() || is_heartbeat_due()) {
         look();
       }
-      if (has_news()) {
+      if (has_news() || clock().now() >= deadline) {
         return take_news();
-      }
-      if (clock().now() >= deadline) {
-        return base::Error{base::Errc::timed_out, "no record from " + node().address};
       }
       poll(deadline, !has_room());
     }

@@ -145,8 +145,7 @@ void ZmqStrangers::end_connection(Descriptor descriptor) const {
 
 void ZmqStrangers::close_oldest() {
   const auto oldest =
-      std::min_element(close_at_.begin(), close_at_.end(),
-                       [](const auto& a, const auto& b) { return a.second < b.second; });
+      std::ranges::min_element(close_at_, {}, [](const auto& at) { return at.second; });
   if (oldest != close_at_.end() && oldest->second != base::time_never) {
     end_connection(oldest->first);
     oldest->second = base::time_never;
