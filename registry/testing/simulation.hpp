@@ -124,7 +124,6 @@ class Simulation {
     base::NodeId id;
     std::unique_ptr<Cluster> cluster;
     bool alive = false;
-    bool restarts = false;  ///< its program ended and is started again
     base::TimePoint died_at;
     base::TimePoint frozen_until;
     base::TimePoint no_store_until;

@@ -48,16 +48,15 @@ int GatheredFrames::write(sqlite3_file* log, const sqlite3_io_methods& plain,
   return own->is_gathering_ ? SQLITE_OK : flush(log, plain);
 }
 
-void GatheredFrames::revoke(sqlite3_file* log, const sqlite3_io_methods& plain) {
-  if (GatheredFrames* const own = frames_of_thread; own != nullptr && own->commit_at_ != 0) {
+int GatheredFrames::sync(sqlite3_file* log, const sqlite3_io_methods& plain, int flags) {
+  const int code = plain.xSync(log, flags);
+  GatheredFrames* const own = frames_of_thread;
+  if (own != nullptr && code == SQLITE_OK) {
+    own->commit_at_ = 0;
+  } else if (own != nullptr && own->commit_at_ != 0) {
     (void)plain.xTruncate(log, own->commit_at_);
   }
-}
-
-void GatheredFrames::note_synced() {
-  if (frames_of_thread != nullptr) {
-    frames_of_thread->commit_at_ = 0;
-  }
+  return code;
 }
 
 int GatheredFrames::flush(sqlite3_file* log, const sqlite3_io_methods& plain) {

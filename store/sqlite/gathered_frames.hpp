@@ -16,16 +16,15 @@ class GatheredFrames {
   GatheredFrames(const GatheredFrames&) = delete;
   GatheredFrames& operator=(const GatheredFrames&) = delete;
 
-  /// In the place of `plain.xWrite()` of a log. These two return SQLite's codes.
+  /// In the place of `plain.xWrite()` of a log. All return SQLite's codes.
   static int write(sqlite3_file* log, const sqlite3_io_methods& plain, std::string_view bytes,
                    sqlite3_int64 offset);
   /// Call it before the log is read.
   static int flush(sqlite3_file* log, const sqlite3_io_methods& plain);
-  /// Call it after a failed sync of the log. Cuts the commit off, so that no connection recovers
-  /// it from pages that are not on the disk.
-  static void revoke(sqlite3_file* log, const sqlite3_io_methods& plain);
-  /// Call it after a sync of the log. The commit counts, whatever a checkpoint meets afterwards.
-  static void note_synced();
+  /// In the place of `plain.xSync()`. A failure cuts the commit off, so that no connection recovers
+  /// it from pages that are not on the disk. After a success the commit counts, whatever a
+  /// checkpoint meets afterwards.
+  static int sync(sqlite3_file* log, const sqlite3_io_methods& plain, int flags);
 
  private:
   std::string bytes_;

@@ -139,14 +139,7 @@ int write_frames(sqlite3_file* log, const void* data, int size, sqlite3_int64 of
 }
 
 int sync_frames(sqlite3_file* log, int flags) {
-  const sqlite3_io_methods& plain = *checked_part(log)->plain;
-  const int code = plain.xSync(log, flags);
-  if (code == SQLITE_OK) {
-    GatheredFrames::note_synced();
-  } else {
-    GatheredFrames::revoke(log, plain);
-  }
-  return code;
+  return GatheredFrames::sync(log, *checked_part(log)->plain, flags);
 }
 
 /// SQLite does not sync a checkpoint that copies a part of the log, and never copies that part

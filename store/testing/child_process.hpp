@@ -60,9 +60,7 @@ class ChildProcess {
   /// Returns once the process is gone.
   void kill() {
     if (id_ > 0) {
-      ::kill(id_, SIGKILL);
-      waitpid(id_, nullptr, 0);
-      id_ = 0;
+      stop(SIGKILL);
     }
   }
   /// Sends the signal and waits until the process has ended.
