@@ -1,6 +1,7 @@
 #include "store/group_commit.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <optional>
 #include <string_view>
@@ -74,44 +75,31 @@ std::vector<T> take_first(std::vector<T>& from, std::size_t count) {
   return first;
 }
 
-/// The opens of each name keep their order.
-void put_first_name_last(CommitRequests& requests) {
-  auto opens = std::exchange(requests.opens, {});
-  auto callbacks = std::exchange(requests.open_callbacks, {});
-  const std::string name = opens.front().name;
-  CommitRequests last;
-  for (std::size_t i = 0; i < opens.size(); ++i) {
-    CommitRequests& place = opens[i].name == name ? last : requests;
-    place.opens.push_back(std::move(opens[i]));
-    place.open_callbacks.push_back(std::move(callbacks[i]));
-  }
-  requests.append(std::move(last));
-}
-
 /// They stand before all other opens.
 std::size_t count_unfinished(const CommitRequests& requests) {
   const auto end = std::ranges::find(requests.opens, false, &StateTable::Open::is_unfinished);
   return static_cast<std::size_t>(end - requests.opens.begin());
 }
 
-/// Among the first `count` opens, puts those with an answer before the unfinished ones. Both keep
-/// their order. Returns how many have an answer.
-std::size_t put_answered_first(CommitRequests& requests, std::size_t count) {
-  CommitRequests unfinished;
-  std::size_t answered = 0;
+/// Among the first `count` opens, puts those for which `is_last` holds behind the others. Both keep
+/// their order. Returns how many the others are.
+template <class IsLast>
+std::size_t put_last(CommitRequests& requests, std::size_t count, IsLast is_last) {
+  CommitRequests last;
+  std::size_t others = 0;
   for (std::size_t i = 0; i < count; ++i) {
-    if (requests.opens[i].is_unfinished) {
-      unfinished.opens.push_back(std::move(requests.opens[i]));
-      unfinished.open_callbacks.push_back(std::move(requests.open_callbacks[i]));
-    } else if (const std::size_t place = answered++; place != i) {
+    if (std::invoke(is_last, requests.opens[i])) {
+      last.opens.push_back(std::move(requests.opens[i]));
+      last.open_callbacks.push_back(std::move(requests.open_callbacks[i]));
+    } else if (const std::size_t place = others++; place != i) {
       requests.opens[place] = std::move(requests.opens[i]);
       requests.open_callbacks[place] = std::move(requests.open_callbacks[i]);
     }
   }
-  const auto behind = static_cast<std::ptrdiff_t>(answered);
-  std::ranges::move(unfinished.opens, requests.opens.begin() + behind);
-  std::ranges::move(unfinished.open_callbacks, requests.open_callbacks.begin() + behind);
-  return answered;
+  const auto behind = static_cast<std::ptrdiff_t>(others);
+  std::ranges::move(last.opens, requests.opens.begin() + behind);
+  std::ranges::move(last.open_callbacks, requests.open_callbacks.begin() + behind);
+  return others;
 }
 
 /// A server may have closed an idle connection. The table then makes a new one.
@@ -766,12 +754,14 @@ Result<void> GroupCommit::open_some(Requests& requests) {
       each.is_unfinished = false;  // so that smaller batches can find the one that fails
     }
     opens_pace_.note_failure(batch.size());
-    if (batch.size() == 1) {
-      put_first_name_last(requests);  // a bad block in its state must not keep others from starting
+    if (batch.size() == 1) {  // a bad block in its state must not keep others from starting
+      put_last(requests, requests.opens.size(),
+               [name = batch.front().name](const auto& each) { return each.name == name; });
     }
     return result;
   }
-  if (const std::size_t answered = put_answered_first(requests, batch.size()); answered > 0) {
+  const std::size_t answered = put_last(requests, batch.size(), &StateTable::Open::is_unfinished);
+  if (answered > 0) {
     confirm_opens(requests, answered, began);
   }
   return result;

@@ -90,10 +90,7 @@ void ClientSession::do_duties() {
 
 void ClientSession::queue_frame(base::Bytes frame) {
   Session& session = sessions_[static_cast<std::size_t>(Lane::data)];
-  write_batch_header(frame, {.lane = static_cast<std::uint8_t>(Lane::data),
-                             .sequence = session.next_sequence(),
-                             .acknowledgement = session.acknowledgement(),
-                             .sent = clock_.now()});
+  write_batch_header(frame, session.next_header(std::to_underlying(Lane::data), clock_.now()));
   session.keep(std::make_shared<const base::Bytes>(std::move(frame)));
 }
 

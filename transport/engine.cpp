@@ -20,6 +20,18 @@ std::size_t index_of(Lane lane) {
   return static_cast<std::size_t>(lane);
 }
 
+/// The keys of the values that fit. A copy, so that the caller may erase them.
+template <class Map, class Fits>
+std::vector<typename Map::key_type> keys_where(const Map& map, Fits fits) {
+  std::vector<typename Map::key_type> keys;
+  for (const auto& [key, value] : map) {
+    if (fits(value)) {
+      keys.push_back(key);
+    }
+  }
+  return keys;
+}
+
 }  // namespace
 
 Engine::Engine(Carrier& carrier, std::shared_ptr<Doorbell> doorbell, base::Random random,
@@ -99,14 +111,10 @@ Engine::Peer& Engine::create_peer(const Hello& hello, const AllowedKey& key, bas
   const base::NodeId id = info.id;
   if (!info.is_client) {
     limit_newcomers();
-    std::vector<base::NodeId> replaced;
-    for (auto old = peers_.lower_bound({id.name, 0});
-         old != peers_.end() && old->first.name == id.name; ++old) {
-      if (!old->second->is_client()) {
-        replaced.push_back(old->first);
-      }
-    }
-    for (const base::NodeId& old : replaced) {
+    const auto is_namesake = [&](const auto& old) {
+      return !old->is_client() && old->id().name == id.name;
+    };
+    for (const base::NodeId& old : keys_where(peers_, is_namesake)) {
       known_.note_down(old);
       cut(old, {base::Errc::stale_incarnation,
                 "replaced by incarnation " + std::to_string(id.incarnation)});
@@ -153,13 +161,8 @@ void Engine::rejoin(const RejoinCommand& rejoined) {
     own_.address = rejoined.address;
   }
   known_.replace({});
-  std::vector<base::NodeId> nodes;
-  for (const auto& [id, peer] : peers_) {
-    if (!peer->is_client()) {
-      nodes.push_back(id);
-    }
-  }
-  for (const base::NodeId& node : nodes) {
+  const auto is_node = [](const auto& peer) { return !peer->is_client(); };
+  for (const base::NodeId& node : keys_where(peers_, is_node)) {
     cut(node, {base::Errc::unavailable, "this node is now " + own_.id.text()});
   }
   erase_all_dials();  // their answers are for the earlier incarnation
@@ -185,13 +188,8 @@ void Engine::cut(const base::NodeId& id, const base::Error& reason) {
       }
     }
   }
-  std::vector<std::string> addresses;
-  for (const auto& [address, dial] : dials_) {
-    if (dial.peer == id) {
-      addresses.push_back(address);
-    }
-  }
-  for (const std::string& address : addresses) {
+  const auto leads_there = [&](const Dial& dial) { return dial.peer == id; };
+  for (const std::string& address : keys_where(dials_, leads_there)) {
     erase_dial(address);
     // A node that has taken over the address may have greeted this one, and wait for that dial.
     for (const auto& [other, heir] : peers_) {
@@ -265,10 +263,7 @@ bool Engine::write_kept(Peer& peer, Lane lane, base::TimePoint now) {
 
 void Engine::keep_next(Peer& peer, Lane lane, Outbox::Gathered gathered, base::TimePoint now) {
   Session& session = peer.lanes[index_of(lane)];
-  write_batch_header(gathered.frame, {.lane = static_cast<std::uint8_t>(lane),
-                                      .sequence = session.next_sequence(),
-                                      .acknowledgement = session.acknowledgement(),
-                                      .sent = now});
+  write_batch_header(gathered.frame, session.next_header(std::to_underlying(lane), now));
   session.keep(total_->memory->share(std::move(gathered.frame)), now);
   count(counters_.records_sent, gathered.record_count);
 }
@@ -459,10 +454,7 @@ bool Engine::part_from_client(Peer& client, const Frame& goodbye, bool can_stay)
     const Session& session = client.lanes[index_of(Lane::data)];
     base::Bytes bytes(batch_header_bytes);
     base::append(bytes, *records);
-    write_batch_header(bytes, {.lane = static_cast<std::uint8_t>(Lane::data),
-                               .sequence = session.next_sequence(),
-                               .acknowledgement = session.acknowledgement(),
-                               .sent = now});
+    write_batch_header(bytes, session.next_header(std::to_underlying(Lane::data), now));
     const Frame last = std::make_shared<const base::Bytes>(std::move(bytes));
     // A client may ask again between this and the goodbye, and would get no answer. They
     // cannot be parts of one message: libzmq aborts if a connection ends between two parts.
@@ -479,13 +471,10 @@ bool Engine::part_from_client(Peer& client, const Frame& goodbye, bool can_stay)
 }
 
 void Engine::dismiss_clients() {
-  std::vector<base::NodeId> clients;
-  for (auto& [id, peer] : peers_) {
-    if (peer->is_client() && part_from_client(*peer, goodbye_frame("stopped"), false)) {
-      clients.push_back(id);
-    }
-  }
-  for (const base::NodeId& id : clients) {
+  const auto parts = [this](const auto& peer) {
+    return peer->is_client() && part_from_client(*peer, goodbye_frame("stopped"), false);
+  };
+  for (const base::NodeId& id : keys_where(peers_, parts)) {
     cut(id, {base::Errc::closed, "this node stopped"});
   }
 }

@@ -23,11 +23,7 @@ Outbox::~Outbox() {
   (void)close();
 }
 
-Outbox::Pushed Outbox::push(base::ByteView records, Room room) {
-  return push_counted(records, room, 0);
-}
-
-Outbox::Pushed Outbox::push_counted(base::ByteView records, Room room, std::uint32_t tells) {
+Outbox::Pushed Outbox::push(base::ByteView records, Room room, std::uint32_t tells) {
   if (records.size() > records_bytes_max) {
     return {base::Outcome::refused, false};
   }
@@ -142,7 +138,7 @@ Outbox::Pushed Outbox::put_large(const Outgoing& message, std::uint64_t flow,
   }
   message.append_to(records);
   const Pushed pushed =
-      push_counted(records, Room::of_messages, message.kind == base::RecordKind::message ? 1 : 0);
+      push(records, Room::of_messages, message.kind == base::RecordKind::message ? 1 : 0);
   if (pushed.outcome != base::Outcome::accepted) {
     const base::MutexLock lock{mutex_};
     flows_.give_back(flow, places);

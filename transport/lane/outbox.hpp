@@ -64,9 +64,9 @@ class Outbox {
   Outbox(const Outbox&) = delete;
   Outbox& operator=(const Outbox&) = delete;
 
-  /// Takes whole records.
-  [[nodiscard]] Pushed push(base::ByteView records, Room room = Room::of_messages)
-      TROUPE_EXCLUDES(mutex_);
+  /// Takes whole records, among which are so many `tells`.
+  [[nodiscard]] Pushed push(base::ByteView records, Room room = Room::of_messages,
+                            std::uint32_t tells = 0) TROUPE_EXCLUDES(mutex_);
   /// Takes a message if the peer has a place for it, else returns mailbox_full. Names its receiver
   /// only if that differs from the last one in the frame.
   [[nodiscard]] Pushed put(const Outgoing& message) TROUPE_EXCLUDES(mutex_);
@@ -94,8 +94,6 @@ class Outbox {
     std::uint64_t tells = 0;
   };
 
-  Pushed push_counted(base::ByteView records, Room room, std::uint32_t tells)
-      TROUPE_EXCLUDES(mutex_);
   /// Fills places of a flow. Returns false if there is none.
   bool fill(std::uint64_t flow, std::uint32_t places, bool may_exceed) TROUPE_REQUIRES(mutex_);
   Pushed put_large(const Outgoing& message, std::uint64_t flow, std::uint32_t places)

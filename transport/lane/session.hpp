@@ -41,6 +41,9 @@ class Session {
 
   /// The sequence that the next kept frame must carry.
   [[nodiscard]] std::uint64_t next_sequence() const { return first_ + kept_.size(); }
+  [[nodiscard]] BatchHeader next_header(std::uint8_t lane, base::TimePoint now) const {
+    return {.lane = lane, .sequence = next_sequence(), .acknowledgement = arrived_, .sent = now};
+  }
   void keep(Frame frame, base::TimePoint made = {});
 
   /// The oldest frame that was not written to the current connection, or null.
