@@ -11,7 +11,7 @@ troupe_module(base
     cluster_release.hpp expiry_list.hpp job_state.hpp queue_mark.hpp thread_name.hpp waiting_list.hpp wake_signal.hpp
     expiry_store.hpp cgroup.hpp log_journal.hpp wire/whole_floats.hpp wire/read_notes.hpp
     wire/enum_names.hpp wire/enum_record.hpp wire/enumerators.hpp
-    wire/same_value.hpp text/classic_locale.hpp
+    wire/same_value.hpp text/classic_locale.hpp descriptor.hpp
   SOURCES
     backoff.cpp check.cpp clock.cpp errors.cpp line_writer.cpp log.cpp log_hook.cpp mutex.cpp name_hash.cpp
     packed_entries.cpp queue_mark.cpp state_store.cpp thread_name.cpp transit_budget.cpp wake_signal.cpp

@@ -20,6 +20,11 @@ using base::Errc;
 using base::Error;
 using base::Result;
 
+base::Descriptor open_to_read(const std::string& path) {
+  return base::Descriptor{
+      static_cast<int>(TEMP_FAILURE_RETRY(::open(path.c_str(), O_RDONLY | O_CLOEXEC)))};
+}
+
 bool is_network_file_system(std::uint64_t type) {
   // NFS, SMB (three versions), 9P, FUSE and virtiofs, Ceph, AFS, Lustre, GFS2, OCFS2, VirtualBox.
   constexpr std::array<std::uint64_t, 12> types{0x6969,     0x517B,     0xFF534D42, 0xFE534D42,
@@ -64,35 +69,29 @@ Result<void> make_private_folder(const std::string& folder) {
 
 Result<void> write_file_durably(const std::string& path, std::string_view text) {
   std::string draft = path + ".newXXXXXX";
-  const int file = ::mkostemp(draft.data(), O_CLOEXEC);
-  if (file < 0) {
+  const base::Descriptor file{::mkostemp(draft.data(), O_CLOEXEC)};
+  if (!file) {
     return system_error(path);
   }
-  Result<void> written;
-  if (!(std::ofstream{draft} << text << std::flush) || TEMP_FAILURE_RETRY(::fsync(file)) != 0 ||
+  if (!(std::ofstream{draft} << text << std::flush) ||
+      TEMP_FAILURE_RETRY(::fsync(file.number())) != 0 ||
       std::rename(draft.c_str(), path.c_str()) != 0) {
-    written = system_error(path);
+    const Error failure = system_error(path);
     ::unlink(draft.c_str());
+    return failure;
   }
-  ::close(file);
-  return written ? sync_folder_of(path) : written;
+  return sync_folder_of(path);
 }
 
 Result<std::string> read_small_file(const std::string& path) {
-  const auto file =
-      static_cast<int>(TEMP_FAILURE_RETRY(::open(path.c_str(), O_RDONLY | O_CLOEXEC)));
-  if (file < 0) {
-    return system_error(path);
-  }
+  const base::Descriptor file = open_to_read(path);
   std::string text;
   std::array<char, 512> part{};
-  ssize_t size = 0;
-  while ((size = TEMP_FAILURE_RETRY(::read(file, part.data(), part.size()))) > 0) {
+  ssize_t size = -1;
+  while (file && (size = TEMP_FAILURE_RETRY(::read(file.number(), part.data(), part.size()))) > 0) {
     text.append(part.data(), static_cast<std::size_t>(size));
   }
-  Result<std::string> read = size == 0 ? Result<std::string>{std::move(text)} : system_error(path);
-  ::close(file);
-  return read;
+  return size == 0 ? Result<std::string>{std::move(text)} : system_error(path);
 }
 
 Result<std::vector<std::string>> names_in_folder(const std::string& folder) {
@@ -111,17 +110,9 @@ Result<std::vector<std::string>> names_in_folder(const std::string& folder) {
 }
 
 Result<void> sync_path(const std::string& path) {
-  const auto file =
-      static_cast<int>(TEMP_FAILURE_RETRY(::open(path.c_str(), O_RDONLY | O_CLOEXEC)));
-  if (file < 0) {
-    return system_error(path);
-  }
-  Result<void> synced;
-  if (TEMP_FAILURE_RETRY(::fsync(file)) != 0) {
-    synced = system_error(path);
-  }
-  ::close(file);
-  return synced;
+  const base::Descriptor file = open_to_read(path);
+  return file && TEMP_FAILURE_RETRY(::fsync(file.number())) == 0 ? Result<void>{}
+                                                                 : system_error(path);
 }
 
 Result<void> sync_folder_of(const std::string& path) {

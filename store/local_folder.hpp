@@ -5,9 +5,13 @@
 #include <string_view>
 #include <vector>
 
+#include "base/descriptor.hpp"
 #include "base/errors.hpp"
 
 namespace troupe::store {
+
+/// None after a failure; see system_error().
+[[nodiscard]] base::Descriptor open_to_read(const std::string& path);
 
 /// Whether locks and appends of several machines, or of a machine and its virtual machines, may
 /// contradict each other. `type` is what statfs(2) calls f_type.

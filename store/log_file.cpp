@@ -80,18 +80,17 @@ Result<void> LogFile::make(const std::string& path, std::uint64_t mark, const st
   add_frame(content, mark, EntryKind::boot, base::as_bytes(boot));
   add_frame(content, mark, EntryKind::state, state);
   const std::string draft = path + ".new" + std::to_string(mark);
-  const int file = ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (file < 0) {
+  const base::Descriptor file{::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
+  if (!file) {
     return system_error(draft);
   }
   Result<void> made;
   // Whoever links first wins. ENOENT: the winner has removed this draft.
-  if (!write_all(file, content) ||
-      (how == Draft::synced && TEMP_FAILURE_RETRY(::fdatasync(file)) != 0) ||
+  if (!write_all(file.number(), content) ||
+      (how == Draft::synced && TEMP_FAILURE_RETRY(::fdatasync(file.number())) != 0) ||
       (::link(draft.c_str(), path.c_str()) != 0 && errno != EEXIST && errno != ENOENT)) {
     made = system_error(path);
   }
-  ::close(file);
   ::unlink(draft.c_str());
   return made;
 }
@@ -130,26 +129,22 @@ Result<void> LogFile::upgrade(const std::string& path) {
   return write_all(descriptor, base::as_bytes(magic)) ? file.sync() : system_error(path);
 }
 
-LogFile::~LogFile() {
-  ::close(file_);
-}
-
 Result<std::uint64_t> LogFile::append(EntryKind kind, ByteView body) {
   base::MutexLock lock(appending_);
   frame_.clear();
   add_frame(frame_, mark_, kind, body);
   errno = ENOSPC;  // for a write that ends early
-  if (TEMP_FAILURE_RETRY(::write(file_, frame_.data(), frame_.size())) !=
+  if (TEMP_FAILURE_RETRY(::write(file_.number(), frame_.data(), frame_.size())) !=
       static_cast<ssize_t>(frame_.size())) {
     return system_error(path_);
   }
   // After a write with O_APPEND, the descriptor stands behind what it wrote.
-  return static_cast<std::uint64_t>(::lseek(file_, 0, SEEK_CUR)) - frame_.size();
+  return static_cast<std::uint64_t>(::lseek(file_.number(), 0, SEEK_CUR)) - frame_.size();
 }
 
 Result<void> LogFile::load() {
   struct stat about {};
-  if (::fstat(file_, &about) != 0) {
+  if (::fstat(file_.number(), &about) != 0) {
     return system_error(path_);
   }
   is_removed_ = about.st_nlink == 0;
@@ -161,9 +156,9 @@ Result<void> LogFile::load() {
   loaded_at_ = position_ - (position_ == 0 || position_ == bytes ? 0 : shared_bytes_max);
   loaded_.resize(bytes - loaded_at_);
   for (std::size_t done = 0; done < loaded_.size();) {
-    const ssize_t size = TEMP_FAILURE_RETRY(
-        ::pread(file_, loaded_.data() + done, loaded_.size() - done,
-                static_cast<off_t>(loaded_at_ + done)));
+    const ssize_t size =
+        TEMP_FAILURE_RETRY(::pread(file_.number(), loaded_.data() + done, loaded_.size() - done,
+                                   static_cast<off_t>(loaded_at_ + done)));
     if (size <= 0) {
       loaded_.clear();
       return system_error(path_);
@@ -234,7 +229,7 @@ Result<void> LogFile::sync() {
     return Error{Errc::unavailable, path_ + ": an earlier sync has failed"};
   }
   Result<void> synced;
-  if (TEMP_FAILURE_RETRY(::fdatasync(file_)) != 0) {
+  if (TEMP_FAILURE_RETRY(::fdatasync(file_.number())) != 0) {
     synced = system_error(path_);
   } else if (!std::exchange(is_name_synced_, true)) {
     synced = sync_folder_of(path_);

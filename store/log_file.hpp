@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/bytes.hpp"
+#include "base/descriptor.hpp"
 #include "base/errors.hpp"
 #include "base/mutex.hpp"
 
@@ -45,10 +46,6 @@ class LogFile {
   /// Marks a file of format 1, so that nodes of that format refuse it. Leaves other files alone.
   static base::Result<void> upgrade(const std::string& path);
 
-  ~LogFile();
-  LogFile(const LogFile&) = delete;
-  LogFile& operator=(const LogFile&) = delete;
-
   /// Returns where the entry begins.
   base::Result<std::uint64_t> append(EntryKind kind, base::ByteView body);
   /// Reads what was appended since the last call.
@@ -73,7 +70,7 @@ class LogFile {
   [[nodiscard]] bool is_part_of_entry(base::ByteView bytes) const;
 
   const std::string path_;
-  const int file_;
+  const base::Descriptor file_;
   std::uint64_t mark_ = 0;
   std::uint64_t position_ = 0;  ///< everything before it was returned by next()
   std::uint64_t damaged_at_ = 0;

@@ -21,34 +21,19 @@ base::Result<ProcessLock> ProcessLock::wait_for(const std::string& path) {
 }
 
 base::Result<ProcessLock> ProcessLock::take(const std::string& path, int how) {
-  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (file < 0) {
-    return system_error(path);
+  base::Descriptor file{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
+  if (file && TEMP_FAILURE_RETRY(flock(file.number(), how)) == 0) {
+    return ProcessLock{std::move(file)};
   }
-  ProcessLock lock{file};
-  if (TEMP_FAILURE_RETRY(flock(file, how)) != 0) {
-    return errno == EWOULDBLOCK
-               ? base::Error{base::Errc::already_exists, path + " is locked by another process"}
-               : system_error(path);
-  }
-  return lock;
-}
-
-ProcessLock::~ProcessLock() {
-  if (file_ >= 0) {
-    ::close(file_);
-  }
+  return file && errno == EWOULDBLOCK
+             ? base::Error{base::Errc::already_exists, path + " is locked by another process"}
+             : system_error(path);
 }
 
 bool is_owner_dead(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) {
-    return false;
-  }
+  const base::Descriptor file = open_to_read(path);
   // A shared lock, so that two processes may look at the same time.
-  const bool is_free = flock(file, LOCK_SH | LOCK_NB) == 0;
-  ::close(file);
-  return is_free;
+  return file && flock(file.number(), LOCK_SH | LOCK_NB) == 0;
 }
 
 }  // namespace troupe::store

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/descriptor.hpp"
 #include "base/errors.hpp"
 
 namespace troupe::store {
@@ -10,6 +11,7 @@ namespace troupe::store {
 /// A file that a process keeps locked until it ends. It proves to the other processes of this
 /// machine whether its owner is dead, however the owner ended. A frozen process keeps its lock.
 ///
+/// The destructor unlocks and leaves the file, so that others see that the owner is gone.
 /// A child made by fork() keeps the lock too, until it ends or calls exec().
 /// Not thread-safe.
 class ProcessLock {
@@ -18,16 +20,12 @@ class ProcessLock {
   static base::Result<ProcessLock> take(const std::string& path);
   /// The same, but waits for that process.
   static base::Result<ProcessLock> wait_for(const std::string& path);
-  ProcessLock(ProcessLock&& other) noexcept : file_(std::exchange(other.file_, -1)) {}
-  ProcessLock& operator=(ProcessLock&&) = delete;
-  /// Unlocks and leaves the file, so that others see that the owner is gone.
-  ~ProcessLock();
 
  private:
-  explicit ProcessLock(int file) : file_(file) {}
+  explicit ProcessLock(base::Descriptor file) : file_(std::move(file)) {}
   static base::Result<ProcessLock> take(const std::string& path, int how);
 
-  int file_;
+  base::Descriptor file_;
 };
 
 /// Whether the process that locked this file is dead for certain. False if that is not known: the

@@ -6,12 +6,12 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 
+#include "base/descriptor.hpp"
 #include "base/thread_name.hpp"
 #include "transport/address.hpp"
 
@@ -105,13 +105,11 @@ std::string source_towards(const std::string& host) {
   sockaddr_storage storage{};
   auto* const source = reinterpret_cast<sockaddr*>(&storage);
   socklen_t bytes = sizeof storage;
-  const int socket = ::socket(target->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  const bool is_routed = socket >= 0 && ::connect(socket, target->ai_addr, target->ai_addrlen) == 0 &&
-                         ::getsockname(socket, source, &bytes) == 0;
+  const base::Descriptor socket{::socket(target->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  const bool is_routed = socket &&
+                         ::connect(socket.number(), target->ai_addr, target->ai_addrlen) == 0 &&
+                         ::getsockname(socket.number(), source, &bytes) == 0;
   ::freeaddrinfo(target);
-  if (socket >= 0) {
-    ::close(socket);
-  }
   return is_routed ? to_text(source, bytes) : "";
 }
 

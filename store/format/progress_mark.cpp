@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <utility>
 
 #include "store/format/format.hpp"
 #include "store/local_folder.hpp"
@@ -19,21 +18,14 @@ std::array<std::uint64_t, 3> words_of(ProgressMark::Point point) {
 
 }  // namespace
 
-ProgressMark::ProgressMark(std::string path) : path_(std::move(path)) {}
-
-ProgressMark::~ProgressMark() {
-  if (file_ >= 0) {
-    ::close(file_);
-  }
-}
-
 void ProgressMark::write(Point point) {
-  if (file_ < 0) {
-    file_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  if (!file_) {
+    file_ = base::Descriptor{::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
   }
-  if (file_ >= 0) {
+  if (file_) {
     const auto words = words_of(point);
-    [[maybe_unused]] const ssize_t written = ::pwrite(file_, words.data(), sizeof words, 0);
+    [[maybe_unused]] const ssize_t written =
+        ::pwrite(file_.number(), words.data(), sizeof words, 0);
   }
 }
 

@@ -4,6 +4,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
+
+#include "base/descriptor.hpp"
 
 namespace troupe::store {
 
@@ -21,10 +24,7 @@ class ProgressMark {
     auto operator<=>(const Point&) const = default;
   };
 
-  explicit ProgressMark(std::string path);
-  ~ProgressMark();
-  ProgressMark(const ProgressMark&) = delete;
-  ProgressMark& operator=(const ProgressMark&) = delete;
+  explicit ProgressMark(std::string path) : path_(std::move(path)) {}
 
   /// Call it after the sync of the other file.
   void write(Point point);
@@ -35,7 +35,7 @@ class ProgressMark {
 
  private:
   const std::string path_;
-  int file_ = -1;
+  base::Descriptor file_;
 };
 
 }  // namespace troupe::store

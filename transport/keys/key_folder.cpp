@@ -14,6 +14,7 @@
 #include <sstream>
 #include <utility>
 
+#include "base/descriptor.hpp"
 #include "base/text/characters.hpp"
 
 namespace troupe::transport {
@@ -36,6 +37,12 @@ constexpr mode_t group_may_read = 0040;
 /// Nobody has to trust a list that can only take rights away.
 enum class Content { secret, open, removals };
 
+/// Of the last system call: "cannot read PATH: Permission denied".
+Error cannot(Errc code, const char* verb, const std::string& path) {
+  const char* const reason = std::strerror(errno);
+  return {code, std::string{"cannot "} + verb + " " + path + ": " + reason};
+}
+
 /// Whether the file's content can be trusted. A secret of root may be readable by its group, as in
 /// the volumes of container systems.
 base::Result<void> check_mode(const std::string& path, const struct stat& file, Content content) {
@@ -51,27 +58,20 @@ base::Result<void> check_mode(const std::string& path, const struct stat& file, 
 }
 
 base::Result<std::string> read_file(const std::string& path, Content content) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const base::Descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
   struct stat status {};
-  if (file < 0 || ::fstat(file, &status) != 0) {
-    const int reason = errno;
-    if (file >= 0) {
-      ::close(file);
-    }
-    return Error{reason == ENOENT ? Errc::not_found : Errc::refused,
-                 "cannot read " + path + ": " + std::strerror(reason)};
+  if (!file || ::fstat(file.number(), &status) != 0) {
+    return cannot(errno == ENOENT ? Errc::not_found : Errc::refused, "read", path);
   }
   std::string text;
   std::array<char, 4096> buffer{};
   ssize_t got = 0;
   while (text.size() < file_bytes_max &&
-         (got = TEMP_FAILURE_RETRY(::read(file, buffer.data(), buffer.size()))) > 0) {
+         (got = TEMP_FAILURE_RETRY(::read(file.number(), buffer.data(), buffer.size()))) > 0) {
     text.append(buffer.data(), static_cast<std::size_t>(got));
   }
-  const int reason = errno;
-  ::close(file);
   if (got < 0) {
-    return Error{Errc::malformed, "cannot read " + path + ": " + std::strerror(reason)};
+    return cannot(Errc::malformed, "read", path);
   }
   if (text.size() >= file_bytes_max) {
     return Error{Errc::malformed, path + " is too large: a file of keys has less than 16 MiB; " +
@@ -129,21 +129,13 @@ bool hand_over(int file, const std::string& path, mode_t mode) {
 base::Result<void> write_file(const std::string& path, const std::string& text, mode_t mode) {
   const std::string fresh = path + ".new";
   (void)::unlink(fresh.c_str());
-  const int file = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-  const bool is_written =
-      file >= 0 && hand_over(file, path, mode) &&
-      TEMP_FAILURE_RETRY(::write(file, text.data(), text.size())) ==
-          static_cast<ssize_t>(text.size()) &&
-      TEMP_FAILURE_RETRY(::fsync(file)) == 0;
-  const int reason = errno;
-  if (file >= 0) {
-    ::close(file);
-  }
-  if (!is_written || ::rename(fresh.c_str(), path.c_str()) != 0) {
-    return Error{Errc::internal,
-                 "cannot write " + path + ": " + std::strerror(is_written ? errno : reason)};
-  }
-  return {};
+  const base::Descriptor file{::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)};
+  const bool is_written = file && hand_over(file.number(), path, mode) &&
+                          TEMP_FAILURE_RETRY(::write(file.number(), text.data(), text.size())) ==
+                              static_cast<ssize_t>(text.size()) &&
+                          TEMP_FAILURE_RETRY(::fsync(file.number())) == 0 &&
+                          ::rename(fresh.c_str(), path.c_str()) == 0;
+  return is_written ? base::Result<void>{} : cannot(Errc::internal, "write", path);
 }
 
 /// Creates it if need be. Returns -1 with errno on a failure.
@@ -189,7 +181,7 @@ bool is_public_key(const std::string& text) {
 
 base::Result<void> remove_file(const std::string& path) {
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
-    return Error{Errc::internal, "cannot remove " + path + ": " + std::strerror(errno)};
+    return cannot(Errc::internal, "remove", path);
   }
   return {};
 }
@@ -209,26 +201,19 @@ base::Result<KeyFolder::Lock> KeyFolder::lock() const {
     return Lock{};  // this process can change nothing there
   }
   for (;;) {
-    const int file = open_lock_file(path);
+    base::Descriptor file{open_lock_file(path)};
     struct stat held {};
-    if (file < 0 || TEMP_FAILURE_RETRY(::flock(file, LOCK_EX)) != 0 || ::fstat(file, &held) != 0) {
-      const int reason = errno;
-      if (file >= 0) {
-        ::close(file);
-      }
-      const bool is_no_folder = reason == ENOENT || reason == ENOTDIR;
-      return Error{reason == ENOENT ? Errc::not_found : Errc::refused,
-                   (is_no_folder ? "cannot read " + path_ : "cannot lock " + path) + ": " +
-                       std::strerror(reason)};
+    if (!file || TEMP_FAILURE_RETRY(::flock(file.number(), LOCK_EX)) != 0 ||
+        ::fstat(file.number(), &held) != 0) {
+      const Errc code = errno == ENOENT ? Errc::not_found : Errc::refused;
+      const bool is_no_folder = errno == ENOENT || errno == ENOTDIR;
+      return is_no_folder ? cannot(code, "read", path_) : cannot(code, "lock", path);
     }
+    // Otherwise the editor before this one has removed it.
     if (struct stat present {}; ::lstat(path.c_str(), &present) == 0 &&
                                 present.st_dev == held.st_dev && present.st_ino == held.st_ino) {
-      return Lock{nullptr, [file, path](void*) {
-                    (void)::unlink(path.c_str());
-                    ::close(file);
-                  }};
+      return Lock{nullptr, [kept = std::move(file), path](void*) { (void)::unlink(path.c_str()); }};
     }
-    ::close(file);  // the editor before this one has removed it
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include <array>
 #include <cerrno>
+#include <utility>
 
 #include "base/check.hpp"
 
@@ -24,49 +25,51 @@ sockaddr_in loopback(std::uint16_t port) {
   return address;
 }
 
-int connect_to(std::uint16_t port) {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const sockaddr_in address = loopback(port);
-  if (::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
-    ::close(fd);
-    return -1;
-  }
-  return fd;
+base::Descriptor tcp_socket() {
+  return base::Descriptor{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
 }
 
-void reset(int fd) {
-  if (fd >= 0) {
-    const linger at_once{1, 0};
-    ::setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
-    ::close(fd);
+std::uint16_t bind_to_free_port(const base::Descriptor& socket) {
+  sockaddr_in address = loopback(0);
+  socklen_t size = sizeof address;
+  TROUPE_CHECK(
+      ::bind(socket.number(), reinterpret_cast<sockaddr*>(&address), size) == 0 &&
+          ::getsockname(socket.number(), reinterpret_cast<sockaddr*>(&address), &size) == 0,
+      "no free port");
+  return ntohs(address.sin_port);
+}
+
+base::Descriptor connect_to(std::uint16_t port) {
+  base::Descriptor socket = tcp_socket();
+  const sockaddr_in address = loopback(port);
+  if (::connect(socket.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) !=
+      0) {
+    socket.close();
   }
+  return socket;
+}
+
+/// Closing it will reset the connection.
+base::Descriptor resetting(base::Descriptor socket) {
+  const linger at_once{1, 0};
+  ::setsockopt(socket.number(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+  return socket;
 }
 
 }  // namespace
 
-TcpRelay::TcpRelay() {
-  listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address = loopback(0);
-  socklen_t size = sizeof address;
-  TROUPE_CHECK(::bind(listener_, reinterpret_cast<sockaddr*>(&address), size) == 0 &&
-                   ::listen(listener_, 64) == 0 &&
-                   ::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size) == 0,
-               "the relay cannot listen");
-  port_ = ntohs(address.sin_port);
-  bell_ = ::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+TcpRelay::TcpRelay()
+    : listener_(tcp_socket()),
+      bell_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
+      port_(bind_to_free_port(listener_)) {
+  TROUPE_CHECK(::listen(listener_.number(), 64) == 0, "the relay cannot listen");
   thread_ = std::thread{[this] { run(); }};
 }
 
 TcpRelay::~TcpRelay() {
-  {
-    const base::MutexLock lock{mutex_};
-    stopping_ = true;
-  }
+  is_stopping_ = true;
   wake();
   thread_.join();
-  cut();
-  ::close(listener_);
-  ::close(bell_);
 }
 
 std::string TcpRelay::address() const {
@@ -79,14 +82,8 @@ void TcpRelay::set_target(std::uint16_t port) {
 }
 
 void TcpRelay::cut() {
-  {
-    const base::MutexLock lock{mutex_};
-    for (const Pair& pair : pairs_) {
-      reset(pair.near);
-      reset(pair.far);
-    }
-    pairs_.clear();
-  }
+  const base::MutexLock lock{mutex_};
+  pairs_.clear();
   wake();
 }
 
@@ -102,22 +99,19 @@ std::uint64_t TcpRelay::connections_accepted() const {
 
 void TcpRelay::wake() {
   const std::uint64_t one = 1;
-  (void)!::write(bell_, &one, sizeof one);
+  (void)!::write(bell_.number(), &one, sizeof one);
 }
 
 void TcpRelay::accept_one() {
-  Pair pair;
-  pair.near = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
-  if (pair.near < 0) {
+  base::Descriptor near =
+      resetting(base::Descriptor{::accept4(listener_.number(), nullptr, nullptr, SOCK_CLOEXEC)});
+  if (!near) {
     return;
   }
   ++accepted_;
-  pair.far = connect_to(target_);
-  if (pair.far < 0) {
-    reset(pair.near);
-    return;
+  if (base::Descriptor far = resetting(connect_to(target_))) {
+    pairs_.push_back({std::move(near), std::move(far)});
   }
-  pairs_.push_back(pair);
 }
 
 bool TcpRelay::forward(int from, int to) {
@@ -139,64 +133,50 @@ bool TcpRelay::forward(int from, int to) {
 
 void TcpRelay::run() {
   std::vector<pollfd> polled;
-  for (;;) {
-    polled = {{listener_, POLLIN, 0}, {bell_, POLLIN, 0}};
+  while (!is_stopping_) {
+    polled = {{listener_.number(), POLLIN, 0}, {bell_.number(), POLLIN, 0}};
     {
       const base::MutexLock lock{mutex_};
-      if (stopping_) {
-        return;
-      }
       for (const Pair& pair : pairs_) {
-        polled.push_back({pair.near, POLLIN, 0});
-        polled.push_back({pair.far, POLLIN, 0});
+        polled.push_back({pair.near.number(), POLLIN, 0});
+        polled.push_back({pair.far.number(), POLLIN, 0});
       }
     }
     ::poll(polled.data(), polled.size(), -1);
     const base::MutexLock lock{mutex_};
     std::uint64_t rung = 0;
-    (void)!::read(bell_, &rung, sizeof rung);
+    (void)!::read(bell_.number(), &rung, sizeof rung);
     if ((polled[0].revents & POLLIN) != 0) {
       accept_one();
     }
     // cut() may have removed connections from pairs_ meanwhile, so match descriptors by number.
     for (std::size_t i = 2; i < polled.size(); ++i) {
       for (Pair& pair : pairs_) {
-        if (polled[i].revents != 0 && (pair.near == polled[i].fd || pair.far == polled[i].fd)) {
-          const int to = pair.near == polled[i].fd ? pair.far : pair.near;
+        if (polled[i].revents != 0 &&
+            (pair.near.number() == polled[i].fd || pair.far.number() == polled[i].fd)) {
+          const int to =
+              pair.near.number() == polled[i].fd ? pair.far.number() : pair.near.number();
           pair.broken = pair.broken || !forward(polled[i].fd, to);
         }
       }
     }
-    std::erase_if(pairs_, [](const Pair& pair) {
-      if (pair.broken) {
-        reset(pair.near);
-        reset(pair.far);
-      }
-      return pair.broken;
-    });
+    std::erase_if(pairs_, [](const Pair& pair) { return pair.broken; });
   }
 }
 
 std::uint16_t free_port() {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address = loopback(0);
-  socklen_t size = sizeof address;
-  TROUPE_CHECK(::bind(fd, reinterpret_cast<sockaddr*>(&address), size) == 0 &&
-                   ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) == 0,
-               "no free port");
-  ::close(fd);
-  return ntohs(address.sin_port);
+  return bind_to_free_port(tcp_socket());
 }
 
 void send_raw_bytes(std::uint16_t port, const std::string& bytes) {
-  const int fd = connect_to(port);
+  const base::Descriptor socket = connect_to(port);
+  const int fd = socket.number();
   TROUPE_CHECK(fd >= 0, "cannot connect to a port that should be open");
   (void)!::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
   ::shutdown(fd, SHUT_WR);
   std::array<char, 4096> answer;
   while (::recv(fd, answer.data(), answer.size(), 0) > 0) {
   }
-  ::close(fd);
 }
 
 }  // namespace troupe::transport::testing

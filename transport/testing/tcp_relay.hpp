@@ -1,11 +1,13 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "base/descriptor.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::transport::testing {
@@ -17,8 +19,6 @@ class TcpRelay {
  public:
   TcpRelay();
   ~TcpRelay();
-  TcpRelay(const TcpRelay&) = delete;
-  TcpRelay& operator=(const TcpRelay&) = delete;
 
   /// "tcp://127.0.0.1:port".
   [[nodiscard]] std::string address() const;
@@ -32,8 +32,8 @@ class TcpRelay {
 
  private:
   struct Pair {
-    int near = -1;
-    int far = -1;
+    base::Descriptor near;
+    base::Descriptor far;
     bool broken = false;
   };
   void run();
@@ -41,12 +41,12 @@ class TcpRelay {
   bool forward(int from, int to) TROUPE_REQUIRES(mutex_);
   void wake();
 
-  int listener_ = -1;
-  int bell_ = -1;
-  std::uint16_t port_ = 0;
+  const base::Descriptor listener_;
+  const base::Descriptor bell_;
+  const std::uint16_t port_;
+  std::atomic<bool> is_stopping_ = false;
   mutable base::Mutex mutex_;
   std::uint16_t target_ TROUPE_GUARDED_BY(mutex_) = 0;
-  bool stopping_ TROUPE_GUARDED_BY(mutex_) = false;
   bool muted_ TROUPE_GUARDED_BY(mutex_) = false;
   std::uint64_t accepted_ TROUPE_GUARDED_BY(mutex_) = 0;
   std::vector<Pair> pairs_ TROUPE_GUARDED_BY(mutex_);

@@ -11,11 +11,7 @@
 namespace troupe::transport {
 
 ZmqDuty::ZmqDuty() : bell_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
-  TROUPE_CHECK(bell_ >= 0, "no descriptor for an eventfd");
-}
-
-ZmqDuty::~ZmqDuty() {
-  ::close(bell_);
+  TROUPE_CHECK(bell() >= 0, "no descriptor for an eventfd");
 }
 
 void ZmqDuty::ring() {
@@ -37,12 +33,12 @@ void ZmqDuty::write(const FlushCommand& full) {
 
 void ZmqDuty::wake() {
   const std::uint64_t one = 1;
-  (void)!::write(bell_, &one, sizeof one);
+  (void)!::write(bell(), &one, sizeof one);
 }
 
 void ZmqDuty::silence() {
   std::uint64_t count = 0;
-  (void)!::read(bell_, &count, sizeof count);
+  (void)!::read(bell(), &count, sizeof count);
 }
 
 bool ZmqDuty::begin() {

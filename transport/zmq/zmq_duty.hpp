@@ -7,6 +7,7 @@
 
 #include "base/alarm.hpp"
 #include "base/clock.hpp"
+#include "base/descriptor.hpp"
 #include "base/mutex.hpp"
 #include "transport/peer_link.hpp"
 
@@ -23,9 +24,6 @@ class ZmqDuty {
   static constexpr base::Duration neglect_max = std::chrono::milliseconds{10};
 
   ZmqDuty();
-  ~ZmqDuty();
-  ZmqDuty(const ZmqDuty&) = delete;
-  ZmqDuty& operator=(const ZmqDuty&) = delete;
 
   /// For the thread that uses the sockets.
   base::Mutex sockets;
@@ -40,7 +38,7 @@ class ZmqDuty {
   /// Ends the wait of the thread that waits now, or of the next one.
   void wake();
   /// Readable while somebody is to wake up.
-  [[nodiscard]] int bell() const { return bell_; }
+  [[nodiscard]] int bell() const { return bell_.number(); }
   void silence();
 
   // For workers.
@@ -70,7 +68,7 @@ class ZmqDuty {
   enum class Holder : std::uint8_t { nobody, worker, transport };
 
   std::function<void(const FlushCommand&)> writer_;
-  const int bell_;
+  const base::Descriptor bell_;
   std::atomic<Holder> holder_{Holder::transport};
   std::atomic<bool> is_wanted_{false};
   std::atomic<bool> is_for_good_{false};
