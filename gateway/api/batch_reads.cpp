@@ -20,15 +20,15 @@ std::size_t bytes_of_page(const control::BatchResults& page) {
 
 }  // namespace
 
-void BatchReads::read(Call call, control::ReadBatch request, std::uint64_t ended, Got got) {
-  begin({std::move(call), std::move(request), std::move(got)}, ended);
-}
-
-void BatchReads::read(Call call, control::ReadBatchInOrder request, std::uint64_t ended, Got got) {
-  control::ReadBatch same{std::move(request.to), std::move(request.message),
-                          request.from,          request.limit,
-                          request.waits,         std::move(request.job)};
-  begin({std::move(call), std::move(same), std::move(got), true}, ended);
+void BatchReads::read(Call call, control::ReadBatch request, bool is_in_order, std::uint64_t ended,
+                      Got got) {
+  const base::Duration timeout = call.deadline - calls_.now();
+  Reader reader{std::move(call), std::move(request), std::move(got), is_in_order, timeout};
+  if (reader.request.from < ended) {
+    read_page(std::move(reader));
+  } else {
+    poll_for_first(std::make_shared<Reader>(std::move(reader)));
+  }
 }
 
 void BatchReads::ask(Call call, control::ReadBatch request, bool is_in_order,
@@ -41,15 +41,6 @@ void BatchReads::ask(Call call, control::ReadBatch request, bool is_in_order,
              control::ReadBatchInOrder{request.to, request.message, request.from, request.limit,
                                        request.waits, request.job},
              std::move(answered));
-}
-
-void BatchReads::begin(Reader reader, std::uint64_t ended) {
-  reader.timeout = reader.call.deadline - calls_.now();
-  if (reader.request.from < ended) {
-    read_page(std::move(reader));
-  } else {
-    poll_for_first(std::make_shared<Reader>(std::move(reader)));
-  }
 }
 
 void BatchReads::poll_for_first(const std::shared_ptr<Reader>& reader) {

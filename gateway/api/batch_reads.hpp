@@ -36,21 +36,18 @@ class BatchReads {
       : calls_(calls), room_(room), polls_(polls), run_after_(std::move(run_after)) {}
 
   /// `ended`: the batch is known to have so many results. The wait for room does not count for the
-  /// call's deadline.
-  void read(Call call, control::ReadBatch request, std::uint64_t ended, Got got);
-  /// The same in the order of the messages.
-  void read(Call call, control::ReadBatchInOrder request, std::uint64_t ended, Got got);
+  /// call's deadline. With `is_in_order`, the request is sent as a ReadBatchInOrder.
+  void read(Call call, control::ReadBatch request, bool is_in_order, std::uint64_t ended, Got got);
 
  private:
   struct Reader {
     Call call;
     control::ReadBatch request;
-    Got got;                   ///< empty: its time is over
-    bool is_in_order = false;  ///< `request` is sent as a ReadBatchInOrder
+    Got got;  ///< empty: its time is over
+    bool is_in_order = false;
     base::Duration timeout{};
   };
 
-  void begin(Reader reader, std::uint64_t ended);
   void ask(Call call, control::ReadBatch request, bool is_in_order,
            std::function<void(Checked<control::BatchResults>)> answered);
   void poll_for_first(const std::shared_ptr<Reader>& reader);

@@ -130,7 +130,7 @@ class BatchSource final : public EventSource {
     reads_.read({.name = control::batch_prefix + batch_.id,
                  .deadline = calls_.now() + poll_timeout,
                  .may_repeat = true},
-                request_, batch_.ended(), [this, got = std::move(got)](auto page) {
+                request_, false, batch_.ended(), [this, got = std::move(got)](auto page) {
                   if (!page.ok()) {
                     got(fail(page.error()));
                   } else if (page->results.status.created != batch_.created) {

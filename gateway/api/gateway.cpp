@@ -9,6 +9,8 @@
 #include "gateway/api/event_text.hpp"
 #include "gateway/api/openapi.hpp"
 #include "gateway/api/pages.hpp"
+#include "gateway/api/request.hpp"
+#include "gateway/api/request_json.hpp"
 #include "gateway/api/route_operation.hpp"
 #include "gateway/api/route_table.hpp"
 #include "protocol/permissions.hpp"
@@ -77,18 +79,16 @@ Problem unknown_or(const Problem& refusal, const control::KindRow& service, cons
 
 }  // namespace
 
-Gateway::Gateway(Parts parts, Shared& shared, RunAfter run_after, base::Random random)
-    : parts_(std::move(parts)),
-      run_after_(std::move(run_after)),
-      access_(parts_.allowed),
-      calls_(parts_.system, parts_.names, run_after_),
-      schemas_(calls_, shared.schemas, parts_.kind_of),
-      room_(parts_.system.budget(), shared.answers, run_after_),
-      reads_(calls_, room_, shared.polls, run_after_),
-      converter_(shared.json, run_after_),
-      batches_({run_after_, calls_, schemas_, room_, reads_, converter_}, random),
-      jobs_(calls_, room_, converter_),
-      schedules_(calls_, schemas_, room_, converter_) {}
+Gateway::Gateway(Parts parts, Shared& shared, RunAfter thread, base::Random own_random)
+    : run_after(std::move(thread)),
+      calls(parts.system, parts.names, run_after),
+      schemas(calls, shared.schemas, parts.kind_of),
+      room(parts.system.budget(), shared.answers, run_after),
+      reads(calls, room, shared.polls, run_after),
+      converter(shared.json, run_after),
+      random(own_random),
+      parts_(std::move(parts)),
+      access_(parts_.allowed) {}
 
 HttpServer::Callbacks Gateway::callbacks() {
   HttpServer::Callbacks all = parts_.probes;
@@ -109,24 +109,24 @@ HttpServer::Callbacks Gateway::callbacks() {
 }
 
 void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
-  Request request{http};
+  Request request{*this, http};
   if (const auto admitted = admit(request); !admitted.ok()) {
     const Problem& problem = admitted.error();
     if (problem.status == 403 && is_unlisted_control_message(request.route)) {
-      schemas_.describe(control::actor_name, [this, request, problem](const auto& service) {
-        answer(request, service.ok() ? unknown_or(problem, **service, request.route) : problem);
+      schemas.describe(control::actor_name, [request, problem](const auto& service) {
+        request.answer(service.ok() ? unknown_or(problem, **service, request.route) : problem);
       });
     } else {
-      answer(request, problem);
+      request.answer(problem);
     }
     return;
   }
   const auto with_types = [&](auto step) {
-    schemas_.list([this, request, step](const Checked<control::TypesReply>& types) {
+    schemas.list([this, request, step](const Checked<control::TypesReply>& types) {
       if (types.ok()) {
         (this->*step)(request, *types);
       } else {
-        answer(request, Problem{503, "unavailable", types.error().detail});
+        request.answer(Problem{503, "unavailable", types.error().detail});
       }
     });
   };
@@ -137,37 +137,39 @@ void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
     case What::listen:
     case What::events: follow(request); break;
     case What::openapi: with_types(&Gateway::describe_routes); break;
-    case What::file: answer(request, serve_file(request.route.name, parts_.options.pages)); break;
-    default: check_body_and_manage(request);
+    case What::file: request.answer(serve_file(request.route.name, parts_.options.pages)); break;
+    default: check_body_and_manage(std::move(request));
   }
 }
 
 /// A field such as "dry_run" must not lead to a real change, nor a filter to a longer list.
-void Gateway::check_body_and_manage(const Request& request) {
+void Gateway::check_body_and_manage(Request&& request) {
   const std::string_view wanted = form_of(request.route.what).body;
   const std::string_view body = wanted.empty() || wanted == no_fields ? request.http->body() : "";
   if (body.empty()) {
-    manage(request);
+    manage(std::move(request));
     return;
   }
-  converter_.run(
+  converter.run(
       body.size(), request.http, [body] { return check_no_fields(body); },
-      [this, request](const Checked<void>& checked) {
+      [this, request](const Checked<void>& checked) mutable {
         if (checked.ok()) {
-          manage(request);
+          manage(std::move(request));
         } else {
-          answer(request, checked.error());
+          request.answer(checked.error());
         }
       });
 }
 
-void Gateway::manage(const Request& request) {
+void Gateway::manage(Request&& request) {
+  request.authorization = request.http->header("Authorization");
+  request.key = access_.key_name(request.authorization);
   if (request.route.is_for_schedules()) {
-    schedules_.handle(batch_request(request));
-  } else if (request.route.what >= What::pause_batch) {
-    jobs_.handle(batch_request(request));
+    serve_schedules(request);
+  } else if (request.route.is_for_pools()) {
+    serve_pools(request);
   } else {
-    batches_.handle(batch_request(request));
+    serve_batches(std::move(request));
   }
 }
 
@@ -177,20 +179,20 @@ Checked<void> Gateway::admit(Request& request) {
     return parsed.error();
   }
   const Route& route = request.route = std::move(*parsed);
-  request.deadline = calls_.now() + route.timeout;
+  request.deadline = calls.now() + route.timeout;
   if (route.what == What::file) {
     return {};
   }
   for (const auto& checked : {check_key(request.http->header("Authorization"), route),
                               check_browser_rules(*request.http)}) {
     if (!checked.ok()) {
-      return logged(checked, *request.http, route);
+      return logged(checked, request);
     }
   }
   if (form_of(route.what).key == KeyUse::refuses && request.http->has_header("Idempotency-Key")) {
-    return Problem{400, "invalid_argument",
-                   "Idempotency-Key: this route cannot recognise a repeat, and would act twice; "
-                   "send the request without that header"};
+    return bad_request(
+        "Idempotency-Key: this route cannot recognise a repeat, and would act twice; "
+        "send the request without that header");
   }
   if (route.name != control::actor_name || route.is_for_batches() || route.is_for_schedules()) {
     return check_member();
@@ -271,11 +273,11 @@ Checked<void> Gateway::check_message(const Request& request, Call& message) {
   return verdict.refusal ? Problem{403, "refused", *verdict.refusal} : Checked<void>{};
 }
 
-Checked<void> Gateway::logged(Checked<void> checked, const HttpExchange& http, const Route& route) {
+Checked<void> Gateway::logged(Checked<void> checked, const Request& request) {
   if (!checked.ok() && (checked.error().status == 401 || checked.error().status == 403)) {
-    const std::string key = access_.key_name(http.header("Authorization"));
+    const std::string key = access_.key_name(request.http->header("Authorization"));
     parts_.audit->note_refused(
-        {key, http_client}, [&] { return operation_of_route(route, http); },
+        {key, http_client}, [&] { return operation_of_route(request.route, *request.http); },
         checked.error().detail);
   }
   return checked;
@@ -298,7 +300,7 @@ Checked<void> Gateway::check_member() const {
 }
 
 void Gateway::send_message(Request&& request) {
-  request.schema = schemas_.recall(request.route.name);
+  request.schema = schemas.recall(request.route.name);
   if (request.schema != nullptr) {
     encode(std::move(request), false);
   } else {
@@ -307,12 +309,12 @@ void Gateway::send_message(Request&& request) {
 }
 
 void Gateway::describe_and_encode(const Request& request) {
-  schemas_.describe(request.route.name, [this, described = request](const auto& schema) mutable {
+  schemas.describe(request.route.name, [this, described = request](const auto& schema) mutable {
     described.schema = schema.value_or(nullptr);
     if (schema.ok()) {
       encode(std::move(described), true);
     } else {
-      answer(described, schema.error());
+      described.answer(schema.error());
     }
   });
 }
@@ -327,23 +329,23 @@ void Gateway::encode(Request&& request, bool is_schema_fresh) {
     if (body.ok()) {
       call(std::move(request), std::move(*body));
     } else if (is_schema_fresh) {
-      answer(request, body.error());
+      request.answer(body.error());
     } else {
       // A remembered schema refuses nothing, because a new version of the kind may run by now.
       describe_and_encode(request);
     }
   };
-  converter_.run(http->body().size(), http, std::move(work), std::move(then));
+  converter.run(http->body().size(), http, std::move(work), std::move(then));
 }
 
 void Gateway::call(Request&& request, MessageBody body) {
   const bool is_ask = request.route.what == What::ask;
   if (is_ask && request.route.name == control::actor_name && request.route.message == "States" &&
       request.booking == nullptr) {
-    room_.book(control::actor_name, [this, request = std::move(request),
-                                     body = std::move(body)](AnswerRoom::Booking booking) mutable {
+    room.book(control::actor_name, [this, request = std::move(request),
+                                    body = std::move(body)](AnswerRoom::Booking booking) mutable {
       request.booking = std::move(booking);
-      request.deadline = calls_.now() + request.route.timeout;
+      request.deadline = calls.now() + request.route.timeout;
       call(std::move(request), std::move(body));
     });
     return;
@@ -357,56 +359,46 @@ void Gateway::call(Request&& request, MessageBody body) {
                .traceparent = std::string{request.http->header("traceparent")},
                .client = request.http};
   if (message.name == control::actor_name || is_batch_or_schedule(message.name)) {
-    const auto allowed = logged(check_message(request, message), *request.http, request.route);
+    const auto allowed = logged(check_message(request, message), request);
     if (!allowed.ok()) {
-      answer(request, allowed.error());
+      request.answer(allowed.error());
       return;
     }
   }
-  const bool asks_batch = is_ask && message.name.starts_with(control::batch_prefix);
-  if (asks_batch && request.route.message == control::ReadBatch::troupe_message_name()) {
-    read_batch<control::ReadBatch>(request, std::move(message));
+  if (is_ask && message.name.starts_with(control::batch_prefix) &&
+      (request.route.message == "ReadBatch" || request.route.message == "ReadBatchInOrder")) {
+    read_batch(request, std::move(message));
     return;
   }
-  if (asks_batch && request.route.message == control::ReadBatchInOrder::troupe_message_name()) {
-    read_batch<control::ReadBatchInOrder>(request, std::move(message));
-    return;
-  }
-  auto answered = [this, request = std::move(request), has_reply = body.has_reply,
-                   is_stream = body.is_stream](Checked<base::Bytes> reply) mutable {
-    if (!reply.ok()) {
-      answer(request, reply.error());
-    } else if (request.route.what == What::send) {
-      answer(request, accepted_response());
+  auto answered = [this, has_reply = body.has_reply, is_stream = body.is_stream](
+                      Request& asker, base::Bytes reply) {
+    if (asker.route.what == What::send) {
+      asker.answer(accepted_response());
     } else if (!has_reply) {
-      answer(request, HttpResponse{.status = 204});
+      asker.answer(HttpResponse{.status = 204});
     } else if (is_stream) {
-      std::make_shared<Feed>(run_after_, room_, stream_source(calls_, converter_, *reply),
+      std::make_shared<Feed>(run_after, room, stream_source(calls, converter, std::move(reply)),
                              Feed::Pace::wait)
-          ->add(reader_of(request));
+          ->add(reader_of(asker));
     } else {
-      answer_reply(std::move(request), std::move(*reply));
+      answer_reply(std::move(asker), std::move(reply));
     }
   };
-  calls_.start(std::move(message), std::move(answered));
+  calls.start(std::move(message), unless_failed(std::move(request), answered));
 }
 
-template <class Read>
 void Gateway::read_batch(const Request& request, Call message) {
-  auto read = base::from_wire<Read>(std::exchange(message.body, {}));
+  // Both messages have the same fields.
+  auto read = base::from_wire<control::ReadBatch>(std::exchange(message.body, {}));
   if (!read.ok()) {
-    answer(request, Problem{400, "invalid_argument", read.error().context});
+    request.answer(bad_request(read.error().context));
     return;
   }
-  reads_.read(std::move(message), std::move(*read), 0,
-              [this, reader = request](Checked<BatchReads::Page> page) mutable {
-                if (page.ok()) {
-                  reader.booking = std::move(page->booking);
-                  answer_reply(std::move(reader), base::to_wire_by_name(page->results));
-                } else {
-                  answer(reader, page.error());
-                }
-              });
+  reads.read(std::move(message), std::move(*read), request.route.message == "ReadBatchInOrder", 0,
+             unless_failed(request, [this](Request& reader, BatchReads::Page page) {
+               reader.booking = std::move(page.booking);
+               answer_reply(std::move(reader), base::to_wire_by_name(page.results));
+             }));
 }
 
 void Gateway::answer_reply(Request&& request, base::Bytes reply) {
@@ -422,7 +414,7 @@ void Gateway::answer_reply(Request&& request, base::Bytes reply) {
     reply = marked.take();
   }
   const std::size_t bytes = reply.size();
-  converter_.run(
+  converter.run(
       bytes, nullptr,
       [reply = std::move(reply), has_states] {
         return json_response(reply_json(reply, has_states));
@@ -435,9 +427,9 @@ void Gateway::answer_reply(Request&& request, base::Bytes reply) {
             response->headers.emplace_back("Troupe-Role", transport::to_string((*client)->role));
           }
         }
-        room_.hold(request.http, response.ok() ? response->body.size() : 0,
-                   std::move(request.booking));
-        answer(request, response);
+        room.hold(request.http, response.ok() ? response->body.size() : 0,
+                  std::move(request.booking));
+        request.answer(response);
       });
 }
 
@@ -455,27 +447,24 @@ void Gateway::publish(const Request& request, const control::TypesReply& types) 
           fits = own.ok();
           body = std::move(own);
         } else if (own.ok() && !kind.enums.empty() && own->bytes != body->bytes) {
-          return Checked<MessageBody>{Problem{400, "invalid_argument",
-                                              "several messages of this name read these fields "
-                                              "differently: give each enumerator by its number"}};
+          return Checked<MessageBody>{
+              bad_request("several messages of this name read these fields "
+                          "differently: give each enumerator by its number")};
         }
       }
     }
     return body;
   };
-  auto then = [this, request](Checked<MessageBody> body) {
-    if (!body.ok()) {
-      answer(request, body.error());
-      return;
-    }
-    const Route& route = request.route;
-    calls_.ask_control(control::Publish{route.name, route.message, std::move(body->bytes)},
-                       route.timeout, [this, request](const auto& done) {
-                         answer(request,
-                                done.ok() ? accepted_response() : response_of(done.error()));
-                       });
+  auto then = [this](const Request& publisher, MessageBody body) {
+    const Route& route = publisher.route;
+    calls.ask_control(control::Publish{route.name, route.message, std::move(body.bytes)},
+                      route.timeout,
+                      unless_failed(publisher, [](const Request& asker, const auto&) {
+                        asker.answer(accepted_response());
+                      }));
   };
-  converter_.run(request.http->body().size(), request.http, std::move(work), std::move(then));
+  converter.run(request.http->body().size(), request.http, std::move(work),
+                unless_failed(request, then));
 }
 
 void Gateway::follow(const Request& request) {
@@ -484,7 +473,7 @@ void Gateway::follow(const Request& request) {
   if (feed == nullptr || feed->is_over()) {
     std::erase_if(feeds_, [](const auto& entry) { return entry.second.expired(); });
     feed = std::make_shared<Feed>(
-        run_after_, room_, topic.empty() ? problem_source(calls_) : topic_source(calls_, topic),
+        run_after, room, topic.empty() ? problem_source(calls) : topic_source(calls, topic),
         Feed::Pace::skip);
     feeds_[topic] = feed;
   }
@@ -492,7 +481,7 @@ void Gateway::follow(const Request& request) {
   reader.missed = request.http->header("Last-Event-ID").empty() ? 0 : -1;
   feed->add(std::move(reader));
   if (topic.empty() && feed->is_open()) {  // it has given the earlier groups to others
-    const std::shared_ptr<EventSource> earlier = problem_source(calls_);
+    const std::shared_ptr<EventSource> earlier = problem_source(calls);
     earlier->next([earlier, http = request.http](const Checked<EventBatch>& batch) {
       http->write_events(std::make_shared<const std::string>(
           batch.ok() ? batch->text : error_event(batch.error())));
@@ -518,41 +507,13 @@ Feed::Reader Gateway::reader_of(const Request& request) {
           [this, schema = request.schema](int status) { count(schema, status); }};
 }
 
-RelayedRoutes::Request Gateway::batch_request(const Request& request) {
-  const std::string_view header = request.http->header("Authorization");
-  auto check = [this, authorization = std::string{header}, http = request.http,
-                route = request.route](const std::string& pool, const std::string& message) {
-    const Checked<void> allowed = check_batch_key(authorization, pool, message);
-    if (allowed.ok()) {
-      return check_member();
-    }
-    // That route refuses nothing: it leaves the messages out.
-    return route.what == What::show_schedule ? allowed : logged(allowed, *http, route);
-  };
-  return {request.http, request.route, std::move(check),
-          [this](int status) { count(nullptr, status); }, access_.key_name(header)};
-}
-
 void Gateway::describe_routes(const Request& request, const control::TypesReply& types) {
-  schemas_.describe(control::actor_name, [this, request, all = types.kinds](const auto& service) {
-    if (!service.ok()) {
-      answer(request, service.error());
-      return;
-    }
-    std::vector<control::KindRow> kinds = all;
-    kinds.push_back(public_part(**service));
-    const Options& options = parts_.options;
-    answer(request, json_response(openapi_document(options.cluster, kinds, options.has_keys)));
-  });
-}
-
-void Gateway::answer(const Request& request, const Checked<HttpResponse>& response) {
-  count(request.schema, response.ok() ? response->status : response.error().status);
-  if (response.ok()) {
-    request.http->respond(*response);
-  } else {
-    request.http->respond(response_for(*request.http, response.error()));
-  }
+  auto then = [&options = parts_.options, kinds = types.kinds](
+                  const Request& reader, const Schemas::Schema& service) mutable {
+    kinds.push_back(public_part(*service));
+    reader.answer(json_response(openapi_document(options.cluster, kinds, options.has_keys)));
+  };
+  schemas.describe(control::actor_name, unless_failed(request, std::move(then)));
 }
 
 void Gateway::count(const Schemas::Schema& schema, int status) {

@@ -7,21 +7,21 @@
 #include <string>
 
 #include "gateway/api/access.hpp"
-#include "gateway/api/batch_routes.hpp"
 #include "gateway/api/calls.hpp"
 #include "gateway/api/feed.hpp"
-#include "gateway/api/job_routes.hpp"
 #include "gateway/api/message_body.hpp"
 #include "gateway/api/route.hpp"
-#include "gateway/api/schedule_routes.hpp"
 #include "gateway/api/schemas.hpp"
 #include "gateway/http/http.hpp"
 
 namespace troupe::node::gateway {
 
+struct Request;
+
 /// Turns the requests of one HTTP thread into messages, and replies into JSON.
 ///
-/// Owned by that thread. The parts outlive it, and their functions are thread-safe.
+/// Owned by that thread. The parts outlive it, and their functions are thread-safe. The routes
+/// reach its public members through their Request.
 class Gateway {
  public:
   struct Options {
@@ -55,65 +55,52 @@ class Gateway {
     JsonThread json;
   };
 
-  Gateway(Parts parts, Shared& shared, RunAfter run_after, base::Random random);
+  Gateway(Parts parts, Shared& shared, RunAfter thread, base::Random own_random);
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
   [[nodiscard]] HttpServer::Callbacks callbacks();
-
- private:
-  struct Request {
-    std::shared_ptr<HttpExchange> http;
-    Route route{};
-    base::TimePoint deadline{};
-    Schemas::Schema schema{};       ///< of the receiver, once it is known
-    AnswerRoom::Booking booking{};  ///< for a reply that is known to be large
-  };
-
-  void handle(const std::shared_ptr<HttpExchange>& http);
-  [[nodiscard]] Checked<void> admit(Request& request);
-  [[nodiscard]] Checked<void> check_key(std::string_view authorization, const Route& route);
   /// For a route of the batches that give this message to this pool.
   [[nodiscard]] Checked<void> check_batch_key(std::string_view authorization,
                                               const std::string& pool, const std::string& message);
+  [[nodiscard]] Checked<void> check_member() const;
+  /// Logs the result of a check if it is a refusal, and returns it.
+  [[nodiscard]] Checked<void> logged(Checked<void> checked, const Request& request);
+  void count(const Schemas::Schema& schema, int status);
+
+  const RunAfter run_after;
+  Calls calls;
+  Schemas schemas;
+  AnswerRoom room;
+  BatchReads reads;
+  Converter converter;
+  /// Chooses the ids of batches that have none, so its seed differs for each process and thread.
+  base::Random random;
+
+ private:
+  void handle(const std::shared_ptr<HttpExchange>& http);
+  [[nodiscard]] Checked<void> admit(Request& request);
+  [[nodiscard]] Checked<void> check_key(std::string_view authorization, const Route& route);
   /// For a message to a service, whose body may decide. It may replace the message.
   [[nodiscard]] Checked<void> check_message(const Request& request, Call& message);
-  /// Logs the result of a check if it is a refusal, and returns it.
-  [[nodiscard]] Checked<void> logged(Checked<void> checked, const HttpExchange& http,
-                                     const Route& route);
   [[nodiscard]] std::size_t body_limit(const HttpExchange& http);
-  [[nodiscard]] Checked<void> check_member() const;
 
   void send_message(Request&& request);
   void describe_and_encode(const Request& request);
   /// Encodes the message by the request's schema, and sends it.
   void encode(Request&& request, bool is_schema_fresh);
   void call(Request&& request, MessageBody body);
-  template <class Read>
   void read_batch(const Request& request, Call message);
   void answer_reply(Request&& request, base::Bytes reply);
   void publish(const Request& request, const control::TypesReply& types);
   void follow(const Request& request);
-  void check_body_and_manage(const Request& request);
-  void manage(const Request& request);
-  [[nodiscard]] RelayedRoutes::Request batch_request(const Request& request);
+  void check_body_and_manage(Request&& request);
+  void manage(Request&& request);
   void describe_routes(const Request& request, const control::TypesReply& types);
-
   [[nodiscard]] Feed::Reader reader_of(const Request& request);
-  void answer(const Request& request, const Checked<HttpResponse>& response);
-  void count(const Schemas::Schema& schema, int status);
 
   Parts parts_;
-  const RunAfter run_after_;
   Access access_;
-  Calls calls_;
-  Schemas schemas_;
-  AnswerRoom room_;
-  BatchReads reads_;
-  Converter converter_;
-  BatchRoutes batches_;
-  JobRoutes jobs_;
-  ScheduleRoutes schedules_;
   std::map<std::string, std::weak_ptr<Feed>> feeds_;  ///< by topic; "" for the cluster's events
 };
 

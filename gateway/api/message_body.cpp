@@ -110,8 +110,8 @@ std::string_view unquoted_key(std::string_view key) {
 
 Checked<void> check_idempotency_key(std::string_view key) {
   if (key = unquoted_key(key); key.empty() || key.size() > idempotency_key_bytes_max) {
-    return Problem{400, "invalid_argument",
-                   fmt::format("Idempotency-Key: it has 1 to {} bytes", idempotency_key_bytes_max)};
+    return bad_request(
+        fmt::format("Idempotency-Key: it has 1 to {} bytes", idempotency_key_bytes_max));
   }
   return {};
 }
@@ -147,9 +147,8 @@ Checked<json::EncodedPayload> encode_fields(const control::KindRow& kind, std::s
   }
   auto bytes = json::encode_compact(kind.structs, message, fields);
   if (!bytes.ok()) {
-    return Problem{400, "invalid_argument",
-                   fmt::format("{} ({} takes {})", bytes.error().context, message,
-                               json::describe_struct(kind.structs, message))};
+    return bad_request(fmt::format("{} ({} takes {})", bytes.error().context, message,
+                                   json::describe_struct(kind.structs, message)));
   }
   return std::move(*bytes);
 }
@@ -163,7 +162,7 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
   const control::MessageRow* const found = *row;
   const bool is_described = found != nullptr;
   if (payload->object() == nullptr) {
-    return Problem{400, "invalid_argument", "the body must be an object with the message's fields"};
+    return bad_request("the body must be an object with the message's fields");
   }
   if (text.idempotency_key) {
     if (const auto checked = check_idempotency_key(*text.idempotency_key); !checked.ok()) {
@@ -173,7 +172,7 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
                                 ? fill_once(*payload, *text.idempotency_key, *found, kind.structs)
                                 : "the fields of this message are not known, so it could run twice";
     if (!why.empty()) {
-      return Problem{400, "invalid_argument", "Idempotency-Key: " + why};
+      return bad_request("Idempotency-Key: " + why);
     }
   }
   auto encoded = encode_fields(kind, text.message, *payload);

@@ -46,7 +46,7 @@ template <class Fields>
   const auto encoded = base::json::encode_compact(structs, Fields::troupe_message_name(), payload);
   auto fields = encoded.ok() ? base::from_wire<Fields>(encoded->value.bytes) : encoded.error();
   if (!fields.ok()) {
-    return Problem{400, "invalid_argument", fields.error().context};
+    return bad_request(fields.error().context);
   }
   return std::move(*fields);
 }

@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "actors/request/ask_error.hpp"
 #include "base/errors.hpp"
@@ -23,6 +24,10 @@ struct Problem {
 
 template <class T>
 using Checked = base::Result<T, Problem>;
+
+[[nodiscard]] inline Problem bad_request(std::string why) {
+  return {400, "invalid_argument", std::move(why)};
+}
 
 /// The refusals of the control service and of batches have a status for each code. Those of other
 /// actors are 422.

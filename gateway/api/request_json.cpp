@@ -66,10 +66,6 @@ struct BatchesToCancel {
   TROUPE_MESSAGE(BatchesToCancel, prefix, dry_run)
 };
 
-Problem bad_batch(std::string why) {
-  return {400, "invalid_argument", std::move(why)};
-}
-
 template <class Fields>
 Checked<Fields> parse_body_fields(std::string_view body) {
   const auto payload = parse_body(body);
@@ -78,11 +74,11 @@ Checked<Fields> parse_body_fields(std::string_view body) {
 
 Checked<void> check_new_jobs(const NewJobs& fields) {
   if (std::max(fields.pool.size(), fields.message.size()) > base::record_name_bytes_max) {
-    return bad_batch(fmt::format("a name has at most {} bytes", base::record_name_bytes_max));
+    return bad_request(fmt::format("a name has at most {} bytes", base::record_name_bytes_max));
   }
   // On the wire 0 means no limit, which is the opposite of a time that has run out.
   if (fields.start_within == base::Duration{}) {
-    return bad_batch("start_within: no job can begin in no time; for no limit, leave it out");
+    return bad_request("start_within: no job can begin in no time; for no limit, leave it out");
   }
   return {};
 }
@@ -109,7 +105,7 @@ Checked<control::BatchPlan> plan_of_batch(const NewBatch& fields, const Value::L
   std::size_t bytes = 0;
   for (const Value& id : ids) {
     if (id.text() == nullptr || !check_batch_id(*id.text()).ok()) {
-      return bad_batch(fmt::format("after[{}]: it must be the id of a batch", plan.after.size()));
+      return bad_request(fmt::format("after[{}]: it must be the id of a batch", plan.after.size()));
     }
     bytes += id.text()->size();
     plan.after.push_back(*id.text());
@@ -129,12 +125,12 @@ Checked<std::string> id_of_batch(const NewBatch& fields, bool has_id, const Mess
     if (fields.after.empty()) {
       return std::string{};
     }
-    return bad_batch(std::string{"a part with `after` needs the id of its batch"} +
-                     after_as_list_advice);
+    return bad_request(std::string{"a part with `after` needs the id of its batch"} +
+                       after_as_list_advice);
   }
   std::string id{text.idempotency_key ? unquoted_key(*text.idempotency_key) : fields.id};
   if (has_id && id != fields.id) {
-    return bad_batch("Idempotency-Key: it differs from the field 'id'");
+    return bad_request("Idempotency-Key: it differs from the field 'id'");
   }
   if (const auto checked = check_batch_id(id); !checked.ok()) {
     return checked.error();
@@ -167,9 +163,9 @@ Checked<void> check_job_message(const control::KindRow& pool, const std::string&
     return jobs.messages.empty() ? row.error() : find_message(jobs, message).error();
   }
   if (*row != nullptr && !may_be_job(pool, **row)) {
-    return bad_batch(message +
-                     " cannot be a job: that may run again, so its message must be "
-                     "idempotent, and its reply no stream");
+    return bad_request(message +
+                       " cannot be a job: that may run again, so its message must be "
+                       "idempotent, and its reply no stream");
   }
   return {};
 }
@@ -179,7 +175,7 @@ Checked<json::EncodedPayload> encode_job(const control::KindRow& pool, const std
                                          const Value& fields, std::size_t at) {
   auto job = fields.object() != nullptr
                  ? encode_fields(pool, message, fields)
-                 : bad_batch("it must be an object with the message's fields");
+                 : bad_request("it must be an object with the message's fields");
   if (job.ok() && job->value.bytes.size() > control::batch_value_bytes_max) {
     job = Problem{413, "limit_exceeded",
                   fmt::format("it takes {} bytes, and may take {}: keep the data in a file or an "
@@ -248,7 +244,7 @@ Checked<control::CancelWork> parse_cancel_of_prefix(std::string_view body) {
   }
   // An empty one, as of a variable that is not set, would cancel every batch.
   if (fields->prefix.empty() || fields->prefix.size() > control::batch_id_bytes_max) {
-    return bad_batch(fmt::format(
+    return bad_request(fmt::format(
         R"(give the beginning of the ids, in 1 to {} bytes, such as {{"prefix": "film-7/"}})",
         control::batch_id_bytes_max));
   }
@@ -277,7 +273,7 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
     return fields.error();
   }
   if (!messages || fields->pool.empty() || fields->message.empty()) {
-    return bad_batch(
+    return bad_request(
         "a batch needs a pool, a message and a list of messages, such as "
         R"({"pool": "squares", "message": "Square", "messages": [{"number": 3}]})");
   }
@@ -343,11 +339,10 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
   }
   if (fields->name.empty() || fields->cron.empty() || fields->pool.empty() ||
       fields->message.empty() || messages.empty()) {
-    return Problem{
-        400, "invalid_argument",
+    return bad_request(
         "a schedule needs a name, a cron text, a pool, a message and a list of messages, "
         R"(such as {"name": "nightly", "cron": "0 3 * * *", "pool": "squares", )"
-        R"("message": "Square", "messages": [{"number": 3}]})"};
+        R"("message": "Square", "messages": [{"number": 3}]})");
   }
   for (const auto& checked : {check_new_jobs(*fields), check_schedule_name(fields->name)}) {
     if (!checked.ok()) {
@@ -395,7 +390,7 @@ Checked<void> check_no_fields(std::string_view body) {
     return payload.error();
   }
   if (payload->object() == nullptr || !payload->object()->empty()) {
-    return Problem{400, "invalid_argument", "this route takes no fields: its body is {}"};
+    return bad_request("this route takes no fields: its body is {}");
   }
   return {};
 }
@@ -406,24 +401,25 @@ Checked<control::SteerPool> parse_limits(std::string_view body) {
     return limits.error();
   }
   if (!limits->running_jobs_max && !limits->jobs_per_second && !limits->reset) {
-    return Problem{400, "invalid_argument",
-                   "give running_jobs_max, jobs_per_second or reset, such as "
-                   R"({"running_jobs_max": 4})"};
+    return bad_request(
+        "give running_jobs_max, jobs_per_second or reset, such as "
+        R"({"running_jobs_max": 4})");
   }
   return control::SteerPool{.running_jobs_max = limits->running_jobs_max,
                             .jobs_per_second = limits->jobs_per_second,
                             .resets_limits = limits->reset};
 }
 
-Checked<control::SteerFailedJobs> parse_failed_jobs_step(std::string_view body, bool accepts) {
-  if (accepts) {
-    const auto step = parse_body_fields<AcceptStep>(body);
-    if (!step.ok()) {
-      return step.error();
-    }
-    return control::SteerFailedJobs{
-        .accepts = true, .is_dry_run = step->dry_run, .after = step->after};
+Checked<control::SteerFailedJobs> parse_accept_step(std::string_view body) {
+  const auto step = parse_body_fields<AcceptStep>(body);
+  if (!step.ok()) {
+    return step.error();
   }
+  return control::SteerFailedJobs{
+      .accepts = true, .is_dry_run = step->dry_run, .after = step->after};
+}
+
+Checked<control::SteerFailedJobs> parse_retry_step(std::string_view body) {
   const auto step = parse_body_fields<RetryStep>(body);
   if (!step.ok()) {
     return step.error();

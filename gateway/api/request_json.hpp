@@ -63,10 +63,10 @@ struct PostedSchedule {
 /// Fails unless the body is empty, or an object without fields.
 [[nodiscard]] Checked<void> check_no_fields(std::string_view body);
 [[nodiscard]] Checked<control::CancelWork> parse_cancel_of_prefix(std::string_view body);
-// These two commands lack their pool, which is in the path.
+// These commands lack their pool, which is in the path.
 [[nodiscard]] Checked<control::SteerPool> parse_limits(std::string_view body);
-[[nodiscard]] Checked<control::SteerFailedJobs> parse_failed_jobs_step(std::string_view body,
-                                                                       bool accepts);
+[[nodiscard]] Checked<control::SteerFailedJobs> parse_accept_step(std::string_view body);
+[[nodiscard]] Checked<control::SteerFailedJobs> parse_retry_step(std::string_view body);
 
 /// Precondition: `out` has the fields of control::JobOptions.
 void explain_job_options(JsonFields& out);

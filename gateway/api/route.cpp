@@ -113,17 +113,15 @@ Checked<Route> with_parameters(Route route, std::string_view query) {
     const std::string name = pair.substr(0, pair.find('='));
     const auto value = base::percent_decoded(pair.substr(std::min(name.size() + 1, pair.size())));
     if (!value || !is_known(name)) {
-      return Problem{
-          400, "invalid_argument",
+      return bad_request(
           fmt::format("this route takes no '{}', but only: {}{}timeout, as in ?timeout=2s",
-                      base::abridged(pair), own, own.empty() ? "" : " ")};
+                      base::abridged(pair), own, own.empty() ? "" : " "));
     }
     if (!given.insert(name).second) {
-      return Problem{400, "invalid_argument", "give the parameter " + name + " only once"};
+      return bad_request("give the parameter " + name + " only once");
     }
     if (const std::string_view wanted = set_parameter(route, name, *value); !wanted.empty()) {
-      return Problem{400, "invalid_argument",
-                     fmt::format("{} is {}; got '{}'", name, wanted, base::abridged(*value))};
+      return bad_request(fmt::format("{} is {}; got '{}'", name, wanted, base::abridged(*value)));
     }
   }
   return route;
@@ -164,9 +162,9 @@ Checked<Route> route_below(std::string_view root, std::string_view method, std::
     path.replace(jobs.size(), digits, "{index}");
   }
   if (!index) {
-    return Problem{400, "invalid_argument",
-                   "the index of a job is a whole number from 0 on: the job night/7 is "
-                   "/v1/batches/night/jobs/7"};
+    return bad_request(
+        "the index of a job is a whole number from 0 on: the job night/7 is "
+        "/v1/batches/night/jobs/7");
   }
   std::string allowed;
   for (const RouteForm& form : route_forms()) {
@@ -236,10 +234,9 @@ Checked<Route> parse_route(std::string_view method, std::string_view target) {
     return Problem{400, "malformed", "a path begins with /, and has two hex digits after each %"};
   }
   if (decoded->starts_with("/v1/") && has_dot_segment(target.substr(0, mark))) {
-    return Problem{
-        400, "invalid_argument",
+    return bad_request(
         "no part of a path may be . or .., because clients resolve them; in a name, write "
-        "the slash before it as %2F"};
+        "the slash before it as %2F");
   }
   if (method == "HEAD") {
     method = "GET";  // the server leaves out the body (RFC 9110, 9.3.2)
@@ -304,22 +301,22 @@ std::string schedule_path(std::string_view name) {
 Checked<void> check_schedule_name(std::string_view name) {
   if (name.empty() || name.size() > control::schedule_name_bytes_max || name.ends_with('/') ||
       name == "." || name == "..") {
-    return Problem{400, "invalid_argument",
-                   fmt::format("the name of a schedule has 1 to {} bytes, does not end in a slash, "
-                               "and is neither . nor ..",
-                               control::schedule_name_bytes_max)};
+    return bad_request(
+        fmt::format("the name of a schedule has 1 to {} bytes, does not end in a slash, "
+                    "and is neither . nor ..",
+                    control::schedule_name_bytes_max));
   }
   return {};
 }
 
 Checked<void> check_batch_id(std::string_view id) {
   if (id.empty() || id.size() > control::batch_id_bytes_max || id.ends_with('/')) {
-    return Problem{400, "invalid_argument",
-                   fmt::format("the id of a batch has 1 to {} bytes, and does not end in a slash",
-                               control::batch_id_bytes_max)};
+    return bad_request(
+        fmt::format("the id of a batch has 1 to {} bytes, and does not end in a slash",
+                    control::batch_id_bytes_max));
   }
   if (id == "." || id == "..") {
-    return Problem{400, "invalid_argument", "no URL can name a batch with the id . or .."};
+    return bad_request("no URL can name a batch with the id . or ..");
   }
   return {};
 }
