@@ -67,9 +67,15 @@ def deadline_after(timeout: float) -> float:
     return time.monotonic() + timeout
 
 
+def checked_text(value: object, rule: str) -> str:
+    """`rule` says what it must be, as in "key is a text"."""
+    if not isinstance(value, str):
+        raise TypeError(f"{rule}, not {reprlib.repr(value)}")
+    return value
+
+
 def check_message(name: object, message: object, fields: object) -> None:
-    if not isinstance(name, str):
-        raise TypeError(f"the name of an actor or topic is a text, not {reprlib.repr(name)}")
+    checked_text(name, "the name of an actor or topic is a text")
     if not isinstance(message, str):
         raise TypeError(
             f"give the message's name, such as 'Increment', before {reprlib.repr(message)}"

@@ -17,7 +17,6 @@ from troupe.missing_functions import name_in_refusal
 from troupe.orders import BatchOrder, taking
 from troupe.pages import AsyncPages, read_by
 from troupe.schedules import ScheduleStatus
-from troupe.schemas import AS_IS
 from troupe.states import StoredState, read_states
 from troupe.steps import AsyncRunner, awaited
 from troupe.submission import Submission
@@ -58,12 +57,6 @@ class AsyncCalls(CallsBase):
             name_in_refusal(refused, message)
             raise
 
-    async def send(
-        self, actor: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
-    ) -> None:
-        """Sends a message, and returns when it is in the actor's mailbox."""
-        await self._ask(protocol.OFFER, actor, message, fields, timeout)
-
     async def subscribe(
         self, topic: str, timeout: float = DEFAULT_TIMEOUT
     ) -> AsyncPages[Published | Missed]:
@@ -100,8 +93,7 @@ class AsyncCalls(CallsBase):
 
     async def batch(self, id: str, position: int = 0) -> AsyncBatch:
         """See `Client.batch`."""
-        status = await self._runner.run(batches.find(id, position))
-        convert = await self._runner.run(batches.conversion_of(status)) if self._schemas else AS_IS
+        status, convert = await self._runner.run(batches.find(id, position, bool(self._schemas)))
         return AsyncBatch(self._runner, status, position, convert.reply)
 
     def batches(self, prefix: str = "") -> AsyncPages[BatchStatus]:
@@ -116,6 +108,7 @@ class AsyncCalls(CallsBase):
         """Like `Client.states`, for `async for`."""
         return AsyncPages(read_by(self._runner.run, partial(read_states, pattern)), "")
 
+    send = awaited(Calls.send)
     logs = awaited(Calls.logs)
     cancel_batches = awaited(Calls.cancel_batches)
     set_schedule = awaited(Calls.set_schedule)

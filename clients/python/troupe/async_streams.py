@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-import weakref
 from typing import Any
 
 from troupe import protocol
@@ -32,6 +31,10 @@ class AsyncStreamReader:
         self._pin = Pin()
         self._number = 0
         self._answer = self._ask(stream=protocol.PACKERS.pack(handle))
+
+    def items(self) -> AsyncPages[Any]:
+        """Closing or dropping them ends the stream."""
+        return AsyncPages(self.read, 0, close=self.close)
 
     async def read(self, number: int, end: float) -> Page:
         if number > self._number:
@@ -63,15 +66,3 @@ class AsyncStreamReader:
     def _note_end(self, answer: asyncio.Future[Any]) -> None:
         """As a method, it keeps the owner alive until the node has the stream's last request."""
         answer.exception()  # nobody may wait for it
-
-
-class AsyncStream(AsyncPages[Any]):
-    """The items of a streamed reply. Closing or dropping it ends the stream."""
-
-    def __init__(self, reader: AsyncStreamReader) -> None:
-        super().__init__(reader.read, 0)
-        self._close = weakref.finalize(self, reader.close)
-
-    def _end(self) -> None:
-        super()._end()
-        self._close()

@@ -5,20 +5,19 @@ from __future__ import annotations
 import contextlib
 import math
 import operator
-import reprlib
 import time
 from collections import deque
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
 from troupe import protocol, steps
-from troupe.caller import Caller
+from troupe.arguments import checked_text
 from troupe.conversions import Convert
 from troupe.errors import MayHaveRun, Refused, TimedOut, TroupeError
 from troupe.job_output import read_output
-from troupe.job_status import JobFailures, JobStatus, failures_of, job_of, outcome_of
+from troupe.job_status import JobFailures, JobStatus, failures_of, job_of, outcome_of, record_of
 from troupe.pages import AsyncPages, Page, Pages, read_by
 from troupe.schemas import AS_IS, Conversion, Kind
 from troupe.steps import Ask, AsyncRunner, Runner, Steps, awaited, repeated
@@ -122,8 +121,7 @@ class BatchStatus:
 
 
 def actor_of(batch_id: object) -> str:
-    if not isinstance(batch_id, str):
-        raise TypeError(f"the id of a batch is a text, not {reprlib.repr(batch_id)}")
+    batch_id = checked_text(batch_id, "the id of a batch is a text")
     if not 1 <= len(batch_id.encode()) <= ID_BYTES_MAX or batch_id.endswith("/"):
         raise ValueError(f"the id of a batch has 1 to {ID_BYTES_MAX} bytes, and does not end in /")
     return PREFIX + batch_id
@@ -141,16 +139,14 @@ def result_of(batch_id: str, row: dict[str, Any], convert: Convert) -> BatchResu
 
 
 def progress_of(status: dict[str, Any]) -> BatchProgress:
-    fields = {name: status[name] for name in BatchProgress.__dataclass_fields__}
-    fields["failures"] = tuple(map(failures_of, status["failures"]))
-    fields["start"] = start_of(status["start"]) if status["start"] else None
-    return BatchProgress(**fields)
+    failures = tuple(map(failures_of, status["failures"]))
+    start = start_of(status["start"]) if status["start"] else None
+    return record_of(BatchProgress, status, failures=failures, start=start)
 
 
 def start_of(row: dict[str, Any]) -> BatchStart:
-    fields = {name: row[name] for name in BatchStart.__dataclass_fields__}
-    fields["awaited"] = tuple(AwaitedBatch(one["id"], one["state"]) for one in row["awaited"])
-    return BatchStart(**fields)
+    batches = tuple(record_of(AwaitedBatch, one) for one in row["awaited"])
+    return record_of(BatchStart, row, awaited=batches)
 
 
 def status_of(row: dict[str, Any]) -> BatchStatus:
@@ -158,20 +154,15 @@ def status_of(row: dict[str, Any]) -> BatchStatus:
     return BatchStatus(row["id"], row["to"], row["message"], created, progress_of(row))
 
 
-def check_prefix(prefix: object) -> None:
-    if not isinstance(prefix, str):
-        raise TypeError(f"the prefix of ids is a text, not {reprlib.repr(prefix)}")
-
-
 def read_list(prefix: str, after: str) -> Steps[Page]:
-    check_prefix(prefix)
+    checked_text(prefix, "the prefix of ids is a text")
     fields = {"prefix": prefix, "after": after}
     page = yield from repeated(Ask(protocol.CONTROL, "ListBatches", fields))
     return Page([status_of(row) for row in page["batches"]], page["next"] or None)
 
 
 def cancel_all(prefix: str) -> Steps[list[str]]:
-    check_prefix(prefix)
+    checked_text(prefix, "the prefix of ids is a text")
     if not prefix:
         raise ValueError("an empty prefix would cancel all batches of the cluster; give one")
     ask = Ask(protocol.CONTROL, "CancelWork", {"filter": {"sender": PREFIX + prefix}, "all": True})
@@ -187,35 +178,31 @@ def cancel_all(prefix: str) -> Steps[list[str]]:
             raise MayHaveRun(f"some batches of '{prefix}' may go on; try again: {'; '.join(gaps)}")
 
 
-def find(batch_id: str, position: int) -> Steps[dict[str, Any]]:
-    """The status of a batch."""
+def find(batch_id: str, position: int, checks: bool) -> Steps[tuple[dict[str, Any], Conversion]]:
+    """The status of a batch, and the conversion for its jobs."""
     if not isinstance(position, int) or position < 0:
         raise ValueError(f"a position is a whole number from 0 on, not {position!r}")
-    status: dict[str, Any] = yield from repeated(Ask(actor_of(batch_id), "ShowBatch", {}))
-    return status
-
-
-def conversion_of(status: dict[str, Any]) -> Steps[Conversion]:
-    """For the jobs of a batch, whose results can be read also after their pool has gone."""
-    try:
-        description = yield Ask(protocol.CONTROL, "Describe", {"name": status["to"]})
-    except TroupeError:
-        return AS_IS
-    return Kind(description["kind"]).conversion(status["message"])
+    status = yield from repeated(Ask(actor_of(batch_id), "ShowBatch", {}))
+    if checks:
+        with contextlib.suppress(TroupeError):  # results can be read also after their pool has gone
+            description = yield Ask(protocol.CONTROL, "Describe", {"name": status["to"]})
+            return status, Kind(description["kind"]).conversion(status["message"])
+    return status, AS_IS
 
 
 class BatchReader:
     """What both kinds of batches share. It holds one page of results."""
 
     def __init__(
-        self, status: dict[str, Any], position: int, convert: Convert, caller: Caller
+        self, runner: Runner | AsyncRunner, status: dict[str, Any], position: int, convert: Convert
     ) -> None:
         self.id: str = status["id"]
         self.pool: str = status["to"]
         self.message: str = status["message"]
         # Its submit has found the id finished, so no job runs, and the results are the old ones.
         self.was_over = False
-        self._caller = caller
+        self._run: Callable[[Steps[Any]], Any] = runner.run
+        self._caller = runner.caller
         self._created = status["created"]
         self._convert = convert
         self._rows: deque[dict[str, Any]] = deque()
@@ -332,9 +319,6 @@ class BatchReader:
         """After a retry, the page may hold failures that no longer count."""
         self._next, self._is_last_page, self._rows = self.position, False, deque()
 
-    def _read_output(self, index: int) -> Steps[str]:
-        return read_output(f"{self.id}/{checked_index(index)}")
-
     def _show_job(self, index: int) -> Steps[JobStatus]:
         row = yield from repeated(self._ask("ShowJob", index=checked_index(index)), is_served=True)
         return job_of(row, self._convert)
@@ -355,12 +339,6 @@ class Batch(BatchReader, Iterator[BatchResult]):
 
     The loop waits for a cluster that is away. It ends when the batch is over.
     """
-
-    def __init__(
-        self, runner: Runner, status: dict[str, Any], position: int, convert: Convert
-    ) -> None:
-        super().__init__(status, position, convert, runner.caller)
-        self._run = runner.run
 
     def next(self, timeout: float | timedelta | None = None) -> BatchResult:
         """The next result. Raises TimedOut, and StopIteration when the batch is over."""
@@ -418,7 +396,7 @@ class Batch(BatchReader, Iterator[BatchResult]):
 
     def logs(self, index: int = 0) -> str:
         """See `Client.logs`."""
-        return self._run(self._read_output(index))
+        return self._run(read_output(f"{self.id}/{checked_index(index)}"))
 
     def retry_job(self, index: int) -> bool:
         """Gives a failed or cancelled job new attempts, or ends the backoff of a failing one.
@@ -434,12 +412,6 @@ class Batch(BatchReader, Iterator[BatchResult]):
 
 class AsyncBatch(BatchReader, AsyncIterator[BatchResult]):
     """Like `Batch`, for `async for`. A cancelled wait loses no result."""
-
-    def __init__(
-        self, runner: AsyncRunner, status: dict[str, Any], position: int, convert: Convert
-    ) -> None:
-        super().__init__(status, position, convert, runner.caller)
-        self._run = runner.run
 
     async def next(self, timeout: float | timedelta | None = None) -> BatchResult:
         if not self._rows:

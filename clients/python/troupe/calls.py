@@ -22,7 +22,7 @@ from troupe.missing_functions import name_in_refusal
 from troupe.orders import BatchOrder, ScheduleOrder, taking
 from troupe.pages import Pages, read_by
 from troupe.schedules import ScheduleStatus
-from troupe.schemas import AS_IS, Schemas
+from troupe.schemas import Schemas
 from troupe.servers import Servers
 from troupe.states import StoredState, read_states
 from troupe.steps import Runner
@@ -128,7 +128,7 @@ class Calls(CallsBase):
         self, actor: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
     ) -> None:
         """Sends a message, and returns when it is in the actor's mailbox."""
-        self._ask(protocol.OFFER, actor, message, fields, timeout)
+        return self._ask(protocol.OFFER, actor, message, fields, timeout)
 
     def subscribe(
         self, topic: str, timeout: float = DEFAULT_TIMEOUT
@@ -182,8 +182,7 @@ class Calls(CallsBase):
 
     def batch(self, id: str, position: int = 0) -> Batch:
         """A batch that any program has submitted. Raises Refused if there is none."""
-        status = self._runner.run(batches.find(id, position))
-        convert = self._runner.run(batches.conversion_of(status)) if self._schemas else AS_IS
+        status, convert = self._runner.run(batches.find(id, position, bool(self._schemas)))
         return Batch(self._runner, status, position, convert.reply)
 
     def batches(self, prefix: str = "") -> Pages[BatchStatus]:

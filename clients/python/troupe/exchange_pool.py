@@ -15,7 +15,7 @@ from troupe.node_link import Request, checked_request
 from troupe.schemas import AS_IS, Schemas, question_for
 from troupe.servers import Servers
 from troupe.steps import T
-from troupe.streams import Stream, StreamReader
+from troupe.streams import StreamReader
 
 IDLE_MAX = 32  # connections that stay open after a burst of calls, with three descriptors each
 
@@ -55,7 +55,7 @@ class ExchangePool:
         )
         reply = self.call(BlockingExchange.request, request)
         is_stream = convert.is_stream and kind == protocol.REQUEST
-        return Stream(StreamReader(self._servers, caller, reply)) if is_stream else reply
+        return StreamReader(self._servers, caller, reply).items() if is_stream else reply
 
     def call(self, use: Callable[..., T], *arguments: Any) -> T:
         """Calls `use` with a connection.

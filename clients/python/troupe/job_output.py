@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import reprlib
-
 from troupe import protocol
+from troupe.arguments import checked_text
 from troupe.steps import Ask, Steps, log, repeated
 
 
 def read_output(job_id: str) -> Steps[str]:
     """Gaps are logged."""
-    if not isinstance(job_id, str):
-        raise TypeError(f"the id of a job is a text such as 'night/7', not {reprlib.repr(job_id)}")
+    checked_text(job_id, "the id of a job is a text such as 'night/7'")
     read = yield from repeated(Ask(protocol.CONTROL, "ReadOutput", {"id": job_id}), is_served=True)
     gaps = [f"{node} did not answer" for node in read["unanswered"]]
     text = ""

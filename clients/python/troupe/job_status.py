@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any
+from typing import Any, TypeVar
 
 from troupe import protocol
 from troupe.conversions import Convert
+
+Record = TypeVar("Record")
 
 
 @dataclass(frozen=True)
@@ -82,6 +84,12 @@ def time_or_none(text: str | None) -> datetime | None:
     return datetime.fromisoformat(text) if text else None
 
 
+def record_of(kind: type[Record], row: dict[str, Any], *times: str, **others: Any) -> Record:
+    """Fills a dataclass from a row and from `others`. `times` name the texts to be parsed."""
+    fields = row | {name: time_or_none(row[name]) for name in times} | others
+    return kind(**{name: fields[name] for name in vars(kind)["__dataclass_fields__"]})
+
+
 def outcome_of(row: dict[str, Any], convert: Convert) -> dict[str, Any]:
     """The fields that a result and a job share."""
     reason, why, reply = row["reason"], row["why"], None
@@ -94,26 +102,19 @@ def outcome_of(row: dict[str, Any], convert: Convert) -> dict[str, Any]:
     return {"reply": reply, "reason": reason, "why": why, "code": code}
 
 
-def attempt_of(row: dict[str, Any]) -> JobAttempt:
-    fields = {name: row[name] for name in JobAttempt.__dataclass_fields__}
-    fields |= {name: time_or_none(row[name]) for name in ("began", "ended")}
-    return JobAttempt(**fields)
-
-
 def job_of(row: dict[str, Any], convert: Convert) -> JobStatus:
     fields = row | outcome_of(row, convert)
     fields.setdefault("checkpoint_bytes", 0)
-    fields |= {name: time_or_none(row[name]) for name in ("began", "ended", "next_time")}
     fields |= {"progress_done": row["done"], "progress_total": row["total"]}
-    fields["attempts"] = tuple(map(attempt_of, row["attempts"]))
+    fields["attempts"] = tuple(
+        record_of(JobAttempt, one, "began", "ended") for one in row["attempts"]
+    )
     try:
         fields["input"] = protocol.read(row["input"]) if row["input"] else None
     except ValueError:  # that may be why the job has failed, so its attempts must still be shown
         fields |= {"input": None, "is_input_cut": True}
-    return JobStatus(**{name: fields[name] for name in JobStatus.__dataclass_fields__})
+    return record_of(JobStatus, fields, "began", "ended", "next_time")
 
 
 def failures_of(row: dict[str, Any]) -> JobFailures:
-    fields = {name: row[name] for name in JobFailures.__dataclass_fields__}
-    fields["nodes"] = {one["node"]: one["count"] for one in row["nodes"]}
-    return JobFailures(**fields)
+    return record_of(JobFailures, row, nodes={one["node"]: one["count"] for one in row["nodes"]})

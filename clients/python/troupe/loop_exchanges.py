@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from troupe import protocol
 from troupe.async_exchange import AsyncExchange
-from troupe.async_streams import AsyncStream, AsyncStreamReader
+from troupe.async_streams import AsyncStreamReader
 from troupe.caller import Caller
 from troupe.errors import IntegerTooLarge, MayHaveRun, Mistyped, NotConnected, NotRun, TroupeError
 from troupe.node_link import Request, checked_request
@@ -124,7 +124,7 @@ class LoopExchanges:
         if kind != protocol.REQUEST:
             return convert
         reader_of = partial(AsyncStreamReader, self._open, self.main())
-        return convert._replace(reply=lambda handle: AsyncStream(reader_of(handle)))
+        return convert._replace(reply=lambda handle: reader_of(handle).items())
 
     def _hold(self, one: Held, schemas: Schemas) -> None:
         group = one.ask[0].partition("/")[0]

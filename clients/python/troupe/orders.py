@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import functools
 import inspect
-import reprlib
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
 from datetime import datetime, timedelta
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
+from troupe.arguments import checked_text
 from troupe.terms import duration, flag, ids_of, limits_of, span, start_time, whole_number
 
 P = ParamSpec("P")
@@ -39,8 +39,7 @@ class JobOptions:
 
         Nodes of 0.6.0 ignore the two flags of what was given, and use the values beside them.
         """
-        if not isinstance(self.key, str):
-            raise TypeError(f"key is a text, not {reprlib.repr(self.key)}")
+        checked_text(self.key, "key is a text")
         attempts = 0 if self.attempts is None else self.attempts
         retention = usual_retention if self.retention is None else self.retention
         flags = {

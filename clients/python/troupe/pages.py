@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import weakref
 from collections import deque
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Iterable
 from datetime import timedelta
@@ -35,7 +36,9 @@ class PageReader(Generic[T, R]):
         cursor: Any,
         item_of: Callable[[Any], T] = unchanged,
         timeout: float | timedelta | None = None,
+        close: Callable[[], None] | None = None,  # at the end, or when the iterator is dropped
     ) -> None:
+        self._close = weakref.finalize(self, close) if close else None
         self._read = read
         self._cursor = cursor
         self._item_of = item_of
@@ -55,6 +58,8 @@ class PageReader(Generic[T, R]):
 
     def _end(self) -> None:
         self._rows, self._cursor = deque(), None
+        if self._close:
+            self._close()
 
 
 class Pages(PageReader[T, Page], Generator[T, None, None]):

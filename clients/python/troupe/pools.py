@@ -9,8 +9,10 @@ from datetime import datetime
 from typing import Any
 
 from troupe import protocol
+from troupe.arguments import checked_text
+from troupe.conversions import integer_to_float
 from troupe.errors import MayHaveRun, NotRun, Refused
-from troupe.job_status import time_or_none
+from troupe.job_status import record_of
 from troupe.steps import Ask, Steps, repeated
 from troupe.wire_forms import check_zone
 
@@ -55,13 +57,8 @@ class PoolCounts:
     partial: tuple[str, ...]  # why they may be too low
 
 
-def check_name(pool: object) -> None:
-    if not isinstance(pool, str):
-        raise TypeError(f"the name of a pool is a text, not {reprlib.repr(pool)}")
-
-
 def count(pool: str) -> Steps[PoolCounts]:
-    check_name(pool)
+    checked_text(pool, "the name of a pool is a text")
     load = yield from repeated(Ask(protocol.CONTROL, "WorkLoad", {"receiver": pool}))
     gaps = tuple(gap["text"] for gap in load["partial"])
     for row in load["receivers"]:
@@ -70,7 +67,7 @@ def count(pool: str) -> Steps[PoolCounts]:
             fields["typical_ms"] = None if row["typical_ms"] < 0 else float(row["typical_ms"])
             fields["is_paused"] = bool(row["rule"] and row["rule"]["paused_since"])
             fields["quarantined"] = tuple(row["quarantined"])
-            return PoolCounts(**{name: fields[name] for name in PoolCounts.__dataclass_fields__})
+            return record_of(PoolCounts, fields)
     if gaps:
         raise Refused("unavailable", f"no pool '{pool}' is known, but {gaps[0]}")
     raise Refused("not_found", f"no pool '{pool}' is known; those of a pattern count as one")
@@ -79,8 +76,7 @@ def count(pool: str) -> Steps[PoolCounts]:
 def retry_failed(
     pool: str, failure: str, since: datetime | None, until: datetime | None
 ) -> Steps[int]:
-    if not isinstance(failure, str):
-        raise TypeError(f"failure is a part of the failure's text, not {reprlib.repr(failure)}")
+    checked_text(failure, "failure is a part of the failure's text")
     for time in (since, until):
         if time is not None and not isinstance(time, datetime):
             raise TypeError(f"since and until are datetimes, not {reprlib.repr(time)}")
@@ -90,7 +86,7 @@ def retry_failed(
 
 def steer_failed(pool: str, accepts: bool, **selection: Any) -> Steps[int]:
     """Returns the number of changed jobs."""
-    check_name(pool)
+    checked_text(pool, "the name of a pool is a text")
     order = {"receiver": pool, "accepts": accepts, **selection}
     done: dict[str, Any] = {"next": "", "changed": 0}
     while True:
@@ -114,19 +110,12 @@ def partly_done(changed: int, why: str) -> MayHaveRun:
 
 
 def steer(pool: str, **order: Any) -> Steps[PoolRule]:
-    check_name(pool)
+    checked_text(pool, "the name of a pool is a text")
     ask = Ask(protocol.CONTROL, "SteerPool", {"pool": pool, **order})
     done = yield from repeated(ask, is_served=True)
-    rule = done["after"]
-    rate = rule["jobs_per_second"]
-    return PoolRule(
-        pool,
-        time_or_none(rule["paused_since"]),
-        rule["running_jobs_max"],
-        None if rate is None else float(rate),
-        done["is_known"],
-        tuple(done["unanswered"]),
-    )
+    fields = done["after"] | {"is_known": done["is_known"], "unanswered": tuple(done["unanswered"])}
+    rate = integer_to_float(fields["jobs_per_second"])
+    return record_of(PoolRule, fields, "paused_since", pool=pool, jobs_per_second=rate)
 
 
 def limit(pool: str, running: int | None, rate: float | None, reset: bool) -> Steps[PoolRule]:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import reprlib
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
 from troupe import protocol, steps
+from troupe.arguments import checked_text
 from troupe.job_encoder import BAD_JOB, JobEncoder
-from troupe.job_status import time_or_none
+from troupe.job_status import record_of
 from troupe.orders import ScheduleOrder
 from troupe.pages import Page
 from troupe.schemas import Schemas
@@ -54,24 +54,16 @@ class ScheduleStatus:
 
 
 def actor_of(name: object) -> str:
-    if not isinstance(name, str):
-        raise TypeError(f"the name of a schedule is a text, not {reprlib.repr(name)}")
+    name = checked_text(name, "the name of a schedule is a text")
     if not 1 <= len(name.encode()) <= NAME_BYTES_MAX or name.endswith("/"):
         raise ValueError(f"a schedule's name has 1 to {NAME_BYTES_MAX} bytes, and no / at its end")
     return PREFIX + name
 
 
-def run_of(row: dict[str, Any]) -> ScheduleRun:
-    fields = {name: row[name] for name in ScheduleRun.__dataclass_fields__}
-    fields |= {name: time_or_none(row[name]) for name in ("due", "ended")}
-    return ScheduleRun(**fields)
-
-
 def status_of(row: dict[str, Any]) -> ScheduleStatus:
-    fields = row | {"pool": row["to"], "overlap": row["options"]["overlaps"]}
-    fields |= {name: time_or_none(row[name]) for name in ("next_time", "created")}
-    fields["runs"] = tuple(map(run_of, row["runs"]))
-    return ScheduleStatus(**{name: fields[name] for name in ScheduleStatus.__dataclass_fields__})
+    runs = tuple(record_of(ScheduleRun, run, "due", "ended") for run in row["runs"])
+    others = {"pool": row["to"], "overlap": row["options"]["overlaps"], "runs": runs}
+    return record_of(ScheduleStatus, row, "next_time", "created", **others)
 
 
 def encoded(encoder: JobEncoder, jobs: Any) -> list[bytes]:
@@ -94,10 +86,8 @@ def encoded(encoder: JobEncoder, jobs: Any) -> list[bytes]:
 
 def set_up(order: ScheduleOrder, schemas: Schemas | None) -> Steps[ScheduleStatus]:
     actor, cron, zone = actor_of(order.name), order.cron, order.zone
-    if not isinstance(cron, str):
-        raise TypeError(f"cron is a text such as '0 3 * * *', not {reprlib.repr(cron)}")
-    if not isinstance(zone, str):
-        raise TypeError(f"zone is a text such as 'Europe/Berlin', not {reprlib.repr(zone)}")
+    checked_text(cron, "cron is a text such as '0 3 * * *'")
+    checked_text(zone, "zone is a text such as 'Europe/Berlin'")
     fields: dict[str, Any] = {"to": order.pool, "message": order.message, "cron": cron}
     fields |= {"zone": zone, "options": order.options()}
     encoder = JobEncoder(order.pool, order.message, schemas, order.allow_unhosted)
@@ -121,8 +111,7 @@ def steer(name: str, message: str, **fields: Any) -> Steps[ScheduleStatus]:
 
 
 def read_page(prefix: str, after: str) -> Steps[Page]:
-    if not isinstance(prefix, str):
-        raise TypeError(f"the prefix of names is a text, not {reprlib.repr(prefix)}")
+    checked_text(prefix, "the prefix of names is a text")
     fields = {"prefix": prefix, "after": after}
     page = yield from repeated(Ask(protocol.CONTROL, "ListSchedules", fields), is_served=True)
     for sentence in page["unknown"]:

@@ -47,9 +47,7 @@ class Servers:
 
     def copy(self) -> Servers:
         """With an order of its own."""
-        other = copy.copy(self)
-        other._addresses = list(self._addresses)
-        return other
+        return self.only(self._addresses)
 
     def with_keys(self, keys: str) -> Servers:
         other = self.copy()

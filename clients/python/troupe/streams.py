@@ -7,7 +7,6 @@ import os
 import queue
 import threading
 import time
-import weakref
 from typing import Any
 
 from troupe import protocol
@@ -50,6 +49,10 @@ class StreamReader:
         self._number, self._page = -1, Page((), 0)
         self._error: BaseException | None = None
         threading.Thread(target=self._run, args=[handle], daemon=True).start()
+
+    def items(self) -> Pages[Any]:
+        """Closing or dropping them ends the stream."""
+        return Pages(self.read, 0, close=self.close)
 
     def read(self, number: int, end: float) -> Page:
         if self._process != os.getpid():
@@ -103,15 +106,3 @@ class StreamReader:
         except queue.Empty:
             raise MayHaveRun(f"the stream was not read for {UNREAD_S_MAX} s") from None
         return False
-
-
-class Stream(Pages[Any]):
-    """The items of a streamed reply. Closing or dropping it ends the stream."""
-
-    def __init__(self, reader: StreamReader) -> None:
-        super().__init__(reader.read, 0)
-        self._close = weakref.finalize(self, reader.close)
-
-    def _end(self) -> None:
-        super()._end()
-        self._close()

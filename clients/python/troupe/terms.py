@@ -34,20 +34,22 @@ def duration(value: float | timedelta, option: str) -> int:
     return int(seconds * 1e9)
 
 
-def span(value: float | timedelta, option: str) -> int:
-    """Like `duration`, but a time that is too long is an error: a job must never begin early."""
+def strict_duration(value: float | timedelta, option: str) -> int:
     if isinstance(value, bool):
         raise TypeError(f"{option} is a number of seconds or a timedelta, not {value!r}")
-    nanoseconds = duration(value, option)
+    return duration(value, option)
+
+
+def span(value: float | timedelta, option: str) -> int:
+    """Like `duration`, but a time that is too long is an error: a job must never begin early."""
+    nanoseconds = strict_duration(value, option)
     if (value.total_seconds() if isinstance(value, timedelta) else value) > SECONDS_MAX:
         raise ValueError(f"{option} is at most 10 years, in seconds or a timedelta, not {value!r}")
     return nanoseconds
 
 
 def patience_of(value: float | timedelta | None) -> float | None:
-    if isinstance(value, bool):
-        raise TypeError(f"patience is a number of seconds or a timedelta, not {value!r}")
-    seconds = None if value is None else duration(value, "patience") / 1e9
+    seconds = None if value is None else strict_duration(value, "patience") / 1e9
     if seconds == 0:
         raise ValueError("patience is above 0 seconds, or math.inf for no limit")
     return seconds

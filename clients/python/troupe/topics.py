@@ -55,28 +55,6 @@ def is_lasting(error: TroupeError) -> bool:
     return repetition_after(error, may_run_twice=True, is_served=True) is Repetition.NEVER
 
 
-class Outage:
-    """Logs why a subscription gets nothing: once that has lasted, and then once a minute."""
-
-    def __init__(self, topic: str) -> None:
-        self._topic = topic
-        self._log_at: float | None = None
-        self._is_logged = False
-
-    def note(self, error: TroupeError) -> None:
-        now = time.monotonic()
-        if self._log_at is None:
-            self._log_at = now + QUIET_S
-        if now >= self._log_at:
-            self._log_at, self._is_logged = now + REMINDER_S, True
-            log.warning("the subscription to '%s' is cut off; trying on: %s", self._topic, error)
-
-    def end(self) -> None:
-        if self._is_logged:
-            log.warning("the subscription to '%s' is connected again", self._topic)
-        self._log_at, self._is_logged = None, False
-
-
 class Listener:
     """Reads the pages of one subscription, through any outage."""
 
@@ -84,7 +62,8 @@ class Listener:
         self._topic = topic
         self._caller = caller
         self._is_closed = is_closed
-        self._outage = Outage(topic)
+        self._log_at: float | None = None  # during an outage
+        self._is_logged = False
 
     def read(self, after: str) -> Steps[Page]:
         listen = {"topic": self._topic, "after": after, "wait_ms": WAIT_MS}
@@ -95,9 +74,23 @@ class Listener:
             except TroupeError as error:
                 if is_lasting(error):
                     raise
-                self._outage.note(error)
+                self._note_outage(error)
                 yield Pause(RETRY_S)
             else:
-                self._outage.end()
+                self._end_outage()
                 return Page(list(items_of(reply)), reply["next"])
         raise StopAsyncIteration  # only an asyncio client ends its loops, until its next call
+
+    def _note_outage(self, error: TroupeError) -> None:
+        """Logs why nothing comes: once that has lasted, and then once a minute."""
+        now = time.monotonic()
+        if self._log_at is None:
+            self._log_at = now + QUIET_S
+        if now >= self._log_at:
+            self._log_at, self._is_logged = now + REMINDER_S, True
+            log.warning("the subscription to '%s' is cut off; trying on: %s", self._topic, error)
+
+    def _end_outage(self) -> None:
+        if self._is_logged:
+            log.warning("the subscription to '%s' is connected again", self._topic)
+        self._log_at, self._is_logged = None, False

@@ -27,7 +27,7 @@ from troupe.interruptions import is_interruption
 from troupe.jobs import JobContext, RetryAfter, no_client, seconds_of
 from troupe.missing_functions import NO_FUNCTION
 from troupe.scout import Question
-from troupe.terms import duration, flag
+from troupe.terms import flag, strict_duration, whole_number
 
 STORED_JOB = 1 << 63  # in the number of a job of `deliver`
 NO_JOB = 1  # as `running`: the worker has no job, and wants none
@@ -269,24 +269,16 @@ def take_option(keywords: Fields, option: str) -> Any:
     return None if callable(keywords.get(option)) else keywords.pop(option, None)
 
 
-def count_of(value: object, option: str, most: int) -> int:
-    if not isinstance(value, int) or not 1 <= value <= most:
-        raise ValueError(f"{option} is a whole number from 1 to {most}, not {value!r}")
-    return value
-
-
 def take_seconds(keywords: Fields, option: str, default: float) -> float:
     value = take_option(keywords, option)
-    if isinstance(value, bool):
-        raise TypeError(f"{option} is a number of seconds or a timedelta, not {value!r}")
-    return default if value is None else duration(value, option) / 1e9
+    return default if value is None else strict_duration(value, option) / 1e9
 
 
 def limits_of(keywords: Fields) -> Fields:
     """Takes the options that nodes enforce, and returns them as fields of `Work`."""
     fields: Fields = {}
     if (running := take_option(keywords, "running_jobs_max")) is not None:
-        fields["running_jobs_max"] = count_of(running, "running_jobs_max", 2**32 - 1)
+        fields["running_jobs_max"] = whole_number(running, "running_jobs_max", 1, 2**32 - 1)
     if (rate := take_option(keywords, "jobs_per_second")) is not None:
         if not isinstance(rate, (int, float)) or not 0 < rate < math.inf:
             raise ValueError(f"jobs_per_second is a number above 0, not {rate!r}")
@@ -306,9 +298,8 @@ class WorkPlan:
             raise TypeError(f"the name to work for is a text, not {name!r}")
         self.name = name
         concurrency = take_option(keywords, "concurrency")
-        self.concurrency = (
-            1 if concurrency is None else count_of(concurrency, "concurrency", CONCURRENCY_MAX)
-        )
+        concurrency = 1 if concurrency is None else concurrency
+        self.concurrency = whole_number(concurrency, "concurrency", 1, CONCURRENCY_MAX)
         self.client_keys: str | None = take_option(keywords, "client_keys")
         self.stuck_s = take_seconds(keywords, "stuck_max", STUCK_S)
         if not self.stuck_s:
