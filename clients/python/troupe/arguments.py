@@ -1,7 +1,5 @@
 """What callers pass to a client: its checks, and the full form of addresses."""
 
-from __future__ import annotations
-
 import math
 import numbers
 import os

@@ -1,7 +1,5 @@
 """The calls of an asyncio client that need no worker. `Calls` describes them."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterable
 from functools import partial
 from typing import Any, Self

@@ -1,7 +1,5 @@
 """Drives an exchange in an event loop."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

@@ -1,7 +1,5 @@
 """A streamed reply, for the asyncio client."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

@@ -1,7 +1,5 @@
 """Runs the handlers of `work` in an event loop."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import contextlib

@@ -1,7 +1,5 @@
 """Following a batch: its results and its progress. protocol/batch_protocol.hpp has the messages."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import operator

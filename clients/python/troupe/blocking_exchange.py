@@ -1,7 +1,5 @@
 """Drives an exchange in the thread that waits for an answer."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable

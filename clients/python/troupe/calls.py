@@ -1,7 +1,5 @@
 """The calls of a client that need no worker."""
 
-from __future__ import annotations
-
 import math
 import os
 import threading

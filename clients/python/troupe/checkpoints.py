@@ -1,7 +1,5 @@
 """Takes the checkpoints of one attempt to the cluster. Nothing here waits or uses the network."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Both clients. Each can work, and a worker lends each kind to its jobs."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from typing import Any

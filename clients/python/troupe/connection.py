@@ -1,7 +1,5 @@
 """One connection to one node."""
 
-from __future__ import annotations
-
 import os
 import secrets
 import time

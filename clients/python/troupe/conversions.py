@@ -1,7 +1,5 @@
 """Converts the values that the wire writes differently from Python, by the types of a message."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import Any
 

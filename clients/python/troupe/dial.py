@@ -1,7 +1,5 @@
 """One round of dialing over all servers."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable, Sequence

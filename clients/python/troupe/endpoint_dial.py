@@ -1,7 +1,5 @@
 """The tries to connect to one numeric address."""
 
-from __future__ import annotations
-
 import errno
 import math
 import os

@@ -1,7 +1,5 @@
 """Turns the names of enumerators into the numbers that travel."""
 
-from __future__ import annotations
-
 import reprlib
 from collections.abc import Set
 from enum import Enum

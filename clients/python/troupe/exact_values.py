@@ -4,8 +4,6 @@ docs/wire-protocol.md describes their bytes. Only the widths of its headers tell
 list of three numbers, so this happens before a body is unpacked.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from datetime import datetime, timedelta

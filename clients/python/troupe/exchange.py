@@ -1,7 +1,5 @@
 """Dials, fails over and repeats requests, for both clients. Nothing here waits."""
 
-from __future__ import annotations
-
 import itertools
 import math
 import time

@@ -1,7 +1,5 @@
 """The connections of a blocking client, which its threads share."""
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Callable, Iterator

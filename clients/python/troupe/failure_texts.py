@@ -1,7 +1,5 @@
 """Describes a handler's exception for a reader on another machine."""
 
-from __future__ import annotations
-
 import os
 import sysconfig
 import traceback

@@ -3,8 +3,6 @@
 asyncio lets SystemExit and KeyboardInterrupt out of the event loop, past all that await the task.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars

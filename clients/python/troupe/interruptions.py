@@ -5,8 +5,6 @@ the program's handler of SIGTERM, comes out of a job's handler just like that jo
 The first two must end the worker, and the last must not. Only the traceback shows the difference.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dis
 import functools

@@ -3,8 +3,6 @@
 A node rejects an unreadable ask at once. It would pass these on, and they would fail later.
 """
 
-from __future__ import annotations
-
 import math
 import re
 import reprlib

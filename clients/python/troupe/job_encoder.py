@@ -1,7 +1,5 @@
 """Checks jobs against what the cluster says about their pool, and packs them."""
 
-from __future__ import annotations
-
 import dataclasses
 import itertools
 import math

@@ -1,7 +1,5 @@
 """Reading what the process of a job has printed."""
 
-from __future__ import annotations
-
 from troupe import protocol
 from troupe.arguments import checked_text
 from troupe.steps import Ask, Steps, log, repeated

@@ -1,7 +1,5 @@
 """Feeds a submission from the program's iterable, and sends its jobs also while that pauses."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

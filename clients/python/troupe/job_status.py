@@ -1,7 +1,5 @@
 """What the cluster tells of one job, and of the failures of a batch."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, TypeVar

@@ -1,7 +1,5 @@
 """The key files of a client."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 

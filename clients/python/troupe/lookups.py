@@ -3,8 +3,6 @@
 ZeroMQ would take only one address of a name, and stall all connections while it waits for that.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import socket

@@ -1,7 +1,5 @@
 """The connections of an asyncio client, and its asks that wait for their check."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import time

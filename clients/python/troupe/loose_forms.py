@@ -1,7 +1,5 @@
 """Named tuples and dates, whose form depends on the type that is wanted."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Set
 from datetime import date, datetime

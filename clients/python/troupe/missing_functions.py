@@ -1,7 +1,5 @@
 """Names the message for which workers lack a function. Nodes may know only its number."""
 
-from __future__ import annotations
-
 from troupe.errors import Refused
 
 # Nodes know this text: they let the job wait for another worker.

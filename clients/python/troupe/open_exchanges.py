@@ -1,7 +1,5 @@
 """Closes the connections of an asyncio client that the program has dropped."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from weakref import WeakKeyDictionary, finalize

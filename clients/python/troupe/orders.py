@@ -1,7 +1,5 @@
 """The arguments of `submit` and `set_schedule` for both clients, and their form on the wire."""
 
-from __future__ import annotations
-
 import functools
 import inspect
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Iterators over what is read in pages. Unlike generators, they outlive a broken wait."""
 
-from __future__ import annotations
-
 import weakref
 from collections import deque
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Iterable

@@ -1,7 +1,5 @@
 """How a place of a worker gets jobs and tells their results, in threads and in an event loop."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Counting and steering a pool. protocol/work_protocol.hpp has the messages."""
 
-from __future__ import annotations
-
 import math
 import reprlib
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ short: the exit code, the functions of `atexit` and buffered output stay as they
 Python 3.15 on, a thread that is left costs the exit code.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

@@ -1,7 +1,5 @@
 """The names by which a node tells the connections of one process from those of others."""
 
-from __future__ import annotations
-
 import os
 import secrets
 

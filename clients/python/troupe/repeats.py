@@ -1,7 +1,5 @@
 """When an ask is sent again (G7). The rule is that of protocol/lost_ask.hpp."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Schedules, which submit a batch at each occurrence. See protocol/batch_protocol.hpp."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any

@@ -1,7 +1,5 @@
 """Checks messages against what the cluster says about their receivers."""
 
-from __future__ import annotations
-
 import difflib
 import reprlib
 import time

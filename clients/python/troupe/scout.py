@@ -1,7 +1,5 @@
 """Finds out whether a client's node still serves, and else whether another one does."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import math

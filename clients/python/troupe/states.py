@@ -1,7 +1,5 @@
 """Reading the stored states of a pattern."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

@@ -3,8 +3,6 @@
 Such a call is a generator. It yields what it wants done, and gets the reply or the error back.
 """
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import logging

@@ -1,7 +1,5 @@
 """A streamed reply, for the blocking client. protocol/stream_protocol.hpp has the messages."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import queue

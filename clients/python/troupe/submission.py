@@ -1,7 +1,5 @@
 """Sends the jobs of a batch in parts."""
 
-from __future__ import annotations
-
 import contextlib
 import secrets
 import time

@@ -1,7 +1,5 @@
 """Turns SIGTERM into a request to all workers of the process: finish your jobs, and return."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -1,7 +1,5 @@
 """Checks the value of one option, and gives it its form on the wire."""
 
-from __future__ import annotations
-
 import reprlib
 import time
 from collections.abc import Iterable, Set

@@ -1,7 +1,5 @@
 """Bounds a wait that takes several requests."""
 
-from __future__ import annotations
-
 import math
 import time
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Listening to a topic."""
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Packs a value for a reader whose type is not known."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

@@ -3,8 +3,6 @@
 Imports neither NumPy nor Pydantic.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import os
 from collections.abc import Mapping, Set

@@ -3,8 +3,6 @@
 Nothing here waits or uses the network.
 """
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 import logging
