@@ -3,7 +3,7 @@ troupe_module(gateway PART_OF node
     http/http.hpp http/http_exchange.hpp
   SOURCES
     api/access.cpp api/answer_json.cpp api/answer_queue.cpp api/answer_room.cpp api/batch_reads.cpp
-    api/batch_routes.cpp api/calls.cpp api/converter.cpp api/event_cursor.cpp api/event_source.cpp
+    api/batch_routes.cpp api/calls.cpp api/converter.cpp api/event_source.cpp
     api/event_text.cpp api/feed.cpp api/gateway.cpp api/http_port.cpp api/identifiers.cpp
     api/json_fields.cpp api/json_schemas.cpp api/json_thread.cpp
     api/message_body.cpp api/openapi.cpp api/pages.cpp api/pool_routes.cpp api/problem.cpp

@@ -4,7 +4,6 @@
 #include <limits>
 #include <utility>
 
-#include "gateway/api/event_cursor.hpp"
 #include "gateway/api/request.hpp"
 #include "gateway/api/request_json.hpp"
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "gateway/api/answer_json.hpp"
-#include "gateway/api/event_cursor.hpp"
 #include "gateway/api/event_text.hpp"
 #include "gateway/api/message_body.hpp"
 #include "protocol/stream_protocol.hpp"
@@ -109,6 +108,29 @@ class StreamSource final : public EventSource {
   Converter& converter_;
   control::ReadStream request_;
 };
+
+// A cursor is the position of a result together with a mark of its batch. With it, a reader that
+// comes back cannot take a later batch with the same id for its own.
+//
+// A client may read each id of an event as a number, and add 1 to get `from`. So a cursor is a
+// number too, with the position in its low bits, and below 2^53 for JavaScript.
+constexpr std::uint64_t cursor_positions = std::uint64_t{1} << 32U;
+/// A prime, so that batches that are created at round times get different marks.
+constexpr std::uint64_t cursor_marks = 2'097'143;
+
+/// From 1 to `cursor_marks`. A plain position has the mark 0.
+std::uint64_t cursor_mark_of(const control::BatchStatus& batch) {
+  const auto created = batch.created.time_since_epoch() / std::chrono::milliseconds{1};
+  return static_cast<std::uint64_t>(created) % cursor_marks + 1;
+}
+
+std::uint64_t cursor_of(const control::BatchStatus& batch, std::uint64_t position) {
+  return cursor_mark_of(batch) * cursor_positions + position;
+}
+
+Problem replaced_batch() {
+  return {404, "not_found", "the batch has expired, and another one has its id"};
+}
 
 /// Its pages grow while the reader takes them at once. So a slow reader holds little of the budget.
 class BatchSource final : public EventSource {
@@ -220,6 +242,17 @@ std::unique_ptr<EventSource> stream_source(Calls& calls, Converter& converter, b
 std::unique_ptr<EventSource> batch_source(Calls& calls, BatchReads& reads, Converter& converter,
                                           control::BatchStatus batch, std::uint64_t from) {
   return std::make_unique<BatchSource>(calls, reads, converter, std::move(batch), from);
+}
+
+Checked<std::uint64_t> position_in(const control::BatchStatus& batch, std::uint64_t cursor) {
+  const std::uint64_t mark = cursor / cursor_positions;
+  if (mark == 0 || mark > cursor_marks) {
+    return cursor;  // the batch refuses a position that it does not have
+  }
+  if (mark != cursor_mark_of(batch)) {
+    return replaced_batch();
+  }
+  return cursor % cursor_positions;
 }
 
 }  // namespace troupe::node::gateway

@@ -47,5 +47,8 @@ class EventSource {
                                                         Converter& converter,
                                                         control::BatchStatus batch,
                                                         std::uint64_t from);
+/// A plain position stays as it is. Fails with 404 for the cursor of another batch.
+[[nodiscard]] Checked<std::uint64_t> position_in(const control::BatchStatus& batch,
+                                                 std::uint64_t cursor);
 
 }  // namespace troupe::node::gateway

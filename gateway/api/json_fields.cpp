@@ -6,8 +6,6 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "base/json/json.hpp"
-#include "gateway/api/message_body.hpp"
 
 namespace troupe::node::gateway {
 
@@ -36,14 +34,6 @@ void JsonFields::set_keyword(const std::string& keyword, Value value) {
 std::string_view JsonFields::renamed(std::string_view field, std::initializer_list<Renaming> all) {
   const auto* const found = std::ranges::find(all, field, &Renaming::field);
   return found == all.end() ? field : found->name;
-}
-
-void JsonFields::write_value(std::string& text, const Value& value) {
-  text += base::json::to_json(value);
-}
-
-void JsonFields::write_wire(std::string& text, const base::Bytes& value) {
-  text += reply_json(value).value_or("null");
 }
 
 /// No count reaches 2^63, and no rate is NaN. So they get the plain types that all generators know.

@@ -6,11 +6,12 @@
 #include <string_view>
 #include <type_traits>
 
-#include "base/json/value.hpp"
+#include "base/json/json.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/message.hpp"
 #include "base/wire/schema.hpp"
 #include "gateway/api/json_schemas.hpp"
+#include "gateway/api/message_body.hpp"
 
 namespace troupe::node::gateway {
 
@@ -91,8 +92,6 @@ class JsonFields {
   template <class T>
   static base::json::Value schema_of(Definitions& schemas);
   static std::string_view renamed(std::string_view field, std::initializer_list<Renaming> all);
-  static void write_value(std::string& text, const base::json::Value& value);
-  static void write_wire(std::string& text, const base::Bytes& value);
   static base::json::Value plain_schema(const std::string& type, JsonSchemas::Way way);
   void require(std::string_view name);
   /// Returns the reference to it.
@@ -128,9 +127,9 @@ void JsonFields::write(std::string& text, const T& value) {
   } else if constexpr (std::is_integral_v<T>) {
     text += std::to_string(value);
   } else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, double>) {
-    write_value(text, value);
+    text += base::json::to_json(value);
   } else if constexpr (std::is_same_v<T, base::WallTime> || std::is_same_v<T, base::Duration>) {
-    write_value(text, base::exact_text(value));
+    text += base::json::to_json(base::exact_text(value));
   } else if constexpr (base::detail::IsOptional<T>::value) {
     value ? write(text, *value) : write(text, RawJson{});
   } else if constexpr (JsonList<T>) {
@@ -146,7 +145,7 @@ void JsonFields::write(std::string& text, const T& value) {
     list_fields(fields, value);
     text += '}';
   } else {
-    write_wire(text, base::to_wire_by_name(value));
+    text += reply_json(base::to_wire_by_name(value)).value_or("null");
   }
 }
 

@@ -71,22 +71,22 @@ std::string_view set_parameter(Route& route, std::string_view name, const std::s
     route.waits = value == "true";
     return route.waits || value == "false" ? "" : "true or false";
   }
-  if (name == "prefix" || name == "after") {
-    (name == "prefix" ? route.prefix : route.after) = value;
-    return "";
-  }
-  if (name == "pool" || name == "failure") {
-    (name == "pool" ? route.name : route.failure) = value;
-    return "";
+  constexpr std::pair<std::string_view, std::string Route::*> texts[] = {
+      {"prefix", &Route::prefix},
+      {"after", &Route::after},
+      {"pool", &Route::name},
+      {"failure", &Route::failure},
+      {"job", &Route::job}};
+  for (const auto& [parameter, field] : texts) {
+    if (name == parameter) {
+      route.*field = value;
+      return "";
+    }
   }
   if (name == "since" || name == "until") {
     const auto time = base::parse_time(value);
     (name == "since" ? route.since : route.until) = time;
     return time ? "" : "a time such as 2026-12-28T22:00:00Z";
-  }
-  if (name == "job") {
-    route.job = value;
-    return "";
   }
   const auto count = parse_count(value);
   if (count && name == "from") {

@@ -67,7 +67,7 @@ void HttpConnection::start() {
   take_input();
 }
 
-void HttpConnection::close() {
+void HttpConnection::hang_up() {
   if (state_ == State::closed) {
     return;
   }
@@ -84,7 +84,7 @@ void HttpConnection::close() {
 
 void HttpConnection::drop() {
   const auto self = shared_from_this();
-  close();
+  hang_up();
   if (give_up_) {
     give_up_();
   }
@@ -95,7 +95,7 @@ void HttpConnection::pass_second() {
     return;
   }
   if (state_ != State::streaming) {
-    close();
+    hang_up();
   } else if (unsent_bytes_ == 0) {
     write_comment();  // or a proxy hangs up
   }
@@ -131,10 +131,6 @@ bool HttpConnection::is_open() const {
 
 void HttpConnection::call_when_dropped(std::function<void()> give_up) {
   give_up_ = std::move(give_up);
-}
-
-void HttpConnection::hang_up() {
-  close();
 }
 
 void HttpConnection::keep_until_sent(std::shared_ptr<void> booking) {
@@ -287,7 +283,7 @@ void HttpConnection::take_input() {
 
 void HttpConnection::on_input_end() {
   if (state_ == State::reading || state_ == State::lingering) {
-    close();
+    hang_up();
   } else if (is_open()) {
     enter(state_, time_left_, Activity::deserted);
   }
@@ -295,7 +291,7 @@ void HttpConnection::on_input_end() {
     // A client that has closed both sides answers this with a reset.
     write_comment();
     socket_.async_wait(Socket::wait_error,
-                       [self = shared_from_this()](ErrorCode) { self->close(); });
+                       [self = shared_from_this()](ErrorCode) { self->hang_up(); });
   }
 }
 
@@ -313,7 +309,7 @@ void HttpConnection::parse() {
   while (!error && input_.size() > 0 && !parser().is_done()) {
     const bool had_header = parser().is_header_done();
     input_.consume(parser().put(input_.data(), error));
-    if (!error && !(had_header ? book_body() : admit_head())) {
+    if (!error && !(had_header ? find_room(body().size(), true) : admit_head())) {
       return;
     }
   }
@@ -337,7 +333,7 @@ void HttpConnection::parse() {
 void HttpConnection::pass_request_on() {
   const ConnectionTable::Admission admission = context_.table.admit_request(handle_);
   if (admission == ConnectionTable::Admission::evicted) {
-    close();
+    hang_up();
   } else if (admission == ConnectionTable::Admission::full) {
     refuse(429, Errc::limit_exceeded,
            fmt::format("at most {} requests and streams may be open",
@@ -392,10 +388,6 @@ bool HttpConnection::admit_body() {
   return true;
 }
 
-bool HttpConnection::book_body() {
-  return find_room(body().size(), true);
-}
-
 bool HttpConnection::find_room(std::size_t bytes, bool has_arrived) {
   const std::size_t bound = large_bodies_bytes_max / (bytes > HttpServer::body_bytes_max ? 2 : 1);
   if (bytes <= header_bytes_max ||
@@ -445,7 +437,7 @@ void HttpConnection::write() {
                      written_bytes_ = 0;
                      kept_for_writing_.clear();
                      if (error) {
-                       close();
+                       hang_up();
                      } else if (!queued_.empty()) {
                        write();
                      } else if (state_ == State::answering) {

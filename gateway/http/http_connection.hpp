@@ -36,7 +36,6 @@ class HttpConnection final : public HttpExchange,
       : context_(context), socket_(std::move(socket)), handle_(handle) {}
 
   void start();
-  void close();
   /// Also ends the work for its request, which would otherwise hold memory without a place.
   void drop();
   void pass_second();
@@ -94,10 +93,8 @@ class HttpConnection final : public HttpExchange,
   /// Returns false if it has refused the request.
   bool admit_head();
   bool admit_body();
-  /// A body counts by the bytes that have come, so neither chunks nor a mere Content-Length keep
-  /// others out. Returns false if it has refused the request.
-  bool book_body();
-  /// Refuses the request unless its body can grow to this size.
+  /// Refuses the request, and returns false, unless its body can grow to this size. A body counts
+  /// by the bytes that have come, so neither chunks nor a mere Content-Length keep others out.
   bool find_room(std::size_t bytes, bool has_arrived);
   void refuse_large_body();
   void refuse(int status, base::Errc code, std::string why);

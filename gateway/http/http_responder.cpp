@@ -106,10 +106,6 @@ std::optional<HttpResponse> HttpResponder::own_answer(const HttpExchange& reques
     response.headers.emplace_back("Allow", "GET, HEAD");
     return response;
   }
-  return probe_answer(path);
-}
-
-HttpResponse HttpResponder::probe_answer(std::string_view path) const {
   if (path == "/metrics") {
     return HttpResponse{.body = callbacks_.metrics(),
                         .type = "text/plain; version=0.0.4; charset=utf-8",

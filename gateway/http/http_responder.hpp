@@ -29,8 +29,6 @@ class HttpResponder {
   }
 
  private:
-  [[nodiscard]] HttpResponse probe_answer(std::string_view path) const;
-
   HttpServer::Callbacks callbacks_;
   bool is_loopback_;
   std::time_t date_seconds_ = 0;

@@ -38,7 +38,7 @@ void HttpThread::stop() {
   run_after({}, [this] { io_.stop(); });
   thread_.join();
   while (!connections_.empty()) {
-    connections_.begin()->second->close();
+    connections_.begin()->second->hang_up();
   }
 }
 
