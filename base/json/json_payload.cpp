@@ -43,8 +43,7 @@ Value value_of(double number) {
 }
 
 const base::StructSchema* find_struct(const Structs& structs, std::string_view name) {
-  const auto found = std::find_if(structs.begin(), structs.end(),
-                                  [&](const auto& one) { return one.name == name; });
+  const auto found = std::ranges::find(structs, name, &base::StructSchema::name);
   return found == structs.end() ? nullptr : &*found;
 }
 
@@ -93,8 +92,7 @@ class Encoder {
     }
     writer_.map(fields->size());
     for (const auto& field : *fields) {
-      const auto known = std::find_if(schema->fields.begin(), schema->fields.end(),
-                                      [&](const auto& one) { return one.name == field.name; });
+      const auto known = std::ranges::find(schema->fields, field.name, &base::FieldSchema::name);
       if (known == schema->fields.end()) {
         return unknown_field(*schema, field.name);
       }
@@ -120,10 +118,9 @@ class Encoder {
     if (!type.ok()) {
       return broken(type.error().context);
     }
-    is_far_ = field.is_far;
-    const EnumContext outer = std::exchange(enums_, {&field, 0});
+    const FieldContext outer = std::exchange(context_, {&field, 0});
     const bool fits = value(*type, given) || inside(field.name);
-    enums_ = outer;
+    context_ = outer;
     return fits;
   }
   /// Also takes an object with the keys "0", "1", and so on, which is all that 0.3.0 takes.
@@ -170,7 +167,8 @@ class Encoder {
       return misfit("duration with a unit, such as \"90s\" or \"1500ms\"", given);
     }
     const auto read = given.text() != nullptr ? base::parse_duration(*given.text()) : std::nullopt;
-    if (!read && is_far_ && given.text() != nullptr && base::parse_far_duration(*given.text())) {
+    if (!read && context_.field->is_far && given.text() &&
+        base::parse_far_duration(*given.text())) {
       return text(given);
     }
     if (!read) {
@@ -186,7 +184,7 @@ class Encoder {
   bool time(const Value& given) {
     const std::string written = given.text() != nullptr ? base::with_midnight(*given.text()) : "";
     const bool is_time = base::parse_far_time(written).has_value();
-    if (is_time && (is_far_ || base::parse_time(written))) {
+    if (is_time && (context_.field->is_far || base::parse_time(written))) {
       writer_.text(written);  // nodes of earlier releases read no date alone
       return true;
     }
@@ -196,13 +194,13 @@ class Encoder {
   }
   /// An integer of 64 bits may be a text too.
   [[nodiscard]] bool is_name(const Value& given) const {
-    return given.text() != nullptr && enums_.field->enum_at(0) != nullptr &&
+    return given.text() != nullptr && context_.field->enum_at(0) != nullptr &&
            !parse_integer(*given.text());
   }
   bool enumerator(const TypeText& type, const std::string& name) {
-    const auto number = base::number_of(*enums_.field->enum_at(0), name);
+    const auto number = base::number_of(*context_.field->enum_at(0), name);
     if (!number.ok()) {
-      return unknown_name(number.error());
+      return fail(number.error().context);
     }
     return type.kind == Kind::boolean ? boolean(Value{*number != 0}) : integer(type, Value{*number});
   }
@@ -307,60 +305,53 @@ class Encoder {
       return misfit(to_string(type), given);
     }
     writer_.map(fields->size());
-    const base::EnumSchema* const keys = enums_.field->enum_at(++enums_.maps);
+    const base::EnumSchema* const keys = context_.field->enum_at(++context_.maps);
     for (const auto& field : *fields) {
       const auto key = base::key_of(keys, field.name);
       if (!key.ok()) {
-        return unknown_name(key.error());
+        return fail(key.error().context);
       }
       writer_.text(*key);
       if (!value(type.inner.at(0), field.value)) {
         return inside(field.name);
       }
     }
-    --enums_.maps;
+    --context_.maps;
     return true;
   }
 
   bool unknown_field(const base::StructSchema& schema, const std::string& name) {
-    std::vector<std::string> names;
-    for (const auto& field : schema.fields) {
-      names.push_back(field.name);
-    }
+    std::vector<std::string> names(schema.fields.size());
+    std::ranges::transform(schema.fields, names.begin(), &base::FieldSchema::name);
     const std::string hint = base::did_you_mean(abridged(name), names);
     problem_ = schema.name + " has no such field" + (hint.empty() ? "" : "; " + hint);
     return inside(name);
   }
-  bool unknown_name(const base::Error& error) {
-    problem_ = error.context;
+  bool fail(std::string problem) {
+    problem_ = std::move(problem);
     return false;
   }
   bool misfit(std::string_view expected, const Value& got) {
-    problem_ = "expected ";
-    problem_ += expected;
-    problem_ += ", got " + shown(got);
-    return false;
+    return fail(fmt::format("expected {}, got {}", expected, shown(got)));
   }
   bool broken(std::string what) {
     code_ = base::Errc::internal;
-    problem_ = std::move(what);
-    return false;
+    return fail(std::move(what));
   }
   bool inside(std::string_view name) {
     path_.insert(0, "/" + std::string{name});
     return false;
   }
 
-  struct EnumContext {
+  struct FieldContext {
     const base::FieldSchema* field = nullptr;  ///< the innermost one
     std::uint32_t maps = 0;                    ///< of that field, around the value
   };
 
   const Structs& structs_;
-  EnumContext enums_;
+  FieldContext context_;
   EncodedPayload encoded_;
   base::WireWriter writer_;
-  bool is_far_ = false;  ///< of the innermost field
   base::Errc code_ = base::Errc::invalid_argument;
   std::string path_;
   std::string problem_;

@@ -1,5 +1,6 @@
 #include "base/json/type_text.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -48,77 +49,58 @@ const std::array<SimpleType, 16> simple_types{
 constexpr std::array<std::pair<std::string_view, Kind>, 3> outer_kinds{
     {{"list", Kind::list}, {"optional", Kind::optional}, {"map", Kind::map}}};
 
-/// Takes types off the front of a text.
-class Parser {
- public:
-  explicit Parser(std::string_view text) : rest_(text) {}
+std::string_view take_type_word(std::string_view& rest) {
+  const auto is_end = [](char c) { return c == '<' || c == '>' || c <= ' ' || c > '~'; };
+  const std::string_view word{rest.begin(), std::ranges::find_if(rest, is_end)};
+  rest.remove_prefix(word.size());
+  return word;
+}
 
-  bool type(TypeText& result, std::size_t depth) {
-    const std::string_view word = take_word();
-    if (word.empty() || depth > depth_max) {
-      return false;
-    }
-    if (!rest_.starts_with('<')) {
-      result.kind = Kind::structure;
-      for (const auto& simple : simple_types) {
-        if (simple.name == word) {
-          result = {simple.kind, {}, simple.min, simple.max, simple.float_max, {}};
-          return true;
-        }
-      }
-      result.name = std::string{word};
-      return true;
-    }
-    for (const auto& [name, kind] : outer_kinds) {
-      if (name == word) {
-        result.kind = kind;
-        rest_.remove_prefix(1);
-        return type(result.inner.emplace_back(), depth + 1) && take_close();
-      }
-    }
-    // TROUPE_MESSAGE may name a template with its parameters, such as Stamped<T>.
-    result.kind = Kind::structure;
-    result.name = word;
-    return is_ascii_upper(word.front()) && take_arguments(result.name);
+bool take_template_arguments(std::string_view& rest, std::string& name) {
+  int open = 0;
+  for (; !rest.empty() && (open > 0 || rest.front() != '>'); rest.remove_prefix(1)) {
+    open += rest.front() == '<' ? 1 : rest.front() == '>' ? -1 : 0;
+    name += rest.front();
   }
-  [[nodiscard]] bool at_end() const { return rest_.empty(); }
+  return open == 0;
+}
 
- private:
-  std::string_view take_word() {
-    std::size_t length = 0;
-    while (length < rest_.size() && rest_[length] != '<' && rest_[length] != '>' &&
-           rest_[length] > ' ' && rest_[length] <= '~') {
-      ++length;
-    }
-    const std::string_view word = rest_.substr(0, length);
-    rest_.remove_prefix(length);
-    return word;
+/// Takes a type off the front of a text. Precondition: `result` is new.
+bool take_type(std::string_view& rest, TypeText& result, std::size_t depth) {
+  const std::string_view word = take_type_word(rest);
+  if (word.empty() || depth > depth_max) {
+    return false;
   }
-  bool take_arguments(std::string& name) {
-    int open = 0;
-    for (; !rest_.empty() && (open > 0 || rest_.front() != '>'); rest_.remove_prefix(1)) {
-      open += rest_.front() == '<' ? 1 : rest_.front() == '>' ? -1 : 0;
-      name += rest_.front();
+  if (!rest.starts_with('<')) {
+    if (const auto simple = std::ranges::find(simple_types, word, &SimpleType::name);
+        simple != simple_types.end()) {
+      result = {simple->kind, {}, simple->min, simple->max, simple->float_max, {}};
+    } else {
+      result.name = word;
     }
-    return open == 0;
-  }
-  bool take_close() {
-    if (!rest_.starts_with('>')) {
-      return false;
-    }
-    rest_.remove_prefix(1);
     return true;
   }
-
-  std::string_view rest_;
-};
+  for (const auto& [name, kind] : outer_kinds) {
+    if (name == word) {
+      result.kind = kind;
+      rest.remove_prefix(1);
+      const bool is_closed =
+          take_type(rest, result.inner.emplace_back(), depth + 1) && rest.starts_with('>');
+      rest.remove_prefix(is_closed ? 1 : 0);
+      return is_closed;
+    }
+  }
+  // TROUPE_MESSAGE may name a template with its parameters, such as Stamped<T>.
+  result.name = word;
+  return is_ascii_upper(word.front()) && take_template_arguments(rest, result.name);
+}
 
 }  // namespace
 
 base::Result<TypeText> parse_type(std::string_view text) {
-  Parser parser{text};
+  std::string_view rest = text;
   TypeText type;
-  if (!parser.type(type, 1) || !parser.at_end()) {
+  if (!take_type(rest, type, 1) || !rest.empty()) {
     return base::Error{base::Errc::malformed, "'" + std::string{text} + "' is not a type"};
   }
   return type;
