@@ -302,29 +302,22 @@ std::optional<WorkerNews> ProcessWorker::exchange(const actors::MessageBlock& me
   actors::detail::JobState* const state = actors::detail::state_of_job(job);
   const base::TimePoint began = now();
   while (std::optional<WorkerNews> news = next_news(began, message.deadline)) {
-    if (state != nullptr && news->what == WorkerNews::What::checkpoint) {
+    using enum WorkerNews::What;
+    auto* const host = actors::ProcessHost::of(state);
+    if (news->what == checkpoint && state != nullptr) {
       state->set_checkpoint(std::move(news->reply));
-      continue;
-    }
-    if (news->what == WorkerNews::What::output) {
-      if (auto* const host = actors::ProcessHost::of(state)) {
-        host->on_output(*state, news->output);
+    } else if (news->what == output && host != nullptr) {
+      host->on_output(*state, news->output);
+    } else if ((news->what == grace_begins || news->what == grace_ends) && host != nullptr) {
+      host->on_grace(*state, news->what == grace_begins);
+    } else if (news->what == progress) {
+      job.progress(news->done, news->total);
+    } else if (news->what == reply || news->what == failure) {
+      job.progress(news->done, news->total);
+      if (state != nullptr) {
+        (void)process_->child->wait(now());  // what it has printed last may be unread
+        state->add_output(news->output);
       }
-      continue;
-    }
-    if (const bool begins = news->what == WorkerNews::What::grace_begins;
-        begins || news->what == WorkerNews::What::grace_ends) {
-      if (auto* const host = actors::ProcessHost::of(state)) {
-        host->on_grace(*state, begins);
-      }
-      continue;
-    }
-    job.progress(news->done, news->total);
-    if (state != nullptr && news->what != WorkerNews::What::progress) {
-      (void)process_->child->wait(now());  // what it has printed last may be unread
-      state->add_output(news->output);
-    }
-    if (news->what != WorkerNews::What::progress) {
       if (process_->child->was_stopped()) {
         (void)await_end();
       }

@@ -338,7 +338,6 @@ void WorkerLoop::report() {
     if (job_ && news.what == WorkerNews::What::failure) {
       news.output = job_->output();
       news.shortage = system_.core().runs().shortage();
-    } else if (job_) {
     }
     job_.reset();
     send(news);

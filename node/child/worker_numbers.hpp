@@ -1,8 +1,7 @@
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
-#include <vector>
+#include <set>
 
 #include "base/mutex.hpp"
 
@@ -15,8 +14,16 @@ class WorkerNumbers {
   /// Has its number while it lives. The numbers outlive it.
   class Lease {
    public:
-    explicit Lease(WorkerNumbers& numbers) : numbers_(numbers), number_(numbers.take()) {}
-    ~Lease() { numbers_.give_back(number_); }
+    explicit Lease(WorkerNumbers& numbers) : numbers_(numbers) {
+      const base::MutexLock lock{numbers_.mutex_};
+      while (!numbers_.taken_.insert(number_).second) {
+        ++number_;
+      }
+    }
+    ~Lease() {
+      const base::MutexLock lock{numbers_.mutex_};
+      numbers_.taken_.erase(number_);
+    }
     Lease(const Lease&) = delete;
     Lease& operator=(const Lease&) = delete;
 
@@ -24,25 +31,12 @@ class WorkerNumbers {
 
    private:
     WorkerNumbers& numbers_;
-    const std::size_t number_;
+    std::size_t number_ = 0;
   };
 
  private:
-  [[nodiscard]] std::size_t take() {
-    const base::MutexLock lock{mutex_};
-    const auto number =
-        static_cast<std::size_t>(std::ranges::find(is_taken_, false) - is_taken_.begin());
-    is_taken_.resize(std::max(is_taken_.size(), number + 1));
-    is_taken_[number] = true;
-    return number;
-  }
-  void give_back(std::size_t number) {
-    const base::MutexLock lock{mutex_};
-    is_taken_[number] = false;
-  }
-
   base::Mutex mutex_;
-  std::vector<bool> is_taken_ TROUPE_GUARDED_BY(mutex_);
+  std::set<std::size_t> taken_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::node
