@@ -66,7 +66,7 @@ class StepsTest(unittest.TestCase):
             start: {"results": rows, "next": following, "is_over": bool(rows), "status": status}
             for start, rows, following in [(0, [], 5), (5, [], 9), (9, [{"position": 9}], 10)]
         }
-        reader = batches.BatchReader(status, 0, Mock(), Mock(job_id=""))
+        reader = batches.BatchReader(Mock(caller=Mock(job_id="")), status, 0, Mock())
         reading = reader._read_page()
         ask = next(reading)
         with self.assertRaises(StopIteration):
