@@ -24,6 +24,7 @@ TOOLS = {
     "update-rc.d": 'echo "update-rc.d $*" >>calls',
     "sudo": 'exec "$@"',
     "c++": "[[ $1 != -dumpversion ]] || exec cat gcc-version; ! grep -qFf no-headers",
+    "clang++-22": "[[ ! -e old-library ]]",
     "node": "echo v26.1.0",
     "ninja": "",
     "cmake": """[[ $1 != --version ]] || exec cat cmake-version
@@ -128,6 +129,13 @@ class Bootstrap(unittest.TestCase):
         self.write("gcc-version", "14\n")
         self.assertIn("Installing packages: clang-22\n", self.bootstrap("build", CXX=""))
         self.assertEqual((self.root / "compiler").read_text(), "clang++-22\n")
+
+    def test_prefers_clang_for_the_demo_only_with_a_new_standard_library(self):
+        self.bootstrap("programs", "demo")
+        self.assertEqual((self.root / "compiler").read_text(), "clang++-22\n")
+        self.write("old-library", "")
+        self.bootstrap("programs", "demo")
+        self.assertEqual((self.root / "compiler").read_text(), "c++\n")
 
     def test_replaces_an_old_cmake_on_debian_13_and_refuses_it_elsewhere(self):
         self.write("cmake-version", "cmake version 3.31.6\n")

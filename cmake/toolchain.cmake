@@ -7,6 +7,16 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
+# A new Clang may have an old standard library. <print> came with the ranges that Troupe uses.
+include(CheckIncludeFileCXX)
+check_include_file_cxx(print troupe_has_new_library)
+if(NOT troupe_has_new_library)
+  unset(troupe_has_new_library CACHE)
+  message(FATAL_ERROR "The standard library of ${CMAKE_CXX_COMPILER} is too old for Troupe. "
+    "Install GCC 16, as from conda-forge, and build in a new folder. "
+    "Clang 22 will do where libstdc++ is 14 or newer, as on Debian 13.")
+endif()
+
 if(PROJECT_IS_TOP_LEVEL)
   if(NOT CMAKE_BUILD_TYPE)
     set(CMAKE_BUILD_TYPE Release)
