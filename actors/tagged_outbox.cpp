@@ -45,7 +45,7 @@ bool TaggedOutbox::retry(const OpenJob& job) {
 
 void TaggedOutbox::release_held() {
   outbox().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
-    if (outbox().is_held(item) || item.entry.setbacks.losses >= quick_losses_max) {
+    if (jobs().is_held(item) || item.entry.setbacks.losses >= quick_losses_max) {
       outbox().retry(item.key());
     }
     return true;
@@ -55,12 +55,6 @@ void TaggedOutbox::release_held() {
 bool TaggedOutbox::cancel(const OpenJob& job) {
   return !job.entry->content.is_recalled &&
          outbox().cancel(OutboxItem::Key{job.entry->content.key.serial(), job.entry->place});
-}
-
-void TaggedOutbox::set_paused(bool is_paused) {
-  if (outbox().is_paused() != is_paused) {
-    outbox().set_paused(is_paused);
-  }
 }
 
 void TaggedOutbox::set_stored_jobs(const std::string& receiver, const StoredJobs& jobs) {
@@ -74,14 +68,6 @@ void TaggedOutbox::note(FailureNote note) {
   if (cell_.system().keeps_history()) {
     cell_.parts().stored->keeper().tables().get<FailureNotes>().add(std::move(note));
   }
-}
-
-void TaggedOutbox::set_running_max(std::size_t count) {
-  outbox().set_running_max(count);
-}
-
-void TaggedOutbox::set_give_up(GiveUp rule) {
-  outbox().set_give_up(rule);
 }
 
 void TaggedOutbox::set_idle_time(base::Duration time, bool sleeps_while_waiting) {
@@ -111,20 +97,8 @@ std::function<void()> TaggedOutbox::room_call() const {
   };
 }
 
-void TaggedOutbox::set_backoff_jobs_max(std::size_t count) {
-  outbox().set_backoff_jobs_max(count);
-}
-
-JobLoad TaggedOutbox::load() const {
-  return outbox().load_of_jobs();
-}
-
-bool TaggedOutbox::has_further_end() const {
-  return outbox().has_further_end();
-}
-
-std::size_t TaggedOutbox::running() const {
-  return outbox().running_jobs();
+Jobs& TaggedOutbox::jobs() const {
+  return outbox().jobs();
 }
 
 std::optional<TaggedOutbox::Obstacle> TaggedOutbox::obstacle() const {
@@ -160,8 +134,8 @@ std::optional<TaggedOutbox::OpenJob> TaggedOutbox::find(std::uint64_t tag) const
     }
     found = OpenJob{.entry = &item.entry,
                     .offer_failure = offer_failure,
-                    .is_held = outbox().is_held(item),
-                    .details = outbox().details(item),
+                    .is_held = jobs().is_held(item),
+                    .details = jobs().details(item),
                     .is_failing = work_state_of(item.entry) == base::JobState::failing};
     if (is_at_worker(item.entry) && item.running_since != base::time_never) {
       found->running_for = std::max(cell_.system().clock().now() - item.running_since, {});

@@ -17,9 +17,9 @@
 namespace troupe::actors {
 
 class DeferredValues;
+class Jobs;
 class Outbox;
 struct FailureNote;
-struct JobLoad;
 struct StoredJobs;
 
 /// All that a TaggingSender uses of its actor's stored work: an outbox of encoded jobs, and the
@@ -59,6 +59,8 @@ class TaggedOutbox {
 
   explicit TaggedOutbox(const Actor& sender) : cell_(detail::cell_of(sender)) {}
 
+  /// Their figures and their rules. on_start() has to set the rules again.
+  [[nodiscard]] Jobs& jobs() const;
   /// Throws as Actor::deliver() does.
   void add(const AnyRef& to, Job job, const DeliveryOptions& options);
   /// See Actor::cancel().
@@ -69,16 +71,10 @@ class TaggedOutbox {
   /// The same for all jobs that their pool holds back, or that pause for their lost workers.
   void release_held();
   bool cancel(const OpenJob& job);
-  /// While it is set, no job begins. on_start() has to tell this again.
-  void set_paused(bool is_paused);
   /// See QueueMarks::set_stored_jobs(). on_start() has to tell this again.
   void set_stored_jobs(const std::string& receiver, const StoredJobs& jobs);
   /// Goes to the history of its pool, if the cluster keeps one.
   void note(FailureNote note);
-  /// No more jobs are offered or run at a time. 0: no limit. on_start() has to tell this again.
-  void set_running_max(std::size_t count);
-  /// A job that runs may end its attempt first. on_start() has to tell this again.
-  void set_give_up(GiveUp rule);
   /// See SpawnOptions::idle. With `sleeps_while_waiting`, work that only waits does not keep it
   /// awake.
   void set_idle_time(base::Duration time, bool sleeps_while_waiting = false);
@@ -89,18 +85,10 @@ class TaggedOutbox {
   void call_at(std::optional<std::size_t> fresh_jobs);
   /// A function that has TaggingSender::on_room() called. Thread-safe, and may outlive the actor.
   [[nodiscard]] std::function<void()> room_call() const;
-  /// While more jobs have paused, each further one goes to TaggingSender::on_paused().
-  void set_backoff_jobs_max(std::size_t count);
 
   /// Whether the store can keep values().
   [[nodiscard]] bool has_values() const;
   [[nodiscard]] DeferredValues& values() const;
-
-  /// With the jobs that the running handler has added.
-  [[nodiscard]] JobLoad load() const;
-  [[nodiscard]] std::size_t running() const;
-  /// In TaggingSender::on_ended(): whether another such call follows before the commit.
-  [[nodiscard]] bool has_further_end() const;
 
   // These visit each job, so a handler has to call them before add().
   [[nodiscard]] std::optional<Obstacle> obstacle() const;

@@ -94,8 +94,8 @@ TEST_F(TaggedOutboxTest, EndsJobsByTheirTagsAndNamesOneThatFails) {
   add({3, 8});
   EXPECT_EQ(desk_.ends, (Ends{{8, "4"}}));
   use([](TaggedOutbox& outbox, const AnyRef&) {
-    EXPECT_EQ(outbox.load().all, 1U);
-    EXPECT_EQ(outbox.load().all_bytes, base::to_wire_by_name(Halve{3}).size());
+    EXPECT_EQ(outbox.jobs().load().all, 1U);
+    EXPECT_EQ(outbox.jobs().load().all_bytes, base::to_wire_by_name(Halve{3}).size());
     const auto obstacle = outbox.obstacle().value_or(TaggedOutbox::Obstacle{});
     EXPECT_EQ(obstacle.tag, 3U);
     EXPECT_EQ(obstacle.failures, 1U);
@@ -112,7 +112,7 @@ TEST_F(TaggedOutboxTest, SaysWhyNoOfferIsTaken) {
     const auto obstacle = outbox.obstacle().value_or(TaggedOutbox::Obstacle{});
     EXPECT_EQ(obstacle.tag, 0U);
     EXPECT_TRUE(obstacle.reason.starts_with("no node hosts this name")) << obstacle.reason;
-    EXPECT_EQ(outbox.running(), 0U);
+    EXPECT_EQ(outbox.jobs().running(), 0U);
   });
 }
 

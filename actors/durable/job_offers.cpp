@@ -1,7 +1,6 @@
 #include "actors/durable/job_offers.hpp"
 
 #include <algorithm>
-#include <set>
 
 #include "actors/ask.hpp"
 #include "actors/durable/failed_attempts.hpp"
@@ -267,30 +266,7 @@ void JobOffers::fit_window(Queue& queue, base::Duration wait) {
   }
 }
 
-// Withdrawing.
-
-/// Each offer takes memory on both nodes for an hour.
-void JobOffers::withdraw_all(const std::vector<const Job*>& offered) {
-  std::set<std::pair<const Queue*, std::string_view>> told;
-  for (const Job* job : offered) {
-    if (const std::string& sender = job->item->entry.content.key.text;
-        told.emplace(job->queue, sender).second) {
-      send_withdrawal(*job, {.text = sender});
-    }
-  }
-}
-
-/// A pool would go on showing this job as held (G20). Any other stale offer is only refused when
-/// its turn comes. The sender's further offers keep their positions and their waits.
-void JobOffers::withdraw_ended(const Job& job) {
-  const OutboxEntry& entry = job.item->entry;
-  const bool may_be_held = !has_run(entry) && entry.runs > 0;
-  if (may_be_held || entry.setbacks.losses > 0) {
-    send_withdrawal(job, entry.content.key);
-  }
-}
-
-void JobOffers::send_withdrawal(const Job& job, RequestKey key) {
+void JobOffers::withdraw(const Job& job, RequestKey key) {
   JobOffer offer;
   offer.job.key = std::move(key);
   offer.sender = owner_.ref();

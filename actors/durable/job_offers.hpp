@@ -8,7 +8,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "actors/durable/outbox_entries.hpp"
 #include "actors/durable/queue_news.hpp"
@@ -69,10 +68,8 @@ class JobOffers {
   /// Ends the pause after a failure(). False if there is no such failure.
   bool offer_again(const Job& job);
 
-  /// Takes back all offers at the receivers of these jobs.
-  void withdraw_all(const std::vector<const Job*>& offered);
-  /// For a job that ends. One that its pool may hold back leaves no offer behind.
-  void withdraw_ended(const Job& job);
+  /// Takes back an offer at the job's receiver; see JobOffer::withdraws.
+  void withdraw(const Job& job, RequestKey key);
 
   /// The sender has slept with this mark, and keeps its turn.
   void take_place(const base::QueueMark& mark);
@@ -119,7 +116,6 @@ class JobOffers {
   static void fit_window(Queue& queue, base::Duration wait);
   void pause_offers(Queue& queue, bool is_absent);
   void end_pause(Queue& queue);
-  void send_withdrawal(const Job& job, RequestKey key);
   [[nodiscard]] std::string_view failure(const Queue& queue) const;
 
   WorkOwner& owner_;

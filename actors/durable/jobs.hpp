@@ -10,7 +10,6 @@
 #include <string>
 #include <utility>
 
-#include "actors/durable/job_load.hpp"
 #include "actors/durable/job_offers.hpp"
 #include "actors/durable/outbox_entries.hpp"
 #include "actors/durable/run_notes.hpp"
@@ -61,7 +60,7 @@ class Jobs {
   /// The job has ended, and its entry is about to be removed.
   void on_ended(const OutboxItem& item);
 
-  /// See TaggedOutbox::has_further_end().
+  /// In TaggingSender::on_ended(): whether another such call follows before the commit.
   [[nodiscard]] bool has_further_end() const { return has_further_end_; }
   /// For the save that is being made; see StateStore::State::can_wait.
   [[nodiscard]] bool take_patience() { return std::exchange(can_save_wait_, false); }
@@ -70,8 +69,9 @@ class Jobs {
   void set_backoff_jobs_max(std::size_t count) { backoff_jobs_max_ = count; }
   /// While it is set, no job is offered or begins.
   void set_paused(bool is_paused);
-  /// 0: no limit.
+  /// No more jobs are offered or run at a time. 0: no limit.
   void set_running_max(std::size_t count) { running_max_ = count; }
+  /// A job that runs may end its attempt first.
   void set_give_up(GiveUp rule);
   // See WorkTable.
   [[nodiscard]] bool describe_wait(SenderWait& wait) const;
@@ -86,8 +86,8 @@ class Jobs {
   [[nodiscard]] const QueuePosition* served_position() const { return served_position_.get(); }
   [[nodiscard]] bool has_offers() const { return offers_.has_offers(); }
 
-  /// Without the figures that only the outbox knows.
-  [[nodiscard]] const JobLoad& load() const { return load_; }
+  /// With the jobs that the running handler has added.
+  [[nodiscard]] JobLoad load() const;
   /// The job for this receiver that an operator wants to be rid of first, or null.
   [[nodiscard]] OutboxItem* worst_for(const std::string& to) const;
   /// See JobOffers::failure().
@@ -100,7 +100,7 @@ class Jobs {
   bool offer_again(const OutboxItem& item);
   /// Whether its pool has told of a JobHold.
   [[nodiscard]] bool is_held(const OutboxItem& item) const {
-    return jobs_.at(item.key()).hold != JobHold::none;
+    return item.entry.is_job && item.is_stored() && jobs_.at(item.key()).hold != JobHold::none;
   }
   void describe_offers(WaitingWork& work) const { offers_.describe(work); }
   [[nodiscard]] std::size_t size() const { return jobs_.size(); }

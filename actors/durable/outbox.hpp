@@ -75,34 +75,15 @@ class Outbox final : public WorkTable {
   void answer_inquiry(const RunStep& step, ReplyRight runner) {
     jobs().answer_inquiry(step, std::move(runner));
   }
-  /// See Jobs::is_held().
-  [[nodiscard]] bool is_held(const OutboxItem& item) const {
-    return item.entry.is_job && item.is_stored() && jobs_->is_held(item);
-  }
   /// See Jobs::note_explanation().
   void note_explanation(const RunStep& step);
 
-  // For a TaggingSender; see TaggedOutbox.
-  [[nodiscard]] JobLoad load_of_jobs() const;
-  void set_backoff_jobs_max(std::size_t count) { jobs().set_backoff_jobs_max(count); }
-  void set_running_max(std::size_t count) { jobs().set_running_max(count); }
-  void set_give_up(GiveUp rule) { jobs().set_give_up(rule); }
-  void set_paused(bool is_paused) { jobs().set_paused(is_paused); }
-  [[nodiscard]] bool is_paused() const { return entries_.is_paused(); }
-  [[nodiscard]] bool has_further_end() const { return jobs_ && jobs_->has_further_end(); }
-  /// See Jobs::details().
-  [[nodiscard]] const RunDetails* details(const OutboxItem& job) const {
-    return jobs_->details(job);
-  }
+  /// Made on first use.
+  [[nodiscard]] Jobs& jobs() { return get_or_make(jobs_, context_, entries_); }
+  /// Null until then.
+  [[nodiscard]] const Jobs* used_jobs() const { return jobs_.get(); }
+  /// See TaggedOutbox::call_at().
   void call_at(std::optional<std::size_t> fresh_jobs) { room_mark_ = fresh_jobs; }
-
-  // See Jobs.
-  [[nodiscard]] bool has_jobs() const { return jobs_ && jobs_->size() > 0; }
-  /// Requires has_jobs().
-  void add_jobs_to(QueueMarks& marks) const { jobs_->add_to(marks); }
-  [[nodiscard]] std::optional<QueuePosition> best_position() const {
-    return jobs_ ? jobs_->best_position() : std::nullopt;
-  }
   void take_place(const base::QueueMark& mark);
 
   void describe(WaitingWork& work) const;
@@ -134,7 +115,6 @@ class Outbox final : public WorkTable {
   void end() override;
 
  private:
-  [[nodiscard]] Jobs& jobs() { return get_or_make(jobs_, context_, entries_); }
   void plan_start(OutboxItem& item, const DeliveryOptions& options);
   void hand_over(OutboxItem& item);
   void release(const OutboxItem::Key& key);

@@ -87,8 +87,8 @@ control::BatchStatus BatchActor::status() const {
   if (status_.open() == 0) {
     return present;
   }
-  const actors::JobLoad load = outbox().load();
-  present.running = std::min<std::uint64_t>(outbox().running(), status_.open());
+  const actors::JobLoad load = outbox().jobs().load();
+  present.running = std::min<std::uint64_t>(outbox().jobs().running(), status_.open());
   present.progress_done = load.progress_done;
   present.progress_total = load.progress_total;
   if (!obstacle_.empty() && !present.is_cancelled) {
@@ -133,7 +133,7 @@ void BatchActor::on_start() {
   }
   // A node of 0.2.0 may have doubled a job. That must not end each node that loads the batch.
   was_sound_ = check_invariants(fields_).ok() &&
-               status_.open() == fields_.stored_jobs() + outbox().load().all;
+               status_.open() == fields_.stored_jobs() + outbox().jobs().load().all;
   // Or the age of a backlog that an earlier release has stored would stay in doubt while it waits.
   if (status_.size > 1 && !fields_.is_held()) {
     fields_.update_times(wall_now());
@@ -481,7 +481,7 @@ void BatchActor::on_ended(std::uint64_t tag, base::ByteView message,
   } else {
     record_end(fields_, values(), tag - 1, message, end, wall_now());
   }
-  if (!outbox().has_further_end()) {
+  if (!outbox().jobs().has_further_end()) {
     feeder_.note_end(end);
     go_on();
   }
@@ -565,15 +565,15 @@ void BatchActor::tell_cell() {
     outbox().set_idle_time(actors::SpawnOptions::idle_default);
   }
   // A job that was retried by itself is in the outbox, and must not begin early either.
-  outbox().set_paused(fields_.is_paused() || fields_.is_held());
+  outbox().jobs().set_paused(fields_.is_paused() || fields_.is_held());
   if (gives_up_) {
-    outbox().set_give_up(actors::GiveUp::if_failing);
+    outbox().jobs().set_give_up(actors::GiveUp::if_failing);
   } else {
     const bool is_default = terms_.has_default_attempts && terms_.attempts == 0;
-    outbox().set_give_up(is_default ? actors::GiveUp::if_hopeless : actors::GiveUp::never);
+    outbox().jobs().set_give_up(is_default ? actors::GiveUp::if_hopeless : actors::GiveUp::never);
   }
   if (gate_) {
-    outbox().set_running_max(gate_->plan.running_max);
+    outbox().jobs().set_running_max(gate_->plan.running_max);
   }
   // The outbox may be empty when the node dies (G19). And views find only batches with work. Nor
   // may the next stage wait for a reminder, which a wrong calendar can put years ahead (G23).
@@ -636,7 +636,7 @@ void BatchActor::add_reader(ResultReaders::Reader reader) {
 
 void BatchActor::set_timer() {
   if (!std::exchange(wakes_readers_, true)) {
-    begun_at_last_wake_ = outbox().load().begun;
+    begun_at_last_wake_ = outbox().jobs().load().begun;
     (void)after(reader_wait, WakeBatchReaders{});
   }
 }
@@ -644,9 +644,9 @@ void BatchActor::set_timer() {
 void BatchActor::on(const WakeBatchReaders& /*unused*/) {
   wakes_readers_ = false;
   // If such jobs hold all workers of the pool, that is a deadlock, which `why` names.
-  if (const actors::JobLoad load = outbox().load(); load.begun == begun_at_last_wake_ &&
-                                                    load.fresh > 0 && outbox().running() == 0 &&
-                                                    !fields_.is_paused() && !fields_.is_held()) {
+  if (const actors::JobLoad load = outbox().jobs().load();
+      load.begun == begun_at_last_wake_ && load.fresh > 0 && outbox().jobs().running() == 0 &&
+      !fields_.is_paused() && !fields_.is_held()) {
     for (const std::string& job : readers_.waiting_jobs()) {
       system().core().observer().work().note_awaiting(status_.to, job, now());
     }
