@@ -3,8 +3,8 @@ troupe_module(jobs PART_OF node
     admin/awake_senders.hpp admin/batch_changes.hpp admin/batch_match.hpp admin/blocked_batches.hpp
     admin/ended_jobs.hpp admin/failed_jobs_step.hpp admin/job_output.hpp admin/job_views.hpp
     admin/mark_walk.hpp admin/named_jobs.hpp admin/output_cursor.hpp
-    admin/own_jobs.hpp admin/queue_counts.hpp admin/stored_batches.hpp
-    admin/stored_histories.hpp admin/stored_schedules.hpp admin/stored_senders.hpp
+    admin/queue_counts.hpp admin/stored_batches.hpp
+    admin/stored_histories.hpp admin/stored_senders.hpp
     admin/stored_values.hpp admin/scatter_gather.hpp admin/work_actor.hpp admin/work_desk.hpp
     admin/work_findings.hpp admin/work_id.hpp admin/work_scan.hpp admin/work_selection.hpp
     batch/arrival_times.hpp batch/backoff_jobs.hpp batch/batch_actor.hpp batch/batch_expiry.hpp
@@ -25,9 +25,8 @@ troupe_module(jobs PART_OF node
     admin/awake_senders.cpp admin/batch_changes.cpp admin/batch_match.cpp admin/blocked_batches.cpp
     admin/ended_jobs.cpp admin/failed_jobs_step.cpp admin/job_output.cpp admin/job_views.cpp
     admin/mark_walk.cpp admin/named_jobs.cpp admin/output_cursor.cpp
-    admin/own_jobs.cpp
     admin/queue_counts.cpp admin/stored_batches.cpp admin/stored_histories.cpp
-    admin/stored_schedules.cpp admin/stored_senders.cpp admin/stored_values.cpp admin/scatter_gather.cpp
+    admin/stored_senders.cpp admin/stored_values.cpp admin/scatter_gather.cpp
     admin/work_actor.cpp admin/work_findings.cpp admin/work_id.cpp admin/work_selection.cpp
     batch/arrival_times.cpp batch/backoff_jobs.cpp batch/batch_actor.cpp batch/batch_expiry.cpp
     batch/batch_fields.cpp batch/batch_gate.cpp batch/batch_phase.cpp batch/batch_reading.cpp

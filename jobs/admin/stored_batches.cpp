@@ -10,6 +10,8 @@
 #include "base/waiting_list.hpp"
 #include "jobs/admin/mark_walk.hpp"
 #include "jobs/admin/stored_histories.hpp"
+#include "jobs/schedule/schedule_checker.hpp"
+#include "jobs/schedule/schedule_fields.hpp"
 
 namespace troupe::node {
 
@@ -18,15 +20,11 @@ namespace {
 using TakeRow = std::function<void(const base::StateStore::Row&)>;
 
 constexpr std::uint32_t batches_a_page = 1'000;
+constexpr std::uint32_t schedules_a_page = 200;
+constexpr std::size_t listed_runs = 5;
 constexpr std::uint32_t overview_batches_max = 200;
 constexpr std::size_t overview_failed_max = 50;
 constexpr std::size_t overview_open_max = 1'000;
-
-control::BatchStatus listed_status(const BatchFields& batch) {
-  control::BatchStatus status = batch.stored_status();
-  status.failures = batch.failure_groups();
-  return status;
-}
 
 /// An erased batch may keep a row without fields for a while. Its id is empty then.
 base::Result<BatchFields> batch_in(const base::StateStore::Row& row) {
@@ -37,13 +35,13 @@ base::Result<BatchFields> batch_in(const base::StateStore::Row& row) {
 }
 
 /// A batch that cannot be read is listed too, with the reason as its failure.
-control::BatchStatus batch_status_in(const base::StateStore::Row& row) {
-  const auto fields = batch_in(row);
-  if (fields.ok()) {
-    return listed_status(*fields);
+control::BatchStatus listed_status(const std::string& id, const base::Result<BatchFields>& batch) {
+  if (!batch.ok()) {
+    return {.id = id, .failure = "its state cannot be read: " + batch.error().context};
   }
-  return {.id = batch_id_of(row.name),
-          .failure = "its state cannot be read: " + fields.error().context};
+  control::BatchStatus status = batch->stored_status();
+  status.failures = batch->failure_groups();
+  return status;
 }
 
 /// In any order. It passes over a batch that has expired meanwhile.
@@ -106,6 +104,18 @@ actors::Task<> search_backoff_jobs(const StoredValues& store, SelectedBatches& f
   }
 }
 
+/// Returns false if the store has failed or is late.
+actors::Task<bool> serve_checker(const StoredValues& values, ScheduleChecker& checker) {
+  for (auto query = checker.wanted(); query; query = checker.wanted()) {
+    const auto page = co_await values.page(*query);
+    if (!page.ok()) {
+      co_return false;
+    }
+    checker.take(*page);
+  }
+  co_return true;
+}
+
 }  // namespace
 
 actors::Task<base::Result<control::BatchList>> list_stored_batches(const StoredValues& store,
@@ -119,7 +129,8 @@ actors::Task<base::Result<control::BatchList>> list_stored_batches(const StoredV
   }
   control::BatchList list{.next = page->next};
   for (const base::StateStore::Row& row : page->rows) {
-    if (control::BatchStatus status = batch_status_in(row); !status.id.empty()) {
+    if (control::BatchStatus status = listed_status(batch_id_of(row.name), batch_in(row));
+        !status.id.empty()) {
       list.batches.push_back(std::move(status));
     }
   }
@@ -199,20 +210,16 @@ actors::Task<base::Result<control::BatchList>> overview_of_batches(const StoredV
       ids->push_back(note.content.id);
     }
   }
-  std::ranges::sort(*ids);
-  ids->erase(std::unique(ids->begin(), ids->end()), ids->end());
-  const TakeRow add = [&shown](const base::StateStore::Row& row) {
-    const auto batch = batch_in(row);
+  const auto batches = co_await read_batches(store, std::move(ids).value());
+  if (!batches.ok()) {
+    co_return batches.error();
+  }
+  for (const auto& [id, batch] : *batches) {
     if (!batch.ok() || batch->status.open() > 0 || batch->status.failed > 0 ||
         batch->awaits_start()) {
-      shown.batches.push_back(batch.ok() ? listed_status(*batch) : batch_status_in(row));
+      shown.batches.push_back(listed_status(id, batch));
     }
-  };
-  if (const auto added = co_await read_each_batch(store, std::move(ids).value(), add);
-      !added.ok()) {
-    co_return added.error();
   }
-  std::ranges::sort(shown.batches, {}, &control::BatchStatus::id);
   co_return shown;
 }
 
@@ -309,6 +316,42 @@ actors::Task<SelectedBatches> select_batches_by_name(const StoredValues& store,
     query.after = page->next;
   }
   co_return found;
+}
+
+actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
+    StoredValues store, control::ListSchedules request) {
+  const base::StateStore::PageQuery query{
+      control::schedule_prefix + request.prefix, request.after,
+      request.limit == 0 ? schedules_a_page : std::min(request.limit, schedules_a_page), true};
+  const auto page = co_await store.page(query);
+  if (!page.ok()) {
+    co_return page.error();
+  }
+  control::ScheduleList list{.next = page->next};
+  for (const base::StateStore::Row& row : page->rows) {
+    // One that was removed has no fields, while its last batch is on its way.
+    if (row.damage.empty() && row.fields.empty()) {
+      continue;
+    }
+    const auto fields = base::from_wire<ScheduleFields>(row.fields);
+    if (!row.damage.empty() || !fields.ok()) {
+      list.unknown.push_back(fmt::format("the state of '{}' cannot be read: {}", row.name,
+                                         row.damage.empty() ? fields.error().context : row.damage));
+    } else if (!fields->course.name.empty()) {
+      if (request.checked_runs > 0) {
+        ScheduleChecker checker{*fields, request.checked_runs};
+        const bool is_read = co_await serve_checker(store, checker);
+        // The page ends early, so that this schedule gets the whole time of the next request.
+        if (!is_read && !list.schedules.empty()) {
+          list.next = control::schedule_prefix + list.schedules.back().name;
+          break;
+        }
+        list.checks.push_back(checker.result(store.system().clock().wall_now()));
+      }
+      list.schedules.push_back(fields->status(listed_runs));
+    }
+  }
+  co_return list;
 }
 
 }  // namespace troupe::node

@@ -9,12 +9,15 @@
 #include "jobs/admin/batch_match.hpp"
 #include "jobs/admin/stored_senders.hpp"
 
-// Reads batches from the store, and wakes none. The references outlive the coroutines.
+// Reads batches and schedules from the store, and wakes none. The references outlive the
+// coroutines.
 
 namespace troupe::node {
 
 [[nodiscard]] actors::Task<base::Result<control::BatchList>> list_stored_batches(
     const StoredValues& store, control::ListBatches request);
+[[nodiscard]] actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
+    StoredValues store, control::ListSchedules request);
 /// See control::ListBatches::is_overview.
 [[nodiscard]] actors::Task<base::Result<control::BatchList>> overview_of_batches(
     const StoredValues& store, std::string prefix);

@@ -114,22 +114,13 @@ actors::Task<base::Result<StoredSenders>> list_stored_senders(const StoredValues
                                                               base::WallTime until,
                                                               std::string prefix,
                                                               std::size_t count_max) {
-  const StoreAnswers<base::Result<std::vector<Store::Due>>> answers{store.system(),
-                                                                    store.deadline()};
   const bool is_bounded = count_max != 0;
   Store::DueQuery query{.until = std::min(until, base::ExpiryList::first_due - base::Duration{1}),
                         .count_max = is_bounded ? std::min(count_max, names_a_page) : names_a_page};
   query.slots.set();
   StoredSenders senders;
   for (bool has_more = true; has_more;) {
-    if (const auto locked = store.lock()) {
-      locked->list_due(query,
-                       [to = answers.channel](auto page) { (void)to.try_send(std::move(page)); });
-    } else {
-      co_return closed_store();
-    }
-    auto answer = co_await answers.channel.receive();
-    auto page = std::move(answer).value_or(late_store());
+    auto page = co_await store.due(query);
     if (!page.ok()) {
       co_return page.error();
     }

@@ -37,6 +37,11 @@ actors::Task<base::Result<base::MarkPage>> StoredValues::marks(base::MarkQuery q
   return ask<base::MarkPage>(&Store::list_marks, std::move(query));
 }
 
+actors::Task<base::Result<std::vector<StoredValues::Store::Due>>> StoredValues::due(
+    Store::DueQuery query) const {
+  return ask<std::vector<Store::Due>>(&Store::list_due, std::move(query));
+}
+
 bool StoredValues::has_all_marks() const {
   const auto store = store_.lock();
   return store && store->reads_marks() && !system_.core().observer().work().are_marks_partial();

@@ -63,6 +63,8 @@ class StoredValues {
   [[nodiscard]] actors::Task<base::Result<Store::Page>> page(Store::PageQuery query) const;
   [[nodiscard]] actors::Task<base::Result<Store::EntryPage>> entries(Store::EntryQuery query) const;
   [[nodiscard]] actors::Task<base::Result<base::MarkPage>> marks(base::MarkQuery query) const;
+  [[nodiscard]] actors::Task<base::Result<std::vector<Store::Due>>> due(
+      Store::DueQuery query) const;
   /// Whether each job that should have a mark has one.
   [[nodiscard]] bool has_all_marks() const;
   /// As DeferredValues::read() does. A state that is gone has none.

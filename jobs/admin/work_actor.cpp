@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <exception>
 #include <iterator>
+#include <map>
 
 #include "actors/jobs/run_tracker.hpp"
 #include "actors/state/attempt_log.hpp"
@@ -19,8 +20,7 @@
 #include "jobs/admin/job_output.hpp"
 #include "jobs/admin/job_views.hpp"
 #include "jobs/admin/named_jobs.hpp"
-#include "jobs/admin/own_jobs.hpp"
-#include "jobs/admin/stored_schedules.hpp"
+#include "jobs/admin/stored_batches.hpp"
 #include "jobs/batch/job_commands.hpp"
 #include "jobs/batch/job_status.hpp"
 #include "protocol/audit_log.hpp"
@@ -103,6 +103,19 @@ ScanWork change_in(const LimitedRequest& request) {
                    WorkVerb::cancel);
 }
 
+/// The batch that an id names, in either of its forms. Empty for other work.
+std::optional<std::string> batch_of_job(const std::string& id) {
+  if (auto named = actors::BatchJobId::parse(id)) {
+    return std::move(named->batch);
+  }
+  const std::optional<WorkId> listed = WorkId::parse(id);
+  if (!listed || listed->part != WorkId::Part::outbox || !is_batch_name(listed->sender)) {
+    return std::nullopt;
+  }
+  return batch_id_of(listed->sender);
+}
+
+/// A key with patterns may use only the jobs of the batches that it may submit (G13).
 struct ForeignJob : std::exception {};
 
 template <class Reply>
@@ -274,7 +287,10 @@ actors::Task<control::WorkDetails> WorkActor::show_own(std::string id,
                                                        const LimitedRequest& limits) {
   if (batch_of_job(id)) {
     control::WorkDetails details = co_await show(std::move(id));
-    if (is_own_job(details.row, limits)) {
+    // A job that an actor has given to the same pool is that actor's.
+    if (const control::WorkRow& row = details.row;
+        row.kind == "job" && is_batch_name(row.sender) &&
+        may_use_batches(limits, row.receiver, row.message)) {
       co_return details;
     }
   }
@@ -298,11 +314,35 @@ actors::Task<control::JobOutput> WorkActor::read_own(control::ReadOutput request
 actors::Task<control::WorkChanged> WorkActor::change_own(const LimitedRequest& limits) {
   ScanWork scan = change_in(limits);
   check_scan(scan);
-  const StoredValues values = stored_values(scan.wait_ms);
-  auto checking =
-      narrow_to_own_jobs(scan.filter, limits, desk_->view().has_store ? &values : nullptr);
-  if (!told_by_store(co_await checking, "batches")) {
+  control::WorkFilter& filter = scan.filter;
+  if (filter.ids.empty() || (!filter.kind.empty() && filter.kind != "job")) {
     throw ForeignJob{};
+  }
+  // The id of a reminder may look like that of a job, and the key could submit a batch to fit it.
+  filter.kind = "job";
+  std::map<std::string, bool> must_exist;  // by batch
+  for (const std::string& id : filter.ids) {
+    const std::optional<std::string> batch = batch_of_job(id);
+    if (!batch) {
+      throw ForeignJob{};
+    }
+    // serve_named_jobs() checks each "BATCH/INDEX" again. Nobody checks the other form.
+    must_exist[*batch] |= WorkId::parse(id).has_value();
+  }
+  const StoredValues store = stored_values(scan.wait_ms);
+  for (const auto& entry : must_exist) {
+    base::Result<BatchFields> batch = base::Error{base::Errc::not_found, {}};
+    if (desk_->view().has_store) {
+      batch = co_await store.batch(entry.first);
+    }
+    if (batch.ok() || batch.error().code != base::Errc::not_found) {
+      const BatchFields::Status status = told_by_store(std::move(batch), "batches").status;
+      if (!may_use_batches(limits, status.to, status.message)) {
+        throw ForeignJob{};
+      }
+    } else if (entry.second) {
+      throw ForeignJob{};
+    }
   }
   AuditLog::note_admitted({limits.key, limits.client}, control::actor_name, limits.type,
                           limits.body);

@@ -21,6 +21,23 @@ std::size_t encoded_bytes(const control::WorkRow& row) {
 
 constexpr std::size_t group_nodes_max = 20;
 
+/// For so many entries that are like this one.
+control::WorkTotal total_of(const std::string& receiver, const control::WorkRow& row,
+                            std::uint64_t count) {
+  const JobState phase = phase_of(row);
+  const auto all_if = [count](bool is_so) { return is_so ? count : 0; };
+  return {receiver,
+          row.kind,
+          all_if(phase == JobState::waiting),
+          all_if(phase == JobState::running),
+          all_if(phase == JobState::failing),
+          all_if(row.is_overdue),
+          row.age_ms,
+          all_if(row.is_batch_paused && is_queued(phase)),
+          all_if(phase == JobState::scheduled),
+          all_if(phase == JobState::blocked)};
+}
+
 }  // namespace
 
 WorkFindings WorkFindings::fork() const {
@@ -118,8 +135,7 @@ void WorkFindings::cut_rows() {
     rows_ = std::move(sorted);
   }
   // A sender that moves may be seen twice.
-  const auto is_same = [](const Found& a, const Found& b) { return a.first == b.first; };
-  rows_.erase(std::unique(rows_.begin(), rows_.end(), is_same), rows_.end());
+  rows_.erase(std::ranges::unique(rows_, {}, &Found::first).begin(), rows_.end());
   if (const std::size_t limit = std::max(selection_->request().limit, 1U); rows_.size() > limit) {
     rows_.resize(limit);
     end_at(rows_.back().first);
@@ -130,12 +146,7 @@ void WorkFindings::cut_rows() {
 
 void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
   const std::string receiver = actors::WorkCounters::group_of(row.receiver, row.kind == "job");
-  const auto one_if = [](bool is_so) { return is_so ? 1U : 0U; };
-  add_total(
-      {receiver, row.kind, one_if(phase_of(row) == JobState::waiting),
-       one_if(phase_of(row) == JobState::running), one_if(phase_of(row) == JobState::failing),
-       one_if(row.is_overdue), row.age_ms, one_if(row.is_batch_paused && is_queued(phase_of(row))),
-       one_if(phase_of(row) == JobState::scheduled), one_if(phase_of(row) == JobState::blocked)});
+  add_total(total_of(receiver, row, 1));
   if (!row.failure.empty()) {
     control::FailureGroup group{receiver, row.message, row.failure, row.failure,
                                 1,        id.text(),   row.job};
@@ -157,16 +168,8 @@ void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
 
 void WorkFindings::count_stored(const control::WorkRow& row, std::uint64_t count) {
   const std::string receiver = actors::WorkCounters::group_of(row.receiver, true);
-  const auto count_if = [&](JobState phase) { return phase_of(row) == phase ? count : 0; };
   counts_.matched += count;
-  add_total({.receiver = receiver,
-             .kind = row.kind,
-             .waiting = count_if(JobState::waiting),
-             .failing = count_if(JobState::failing),
-             .oldest_ms = row.age_ms,
-             .paused = row.is_batch_paused && !is_held(phase_of(row)) ? count : 0,
-             .scheduled = count_if(JobState::scheduled),
-             .blocked = count_if(JobState::blocked)});
+  add_total(total_of(receiver, row, count));
   if (!row.failure.empty()) {
     add_group({receiver, row.message, row.failure, row.failure, count});
   }
@@ -222,10 +225,11 @@ std::vector<control::FailureGroup> WorkFindings::take_groups() {
 }
 
 void WorkFindings::add_running(control::WorkRow row) {
-  const auto found_at = std::ranges::upper_bound(longest_, row.running_ms, std::greater{},
+  std::vector<control::WorkRow>& longest = counts_.page.longest;
+  const auto found_at = std::ranges::upper_bound(longest, row.running_ms, std::greater{},
                                                  &control::WorkRow::running_ms);
-  longest_.insert(found_at, std::move(row));
-  longest_.resize(std::min(longest_.size(), longest_max));
+  longest.insert(found_at, std::move(row));
+  longest.resize(std::min(longest.size(), longest_max));
 }
 
 // Adding up.
@@ -235,6 +239,9 @@ void WorkFindings::add_counts(ScanResult& other) {
   counts_.changed += other.changed;
   counts_.untimed += other.untimed;
   counts_.kinds.add(other.kinds);
+  for (control::WorkRow& row : other.page.longest) {
+    add_running(std::move(row));
+  }
   if (!other.body.empty() || !other.attempts.empty()) {
     counts_.body = std::move(other.body);
     counts_.is_body_cut = other.is_body_cut;
@@ -258,9 +265,6 @@ void WorkFindings::add(WorkFindings&& other) {
   for (auto& [key, group] : other.groups_) {
     add_group(std::move(group));
   }
-  for (control::WorkRow& row : other.longest_) {
-    add_running(std::move(row));
-  }
 }
 
 void WorkFindings::add(ScanResult other) {
@@ -278,9 +282,6 @@ void WorkFindings::add(ScanResult other) {
   }
   for (control::FailureGroup& group : other.page.failures) {
     add_group(std::move(group));
-  }
-  for (control::WorkRow& row : other.page.longest) {
-    add_running(std::move(row));
   }
 }
 
@@ -307,7 +308,6 @@ ScanResult WorkFindings::take_result() {
     page.receivers.push_back(std::move(total));
   }
   page.failures = take_groups();
-  page.longest = std::move(longest_);
   return result;
 }
 

@@ -70,10 +70,9 @@ class WorkFindings {
   const WorkSelection* selection_;
   std::vector<Found> rows_;
   std::optional<WorkId> end_;
-  ScanResult counts_;  ///< without a page
+  ScanResult counts_;  ///< its page has only `longest`
   std::map<std::pair<std::string, std::string>, control::WorkTotal> totals_;
   std::map<std::tuple<std::string, std::string, std::string>, control::FailureGroup> groups_;
-  std::vector<control::WorkRow> longest_;
 };
 
 }  // namespace troupe::node
