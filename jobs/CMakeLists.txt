@@ -13,8 +13,8 @@ troupe_module(jobs PART_OF node
     batch/failure_sifter.hpp batch/failure_tally.hpp batch/followers.hpp batch/job_ends.hpp
     batch/job_feeder.hpp batch/job_listing.hpp batch/job_lookup.hpp batch/job_commands.hpp
     batch/job_phase.hpp batch/job_status.hpp batch/job_story.hpp batch/mark_repair.hpp
-    batch/ordered_results.hpp batch/paged_log.hpp batch/part_labels.hpp batch/pause_tally.hpp
-    batch/result_readers.hpp batch/spare_memory.hpp batch/steer_paused_jobs.hpp
+    batch/ordered_results.hpp batch/paged_log.hpp batch/pause_tally.hpp
+    batch/result_readers.hpp batch/spare_memory.hpp
     batch/stranded_batches.hpp batch/submission.hpp batch/submitter.hpp batch/batch_turns.hpp
     external/job_queue.hpp external/worker_slot_index.hpp external/unheard_runs.hpp
     external/worker_roster.hpp external/worker_runs.hpp external/worker_sites.hpp

@@ -7,7 +7,6 @@
 
 #include "jobs/admin/work_selection.hpp"
 #include "jobs/batch/batch_reading.hpp"
-#include "jobs/batch/steer_paused_jobs.hpp"
 
 namespace troupe::node {
 

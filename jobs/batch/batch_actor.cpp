@@ -82,6 +82,15 @@ void BatchActor::require(const std::string& to, const std::string& message) cons
   }
 }
 
+void BatchActor::require_job(std::uint64_t index) const {
+  if (index >= status_.size) {
+    throw actors::Refusal{
+        fmt::format("the batch '{}' has {} jobs, which count from 0, and no job {}", status_.id,
+                    status_.size, index),
+        base::Errc::not_found};
+  }
+}
+
 control::BatchStatus BatchActor::status() const {
   control::BatchStatus present = fields_.stored_status();
   if (status_.open() == 0) {
@@ -396,6 +405,7 @@ control::BatchStatus BatchActor::on(const control::AcceptBatch& m) {
 
 void BatchActor::on(const control::ShowJob& m, actors::ReplyTo<control::JobStatus> reply) {
   require(m.to, m.message);
+  require_job(m.index);
   commands_.show(m.index, std::move(reply));
 }
 
@@ -410,6 +420,7 @@ void BatchActor::on(const IsRunCancelled& m, actors::ReplyTo<bool> reply) {
 
 void BatchActor::on(const control::SteerJob& m, actors::ReplyTo<control::JobSteered> reply) {
   require(m.to, m.message);
+  require_job(m.index);
   commands_.steer(m, std::move(reply));
 }
 

@@ -18,7 +18,6 @@
 #include "jobs/batch/job_feeder.hpp"
 #include "jobs/batch/paged_log.hpp"
 #include "jobs/batch/result_readers.hpp"
-#include "jobs/batch/steer_paused_jobs.hpp"
 #include "jobs/batch/submission.hpp"
 #include "jobs/batch/submitter.hpp"
 #include "protocol/batch_protocol.hpp"
@@ -90,6 +89,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   [[nodiscard]] actors::TaggedOutbox outbox() const { return actors::TaggedOutbox{*this}; }
   [[nodiscard]] actors::DeferredValues& values() const { return outbox().values(); }
   void require(const std::string& to, const std::string& message) const;
+  void require_job(std::uint64_t index) const;
   [[nodiscard]] control::BatchStatus status() const;
   void check_for_obstacle();
 

@@ -172,17 +172,6 @@ void JobCommands::steer_stored(const SteerPausedJobs& command) {
 
 // Single jobs.
 
-std::optional<actors::AskError> JobCommands::absence_of(std::uint64_t index) const {
-  if (index < batch_.status.size) {
-    return std::nullopt;
-  }
-  return actors::Refusal{
-      fmt::format("the batch '{}' has {} jobs, which count from 0, and no job {}", batch_.status.id,
-                  batch_.status.size, index),
-      base::Errc::not_found}
-      .error();
-}
-
 void JobCommands::find(std::uint64_t index, const TakeJob& take, std::uint32_t tries) {
   if (const std::optional<OpenJob> open = outbox_.find(index + 1)) {
     take(open, {.job = status_of(batch_, *open, system_.clock().wall_now())});
@@ -202,10 +191,6 @@ void JobCommands::find(std::uint64_t index, const TakeJob& take, std::uint32_t t
 }
 
 void JobCommands::show(std::uint64_t index, actors::ReplyTo<control::JobStatus> reply) {
-  if (const auto absence = absence_of(index)) {
-    reply.fail(*absence);
-    return;
-  }
   const auto held = std::make_shared<actors::ReplyTo<control::JobStatus>>(std::move(reply));
   find(index, [this, held, index](const std::optional<OpenJob>& /*open*/, Found found) {
     note_plan(batch_, found.job);
@@ -233,10 +218,6 @@ void JobCommands::tell_if_cancelled(std::uint64_t index, actors::ReplyTo<bool> r
 
 void JobCommands::steer(const control::SteerJob& command,
                         actors::ReplyTo<control::JobSteered> reply) {
-  if (const auto absence = absence_of(command.index)) {
-    reply.fail(*absence);
-    return;
-  }
   const auto held = std::make_shared<actors::ReplyTo<control::JobSteered>>(std::move(reply));
   find(command.index, [this, held, command](const std::optional<OpenJob>& open, Found found) {
     note_plan(batch_, found.job);

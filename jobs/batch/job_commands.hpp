@@ -14,7 +14,6 @@
 #include "jobs/batch/job_feeder.hpp"
 #include "jobs/batch/job_lookup.hpp"
 #include "jobs/batch/job_phase.hpp"
-#include "jobs/batch/steer_paused_jobs.hpp"
 
 namespace troupe::node {
 
@@ -44,7 +43,7 @@ class JobCommands {
   /// See control::AcceptBatch.
   void accept_failures();
   void steer_stored(const SteerPausedJobs& command);
-  /// These may read the store before they reply.
+  /// These may read the store before they reply. steer() and show() require a job of the batch.
   void steer(const control::SteerJob& command, actors::ReplyTo<control::JobSteered> reply);
   void sift(const SiftFailures& command, actors::ReplyTo<FailuresSifted> reply);
   void show(std::uint64_t index, actors::ReplyTo<control::JobStatus> reply);
@@ -57,7 +56,6 @@ class JobCommands {
   using TakeJob = std::function<void(const std::optional<OpenJob>& open, Found found)>;
 
   void require_retryable() const;
-  [[nodiscard]] std::optional<actors::AskError> absence_of(std::uint64_t index) const;
   void find(std::uint64_t index, const TakeJob& take, std::uint32_t tries = 0);
   void check(JobEffect effect, const Found& found, std::uint64_t index) const;
   [[nodiscard]] bool apply(JobEffect effect, const OpenJob& open);
