@@ -1,6 +1,5 @@
 #include "actors/tagged_outbox.hpp"
 
-#include <algorithm>
 #include <string_view>
 #include <utility>
 
@@ -17,44 +16,31 @@
 
 namespace troupe::actors {
 
-Outbox& TaggedOutbox::outbox() const {
+Outbox& TaggedOutbox::table() const {
   return cell_.parts().stored->keeper().tables().get<Outbox>();
 }
 
 void TaggedOutbox::add(const AnyRef& to, Job job, const DeliveryOptions& options) {
   TROUPE_CHECK(job.tag != 0, "the end of a job without a tag would not reach its sender");
   const std::uint32_t type_id = base::fnv1a(job.type);
-  outbox().add(to, {std::move(job.type), type_id, 0, std::move(job.body)}, options,
-               {.is_idempotent = true,
-                .knows_class = job.is_typed,
-                .lacks_state = true,
-                .tag = job.tag,
-                .saves_memory = job.saves_memory,
-                .start_by = job.start_by,
-                .trace = job.trace},
-               job.ended_backoff);
-}
-
-void TaggedOutbox::cancel(const std::string& type, const std::string& key) {
-  outbox().cancel(base::fnv1a(type), key);
-}
-
-bool TaggedOutbox::retry(const OpenJob& job) {
-  return outbox().retry({job.entry->content.key.serial(), job.entry->place});
+  table().add(to, {std::move(job.type), type_id, 0, std::move(job.body)}, options,
+              {.is_idempotent = true,
+               .knows_class = job.is_typed,
+               .lacks_state = true,
+               .tag = job.tag,
+               .saves_memory = job.saves_memory,
+               .start_by = job.start_by,
+               .trace = job.trace},
+              job.ended_backoff);
 }
 
 void TaggedOutbox::release_held() {
-  outbox().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
+  table().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
     if (jobs().is_held(item) || item.entry.setbacks.losses >= quick_losses_max) {
-      outbox().retry(item.key());
+      table().retry(item.key());
     }
     return true;
   });
-}
-
-bool TaggedOutbox::cancel(const OpenJob& job) {
-  return !job.entry->content.is_recalled &&
-         outbox().cancel(OutboxItem::Key{job.entry->content.key.serial(), job.entry->place});
 }
 
 void TaggedOutbox::set_stored_jobs(const std::string& receiver, const StoredJobs& jobs) {
@@ -87,10 +73,6 @@ DeferredValues& TaggedOutbox::values() const {
   return cell_.parts().stored->keeper().tables().get<DeferredValues>();
 }
 
-void TaggedOutbox::call_at(std::optional<std::size_t> fresh_jobs) {
-  outbox().call_at(fresh_jobs);
-}
-
 std::function<void()> TaggedOutbox::room_call() const {
   return [port = CellOwner{cell_}.port(), &cell = cell_] {
     port.post(InTurn::while_running, [&cell] { CellOwner{cell}.tell_room(); });
@@ -98,12 +80,12 @@ std::function<void()> TaggedOutbox::room_call() const {
 }
 
 Jobs& TaggedOutbox::jobs() const {
-  return outbox().jobs();
+  return table().jobs();
 }
 
 std::optional<TaggedOutbox::Obstacle> TaggedOutbox::obstacle() const {
   std::optional<Obstacle> worst;
-  outbox().visit([&](const OutboxItem& item, std::string_view offer_failure) {
+  table().visit([&](const OutboxItem& item, std::string_view offer_failure) {
     if (!offer_failure.empty()) {
       worst = Obstacle{.reason = std::string{offer_failure}};
       return false;  // it holds up all jobs
@@ -119,35 +101,25 @@ std::optional<TaggedOutbox::Obstacle> TaggedOutbox::obstacle() const {
 
 std::size_t TaggedOutbox::failing_jobs() const {
   std::size_t count = 0;
-  outbox().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
+  table().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
     count += is_given_up(item.entry, GiveUp::if_failing) ? 1 : 0;
     return true;
   });
   return count;
 }
 
-std::optional<TaggedOutbox::OpenJob> TaggedOutbox::find(std::uint64_t tag) const {
-  std::optional<OpenJob> found;
-  outbox().visit([&](const OutboxItem& item, std::string_view offer_failure) {
-    if (item.entry.terms.tag != tag) {
-      return true;
-    }
-    found = OpenJob{.entry = &item.entry,
-                    .offer_failure = offer_failure,
-                    .is_held = jobs().is_held(item),
-                    .details = jobs().details(item),
-                    .is_failing = work_state_of(item.entry) == base::JobState::failing};
-    if (is_at_worker(item.entry) && item.running_since != base::time_never) {
-      found->running_for = std::max(cell_.system().clock().now() - item.running_since, {});
-    }
-    return false;
+const OutboxItem* TaggedOutbox::find(std::uint64_t tag) const {
+  const OutboxItem* found = nullptr;
+  table().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
+    found = item.entry.terms.tag == tag ? &item : nullptr;
+    return found == nullptr;
   });
   return found;
 }
 
 std::set<std::uint64_t> TaggedOutbox::cancelled() const {
   std::set<std::uint64_t> tags;
-  outbox().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
+  table().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
     if (item.entry.content.is_recalled) {
       tags.insert(item.entry.terms.tag);
     }

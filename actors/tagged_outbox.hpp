@@ -6,7 +6,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 
 #include "actors/actor.hpp"
 #include "actors/state/delivery.hpp"
@@ -20,6 +19,7 @@ class DeferredValues;
 class Jobs;
 class Outbox;
 struct FailureNote;
+struct OutboxItem;
 struct StoredJobs;
 
 /// All that a TaggingSender uses of its actor's stored work: an outbox of encoded jobs, and the
@@ -47,30 +47,16 @@ class TaggedOutbox {
     std::string reason{};
   };
 
-  /// A job in the outbox. Valid until the handler changes that.
-  struct OpenJob {
-    const OutboxEntry* entry = nullptr;
-    std::string_view offer_failure{};     ///< see Outbox::visit()
-    bool is_held = false;                 ///< see JobHold
-    const RunDetails* details = nullptr;  ///< null unless it runs, and its runner has told some
-    base::Duration running_for{-1};       ///< negative unless that is known
-    bool is_failing = false;              ///< see base::JobState
-  };
-
   explicit TaggedOutbox(const Actor& sender) : cell_(detail::cell_of(sender)) {}
 
+  [[nodiscard]] Outbox& table() const;
   /// Their figures and their rules. on_start() has to set the rules again.
   [[nodiscard]] Jobs& jobs() const;
   /// Throws as Actor::deliver() does.
   void add(const AnyRef& to, Job job, const DeliveryOptions& options);
-  /// See Actor::cancel().
-  void cancel(const std::string& type, const std::string& key);
 
-  /// Ends a job's pause, or cancels it, as an operator does. False if that changes nothing.
-  bool retry(const OpenJob& job);
-  /// The same for all jobs that their pool holds back, or that pause for their lost workers.
+  /// Retries all jobs that their pool holds back, or that pause for their lost workers.
   void release_held();
-  bool cancel(const OpenJob& job);
   /// See QueueMarks::set_stored_jobs(). on_start() has to tell this again.
   void set_stored_jobs(const std::string& receiver, const StoredJobs& jobs);
   /// Goes to the history of its pool, if the cluster keeps one.
@@ -81,8 +67,6 @@ class TaggedOutbox {
   /// The running code changes none of the actor's fields, so they need not be compared.
   void skip_comparison();
 
-  /// Calls TaggingSender::on_room() once, when so many fresh jobs or fewer are left. Empty: never.
-  void call_at(std::optional<std::size_t> fresh_jobs);
   /// A function that has TaggingSender::on_room() called. Thread-safe, and may outlive the actor.
   [[nodiscard]] std::function<void()> room_call() const;
 
@@ -94,13 +78,12 @@ class TaggedOutbox {
   [[nodiscard]] std::optional<Obstacle> obstacle() const;
   /// Those that GiveUp::if_failing would end.
   [[nodiscard]] std::size_t failing_jobs() const;
-  [[nodiscard]] std::optional<OpenJob> find(std::uint64_t tag) const;
+  /// Null if the outbox lacks it. Valid until the handler changes that.
+  [[nodiscard]] const OutboxItem* find(std::uint64_t tag) const;
   /// The tags of the jobs that were cancelled, by anybody, and have not ended yet.
   [[nodiscard]] std::set<std::uint64_t> cancelled() const;
 
  private:
-  [[nodiscard]] Outbox& outbox() const;
-
   ActorCell& cell_;
 };
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/durable/jobs.hpp"
+#include "actors/durable/outbox.hpp"
 #include "actors/testing/memory_store.hpp"
 #include "actors/testing/test_system.hpp"
 
@@ -100,7 +100,7 @@ TEST_F(TaggedOutboxTest, EndsJobsByTheirTagsAndNamesOneThatFails) {
     EXPECT_EQ(obstacle.tag, 3U);
     EXPECT_EQ(obstacle.failures, 1U);
     EXPECT_TRUE(obstacle.reason.ends_with("it is odd")) << obstacle.reason;
-    outbox.cancel("Halve", "all");
+    outbox.table().cancel(message_type<Halve>.id, "all");
   });
   system_.advance(100ms);
   EXPECT_EQ(desk_.ends, (Ends{{3, "cancelled"}, {8, "4"}}));

@@ -82,7 +82,7 @@ class Outbox final : public WorkTable {
   [[nodiscard]] Jobs& jobs() { return get_or_make(jobs_, context_, entries_); }
   /// Null until then.
   [[nodiscard]] const Jobs* used_jobs() const { return jobs_.get(); }
-  /// See TaggedOutbox::call_at().
+  /// Calls TaggingSender::on_room() once, when so many fresh jobs or fewer are left. Empty: never.
   void call_at(std::optional<std::size_t> fresh_jobs) { room_mark_ = fresh_jobs; }
   void take_place(const base::QueueMark& mark);
 

@@ -72,7 +72,7 @@ void JobCommands::cancel_all() {
   cancel_batch(batch_);
   batch_.retried_tags.clear();
   feeder_.backoff().give_command({.verb = BackoffJobs::Verb::cancel});
-  outbox_.cancel(batch_.status.message, batch_.terms.key);
+  outbox_.table().cancel(base::fnv1a(batch_.status.message), batch_.terms.key);
 }
 
 void JobCommands::retry_all() {
@@ -173,18 +173,18 @@ void JobCommands::steer_stored(const SteerPausedJobs& command) {
 // Single jobs.
 
 void JobCommands::find(std::uint64_t index, const TakeJob& take, std::uint32_t tries) {
-  if (const std::optional<OpenJob> open = outbox_.find(index + 1)) {
-    take(open, {.job = status_of(batch_, *open, system_.clock().wall_now())});
+  if (const actors::OutboxItem* const open = outbox_.find(index + 1)) {
+    take(open, {.job = status_of(batch_, *open, outbox_.jobs(), system_.clock())});
   } else if (tries >= job_lookups_max) {
-    take(std::nullopt, {.job = status_of(batch_, index)});
+    take(nullptr, {.job = status_of(batch_, index)});
   } else {
     const auto lookup = std::make_shared<JobLookup>(batch_, index);
     BatchReading::serve(lookup, outbox_.values(), lifetime_, [this, lookup, index, take, tries] {
       // Other commands and the feeder have gone on during the reads.
-      if (outbox_.find(index + 1) || !lookup->update(batch_)) {
+      if (outbox_.find(index + 1) != nullptr || !lookup->update(batch_)) {
         find(index, take, tries + 1);
       } else {
-        take(std::nullopt, lookup->take_found());
+        take(nullptr, lookup->take_found());
       }
     });
   }
@@ -192,7 +192,7 @@ void JobCommands::find(std::uint64_t index, const TakeJob& take, std::uint32_t t
 
 void JobCommands::show(std::uint64_t index, actors::ReplyTo<control::JobStatus> reply) {
   const auto held = std::make_shared<actors::ReplyTo<control::JobStatus>>(std::move(reply));
-  find(index, [this, held, index](const std::optional<OpenJob>& /*open*/, Found found) {
+  find(index, [this, held, index](const actors::OutboxItem* /*open*/, Found found) {
     note_plan(batch_, found.job);
     if (!found.job.added && !found.job.has_ended()) {
       found.job.added = batch_.added_at(index, found.failure, system_.clock().wall_now());
@@ -210,27 +210,28 @@ void JobCommands::tell_if_cancelled(std::uint64_t index, actors::ReplyTo<bool> r
     return;
   }
   const auto held = std::make_shared<actors::ReplyTo<bool>>(std::move(reply));
-  find(index, [held](const std::optional<OpenJob>& open, const Found& found) {
+  find(index, [held](const actors::OutboxItem* open, const Found& found) {
     // A retry is for the next run. The one that is being stopped may have only half of its list.
-    held->send(open ? open->entry->content.is_recalled : is_cancelled(found.job));
+    held->send(open != nullptr ? open->entry.content.is_recalled : is_cancelled(found.job));
   });
 }
 
 void JobCommands::steer(const control::SteerJob& command,
                         actors::ReplyTo<control::JobSteered> reply) {
   const auto held = std::make_shared<actors::ReplyTo<control::JobSteered>>(std::move(reply));
-  find(command.index, [this, held, command](const std::optional<OpenJob>& open, Found found) {
+  find(command.index, [this, held, command](const actors::OutboxItem* open, Found found) {
     note_plan(batch_, found.job);
     JobEffect effect =
         effect_of(command.cancels ? JobCommand::cancel : JobCommand::retry, found.job);
-    if (effect == JobEffect::none && !command.cancels && open && open->is_held) {
+    if (effect == JobEffect::none && !command.cancels && open != nullptr &&
+        outbox_.jobs().is_held(*open)) {
       effect = JobEffect::resume;
     }
     bool is_changed = effect != JobEffect::none;
     try {
       check(effect, found, command.index);
       if (is_changed && !command.is_dry_run) {
-        if (open) {
+        if (open != nullptr) {
           is_changed = apply(effect, *open);
         } else {
           apply(effect, found, command.index);
@@ -263,13 +264,14 @@ void JobCommands::check(JobEffect effect, const Found& found, std::uint64_t inde
 }
 
 /// Returns false if nothing has changed.
-bool JobCommands::apply(JobEffect effect, const OpenJob& open) {
-  const std::uint64_t tag = open.entry->terms.tag;
+bool JobCommands::apply(JobEffect effect, const actors::OutboxItem& open) {
+  const std::uint64_t tag = open.entry.terms.tag;
   if (effect == JobEffect::resume) {
-    return outbox_.retry(open);
+    return outbox_.table().retry(open.key());
   }
   if (effect == JobEffect::cancel) {
-    return batch_.retried_tags.erase(tag) > 0 || outbox_.cancel(open);
+    return batch_.retried_tags.erase(tag) > 0 ||
+           (!open.entry.content.is_recalled && outbox_.table().cancel(open.key()));
   }
   // Its run is being stopped, and the next one must not begin beside it.
   batch_.retried_tags.insert(tag);

@@ -50,15 +50,14 @@ class JobCommands {
   void tell_if_cancelled(std::uint64_t index, actors::ReplyTo<bool> reply);
 
  private:
-  using OpenJob = actors::TaggedOutbox::OpenJob;
   using Found = JobLookup::Found;
   /// Gets a job as it is now, and its entry if it is in the outbox. Runs like a handler.
-  using TakeJob = std::function<void(const std::optional<OpenJob>& open, Found found)>;
+  using TakeJob = std::function<void(const actors::OutboxItem* open, Found found)>;
 
   void require_retryable() const;
   void find(std::uint64_t index, const TakeJob& take, std::uint32_t tries = 0);
   void check(JobEffect effect, const Found& found, std::uint64_t index) const;
-  [[nodiscard]] bool apply(JobEffect effect, const OpenJob& open);
+  [[nodiscard]] bool apply(JobEffect effect, const actors::OutboxItem& open);
   void apply(JobEffect effect, const Found& found, std::uint64_t index);
   void renew_ended(const Found& found);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/durable/outbox.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "actors/state/job_id.hpp"
 #include "actors/state/large_body.hpp"
@@ -144,9 +145,10 @@ control::JobStatus status_of(const BatchFields& batch, const JobStory& story) {
   return job;
 }
 
-control::JobStatus status_of(const BatchFields& batch, const actors::TaggedOutbox::OpenJob& open,
-                             base::WallTime now) {
-  const actors::OutboxEntry& entry = *open.entry;
+control::JobStatus status_of(const BatchFields& batch, const actors::OutboxItem& open,
+                             const actors::Jobs& jobs, const base::Clock& clock) {
+  const actors::OutboxEntry& entry = open.entry;
+  const base::WallTime now = clock.wall_now();
   control::JobStatus job = status_of(batch, entry.terms.tag - 1);
   set_attempts(job, actors::AttemptLog::in(entry.setbacks.attempts));
   set_input(job, entry.content.body);
@@ -154,9 +156,11 @@ control::JobStatus status_of(const BatchFields& batch, const actors::TaggedOutbo
   job.added = std::max(time_at_ms(entry.added_ms), batch.waits_since());
   job.checkpoint_bytes = entry.setbacks.checkpoint.size();
   job.is_cancelled = entry.content.is_recalled && !batch.retried_tags.contains(entry.terms.tag);
-  job.why = open.offer_failure.empty() ? entry.retry.reason : std::string{open.offer_failure};
+  const std::string_view offer_failure = jobs.offer_failure(open);
+  job.why = offer_failure.empty() ? entry.retry.reason : std::string{offer_failure};
   if (!actors::is_at_worker(entry)) {
-    job.state = to_string(open.is_failing ? JobState::failing : JobState::waiting);
+    const bool is_failing = actors::work_state_of(entry) == JobState::failing;
+    job.state = to_string(is_failing ? JobState::failing : JobState::waiting);
     if (entry.retry.not_before > now) {
       job.next_time = entry.retry.not_before;
     }
@@ -164,11 +168,12 @@ control::JobStatus status_of(const BatchFields& batch, const actors::TaggedOutbo
   }
   job.state = to_string(JobState::running);
   job.began.reset();
-  if (open.running_for >= base::Duration{}) {
-    job.began = now - open.running_for;
+  if (open.running_since != base::time_never) {
+    job.began = now - std::max(clock.now() - open.running_since, {});
   }
   const actors::ActorAddress runner = entry.runner.address();
-  const actors::RunDetails details = open.details != nullptr ? *open.details : actors::RunDetails{};
+  const actors::RunDetails* const told = jobs.details(open);
+  const actors::RunDetails details = told != nullptr ? *told : actors::RunDetails{};
   job.node = runner.name.empty() ? runner.node.name : std::string{details.worker()};
   job.done = details.done;
   job.total = details.total;

@@ -38,8 +38,7 @@ void note_batch(const BatchFields& batch, std::uint64_t tag, base::WallTime now,
 [[nodiscard]] control::JobStatus status_of(const BatchFields& batch, std::uint64_t index);
 [[nodiscard]] control::JobStatus status_of(const BatchFields& batch, const JobEnd& end);
 [[nodiscard]] control::JobStatus status_of(const BatchFields& batch, const JobStory& story);
-[[nodiscard]] control::JobStatus status_of(const BatchFields& batch,
-                                           const actors::TaggedOutbox::OpenJob& open,
-                                           base::WallTime now);
+[[nodiscard]] control::JobStatus status_of(const BatchFields& batch, const actors::OutboxItem& open,
+                                           const actors::Jobs& jobs, const base::Clock& clock);
 
 }  // namespace troupe::node
