@@ -13,7 +13,7 @@ troupe_module(jobs PART_OF node
     batch/failure_sifter.hpp batch/failure_tally.hpp batch/followers.hpp batch/job_ends.hpp
     batch/job_feeder.hpp batch/job_listing.hpp batch/job_lookup.hpp batch/job_commands.hpp
     batch/job_phase.hpp batch/job_status.hpp batch/job_story.hpp batch/mark_repair.hpp
-    batch/ordered_results.hpp batch/paged_log.hpp batch/pause_tally.hpp
+    batch/paged_log.hpp batch/pause_tally.hpp
     batch/result_readers.hpp batch/spare_memory.hpp
     batch/stranded_batches.hpp batch/submission.hpp batch/submitter.hpp batch/batch_turns.hpp
     external/job_queue.hpp external/worker_slot_index.hpp external/unheard_runs.hpp
@@ -33,7 +33,7 @@ troupe_module(jobs PART_OF node
     batch/batch_window.cpp batch/end_recorder.cpp batch/failure_sifter.cpp batch/failure_tally.cpp
     batch/followers.cpp batch/job_ends.cpp batch/job_feeder.cpp batch/job_listing.cpp
     batch/job_lookup.cpp batch/job_commands.cpp batch/job_status.cpp batch/mark_repair.cpp
-    batch/ordered_results.cpp batch/paged_log.cpp batch/pause_tally.cpp batch/result_readers.cpp
+    batch/paged_log.cpp batch/pause_tally.cpp batch/result_readers.cpp
     batch/stranded_batches.cpp batch/submission.cpp batch/submitter.cpp batch/batch_turns.cpp
     external/job_queue.cpp external/unheard_runs.cpp external/worker_roster.cpp
     external/worker_runs.cpp external/worker_sites.cpp

@@ -3,9 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <ranges>
 #include <utility>
 
-#include "jobs/batch/ordered_results.hpp"
+#include "base/check.hpp"
+#include "jobs/batch/batch_reading.hpp"
 
 namespace troupe::node {
 
@@ -13,12 +18,119 @@ namespace {
 
 constexpr std::size_t pages_an_answer = 1'000;
 constexpr std::uint32_t results_an_answer = 10'000;
+/// A single result may be larger.
 constexpr std::size_t bytes_an_answer = std::size_t{2} << 20U;
 constexpr std::size_t job_id_bytes_max = 512;
 
 std::size_t count_max_of(const control::ReadBatch& request) {
   return request.limit == 0 ? results_an_answer : std::min(request.limit, results_an_answer);
 }
+
+/// Passing over so many results costs less than a further read.
+constexpr std::uint64_t result_gap_max = 16;
+
+std::size_t bytes_of_result(const control::BatchResult& result) {
+  return result.reply.size() + result.why.size();
+}
+
+/// Reads the results of a batch in the order of its messages, up to the first job that has none.
+///
+/// A batch stores its results in the order in which the jobs end. A job's *index* is its place
+/// among the messages, and its *position* is its place among the results:
+///
+///     position  0  1  2  3
+///     index     1  0  4  2      job 3 still runs
+///
+/// Here a request for the indexes from 0 up to 5 returns the results at the positions 1, 0 and 3.
+/// Job 4 is left out, so that the reader can continue at index 3 and miss nothing.
+///
+/// The search has two passes, because a result may have megabytes. The first finds the positions
+/// among the small JobEnds, and the second reads the results there. So a page costs about its own
+/// size, unless one of its jobs has ended much later than its neighbours.
+class OrderedResults final : public BatchReading {
+ public:
+  /// For the indexes from `from` up to `until`, which the batch has.
+  OrderedResults(BatchFields fields, std::uint64_t from, std::uint64_t until)
+      : BatchReading(std::move(fields)), from_(from), until_(until) {
+    TROUPE_CHECK(from <= until && until <= batch().status.size, "only submitted jobs have results");
+    begin(search());
+  }
+
+  /// Call it when wanted() is empty. The first has the index `from`, and none is left out.
+  [[nodiscard]] std::vector<control::BatchResult> take_results() {
+    return results_ | std::views::values | std::views::as_rvalue | std::ranges::to<std::vector>();
+  }
+
+ private:
+  actors::Task<> search() {
+    std::vector<std::optional<std::uint64_t>> positions(until_ - from_);  // by index
+    std::size_t found = 0;
+    const auto inspect = [&](const JobEnd& end) {
+      // A failure that was retried is no result any more.
+      if (end.index >= from_ && end.index < until_ && !positions[end.index - from_] &&
+          batch().standing_of(end) == BatchFields::Standing::holds) {
+        positions[end.index - from_] = end.position;
+        ++found;
+      }
+      return found < positions.size();
+    };
+    if (from_ < until_) {
+      co_await walk_ends(first_position_of(from_), batch().results.end, inspect);
+    }
+    until_ = from_;
+    for (const std::optional<std::uint64_t>& position : positions) {
+      if (!position) {
+        break;
+      }
+      unread_.emplace(*position, until_++);
+    }
+    const VisitRecord visit = std::bind_front(&OrderedResults::take_result, this);
+    while (!unread_.empty()) {
+      auto last = unread_.begin();
+      while (std::next(last) != unread_.end() &&
+             std::next(last)->first - last->first <= result_gap_max) {
+        ++last;
+      }
+      const std::size_t count = unread_.size();
+      co_await walk(batch().results, unread_.begin()->first, last->first + 1, visit);
+      if (unread_.size() == count) {
+        PagedLog::throw_missing_page();
+      }
+    }
+  }
+
+  /// Returns false if the page has become shorter, so that the walk has to be planned anew.
+  bool take_result(std::uint64_t position, base::ByteView record) {
+    const auto wanted = unread_.extract(position);
+    if (!wanted) {
+      return true;
+    }
+    auto result = base::from_wire<control::BatchResult>(record).value();
+    bytes_ += bytes_of_result(result);
+    results_.emplace(wanted.mapped(), std::move(result));
+    if (bytes_ <= bytes_an_answer) {
+      return true;
+    }
+    // The page must have no gap, so the highest indexes go. The first result stays however large it
+    // is, or the reader could never get past it.
+    while (bytes_ > bytes_an_answer && !results_.empty() && results_.rbegin()->first > from_) {
+      const auto highest = results_.extract(std::prev(results_.end()));
+      bytes_ -= bytes_of_result(highest.mapped());
+      until_ = highest.key();
+    }
+    if (bytes_ > bytes_an_answer) {
+      until_ = from_ + 1;
+    }
+    std::erase_if(unread_, [this](const auto& each) { return each.second >= until_; });
+    return false;
+  }
+
+  const std::uint64_t from_;
+  std::uint64_t until_;
+  std::map<std::uint64_t, std::uint64_t> unread_;          ///< indexes, by position
+  std::map<std::uint64_t, control::BatchResult> results_;  ///< by index
+  std::size_t bytes_ = 0;
+};
 
 }  // namespace
 
