@@ -139,31 +139,42 @@ std::uint64_t BatchMatch::count() const {
   return all;
 }
 
-actors::Task<> BackoffSearch::search(const WorkSelection& selection, BatchMatch& match) {
+actors::Task<base::Result<void>> add_backoff_jobs(const StoredValues& store,
+                                                  const WorkSelection& selection,
+                                                  BatchMatch& match) {
+  const auto batch = co_await store.batch(batch_id_of(match.shared.sender));
+  if (!batch.ok()) {
+    co_return batch.error();
+  }
   // The batch will choose by this same command, so the count is that of the change.
   const BackoffJobs::Order order = match.order.for_backoff_jobs();
   PauseTally selected;
   std::int64_t oldest_ms = 0;
-  Query query{BackoffJobs::folder_of(batch().incarnation()), batch().pauses.first,
-              backoff_jobs_a_read, batch().pauses.largest};
-  for (;;) {
-    const Values values = co_await read(query);
-    if (values.empty()) {
-      break;
+  BatchReading::Query query{BackoffJobs::folder_of(batch->incarnation()), batch->pauses.first,
+                            backoff_jobs_a_read, batch->pauses.largest};
+  for (bool has_more = true; has_more;) {
+    const auto found = co_await store.values(match.shared.sender, query);
+    if (!found.ok()) {
+      co_return found.error();
     }
-    for (const auto& value : values) {
-      const auto job = base::from_wire<BackoffJobs::Job>(value.bytes).value();
-      if (order.selects(job) && batch().pauses.verb_for(job) != BackoffJobs::Verb::cancel) {
-        (void)selected.add(job.pause);
-        oldest_ms = std::max(oldest_ms, selection.age_ms(time_at_ms(job.pause.added_ms)));
+    has_more = !found->values.empty();
+    for (const auto& value : found->values) {
+      const auto job = base::from_wire<BackoffJobs::Job>(value.bytes);
+      if (!job.ok()) {
+        co_return base::Error{base::Errc::malformed, job.error().text()};
       }
+      if (order.selects(*job) && batch->pauses.verb_for(*job) != BackoffJobs::Verb::cancel) {
+        (void)selected.add(job->pause);
+        oldest_ms = std::max(oldest_ms, selection.age_ms(time_at_ms(job->pause.added_ms)));
+      }
+      query.from = value.key + '0';  // behind its parts
     }
-    query.from = values.back().key + '0';  // behind its parts
   }
   for (const PauseTally::Kind& kind : selected.kinds) {
     add_backoff_group(match, kind, oldest_ms);
   }
   match.lacks_backoff_jobs = false;
+  co_return base::Result<void>{};
 }
 
 }  // namespace troupe::node

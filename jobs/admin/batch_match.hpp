@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "jobs/admin/stored_values.hpp"
 #include "jobs/admin/work_selection.hpp"
-#include "jobs/batch/batch_reading.hpp"
 
 namespace troupe::node {
 
@@ -27,22 +27,15 @@ struct BatchMatch {
   /// Selected jobs in pages that `order` leaves as they are: for a retry all, because they have no
   /// backoff. For a cancel those behind older jobs that are not selected.
   std::uint64_t unreachable = 0;
-  /// The tally cannot tell which jobs in backoff match. A BackoffSearch adds them.
+  /// The tally cannot tell which jobs in backoff match. See add_backoff_jobs().
   bool lacks_backoff_jobs = false;
   SteerPausedJobs order{};
 };
 
-/// Reads the jobs of a batch that are in backoff in the store, and adds the selected ones to a
-/// match when it has read all. The references outlive it.
-class BackoffSearch final : public BatchReading {
- public:
-  BackoffSearch(BatchFields fields, const WorkSelection& selection, BatchMatch& match)
-      : BatchReading(std::move(fields)) {
-    begin(search(selection, match));
-  }
-
- private:
-  actors::Task<> search(const WorkSelection& selection, BatchMatch& match);
-};
+/// Reads the jobs of the match's batch that are in backoff in the store, and adds the selected ones
+/// when it has read all. The references outlive it.
+[[nodiscard]] actors::Task<base::Result<void>> add_backoff_jobs(const StoredValues& store,
+                                                                const WorkSelection& selection,
+                                                                BatchMatch& match);
 
 }  // namespace troupe::node

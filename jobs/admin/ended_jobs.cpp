@@ -14,6 +14,7 @@
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
 #include "jobs/admin/job_views.hpp"
+#include "jobs/admin/work_desk.hpp"
 #include "jobs/batch/job_listing.hpp"
 #include "jobs/batch/job_status.hpp"
 
@@ -129,7 +130,7 @@ std::vector<actors::FailureNote::Shelf> EndedJobsPage::shelves(bool for_totals) 
 
 // The page.
 
-actors::Task<control::EndedJobs> EndedJobsPage::read() {
+actors::Task<control::EndedJobs> EndedJobsPage::read(actors::AnyRef own_control) {
   base::Result<void> counted;
   if (request_.with_totals) {
     counted = co_await count_failures();
@@ -159,6 +160,12 @@ actors::Task<control::EndedJobs> EndedJobsPage::read() {
   }
   if (skips_open_ && !page_.next.empty()) {
     page_.next.insert(0, 1, skips_open_prefix);
+  }
+  if (sampled_marks_ >= sampled_batches_max &&
+      filter_ == control::WorkFilter{.receiver = filter_.receiver, .state = filter_.state}) {
+    const control::WorkLoad question{.receiver = filter_.receiver};
+    const auto load = co_await ask_node(own_control, question);
+    add_unread_jobs(load.value_or({}));
   }
   co_return std::move(page_);
 }
@@ -465,13 +472,8 @@ EndedJobsPage::Step EndedJobsPage::count_batches(std::vector<std::string> ids) {
   co_return base::Result<void>{};
 }
 
-bool EndedJobsPage::has_unread_jobs() const {
-  return sampled_marks_ >= sampled_batches_max &&
-         filter_ == control::WorkFilter{.receiver = filter_.receiver, .state = filter_.state};
-}
-
-void EndedJobsPage::add_unread_jobs(std::vector<control::JobFailures>& groups,
-                                    const control::WorkLoadReply& load) {
+void EndedJobsPage::add_unread_jobs(const control::WorkLoadReply& load) {
+  std::vector<control::JobFailures>& groups = page_.failures;
   for (const control::ReceiverLoad& pool : load.receivers) {
     const std::uint64_t counted = counted_[pool.receiver];
     if (pool.failed <= counted || whole_pools_.contains(pool.receiver)) {

@@ -25,12 +25,9 @@ class EndedJobsPage {
   /// Throws Refusal if the request is not valid. `store` outlives it.
   EndedJobsPage(const StoredValues& store, base::WallTime now, control::ListEndedJobs request);
 
-  /// Throws Refusal if the request names a batch that does not exist.
-  [[nodiscard]] actors::Task<control::EndedJobs> read();
-  /// After read(): whether the totals lack failed jobs that control::WorkLoad counts.
-  [[nodiscard]] bool has_unread_jobs() const;
-  void add_unread_jobs(std::vector<control::JobFailures>& groups,
-                       const control::WorkLoadReply& load);
+  /// Throws Refusal if the request names a batch that does not exist. `own_control` tells how many
+  /// failed jobs a sample has left out.
+  [[nodiscard]] actors::Task<control::EndedJobs> read(actors::AnyRef own_control);
 
  private:
   /// In the order in which a list goes through them.
@@ -68,6 +65,7 @@ class EndedJobsPage {
 
   [[nodiscard]] Step count_failures();
   [[nodiscard]] Step count_batches(std::vector<std::string> ids);
+  void add_unread_jobs(const control::WorkLoadReply& load);
   void count(control::JobFailures group);
 
   const StoredValues& store_;

@@ -80,30 +80,6 @@ actors::Task<base::Result<void>> read_each_batch(const StoredValues& store,
   }
 }
 
-actors::Task<> search_backoff_jobs(const StoredValues& store, SelectedBatches& found,
-                                   const WorkSelection& selection) {
-  for (BatchMatch& match : found.batches) {
-    if (!match.lacks_backoff_jobs || found.failure) {
-      continue;
-    }
-    const std::string id = batch_id_of(match.shared.sender);
-    auto batch = co_await store.batch(id);
-    base::Result<void> read;
-    if (batch.ok()) {
-      BackoffSearch search{std::move(batch).value(), selection, match};
-      read = co_await store.serve(id, search);
-    } else if (batch.error().code != base::Errc::not_found) {
-      read = batch.error();
-    }
-    if (!read.ok() && read.error().code == base::Errc::malformed) {
-      ++found.unreadable;
-      found.damage = "'" + match.shared.sender + "': " + read.error().context;
-    } else if (!read.ok()) {
-      found.failure = read.error();
-    }
-  }
-}
-
 /// Returns false if the store has failed or is late.
 actors::Task<bool> serve_checker(const StoredValues& values, ScheduleChecker& checker) {
   for (auto query = checker.wanted(); query; query = checker.wanted()) {
@@ -293,7 +269,18 @@ actors::Task<SelectedBatches> select_batches(const StoredValues& store,
   }
   std::ranges::sort(found.batches, {},
                     [](const BatchMatch& of) -> auto& { return of.shared.sender; });
-  co_await search_backoff_jobs(store, found, selection);
+  for (BatchMatch& match : found.batches) {
+    if (!match.lacks_backoff_jobs || found.failure) {
+      continue;
+    }
+    const auto read = co_await add_backoff_jobs(store, selection, match);
+    if (!read.ok() && read.error().code == base::Errc::malformed) {
+      ++found.unreadable;
+      found.damage = "'" + match.shared.sender + "': " + read.error().context;
+    } else if (!read.ok() && read.error().code != base::Errc::not_found) {
+      found.failure = read.error();
+    }
+  }
   co_return found;
 }
 

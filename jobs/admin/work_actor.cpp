@@ -187,17 +187,11 @@ actors::Task<control::EndedJobs> WorkActor::on(control::ListEndedJobs request) {
   const WorkDesk::View view = view_with_store();
   const StoredValues values =
       stored_values(bounded_wait_ms(request.wait_ms, store_wait_default_ms));
-  const control::WorkLoad question{.receiver = request.filter.receiver};
   EndedJobsPage page{values, wall_now(), std::move(request)};
   if (!view.has_store) {
     co_return control::EndedJobs{};
   }
-  control::EndedJobs ended = co_await page.read();
-  if (page.has_unread_jobs()) {
-    const auto load = co_await ask_node(view.own_control, question);
-    page.add_unread_jobs(ended.failures, load.value_or({}));
-  }
-  co_return ended;
+  co_return co_await page.read(view.own_control);
 }
 
 actors::Task<control::FailedJobsSteered> WorkActor::on(control::SteerFailedJobs request) {
