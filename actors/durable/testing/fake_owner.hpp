@@ -231,9 +231,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   }
   [[nodiscard]] bool is_idempotent(std::uint32_t /*type_id*/) const override { return false; }
   [[nodiscard]] bool holds_notices() const override { return is_waiting; }
-  void hold_notice(BlockFunction<void()> function) override {
-    held_notices.push_back(std::move(function));
-  }
+  void hold_notice(BlockFunction<void()> /*function*/) override {}
   [[nodiscard]] bool has_replied_handler(std::uint32_t) const override { return wants_replies; }
   [[nodiscard]] base::Result<void> tell_replied(const OutboxEntry&, base::ByteView) override {
     tell("Replied");
@@ -250,7 +248,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
                             const std::string& /*job*/) override {
     events.push_back(text);
   }
-  void note_schedule_run(AttemptEnd end) override { schedule_runs.push_back(end); }
+  void note_schedule_run(AttemptEnd /*end*/) override {}
   [[nodiscard]] AnyRef history_of(const std::string& /*receiver*/) const override {
     return {*history_, {}};
   }
@@ -284,10 +282,8 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   mutable FakeStore disk;
   std::deque<Request> requests;
   std::vector<std::string> notices;  ///< whose handlers have begun
-  std::vector<BlockFunction<void()>> held_notices;
   std::vector<Undelivered::Reason> reasons;
   std::vector<std::string> events;
-  std::vector<AttemptEnd> schedule_runs;
   std::vector<std::string> dead_letters;
   std::vector<std::pair<std::string, std::function<void()>>> orders;
   std::string lost;
