@@ -235,10 +235,10 @@ class TaggingSender {
  public:
   /// `message` is its body, unless it has a reply.
   virtual void on_ended(std::uint64_t tag, base::ByteView message, const DeliveryEnd& end) = 0;
-  /// The job pauses, and leaves the outbox. Comes only after TaggedOutbox::set_backoff_jobs_max().
+  /// The job pauses, and leaves the outbox. Comes only after Jobs::set_backoff_jobs_max().
   virtual void on_paused(std::uint64_t /*tag*/, base::ByteView /*message*/,
                          const JobPause& /*pause*/) {}
-  /// See TaggedOutbox::call_at().
+  /// See Outbox::call_at().
   virtual void on_room() {}
 
  protected:
