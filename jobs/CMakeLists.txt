@@ -7,7 +7,7 @@ troupe_module(jobs PART_OF node
     admin/stored_histories.hpp admin/stored_senders.hpp
     admin/stored_values.hpp admin/scatter_gather.hpp admin/work_actor.hpp admin/work_desk.hpp
     admin/work_findings.hpp admin/work_id.hpp admin/work_scan.hpp admin/work_selection.hpp
-    batch/arrival_times.hpp batch/backoff_jobs.hpp batch/batch_actor.hpp batch/batch_expiry.hpp
+    batch/arrival_times.hpp batch/backoff_jobs.hpp batch/batch_actor.hpp
     batch/batch_fences.hpp batch/batch_fields.hpp batch/batch_gate.hpp batch/batch_phase.hpp
     batch/batch_reading.hpp batch/batch_standing.hpp batch/batch_window.hpp batch/end_recorder.hpp
     batch/failure_sifter.hpp batch/failure_tally.hpp batch/followers.hpp batch/job_ends.hpp
@@ -28,7 +28,7 @@ troupe_module(jobs PART_OF node
     admin/queue_counts.cpp admin/stored_batches.cpp admin/stored_histories.cpp
     admin/stored_senders.cpp admin/stored_values.cpp admin/scatter_gather.cpp
     admin/work_actor.cpp admin/work_findings.cpp admin/work_id.cpp admin/work_selection.cpp
-    batch/arrival_times.cpp batch/backoff_jobs.cpp batch/batch_actor.cpp batch/batch_expiry.cpp
+    batch/arrival_times.cpp batch/backoff_jobs.cpp batch/batch_actor.cpp
     batch/batch_fields.cpp batch/batch_gate.cpp batch/batch_phase.cpp batch/batch_reading.cpp
     batch/batch_window.cpp batch/end_recorder.cpp batch/failure_sifter.cpp batch/failure_tally.cpp
     batch/followers.cpp batch/job_ends.cpp batch/job_feeder.cpp batch/job_listing.cpp

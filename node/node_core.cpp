@@ -15,7 +15,7 @@
 #include "base/text/time_text.hpp"
 #include "base/version.hpp"
 #include "jobs/batch/batch_actor.hpp"
-#include "jobs/batch/batch_expiry.hpp"
+#include "jobs/batch/batch_phase.hpp"
 #include "jobs/batch/mark_repair.hpp"
 #include "jobs/batch/stranded_batches.hpp"
 #include "node/control/control_actor.hpp"

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster-tests/harness/fixture.hpp"
-#include "jobs/batch/batch_expiry.hpp"
+#include "jobs/batch/batch_phase.hpp"
 #include "node/node_core.hpp"
 
 namespace troupe::harness::batch_expiry {

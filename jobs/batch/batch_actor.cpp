@@ -15,7 +15,6 @@
 #include "base/check.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
-#include "jobs/batch/batch_expiry.hpp"
 #include "jobs/batch/batch_phase.hpp"
 #include "jobs/batch/end_recorder.hpp"
 #include "jobs/batch/spare_memory.hpp"
