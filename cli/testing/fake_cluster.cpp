@@ -48,15 +48,17 @@ std::vector<base::StructSchema> schemas() {
   return structs;
 }
 
-std::string_view name_of(std::uint32_t type) {
-  for (const std::string_view name :
-       {"Status", "List", "Tree", "Types", "Describe", "Spawn", "Start", "Stop", "Drain", "Cordon",
-        "Rebalance", "Ledger", "Health", "Why"}) {
-    if (base::fnv1a(name) == type) {
-      return name;
-    }
+/// Empty if the request has another message.
+template <class Message>
+std::optional<Message> message_in(const Request& request) {
+  if (request.type != base::fnv1a(Message::troupe_message_name())) {
+    return std::nullopt;
   }
-  return "";
+  return base::from_wire<Message>(request.body).value();
+}
+
+Answer no_actor(const std::string& name) {
+  return refusal(base::Errc::not_found, "no actor '" + name + "' in the cluster (3 nodes asked)");
 }
 
 clients::Answer client_answer_of(const base::Result<Answer>& answer) {
@@ -150,80 +152,68 @@ base::Result<Answer> FakeCluster::request(const Request& request) {
 }
 
 base::Result<Answer> FakeCluster::answer_control(const Request& request) {
-  const std::string_view name = name_of(request.type);
-  const auto named = [&](const std::string& wanted) {
-    return std::find_if(names.begin(), names.end(),
-                        [&](const auto& row) { return row.name == wanted; });
+  const auto named = [&](const std::string& name) {
+    return std::ranges::find(names, name, &control::NameRow::name);
   };
-  const auto kind_named = [&](const std::string& wanted) {
-    return std::find_if(types.kinds.begin(), types.kinds.end(),
-                        [&](const auto& row) { return row.kind == wanted; });
+  const auto kind_named = [&](const std::string& kind) {
+    return std::ranges::find(types.kinds, kind, &control::KindRow::kind);
   };
-  if (name == "Status") return reply_with(status);
-  if (name == "List") {
-    const std::string prefix = base::from_wire<control::List>(request.body).value().prefix;
+  if (message_in<control::Status>(request)) return reply_with(status);
+  if (const auto list = message_in<control::List>(request)) {
     control::ListReply reply{names};
-    std::erase_if(reply.names, [&](const auto& row) { return !row.name.starts_with(prefix); });
+    std::erase_if(reply.names,
+                  [&](const auto& row) { return !row.name.starts_with(list->prefix); });
     return reply_with(reply);
   }
-  if (name == "Tree") return reply_with(control::TreeReply{tree});
-  if (name == "Start") {
-    return reply_with(control::StartReply{base::from_wire<control::Start>(request.body)->name});
+  if (message_in<control::Tree>(request)) return reply_with(control::TreeReply{tree});
+  if (const auto start = message_in<control::Start>(request)) {
+    return reply_with(control::StartReply{start->name});
   }
-  if (name == "Types") return reply_with(types);
-  if (name == "Ledger") return reply_with(ledger);
-  if (name == "Health") return reply_with(health);
-  if (name == "Drain") {
+  if (message_in<control::Types>(request)) return reply_with(types);
+  if (message_in<control::Ledger>(request)) return reply_with(ledger);
+  if (message_in<control::Health>(request)) return reply_with(health);
+  if (message_in<control::Drain>(request)) {
     drain_timeouts.push_back(request.timeout);
     return reply_with(drained);
   }
-  if (name == "Cordon") {
-    const auto cordon = base::from_wire<control::Cordon>(request.body).value();
-    return reply_with(control::CordonReply{cordon.node, cordon.is_cordoned});
+  if (const auto cordon = message_in<control::Cordon>(request)) {
+    return reply_with(control::CordonReply{cordon->node, cordon->is_cordoned});
   }
-  if (name == "Rebalance") {
-    const auto rebalance = base::from_wire<control::Rebalance>(request.body).value();
-    rebalances += rebalance.is_dry_run ? 0 : 1;
-    return reply_with(control::RebalanceReply{moves, {}, rebalance.moves_pinned});
+  if (const auto rebalance = message_in<control::Rebalance>(request)) {
+    rebalances += rebalance->is_dry_run ? 0 : 1;
+    return reply_with(control::RebalanceReply{moves, {}, rebalance->moves_pinned});
   }
-  if (name == "Describe") {
-    const auto wanted = base::from_wire<control::Describe>(request.body)->name;
-    const auto row = named(wanted);
+  if (const auto describe = message_in<control::Describe>(request)) {
+    const auto row = named(describe->name);
+    return row == names.end() ? no_actor(describe->name)
+                              : reply_with(control::DescribeReply{*row, *kind_named(row->kind)});
+  }
+  if (const auto asked = message_in<control::Why>(request)) {
+    const auto row = named(asked->name);
     if (row == names.end()) {
-      return refusal(base::Errc::not_found,
-                     "no actor '" + wanted + "' in the cluster (3 nodes asked)");
-    }
-    return reply_with(control::DescribeReply{*row, *kind_named(row->kind)});
-  }
-  if (name == "Why") {
-    const auto wanted = base::from_wire<control::Why>(request.body)->name;
-    const auto row = named(wanted);
-    if (row == names.end()) {
-      return refusal(base::Errc::not_found,
-                     "no actor '" + wanted + "' in the cluster (3 nodes asked)");
+      return no_actor(asked->name);
     }
     control::WhyReply reply = why;
     reply.where = *row;
     return holder_is_silent
-               ? refusal(base::Errc::timed_out,
-                         "node '" + row->node + "', which holds '" + wanted + "', does not answer")
+               ? refusal(base::Errc::timed_out, "node '" + row->node + "', which holds '" +
+                                                    row->name + "', does not answer")
                : reply_with(reply);
   }
-  if (name == "Spawn") {
-    const auto wanted = *base::from_wire<control::Spawn>(request.body);
-    spawned.push_back(wanted);
-    if (kind_named(wanted.kind) == types.kinds.end()) {
-      return refusal(base::Errc::not_found, "no kind '" + wanted.kind + "'");
+  if (const auto spawn = message_in<control::Spawn>(request)) {
+    spawned.push_back(*spawn);
+    if (kind_named(spawn->kind) == types.kinds.end()) {
+      return refusal(base::Errc::not_found, "no kind '" + spawn->kind + "'");
     }
-    if (named(wanted.name) != names.end()) {
-      return refusal(base::Errc::already_exists, "the name '" + wanted.name + "' is taken");
+    if (named(spawn->name) != names.end()) {
+      return refusal(base::Errc::already_exists, "the name '" + spawn->name + "' is taken");
     }
     names.push_back(
-        {wanted.name, wanted.kind, wanted.node.empty() ? "n1" : wanted.node, 1, 9, "running"});
+        {spawn->name, spawn->kind, spawn->node.empty() ? "n1" : spawn->node, 1, 9, "running"});
     return reply_with(names.back());
   }
-  if (name == "Stop") {
-    const auto row = named(base::from_wire<control::Stop>(request.body)->name);
+  if (const auto stop = message_in<control::Stop>(request)) {
+    const auto row = named(stop->name);
     if (row == names.end()) {
       return refusal(base::Errc::not_found, "no such name; did you mean 'hits'?");
     }
