@@ -63,43 +63,17 @@ TcpRelay::TcpRelay()
       bell_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
       port_(bind_to_free_port(listener_)) {
   TROUPE_CHECK(::listen(listener_.number(), 64) == 0, "the relay cannot listen");
-  thread_ = std::thread{[this] { run(); }};
-}
-
-TcpRelay::~TcpRelay() {
-  is_stopping_ = true;
-  wake();
-  thread_.join();
+  thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
 }
 
 std::string TcpRelay::address() const {
   return "tcp://127.0.0.1:" + std::to_string(port_);
 }
 
-void TcpRelay::set_target(std::uint16_t port) {
-  const base::MutexLock lock{mutex_};
-  target_ = port;
-}
-
 void TcpRelay::cut() {
   const base::MutexLock lock{mutex_};
   pairs_.clear();
-  wake();
-}
-
-void TcpRelay::set_muted(bool muted) {
-  const base::MutexLock lock{mutex_};
-  muted_ = muted;
-}
-
-std::uint64_t TcpRelay::connections_accepted() const {
-  const base::MutexLock lock{mutex_};
-  return accepted_;
-}
-
-void TcpRelay::wake() {
-  const std::uint64_t one = 1;
-  (void)!::write(bell_.number(), &one, sizeof one);
+  ::eventfd_write(bell_.number(), 1);
 }
 
 void TcpRelay::accept_one() {
@@ -114,15 +88,15 @@ void TcpRelay::accept_one() {
   }
 }
 
-bool TcpRelay::forward(int from, int to) {
+bool TcpRelay::forward(const base::Descriptor& from, const base::Descriptor& to) {
   std::array<char, 65536> buffer;
-  const ssize_t count = ::recv(from, buffer.data(), buffer.size(), MSG_DONTWAIT);
+  const ssize_t count = ::recv(from.number(), buffer.data(), buffer.size(), MSG_DONTWAIT);
   if (count <= 0) {
     return count < 0 && errno == EAGAIN;
   }
   for (ssize_t sent = 0; sent < count && !muted_;) {
-    const ssize_t now =
-        ::send(to, buffer.data() + sent, static_cast<std::size_t>(count - sent), MSG_NOSIGNAL);
+    const ssize_t now = ::send(to.number(), buffer.data() + sent,
+                               static_cast<std::size_t>(count - sent), MSG_NOSIGNAL);
     if (now <= 0) {
       return false;
     }
@@ -131,10 +105,10 @@ bool TcpRelay::forward(int from, int to) {
   return true;
 }
 
-void TcpRelay::run() {
-  std::vector<pollfd> polled;
-  while (!is_stopping_) {
-    polled = {{listener_.number(), POLLIN, 0}, {bell_.number(), POLLIN, 0}};
+void TcpRelay::run(const std::stop_token& stop) {
+  const std::stop_callback on_stop{stop, [this] { ::eventfd_write(bell_.number(), 1); }};
+  while (!stop.stop_requested()) {
+    std::vector<pollfd> polled{{listener_.number(), POLLIN, 0}, {bell_.number(), POLLIN, 0}};
     {
       const base::MutexLock lock{mutex_};
       for (const Pair& pair : pairs_) {
@@ -144,23 +118,14 @@ void TcpRelay::run() {
     }
     ::poll(polled.data(), polled.size(), -1);
     const base::MutexLock lock{mutex_};
-    std::uint64_t rung = 0;
-    (void)!::read(bell_.number(), &rung, sizeof rung);
+    eventfd_t rung = 0;
+    ::eventfd_read(bell_.number(), &rung);
     if ((polled[0].revents & POLLIN) != 0) {
       accept_one();
     }
-    // cut() may have removed connections from pairs_ meanwhile, so match descriptors by number.
-    for (std::size_t i = 2; i < polled.size(); ++i) {
-      for (Pair& pair : pairs_) {
-        if (polled[i].revents != 0 &&
-            (pair.near.number() == polled[i].fd || pair.far.number() == polled[i].fd)) {
-          const int to =
-              pair.near.number() == polled[i].fd ? pair.far.number() : pair.near.number();
-          pair.broken = pair.broken || !forward(polled[i].fd, to);
-        }
-      }
-    }
-    std::erase_if(pairs_, [](const Pair& pair) { return pair.broken; });
+    std::erase_if(pairs_, [this](const Pair& pair) {
+      return !forward(pair.near, pair.far) || !forward(pair.far, pair.near);
+    });
   }
 }
 

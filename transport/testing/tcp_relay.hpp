@@ -2,7 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
-#include <memory>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -18,39 +18,36 @@ namespace troupe::transport::testing {
 class TcpRelay {
  public:
   TcpRelay();
-  ~TcpRelay();
 
   /// "tcp://127.0.0.1:port".
   [[nodiscard]] std::string address() const;
   /// Forwards new connections to this port of 127.0.0.1.
-  void set_target(std::uint16_t port) TROUPE_EXCLUDES(mutex_);
+  void set_target(std::uint16_t port) { target_ = port; }
   /// Resets all connections. Bytes in the relay are lost.
   void cut() TROUPE_EXCLUDES(mutex_);
   /// A muted relay reads bytes and drops them, as a half-open connection does.
-  void set_muted(bool muted) TROUPE_EXCLUDES(mutex_);
-  [[nodiscard]] std::uint64_t connections_accepted() const TROUPE_EXCLUDES(mutex_);
+  void set_muted(bool muted) { muted_ = muted; }
+  [[nodiscard]] std::uint64_t connections_accepted() const { return accepted_; }
 
  private:
   struct Pair {
     base::Descriptor near;
     base::Descriptor far;
-    bool broken = false;
   };
-  void run();
+  void run(const std::stop_token& stop);
   void accept_one() TROUPE_REQUIRES(mutex_);
-  bool forward(int from, int to) TROUPE_REQUIRES(mutex_);
-  void wake();
+  /// Passes on what has arrived, if anything. Returns false if the connection has ended.
+  bool forward(const base::Descriptor& from, const base::Descriptor& to);
 
   const base::Descriptor listener_;
   const base::Descriptor bell_;
   const std::uint16_t port_;
-  std::atomic<bool> is_stopping_ = false;
-  mutable base::Mutex mutex_;
-  std::uint16_t target_ TROUPE_GUARDED_BY(mutex_) = 0;
-  bool muted_ TROUPE_GUARDED_BY(mutex_) = false;
-  std::uint64_t accepted_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::atomic<std::uint16_t> target_ = 0;
+  std::atomic<bool> muted_ = false;
+  std::atomic<std::uint64_t> accepted_ = 0;
+  base::Mutex mutex_;
   std::vector<Pair> pairs_ TROUPE_GUARDED_BY(mutex_);
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 /// A port of 127.0.0.1 that no program uses at the moment.
