@@ -18,9 +18,7 @@ MemoryNetwork::MemoryNetwork(base::Random random, MemoryNetworkOptions options)
     : random_(random), options_(options) {}
 
 MemoryNetwork::~MemoryNetwork() {
-  TROUPE_CHECK(std::none_of(processes_.begin(), processes_.end(),
-                            [](const Process& process) { return process.transport != nullptr; }),
-               "a transport outlives its network");
+  TROUPE_CHECK(attached_ == 0, "a transport outlives its network");
 }
 
 base::TimePoint MemoryNetwork::next_event() const {
@@ -94,7 +92,7 @@ void MemoryNetwork::crash(const std::string& address) {
   }
   const ProcessId process = found->second;
   by_address_.erase(found);
-  processes_[process].alive = false;
+  processes_[process].transport = nullptr;
   processes_[process].parked.clear();
   for (auto& [id, connection] : connections_) {
     if (!connection.closed &&
@@ -133,16 +131,16 @@ base::Result<MemoryNetwork::ProcessId> MemoryNetwork::add_process(const std::str
   const ProcessId process = processes_.size();
   processes_.push_back({.address = address, .transport = transport});
   by_address_[address] = process;
+  ++attached_;
   return process;
 }
 
 void MemoryNetwork::remove_process(ProcessId process) {
   Process& gone = processes_[process];
-  gone.transport = nullptr;
-  if (!gone.alive) {
-    return;
+  --attached_;
+  if (std::exchange(gone.transport, nullptr) == nullptr) {
+    return;  // it has crashed
   }
-  gone.alive = false;
   by_address_.erase(gone.address);
   for (auto& [id, connection] : connections_) {
     if (!connection.closed && connection.accepted && connection.to == process) {
@@ -355,16 +353,14 @@ void MemoryNetwork::deliver_to_process(const Event& event, ProcessId id) {
     process.parked.push_back(event);
     return;
   }
-  MemoryProcess* transport = process.alive ? process.transport : nullptr;
-  if (event.kind == EventKind::attend && transport != nullptr) {
-    transport->attend();
-  } else if (event.kind == EventKind::tick && event.order == process.tick_order) {
-    process.tick_at = base::time_never;
-    if (transport != nullptr) {
+  MemoryProcess* const transport = process.transport;
+  if (event.kind == EventKind::attend || event.kind == EventKind::tick) {
+    if (transport != nullptr && event.kind == EventKind::attend) {
+      transport->attend();
+    } else if (transport != nullptr && event.order == process.tick_order) {
+      process.tick_at = base::time_never;
       transport->tick();
     }
-  }
-  if (event.kind == EventKind::attend || event.kind == EventKind::tick) {
     return;
   }
   Connection& connection = connections_.find(event.subject)->second;
@@ -431,9 +427,8 @@ void MemoryNetwork::deliver_forward(std::uint64_t id, Connection& connection) {
     connection.blocked = false;
     push(EventKind::writable, id, now_);
   }
-  Process& process = processes_[connection.to];
-  if (process.alive && process.transport != nullptr) {
-    process.transport->connection_frame(id, connection.key, frame);
+  if (MemoryProcess* const transport = processes_[connection.to].transport) {
+    transport->connection_frame(id, connection.key, frame);
   }
   forget_if_empty(id);
 }
@@ -456,7 +451,7 @@ void MemoryNetwork::forget_if_empty(std::uint64_t id) {
   }
   const Connection& connection = found->second;
   const MemoryProcess* from = processes_[connection.from].transport;
-  if (from != nullptr && processes_[connection.from].alive && from->has_channel(connection.channel)) {
+  if (from != nullptr && from->has_channel(connection.channel)) {
     return;  // its end has not been told yet
   }
   connections_.erase(found);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <queue>
@@ -101,11 +102,8 @@ class MemoryNetwork {
     std::uint64_t order = 0;
     EventKind kind = EventKind::tick;
     std::uint64_t subject = 0;  // a connection; a process for attend and tick; a wire for sent
-  };
-  struct Later {
-    bool operator()(const Event& a, const Event& b) const {
-      return a.at != b.at ? a.at > b.at : a.order > b.order;
-    }
+
+    auto operator<=>(const Event&) const = default;
   };
   struct Pipe {
     std::deque<Frame> frames;  // one event for each sent one is on its way and takes the first
@@ -138,8 +136,7 @@ class MemoryNetwork {
   };
   struct Process {
     std::string address;
-    MemoryProcess* transport = nullptr;
-    bool alive = true;
+    MemoryProcess* transport = nullptr;  // null after its end or crash
     bool frozen = false;
     base::TimePoint tick_at = base::time_never;
     std::uint64_t tick_order = 0;  // of the latest planned tick; earlier ones are ignored
@@ -150,7 +147,9 @@ class MemoryNetwork {
   [[nodiscard]] base::Result<ProcessId> add_process(const std::string& address,
                                                     MemoryProcess* transport);
   void remove_process(ProcessId process);
-  [[nodiscard]] bool is_alive(ProcessId process) const { return processes_[process].alive; }
+  [[nodiscard]] bool is_alive(ProcessId process) const {
+    return processes_[process].transport != nullptr;
+  }
   /// Returns the number of the connection, which shows `key`.
   std::uint64_t open(ProcessId from, Channel channel, const std::string& address,
                      const std::string& key, base::TimePoint now);
@@ -186,9 +185,10 @@ class MemoryNetwork {
   std::uint64_t last_order_ = 0;
   std::uint64_t last_connection_ = 0;
   std::uint64_t events_delivered_ = 0;
-  std::priority_queue<Event, std::vector<Event>, Later> events_;
+  std::priority_queue<Event, std::vector<Event>, std::greater<>> events_;
   std::vector<Event> held_;  // by a partition
   std::deque<Process> processes_;
+  std::size_t attached_ = 0;  // processes that were added and not removed, also crashed ones
   std::map<std::string, ProcessId> by_address_;
   std::map<std::string, std::string> aliases_;
   std::map<std::uint64_t, Connection> connections_;
