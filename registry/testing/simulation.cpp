@@ -20,37 +20,30 @@ Duration Simulation::delay(int max_ms) {
 }
 
 void Simulation::at(Duration in, std::function<void()> run) {
-  jobs_.push({now_ + in, ++order_, {}, 0, std::move(run)});
+  jobs_[{now_ + in, ++order_}] = {nullptr, {}, std::move(run)};
 }
 
 void Simulation::at_node(Duration in, const Node& node, std::function<void()> run) {
-  jobs_.push({now_ + in, ++order_, node.id.name, node.id.incarnation, std::move(run)});
-}
-
-void Simulation::run_job(Job job) {
-  if (job.incarnation != 0) {
-    const Node& node = nodes_.at(job.node);
-    if (!node.alive || node.id.incarnation != job.incarnation) {
-      return;
-    }
-    if (node.frozen_until > now_) {
-      job.at = node.frozen_until;  // keeps its order
-      jobs_.push(std::move(job));
-      return;
-    }
-  }
-  ++steps_;
-  job.run();
-  check_holders();
+  jobs_[{now_ + in, ++order_}] = {&node, node.id, std::move(run)};
 }
 
 void Simulation::run_for(Duration time) {
   const base::TimePoint end = now_ + time;
-  while (!jobs_.empty() && jobs_.top().at <= end) {
-    Job job = jobs_.top();
-    jobs_.pop();
-    now_ = std::max(now_, job.at);
-    run_job(std::move(job));
+  while (!jobs_.empty() && jobs_.begin()->first.first <= end) {
+    auto job = jobs_.extract(jobs_.begin());
+    now_ = std::max(now_, job.key().first);
+    const Node* const node = job.mapped().node;
+    if (node != nullptr && (!node->alive || node->id != job.mapped().life)) {
+      continue;
+    }
+    if (node != nullptr && node->frozen_until > now_) {
+      job.key().first = node->frozen_until;  // keeps its order
+      jobs_.insert(std::move(job));
+      continue;
+    }
+    ++steps_;
+    job.mapped().run();
+    check_holders();
   }
   now_ = end;
 }

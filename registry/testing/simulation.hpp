@@ -5,10 +5,8 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <queue>
 #include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -146,19 +144,13 @@ class Simulation {
     base::TimePoint last_arrival;
   };
   struct Job {
-    base::TimePoint at;
-    std::uint64_t order = 0;
-    std::string node;
-    std::uint64_t incarnation = 0;  ///< 0: not bound to a life of a node
+    const Node* node = nullptr;  ///< null: not bound to a life of a node
+    base::NodeId life;
     std::function<void()> run;
-    bool operator<(const Job& other) const {
-      return std::tie(other.at, other.order) < std::tie(at, order);
-    }
   };
 
   void at(base::Duration in, std::function<void()> run);
   void at_node(base::Duration in, const Node& node, std::function<void()> run);
-  void run_job(Job job);
   /// `effects` are those of an input at the time clock(node).
   void carry_out(Node& node, Effects effects, bool is_tick = false);
   void on_event(Node& node, const Event& event, bool is_tick);
@@ -210,7 +202,7 @@ class Simulation {
   std::uint64_t power_cuts_ = 0;
   bool reads_lost_ = false;  ///< a node reads an answer from before the last power cut
   std::uint64_t order_ = 0;
-  std::priority_queue<Job> jobs_;
+  std::map<std::pair<base::TimePoint, std::uint64_t>, Job> jobs_;  ///< by time and order
   std::map<std::string, Node> nodes_;
   std::map<Pair, Link> links_;                                            ///< from → to
   std::map<std::pair<std::string, std::string>, base::TimePoint> walls_;  ///< until when

@@ -6,10 +6,8 @@
 
 namespace troupe::registry::testing {
 
-using base::Duration;
 using base::NodeId;
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 namespace {
 template <class... Handlers>

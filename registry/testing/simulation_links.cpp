@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include "registry/testing/simulation.hpp"
@@ -8,8 +7,6 @@ namespace troupe::registry::testing {
 
 using base::Duration;
 using base::NodeId;
-using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 // ---- Links -------------------------------------------------------------------------------------
 
@@ -55,8 +52,7 @@ bool Simulation::is_cut(const std::string& a, const std::string& b) const {
 }
 
 bool Simulation::holds_dead(const Node& node, const NodeId& id) {
-  const std::vector<Member> members = node.cluster->members();
-  return std::any_of(members.begin(), members.end(), [&](const Member& member) {
+  return std::ranges::any_of(node.cluster->members(), [&](const Member& member) {
     return member.id.name == id.name &&
            (member.id.incarnation > id.incarnation ||
             (member.id == id && !is_live(member) && member.state != MemberState::joining));
@@ -77,8 +73,8 @@ void Simulation::refuse(Node& to, const Node& by) {
 }
 
 void Simulation::dial(Node& from, const std::string& to_address) {
-  const auto target = std::find_if(nodes_.begin(), nodes_.end(),
-                                   [&](const auto& at) { return address(at.first) == to_address; });
+  const auto target =
+      std::ranges::find(nodes_, to_address, [this](const auto& at) { return address(at.first); });
   if (target == nodes_.end() || &target->second == &from) {
     return;
   }
@@ -120,14 +116,13 @@ void Simulation::send(Node& from, Send message) {
   last = std::max(last, now_ + delay(random_.chance(0.02) ? 60 : 4));
   last = std::max(last, slow_[{from.id.name, message.to.name}]);
   Node& to = nodes_.at(message.to.name);
-  jobs_.push({last, ++order_, message.to.name, message.to.incarnation,
-              [this, &to, from_id = from.id, session, body = std::move(message.body)] {
-                const auto back = links_.find({to.id, from_id});
-                // Messages in flight are lost if a node crashes or a link is cut.
-                if (back != links_.end() && back->second.session == session) {
-                  carry_out(to, to.cluster->on_message(from_id, body, clock(to)));
-                }
-              }});
+  at_node(last - now_, to, [this, &to, from_id = from.id, session, body = std::move(message.body)] {
+    const auto back = links_.find({to.id, from_id});
+    // Messages in flight are lost if a node crashes or a link is cut.
+    if (back != links_.end() && back->second.session == session) {
+      carry_out(to, to.cluster->on_message(from_id, body, clock(to)));
+    }
+  });
 }
 
 void Simulation::cut(Node& from, const NodeId& to, bool tell_both) {

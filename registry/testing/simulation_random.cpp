@@ -6,7 +6,6 @@
 namespace troupe::registry::testing {
 
 using base::Duration;
-using std::chrono::milliseconds;
 
 std::string Simulation::random_node() {
   std::vector<std::string> alive;
