@@ -15,11 +15,6 @@ void Findings::add(std::string_view what, std::uint64_t detail) {
   }
 }
 
-bool Findings::empty() const {
-  base::MutexLock lock{mutex_};
-  return counts_.empty();
-}
-
 std::string Findings::text() const {
   base::MutexLock lock{mutex_};
   std::string text;

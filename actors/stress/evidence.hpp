@@ -24,7 +24,7 @@ class Findings {
       add(otherwise);
     }
   }
-  [[nodiscard]] bool empty() const;
+  /// Empty if all is right.
   [[nodiscard]] std::string text() const;
 
  private:

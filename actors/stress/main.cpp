@@ -17,6 +17,7 @@
 #include <memory>
 #include <string_view>
 #include <thread>
+#include <utility>
 
 #include "actors/patterns/ask_future.hpp"
 #include "actors/scheduler/step_scheduler.hpp"
@@ -111,17 +112,18 @@ void ask_around(World& world, std::uint32_t thread) {
 
 /// The actors of a run, and its checks. Its caller provides the clock and the threads.
 struct Run {
-  /// Waits for a condition. Returns false if nothing happens any more.
-  using Await = std::function<bool(const Condition&)>;
+  /// Lets the actors run for a while, and returns for how long. May return early if the condition
+  /// is true.
+  using Proceed = std::function<base::Duration(const Condition&)>;
 
   Run(const StressOptions& options, const base::Clock& clock, Scheduler& scheduler)
       : world(options),
         system({.seed = options.seed, .own_threads = world.has_threads()}, clock, scheduler) {}
 
   /// Waits until enough messages were handled. Then stops the crowd, and then the rest.
-  void play(const Await& await) {
+  void play(const Proceed& proceed) {
     const auto expect = [&](std::string_view what, const Condition& condition) {
-      if (!await(condition)) {
+      if (!await(proceed, condition)) {
         fmt::print(
             "WRONG: nothing goes on, and this does not come true: {}\n"
             "open: {} asks ({} requests), {} actors\n",
@@ -152,7 +154,23 @@ struct Run {
     findings.check(ledger.in_flight == 0, "messages are left in mailboxes");
     findings.check(system.requests().open_count() == 0, "requests are open at the end");
     print();
-    return findings.empty();
+    return findings.text().empty();
+  }
+
+  /// Returns false if nothing happens any more.
+  bool await(const Proceed& proceed, const Condition& condition) {
+    std::uint64_t before = progress();
+    for (base::Duration quiet{}; !condition();) {
+      if (quiet > world.options.stall_s * 1s) {
+        return false;
+      }
+      quiet += proceed(condition);
+      world.evidence.check_ledger(system.ledger(), !world.has_threads());
+      if (const std::uint64_t after = progress(); std::exchange(before, after) != after) {
+        quiet = {};
+      }
+    }
+    return true;
   }
 
   /// Changes as long as anything happens.
@@ -180,8 +198,6 @@ struct Run {
 
 /// With worker threads and plain threads.
 bool run_on_threads(const StressOptions& options) {
-  constexpr base::Duration interval = 100ms;
-  const auto looks_max = static_cast<std::uint64_t>(1s / interval) * options.stall_s;
   const base::SteadyClock clock{};
   WorkerPool pool{{.workers = static_cast<std::uint32_t>(options.workers), .backlog_min = 2}};
   Run run{options, clock, pool};
@@ -190,22 +206,10 @@ bool run_on_threads(const StressOptions& options) {
     pool.start();
     const std::jthread first{ask_around, std::ref(run.world), 1U};
     const std::jthread second{ask_around, std::ref(run.world), 2U};
-    run.play([&](const Condition& condition) {
-      base::WakeSignal never;
-      std::uint64_t before = 0;
-      // Count checks, not time: if the machine pauses the process, that is not an error.
-      for (std::uint64_t quiet = 0; !condition(); ++quiet) {
-        never.wait_for(interval);
-        run.world.evidence.check_ledger(run.system.ledger(), false);
-        if (const std::uint64_t after = run.progress(); after != before) {
-          before = after;
-          quiet = 0;
-        }
-        if (quiet >= looks_max) {
-          return false;
-        }
-      }
-      return true;
+    run.play([](const Condition&) -> base::Duration {
+      constexpr base::Duration interval = 100ms;
+      base::WakeSignal{}.wait_for(interval);
+      return interval;  // not measured: if the machine pauses the process, that is not an error
     });
   }
   pool.stop();
@@ -219,28 +223,17 @@ bool run_in_steps(const StressOptions& options) {
   StepScheduler scheduler{base::Random{options.seed}};
   Run run{options, clock, scheduler};
   run.play([&](const Condition& condition) {
-    std::uint64_t before = run.progress();
-    base::TimePoint last_progress = clock.now();
-    for (std::uint64_t steps = 1; !condition(); ++steps) {
-      const bool is_busy = scheduler.step();
+    const base::TimePoint began = clock.now();
+    bool is_busy = true;
+    for (std::uint64_t steps = 0; steps < steps_a_look && is_busy && !condition(); ++steps) {
+      is_busy = scheduler.step();
       // Each turn takes a little time. If all actors wait, go on to the next timer.
       const base::TimePoint now = clock.now();
       const base::TimePoint due = std::min(run.system.timers().next_due(), now + 100ms);
       clock.set(is_busy ? now + 5us : std::max(now, due));
       run.system.timers().run_due(clock.now());
-      if (steps % steps_a_look != 0 && is_busy) {
-        continue;
-      }
-      run.world.evidence.check_ledger(run.system.ledger(), true);
-      if (const std::uint64_t after = run.progress(); after != before) {
-        before = after;
-        last_progress = clock.now();
-      }
-      if (clock.now() - last_progress > options.stall_s * 1s) {
-        return false;
-      }
     }
-    return true;
+    return clock.now() - began;
   });
   return run.check_end();
 }
